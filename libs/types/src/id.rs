@@ -197,6 +197,18 @@ uuid_id!(
     /// A batch of payouts to drivers.
     PayoutId, "payouts");
 uuid_id!(
+    /// A company or institution whose rides are paid by invoice.
+    CustomerId, "customers");
+uuid_id!(
+    /// A reception desk of a customer, which orders with a secret link.
+    DeskId, "desks");
+uuid_id!(
+    /// A code with which somebody rides at a customer's cost.
+    VoucherId, "vouchers");
+uuid_id!(
+    /// An invoice to a customer, or a credit note for one.
+    InvoiceId, "invoices");
+uuid_id!(
     /// A surge snapshot: the multipliers of all cells of a city at one time.
     SnapshotId, "snapshots");
 uuid_id!(
