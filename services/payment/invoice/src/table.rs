@@ -1,0 +1,157 @@
+//! The lines of a document as CSV, with one column for each of the customer's fields.
+//!
+//! Delimiter, decimal mark and dates are those that Excel expects in the document's language. The
+//! amounts of a credit note are negative, so that the rows of several files can be added up.
+
+use crate::{
+    Document, Field, Kind, Line,
+    locale::{Locale, decimal, percent},
+    text::{joined, plain, spreadsheet_text},
+};
+
+/// Without it, Excel does not read a file as UTF-8.
+const BYTE_ORDER_MARK: &str = "\u{feff}";
+
+pub fn write(document: &Document) -> Vec<u8> {
+    let locale = Locale::get(document.header.language);
+    let labels = field_labels(document);
+    let mut writer = csv::WriterBuilder::new()
+        .delimiter(locale.csv_delimiter)
+        .terminator(csv::Terminator::CRLF)
+        // A spreadsheet that splits at another delimiter must not find a formula inside a text.
+        .quote_style(csv::QuoteStyle::NonNumeric)
+        .from_writer(BYTE_ORDER_MARK.as_bytes().to_vec());
+    let rows = (1..)
+        .zip(&document.lines)
+        .map(|(position, line)| row(document, position, line, &labels));
+    for record in [headings(locale, &labels)].into_iter().chain(rows) {
+        writer
+            .write_record(record)
+            .expect("every row has the same length");
+    }
+    writer.into_inner().expect("a vector accepts every write")
+}
+
+/// In the order in which they first occur.
+fn field_labels(document: &Document) -> Vec<&str> {
+    let mut labels = Vec::new();
+    for field in document.lines.iter().flat_map(fields) {
+        if !labels.contains(&field.label.as_str()) {
+            labels.push(field.label.as_str());
+        }
+    }
+    labels
+}
+
+fn fields(line: &Line) -> impl Iterator<Item = &Field> {
+    line.item.ride.iter().flat_map(|ride| &ride.fields)
+}
+
+fn cell(text: &str) -> String {
+    spreadsheet_text(&plain(text)).into_owned()
+}
+
+fn headings(locale: &Locale, labels: &[&str]) -> Vec<String> {
+    let fixed = [
+        locale.number,
+        locale.position,
+        locale.cost_centre,
+        locale.cost_centre_name,
+        locale.description,
+        locale.vat_rate,
+        locale.net,
+        locale.vat,
+        locale.gross,
+        locale.currency,
+        locale.date,
+        locale.time,
+        locale.pickup,
+        locale.destination,
+        locale.passenger,
+        locale.trip,
+    ];
+    fixed.iter().chain(labels).map(|text| cell(text)).collect()
+}
+
+fn row(document: &Document, position: usize, line: &Line, labels: &[&str]) -> Vec<String> {
+    let header = &document.header;
+    let locale = Locale::get(header.language);
+    let item = &line.item;
+    let sign = match header.kind {
+        Kind::Invoice { .. } => 1,
+        Kind::CreditNote { .. } => -1,
+    };
+    let amount = |minor: i64| decimal(sign * minor, header.currency, locale.decimal_mark);
+    let mut cells = vec![
+        cell(&header.number),
+        position.to_string(),
+        cell(&item.cost_centre.code),
+        cell(&item.cost_centre.name),
+        cell(&locale.item_name(item)),
+        percent(item.tax_rate, locale.decimal_mark),
+        amount(line.net_minor),
+        amount(item.gross_minor - line.net_minor),
+        amount(item.gross_minor),
+        header.currency.to_string(),
+    ];
+    cells.extend(item.ride.as_ref().map_or_else(Default::default, |ride| {
+        [
+            ride.local_time.format(locale.csv_date_format).to_string(),
+            ride.local_time.format("%H:%M").to_string(),
+            cell(&ride.pickup),
+            cell(&ride.destination),
+            cell(&ride.passenger),
+            ride.trip.to_string(),
+        ]
+    }));
+    cells.extend(labels.iter().map(|label| {
+        let values = fields(line)
+            .filter(|field| field.label == *label)
+            .map(|field| &field.value);
+        cell(&joined(values, ", "))
+    }));
+    cells
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Language, samples};
+
+    fn rows(document: &Document) -> Vec<String> {
+        let text = String::from_utf8(write(document)).unwrap();
+        let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap();
+        text.split_terminator("\r\n")
+            .map(|row| row.replace('"', ""))
+            .collect()
+    }
+
+    #[test]
+    fn a_german_file_has_semicolons_decimal_commas_and_a_column_for_each_field() {
+        let mut document = samples::invoice();
+        document.header.language = Language::German;
+        let rows = rows(&document);
+        assert!(rows[0].ends_with(";Fahrgast;Auftrag;Order number"));
+        assert_eq!(
+            rows[2],
+            "EX-INV-2027-000001;2;4100;Dialysis;Fahrt;7;20,00;1,40;21,40;EUR;03.03.2027;08:05;\
+             1 Station Road;Example Clinic;;00000000-0000-7000-8000-000000000003;A-17"
+        );
+    }
+
+    #[test]
+    fn the_amounts_of_a_credit_note_are_negative() {
+        assert_eq!(
+            rows(&samples::credit_note())[1],
+            "EX-INV-2027-000002,1,,,Reduction,19,-4.20,-0.80,-5.00,EUR,,,,,,,"
+        );
+    }
+
+    #[test]
+    fn no_cell_is_a_formula() {
+        for document in samples::with_every_text("\n=1+1") {
+            let text = String::from_utf8(write(&document)).unwrap();
+            assert_eq!(text.matches('=').count(), text.matches("\"'=").count());
+        }
+    }
+}
