@@ -7,7 +7,8 @@ use anyhow::Context;
 use prost_types::FileDescriptorProto;
 
 /// The generated files of the services that tests of other services implement as fakes.
-const WITH_FAKES: [&str; 4] = [
+const WITH_FAKES: [&str; 5] = [
+    "hexcab.identity.v1.rs",
     "hexcab.location.v1.rs",
     "hexcab.trip.v1.rs",
     "hexcab.payment.v1.rs",

@@ -11,12 +11,14 @@ use hexcab_proto::{
     identity::v1::{
         api_key_service_server::ApiKeyServiceServer, audit_service_server::AuditServiceServer,
         contact_service_server::ContactServiceServer,
+        customer_service_server::CustomerServiceServer,
         directory_service_server::DirectoryServiceServer,
         driver_count_service_server::DriverCountServiceServer,
         driver_service_server::DriverServiceServer, fleet_service_server::FleetServiceServer,
         identity_service_server::IdentityServiceServer,
         operator_service_server::OperatorServiceServer,
-        passkey_service_server::PasskeyServiceServer, photo_service_server::PhotoServiceServer,
+        orderer_service_server::OrdererServiceServer, passkey_service_server::PasskeyServiceServer,
+        photo_service_server::PhotoServiceServer,
         position_key_service_server::PositionKeyServiceServer,
         privacy_service_server::PrivacyServiceServer,
         recovery_code_service_server::RecoveryCodeServiceServer,
@@ -34,11 +36,11 @@ use crate::{
     drivers::Drivers,
     grpc::{
         IdentityApi, api_keys::ApiKeyApi, audit::AuditApi, contacts::ContactApi,
-        directory::DirectoryApi, driver_counts::DriverCountApi, drivers::DriverApi,
-        fleets::FleetApi, operators::OperatorApi, passkeys::PasskeyApi, photos::PhotoApi,
-        position_keys::PositionKeyApi, privacy::PrivacyApi, recovery_codes::RecoveryCodeApi,
-        riders::RiderApi, sessions::SessionApi, shifts::ShiftApi, signing_keys::SigningKeyApi,
-        single_sign_on::SingleSignOnApi,
+        customers::CustomerApi, directory::DirectoryApi, driver_counts::DriverCountApi,
+        drivers::DriverApi, fleets::FleetApi, operators::OperatorApi, orderers::OrdererApi,
+        passkeys::PasskeyApi, photos::PhotoApi, position_keys::PositionKeyApi, privacy::PrivacyApi,
+        recovery_codes::RecoveryCodeApi, riders::RiderApi, sessions::SessionApi, shifts::ShiftApi,
+        signing_keys::SigningKeyApi, single_sign_on::SingleSignOnApi,
     },
     invitation_mail::InvitationMail,
     openid::Provider,
@@ -163,6 +165,11 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         hash_key: hash_key.clone(),
         notice: phone_notice,
     };
+    let orderers = OrdererApi {
+        store: store.clone(),
+        clock: clock.clone(),
+        hash_key: hash_key.clone(),
+    };
     let privacy = Privacy {
         store: store.clone(),
         clock: clock.clone(),
@@ -202,6 +209,11 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         store: store.clone(),
         clock: clock.clone(),
     }))
+    .add(CustomerServiceServer::new(CustomerApi {
+        store: store.clone(),
+        clock: clock.clone(),
+    }))
+    .add(OrdererServiceServer::new(orderers))
     .add(DirectoryServiceServer::new(DirectoryApi(store.clone())))
     .add(DriverCountServiceServer::new(DriverCountApi {
         store: store.clone(),

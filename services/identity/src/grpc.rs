@@ -4,11 +4,13 @@
 pub mod api_keys;
 pub mod audit;
 pub mod contacts;
+pub mod customers;
 pub mod directory;
 pub mod driver_counts;
 pub mod drivers;
 pub mod fleets;
 pub mod operators;
+pub mod orderers;
 pub mod passkeys;
 pub mod photos;
 pub mod position_keys;

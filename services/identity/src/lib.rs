@@ -11,6 +11,7 @@
 //!   access tokens
 //! - [`phones`]: changes phone numbers, and [`phone_notice`] tells the earlier number
 //! - [`drivers`]: the applications of drivers, and whether they may go online
+//! - [`grpc::customers`]: customers on account, and [`domain::order`]: what may be ordered for them
 //! - [`privacy`]: exports and erases what identity has about a person
 //! - [`operators`]: invites operators and signs them in; [`passwords`]: hashes their passwords
 //! - [`passkeys`]: signs operators in with a passkey, by the rules in [`webauthn`];

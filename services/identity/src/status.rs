@@ -1,5 +1,7 @@
 //! The errors of identity, and their gRPC statuses.
 
+mod customers;
+
 use std::time::Duration;
 
 use hexcab_chassis::{
@@ -11,6 +13,7 @@ use hexcab_phone::PhoneInvalid;
 use hexcab_proto::convert::FieldError;
 use tonic::{Code, Status};
 
+pub use self::customers::CustomerFailure;
 use crate::{
     domain::{
         email::EmailInvalid, fleet::FLEETS_MAX, limits::LimitReached, password::PasswordInvalid,

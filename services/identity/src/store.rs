@@ -11,6 +11,7 @@
 //!   their number
 //! - [`drivers`]: drivers with their vehicles and documents; [`fleets`]: the partner fleets to
 //!   which some belong
+//! - [`customers`]: who pays by invoice; `members`, `desks` and `vouchers`: who orders for them
 //! - [`photos`]: their photos, with the images
 //! - [`directory`]: the search for riders and drivers, and their names
 //! - [`driver_counts`]: how many drivers need a decision
@@ -32,11 +33,14 @@ pub mod api_keys;
 pub mod challenges;
 pub mod code_requests;
 pub mod codes;
+pub mod customers;
+mod desks;
 pub mod directory;
 pub mod driver_counts;
 pub mod drivers;
 pub mod fleets;
 mod installations;
+mod members;
 pub mod operator_links;
 pub mod operators;
 pub mod passkeys;
@@ -52,6 +56,7 @@ pub mod single_sign_on;
 pub mod tries;
 mod unused_numbers;
 mod vehicle_uses;
+mod vouchers;
 pub mod work;
 
 use std::{sync::Arc, time::Duration};

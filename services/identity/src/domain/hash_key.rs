@@ -41,6 +41,8 @@ pub enum Purpose {
     Nonce,
     /// The code verifier of a single sign-on (PKCE).
     CodeVerifier,
+    /// The key in the link of a customer's desk.
+    DeskKey,
 }
 
 /// The secret is missing or too short.
@@ -108,6 +110,7 @@ impl HashKey {
             Purpose::Nonce => 12,
             Purpose::CodeVerifier => 13,
             Purpose::Installation => 14,
+            Purpose::DeskKey => 15,
         };
         let mut hmac = self.0.clone();
         hmac.update(&[purpose]);

@@ -90,7 +90,7 @@ impl FleetService for FleetApi {
 }
 
 /// Parses a text on one line that may be empty.
-fn text(text: &str, field: &str, characters_max: usize) -> Result<String, FieldError> {
+pub(super) fn text(text: &str, field: &str, characters_max: usize) -> Result<String, FieldError> {
     let text = text.trim();
     if text.chars().count() > characters_max || text.contains(char::is_control) {
         let problem = format!("must be one line of at most {characters_max} characters");
@@ -100,7 +100,7 @@ fn text(text: &str, field: &str, characters_max: usize) -> Result<String, FieldE
 }
 
 /// Parses an optional field. An empty one is none.
-fn optional<T>(text: &str, field: &str) -> Result<Option<T>, FieldError>
+pub(super) fn optional<T>(text: &str, field: &str) -> Result<Option<T>, FieldError>
 where
     T: std::str::FromStr<Err: std::fmt::Display>,
 {

@@ -12,7 +12,7 @@ use super::{
     Store,
     codes::{self, Attempt},
     drivers::check_repeated,
-    invalid_row,
+    invalid_row, members,
     privacy::stored_account,
     sessions,
 };
@@ -188,6 +188,10 @@ pub(super) async fn change(
     {
         return Ok(PhoneChange::Taken);
     }
+    sqlx::query(members::DELETE_OF_ACCOUNT)
+        .bind(account.uuid())
+        .execute(&mut *connection)
+        .await?;
     sqlx::query("UPDATE accounts SET phone = $2 WHERE account_id = $1")
         .bind(account.uuid())
         .bind(number)

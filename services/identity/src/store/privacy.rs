@@ -13,7 +13,7 @@ use uuid::Uuid;
 use super::{
     Store,
     codes::{self, Attempt, PhoneOwner},
-    invalid_row,
+    invalid_row, members,
 };
 use crate::{
     domain::{
@@ -324,6 +324,7 @@ async fn delete_account(connection: &mut PgConnection, account: AccountId) -> Re
         "DELETE FROM exports WHERE account_id = $1",
         "DELETE FROM earlier_phones WHERE account_id = $1",
         "DELETE FROM installations WHERE account_id = $1",
+        members::DELETE_OF_ACCOUNT,
         "DELETE FROM accounts WHERE account_id = $1",
     ] {
         sqlx::query(statement)

@@ -1,0 +1,402 @@
+//! Members, desks and vouchers order at a customer's cost until they lose that right.
+
+use hexcab_chassis::client::Channel;
+use hexcab_proto::{
+    common::v1::{Billing, BillingField},
+    identity::v1::{
+        self as pb, AuthorizeOrderResponse, Member, Orderer, Voucher,
+        contact_service_client::ContactServiceClient, orderer_service_client::OrdererServiceClient,
+        privacy_service_client::PrivacyServiceClient,
+    },
+};
+use tonic::Status;
+
+use crate::{
+    customers::{CLINIC, clinic},
+    drivers::{OPERATOR, new_id},
+    test_service::{PHONE, TestService, refusal},
+};
+
+const EMAIL: &str = "ana@example.com";
+
+/// The service with two customers.
+struct Scene {
+    service: TestService,
+    customer: pb::Customer,
+    other: String,
+}
+
+impl Scene {
+    async fn start() -> Self {
+        let service = TestService::start().await;
+        let customer = service
+            .save_customer(&new_id(), clinic("Bay"))
+            .await
+            .unwrap();
+        let other = service
+            .save_customer(&new_id(), clinic("Other"))
+            .await
+            .unwrap()
+            .name;
+        Self {
+            service,
+            customer,
+            other,
+        }
+    }
+
+    fn client(&self) -> OrdererServiceClient<Channel> {
+        OrdererServiceClient::new(self.service.channel.clone())
+    }
+
+    async fn order(&self, orderer: &Orderer) -> Result<AuthorizeOrderResponse, Status> {
+        let request = pb::AuthorizeOrderRequest {
+            orderer: Some(orderer.clone()),
+            city: "sf".into(),
+            local_pickup_time: "2026-05-29T08:30".into(),
+            pickup: Some(CLINIC),
+            amount_minor: 2_000,
+            fields: patient(),
+            ..pb::AuthorizeOrderRequest::default()
+        };
+        Ok(self
+            .service
+            .customers()
+            .authorize_order(request)
+            .await?
+            .into_inner())
+    }
+
+    async fn cost_centre(&self, orderer: &Orderer) -> String {
+        self.order(orderer)
+            .await
+            .unwrap()
+            .billing
+            .unwrap()
+            .cost_centre
+    }
+
+    /// Saves members, each with a contact and a cost centre.
+    async fn save_members(&self, members: &[[&str; 2]]) -> Result<(), Status> {
+        let member = |[contact, cost_centre]: &[&str; 2]| Member {
+            contact: (*contact).to_owned(),
+            cost_centre: (*cost_centre).to_owned(),
+            ..Member::default()
+        };
+        let request = pb::SaveMembersRequest {
+            request_id: new_id(),
+            customer: self.customer.name.clone(),
+            members: members.iter().map(member).collect(),
+        };
+        self.client().save_members(request).await.map(drop)
+    }
+
+    async fn members(&self) -> Vec<Member> {
+        let request = pb::ListMembersRequest {
+            customer: self.customer.name.clone(),
+            ..pb::ListMembersRequest::default()
+        };
+        self.client()
+            .list_members(request)
+            .await
+            .unwrap()
+            .into_inner()
+            .members
+    }
+
+    async fn sign_in(&mut self, phone: &str) -> Orderer {
+        Orderer {
+            customer: self.customer.name.clone(),
+            rider: self.service.sign_in(phone).await.account,
+            ..Orderer::default()
+        }
+    }
+
+    async fn create_voucher(&self, id: &str, voucher: Voucher) -> Result<Voucher, Status> {
+        let request = pb::CreateVoucherRequest {
+            request_id: id.to_owned(),
+            customer: self.customer.name.clone(),
+            voucher: Some(voucher),
+        };
+        Ok(self
+            .client()
+            .create_voucher(request)
+            .await?
+            .into_inner()
+            .voucher
+            .unwrap())
+    }
+}
+
+fn patient() -> Vec<BillingField> {
+    vec![BillingField {
+        label: "Patient".into(),
+        value: "P-7".into(),
+    }]
+}
+
+#[tokio::test]
+async fn a_member_is_known_by_their_phone_or_their_confirmed_address() {
+    let mut scene = Scene::start().await;
+    let ana = scene.sign_in(PHONE).await;
+    assert_eq!(refusal(scene.order(&ana).await).0, "CUSTOMER_NOT_FOUND");
+    for invalid in [
+        &[[PHONE, "C"]][..],
+        &[["555", ""]],
+        &[[PHONE, "A"], ["+1 415 555 0100", "B"]],
+    ] {
+        assert_eq!(
+            refusal(scene.save_members(invalid).await).0,
+            "FIELD_INVALID"
+        );
+    }
+    scene
+        .save_members(&[[PHONE, "B"], [" Ana@Example.com", "B"]])
+        .await
+        .unwrap();
+    scene
+        .save_members(&[["+1 415 555 0100", "A"]])
+        .await
+        .unwrap();
+    let authorized = scene.order(&ana).await.unwrap();
+    let expected = Billing {
+        customer: ana.customer.clone(),
+        cost_centre: "A".into(),
+        fields: patient(),
+        ..Billing::default()
+    };
+    assert_eq!(authorized.billing, Some(expected));
+    assert_eq!(authorized.credit_limit_minor, Some(90_000));
+    assert_eq!(
+        authorized.payer.unwrap().price_terms,
+        scene.customer.price_terms
+    );
+    let elsewhere = Orderer {
+        customer: scene.other.clone(),
+        ..ana.clone()
+    };
+    assert_eq!(
+        refusal(scene.order(&elsewhere).await).0,
+        "CUSTOMER_NOT_FOUND"
+    );
+
+    let ana = Orderer {
+        confirmed_email: EMAIL.into(),
+        ..ana
+    };
+    assert_eq!(scene.cost_centre(&ana).await, "A");
+    let request = pb::ListMembershipsRequest {
+        rider: ana.rider.clone(),
+        confirmed_email: EMAIL.into(),
+    };
+    let listed = scene
+        .service
+        .customers()
+        .list_memberships(request)
+        .await
+        .unwrap();
+    let by_phone = listed.into_inner().memberships.remove(0).member.unwrap();
+    assert_eq!(by_phone.contact, PHONE);
+    for (customer, cost_centre) in [(&scene.other, "A"), (&scene.customer.name, "B")] {
+        let request = pb::RemoveMemberRequest {
+            request_id: new_id(),
+            customer: customer.clone(),
+            member: by_phone.name.clone(),
+        };
+        scene.client().remove_member(request).await.unwrap();
+        assert_eq!(scene.cost_centre(&ana).await, cost_centre);
+    }
+
+    let blocked = pb::Customer {
+        is_blocked: true,
+        ..scene.customer.clone()
+    };
+    scene
+        .service
+        .save_customer(&new_id(), blocked)
+        .await
+        .unwrap();
+    let request = pb::FindPayerRequest { orderer: Some(ana) };
+    let found = scene.service.customers().find_payer(request).await;
+    assert_eq!(refusal(found).0, "CUSTOMER_BLOCKED");
+}
+
+#[tokio::test]
+async fn the_next_owner_of_a_number_is_no_member() {
+    let mut scene = Scene::start().await;
+    let phones = [PHONE, "+14155550101", "+14155550102"];
+    scene
+        .save_members(&phones.map(|phone| [phone, "A"]))
+        .await
+        .unwrap();
+    let erased = scene.sign_in(phones[0]).await;
+    let moved = scene.sign_in(phones[1]).await;
+    let erase = pb::EraseAccountRequest {
+        request_id: new_id(),
+        account: erased.rider,
+        operator: OPERATOR.to_owned(),
+        ..pb::EraseAccountRequest::default()
+    };
+    let channel = scene.service.channel.clone();
+    PrivacyServiceClient::new(channel.clone())
+        .erase_account(erase)
+        .await
+        .unwrap();
+    let change = pb::ChangePhoneRequest {
+        request_id: new_id(),
+        account: moved.rider.clone(),
+        phone: phones[2].to_owned(),
+        operator: OPERATOR.to_owned(),
+        ..pb::ChangePhoneRequest::default()
+    };
+    ContactServiceClient::new(channel)
+        .change_phone(change)
+        .await
+        .unwrap();
+    let left = scene.members().await;
+    assert_eq!((left.len(), &*left[0].contact), (1, phones[2]));
+
+    // The number counts only if the house has set it, and not a partner fleet.
+    scene.order(&moved).await.unwrap();
+    let pg = scene.service.db.connect().await;
+    let by_fleet = sqlx::query("UPDATE accounts SET fleet_phone_time = now()");
+    by_fleet.execute(pg.pool()).await.unwrap();
+    assert_eq!(refusal(scene.order(&moved).await).0, "CUSTOMER_NOT_FOUND");
+}
+
+#[tokio::test]
+async fn a_desk_orders_with_its_key_until_it_is_removed() {
+    let scene = Scene::start().await;
+    let request = pb::CreateDeskRequest {
+        request_id: new_id(),
+        customer: scene.customer.name.clone(),
+        desk: Some(pb::Desk {
+            title: "Reception".into(),
+            cost_centre: "B".into(),
+            ..pb::Desk::default()
+        }),
+    };
+    let create = async || {
+        Ok::<_, Status>(
+            scene
+                .client()
+                .create_desk(request.clone())
+                .await?
+                .into_inner(),
+        )
+    };
+    let created = create().await.unwrap();
+    assert_eq!(create().await.unwrap(), created);
+    let desk = created.desk.unwrap();
+    let customer = scene.customer.name.clone();
+    let listed = scene
+        .client()
+        .list_desks(pb::ListDesksRequest { customer })
+        .await;
+    assert_eq!(
+        listed.unwrap().into_inner().desks,
+        std::slice::from_ref(&desk)
+    );
+    let orderer = Orderer {
+        desk_key: created.key,
+        ..Orderer::default()
+    };
+    let billing = scene.order(&orderer).await.unwrap().billing.unwrap();
+    assert_eq!((&billing.desk, &*billing.cost_centre), (&desk.name, "B"));
+    let for_other = Orderer {
+        customer: scene.other.clone(),
+        ..orderer.clone()
+    };
+    assert_eq!(refusal(scene.order(&for_other).await).0, "DESK_NOT_FOUND");
+
+    let remove = pb::RemoveDeskRequest {
+        request_id: new_id(),
+        customer: scene.customer.name.clone(),
+        desk: desk.name,
+    };
+    scene.client().remove_desk(remove).await.unwrap();
+    assert_eq!(refusal(create().await).0, "DESK_NOT_FOUND");
+    assert_eq!(refusal(scene.order(&orderer).await).0, "DESK_NOT_FOUND");
+}
+
+#[tokio::test]
+async fn a_voucher_has_a_limit_and_its_code_is_free_when_it_has_ended() {
+    let scene = Scene::start().await;
+    let party = Voucher {
+        title: "Party".into(),
+        code: "gala-2026".into(),
+        cost_centre: "B".into(),
+        max_uses: 40,
+        budget_minor: 50_000,
+        first_date: "2026-05-29".into(),
+        last_date: "2026-05-30".into(),
+        ..Voucher::default()
+    };
+    let id = new_id();
+    let created = scene.create_voucher(&id, party.clone()).await.unwrap();
+    assert_eq!(
+        scene.create_voucher(&id, party.clone()).await.unwrap(),
+        created
+    );
+    type Case = (fn(&mut Voucher), &'static str);
+    let cases: [Case; 5] = [
+        (|it| it.code = "GALA 2026".into(), "VOUCHER_CODE_TAKEN"),
+        (|it| it.cost_centre.clear(), "FIELD_INVALID"),
+        (
+            |it| (it.max_uses, it.budget_minor) = (0, 0),
+            "FIELD_INVALID",
+        ),
+        (|it| it.last_date = "2026-05-28".into(), "FIELD_INVALID"),
+        (|it| it.first_date = "-99999-1-1".into(), "FIELD_INVALID"),
+    ];
+    for (change, reason) in cases {
+        let mut invalid = party.clone();
+        change(&mut invalid);
+        assert_eq!(
+            refusal(scene.create_voucher(&new_id(), invalid).await).0,
+            reason
+        );
+    }
+    let guest = Orderer {
+        voucher_code: "Gala2026".into(),
+        ..Orderer::default()
+    };
+    let authorized = scene.order(&guest).await.unwrap();
+    assert_eq!(
+        (authorized.voucher_max_uses, authorized.voucher_budget_minor),
+        (40, 50_000)
+    );
+    assert_eq!(authorized.billing.unwrap().voucher, created.name);
+
+    for (customer, is_found) in [
+        (&scene.other, false),
+        (&scene.customer.name, true),
+        (&scene.customer.name, true),
+    ] {
+        let request = pb::EndVoucherRequest {
+            request_id: new_id(),
+            customer: customer.clone(),
+            voucher: created.name.clone(),
+        };
+        assert_eq!(scene.client().end_voucher(request).await.is_ok(), is_found);
+        assert_eq!(scene.order(&guest).await.is_err(), is_found);
+    }
+    scene.service.pass(1);
+    scene.create_voucher(&new_id(), party).await.unwrap();
+    let request = pb::ListVouchersRequest {
+        customer: scene.customer.name.clone(),
+        ..pb::ListVouchersRequest::default()
+    };
+    let listed = scene
+        .client()
+        .list_vouchers(request)
+        .await
+        .unwrap()
+        .into_inner();
+    let ended: Vec<bool> = listed
+        .vouchers
+        .iter()
+        .map(|one| one.end_time.is_some())
+        .collect();
+    assert_eq!(ended, [false, true]);
+}
