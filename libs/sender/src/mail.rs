@@ -1,5 +1,5 @@
 //! Sends e-mail through an SMTP server. A message has a text, and can have the same content as
-//! HTML.
+//! HTML, and attached files.
 
 use std::{path::PathBuf, time::Duration};
 
@@ -8,7 +8,7 @@ use hexcab_chassis::Secret;
 use lettre::{
     Message,
     message::{
-        Body, Mailbox, MultiPart,
+        Attachment, Body, Mailbox, MultiPart, SinglePart,
         header::{ContentTransferEncoding, ContentType, HeaderName, HeaderValue},
     },
     transport::smtp::{
@@ -90,6 +90,14 @@ pub struct Mail<'a> {
     pub html: Option<String>,
 }
 
+/// A file that is attached to a message.
+pub struct MailFile {
+    pub name: String,
+    /// Such as `application/pdf`.
+    pub media_type: String,
+    pub content: Vec<u8>,
+}
+
 /// How connections are encrypted.
 enum Encryption {
     Immediate(TlsParameters),
@@ -150,7 +158,19 @@ impl Mailer {
     /// # Errors
     /// If it was not sent, or if this is unknown.
     pub async fn send(&self, mail: Mail<'_>) -> Result<(), SendError> {
-        let message = self.message(mail)?;
+        self.send_with_files(mail, &[]).await
+    }
+
+    /// Sends a message with attached files.
+    ///
+    /// # Errors
+    /// If it was not sent, or if this is unknown.
+    pub async fn send_with_files(
+        &self,
+        mail: Mail<'_>,
+        files: &[MailFile],
+    ) -> Result<(), SendError> {
+        let message = self.message(mail, files)?;
         let late = Instant::now() + self.timeout;
         let server = format!("{}:{}", self.host, self.port);
         let connected = timeout_at(late, self.connect()).await;
@@ -199,7 +219,7 @@ impl Mailer {
         Ok(connection)
     }
 
-    fn message(&self, mail: Mail<'_>) -> Result<Message, SendError> {
+    fn message(&self, mail: Mail<'_>, files: &[MailFile]) -> Result<Message, SendError> {
         let invalid = |error: &dyn std::fmt::Display| {
             SendError::Refused(format!("the message is invalid: {error}"))
         };
@@ -215,6 +235,25 @@ impl Mailer {
             ));
         if let Some(subject) = mail.subject {
             message = message.subject(subject);
+        }
+        if !files.is_empty() {
+            let mut parts = match mail.html {
+                Some(html) => {
+                    MultiPart::mixed().multipart(MultiPart::alternative_plain_html(mail.text, html))
+                }
+                None => MultiPart::mixed().singlepart(SinglePart::plain(mail.text)),
+            };
+            for file in files {
+                let media_type =
+                    ContentType::parse(&file.media_type).map_err(|error| invalid(&error))?;
+                // In any other encoding, a server may change the line breaks of a file.
+                let content =
+                    Body::new_with_encoding(file.content.clone(), ContentTransferEncoding::Base64)
+                        .map_err(|_| invalid(&"a file cannot be encoded"))?;
+                parts =
+                    parts.singlepart(Attachment::new(file.name.clone()).body(content, media_type));
+            }
+            return message.multipart(parts).map_err(|error| invalid(&error));
         }
         let message = match mail.html {
             Some(html) => message.multipart(MultiPart::alternative_plain_html(mail.text, html)),

@@ -1,6 +1,6 @@
 //! Starts the notification service and connects its parts.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use anyhow::Context as _;
 use futures::future::BoxFuture;
@@ -32,6 +32,7 @@ use crate::{
         alerts::AlertApi, conversations::ConversationApi, devices::DeviceApi, messages::MessageApi,
         preferences::PreferenceApi, webhooks::WebhookApi,
     },
+    invoices::InvoiceSender,
     keys::Keys,
     notices::configured::Notices,
     outgoing::Outgoing,
@@ -94,6 +95,7 @@ async fn assemble(config: Config, city: Clock, clock: Clock) -> anyhow::Result<A
     let deliveries = Arc::new(Notify::new());
     let texts = Arc::new(Notify::new());
     let emails = Arc::new(Notify::new());
+    let invoices = Arc::new(Notify::new());
     let wake_ups = WakeUps::default();
     let reach = Reach {
         has_sms: notices.text_sender.is_some(),
@@ -186,6 +188,7 @@ async fn assemble(config: Config, city: Clock, clock: Clock) -> anyhow::Result<A
         deliveries: deliveries.clone(),
         texts: texts.clone(),
         emails: emails.clone(),
+        invoices: invoices.clone(),
     });
     let overdue = Arc::clone(&handler).record_overdue(shutdown.clone());
     tasks.spawn("early events", overdue);
@@ -211,6 +214,21 @@ async fn assemble(config: Config, city: Clock, clock: Clock) -> anyhow::Result<A
         timeout: config.requests.timeout(),
     };
     tasks.spawn("webhooks", sender.run(shutdown.clone()));
+    if let Some(mailer) = notices.mailer.clone() {
+        let sender = InvoiceSender {
+            store: store.clone(),
+            clock: clock.clone(),
+            mailer,
+            invoices: peers::invoices(&config)?,
+            texts: notices.texts.clone(),
+            public_url: config.public_url.trim_end_matches('/').to_owned(),
+            // An attempt makes two calls to payment. The third share is for the database.
+            lease: 3 * peers::invoice_timeout(&config)
+                + Duration::from_millis(config.mail.timeout_ms),
+            wake: invoices,
+        };
+        tasks.spawn("invoices", sender.run(tasks.shutdown()));
+    }
     notices.spawn(&tasks, &not_reached, texts, emails);
     let cleanup = Cleanup {
         store,

@@ -39,7 +39,7 @@ pub struct Config {
     /// The provider of masked calls between riders and drivers. Without it, they can call each
     /// other only where the city shows real numbers.
     pub calls: VoiceConfig,
-    /// The server for e-mail with receipts. Without it, none are sent.
+    /// The server for e-mail with receipts and invoices. Without it, none are sent.
     pub mail: MailConfig,
     /// The cities whose texts are used: names of built-in cities, or folders. Events of other
     /// cities have the built-in texts.
@@ -90,7 +90,7 @@ impl Default for Config {
 pub struct PeersConfig {
     /// Identity, which knows phone numbers. Needed for text messages and calls.
     pub identity: String,
-    /// Payment, which has the receipts. Needed for e-mail.
+    /// Payment, which has the receipts and invoices. Needed for e-mail.
     pub payment: String,
     /// Trip, which has the links to follow a ride. Without it, text messages have no link, drivers
     /// without the app get no offers, rides are not watched, and there are no conversations.

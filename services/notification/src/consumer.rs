@@ -10,6 +10,7 @@ use hexcab_pg::PgError;
 use hexcab_proto::{
     convert::{name, timestamp},
     identity::v1::{IdentityEvent, identity_event::Event as AccountEvent},
+    payment::v1::InvoiceMailRequested,
 };
 use hexcab_telemetry::metrics::{Counter, KeyValue};
 use hexcab_types::Named as _;
@@ -53,6 +54,8 @@ pub struct TripEvents {
     pub texts: Arc<Notify>,
     /// Wakes the sender of e-mails.
     pub emails: Arc<Notify>,
+    /// Wakes the sender of invoices.
+    pub invoices: Arc<Notify>,
 }
 
 #[async_trait]
@@ -118,6 +121,27 @@ impl TripEvents {
             self.texts.notify_one();
             self.emails.notify_one();
         }
+        Ok(())
+    }
+
+    async fn add_invoice_mail(
+        &self,
+        event: &Incoming,
+        request: &InvoiceMailRequested,
+    ) -> Result<(), Failure> {
+        if !self.store.sends_mail() {
+            let number = request.invoice.as_ref().map(|invoice| &*invoice.number);
+            tracing::warn!(
+                invoice.number = number,
+                "an invoice or reminder is not sent, because mail.url or public_url is not set"
+            );
+            return Ok(());
+        }
+        let added = self
+            .store
+            .add_invoice_mail(event, request, self.clock.now());
+        added.await.map_err(dependency)?;
+        self.invoices.notify_one();
         Ok(())
     }
 

@@ -14,6 +14,7 @@
 //!   they try again
 //! - [`notices`]: sends text messages and e-mails, with the [`texts`] of the city; [`peers`]: other
 //!   services that it asks
+//! - [`invoices`]: sends invoices and reminders to customers by e-mail
 //! - [`calls`]: connects riders and drivers by phone
 //! - [`alerts`]: alerts operators about the safety of riders and drivers
 //! - [`text_drivers`]: drivers without the app, who get their offers as text messages
@@ -35,6 +36,7 @@ pub mod consumer;
 pub mod domain;
 pub mod events;
 pub mod grpc;
+pub mod invoices;
 pub mod keys;
 pub mod notices;
 pub mod outgoing;

@@ -1,5 +1,7 @@
 //! Clients for the services that know what text messages and e-mails need.
 
+use std::time::Duration;
+
 use anyhow::ensure;
 use hexcab_chassis::client::{Channel, ClientConfig, channel};
 use hexcab_proto::{
@@ -7,12 +9,20 @@ use hexcab_proto::{
         contact_service_client::ContactServiceClient, driver_service_client::DriverServiceClient,
     },
     location::v1::location_service_client::LocationServiceClient,
-    payment::v1::receipt_service_client::ReceiptServiceClient,
+    payment::v1::{
+        invoice_service_client::InvoiceServiceClient, receipt_service_client::ReceiptServiceClient,
+    },
     trip::v1::{link_service_client::LinkServiceClient, trip_service_client::TripServiceClient},
 };
 
 use crate::config::Config;
 
+/// The shortest time limit for a file of an invoice. Payment makes it when it is asked for it.
+const INVOICE_TIMEOUT_MIN: Duration = Duration::from_secs(30);
+/// The largest file of an invoice. Few servers for e-mail accept more.
+const INVOICE_FILE_MAX_BYTES: usize = 25 << 20;
+
+pub type Invoices = InvoiceServiceClient<Channel>;
 pub type Trips = TripServiceClient<Channel>;
 pub type Links = LinkServiceClient<Channel>;
 
@@ -60,6 +70,21 @@ pub fn receipts(config: &Config) -> anyhow::Result<Receipts> {
     );
     let channel = channel(endpoint, &client(config))?;
     Ok(ReceiptServiceClient::new(channel))
+}
+
+/// Creates the client for invoices. It connects with the first call.
+///
+/// # Errors
+/// If the address is invalid.
+pub fn invoices(config: &Config) -> anyhow::Result<Invoices> {
+    let patient = client(config).with_timeout(invoice_timeout(config));
+    let channel = channel(&config.peers.payment, &patient)?;
+    Ok(InvoiceServiceClient::new(channel).max_decoding_message_size(INVOICE_FILE_MAX_BYTES))
+}
+
+/// The time limit of a call of [`invoices`].
+pub fn invoice_timeout(config: &Config) -> Duration {
+    Duration::from_millis(config.peers_timeout_ms).max(INVOICE_TIMEOUT_MIN)
 }
 
 /// Creates the client for links, if the trip service is configured. It connects with the first

@@ -9,6 +9,7 @@
 //! - [`devices`]: users' devices; [`pushes`]: notifications that wait to be sent to them
 //! - [`preferences`]: what users have chosen; [`notices`]: text messages and e-mails that wait to
 //!   be sent
+//! - [`invoice_mails`]: invoices and reminders that wait to be sent to customers
 //! - [`alerts`]: alerts for operators; [`alert_notices`]: messages about them that wait to be sent
 //! - [`webhooks`]: webhooks; [`deliveries`]: the events on their way to them
 //!
@@ -21,6 +22,7 @@ pub mod calls;
 pub mod deliveries;
 pub mod devices;
 pub mod early_events;
+pub mod invoice_mails;
 pub mod lines;
 pub mod messages;
 pub mod notices;

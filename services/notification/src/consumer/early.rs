@@ -4,7 +4,7 @@
 use std::{collections::HashSet, sync::Arc, time::Duration};
 
 use hexcab_bus::{Failure, Incoming};
-use hexcab_proto::payment::v1::PaymentEvent;
+use hexcab_proto::payment::v1::{PaymentEvent, payment_event::Event};
 use prost::Message as _;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
@@ -25,6 +25,10 @@ impl TripEvents {
         let mut all = Vec::with_capacity(events.len());
         for event in events {
             let payment: PaymentEvent = event.decode()?;
+            if let Some(Event::InvoiceMailRequested(request)) = &payment.event {
+                self.add_invoice_mail(event, request).await?;
+                continue;
+            }
             let news = payments::read(&payment, &self.city, &self.clock).map_err(poison)?;
             let trip_event = payments::trip_event(&payment).map_err(poison)?;
             all.extend(news.map(|news| PaymentNews {

@@ -15,6 +15,11 @@ text_enum! {
         CreditNoteIssued = "CREDIT_NOTE_ISSUED",
         /// A debit note for a refund that the rider's bank returned.
         DebitNoteIssued = "DEBIT_NOTE_ISSUED",
+        InvoiceIssued = "INVOICE_ISSUED",
+        /// A credit note for an invoice.
+        InvoiceCorrected = "INVOICE_CORRECTED",
+        Reminder = "REMINDER",
+        LastReminder = "LAST_REMINDER",
     }
 }
 
@@ -66,6 +71,16 @@ const RIDER_VALUES: &[&str] = &[
     "text",
 ];
 const DRIVER_VALUES: &[&str] = &[LINK, "text"];
+const INVOICE_VALUES: &[&str] = &[
+    "number",
+    "company",
+    "company_email",
+    "iban",
+    "total",
+    "open",
+    "due_date",
+    LINK,
+];
 /// The placeholders of messages about an SOS.
 const ALERT_VALUES: &[&str] = &["phone", "car", "position", LINK];
 
@@ -117,10 +132,19 @@ pub fn slots() -> Vec<TextSlot> {
                 &["number", "company", LINES, LINK],
                 &[LINK],
             ),
+            MailKind::InvoiceIssued
+            | MailKind::InvoiceCorrected
+            | MailKind::Reminder
+            | MailKind::LastReminder => (&["number", "company"], INVOICE_VALUES, &[LINK]),
         };
         let name = kind.as_str();
         // Files that are older than this e-mail do not have it.
-        let is_optional = kind == MailKind::DebitNoteIssued;
+        let is_optional = ![
+            MailKind::ConfirmEmail,
+            MailKind::ReceiptIssued,
+            MailKind::CreditNoteIssued,
+        ]
+        .contains(&kind);
         slots.push(TextSlot {
             is_optional,
             ..slot(format!("mail.{name}.subject"), subject, &[])

@@ -129,6 +129,8 @@ fn message(
         | Event::RaiseDeclined(_)
         | Event::CashCollected(_)
         | Event::TerminalCollected(_)
+        | Event::Billed(_)
+        | Event::InvoiceMailRequested(_)
         | Event::DebtIncurred(_)
         | Event::RestCharged(_)
         | Event::RefundFailed(_)

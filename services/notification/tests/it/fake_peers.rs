@@ -1,5 +1,5 @@
-//! Stands for identity, which knows phone numbers, for payment, which has receipts, and for trip
-//! and location, which know rides and where their cars are.
+//! Stands for identity, which knows phone numbers, for payment, which has receipts and invoices,
+//! and for trip and location, which know rides and where their cars are.
 
 use std::{collections::HashMap, sync::Arc};
 
@@ -16,7 +16,10 @@ use hexcab_proto::{
         location_service_server::{LocationService, LocationServiceServer},
     },
     payment::v1::{
-        GetReceiptRequest, GetReceiptResponse, Receipt, ReceiptCompany, ReceiptKind, ReceiptLine,
+        GetInvoiceFileRequest, GetInvoiceFileResponse, GetInvoiceRequest, GetInvoiceResponse,
+        GetReceiptRequest, GetReceiptResponse, Invoice, InvoiceFormat, Receipt, ReceiptCompany,
+        ReceiptKind, ReceiptLine,
+        invoice_service_server::{InvoiceService, InvoiceServiceServer},
         receipt_service_server::{ReceiptService, ReceiptServiceServer},
     },
     trip::v1::{
@@ -35,6 +38,8 @@ use tonic::{Code, Request, Response, Status, transport::Server};
 
 pub const PHONE: &str = "+14155550100";
 pub const RECEIPT: &str = "receipts/7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e6f";
+/// The content of every file of an invoice. Its line break must survive an e-mail.
+pub const INVOICE_FILE: &[u8] = b"an\ninvoice";
 
 /// What the services know. An account has [`PHONE`], unless it is in `phones`.
 #[derive(Debug, Default)]
@@ -50,6 +55,10 @@ pub struct Known {
     /// The drivers without the app.
     pub text_drivers: Vec<String>,
     pub offers_ended: bool,
+    /// What is open of every invoice.
+    pub open_minor: i64,
+    /// Whether the company has not set what an electronic invoice needs.
+    pub lacks_xml: bool,
 }
 
 #[derive(Clone, Default)]
@@ -214,6 +223,38 @@ impl ReceiptService for FakePeers {
     }
 }
 
+#[tonic::async_trait]
+impl InvoiceService for FakePeers {
+    async fn get_invoice(
+        &self,
+        _: Request<GetInvoiceRequest>,
+    ) -> Result<Response<GetInvoiceResponse>, Status> {
+        let invoice = Invoice {
+            open: Some(usd(self.0.lock().open_minor)),
+            ..Invoice::default()
+        };
+        Ok(Response::new(GetInvoiceResponse {
+            invoice: Some(invoice),
+        }))
+    }
+
+    async fn get_invoice_file(
+        &self,
+        request: Request<GetInvoiceFileRequest>,
+    ) -> Result<Response<GetInvoiceFileResponse>, Status> {
+        let is_xml = request.get_ref().format() == InvoiceFormat::Xml;
+        if is_xml && self.0.lock().lacks_xml {
+            return Err(Status::failed_precondition("the company has no country"));
+        }
+        let ending = if is_xml { "xml" } else { "pdf" };
+        Ok(Response::new(GetInvoiceFileResponse {
+            content: INVOICE_FILE.to_vec(),
+            content_type: format!("application/{ending}"),
+            file_name: format!("invoice.{ending}"),
+        }))
+    }
+}
+
 pub fn usd(amount_minor: i64) -> Money {
     Money {
         currency_code: "USD".to_owned(),
@@ -238,6 +279,7 @@ pub async fn start_with(tasks: &Tasks, known: Arc<Mutex<Known>>) -> String {
     let serving = Server::builder()
         .add_service(ContactServiceServer::new(peers.clone()))
         .add_service(ReceiptServiceServer::new(peers.clone()))
+        .add_service(InvoiceServiceServer::new(peers.clone()))
         .add_service(TripServiceServer::new(peers.clone()))
         .add_service(LocationServiceServer::new(peers.clone()))
         .add_service(LinkServiceServer::new(peers))

@@ -8,6 +8,7 @@ mod conversations;
 mod early_events;
 mod fake_peers;
 mod guards;
+mod invoices;
 mod messages;
 mod operator_messages;
 mod outdated_texts;

@@ -191,6 +191,17 @@ impl TestService {
             .await;
     }
 
+    /// Publishes an event of payment that is about no trip.
+    pub async fn publish_payment_as(&self, id: EventId, event: payment_event::Event) {
+        let event = PaymentEvent {
+            event: Some(event),
+            ..PaymentEvent::default()
+        };
+        let kind = "hexcab.payment.v1.PaymentEvent".to_owned();
+        let event = self.outgoing(topic::PAYMENT, kind, "invoices/1", event.encode_to_vec());
+        self.producer.publish_as(id, event).await.unwrap();
+    }
+
     /// Offers a trip to its driver for 15 seconds.
     pub async fn offer(&self, ride: &Ride) {
         let expires_at = self.clock.now() + Duration::from_secs(15);
