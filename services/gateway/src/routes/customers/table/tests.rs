@@ -1,0 +1,97 @@
+//! A file changes what its cells change, and its mistakes name their line.
+
+use hexcab_proto::identity::v1::{CustomerField, PostalAddress};
+
+use super::*;
+
+fn known() -> [Customer; 1] {
+    [Customer {
+        name: "customers/1".into(),
+        number: 10_001,
+        city: "sf".into(),
+        title: "=Müller; \"Bay\", Inc.".into(),
+        address: Some(PostalAddress {
+            post_code: "01067".into(),
+            ..PostalAddress::default()
+        }),
+        payment_days: 30,
+        invoice_period: InvoicePeriod::ByRide.into(),
+        credit_limit_minor: Some(0),
+        cost_centres: vec![CostCentre {
+            code: "A".into(),
+            title: "Ward 1|2".into(),
+        }],
+        fields: vec![CustomerField::default()],
+        version: 3,
+        ..Customer::default()
+    }]
+}
+
+#[test]
+fn an_exported_file_has_no_formula_and_changes_nothing() {
+    for separator in [',', ';'] {
+        let file = write(&known(), separator);
+        assert!(file.contains("\"'=Müller; \"\"Bay\"\", Inc.\""), "{file}");
+        let changes = read(&file, "", &known()).unwrap();
+        assert_eq!(
+            (changes.unchanged, changes.customers, changes.mistakes),
+            (1, vec![], vec![])
+        );
+    }
+}
+
+#[test]
+fn a_row_keeps_what_has_no_column() {
+    let file = "Number;title;cost_centres;is_blocked\n10001;Bay;A=Ward | B;ja\n;;;\n;School;;\n";
+    let changes = read(file, "la", &known()).unwrap();
+    let [(2, changed), (4, new)] = &changes.customers[..] else {
+        panic!("{changes:?}");
+    };
+    let [stored] = known();
+    let expected = Customer {
+        title: "Bay".into(),
+        cost_centres: cost_centres("A=Ward|B"),
+        is_blocked: true,
+        ..stored
+    };
+    assert_eq!(changed, &expected);
+    assert_eq!(changed.cost_centres[1].code, "B");
+    assert_eq!(
+        (&*new.name, &*new.city, new.payment_days),
+        ("", "la", PAYMENT_DAYS)
+    );
+}
+
+#[test]
+fn a_row_without_a_number_is_the_customer_with_its_title_in_its_city() {
+    let mut known = known().to_vec();
+    known[0].title = "Bay".into();
+    let file = "city,title,payment_days\nsf,Bay,30\nla,Bay,30\n";
+    let changes = read(file, "", &known).unwrap();
+    assert_eq!((changes.unchanged, changes.customers.len()), (1, 1));
+    known.extend_from_within(..);
+    let ambiguous = read(file, "", &known).unwrap().mistakes;
+    assert_eq!(ambiguous[0].column.as_deref(), Some("number"));
+}
+
+#[test]
+fn a_mistake_names_its_line_and_column() {
+    let file = "title,credit_limit_minor,invoice_period\nA,1.000,\nB,,daily\nC,,\nc,,\nD,1,2,3\n";
+    let mistakes = read(file, "sf", &[]).unwrap().mistakes;
+    let places: Vec<_> = mistakes
+        .iter()
+        .map(|one| (one.line, one.column.as_deref()))
+        .collect();
+    let expected = [
+        (2, Some("credit_limit_minor")),
+        (3, Some("invoice_period")),
+        (5, None),
+        (6, None),
+    ];
+    assert_eq!(places, expected);
+    for names in ["", "title,titel", "title,title"] {
+        assert!(read(names, "sf", &[]).is_err(), "{names}");
+    }
+    assert_eq!(column_of("cost_centres[2].title").unwrap(), "cost_centres");
+    assert_eq!(column_of("address.town").unwrap(), "town");
+}
