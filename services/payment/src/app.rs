@@ -12,9 +12,11 @@ use hexcab_pg::{Pg, PgConfig};
 use hexcab_proto::{
     FILE_DESCRIPTOR_SET,
     payment::v1::{
+        books_service_server::BooksServiceServer,
         commission_service_server::CommissionServiceServer,
         compensation_service_server::CompensationServiceServer,
-        debt_service_server::DebtServiceServer,
+        credit_service_server::CreditServiceServer, debt_service_server::DebtServiceServer,
+        invoice_service_server::InvoiceServiceServer,
         payment_method_service_server::PaymentMethodServiceServer,
         payment_service_server::PaymentServiceServer, receipt_service_server::ReceiptServiceServer,
         reconciliation_service_server::ReconciliationServiceServer,
@@ -28,13 +30,16 @@ use crate::{
     config::Config,
     consumer::TripListener,
     grpc::{
-        Payments, checkout::RiderPayments, commissions::Commissions, compensations::Compensations,
-        receipts::Receipts,
+        Payments, books::Books, checkout::RiderPayments, commissions::Commissions,
+        compensations::Compensations, credit::Credit, invoices::Invoices, receipts::Receipts,
     },
+    invoices::{InvoiceWorker, directory::Directory},
+    plates::PlateReader,
     processor::{Processor, http::HttpProcessor},
     processor_balance::BalanceReader,
     receipts::{self, ReceiptIssuer, rides::RideServices},
     reconciler::{Reconciler, grpc::Reconciliations},
+    rider_names::{self, RiderNameReader},
     store::{CONSUMER, Store},
     webhook::{WebhookInbox, WebhookServer, WebhookWorker},
     worker::Worker,
@@ -103,6 +108,9 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     let debtor = config.payouts.debtor()?;
     let cities = receipts::cities(&config.cities)?;
     let rides = RideServices::new(&config)?;
+    let riders = rider_names::connect(&config)?;
+    let directory = Directory::connect(&config, cities.clone())?;
+    let reminders = config.invoices.reminder_steps()?;
     let owner = PgConfig {
         max_connections: OWNER_CONNECTIONS,
         ..config.postgres.clone()
@@ -122,6 +130,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     let client = Arc::new(HttpProcessor::new(&config.processor)?);
     let processor: Arc<dyn Processor> = client.clone();
     let store = Store::new(pg.clone(), clock.clone(), config.rules());
+    let books = Books::new(store.clone(), cities.clone(), clock.clone(), &config)?;
     let checkout = Checkout::new(store.clone(), client.clone());
     let rider_payments = RiderPayments::new(checkout.clone(), store.clone());
     let reconciler = Reconciler::new(
@@ -154,10 +163,18 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     .add(PaymentMethodServiceServer::new(rider_payments.clone()))
     .add(DebtServiceServer::new(rider_payments))
     .add(ReceiptServiceServer::new(Receipts::new(store.clone())))
+    .add(InvoiceServiceServer::new(Invoices::new(
+        store.clone(),
+        directory.clone(),
+        reminders.clone(),
+        checkout.clone(),
+    )))
     .add(CompensationServiceServer::new(Compensations::new(
         store.clone(),
         config.compensation_max_minor,
     )))
+    .add(CreditServiceServer::new(Credit::new(store.clone())))
+    .add(BooksServiceServer::new(books))
     .add(CommissionServiceServer::new(Commissions::new(
         store.clone(),
     )))
@@ -210,11 +227,26 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     );
     match rides {
         Some(rides) => {
-            let issuer = ReceiptIssuer::new(store.clone(), Arc::new(rides), cities);
+            let rides = Arc::new(rides);
+            let plates = PlateReader {
+                store: store.clone(),
+                rides: rides.clone(),
+            };
+            tasks.spawn("plates", plates.run(tasks.shutdown()));
+            let issuer = ReceiptIssuer::new(store.clone(), rides, cities);
             tasks.spawn("receipts", issuer.run(tasks.shutdown()));
         }
         None => tracing::warn!("no receipts are issued, because peers.trip is not set"),
     }
+    if let Some(riders) = riders {
+        let store = store.clone();
+        tasks.spawn(
+            "rider names",
+            RiderNameReader { store, riders }.run(tasks.shutdown()),
+        );
+    }
+    let invoices = InvoiceWorker::new(store.clone(), directory, reminders);
+    tasks.spawn("invoices", invoices.run(tasks.shutdown()));
     let worker = Worker::new(store.clone(), processor.clone(), wake.clone());
     let poll = Duration::from_millis(config.poll_ms);
     tasks.spawn("worker", worker.run(config.workers, poll, tasks.shutdown()));
@@ -236,6 +268,8 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     }
     let refunds = checkout.clone().refund_debt_payments(tasks.shutdown());
     tasks.spawn("debt refunds", refunds);
+    let invoice_pages = checkout.clone().follow_invoice_pages(tasks.shutdown());
+    tasks.spawn("invoice pages", invoice_pages);
     tasks.spawn("cards", checkout.detach_removed(tasks.shutdown()));
     tasks.spawn("reconciler", reconciler.job(tasks.shutdown()));
     Ok(App::new(server, tasks))

@@ -3,6 +3,7 @@
 //!
 //! - [`cards`]: adding, listing and detaching cards; [`debts`]: paying a debt; [`refunds`]:
 //!   refunding such a payment
+//! - [`invoices`]: customers pay invoices by card on the same kind of page
 //! - [`trip_payment`]: checks a rider's card and debts before they request a trip
 //!
 //! Invariants:
@@ -19,6 +20,7 @@ use hexcab_types::{Money, RequestKey, RiderId};
 use tokio::sync::Notify;
 
 use crate::{
+    domain::debt_payment::Payer,
     processor::{
         Failure,
         checkout::{SessionRequest, SessionState},
@@ -29,6 +31,7 @@ use crate::{
 
 mod cards;
 mod debts;
+mod invoices;
 mod refunds;
 mod trip_payment;
 
@@ -37,6 +40,10 @@ mod trip_payment;
 const OPEN_SESSIONS_READ: i64 = 3;
 /// How long a request waits for the processor if it can also be answered with what is known here.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(3);
+/// What riders see on the page on which they pay a debt.
+const DEBT: &str = "Rides that are not paid yet";
+/// How often a page is chosen again because of concurrent requests or a payment at the same moment.
+const ATTEMPTS_MAX: usize = 4;
 
 /// Cards and debts of riders.
 #[derive(Debug, Clone)]
@@ -61,6 +68,10 @@ pub enum CheckoutError {
     NoDebt,
     #[error("the debt is less than {0}, the least amount that a card can be charged")]
     DebtTooSmall(Money),
+    #[error("the invoice does not exist; check the link")]
+    NoInvoice,
+    #[error("nothing of this invoice is left to pay")]
+    InvoicePaid,
     /// The processor did not carry out the request.
     #[error("the payment processor did not create the page: {0}")]
     Processor(Failure),
@@ -104,17 +115,25 @@ impl Checkout {
         return_url: &str,
     ) -> Result<StartedSession, CheckoutError> {
         let request = SessionRequest {
-            customer: self.customer(key, rider).await?,
+            customer: Some(self.customer(key, rider).await?),
             return_url: return_url.to_owned(),
             price,
+            item: DEBT.to_owned(),
         };
+        self.create_page(key, Payer::Rider(rider), &request).await
+    }
+
+    async fn create_page(
+        &self,
+        key: &RequestKey,
+        payer: Payer,
+        request: &SessionRequest,
+    ) -> Result<StartedSession, CheckoutError> {
+        let price = request.price;
         // The amount is a part of the key, because a repeated request may have to pay another debt.
         let amount = price.map_or(0, |price| price.minor);
         let key_of_page = format!("hexcab-{}-page-{amount}", key.id);
-        let session = self
-            .processor
-            .create_session(&key_of_page, &request)
-            .await?;
+        let session = self.processor.create_session(&key_of_page, request).await?;
         let SessionState::Open { url } = session.state else {
             let why = format!("the new page {} is not open", session.id);
             return Err(Failure::Rejected(why).into());
@@ -126,8 +145,19 @@ impl Checkout {
         };
         Ok(self
             .store
-            .insert_session(key, rider, &started, return_url)
+            .insert_session(key, payer, &started, &request.return_url)
             .await?)
+    }
+
+    /// Closes a page that asks for an outdated amount, and applies what was done on it.
+    async fn close_page(&self, page: &StartedSession) -> Result<(), CheckoutError> {
+        match self.processor.expire_session(&page.id).await {
+            // The payer is using the page at this moment.
+            Ok(()) | Err(Failure::Rejected(_) | Failure::Missing(_)) => {}
+            Err(failure) => return Err(failure.into()),
+        }
+        self.refresh(&page.id).await?;
+        Ok(())
     }
 
     /// Returns the customer as whom the processor knows the rider. Creates one for the first page.

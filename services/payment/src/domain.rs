@@ -6,10 +6,13 @@
 //!   requires, and what the responses mean
 //! - [`reported`]: what the processor reports about payments, refunds and disputes
 //! - [`settlement`]: the steps that follow from a trip event
+//! - [`account_ride`]: a trip that a customer pays by invoice; [`credit`]: whether another one fits
+//!   the limits
 //! - [`card`]: a rider's saved card
 //! - [`answer`]: the state of an additional charge or a refund at the processor
 //! - [`compensation`]: what the platform pays a driver who lost a trip in an exchange
 //! - [`refund`], [`tip`], [`payout`], [`dispute`]: one rule each; [`refusal`]: their reason codes
+//! - [`books`]: reports and files for the bookkeeper
 //! - [`receipt`]: what receipts and credit notes say
 //! - [`debt_payment`]: the payments with which riders paid debts; [`purpose`]: what a payment is
 //!   for
@@ -48,15 +51,19 @@ use std::fmt;
 
 use hexcab_types::{ChargeId, DriverId, EventId, IntentId, Money, RiderId, Timestamp, TripId};
 
+pub mod account_ride;
 pub mod answer;
 pub mod balance_change;
+pub mod books;
 pub mod card;
 pub mod commission;
 pub mod compensation;
+pub mod credit;
 pub mod debt_payment;
 pub mod decide;
 pub mod dispute;
 pub mod driver_payment;
+pub mod invoice;
 pub mod pain001;
 pub mod payout;
 pub mod payout_account;
@@ -99,6 +106,8 @@ hexcab_types::text_enum! {
         /// By card at the terminal in the car, without the processor. The terminal's provider owes
         /// the money to the house.
         Terminal = "TERMINAL",
+        /// A customer pays by invoice, without a hold.
+        Account = "ACCOUNT",
     }
 }
 
@@ -106,7 +115,7 @@ impl Method {
     /// Whether the rider pays in the car at the end of the ride, so that nothing is held.
     pub const fn is_in_car(self) -> bool {
         match self {
-            Self::Card => false,
+            Self::Card | Self::Account => false,
             Self::Cash | Self::Terminal => true,
         }
     }
@@ -162,6 +171,10 @@ pub enum State {
         /// The amount that the rider owes.
         owed: Money,
     },
+    /// A trip on account that has not ended.
+    AwaitsBilling,
+    /// The customer owes the charge, and gets it on an invoice. Terminal.
+    Billed,
 }
 
 /// The step whose result is unknown.
@@ -221,10 +234,13 @@ impl State {
             | Self::Voided { .. }
             | Self::Declined { .. }
             | Self::PaidInCar
-            | Self::Owed { .. } => true,
-            Self::RequiresHold | Self::Held(_) | Self::Unknown(_) | Self::AwaitsPaymentInCar => {
-                false
-            }
+            | Self::Owed { .. }
+            | Self::Billed => true,
+            Self::RequiresHold
+            | Self::Held(_)
+            | Self::Unknown(_)
+            | Self::AwaitsPaymentInCar
+            | Self::AwaitsBilling => false,
         }
     }
 
@@ -245,7 +261,9 @@ impl State {
             | Self::Unknown(Unanswered::Hold)
             | Self::AwaitsPaymentInCar
             | Self::PaidInCar
-            | Self::Owed { .. } => None,
+            | Self::Owed { .. }
+            | Self::AwaitsBilling
+            | Self::Billed => None,
         }
     }
 
@@ -261,7 +279,9 @@ impl State {
             | Self::Voided { .. }
             | Self::Unknown(_)
             | Self::AwaitsPaymentInCar
-            | Self::PaidInCar => None,
+            | Self::PaidInCar
+            | Self::AwaitsBilling
+            | Self::Billed => None,
         }
     }
 
@@ -277,7 +297,9 @@ impl State {
             | Self::Unknown(_)
             | Self::AwaitsPaymentInCar
             | Self::PaidInCar
-            | Self::Owed { .. } => None,
+            | Self::Owed { .. }
+            | Self::AwaitsBilling
+            | Self::Billed => None,
         }
     }
 }
@@ -291,7 +313,7 @@ pub struct Intent {
     pub rider: RiderId,
     /// How the rider pays. A trip that is paid in the car can end with the other method for that.
     pub method: Method,
-    /// The amount to hold, or to pay in the car. Zero if nothing will be held.
+    /// The amount to hold, to pay in the car, or to bill. Zero if nothing will be held.
     pub amount: Money,
     /// The requested increase of the hold. Zero if there was no request or the processor refused
     /// it.

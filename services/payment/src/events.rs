@@ -1,6 +1,7 @@
 //! Converts trip events to a [`TripNotice`] or a [`Compensation`], and events of intents and payout
 //! batches to outbox messages.
 //!
+//! - [`account_ride`]: what an event says about a trip on account
 //! - [`outgoing`]: the events that this service publishes
 
 use hexcab_bus::{Failure, Incoming};
@@ -12,19 +13,23 @@ use hexcab_types::{BasisPoints, EventId, Money, Timestamp};
 
 use crate::domain::{
     Charge, DriverPay, Ending, Method,
+    account_ride::AccountRide,
     commission::Commission,
     compensation::Compensation,
     settlement::{EndingKind, TripNotice, TripProgress},
 };
 
+mod account_ride;
 pub mod outgoing;
 
 /// The content of a trip event that matters for payments.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum TripUpdate {
     /// Something that affects the trip's payment, and at the end of a trip what fleets owe each
-    /// other for it.
-    Payment(TripNotice, Vec<Commission>),
+    /// other for it. A trip on account has the third part.
+    Payment(TripNotice, Vec<Commission>, Option<Box<AccountRide>>),
+    /// A trip on account was booked ahead, or moved to another time.
+    Booked(Box<AccountRide>),
     /// The trip was given to another driver. The former driver, if there was one, may receive a
     /// compensation.
     Exchanged(Option<Compensation>),
@@ -44,6 +49,9 @@ pub fn read(
         Some(trip_event::Event::Exchanged(by)) => {
             compensation(&event.trip, by).map(|owed| Some(TripUpdate::Exchanged(owed)))
         }
+        Some(trip_event::Event::Scheduled(_) | trip_event::Event::Moved(_)) => {
+            account_ride::read(&event).map(|ride| ride.map(TripUpdate::Booked))
+        }
         Some(_) | None => payment(event, incoming.id, has_taxed_fees),
     };
     said.map_err(|error| Failure::Poison(error.to_string()))
@@ -55,6 +63,7 @@ fn payment(
     has_taxed_fees: impl Fn(&str) -> bool,
 ) -> Result<Option<TripUpdate>, FieldError> {
     let commissions = event.after.as_ref().map(|after| after.commissions.clone());
+    let account_ride = account_ride::read(&event);
     let Some(notice) = notice(event, id, has_taxed_fees)? else {
         return Ok(None);
     };
@@ -74,6 +83,7 @@ fn payment(
     Ok(Some(TripUpdate::Payment(
         notice,
         owed.collect::<Result<_, _>>()?,
+        account_ride?,
     )))
 }
 
@@ -115,7 +125,7 @@ fn notice(
     let hold = match method {
         // The taximeter can show more than the estimate.
         Method::Card => after.meter.as_ref().and_then(|meter| meter.hold.clone()),
-        Method::Cash | Method::Terminal => None,
+        Method::Cash | Method::Terminal | Method::Account => None,
     };
     let fare = convert::money(hold.or(after.fare.clone()), "after.fare")?;
     let progress = match phase {
@@ -144,6 +154,7 @@ fn notice(
         rider: convert::name(&after.rider, "after.rider")?,
         method,
         card: convert::optional_name(&after.card, "after.card")?,
+        customer: account_ride::customer(&after)?,
         is_rider_absent: after.activate_time.is_some() || !after.booked_by.is_empty(),
         fare,
         progress,
@@ -185,6 +196,7 @@ fn method(after: &trip::Trip) -> Result<Method, FieldError> {
         trip::PaymentMethod::Card => Ok(Method::Card),
         trip::PaymentMethod::Cash => Ok(Method::Cash),
         trip::PaymentMethod::Terminal => Ok(Method::Terminal),
+        trip::PaymentMethod::Account => Ok(Method::Account),
         trip::PaymentMethod::Unspecified => {
             Err(FieldError::new("after.payment_method", "is required"))
         }

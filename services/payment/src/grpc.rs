@@ -34,10 +34,13 @@ use crate::{
     store::{IntentWithDetails, RequestError, Store, StoreError},
 };
 
+pub mod books;
 pub mod checkout;
 pub mod commissions;
 pub mod compensations;
+pub mod credit;
 mod debts;
+pub mod invoices;
 mod parse;
 pub mod receipts;
 mod view;

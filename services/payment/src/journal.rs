@@ -24,7 +24,7 @@
 //! This module does no I/O.
 
 use hexcab_ledger::{Account, Action, Movement, Transfer, TransferId, TransferPurpose};
-use hexcab_types::{DriverId, Money, MoneyError, PayoutId, RiderId, Timestamp};
+use hexcab_types::{DriverId, Money, MoneyError, PayoutId, Timestamp};
 use uuid::Uuid;
 
 use crate::domain::{
@@ -40,6 +40,7 @@ use crate::domain::{
 pub mod balance_changes;
 pub mod commissions;
 pub mod debts;
+pub mod invoices;
 
 /// The account that a transfer debits, and the one that it credits.
 struct Direction {
@@ -247,6 +248,19 @@ pub fn of_event(
             let transfers = share(transfers, before, before.ending.as_ref())?;
             paid_in_car(transfers, before, *amount)
         }
+        Event::Billed { customer, amount } => {
+            let from_customer = Direction {
+                from: Account::Customer(*customer),
+                to: Account::Rider(before.rider),
+            };
+            let code = TransferPurpose::Receivable;
+            share(transfers, before, before.ending.as_ref())?.post(
+                "receivable",
+                code,
+                from_customer,
+                *amount,
+            )
+        }
         Event::RemainderCharged { amount } => {
             transfers.post_pending("rest", TransferPurpose::Capture, *amount)
         }
@@ -258,14 +272,14 @@ pub fn of_event(
                 .ending
                 .and_then(|ending| ending.charge.driver)
                 .map(|pay| pay.driver);
-            refunded(transfers, before.rider, driver, refund)?
+            refunded(transfers, Account::Rider(before.rider), driver, refund)?
         }
         Event::RefundFailed(refund, _) => transfers.void_pending(&refund_fact(refund)),
         Event::RefundReturned(refund, _) => {
             let driver = before.ending.and_then(|ending| ending.charge.driver);
             refund_returned(
                 transfers,
-                before.rider,
+                Account::Rider(before.rider),
                 driver.map(|pay| pay.driver),
                 refund,
             )?
@@ -316,7 +330,7 @@ fn paid_in_car(transfers: EventTransfers, intent: &Intent, amount: Money) -> Eve
             TransferPurpose::TerminalCollected,
             Account::Terminal,
         ),
-        (Method::Cash, None) | (Method::Card, _) => return transfers,
+        (Method::Cash, None) | (Method::Card | Method::Account, _) => return transfers,
     };
     let to = Account::Rider(intent.rider);
     transfers.post(fact, code, Direction { from, to }, amount)
@@ -408,16 +422,15 @@ fn tipped(transfers: EventTransfers, intent: &Intent, tip: &AdditionalCharge) ->
     }
 }
 
-/// Moves the refund to the rider from those who bear it, and from the rider to the processor, which
+/// Moves the refund to the payer from those who bear it, and from the payer to the processor, which
 /// pays it out.
 fn refunded(
     transfers: EventTransfers,
-    rider: RiderId,
+    payer: Account,
     driver: Option<DriverId>,
     refund: &Refund,
 ) -> Result<EventTransfers, MoneyError> {
     let pending_fact = refund_fact(refund);
-    let rider = Account::Rider(rider);
     let fact = |who: &str| format!("{pending_fact}/{who}");
     let platform = refund.platform_part()?;
     let mut transfers = transfers
@@ -426,7 +439,7 @@ fn refunded(
             TransferPurpose::Refund,
             Direction {
                 from: Account::Revenue,
-                to: rider,
+                to: payer,
             },
             platform,
         )
@@ -435,14 +448,14 @@ fn refunded(
             TransferPurpose::Refund,
             Direction {
                 from: Account::Tax,
-                to: rider,
+                to: payer,
             },
             refund.tax_part,
         );
     if let Some(driver) = driver {
         let from_driver = Direction {
             from: Account::Driver(driver),
-            to: rider,
+            to: payer,
         };
         transfers = transfers.post(
             &fact("driver"),
@@ -454,14 +467,13 @@ fn refunded(
     Ok(transfers.post_pending(&pending_fact, TransferPurpose::Refund, refund.amount))
 }
 
-/// Moves a refund that the rider's bank has returned to those who bore it.
+/// Moves a refund that the payer's bank has returned to those who bore it.
 fn refund_returned(
     transfers: EventTransfers,
-    rider: RiderId,
+    payer: Account,
     driver: Option<DriverId>,
     refund: &Refund,
 ) -> Result<EventTransfers, MoneyError> {
-    let rider = Account::Rider(rider);
     let shares = [
         ("revenue", Some(Account::Revenue), refund.platform_part()?),
         ("tax", Some(Account::Tax), refund.tax_part),
@@ -470,7 +482,7 @@ fn refund_returned(
     let fact = format!("{}/returned", refund_fact(refund));
     let from_processor = Direction {
         from: Account::Processor,
-        to: rider,
+        to: payer,
     };
     let mut transfers = transfers.post(
         &fact,
@@ -485,7 +497,7 @@ fn refund_returned(
                 &fact,
                 TransferPurpose::RefundReversal,
                 Direction {
-                    from: rider,
+                    from: payer,
                     to: account,
                 },
                 amount,

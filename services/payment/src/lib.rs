@@ -14,6 +14,8 @@
 //! - [`grpc`]: the API; [`status`]: converts errors to gRPC statuses
 //! - [`checkout`]: riders' cards, and the payment of their debts
 //! - [`receipts`]: issues numbered receipts and credit notes
+//! - [`plates`]: adds the plate of the car to rides on account; [`rider_names`]: adds who rides
+//! - [`invoices`]: issues the invoices of customers, and sends reminders
 //! - [`webhook`]: receives the processor's webhooks
 //! - [`reconciler`]: compares the processor's records with our intents and the ledger
 //! - [`processor_balance`]: posts the processor's fees and payouts
@@ -29,11 +31,14 @@ pub mod crash;
 pub mod domain;
 pub mod events;
 pub mod grpc;
+pub mod invoices;
 pub mod journal;
+pub mod plates;
 pub mod processor;
 pub mod processor_balance;
 pub mod receipts;
 pub mod reconciler;
+pub mod rider_names;
 pub mod status;
 pub mod store;
 pub mod webhook;

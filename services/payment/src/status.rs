@@ -9,7 +9,9 @@ use tonic::{Code, Status};
 
 use crate::{
     checkout::CheckoutError,
-    domain::{RefusalKind, RequestRefusal, pain001::Pain001Error, tip::TipRefusal},
+    domain::{
+        RefusalKind, RequestRefusal, credit::CreditRefusal, pain001::Pain001Error, tip::TipRefusal,
+    },
     processor::Failure,
     store::{RequestError, StoreError},
 };
@@ -71,6 +73,8 @@ impl From<CheckoutError> for Status {
             CheckoutError::CardExpired => (Code::FailedPrecondition, "CARD_EXPIRED"),
             CheckoutError::NoDebt => (Code::FailedPrecondition, "NO_DEBT"),
             CheckoutError::DebtTooSmall(_) => (Code::FailedPrecondition, "DEBT_TOO_SMALL"),
+            CheckoutError::NoInvoice => (Code::NotFound, "INVOICE_NOT_FOUND"),
+            CheckoutError::InvoicePaid => (Code::FailedPrecondition, "INVOICE_ALREADY_PAID"),
             CheckoutError::Processor(
                 Failure::Unanswered(_)
                 | Failure::InFlight
@@ -94,6 +98,22 @@ impl From<CheckoutError> for Status {
             }
         };
         status::error(code, reason, DOMAIN, message)
+    }
+}
+
+impl From<CreditRefusal> for Status {
+    fn from(refusal: CreditRefusal) -> Self {
+        let reason = match refusal {
+            CreditRefusal::CreditLimit => "CREDIT_LIMIT_REACHED",
+            CreditRefusal::VoucherUsedUp => "VOUCHER_USED_UP",
+            CreditRefusal::VoucherBudget => "VOUCHER_BUDGET_EXCEEDED",
+        };
+        status::error(
+            Code::FailedPrecondition,
+            reason,
+            DOMAIN,
+            refusal.to_string(),
+        )
     }
 }
 

@@ -16,6 +16,8 @@
 //!
 //! - [`Store::due_receipts`] and [`Store::issue_receipts`] give receipts and credit notes their
 //!   numbers.
+//! - [`Store::reserve_credit`] counts a ride on account against its limits before it is ordered.
+//! - [`invoices`] has the invoices of customers, with their credit notes and payments.
 //! - [`Store::erase_rider`] and [`Store::erase_driver`] remove personal data of people whose
 //!   accounts were erased.
 //! - [`Store::set_default_card`] and [`Store::remove_card`] change a rider's cards;
@@ -35,14 +37,17 @@ use crate::domain::{
     settlement::SettlementError,
 };
 
+mod account_rides;
 mod adopted_refunds;
 mod balance_changes;
+pub mod books;
 pub mod cards;
 mod charges_and_refunds;
 mod checkout;
 pub mod commissions;
 mod compensations;
 mod confirmations;
+mod credit;
 mod debt_payments;
 mod debts;
 mod disputes;
@@ -50,6 +55,7 @@ mod driver_payments;
 mod due;
 mod erasure;
 pub(crate) mod intents;
+pub mod invoices;
 mod payout_accounts;
 mod payouts;
 mod postgres;

@@ -258,7 +258,7 @@ pub fn calls_own_computer(headers: &HeaderMap, uri: &Uri) -> bool {
 }
 
 /// The host and port that the client has called.
-fn host<'a>(headers: &'a HeaderMap, uri: &'a Uri) -> Option<&'a str> {
+pub fn host<'a>(headers: &'a HeaderMap, uri: &'a Uri) -> Option<&'a str> {
     let header = headers.get(HOST).and_then(|host| host.to_str().ok());
     header.or_else(|| uri.authority().map(|authority| authority.as_str()))
 }

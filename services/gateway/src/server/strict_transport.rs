@@ -22,7 +22,7 @@ pub async fn run(request: Request, next: Next) -> Response {
 }
 
 /// Several proxies write a list, which begins with the protocol of the browser.
-fn came_through_https(headers: &HeaderMap) -> bool {
+pub fn came_through_https(headers: &HeaderMap) -> bool {
     let protocol = headers.get("x-forwarded-proto");
     protocol
         .and_then(|protocol| protocol.to_str().ok()?.split(',').next())

@@ -71,14 +71,10 @@ impl PaymentMethodService for FakeServer {
         &self,
         request: Request<payment::CheckTripPaymentRequest>,
     ) -> GrpcResult<payment::CheckTripPaymentResponse> {
-        let debts_first = request.get_ref().debts_first;
-        self.0.record("check_trip_payment", request)?;
+        let request = self.0.record("check_trip_payment", request)?;
+        let owes = request.debts_first && !self.0.debtless.lock().contains(&request.rider);
         Ok(Response::new(payment::CheckTripPaymentResponse {
-            debts: if debts_first {
-                vec![usd(250)]
-            } else {
-                Vec::new()
-            },
+            debts: if owes { vec![usd(250)] } else { Vec::new() },
         }))
     }
 
@@ -112,6 +108,22 @@ impl DebtService for FakeServer {
             url: PAGE.to_owned(),
             amount: Some(usd(250)),
         }))
+    }
+
+    async fn pay_invoice(
+        &self,
+        request: Request<payment::PayInvoiceRequest>,
+    ) -> GrpcResult<payment::PayInvoiceResponse> {
+        let request = self.0.record("pay_invoice", request)?;
+        match request.page_key.as_str() {
+            "paid" => Err(refuse(Code::FailedPrecondition, "INVOICE_ALREADY_PAID")),
+            "tiny" => Err(refuse(Code::FailedPrecondition, "DEBT_TOO_SMALL")),
+            "wrong" => Err(refuse(Code::NotFound, "INVOICE_NOT_FOUND")),
+            _ => Ok(Response::new(payment::PayInvoiceResponse {
+                url: PAGE.to_owned(),
+                amount: Some(usd(250)),
+            })),
+        }
     }
 
     async fn list_debt_payments(
@@ -354,4 +366,59 @@ async fn an_operator_refunds_the_payment_of_a_debt() {
         call.body.contains(DEBT_PAYMENT) && call.body.contains(&operator),
         "{call:?}"
     );
+}
+
+#[tokio::test]
+async fn the_form_of_an_invoice_leads_to_the_processor_and_back() {
+    let harness = open().await;
+    let headers = [("x-forwarded-proto", "https"), ("host", "taxi.example")];
+    for (key, status, location) in [
+        ("open", 303, Some(PAGE)),
+        ("paid", 303, Some("/invoices/paid")),
+        ("tiny", 409, None),
+        ("wrong", 404, None),
+    ] {
+        let form = reqwest::Client::builder()
+            .redirect(reqwest::redirect::Policy::none())
+            .build()
+            .unwrap()
+            .post(harness.url(&format!("/invoices/{key}/pay")));
+        let sent = headers
+            .iter()
+            .fold(form, |form, (name, value)| form.header(*name, *value));
+        let answer = sent.send().await.unwrap();
+        let next = answer
+            .headers()
+            .get("location")
+            .map(|url| url.to_str().unwrap());
+        assert_eq!(
+            (answer.status().as_u16(), next),
+            (status, location),
+            "{key}"
+        );
+    }
+    let call = harness.peers.calls("pay_invoice").remove(0);
+    assert!(
+        call.body.contains("https://taxi.example/invoices/open"),
+        "{call:?}"
+    );
+}
+
+#[tokio::test]
+async fn an_operator_reads_the_balance_of_a_customer_in_the_currency_of_its_city() {
+    let harness = open().await;
+    let me = harness.user(&format!("operators/{}", Uuid::now_v7()));
+    let path = format!("/v1/operator/customers/{}/balance", Uuid::now_v7());
+    let balance = me.get(&path).await.body;
+    for (part, minor) in [
+        ("invoiced", 100),
+        ("uninvoiced", 20),
+        ("ordered", 3),
+        ("total", 123),
+    ] {
+        assert_eq!(
+            balance[part],
+            json!({"amount_minor": minor, "currency": "USD"})
+        );
+    }
 }

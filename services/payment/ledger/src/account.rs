@@ -10,7 +10,7 @@ use std::fmt;
 
 use hexcab_types::{
     DriverId, RiderId,
-    id::{FleetId, Named as _},
+    id::{CustomerId, FleetId, Named as _},
 };
 
 use crate::FleetName;
@@ -66,6 +66,9 @@ pub enum Account {
     /// `fleets/{fleet}`: what a partner fleet is owed for trips that it handed over, less what it
     /// owes for trips that it took over. Normal side: either.
     Fleet(FleetName),
+    /// `customers/{customer}`: rides on account are debits; payments and credit notes are credits.
+    /// A negative balance is what the customer owes, invoiced or not. Normal side: debit.
+    Customer(CustomerId),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -73,7 +76,7 @@ pub enum Account {
 pub struct AccountError(pub String);
 
 impl Account {
-    /// The accounts that exist once, unlike those of riders, drivers and fleets.
+    /// The accounts that exist once, unlike those of riders, drivers, fleets and customers.
     pub const FIXED: [Self; 10] = [
         Self::Processor,
         Self::Disputes,
@@ -100,7 +103,8 @@ impl Account {
             | Self::Bank
             | Self::Rider(_)
             | Self::Driver(_)
-            | Self::Fleet(_) => false,
+            | Self::Fleet(_)
+            | Self::Customer(_) => false,
         }
     }
 }
@@ -121,6 +125,7 @@ impl fmt::Display for Account {
             Self::Rider(rider) => f.write_str(&rider.name()),
             Self::Driver(driver) => f.write_str(&driver.name()),
             Self::Fleet(fleet) => write!(f, "{}/{}", FleetId::COLLECTION, fleet.as_str()),
+            Self::Customer(customer) => f.write_str(&customer.name()),
         }
     }
 }
@@ -137,6 +142,7 @@ impl std::str::FromStr for Account {
         let rider = RiderId::from_name(text).map(Self::Rider);
         rider
             .or_else(|_| DriverId::from_name(text).map(Self::Driver))
+            .or_else(|_| CustomerId::from_name(text).map(Self::Customer))
             .or_else(|_| FleetId::from_name(text).map(|fleet| Self::Fleet(FleetName::from(&fleet))))
             .map_err(|_| AccountError(text.to_owned()))
     }

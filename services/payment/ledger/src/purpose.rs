@@ -35,6 +35,14 @@ hexcab_types::text_enum! {
         CashCommission = "cash_commission",
         /// Money that a rider paid for a debt.
         DebtPayment = "debt_payment",
+        /// The charge of a ride on account, which the customer owes instead of the rider.
+        Receivable = "receivable",
+        /// Money that a customer paid for an invoice.
+        InvoicePayment = "invoice_payment",
+        /// What a credit note takes off an invoice.
+        CreditNote = "credit_note",
+        /// The difference between the tax of an invoice and the sum of the tax of its rides.
+        TaxRounding = "tax_rounding",
         /// Money returned to a rider.
         Refund = "refund",
         /// A refund that the rider's bank returned to us.

@@ -7,7 +7,7 @@
 use hexcab_stripe::card;
 use hexcab_types::{Currency, Money, RequestKey, RiderId};
 
-use super::{Checkout, CheckoutError};
+use super::{ATTEMPTS_MAX, Checkout, CheckoutError};
 use crate::{
     processor::Failure,
     store::{RequestError, StartedSession},
@@ -15,9 +15,6 @@ use crate::{
 
 /// The constraint that is violated if a concurrent request has opened a page for the same debt.
 const ONE_PAGE: &str = "one_open_debt_page";
-/// How often the page is chosen again because of concurrent requests or a payment at the same
-/// moment.
-const ATTEMPTS_MAX: usize = 4;
 
 impl Checkout {
     /// Returns what a rider owes, one amount for each currency, without what they have just paid.
@@ -75,12 +72,7 @@ impl Checkout {
         match open {
             Some(open) if open.price == Some(debt) => Ok(Some(open)),
             Some(outdated) => {
-                match self.processor.expire_session(&outdated.id).await {
-                    // The rider is using the page at this moment.
-                    Ok(()) | Err(Failure::Rejected(_) | Failure::Missing(_)) => {}
-                    Err(failure) => return Err(failure.into()),
-                }
-                self.refresh(&outdated.id).await?;
+                self.close_page(&outdated).await?;
                 Ok(None)
             }
             None => {

@@ -1,10 +1,14 @@
-//! The payments with which riders paid debts, and how much of them can be refunded.
+//! The payments with which riders paid debts or customers paid invoices by card, and how much of
+//! them can be refunded.
 //!
 //! One payment can cover the debts of several trips. The platform therefore bears all of a refund,
-//! and the rider does not owe the amount again. The same holds for a lost chargeback.
+//! and the payer does not owe the amount again. The same holds for a lost chargeback.
 
 use hexcab_stripe::card;
-use hexcab_types::{DebtPaymentId, Money, RiderId, Timestamp};
+use hexcab_types::{
+    DebtPaymentId, Money, RiderId, Timestamp,
+    id::{CustomerId, InvoiceId},
+};
 
 use super::{
     ProcessorId, Refund,
@@ -12,10 +16,30 @@ use super::{
     refund::{EarlierRefunds, RefundRefusal},
 };
 
+/// Who uses a page of the processor.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Payer {
+    Rider(RiderId),
+    Customer {
+        customer: CustomerId,
+        /// The invoice that they pay.
+        invoice: InvoiceId,
+    },
+}
+
+impl Payer {
+    pub const fn rider(self) -> Option<RiderId> {
+        match self {
+            Self::Rider(rider) => Some(rider),
+            Self::Customer { .. } => None,
+        }
+    }
+}
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DebtPayment {
     pub id: DebtPaymentId,
-    pub rider: RiderId,
+    pub payer: Payer,
     /// More than zero.
     pub amount: Money,
     pub processor_id: ProcessorId,
@@ -109,7 +133,7 @@ mod tests {
         };
         DebtPayment {
             id: Uuid::from_u128(1).into(),
-            rider: Uuid::from_u128(2).into(),
+            payer: Payer::Rider(Uuid::from_u128(2).into()),
             amount: usd(500),
             processor_id: ProcessorId("pi_1".into()),
             paid_at: at,

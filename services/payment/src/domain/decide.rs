@@ -8,7 +8,7 @@
 //! - A hold can be increased, captured or released only after the processor has confirmed it.
 //! - No more is captured than was held, and no more is refunded than was paid.
 //! - When the result of a step is unknown, only a result of the same step is accepted.
-//! - The charge of an ended trip is captured, owed or paid in the car exactly.
+//! - The charge of an ended trip is captured, owed, billed or paid in the car exactly.
 //!
 //! This module does not read the clock, access the database, or decide when the processor is
 //! called.
@@ -50,7 +50,7 @@ pub fn decide(intent: &Intent, command: Command) -> Result<Event, TransitionErro
         }
         // The trip ended before a hold was requested. Steps run in order, so no request for a hold
         // can be in progress.
-        (S::RequiresHold | S::AwaitsPaymentInCar, C::Void) => free(intent),
+        (S::RequiresHold | S::AwaitsPaymentInCar | S::AwaitsBilling, C::Void) => free(intent),
         (
             S::Held(hold) | S::Unknown(U::IncrementAuthorization(hold)),
             C::IncrementAuthorization { to },
@@ -95,6 +95,10 @@ pub fn decide(intent: &Intent, command: Command) -> Result<Event, TransitionErro
         (S::AwaitsPaymentInCar, C::Owe) => Ok(Event::DebtIncurred {
             owed: costs(intent)?.charge.amount,
         }),
+        (S::AwaitsBilling, C::Bill { customer }) => Ok(Event::Billed {
+            customer,
+            amount: costs(intent)?.charge.amount,
+        }),
         (S::Declined { owed: None, .. }, C::Owe) => Ok(Event::DebtIncurred {
             owed: ended(intent)?.charge.amount,
         }),
@@ -104,7 +108,7 @@ pub fn decide(intent: &Intent, command: Command) -> Result<Event, TransitionErro
             }
             AdditionalChargeKind::Tip { .. } => answer_tip(charge, final_answer),
         },
-        (S::PaidInCar, C::AnswerCharge(charge, final_answer)) => match charge.kind {
+        (S::PaidInCar | S::Billed, C::AnswerCharge(charge, final_answer)) => match charge.kind {
             AdditionalChargeKind::Remainder => Err(TransitionError::NothingTaken),
             AdditionalChargeKind::Tip { .. } => answer_tip(charge, final_answer),
         },
@@ -166,7 +170,7 @@ pub fn decide(intent: &Intent, command: Command) -> Result<Event, TransitionErro
             | C::LoseAnswer(HoldStep::Place),
         ) => Err(TransitionError::AlreadyHeld),
         (
-            S::AwaitsPaymentInCar,
+            S::AwaitsPaymentInCar | S::AwaitsBilling,
             C::PlaceHold { .. }
             | C::DeclineHold { .. }
             | C::RequireConfirmation { .. }
@@ -176,7 +180,11 @@ pub fn decide(intent: &Intent, command: Command) -> Result<Event, TransitionErro
             | C::FailCapture { .. }
             | C::LoseAnswer(_),
         )
-        | (S::RequiresHold | S::Held(_) | S::Unknown(_), C::CollectInCar | C::Owe) => {
+        | (
+            S::RequiresHold | S::Held(_) | S::Unknown(_) | S::AwaitsBilling,
+            C::CollectInCar | C::Owe,
+        )
+        | (S::RequiresHold | S::Held(_) | S::Unknown(_) | S::AwaitsPaymentInCar, C::Bill { .. }) => {
             Err(TransitionError::OtherMethod)
         }
         (
@@ -185,6 +193,7 @@ pub fn decide(intent: &Intent, command: Command) -> Result<Event, TransitionErro
             | S::Voided { .. }
             | S::Declined { .. }
             | S::PaidInCar
+            | S::Billed
             | S::Owed { .. },
             C::PlaceHold { .. }
             | C::DeclineHold { .. }
@@ -196,6 +205,7 @@ pub fn decide(intent: &Intent, command: Command) -> Result<Event, TransitionErro
             | C::Void
             | C::LoseAnswer(_)
             | C::CollectInCar
+            | C::Bill { .. }
             | C::Owe,
         ) => Err(TransitionError::Finished),
         (
@@ -206,10 +216,11 @@ pub fn decide(intent: &Intent, command: Command) -> Result<Event, TransitionErro
             | S::Voided { .. }
             | S::Declined { .. }
             | S::AwaitsPaymentInCar
+            | S::AwaitsBilling
             | S::Owed { .. },
             C::AnswerCharge(..) | C::AnswerRefund(..) | C::ReturnRefund { .. },
         )
-        | (S::PaidInCar, C::AnswerRefund(..) | C::ReturnRefund { .. }) => {
+        | (S::PaidInCar | S::Billed, C::AnswerRefund(..) | C::ReturnRefund { .. }) => {
             Err(TransitionError::NothingTaken)
         }
     }

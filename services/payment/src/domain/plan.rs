@@ -98,7 +98,11 @@ fn hold(intent: &Intent) -> NextAction {
         | State::CaptureFailed { .. }
         | State::Voided { .. }
         | State::Declined { .. } => NextAction::Close,
-        State::AwaitsPaymentInCar | State::PaidInCar | State::Owed { .. } => NextAction::Stuck,
+        State::AwaitsPaymentInCar
+        | State::PaidInCar
+        | State::Owed { .. }
+        | State::AwaitsBilling
+        | State::Billed => NextAction::Stuck,
     }
 }
 
@@ -120,7 +124,9 @@ fn increment_authorization(intent: &Intent, to: Money) -> NextAction {
         | State::Unknown(Unanswered::Hold | Unanswered::Capture(_) | Unanswered::Void(_))
         | State::AwaitsPaymentInCar
         | State::PaidInCar
-        | State::Owed { .. } => NextAction::Stuck,
+        | State::Owed { .. }
+        | State::AwaitsBilling
+        | State::Billed => NextAction::Stuck,
     }
 }
 
@@ -149,7 +155,9 @@ fn capture(intent: &Intent) -> NextAction {
         )
         | State::AwaitsPaymentInCar
         | State::PaidInCar
-        | State::Owed { .. } => NextAction::Stuck,
+        | State::Owed { .. }
+        | State::AwaitsBilling
+        | State::Billed => NextAction::Stuck,
     }
 }
 
@@ -176,7 +184,9 @@ fn void(intent: &Intent) -> NextAction {
         )
         | State::AwaitsPaymentInCar
         | State::PaidInCar
-        | State::Owed { .. } => NextAction::Stuck,
+        | State::Owed { .. }
+        | State::AwaitsBilling
+        | State::Billed => NextAction::Stuck,
     }
 }
 
@@ -186,8 +196,8 @@ fn charge(intent: &Intent, additional_charge: &AdditionalCharge) -> NextAction {
             State::Captured { .. },
             AdditionalChargeKind::Remainder | AdditionalChargeKind::Tip { .. },
         )
-        | (State::PaidInCar, AdditionalChargeKind::Tip { .. }) => true,
-        (State::PaidInCar, AdditionalChargeKind::Remainder)
+        | (State::PaidInCar | State::Billed, AdditionalChargeKind::Tip { .. }) => true,
+        (State::PaidInCar | State::Billed, AdditionalChargeKind::Remainder)
         | (
             State::RequiresHold
             | State::Held(_)
@@ -196,7 +206,8 @@ fn charge(intent: &Intent, additional_charge: &AdditionalCharge) -> NextAction {
             | State::Voided { .. }
             | State::Declined { .. }
             | State::AwaitsPaymentInCar
-            | State::Owed { .. },
+            | State::Owed { .. }
+            | State::AwaitsBilling,
             AdditionalChargeKind::Remainder | AdditionalChargeKind::Tip { .. },
         ) => false,
     };
@@ -232,7 +243,9 @@ fn refund_payment(intent: &Intent, refund: &Refund) -> NextAction {
             | State::Declined { .. }
             | State::AwaitsPaymentInCar
             | State::PaidInCar
-            | State::Owed { .. },
+            | State::Owed { .. }
+            | State::AwaitsBilling
+            | State::Billed,
             RefundSource::Capture | RefundSource::Remainder { .. },
         ) => None,
     };

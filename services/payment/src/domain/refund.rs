@@ -19,7 +19,7 @@ use hexcab_stripe::card;
 use hexcab_types::{ChargeId, Currency, Money, MoneyError, OperatorId, RefundId, Timestamp};
 
 use super::{
-    AdditionalCharge, AdditionalChargeKind, AnswerState, Charge, FinalAnswer, Hold, Intent,
+    AdditionalCharge, AdditionalChargeKind, AnswerState, Charge, FinalAnswer, Hold, Intent, Method,
     ProcessorId, Purpose, State, TakenAmounts, dispute::Dispute,
 };
 
@@ -118,6 +118,10 @@ pub enum RefundRefusal {
     )]
     NothingTaken,
     #[error(
+        "a customer pays this trip by invoice; give money back with a credit note for that invoice"
+    )]
+    OnAccount,
+    #[error(
         "the amount is more than what is left to refund; the payment of the trip shows its earlier refunds"
     )]
     MoreThanTaken,
@@ -156,6 +160,9 @@ pub fn parts(
     history: PaymentHistory<'_>,
     terms: &RefundTerms,
 ) -> Result<Vec<RefundPart>, RefundRefusal> {
+    if intent.method == Method::Account {
+        return Err(RefundRefusal::OnAccount);
+    }
     let (State::Captured { hold, taken }, Some(ending)) = (&intent.state, &intent.ending) else {
         return Err(RefundRefusal::NothingTaken);
     };

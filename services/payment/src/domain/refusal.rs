@@ -30,7 +30,8 @@ pub enum RefusalKind {
 }
 
 impl RequestRefusal {
-    pub const ALL: [Self; 20] = [
+    pub const ALL: [Self; 21] = [
+        Self::Refund(RefundRefusal::OnAccount),
         Self::Refund(RefundRefusal::NothingTaken),
         Self::Refund(RefundRefusal::MoreThanTaken),
         Self::Refund(RefundRefusal::RefundedMeanwhile),
@@ -56,6 +57,7 @@ impl RequestRefusal {
     pub const fn reason(self) -> &'static str {
         match self {
             Self::Refund(RefundRefusal::NothingTaken) => "NOTHING_TAKEN",
+            Self::Refund(RefundRefusal::OnAccount) => "RIDE_ON_ACCOUNT",
             Self::Refund(RefundRefusal::MoreThanTaken) => "MORE_THAN_TAKEN",
             Self::Refund(RefundRefusal::RefundedMeanwhile) => "REFUNDED_MEANWHILE",
             Self::Refund(RefundRefusal::Amount) => "REFUND_AMOUNT_INVALID",
@@ -93,6 +95,7 @@ impl RequestRefusal {
             Self::Tip(TipRefusal::NotYourTrip) => RefusalKind::NotYours,
             Self::Refund(
                 RefundRefusal::NothingTaken
+                | RefundRefusal::OnAccount
                 | RefundRefusal::MoreThanTaken
                 | RefundRefusal::RefundedMeanwhile
                 | RefundRefusal::Disputed

@@ -1,7 +1,7 @@
 //! Sample data for the tests of the domain: a ride for 20.00, of which the driver earns 14.00 and
 //! 1.50 is tax.
 
-use hexcab_types::{Currency, DriverId, Money, Timestamp};
+use hexcab_types::{Currency, DriverId, Money, Timestamp, id::CustomerId};
 use uuid::Uuid;
 
 use super::{
@@ -15,6 +15,10 @@ pub const fn usd(minor: i64) -> Money {
 
 pub fn driver() -> DriverId {
     Uuid::from_u128(9).into()
+}
+
+pub fn customer() -> CustomerId {
+    Uuid::from_u128(8).into()
 }
 
 pub fn pi() -> ProcessorId {

@@ -5,13 +5,15 @@
 //! Invariants:
 //! - A trip is settled once, by the first event that ends it. Older events that arrive later have
 //!   no effect.
-//! - A trip that is paid in the car never uses the processor.
+//! - A trip that is paid in the car or on account never uses the processor.
 //!
 //! The steps of an intent run in order, so this module does not need to know whether the hold has
 //! succeeded.
 
 use hexcab_stripe::card;
-use hexcab_types::{CardId, Currency, EventId, Money, MoneyError, RiderId, Timestamp, TripId};
+use hexcab_types::{
+    CardId, Currency, EventId, Money, MoneyError, RiderId, Timestamp, TripId, id::CustomerId,
+};
 
 use super::{Charge, HoldStep, Intent, Method, State, decide::Command};
 
@@ -24,6 +26,8 @@ pub struct TripNotice {
     pub method: Method,
     /// The card that the rider chose for the trip; `None` for their default card.
     pub card: Option<CardId>,
+    /// Who pays a trip on account.
+    pub customer: Option<CustomerId>,
     /// Whether the ride was booked ahead or by an operator, so that the rider is probably not at
     /// their phone.
     pub is_rider_absent: bool,
@@ -83,6 +87,8 @@ pub enum SettlementError {
     Range,
     #[error("the trip is completed but has no driver")]
     NoDriver,
+    #[error("the trip is on account but names no customer")]
+    NoCustomer,
 }
 
 /// The changes that a trip event requires.
@@ -155,7 +161,7 @@ pub fn required_steps(
         }
         TripProgress::Ended(ending) => {
             ending.check(currency)?;
-            Ok(settle(known, notice, ending))
+            settle(known, notice, ending)
         }
     }
 }
@@ -218,7 +224,7 @@ fn open_intent(known: Option<&Intent>, method: Method, amount: Money) -> Settlem
     }
     let (amount, steps) = match method {
         Method::Card => (hold_amount(amount), vec![HoldStep::Place]),
-        Method::Cash | Method::Terminal => (amount, Vec::new()),
+        Method::Cash | Method::Terminal | Method::Account => (amount, Vec::new()),
     };
     SettlementSteps {
         open: Some(amount),
@@ -243,7 +249,7 @@ fn increase_hold(intent: &Intent, total: Money) -> SettlementSteps {
     let overtaken = refused || intent.ending.is_some() || total.minor <= intent.amount.minor;
     let steps = match intent.method {
         Method::Card if !overtaken => vec![HoldStep::IncrementAuthorization { to: total }],
-        Method::Card | Method::Cash | Method::Terminal => Vec::new(),
+        Method::Card | Method::Cash | Method::Terminal | Method::Account => Vec::new(),
     };
     SettlementSteps {
         steps,
@@ -251,20 +257,24 @@ fn increase_hold(intent: &Intent, total: Money) -> SettlementSteps {
     }
 }
 
-fn settle(known: Option<&Intent>, notice: &TripNotice, ending: Ending) -> SettlementSteps {
+fn settle(
+    known: Option<&Intent>,
+    notice: &TripNotice,
+    ending: Ending,
+) -> Result<SettlementSteps, SettlementError> {
     // The first event that ends a trip counts.
     let settled = known.is_some_and(|intent| intent.ending.is_some());
     let free = known.is_none() && notice.fare.minor == 0 && !ending.costs();
     if settled || free {
-        return SettlementSteps::default();
+        return Ok(SettlementSteps::default());
     }
     let charge = ending.charge.amount;
     let method = known.map_or(notice.method, |intent| intent.method);
     // The trip's charge is known here, so the hold uses it instead of the quoted fare.
     let open = known.is_none().then_some(match method {
         Method::Card if charge.minor > 0 => hold_amount(charge),
-        Method::Cash | Method::Terminal if charge.minor > 0 => charge,
-        Method::Card | Method::Cash | Method::Terminal => notice.fare,
+        Method::Cash | Method::Terminal | Method::Account if charge.minor > 0 => charge,
+        Method::Card | Method::Cash | Method::Terminal | Method::Account => notice.fare,
     });
     let (steps, command) = match method {
         Method::Card if charge.minor == 0 => (vec![HoldStep::Void], None),
@@ -272,16 +282,21 @@ fn settle(known: Option<&Intent>, notice: &TripNotice, ending: Ending) -> Settle
         Method::Card if known.is_none() => (vec![HoldStep::Place, HoldStep::Capture], None),
         Method::Card => (vec![HoldStep::Capture], None),
         Method::Cash | Method::Terminal => (Vec::new(), Some(in_car_command(&ending))),
+        Method::Account if charge.minor == 0 => (Vec::new(), Some(Command::Void)),
+        Method::Account => {
+            let customer = notice.customer.ok_or(SettlementError::NoCustomer)?;
+            (Vec::new(), Some(Command::Bill { customer }))
+        }
     };
     // Riders decide between cash and the terminal when they pay.
     let has_changed = method != notice.method && method.is_in_car() && notice.method.is_in_car();
-    SettlementSteps {
+    Ok(SettlementSteps {
         open,
         other_method: has_changed.then_some(notice.method),
         ending: Some(ending),
         steps,
         command,
-    }
+    })
 }
 
 /// A rider who was driven pays in the car. A rider who owes a fee without a ride cannot pay it

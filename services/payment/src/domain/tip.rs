@@ -65,7 +65,7 @@ pub fn tip(
     };
     match &intent.state {
         State::Captured { taken, .. } if taken.owed.minor == 0 => {}
-        State::PaidInCar => {}
+        State::PaidInCar | State::Billed => {}
         State::Captured { .. }
         | State::CaptureFailed { .. }
         | State::Declined { .. }
@@ -74,7 +74,8 @@ pub fn tip(
         | State::Held(_)
         | State::Voided { .. }
         | State::Unknown(_)
-        | State::AwaitsPaymentInCar => return Err(TipRefusal::NotDriven),
+        | State::AwaitsPaymentInCar
+        | State::AwaitsBilling => return Err(TipRefusal::NotDriven),
     }
     let is_tip = |additional_charge: &&AdditionalCharge| {
         matches!(additional_charge.kind, AdditionalChargeKind::Tip { .. })

@@ -19,6 +19,8 @@ use crate::{
     store::NewReceipt,
 };
 
+pub mod invoices;
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PayoutEvent {
     Created {
@@ -217,6 +219,15 @@ fn body(after: &Intent, event: &Event) -> Option<(&'static str, Body)> {
                 driver,
             };
             ("CashCollected", Body::CashCollected(collected))
+        }
+        Event::Billed { customer, amount } => {
+            let billed = proto::Billed {
+                amount: some(*amount),
+                driver_pay,
+                driver,
+                customer: customer.name(),
+            };
+            ("Billed", Body::Billed(billed))
         }
         Event::DebtIncurred { owed } => {
             let incurred = proto::DebtIncurred {

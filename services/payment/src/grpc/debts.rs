@@ -5,18 +5,21 @@ use hexcab_proto::{
     convert::{name, page, parsed, request_key, to_timestamp},
     payment::v1::{
         self as proto, ListDebtPaymentsRequest, ListDebtPaymentsResponse, ListDebtsRequest,
-        ListDebtsResponse, PayDebtRequest, PayDebtResponse, RefundDebtPaymentRequest,
-        RefundDebtPaymentResponse, debt_service_server::DebtService,
+        ListDebtsResponse, PayDebtRequest, PayDebtResponse, PayInvoiceRequest, PayInvoiceResponse,
+        RefundDebtPaymentRequest, RefundDebtPaymentResponse, debt_service_server::DebtService,
     },
 };
-use hexcab_types::Money;
+use hexcab_types::{Money, RiderId};
 use tonic::{Request, Response, Status};
 
 use super::{
     checkout::{RiderPayments, web_address},
     parse, view,
 };
-use crate::domain::{Refund, debt_payment::DebtPayment};
+use crate::{
+    domain::{Refund, debt_payment::DebtPayment},
+    store::invoices::InvoiceKey,
+};
 
 #[tonic::async_trait]
 impl DebtService for RiderPayments {
@@ -50,6 +53,24 @@ impl DebtService for RiderPayments {
         }))
     }
 
+    async fn pay_invoice(
+        &self,
+        request: Request<PayInvoiceRequest>,
+    ) -> Result<Response<PayInvoiceResponse>, Status> {
+        let request = request.into_inner();
+        let key = request_key("PayInvoice", &request.request_id, &request)?;
+        let return_url = web_address(&request.return_url, "return_url")?;
+        let invoice = InvoiceKey::Page(request.page_key);
+        let page = self
+            .checkout
+            .pay_invoice(&key, &invoice, &return_url)
+            .await?;
+        Ok(Response::new(PayInvoiceResponse {
+            url: page.url,
+            amount: page.price.map(Money::into),
+        }))
+    }
+
     async fn list_debt_payments(
         &self,
         request: Request<ListDebtPaymentsRequest>,
@@ -59,7 +80,7 @@ impl DebtService for RiderPayments {
         let page = page(request.page_size, &request.page_token)?;
         let (payments, next) = self.store.debt_payments(rider, page).await?;
         Ok(Response::new(ListDebtPaymentsResponse {
-            payments: payments.iter().map(payment).collect(),
+            payments: payments.iter().map(|one| payment(one, rider)).collect(),
             next_page_token: next.map(|next| next.to_string()).unwrap_or_default(),
         }))
     }
@@ -76,10 +97,10 @@ impl DebtService for RiderPayments {
     }
 }
 
-fn payment(payment: &DebtPayment) -> proto::DebtPayment {
+fn payment(payment: &DebtPayment, rider: RiderId) -> proto::DebtPayment {
     proto::DebtPayment {
         name: payment.id.name(),
-        rider: payment.rider.name(),
+        rider: rider.name(),
         amount: Some(payment.amount.into()),
         processor_id: payment.processor_id.0.clone(),
         pay_time: Some(to_timestamp(payment.paid_at)),

@@ -58,7 +58,9 @@ impl From<Intent> for proto::Intent {
             | State::Unknown(_)
             | State::AwaitsPaymentInCar
             | State::PaidInCar
-            | State::Owed { .. } => String::new(),
+            | State::Owed { .. }
+            | State::AwaitsBilling
+            | State::Billed => String::new(),
         };
         Self {
             name: intent.id.name(),
@@ -105,6 +107,8 @@ fn state(state: &State, method: Method) -> IntentState {
         State::PaidInCar if method == Method::Terminal => IntentState::TerminalCollected,
         State::PaidInCar => IntentState::CashCollected,
         State::Owed { .. } => IntentState::Owed,
+        State::AwaitsBilling => IntentState::AwaitsBilling,
+        State::Billed => IntentState::Billed,
     }
 }
 
@@ -114,6 +118,7 @@ impl From<Method> for PaymentMethod {
             Method::Card => Self::Card,
             Method::Cash => Self::Cash,
             Method::Terminal => Self::Terminal,
+            Method::Account => Self::Account,
         }
     }
 }
@@ -307,7 +312,7 @@ pub fn balance(balance: &Balance) -> proto::AccountBalance {
     }
 }
 
-/// The balances of all accounts, with one sum for all riders and one for all drivers.
+/// The balances of all accounts, with one sum each for riders, drivers, fleets and customers.
 ///
 /// # Errors
 /// Fails if a sum exceeds the range of 64-bit integers.
@@ -318,6 +323,7 @@ pub fn summed(balances: &[Balance]) -> Result<Vec<proto::AccountBalance>, MoneyE
             Account::Rider(_) => "riders".to_owned(),
             Account::Driver(_) => "drivers".to_owned(),
             Account::Fleet(_) => "fleets".to_owned(),
+            Account::Customer(_) => "customers".to_owned(),
             Account::Processor
             | Account::Disputes
             | Account::Terminal

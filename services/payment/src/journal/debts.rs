@@ -1,5 +1,5 @@
-//! The ledger transfers of payments with which riders paid debts. They refer to the payment, not to
-//! a trip.
+//! The ledger transfers of payments with which riders paid debts, and of the refunds and disputes
+//! of invoices that were paid by card. They refer to the payment, not to a trip.
 //!
 //! The database function `debt_payment_story` defines how much every account receives, and the
 //! trigger `debt_payment_agrees_with_ledger` compares it with the transfers at every commit.
@@ -8,13 +8,24 @@ use hexcab_ledger::{Account, Transfer, TransferPurpose};
 use hexcab_types::{DebtPaymentId, Money, MoneyError, RiderId, Timestamp};
 
 use super::{Direction, EventTransfers, disputed, refund_fact, refund_returned, refunded};
-use crate::domain::{FinalAnswer, Refund, debt_payment::DebtPayment, dispute::Dispute};
+use crate::domain::{
+    FinalAnswer, Refund,
+    debt_payment::{DebtPayment, Payer},
+    dispute::Dispute,
+};
 
 const fn transfers(payment: DebtPaymentId, at: Timestamp) -> EventTransfers {
     EventTransfers {
         reference: payment.uuid(),
         at,
         group: Vec::new(),
+    }
+}
+
+const fn account(payer: Payer) -> Account {
+    match payer {
+        Payer::Rider(rider) => Account::Rider(rider),
+        Payer::Customer { customer, .. } => Account::Customer(customer),
     }
 }
 
@@ -29,15 +40,15 @@ pub fn paid(payment: DebtPaymentId, rider: RiderId, amount: Money, at: Timestamp
 }
 
 pub fn refund(payment: &DebtPayment, refund: &Refund, at: Timestamp) -> Vec<Transfer> {
-    let to_rider = Direction {
-        from: Account::Rider(payment.rider),
+    let to_payer = Direction {
+        from: account(payment.payer),
         to: Account::Processor,
     };
     transfers(payment.id, at)
         .add_pending(
             &refund_fact(refund),
             TransferPurpose::Refund,
-            to_rider,
+            to_payer,
             refund.amount,
         )
         .group
@@ -55,7 +66,9 @@ pub fn refund_answered(
 ) -> Result<Vec<Transfer>, MoneyError> {
     let transfers = transfers(payment.id, at);
     Ok(match answer {
-        FinalAnswer::Done { .. } => refunded(transfers, payment.rider, None, refund)?.group,
+        FinalAnswer::Done { .. } => {
+            refunded(transfers, account(payment.payer), None, refund)?.group
+        }
         FinalAnswer::Refused { .. } => transfers.void_pending(&refund_fact(refund)).group,
     })
 }
@@ -70,7 +83,7 @@ pub fn returned(
     at: Timestamp,
 ) -> Result<Vec<Transfer>, MoneyError> {
     let transfers = transfers(payment.id, at);
-    Ok(refund_returned(transfers, payment.rider, None, refund)?.group)
+    Ok(refund_returned(transfers, account(payment.payer), None, refund)?.group)
 }
 
 pub fn dispute(payment: &DebtPayment, dispute: &Dispute, at: Timestamp) -> Vec<Transfer> {

@@ -16,7 +16,7 @@ use crate::domain::{
     decide::{Command, decide},
     payout::{LineState, lines},
     refund::{self, PaymentHistory, RefundTerms},
-    samples::{driver, ending, intent, usd},
+    samples::{customer, driver, ending, intent, usd},
 };
 
 /// An intent with its ledger, charges, refunds and disputes.
@@ -34,6 +34,7 @@ impl Life {
         let state = match method {
             Method::Card => State::RequiresHold,
             Method::Cash | Method::Terminal => State::AwaitsPaymentInCar,
+            Method::Account => State::AwaitsBilling,
         };
         let intent = Intent {
             method,
@@ -288,11 +289,13 @@ fn take(life: &mut Life, turn: Turn, count: usize) {
             life.answer_charge(final_answer(is_done, &format!("pi_x{count}")))
         }
         Turn::Tip(amount) => {
-            let may = matches!(life.intent.state, State::Captured { .. } | State::PaidInCar)
-                && !life
-                    .additional_charges
-                    .iter()
-                    .any(|additional_charge| additional_charge.answer.is_outstanding());
+            let may = matches!(
+                life.intent.state,
+                State::Captured { .. } | State::PaidInCar | State::Billed
+            ) && !life
+                .additional_charges
+                .iter()
+                .any(|additional_charge| additional_charge.answer.is_outstanding());
             if may {
                 life.add(AdditionalCharge {
                     id: Uuid::from_u128(1_000 + count as u128).into(),
@@ -356,6 +359,9 @@ fn settle(life: &mut Life, is_done: bool, count: usize) {
     for command in [
         Command::Void,
         Command::CollectInCar,
+        Command::Bill {
+            customer: customer(),
+        },
         Command::Owe,
         Command::Capture {
             amount: usd(charge.amount.minor.min(hold.unwrap_or_default())),
@@ -391,7 +397,13 @@ fn settle(life: &mut Life, is_done: bool, count: usize) {
 #[test]
 fn every_sequence_of_events_leaves_each_cent_in_the_right_account() {
     let definition = Definition::connect();
-    let methods = vec![Method::Card, Method::Card, Method::Cash, Method::Terminal];
+    let methods = vec![
+        Method::Card,
+        Method::Card,
+        Method::Cash,
+        Method::Terminal,
+        Method::Account,
+    ];
     proptest!(|(method in prop::sample::select(methods), amount in 1_i64..3_000, turns in prop::collection::vec(turns(), 1..40))| {
         let mut life = Life::begin(method, amount);
         let mut rows = Vec::new();

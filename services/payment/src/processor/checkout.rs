@@ -7,12 +7,14 @@ use crate::domain::ProcessorId;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SessionRequest {
-    /// The customer who uses the page.
-    pub customer: String,
+    /// The customer who uses the page. A guest can pay, but cannot save a card.
+    pub customer: Option<String>,
     /// Where they continue afterwards, also if they change their mind.
     pub return_url: String,
     /// What they have to pay; `None` if they only enter a card.
     pub price: Option<Money>,
+    /// What the page says that the price is for.
+    pub item: String,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

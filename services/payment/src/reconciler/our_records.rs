@@ -233,7 +233,9 @@ impl Row {
             "VOIDED" if self.processor_id.is_some() => Some(ExpectedState::GivenBack),
             "DECLINED" | "CAPTURE_FAILED" => Some(ExpectedState::Refused),
             "VOIDED" | "AWAITS_CASH" | "CASH_COLLECTED" | "AWAITS_TERMINAL"
-            | "TERMINAL_COLLECTED" | "OWED" => Some(ExpectedState::Nothing),
+            | "TERMINAL_COLLECTED" | "OWED" | "AWAITS_BILLING" | "BILLED" => {
+                Some(ExpectedState::Nothing)
+            }
             _ => None,
         }
     }

@@ -1,16 +1,21 @@
-//! The processor's pages on which riders enter a card or pay a debt, and the customers as whom the
-//! processor knows them.
+//! The processor's pages on which riders enter a card or pay a debt, or on which an invoice is paid,
+//! and the customers as whom the processor knows riders.
 //!
 //! Invariant: a page has its effect once, however often it is reported: one card, or one payment in
 //! the ledger.
 
-use hexcab_types::{Currency, Money, RequestKey, RiderId, Timestamp};
+use hexcab_pg::named;
+use hexcab_types::{Currency, Money, RequestKey, RiderId, Timestamp, id::InvoiceId};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{RequestError, Store, StoreError, cards, postgres::submit, requests};
+use super::{RequestError, Store, StoreError, cards, invoices, postgres::submit, requests};
 use crate::{
-    domain::ProcessorId,
+    domain::{
+        ProcessorId,
+        debt_payment::Payer,
+        invoice::payment::{InvoicePayment, InvoicePaymentMethod},
+    },
     journal,
     processor::checkout::{EnteredCard, SessionState},
 };
@@ -23,10 +28,46 @@ pub struct StartedSession {
     pub price: Option<Money>,
 }
 
+/// The columns that say who uses a page.
+#[derive(Clone, Copy, Default, sqlx::FromRow)]
+pub(super) struct PayerColumns {
+    rider: Option<Uuid>,
+    customer: Option<Uuid>,
+    invoice: Option<Uuid>,
+}
+
+impl PayerColumns {
+    fn new(payer: Payer) -> Self {
+        match payer {
+            Payer::Rider(rider) => Self {
+                rider: Some(rider.uuid()),
+                ..Self::default()
+            },
+            Payer::Customer { customer, invoice } => Self {
+                rider: None,
+                customer: Some(customer.uuid()),
+                invoice: Some(invoice.uuid()),
+            },
+        }
+    }
+
+    pub(super) fn payer(self) -> Result<Payer, StoreError> {
+        match (self.rider, self.customer.zip(self.invoice)) {
+            (Some(rider), _) => Ok(Payer::Rider(rider.into())),
+            (None, Some((customer, invoice))) => Ok(Payer::Customer {
+                customer: customer.into(),
+                invoice: invoice.into(),
+            }),
+            (None, None) => Err(StoreError::Unreadable("a page without a payer".to_owned())),
+        }
+    }
+}
+
 #[derive(sqlx::FromRow)]
 struct Row {
     id: Uuid,
-    rider: Uuid,
+    #[sqlx(flatten)]
+    payer: PayerColumns,
     processor_id: String,
     url: String,
     return_url: String,
@@ -35,7 +76,8 @@ struct Row {
     ended_at: Option<Timestamp>,
 }
 
-const COLUMNS: &str = "id, rider, processor_id, url, return_url, currency, amount_minor, ended_at";
+const COLUMNS: &str =
+    "id, rider, customer, invoice, processor_id, url, return_url, currency, amount_minor, ended_at";
 
 impl Row {
     fn started(self) -> Result<StartedSession, StoreError> {
@@ -107,25 +149,29 @@ impl Store {
     pub async fn insert_session(
         &self,
         key: &RequestKey,
-        rider: RiderId,
+        payer: Payer,
         session: &StartedSession,
         return_url: &str,
     ) -> Result<StartedSession, RequestError> {
         let now = self.clock.now();
+        let payer = PayerColumns::new(payer);
         self.pg
             .idempotent("payment.checkout", |mut tx| async move {
                 if requests::claim(&mut tx, key, now).await? {
-                    sqlx::query(
-                        "INSERT INTO checkout_sessions (id, rider, processor_id, url, return_url, currency, amount_minor)
-                         VALUES ($1, $2, $3, $4, $5, $6, $7)",
+                    named!(
+                        query,
+                        "INSERT INTO checkout_sessions (id, rider, customer, invoice, processor_id, url, return_url, currency, amount_minor)
+                         VALUES ($id, $rider, $customer, $invoice, $processor_id, $url, $return_url, $currency, $amount_minor)",
+                        id = key.id.uuid(),
+                        rider = payer.rider,
+                        customer = payer.customer,
+                        invoice = payer.invoice,
+                        processor_id = &session.id,
+                        url = &session.url,
+                        return_url,
+                        currency = session.price.map(|price| price.currency.code()),
+                        amount_minor = session.price.map(|price| price.minor),
                     )
-                    .bind(key.id.uuid())
-                    .bind(rider.uuid())
-                    .bind(&session.id)
-                    .bind(&session.url)
-                    .bind(return_url)
-                    .bind(session.price.map(|price| price.currency.code()))
-                    .bind(session.price.map(|price| price.minor))
                     .execute(&mut *tx)
                     .await?;
                     requests::store_created(&mut tx, key, &[key.id.uuid()]).await?;
@@ -175,6 +221,36 @@ impl Store {
         row.map(Row::started).transpose()
     }
 
+    /// Returns the page on which an invoice can be paid, and where the payer continues afterwards.
+    pub async fn open_invoice_page(
+        &self,
+        invoice: InvoiceId,
+    ) -> Result<Option<(StartedSession, String)>, StoreError> {
+        let sql = format!(
+            "SELECT {COLUMNS} FROM checkout_sessions WHERE invoice = $1 AND ended_at IS NULL"
+        );
+        let row: Option<Row> = sqlx::query_as(sqlx::AssertSqlSafe(sql))
+            .bind(invoice.uuid())
+            .fetch_optional(self.pg.pool())
+            .await?;
+        let page = row.map(|row| {
+            let return_url = row.return_url.clone();
+            Ok((row.started()?, return_url))
+        });
+        page.transpose()
+    }
+
+    /// Returns the processor's ids of open pages for invoices, at most `limit`, in random order.
+    pub async fn open_invoice_pages(&self, limit: i64) -> Result<Vec<String>, StoreError> {
+        let pages = sqlx::query_scalar(
+            "SELECT processor_id FROM checkout_sessions WHERE invoice IS NOT NULL AND ended_at IS NULL ORDER BY random() LIMIT $1",
+        )
+        .bind(limit)
+        .fetch_all(self.pg.pool())
+        .await?;
+        Ok(pages)
+    }
+
     /// Applies the state of a page that was read from the processor. Returns whether this changed
     /// anything.
     pub async fn apply_session(
@@ -204,10 +280,7 @@ impl Store {
                         None
                     }
                     SessionState::Paid { payment, amount } => {
-                        let id = row.id.into();
-                        let rider = row.rider.into();
-                        let transfers = journal::debts::paid(id, rider, *amount, now);
-                        submit(&mut tx, &transfers).await?;
+                        save_payment(&mut tx, &row, *amount, now).await?;
                         Some(payment)
                     }
                 };
@@ -226,18 +299,49 @@ async fn by_request(conn: &mut PgConnection, id: Uuid) -> Result<Option<Row>, St
         .await?)
 }
 
+async fn save_payment(
+    conn: &mut PgConnection,
+    session: &Row,
+    amount: Money,
+    now: Timestamp,
+) -> Result<(), StoreError> {
+    match session.payer.payer()? {
+        Payer::Rider(rider) => {
+            let transfers = journal::debts::paid(session.id.into(), rider, amount, now);
+            submit(conn, &transfers).await
+        }
+        Payer::Customer { invoice, .. } => {
+            // The transfer refers to the payment's id, and `debt_payment_story` looks for that of
+            // the page.
+            let payment = InvoicePayment {
+                id: session.id,
+                invoice,
+                amount,
+                method: InvoicePaymentMethod::Card,
+                bank_entry: None,
+                note: String::new(),
+                operator: None,
+                created_at: now,
+            };
+            invoices::payments::add(conn, &payment).await
+        }
+    }
+}
+
 async fn save_card(
     conn: &mut PgConnection,
     session: &Row,
     entered: &EnteredCard,
     id: Uuid,
 ) -> Result<(), StoreError> {
+    let unreadable = || StoreError::Unreadable(format!("session {}", session.id));
+    let rider = session.payer.rider.ok_or_else(unreadable)?;
     sqlx::query(
         "INSERT INTO cards (id, rider, processor_id, brand, last4, expiry_month, expiry_year, return_url)
          VALUES ($1, $2, $3, $4, $5, $6, $7, $8) ON CONFLICT ON CONSTRAINT one_card_per_processor_method DO NOTHING",
     )
     .bind(id)
-    .bind(session.rider)
+    .bind(rider)
     .bind(&entered.id)
     .bind(&entered.brand)
     .bind(&entered.last4)
@@ -246,7 +350,7 @@ async fn save_card(
     .bind(&session.return_url)
     .execute(&mut *conn)
     .await?;
-    cards::choose_default(conn, session.rider.into()).await
+    cards::choose_default(conn, rider.into()).await
 }
 
 async fn end(

@@ -14,6 +14,7 @@ use uuid::Uuid;
 use super::{
     RequestError, Store, StoreError,
     charges_and_refunds::{self, AnswerTarget, DisputeRow, RefundRow},
+    checkout::PayerColumns,
     postgres::submit,
     requests,
 };
@@ -30,14 +31,15 @@ use crate::{
 #[derive(sqlx::FromRow)]
 struct Row {
     id: Uuid,
-    rider: Uuid,
+    #[sqlx(flatten)]
+    payer: PayerColumns,
     currency: String,
     amount_minor: i64,
     payment: String,
     ended_at: Timestamp,
 }
 
-const COLUMNS: &str = "id, rider, currency, amount_minor, payment, ended_at";
+const COLUMNS: &str = "id, rider, customer, invoice, currency, amount_minor, payment, ended_at";
 
 impl Store {
     /// Lists a page of the payments with which a rider paid debts, newest first, and returns the
@@ -238,7 +240,7 @@ impl TryFrom<Row> for DebtPayment {
         let currency: Currency = row.currency.parse().map_err(unreadable)?;
         Ok(Self {
             id: row.id.into(),
-            rider: row.rider.into(),
+            payer: row.payer.payer()?,
             amount: Money::new(row.amount_minor, currency),
             processor_id: ProcessorId(row.payment),
             paid_at: row.ended_at,

@@ -10,7 +10,8 @@ use crate::domain::payout_account::ERASED_HOLDER;
 impl Store {
     /// Removes all cards of a rider, and the routes on their receipts with their places and
     /// passengers. Cards that are detached at the processor lose what is known of them. The rider's
-    /// customer is deleted at the processor later.
+    /// customer is deleted at the processor later. Rides on account lose their passenger and places,
+    /// and their fields as soon as they are on an invoice.
     pub async fn erase_rider(&self, rider: RiderId) -> Result<(), StoreError> {
         self.pg
             .idempotent("payment.erase_rider", |mut tx| async move {
@@ -21,6 +22,8 @@ impl Store {
                      WHERE rider = $1 AND detached_at IS NOT NULL",
                     "UPDATE receipts SET route = NULL
                      WHERE route IS NOT NULL AND intent IN (SELECT id FROM intents WHERE rider = $1)",
+                    // The trigger `account_rides_lose_personal_data` does the rest.
+                    "UPDATE account_rides SET is_erased = true WHERE rider = $1 AND NOT is_erased",
                 ] {
                     sqlx::query(statement)
                         .bind(rider.uuid())
@@ -55,14 +58,19 @@ impl Store {
         Ok(())
     }
 
-    /// Removes a driver's name and plate from receipts, and their bank accounts except for the last
-    /// characters. While a payout to the driver is open, the accounts stay.
+    /// Removes a driver's name and plate from receipts and rides on account, and their bank
+    /// accounts except for the last characters. While a payout to the driver is open, the accounts
+    /// stay.
     pub async fn erase_driver(&self, driver: DriverId) -> Result<(), StoreError> {
         let now = self.clock.now();
         self.pg
             .idempotent("payment.erase_driver", |mut tx| async move {
                 sqlx::query("UPDATE receipts SET route = route - 'driver' WHERE route #>> '{driver,id}' = $1")
                     .bind(driver.to_string())
+                    .execute(&mut *tx)
+                    .await?;
+                sqlx::query("UPDATE account_rides SET plate = '', plate_until = NULL WHERE driver = $1")
+                    .bind(driver.uuid())
                     .execute(&mut *tx)
                     .await?;
                 sqlx::query(

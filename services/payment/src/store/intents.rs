@@ -80,6 +80,8 @@ impl Row {
             ("DECLINED", None, None) => State::Declined { code: code?, owed },
             ("AWAITS_CASH" | "AWAITS_TERMINAL", None, None) => State::AwaitsPaymentInCar,
             ("CASH_COLLECTED" | "TERMINAL_COLLECTED", None, None) => State::PaidInCar,
+            ("AWAITS_BILLING", None, None) => State::AwaitsBilling,
+            ("BILLED", None, None) => State::Billed,
             ("OWED", None, None) => State::Owed { owed: owed? },
             ("UNKNOWN", Some(Some(step)), hold) => State::Unknown(match (step, hold) {
                 (StepKind::Hold, None) => Unanswered::Hold,
@@ -164,6 +166,8 @@ pub fn state_name(intent: &Intent) -> &'static str {
         State::PaidInCar if is_terminal_payment => "TERMINAL_COLLECTED",
         State::PaidInCar => "CASH_COLLECTED",
         State::Owed { .. } => "OWED",
+        State::AwaitsBilling => "AWAITS_BILLING",
+        State::Billed => "BILLED",
     }
 }
 
@@ -186,7 +190,9 @@ fn decline_code(state: &State) -> Option<&str> {
         | State::Unknown(_)
         | State::AwaitsPaymentInCar
         | State::PaidInCar
-        | State::Owed { .. } => None,
+        | State::Owed { .. }
+        | State::AwaitsBilling
+        | State::Billed => None,
     }
 }
 

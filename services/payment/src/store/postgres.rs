@@ -304,6 +304,7 @@ fn answered(command: &Command) -> Result<Option<(AnswerTarget, AnswerState)>, St
         | Command::Void
         | Command::LoseAnswer(_)
         | Command::CollectInCar
+        | Command::Bill { .. }
         | Command::Owe
         // `returned_refunds` stores it.
         | Command::ReturnRefund { .. } => None,

@@ -12,7 +12,7 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{
-    CONSUMER, Store, StoreError, intents,
+    CONSUMER, Store, StoreError, account_rides, intents,
     postgres::{apply_event, submit},
     work,
 };
@@ -20,6 +20,7 @@ use crate::{
     crash,
     domain::{
         HoldStep, Intent, Method, State, Step,
+        account_ride::AccountRide,
         commission::Commission,
         decide::decide,
         settlement::{self, TripNotice, TripProgress},
@@ -60,16 +61,22 @@ impl Store {
                         continue;
                     }
                     match update {
-                        TripUpdate::Payment(notice, commissions) => {
+                        TripUpdate::Payment(notice, commissions, account_ride) => {
                             let trace = current_trace.as_deref().or(event.traceparent.as_deref());
                             let notice = &notice.with_waiting_reserve(reserve_minor);
                             let before = known.remove(&notice.trip);
                             let (after, steps) =
                                 apply_notice(&mut tx, before, notice, commissions, trace, now)
                                     .await?;
+                            if let Some(ride) = account_ride {
+                                save_account_ride(&mut tx, ride, notice, after.as_ref()).await?;
+                            }
                             // A later event of the same trip in this batch must see this change.
                             known.extend(after.map(|intent| (notice.trip, intent)));
                             begun.extend(steps);
+                        }
+                        TripUpdate::Booked(ride) => {
+                            account_rides::save(&mut tx, ride, None).await?
                         }
                         TripUpdate::Exchanged(Some(owed)) => {
                             submit(&mut tx, &journal::compensation(owed, now)).await?;
@@ -111,8 +118,8 @@ async fn known_intents(
     updates: &[(&Incoming, TripUpdate)],
 ) -> Result<HashMap<TripId, Intent>, StoreError> {
     let trips = updates.iter().filter_map(|(_, update)| match update {
-        TripUpdate::Payment(notice, _) => Some(notice.trip),
-        TripUpdate::Exchanged(_) => None,
+        TripUpdate::Payment(notice, ..) => Some(notice.trip),
+        TripUpdate::Booked(_) | TripUpdate::Exchanged(_) => None,
     });
     let known = intents::by_trips(conn, trips).await?;
     Ok(known
@@ -169,6 +176,22 @@ async fn apply_notice(
     Ok((Some(intent), required.steps))
 }
 
+/// The row gets the ending of the intent, because that is the one in the ledger.
+async fn save_account_ride(
+    conn: &mut PgConnection,
+    ride: &AccountRide,
+    notice: &TripNotice,
+    intent: Option<&Intent>,
+) -> Result<(), StoreError> {
+    let ending = match (intent, notice.progress) {
+        (Some(intent), _) => intent.ending,
+        // A free trip has no intent.
+        (None, TripProgress::Ended(ending)) => Some(ending),
+        (None, TripProgress::Begun | TripProgress::Repriced { .. }) => None,
+    };
+    account_rides::save(conn, ride, ending.as_ref()).await
+}
+
 fn warn_about_second_ending(known: Option<&Intent>, notice: &TripNotice) {
     let (Some(before), TripProgress::Ended(ending)) =
         (known.and_then(|one| one.ending), notice.progress)
@@ -196,6 +219,7 @@ async fn open(
         state: match notice.method {
             Method::Card => State::RequiresHold,
             Method::Cash | Method::Terminal => State::AwaitsPaymentInCar,
+            Method::Account => State::AwaitsBilling,
         },
         ending: None,
         version: 0,

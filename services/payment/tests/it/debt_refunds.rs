@@ -56,7 +56,7 @@ fn refused(answer: Result<AnswerState, RequestError>) -> RefundRefusal {
 /// The posted balances of the accounts that a refund or a chargeback changes.
 async fn posted(rig: &Rig, payment: &DebtPayment) -> [i64; 5] {
     let balances = rig.all_balances().await;
-    let rider = payment.rider.name();
+    let rider = payment.payer.rider().unwrap().name();
     [
         "processor",
         rider.as_str(),
@@ -106,7 +106,7 @@ async fn a_paid_debt_is_refunded_and_charged_back_at_the_expense_of_the_platform
     let expected = [processor + 500, 0, revenue - 200, 0, -300];
     assert_eq!(posted(&rig, &payment).await, expected);
 
-    let payment = payment_of(&rig, payment.rider).await;
+    let payment = payment_of(&rig, payment.payer.rider().unwrap()).await;
     assert_eq!(payment.disputes[0].state, DisputeState::Lost);
     assert!(matches!(
         payment.refunds[0].answer,

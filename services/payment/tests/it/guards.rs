@@ -3,17 +3,20 @@
 //!
 //! - this file: what an intent belongs to, its agreement with the ledger, and the permissions of
 //!   the service
+//! - [`account_rides`]: rides on account, and the pages on which invoices are paid
 //! - [`columns`]: columns and states of an intent
 //! - [`charges`]: additional charges, refunds and disputes
 //! - [`cards`]: cards, the processor's pages and confirmations; [`debts`]: payments of debts
 //! - [`requests`]: steps, requests and payouts; [`payouts`]: bank accounts and payments of drivers
-//! - [`receipts`]: receipts and their numbers
+//! - [`receipts`]: receipts and their numbers; [`invoices`]: invoices and their payments
 //! - [`webhooks`]: webhooks and mismatches
 
+mod account_rides;
 mod cards;
 mod charges;
 mod columns;
 mod debts;
+mod invoices;
 mod payouts;
 mod receipts;
 mod requests;

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "this is a test, its helpers included")]
 
 mod app;
+mod books;
 mod card_payments;
 mod cards;
 mod cash;
@@ -10,6 +11,7 @@ mod changed_prices;
 mod commissions;
 mod confirmations;
 mod crashes;
+mod credit;
 mod debt_refunds;
 mod debts;
 mod disputes;
@@ -20,9 +22,12 @@ mod exchanges;
 mod failed_captures;
 mod faulty_processor;
 mod guards;
+mod invoice_cards;
+mod invoices;
 mod lost_answers;
 mod metered;
 mod migrate;
+mod on_account;
 mod payout_accounts;
 mod payouts;
 mod processor;

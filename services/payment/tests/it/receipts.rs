@@ -30,13 +30,27 @@ use crate::rig::{Ride, Rig, refund_terms, request_key};
 
 /// What the other services would say about every ride of these tests: 18.50 and 1.50 tax.
 #[derive(Default)]
-struct KnownRides {
+pub struct KnownRides {
     /// Trips about which the other services do not answer yet.
-    unknown: Mutex<BTreeSet<TripId>>,
+    pub unknown: Mutex<BTreeSet<TripId>>,
     /// The partner fleet that drives all of them.
     carrier: Mutex<Option<Company>>,
     extras: Mutex<Vec<Line>>,
     driver: Option<RideDriver>,
+}
+
+impl KnownRides {
+    pub fn with_driver(ride: &Ride) -> Self {
+        let driver = RideDriver {
+            id: ride.driver,
+            first_name: "Tom".to_owned(),
+            plate: "7ABC123".to_owned(),
+        };
+        Self {
+            driver: Some(driver),
+            ..Self::default()
+        }
+    }
 }
 
 fn money(minor: i64) -> Money {
@@ -191,14 +205,7 @@ async fn a_receipt_has_extras_outside_its_tax_and_names_the_passenger_until_the_
 async fn a_receipt_names_the_driver_and_the_plate_until_the_driver_is_erased() {
     let rig = Rig::start().await;
     let ride = cash_ride(&rig).await;
-    let rides = KnownRides {
-        driver: Some(RideDriver {
-            id: ride.driver,
-            first_name: "Tom".to_owned(),
-            plate: "7ABC123".to_owned(),
-        }),
-        ..KnownRides::default()
-    };
+    let rides = KnownRides::with_driver(&ride);
     issuer(&rig, Arc::new(rides)).issue_due().await.unwrap();
     rig.store.erase_driver(Ride::new().driver).await.unwrap();
     let route = receipt_of(&rig, &ride).await.unwrap().route.unwrap();

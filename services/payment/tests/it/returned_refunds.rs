@@ -141,7 +141,7 @@ async fn a_returned_refund_of_a_debt_is_reversed() {
     assert_eq!(open, [("REFUND_RETURNED".to_owned(), subject, 1)]);
     let listed = rig
         .store
-        .debt_payments(payment.rider, Page::first(10))
+        .debt_payments(payment.payer.rider().unwrap(), Page::first(10))
         .await;
     let payment = listed.unwrap().0.remove(0);
     assert_eq!(

@@ -189,11 +189,16 @@ async fn stripe_accepts_every_request_about_cards() {
         payment_method: "pm_123".into(),
         return_url: "https://rides.example/".into(),
     };
-    for price in [None, Some(usd(500))] {
+    for (customer, price) in [
+        (Some(&customer), None),
+        (Some(&customer), Some(usd(500))),
+        (None, Some(usd(500))),
+    ] {
         let request = SessionRequest {
-            customer: customer.clone(),
+            customer: customer.cloned(),
             return_url: card.return_url.clone(),
             price,
+            item: "SF-INV-2026-000001".to_owned(),
         };
         stripe.create_session("k2", &request).await.unwrap();
     }

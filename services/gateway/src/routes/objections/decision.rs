@@ -45,13 +45,14 @@ use crate::{
 
 /// The reasons with which payment refuses to move the money. After any other error the money can
 /// have moved.
-const REFUSALS: [&str; 7] = [
+const REFUSALS: [&str; 8] = [
     "COMPENSATION_AMOUNT_INVALID",
     "DISPUTED",
     "INTENT_NOT_FOUND",
     "MORE_THAN_TAKEN",
     "NOTHING_TAKEN",
     "REFUND_AMOUNT_INVALID",
+    "RIDE_ON_ACCOUNT",
     "UNSETTLED",
 ];
 

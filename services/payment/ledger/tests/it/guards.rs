@@ -201,6 +201,7 @@ async fn the_schema_accepts_every_account_and_agrees_which_are_hot() {
     let others = [
         rider(1),
         driver(1),
+        Account::Customer(Uuid::from_u128(1).into()),
         fleet("blue_cabs"),
         fleet(&"x".repeat(32)),
     ];

@@ -9,8 +9,8 @@ use crate::{amount, response::ApiResponse};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewSession {
-    /// The customer who uses the page.
-    pub customer: String,
+    /// The customer who uses the page; `None` for a guest, who can only pay.
+    pub customer: Option<String>,
     /// Where they continue afterwards.
     pub success_url: String,
     /// Where they continue if they change their mind.
@@ -42,8 +42,10 @@ impl Operation {
             Some(_) | None => return Err(invalid("mode", "must be setup or payment")),
         };
         let cancel_url = field(fields, "cancel_url").map(|url| web_address("cancel_url", url));
+        let is_guest = price.is_some() && !fields.iter().any(|(name, _)| name == "customer");
+        let customer = (!is_guest).then(|| required(fields, "customer"));
         Ok(Self::CreateSession(NewSession {
-            customer: required(fields, "customer")?.to_owned(),
+            customer: customer.transpose()?.map(str::to_owned),
             success_url: web_address("success_url", required(fields, "success_url")?)?,
             cancel_url: cancel_url.transpose()?,
             price,

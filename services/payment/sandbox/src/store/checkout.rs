@@ -38,7 +38,8 @@ pub struct Session {
     pub mode: String,
     /// `open`, `complete` or `expired`.
     pub status: String,
-    pub customer: String,
+    /// `None` for a guest.
+    pub customer: Option<String>,
     pub url: String,
     /// Where the customer continues afterwards.
     pub success_url: String,
@@ -195,7 +196,7 @@ async fn pay(
         amount,
         currency: page.currency.clone().unwrap_or_default(),
         payment_method: entered.card.method.to_owned(),
-        customer: Some(page.customer.clone()),
+        customer: page.customer.clone(),
         cardholder: Cardholder::Confirmed,
         manual: false,
         can_increment: false,
@@ -263,13 +264,15 @@ pub(super) async fn create_session(
     pages_url: &str,
     now: Timestamp,
 ) -> Result<ChangeResult, PgError> {
-    let known: Option<String> =
-        sqlx::query_scalar("SELECT id FROM customers WHERE id = $1 AND deleted_at IS NULL")
-            .bind(&new.customer)
-            .fetch_optional(&mut *conn)
-            .await?;
-    if known.is_none() {
-        return Ok(ApiResponse::missing("customer", &new.customer).into());
+    if let Some(customer) = &new.customer {
+        let known: Option<String> =
+            sqlx::query_scalar("SELECT id FROM customers WHERE id = $1 AND deleted_at IS NULL")
+                .bind(customer)
+                .fetch_optional(&mut *conn)
+                .await?;
+        if known.is_none() {
+            return Ok(ApiResponse::missing("customer", customer).into());
+        }
     }
     let id = ids.object("cs_test");
     let price = new.price.as_ref();

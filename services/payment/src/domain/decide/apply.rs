@@ -19,6 +19,7 @@ impl Intent {
             (_, Event::ConfirmationRequired { .. }) => State::Unknown(Unanswered::Hold),
             (_, Event::AnswerLost(unanswered)) => State::Unknown(unanswered.clone()),
             (_, Event::PaidInCar { .. }) => State::PaidInCar,
+            (_, Event::Billed { .. }) => State::Billed,
             (State::Declined { code, .. }, Event::DebtIncurred { owed }) => State::Declined {
                 code,
                 owed: Some(*owed),
@@ -47,6 +48,7 @@ impl Intent {
             | Event::Voided
             | Event::AnswerLost(_)
             | Event::PaidInCar { .. }
+            | Event::Billed { .. }
             | Event::DebtIncurred { .. }
             | Event::RemainderCharged { .. }
             | Event::RemainderDeclined { .. }
@@ -89,6 +91,7 @@ fn of_hold(state: State, hold: Hold, event: &Event) -> State {
         | Event::Voided
         | Event::AnswerLost(_)
         | Event::PaidInCar { .. }
+        | Event::Billed { .. }
         | Event::DebtIncurred { .. }
         | Event::RemainderCharged { .. }
         | Event::RemainderDeclined { .. }
@@ -135,6 +138,7 @@ fn count(taken: TakenAmounts, event: &Event) -> TakenAmounts {
         | Event::Voided
         | Event::AnswerLost(_)
         | Event::PaidInCar { .. }
+        | Event::Billed { .. }
         | Event::DebtIncurred { .. }
         | Event::RefundFailed(..)
         | Event::TipCharged(_)

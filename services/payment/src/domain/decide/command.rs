@@ -1,7 +1,7 @@
 //! The commands that can change an intent, and the reasons why an intent's state does not allow
 //! them.
 
-use hexcab_types::{Money, Timestamp};
+use hexcab_types::{Money, Timestamp, id::CustomerId};
 
 use crate::domain::{AdditionalCharge, FinalAnswer, HoldStep, ProcessorId, Refund};
 
@@ -44,6 +44,10 @@ pub enum Command {
     LoseAnswer(HoldStep),
     /// The rider paid in the car, in cash or at the terminal.
     CollectInCar,
+    /// A trip on account has ended, so this customer owes its charge.
+    Bill {
+        customer: CustomerId,
+    },
     /// The trip's charge could not be collected, so the rider owes it.
     Owe,
     /// The processor answered the charge for a remainder or a tip.
@@ -80,7 +84,7 @@ pub enum TransitionError {
     /// The trip has not ended, or its charge is another amount.
     #[error("the amount does not match the charge of the ended trip")]
     NotTheCharge,
-    /// A command for the processor although the trip is paid in the car, or the reverse.
+    /// For example, a command for the processor although the trip is paid in the car.
     #[error("the command does not fit the trip's payment method")]
     OtherMethod,
     /// There is no payment that a remainder, a tip or a refund could follow.

@@ -1,6 +1,6 @@
 //! The changes of an intent.
 
-use hexcab_types::{Money, Timestamp};
+use hexcab_types::{Money, Timestamp, id::CustomerId};
 
 use crate::domain::{AdditionalCharge, Hold, Refund, Unanswered, dispute::Dispute};
 
@@ -53,6 +53,12 @@ pub enum Event {
         /// More than zero.
         amount: Money,
     },
+    /// A customer owes the charge of a trip on account.
+    Billed {
+        customer: CustomerId,
+        /// More than zero.
+        amount: Money,
+    },
     /// The trip has a charge that cannot be collected.
     DebtIncurred {
         /// The amount that the rider owes. Zero if only the driver is owed something.
@@ -93,6 +99,7 @@ impl Event {
             | Self::CaptureFailed { .. }
             | Self::Voided
             | Self::PaidInCar { .. }
+            | Self::Billed { .. }
             | Self::DebtIncurred { .. }
             | Self::RemainderCharged { .. }
             | Self::RemainderDeclined { .. }

@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use super::*;
 use crate::domain::{
     AnswerState, Method,
-    samples::{ending, hold, intent, pi, refund, remainder, tip, usd},
+    samples::{customer, ending, hold, intent, pi, refund, remainder, tip, usd},
     settlement::EndingKind,
 };
 
@@ -60,6 +60,8 @@ fn states() -> Vec<(&'static str, State)> {
         ("awaits cash", State::AwaitsPaymentInCar),
         ("cash collected", State::PaidInCar),
         ("owed", State::Owed { owed: usd(2_000) }),
+        ("awaits billing", State::AwaitsBilling),
+        ("billed", State::Billed),
     ]
 }
 
@@ -105,6 +107,12 @@ fn commands() -> Vec<(&'static str, Command)> {
                 code: code(),
             },
         ),
+        (
+            "bill",
+            Command::Bill {
+                customer: customer(),
+            },
+        ),
     ]
 }
 
@@ -120,6 +128,7 @@ fn word(result: &Result<Event, TransitionError>) -> &'static str {
         Ok(Event::Voided) => "voided",
         Ok(Event::AnswerLost(_)) => "lost",
         Ok(Event::PaidInCar { .. }) => "collected",
+        Ok(Event::Billed { .. }) => "billed",
         Ok(Event::DebtIncurred { .. }) => "owed",
         Ok(Event::RemainderCharged { .. }) => "rest",
         Ok(Event::RemainderDeclined { .. }) => "no rest",
@@ -143,24 +152,26 @@ fn word(result: &Result<Event, TransitionError>) -> &'static str {
 }
 
 #[rustfmt::skip]
-const TABLE: [(&str, [&str; 18]); 14] = [
+const TABLE: [(&str, [&str; 19]); 16] = [
     // place     decline     raise     dec. raise    capture     fail      void      confirm    l.
     // hold    l. raise   l. capt.   l. void    collect      owe       rest    tip       refund
-    // return
-    ("requires hold",   ["placed",  "declined", "unheld", "unheld",     "unheld",   "unheld", "charge", "confirm", "lost",    "unheld",  "unheld",  "unheld",  "method",    "method", "none", "none",   "none",     "none"]),
-    ("unknown hold",    ["placed",  "declined", "ask",    "ask",        "ask",      "ask",    "ask",    "confirm", "lost",    "ask",     "ask",     "ask",     "method",    "method", "none", "none",   "none",     "none"]),
-    ("held",            ["already", "already",  "raised", "not raised", "captured", "failed", "charge", "already", "already", "lost",    "lost",    "lost",    "method",    "method", "none", "none",   "none",     "none"]),
-    ("unknown raise",   ["already", "already",  "raised", "not raised", "ask",      "ask",    "ask",    "already", "already", "lost",    "ask",     "ask",     "method",    "method", "none", "none",   "none",     "none"]),
-    ("unknown capture", ["already", "already",  "ask",    "ask",        "captured", "failed", "ask",    "already", "already", "ask",     "lost",    "ask",     "method",    "method", "none", "none",   "none",     "none"]),
-    ("unknown void",    ["already", "already",  "ask",    "ask",        "ask",      "ask",    "charge", "already", "already", "ask",     "ask",     "lost",    "method",    "method", "none", "none",   "none",     "none"]),
-    ("captured",        ["fin",     "fin",      "fin",    "fin",        "fin",      "fin",    "fin",    "fin",     "fin",     "fin",     "fin",     "fin",     "fin",       "fin",    "charge", "tipped", "refunded", "more"]),
-    ("capture failed",  ["fin",     "fin",      "fin",    "fin",        "fin",      "fin",    "fin",    "fin",     "fin",     "fin",     "fin",     "fin",     "fin",       "fin",    "none", "none",   "none",     "none"]),
-    ("voided",          ["fin",     "fin",      "fin",    "fin",        "fin",      "fin",    "fin",    "fin",     "fin",     "fin",     "fin",     "fin",     "fin",       "fin",    "none", "none",   "none",     "none"]),
-    ("declined",        ["fin",     "fin",      "fin",    "fin",        "fin",      "fin",    "fin",    "fin",     "fin",     "fin",     "fin",     "fin",     "fin",       "owed",   "none", "none",   "none",     "none"]),
-    ("declined, owed",  ["fin",     "fin",      "fin",    "fin",        "fin",      "fin",    "fin",    "fin",     "fin",     "fin",     "fin",     "fin",     "fin",       "fin",    "none", "none",   "none",     "none"]),
-    ("awaits cash",     ["method",  "method",   "method", "method",     "method",   "method", "charge", "method",  "method",  "method",  "method",  "method",  "collected", "owed",   "none", "none",   "none",     "none"]),
-    ("cash collected",  ["fin",     "fin",      "fin",    "fin",        "fin",      "fin",    "fin",    "fin",     "fin",     "fin",     "fin",     "fin",     "fin",       "fin",    "none", "tipped", "none",     "none"]),
-    ("owed",            ["fin",     "fin",      "fin",    "fin",        "fin",      "fin",    "fin",    "fin",     "fin",     "fin",     "fin",     "fin",     "fin",       "fin",    "none", "none",   "none",     "none"]),
+    // return    bill
+    ("requires hold",   ["placed",  "declined", "unheld", "unheld",     "unheld",   "unheld", "charge", "confirm", "lost",    "unheld",  "unheld",  "unheld",  "method",    "method", "none", "none",   "none",     "none", "method"]),
+    ("unknown hold",    ["placed",  "declined", "ask",    "ask",        "ask",      "ask",    "ask",    "confirm", "lost",    "ask",     "ask",     "ask",     "method",    "method", "none", "none",   "none",     "none", "method"]),
+    ("held",            ["already", "already",  "raised", "not raised", "captured", "failed", "charge", "already", "already", "lost",    "lost",    "lost",    "method",    "method", "none", "none",   "none",     "none", "method"]),
+    ("unknown raise",   ["already", "already",  "raised", "not raised", "ask",      "ask",    "ask",    "already", "already", "lost",    "ask",     "ask",     "method",    "method", "none", "none",   "none",     "none", "method"]),
+    ("unknown capture", ["already", "already",  "ask",    "ask",        "captured", "failed", "ask",    "already", "already", "ask",     "lost",    "ask",     "method",    "method", "none", "none",   "none",     "none", "method"]),
+    ("unknown void",    ["already", "already",  "ask",    "ask",        "ask",      "ask",    "charge", "already", "already", "ask",     "ask",     "lost",    "method",    "method", "none", "none",   "none",     "none", "method"]),
+    ("captured",        ["fin",     "fin",      "fin",    "fin",        "fin",      "fin",    "fin",    "fin",     "fin",     "fin",     "fin",     "fin",     "fin",       "fin",    "charge", "tipped", "refunded", "more", "fin"]),
+    ("capture failed",  ["fin",     "fin",      "fin",    "fin",        "fin",      "fin",    "fin",    "fin",     "fin",     "fin",     "fin",     "fin",     "fin",       "fin",    "none", "none",   "none",     "none", "fin"]),
+    ("voided",          ["fin",     "fin",      "fin",    "fin",        "fin",      "fin",    "fin",    "fin",     "fin",     "fin",     "fin",     "fin",     "fin",       "fin",    "none", "none",   "none",     "none", "fin"]),
+    ("declined",        ["fin",     "fin",      "fin",    "fin",        "fin",      "fin",    "fin",    "fin",     "fin",     "fin",     "fin",     "fin",     "fin",       "owed",   "none", "none",   "none",     "none", "fin"]),
+    ("declined, owed",  ["fin",     "fin",      "fin",    "fin",        "fin",      "fin",    "fin",    "fin",     "fin",     "fin",     "fin",     "fin",     "fin",       "fin",    "none", "none",   "none",     "none", "fin"]),
+    ("awaits cash",     ["method",  "method",   "method", "method",     "method",   "method", "charge", "method",  "method",  "method",  "method",  "method",  "collected", "owed",   "none", "none",   "none",     "none", "method"]),
+    ("cash collected",  ["fin",     "fin",      "fin",    "fin",        "fin",      "fin",    "fin",    "fin",     "fin",     "fin",     "fin",     "fin",     "fin",       "fin",    "none", "tipped", "none",     "none", "fin"]),
+    ("owed",            ["fin",     "fin",      "fin",    "fin",        "fin",      "fin",    "fin",    "fin",     "fin",     "fin",     "fin",     "fin",     "fin",       "fin",    "none", "none",   "none",     "none", "fin"]),
+    ("awaits billing",  ["method",  "method",   "method", "method",     "method",   "method", "charge", "method",  "method",  "method",  "method",  "method",  "method",    "method", "none", "none",   "none",     "none", "billed"]),
+    ("billed",          ["fin",     "fin",      "fin",    "fin",        "fin",      "fin",    "fin",    "fin",     "fin",     "fin",     "fin",     "fin",     "fin",       "fin",    "none", "tipped", "none",     "none", "fin"]),
 ];
 
 #[test]
@@ -193,6 +204,7 @@ fn a_trip_without_a_charge_is_voided_and_never_captured_owed_or_collected() {
         ("unknown capture", ["ask",    "charge", "charge", "method", "method"]),
         ("unknown void",    ["voided", "ask",    "ask",    "method", "method"]),
         ("awaits cash",     ["voided", "method", "method", "charge", "charge"]),
+        ("awaits billing",  ["voided", "method", "method", "method", "method"]),
     ];
     let commands = || {
         let code = "x".to_owned();

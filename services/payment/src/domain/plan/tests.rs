@@ -260,6 +260,7 @@ fn meant(result: &ProcessorResult) -> &'static str {
             Command::RequireConfirmation { .. }
             | Command::LoseAnswer(_)
             | Command::CollectInCar
+            | Command::Bill { .. }
             | Command::ReturnRefund { .. }
             | Command::Owe => "nonsense",
         },

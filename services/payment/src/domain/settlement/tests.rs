@@ -5,7 +5,7 @@ use uuid::Uuid;
 use super::*;
 use crate::domain::{
     DriverPay, State,
-    samples::{driver, ending, held, intent, usd},
+    samples::{customer, driver, ending, held, intent, usd},
 };
 
 fn notice(method: Method, progress: TripProgress) -> TripNotice {
@@ -14,6 +14,7 @@ fn notice(method: Method, progress: TripProgress) -> TripNotice {
         rider: Uuid::from_u128(3).into(),
         method,
         card: None,
+        customer: (method == Method::Account).then(customer),
         is_rider_absent: false,
         fare: usd(2_000),
         progress,
@@ -218,6 +219,38 @@ fn only_a_trip_that_is_paid_in_the_car_can_end_with_another_method() {
         let command = ordered.is_in_car().then_some(Command::CollectInCar);
         assert_eq!(asked.command, command, "{ordered:?}, {paid:?}");
     }
+}
+
+#[test]
+fn a_trip_on_account_has_no_steps_and_its_fare_or_fee_is_billed() {
+    let begun = Intent {
+        method: Method::Account,
+        ..intent(State::AwaitsBilling, None)
+    };
+    let fee = TripProgress::Ended(Ending {
+        kind: EndingKind::NoShow,
+        ..ending(500)
+    });
+    let bill = Some(Command::Bill {
+        customer: customer(),
+    });
+    for (known, progress, open, command) in [
+        (None, TripProgress::Begun, Some(2_000), None),
+        (Some(&begun), waited(300), None, None),
+        (Some(&begun), ended(2_300), None, bill.clone()),
+        (None, ended(2_300), Some(2_300), bill.clone()),
+        (Some(&begun), fee, None, bill),
+        (Some(&begun), ended(0), None, Some(Command::Void)),
+    ] {
+        let asked = required_steps(known, &notice(Method::Account, progress)).unwrap();
+        assert_eq!(asked.open, open.map(usd), "{progress:?}");
+        assert_eq!(asked.command, command, "{progress:?}");
+        assert!(asked.steps.is_empty(), "{progress:?}");
+    }
+    assert_eq!(
+        required_steps(Some(&begun), &notice(Method::Cash, ended(2_000))),
+        Err(SettlementError::NoCustomer)
+    );
 }
 
 #[test]

@@ -10,13 +10,17 @@ use tokio::runtime::Runtime;
 use uuid::Uuid;
 
 use super::Life;
-use crate::{app, domain::AdditionalChargeKind, store::intents::state_name};
+use crate::{
+    app,
+    domain::{AdditionalChargeKind, Method, samples::customer},
+    store::intents::state_name,
+};
 
 /// The posted and the pending balance of each account.
 pub type Balances = BTreeMap<String, (i64, i64)>;
 
 /// The tables that the function reads.
-const TABLES: [&str; 4] = ["intents", "extras", "refunds", "disputes"];
+const TABLES: [&str; 5] = ["intents", "extras", "refunds", "disputes", "account_rides"];
 
 pub struct Definition {
     connection: RefCell<PgConnection>,
@@ -97,7 +101,7 @@ async fn balances(connection: &mut PgConnection, intents: &[IntentRows]) -> Vec<
     all
 }
 
-pub struct IntentRows([Vec<Value>; 4]);
+pub struct IntentRows([Vec<Value>; 5]);
 
 impl IntentRows {
     /// Returns the rows that the store would write. `position` is the position of the intent in the
@@ -108,7 +112,7 @@ impl IntentRows {
         let charge = intent.ending.map(|ending| ending.charge);
         let taken = intent.state.taken();
         let row = json!({
-            "id": id,
+            "id": id, "trip": id,
             "rider": intent.rider.uuid(),
             "method": intent.method.as_str(),
             "state": state_name(intent),
@@ -137,11 +141,15 @@ impl IntentRows {
         let disputes = life.disputes.iter().map(|dispute| {
             json!({"intent": id, "amount_minor": dispute.amount.minor, "state": dispute.state.as_str()})
         });
+        let account_ride = (intent.method == Method::Account).then(|| {
+            json!({"trip": id, "customer": customer().uuid(), "charge_minor": charge.map(|charge| charge.amount.minor)})
+        });
         Self([
             vec![row],
             charges.collect(),
             refunds.collect(),
             disputes.collect(),
+            account_ride.into_iter().collect(),
         ])
     }
 }

@@ -17,8 +17,6 @@ use crate::{
 
 const CUSTOMERS: &str = "/v1/customers";
 const SESSIONS: &str = "/v1/checkout/sessions";
-/// What riders see on the page on which they pay a debt.
-const DEBT: &str = "Rides that are not paid yet";
 
 impl HttpProcessor {
     pub async fn create_customer(&self, key: &str, rider: RiderId) -> Result<String, Failure> {
@@ -51,11 +49,11 @@ impl HttpProcessor {
         request: &SessionRequest,
     ) -> Result<Session, Failure> {
         let mut fields = vec![
-            ("customer", request.customer.clone()),
             self.api_version.only_cards(),
             ("success_url", request.return_url.clone()),
             ("cancel_url", request.return_url.clone()),
         ];
+        fields.extend(request.customer.clone().map(|id| ("customer", id)));
         match request.price {
             None => fields.push(("mode", "setup".to_owned())),
             Some(price) => fields.extend([
@@ -68,7 +66,7 @@ impl HttpProcessor {
                 ),
                 (
                     "line_items[0][price_data][product_data][name]",
-                    DEBT.to_owned(),
+                    request.item.clone(),
                 ),
             ]),
         }

@@ -320,6 +320,8 @@ fn states() -> Vec<State> {
         State::Unknown(Unanswered::Void(hold())),
         State::AwaitsPaymentInCar,
         State::PaidInCar,
+        State::AwaitsBilling,
+        State::Billed,
         State::Owed { owed },
     ]
 }
@@ -371,6 +373,9 @@ fn commands() -> Vec<Command> {
         Command::FailCapture { code: code() },
         Command::Void,
         Command::CollectInCar,
+        Command::Bill {
+            customer: Uuid::from_u128(8).into(),
+        },
         Command::Owe,
         Command::AnswerCharge(extra(AdditionalChargeKind::Remainder), done()),
         Command::AnswerCharge(extra(tip), done()),
@@ -408,6 +413,8 @@ fn name(state: &State) -> String {
         State::AwaitsPaymentInCar => "AWAITS_CASH",
         State::PaidInCar => "CASH_COLLECTED",
         State::Owed { .. } => "OWED",
+        State::AwaitsBilling => "AWAITS_BILLING",
+        State::Billed => "BILLED",
     }
     .to_owned()
 }

@@ -1,0 +1,133 @@
+//! The gRPC service `hexcab.payment.v1.CreditService`: the limits of customers and vouchers.
+
+use hexcab_ledger::AMOUNT_MAX_MINOR;
+use hexcab_proto::{
+    common::v1::Money as WireMoney,
+    convert::{FieldError, money, name, optional_name, parsed},
+    payment::v1::{self as proto, credit_service_server::CreditService},
+};
+use hexcab_types::{Currency, Money, id::VoucherId};
+use tonic::{Request, Response, Status};
+
+use crate::{
+    domain::credit::{CreditRequest, VoucherLimits},
+    store::Store,
+};
+
+/// For how many vouchers one request can ask.
+const VOUCHERS_MAX: usize = 1_000;
+
+pub struct Credit {
+    store: Store,
+}
+
+impl Credit {
+    pub const fn new(store: Store) -> Self {
+        Self { store }
+    }
+}
+
+#[tonic::async_trait]
+impl CreditService for Credit {
+    async fn reserve_credit(
+        &self,
+        request: Request<proto::ReserveCreditRequest>,
+    ) -> Result<Response<proto::ReserveCreditResponse>, Status> {
+        let request = credit_request(request.into_inner())?;
+        self.store.reserve_credit(&request).await??;
+        Ok(Response::new(proto::ReserveCreditResponse {}))
+    }
+
+    async fn release_credit(
+        &self,
+        request: Request<proto::ReleaseCreditRequest>,
+    ) -> Result<Response<proto::ReleaseCreditResponse>, Status> {
+        let request = request.into_inner();
+        let id = parsed(&request.request_id, "request_id")?;
+        let quote = name(&request.quote, "quote")?;
+        self.store.release_credit(id, quote).await?;
+        Ok(Response::new(proto::ReleaseCreditResponse {}))
+    }
+
+    async fn get_customer_balance(
+        &self,
+        request: Request<proto::GetCustomerBalanceRequest>,
+    ) -> Result<Response<proto::GetCustomerBalanceResponse>, Status> {
+        let request = request.into_inner();
+        let customer = name(&request.customer, "customer")?;
+        let currency = parsed(&request.currency_code, "currency_code")?;
+        let balance = self.store.customer_balance(customer, currency).await?;
+        Ok(Response::new(proto::GetCustomerBalanceResponse {
+            invoiced: Some(balance.invoiced.into()),
+            uninvoiced: Some(balance.uninvoiced.into()),
+            ordered: Some(balance.ordered.into()),
+            total: Some(balance.total().into()),
+        }))
+    }
+
+    async fn get_voucher_use(
+        &self,
+        request: Request<proto::GetVoucherUseRequest>,
+    ) -> Result<Response<proto::GetVoucherUseResponse>, Status> {
+        let request = request.into_inner();
+        if request.vouchers.len() > VOUCHERS_MAX {
+            let problem = format!("must have at most {VOUCHERS_MAX} entries");
+            return Err(FieldError::new("vouchers", problem).into());
+        }
+        let vouchers: Vec<VoucherId> = request
+            .vouchers
+            .iter()
+            .map(|voucher| name(voucher, "vouchers"))
+            .collect::<Result<_, _>>()?;
+        let currency = parsed(&request.currency_code, "currency_code")?;
+        let uses = self.store.voucher_use(&vouchers, currency).await?;
+        let shown = vouchers
+            .iter()
+            .zip(uses)
+            .map(|(voucher, used)| proto::VoucherUse {
+                voucher: voucher.name(),
+                ride_count: used.ride_count,
+                amount: Some(used.amount.into()),
+            });
+        Ok(Response::new(proto::GetVoucherUseResponse {
+            uses: shown.collect(),
+        }))
+    }
+}
+
+fn credit_request(request: proto::ReserveCreditRequest) -> Result<CreditRequest, FieldError> {
+    let amount = money(request.amount, "amount")?;
+    if !(0..=AMOUNT_MAX_MINOR).contains(&amount.minor) {
+        let problem = format!("must be 0 to {AMOUNT_MAX_MINOR} minor units");
+        return Err(FieldError::new("amount", problem));
+    }
+    if request.voucher_max_uses < 0 {
+        return Err(FieldError::new("voucher_max_uses", "is below zero"));
+    }
+    let budget = limit(request.voucher_budget, amount.currency, "voucher_budget")?;
+    let voucher = optional_name(&request.voucher, "voucher")?.map(|id| VoucherLimits {
+        id,
+        max_uses: Some(request.voucher_max_uses).filter(|uses| *uses > 0),
+        budget,
+    });
+    Ok(CreditRequest {
+        id: parsed(&request.request_id, "request_id")?,
+        quote: name(&request.quote, "quote")?,
+        customer: name(&request.customer, "customer")?,
+        amount,
+        credit_limit: limit(request.credit_limit, amount.currency, "credit_limit")?,
+        voucher,
+    })
+}
+
+fn limit(
+    given: Option<WireMoney>,
+    currency: Currency,
+    field: &str,
+) -> Result<Option<Money>, FieldError> {
+    let limit = given.map(|given| money(Some(given), field)).transpose()?;
+    if limit.is_some_and(|limit| limit.currency != currency) {
+        return Err(FieldError::new(field, "has another currency than amount"));
+    }
+    Ok(limit)
+}

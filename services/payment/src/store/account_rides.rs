@@ -1,0 +1,128 @@
+//! The rows of the table `account_rides`, from which invoices are made.
+//!
+//! Invariant: an ordered ride counts against the limits once, as its reservation or as its row.
+
+use std::time::Duration;
+
+use hexcab_pg::{leased::millis, named};
+use hexcab_types::{RiderId, TripId, id::VoucherId};
+use sqlx::{PgConnection, types::Json};
+use uuid::Uuid;
+
+use super::{Store, StoreError};
+use crate::domain::{Ending, account_ride::AccountRide};
+
+/// How long after the end of a ride its plate is looked up. Later the driver may use another car.
+const PLATE_LOOKUP_MAX: Duration = Duration::from_secs(600);
+
+/// Stores what an event says about a ride, unless the row has a newer event or an ending.
+pub async fn save(
+    conn: &mut PgConnection,
+    ride: &AccountRide,
+    ending: Option<&Ending>,
+) -> Result<(), StoreError> {
+    let charge = ending.map(|ending| ending.charge);
+    let driven = ending.filter(|ending| ending.is_driven());
+    let has_no_ride = ending.is_some() && driven.is_none();
+    named!(
+        query,
+        "INSERT INTO account_rides AS r (
+             trip, customer, voucher, rider, city, product, currency, version, estimate_minor, cost_centre, fields, passenger_name,
+             pickup, stops, dropoff, pickup_at, distance_m, tax_bp, ended_as, ended_at, charge_minor, tax_minor, extras_minor,
+             rounding_minor, driver, plate_until)
+         VALUES ($trip, $customer, $voucher, $rider, $city, $product, $currency, $version, $estimate_minor, $cost_centre, $fields,
+                 $passenger_name, $pickup, $stops, $dropoff, $pickup_at, $distance_m, $tax_bp, $ended_as, $ended_at, $charge_minor,
+                 $tax_minor, $extras_minor, $rounding_minor, $driver, now() + $plate_lookup_ms * interval '1 millisecond')
+         ON CONFLICT (trip) DO UPDATE
+         SET (product, version, estimate_minor, cost_centre, fields, passenger_name, pickup, stops, dropoff, pickup_at, distance_m,
+              tax_bp, ended_as, ended_at, charge_minor, tax_minor, extras_minor, rounding_minor, driver, plate_until)
+           = (excluded.product, excluded.version, excluded.estimate_minor, excluded.cost_centre, excluded.fields,
+              excluded.passenger_name, excluded.pickup, excluded.stops, excluded.dropoff, excluded.pickup_at, excluded.distance_m,
+              excluded.tax_bp, excluded.ended_as, excluded.ended_at, excluded.charge_minor, excluded.tax_minor,
+              excluded.extras_minor, excluded.rounding_minor, excluded.driver, excluded.plate_until)
+         WHERE r.ended_at IS NULL AND (excluded.ended_at IS NOT NULL OR excluded.version >= r.version)",
+        trip = ride.trip.uuid(),
+        customer = ride.customer.uuid(),
+        voucher = ride.voucher.map(VoucherId::uuid),
+        rider = ride.rider.uuid(),
+        city = ride.city.as_str(),
+        product = ride.product.as_str(),
+        currency = ride.estimate.currency.code(),
+        version = ride.version,
+        estimate_minor = ride.estimate.minor,
+        cost_centre = &ride.cost_centre,
+        fields = Json(&ride.fields),
+        passenger_name = &ride.passenger_name,
+        pickup = &ride.pickup,
+        stops = &ride.stops,
+        dropoff = &ride.dropoff,
+        pickup_at = ride.pickup_at,
+        distance_m = if has_no_ride { 0 } else { ride.distance_m },
+        tax_bp = i64::from(ride.charged_tax_rate(ending).0),
+        ended_as = ending.map(|ending| ending.kind.as_str()),
+        ended_at = ending.map(|ending| ending.at),
+        charge_minor = charge.map(|charge| charge.amount.minor),
+        tax_minor = charge.map(|charge| charge.tax.minor),
+        extras_minor = charge.map(|charge| charge.extras.minor),
+        rounding_minor = charge.map(|charge| charge.rounding.minor),
+        driver = charge.and_then(|charge| charge.driver).map(|pay| pay.driver.uuid()),
+        plate_lookup_ms = driven.map(|_| millis(PLATE_LOOKUP_MAX)),
+    )
+    .execute(&mut *conn)
+    .await?;
+    sqlx::query("UPDATE credit_reservations SET has_trip = true WHERE quote = $1 AND NOT has_trip")
+        .bind(ride.quote.uuid())
+        .execute(conn)
+        .await?;
+    Ok(())
+}
+
+impl Store {
+    /// Returns riders who have ordered for themselves, and whose names were not looked up yet.
+    pub async fn riders_without_name(&self, most: i64) -> Result<Vec<RiderId>, StoreError> {
+        let riders: Vec<Uuid> = sqlx::query_scalar(
+            "SELECT DISTINCT rider FROM account_rides WHERE rider_name IS NULL AND passenger_name = '' LIMIT $1",
+        )
+        .bind(most)
+        .fetch_all(self.pg.pool())
+        .await?;
+        Ok(riders.into_iter().map(RiderId::from).collect())
+    }
+
+    /// Stores the name of a rider, or an empty text if they have none. It has no effect if their
+    /// account was erased meanwhile.
+    pub async fn save_rider_name(&self, rider: RiderId, name: &str) -> Result<(), StoreError> {
+        sqlx::query(
+            "UPDATE account_rides SET rider_name = $2 WHERE rider = $1 AND rider_name IS NULL AND passenger_name = ''",
+        )
+        .bind(rider.uuid())
+        .bind(name)
+        .execute(self.pg.pool())
+        .await?;
+        Ok(())
+    }
+
+    /// Returns rides that have just ended and have no plate yet, the newest first.
+    pub async fn rides_without_plate(&self, most: i64) -> Result<Vec<TripId>, StoreError> {
+        let trips: Vec<Uuid> = sqlx::query_scalar(
+            "SELECT trip FROM account_rides WHERE plate_until > now() ORDER BY plate_until DESC LIMIT $1",
+        )
+        .bind(most)
+        .fetch_all(self.pg.pool())
+        .await?;
+        Ok(trips.into_iter().map(TripId::from).collect())
+    }
+
+    /// Stores the plate of a ride, or an empty text if it is unknown. It has no effect if the
+    /// driver's account was erased meanwhile.
+    pub async fn save_plate(&self, trip: TripId, plate: &str) -> Result<(), StoreError> {
+        sqlx::query(
+            "UPDATE account_rides SET plate = $2, plate_until = NULL WHERE trip = $1 AND plate_until IS NOT NULL",
+        )
+        .bind(trip.uuid())
+        .bind(plate)
+        .execute(self.pg.pool())
+        .await?;
+        Ok(())
+    }
+}

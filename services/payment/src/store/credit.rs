@@ -1,0 +1,205 @@
+//! What counts against the limits of customers and vouchers, and the reservations of orders whose
+//! trip is not known here yet.
+//!
+//! Invariant: a reservation is checked and stored in one SERIALIZABLE transaction, so concurrent
+//! orders cannot both use the last credit.
+
+use std::time::Duration;
+
+use hexcab_ledger::Account;
+use hexcab_pg::{leased::millis, named};
+use hexcab_types::{
+    Currency, Money, QuoteId, RequestId,
+    id::{CustomerId, VoucherId},
+};
+use sqlx::PgConnection;
+use uuid::Uuid;
+
+use super::{Store, StoreError};
+use crate::domain::credit::{CreditRefusal, CreditRequest, CustomerBalance, VoucherUse};
+
+/// How long a reservation counts, in real time. It must cover the time until the first event of
+/// the trip arrives, also during a short outage of Kafka.
+const RESERVATION_MAX: Duration = Duration::from_secs(15 * 60);
+
+impl Store {
+    /// Reserves the price of a ride, unless it exceeds a limit. A quote that already counts is
+    /// accepted without a check, so that a repeated order is not refused because of itself.
+    ///
+    /// # Errors
+    /// The outer error is that of the database. A refusal is not stored.
+    pub async fn reserve_credit(
+        &self,
+        request: &CreditRequest,
+    ) -> Result<Result<(), CreditRefusal>, StoreError> {
+        self.in_turn("payment.reserve_credit", |mut tx| async move {
+            if !is_counted(&mut tx, request).await?
+                && let Err(refusal) = check(&mut tx, request).await?
+            {
+                return Ok(Err(refusal));
+            }
+            reserve(&mut tx, request).await?;
+            Ok(Ok(()))
+        })
+        .await
+    }
+
+    /// Ends a reservation that only this request has made.
+    pub async fn release_credit(
+        &self,
+        request: RequestId,
+        quote: QuoteId,
+    ) -> Result<(), StoreError> {
+        sqlx::query(
+            "UPDATE credit_reservations SET expires_at = now() WHERE quote = $1 AND request = $2 AND expires_at > now()",
+        )
+        .bind(quote.uuid())
+        .bind(request.uuid())
+        .execute(self.pg.pool())
+        .await?;
+        Ok(())
+    }
+
+    pub async fn customer_balance(
+        &self,
+        customer: CustomerId,
+        currency: Currency,
+    ) -> Result<CustomerBalance, StoreError> {
+        let conn = &mut *self.pg.pool().acquire().await?;
+        balance(conn, customer, currency, None).await
+    }
+
+    /// Returns the use of each voucher, in the same order.
+    pub async fn voucher_use(
+        &self,
+        vouchers: &[VoucherId],
+        currency: Currency,
+    ) -> Result<Vec<VoucherUse>, StoreError> {
+        let conn = &mut *self.pg.pool().acquire().await?;
+        voucher_use(conn, vouchers, currency, None).await
+    }
+}
+
+/// Whether the quote has a trip, or a reservation with the same voucher.
+async fn is_counted(conn: &mut PgConnection, request: &CreditRequest) -> Result<bool, StoreError> {
+    let counted: Option<bool> = sqlx::query_scalar(
+        "SELECT has_trip OR (expires_at > now() AND (customer, voucher, amount_minor) IS NOT DISTINCT FROM ($2, $3, $4))
+         FROM credit_reservations WHERE quote = $1",
+    )
+    .bind(request.quote.uuid())
+    .bind(request.customer.uuid())
+    .bind(request.voucher.map(|voucher| voucher.id.uuid()))
+    .bind(request.amount.minor)
+    .fetch_optional(conn)
+    .await?;
+    Ok(counted.unwrap_or_default())
+}
+
+async fn check(
+    conn: &mut PgConnection,
+    request: &CreditRequest,
+) -> Result<Result<(), CreditRefusal>, StoreError> {
+    let currency = request.amount.currency;
+    let without = Some(request.quote);
+    if let Some(voucher) = request.voucher {
+        let uses = voucher_use(conn, &[voucher.id], currency, without).await?;
+        if let Err(refusal) = uses.iter().try_for_each(|used| request.check_voucher(used)) {
+            return Ok(Err(refusal));
+        }
+    }
+    // Each read can conflict with a ride of the customer that ends at this moment.
+    if request.credit_limit.is_none() {
+        return Ok(Ok(()));
+    }
+    let balance = balance(conn, request.customer, currency, without).await?;
+    Ok(request.check_credit_limit(&balance))
+}
+
+/// If two requests have reserved a quote, neither may release it: the trip service refuses one of
+/// them because the other one has created the trip.
+async fn reserve(conn: &mut PgConnection, request: &CreditRequest) -> Result<(), StoreError> {
+    named!(
+        query,
+        "INSERT INTO credit_reservations AS r (quote, request, customer, voucher, currency, amount_minor, expires_at)
+         VALUES ($quote, $request, $customer, $voucher, $currency, $amount_minor, now() + $lasts_ms * interval '1 millisecond')
+         ON CONFLICT (quote) DO UPDATE
+         SET (customer, voucher, currency, amount_minor, expires_at)
+               = (excluded.customer, excluded.voucher, excluded.currency, excluded.amount_minor, excluded.expires_at),
+             request = CASE WHEN r.expires_at <= now() OR r.request = excluded.request THEN excluded.request END
+         WHERE NOT r.has_trip",
+        quote = request.quote.uuid(),
+        request = request.id.uuid(),
+        customer = request.customer.uuid(),
+        voucher = request.voucher.map(|voucher| voucher.id.uuid()),
+        currency = request.amount.currency.code(),
+        amount_minor = request.amount.minor,
+        lasts_ms = millis(RESERVATION_MAX),
+    )
+    .execute(conn)
+    .await?;
+    Ok(())
+}
+
+/// The reservation of the quote `without` is left out.
+async fn balance(
+    conn: &mut PgConnection,
+    customer: CustomerId,
+    currency: Currency,
+    without: Option<QuoteId>,
+) -> Result<CustomerBalance, StoreError> {
+    let (owed, uninvoiced, ordered): (i64, i64, i64) = sqlx::query_as(
+        "SELECT (SELECT coalesce(sum(debits_posted - credits_posted), 0) FROM ledger.balances
+                 WHERE account = $1 AND currency = $3)::bigint,
+                (SELECT coalesce(sum(charge_minor), 0) FROM account_rides
+                 WHERE customer = $2 AND currency = $3 AND invoice IS NULL AND charge_minor > 0)::bigint,
+                ((SELECT coalesce(sum(estimate_minor), 0) FROM account_rides
+                  WHERE customer = $2 AND currency = $3 AND ended_at IS NULL)
+                 + (SELECT coalesce(sum(amount_minor), 0) FROM credit_reservations
+                    WHERE customer = $2 AND currency = $3 AND NOT has_trip AND expires_at > now()
+                      AND quote IS DISTINCT FROM $4))::bigint",
+    )
+    .bind(Account::Customer(customer).to_string())
+    .bind(customer.uuid())
+    .bind(currency.code())
+    .bind(without.map(QuoteId::uuid))
+    .fetch_one(conn)
+    .await?;
+    Ok(CustomerBalance {
+        invoiced: Money::new(owed.saturating_sub(uninvoiced), currency),
+        uninvoiced: Money::new(uninvoiced, currency),
+        ordered: Money::new(ordered, currency),
+    })
+}
+
+/// The reservation of the quote `without` is left out.
+async fn voucher_use(
+    conn: &mut PgConnection,
+    vouchers: &[VoucherId],
+    currency: Currency,
+    without: Option<QuoteId>,
+) -> Result<Vec<VoucherUse>, StoreError> {
+    let ids: Vec<Uuid> = vouchers.iter().map(|voucher| voucher.uuid()).collect();
+    let rows: Vec<(i32, i64)> = sqlx::query_as(
+        "SELECT used.ride_count, used.minor
+         FROM unnest($1::uuid[]) WITH ORDINALITY AS v (id, place) CROSS JOIN LATERAL (
+             SELECT count(*)::integer AS ride_count, coalesce(sum(minor), 0)::bigint AS minor FROM (
+                 SELECT coalesce(charge_minor, estimate_minor) AS minor FROM account_rides
+                 WHERE voucher = v.id AND currency = $2 AND (ended_at IS NULL OR ended_as = 'DRIVEN' OR charge_minor > 0)
+                 UNION ALL
+                 SELECT amount_minor FROM credit_reservations
+                 WHERE voucher = v.id AND currency = $2 AND NOT has_trip AND expires_at > now() AND quote IS DISTINCT FROM $3
+             ) AS rides
+         ) AS used
+         ORDER BY v.place",
+    )
+    .bind(ids)
+    .bind(currency.code())
+    .bind(without.map(QuoteId::uuid))
+    .fetch_all(conn)
+    .await?;
+    let used = rows.into_iter().map(|(ride_count, minor)| VoucherUse {
+        ride_count,
+        amount: Money::new(minor, currency),
+    });
+    Ok(used.collect())
+}
