@@ -209,6 +209,9 @@ uuid_id!(
     /// An invoice to a customer, or a credit note for one.
     InvoiceId, "invoices");
 uuid_id!(
+    /// An incoming transfer in a statement of the bank.
+    BankEntryId, "bankEntries");
+uuid_id!(
     /// A surge snapshot: the multipliers of all cells of a city at one time.
     SnapshotId, "snapshots");
 uuid_id!(

@@ -312,10 +312,18 @@ mod tests {
     use super::*;
 
     /// Crash points that no run can reach, with the reason.
-    const UNREACHABLE: [(&str, &str); 1] = [(
-        "payment.charge.noted",
-        "the remaining amount is stored in the transaction that records the capture, which has the crash point payment.capture.recorded",
-    )];
+    const UNREACHABLE: [(&str, &str); 5] = [
+        (
+            "payment.charge.noted",
+            "the remaining amount is stored in the transaction that records the capture, which has the crash point payment.capture.recorded",
+        ),
+        ("payment.invoice.prepared", NO_CUSTOMERS),
+        ("payment.invoice.issued", NO_CUSTOMERS),
+        ("payment.reminder.sent", NO_CUSTOMERS),
+        ("payment.bank_entry.recorded", NO_CUSTOMERS),
+    ];
+    const NO_CUSTOMERS: &str =
+        "no rider of a run pays by invoice; the tests of payment interrupt these transactions";
 
     /// Returns the Rust files of the libraries and services, without those of this crate.
     fn sources() -> Vec<(PathBuf, String)> {

@@ -1,0 +1,189 @@
+//! Decides which payments an invoice accepts, and which invoices a bank transfer pays.
+
+use chrono::NaiveDate;
+use hexcab_types::{
+    Money, OperatorId, Timestamp,
+    id::{BankEntryId, InvoiceId},
+};
+use uuid::Uuid;
+
+use super::{InvoiceRefusal, IssuedInvoice};
+
+hexcab_types::text_enum! {
+    pub enum InvoicePaymentMethod {
+        Bank = "bank",
+        Card = "card",
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct InvoicePayment {
+    pub id: Uuid,
+    pub invoice: InvoiceId,
+    /// Negative for money that was paid back, or that was recorded by mistake.
+    pub amount: Money,
+    pub method: InvoicePaymentMethod,
+    pub bank_entry: Option<BankEntryId>,
+    pub note: String,
+    pub operator: Option<OperatorId>,
+    pub created_at: Timestamp,
+}
+
+/// An incoming transfer in a statement of the bank.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct BankEntry {
+    pub id: BankEntryId,
+    pub booked_on: NaiveDate,
+    pub amount: Money,
+    pub payer: String,
+    pub remittance: String,
+    pub imported_at: Timestamp,
+    /// The part of the amount that pays no invoice.
+    pub unassigned: Money,
+    pub is_dismissed: bool,
+    /// The numbers of the invoices that it pays.
+    pub invoice_numbers: Vec<String>,
+}
+
+/// Checks a payment that an operator enters. `earlier` has the payments of the invoice so far.
+///
+/// # Errors
+/// If it pays more than is open or than the transfer has left, or takes back more than was paid.
+pub fn check(
+    amount: Money,
+    entry: Option<&BankEntry>,
+    invoice: &IssuedInvoice,
+    earlier: &[InvoicePayment],
+) -> Result<(), InvoiceRefusal> {
+    invoice.require_invoice()?;
+    let is_other = |money: Money| money.currency != amount.currency;
+    if is_other(invoice.total) || entry.is_some_and(|entry| is_other(entry.amount)) {
+        return Err(InvoiceRefusal::CurrencyDiffers);
+    }
+    if amount.minor > invoice.open.minor.max(0) {
+        return Err(InvoiceRefusal::MoreThanOpen);
+    }
+    let paid: i64 = earlier.iter().map(|payment| payment.amount.minor).sum();
+    if amount.minor < -paid {
+        return Err(InvoiceRefusal::MoreThanPaid);
+    }
+    let Some(entry) = entry else {
+        return Ok(());
+    };
+    let paid_by_entry: i64 = earlier
+        .iter()
+        .filter(|payment| payment.bank_entry == Some(entry.id))
+        .map(|payment| payment.amount.minor)
+        .sum();
+    if (-paid_by_entry..=entry.unassigned.minor).contains(&amount.minor) {
+        Ok(())
+    } else {
+        Err(InvoiceRefusal::MoreThanBankEntry)
+    }
+}
+
+/// The invoices that a transfer pays, of those whose numbers it names. It must have exactly their
+/// open amount: with any other, the number may be mistyped, and an operator decides.
+pub fn paid_by_transfer(amount: Money, named: &[IssuedInvoice]) -> Vec<&IssuedInvoice> {
+    let open: Vec<&IssuedInvoice> = named
+        .iter()
+        .filter(|invoice| invoice.open.minor > 0 && invoice.open.currency == amount.currency)
+        .collect();
+    let sum: i64 = open.iter().map(|invoice| invoice.open.minor).sum();
+    if sum == amount.minor {
+        open
+    } else {
+        Vec::new()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hexcab_types::Currency;
+
+    use super::{
+        super::{InvoiceKind, samples::*},
+        InvoiceRefusal as R, *,
+    };
+
+    /// A transfer of 5.00, of which 1.00 is left.
+    fn entry() -> BankEntry {
+        BankEntry {
+            id: Uuid::from_u128(1).into(),
+            booked_on: date("2026-06-10"),
+            amount: euros(500),
+            payer: String::new(),
+            remittance: String::new(),
+            imported_at: time("2026-06-11T00:00:00Z"),
+            unassigned: euros(100),
+            is_dismissed: false,
+            invoice_numbers: Vec::new(),
+        }
+    }
+
+    fn paid(minor: i64, bank_entry: Option<BankEntryId>) -> InvoicePayment {
+        InvoicePayment {
+            id: Uuid::nil(),
+            invoice: issued(0).id,
+            amount: euros(minor),
+            method: InvoicePaymentMethod::Bank,
+            bank_entry,
+            note: String::new(),
+            operator: None,
+            created_at: time("2026-06-11T00:00:00Z"),
+        }
+    }
+
+    #[test]
+    fn a_payment_stays_within_what_is_open_what_was_paid_and_its_transfer() {
+        let entry = entry();
+        let earlier = [paid(200, Some(entry.id)), paid(500, None)];
+        let dollar = Money::new(100, Currency::Usd);
+        for (amount, entry, open, expected) in [
+            (euros(300), None, 300, Ok(())),
+            (euros(301), None, 300, Err(R::MoreThanOpen)),
+            (euros(1), None, -50, Err(R::MoreThanOpen)),
+            (euros(-20), None, -50, Ok(())),
+            (euros(-700), None, 300, Ok(())),
+            (euros(-701), None, 300, Err(R::MoreThanPaid)),
+            (euros(i64::MIN), None, 300, Err(R::MoreThanPaid)),
+            (euros(100), Some(&entry), 300, Ok(())),
+            (euros(101), Some(&entry), 300, Err(R::MoreThanBankEntry)),
+            (euros(-200), Some(&entry), 300, Ok(())),
+            (euros(-201), Some(&entry), 300, Err(R::MoreThanBankEntry)),
+            (dollar, None, 300, Err(R::CurrencyDiffers)),
+        ] {
+            let checked = check(amount, entry, &issued(open), &earlier);
+            assert_eq!(checked, expected, "{amount:?} of {open}");
+        }
+    }
+
+    #[test]
+    fn a_credit_note_cannot_be_paid() {
+        let note = IssuedInvoice {
+            kind: InvoiceKind::CreditNote {
+                corrects: issued(0).id,
+                reason: String::new(),
+            },
+            ..issued(0)
+        };
+        assert_eq!(check(euros(1), None, &note, &[]), Err(R::NotAnInvoice));
+    }
+
+    #[test]
+    fn a_transfer_pays_invoices_only_with_exactly_their_open_amount() {
+        for (amount, open, expected) in [
+            (euros(300), vec![300], vec![300]),
+            (euros(500), vec![300, 0, 200, -50], vec![300, 200]),
+            (euros(299), vec![300], vec![]),
+            (euros(301), vec![300], vec![]),
+            (euros(300), vec![300, 300], vec![]),
+            (Money::new(300, Currency::Usd), vec![300], vec![]),
+        ] {
+            let named: Vec<_> = open.into_iter().map(issued).collect();
+            let paid = paid_by_transfer(amount, &named);
+            let found: Vec<i64> = paid.iter().map(|invoice| invoice.open.minor).collect();
+            assert_eq!(found, expected, "{amount}");
+        }
+    }
+}

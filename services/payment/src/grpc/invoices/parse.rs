@@ -1,0 +1,164 @@
+//! Converts requests about invoices to the domain's types. The errors name the invalid field.
+
+use std::collections::BTreeMap;
+
+use hexcab_proto::{
+    convert::{FieldError, money, name, optional_name, parsed},
+    payment::v1::{
+        self as proto, CreateCreditNoteRequest, CreditedRide, ListInvoicesRequest,
+        RecordInvoicePaymentRequest,
+    },
+};
+use hexcab_types::Timestamp;
+use uuid::Uuid;
+
+use crate::{
+    domain::invoice::{
+        RIDES_MAX,
+        credit::CreditScope,
+        payment::{InvoicePayment, InvoicePaymentMethod},
+    },
+    store::invoices::{InvoiceFilter, InvoiceKey, InvoiceState, NewCreditNote},
+};
+
+/// The maximum length of a reason or a note, characters.
+const TEXT_MAX: usize = 200;
+
+pub fn key(invoice: &str, page_key: String) -> Result<InvoiceKey, FieldError> {
+    if page_key.is_empty() {
+        return Ok(InvoiceKey::Id(name(invoice, "name")?));
+    }
+    if !invoice.is_empty() {
+        return Err(FieldError::new("name", "must be empty with `page_key`"));
+    }
+    // The key comes from an address that anybody can open. Postgres refuses a null character, which
+    // would look like a fault of ours.
+    if page_key.contains(char::is_control) {
+        return Err(FieldError::new("page_key", "contains control characters"));
+    }
+    Ok(InvoiceKey::Page(page_key))
+}
+
+pub fn filter(request: &ListInvoicesRequest) -> Result<InvoiceFilter, FieldError> {
+    let state = proto::InvoiceState::try_from(request.state)
+        .map_err(|_| FieldError::new("state", "is unknown"))?;
+    let city = (!request.city.is_empty()).then(|| parsed(&request.city, "city"));
+    Ok(InvoiceFilter {
+        customer: optional_name(&request.customer, "customer")?,
+        city: city.transpose()?,
+        state: match state {
+            proto::InvoiceState::Unspecified => None,
+            proto::InvoiceState::Open => Some(InvoiceState::Open),
+            proto::InvoiceState::Overdue => Some(InvoiceState::Overdue),
+            proto::InvoiceState::Paid => Some(InvoiceState::Paid),
+        },
+    })
+}
+
+pub fn payment(
+    request: RecordInvoicePaymentRequest,
+    now: Timestamp,
+) -> Result<InvoicePayment, FieldError> {
+    let amount = money(request.amount, "amount")?;
+    if amount.minor == 0 {
+        return Err(FieldError::new("amount", "must not be zero"));
+    }
+    Ok(InvoicePayment {
+        id: Uuid::now_v7(),
+        invoice: name(&request.invoice, "invoice")?,
+        amount,
+        method: InvoicePaymentMethod::Bank,
+        bank_entry: optional_name(&request.bank_entry, "bank_entry")?,
+        note: line(&request.note, "note")?,
+        operator: Some(name(&request.operator, "operator")?),
+        created_at: now,
+    })
+}
+
+pub fn credit_note(request: &CreateCreditNoteRequest) -> Result<NewCreditNote, FieldError> {
+    let reason = line(&request.reason, "reason")?;
+    if reason.is_empty() {
+        return Err(FieldError::new("reason", "is required"));
+    }
+    let scope = match (request.whole_invoice, request.rides.is_empty()) {
+        (true, true) => CreditScope::WholeInvoice,
+        (false, false) => rides(&request.rides)?,
+        (true, false) | (false, true) => {
+            let problem = "either this or `whole_invoice` is required, but not both";
+            return Err(FieldError::new("rides", problem));
+        }
+    };
+    Ok(NewCreditNote {
+        invoice: name(&request.invoice, "invoice")?,
+        scope,
+        reason,
+        operator: name(&request.operator, "operator")?,
+    })
+}
+
+fn rides(rides: &[CreditedRide]) -> Result<CreditScope, FieldError> {
+    if rides.len() > RIDES_MAX {
+        let problem = format!("must be at most {RIDES_MAX}");
+        return Err(FieldError::new("rides", problem));
+    }
+    let mut amounts = BTreeMap::new();
+    for (index, ride) in rides.iter().enumerate() {
+        if ride.amount_minor < 0 {
+            let field = format!("rides[{index}].amount_minor");
+            return Err(FieldError::new(field, "must not be negative"));
+        }
+        let field = format!("rides[{index}].trip");
+        let amount = (ride.amount_minor > 0).then_some(ride.amount_minor);
+        if amounts.insert(name(&ride.trip, &field)?, amount).is_some() {
+            return Err(FieldError::new(field, "is in the list twice"));
+        }
+    }
+    Ok(CreditScope::Rides(amounts))
+}
+
+fn line(text: &str, field: &str) -> Result<String, FieldError> {
+    let text = text.trim();
+    if text.chars().count() > TEXT_MAX || text.contains(char::is_control) {
+        let problem = format!("must be one line of at most {TEXT_MAX} characters");
+        return Err(FieldError::new(field, problem));
+    }
+    Ok(text.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ID: &str = "00000000-0000-0000-0000-000000000001";
+
+    #[test]
+    fn an_invalid_credit_note_names_its_field() {
+        let ride = |amount_minor| CreditedRide {
+            trip: format!("trips/{ID}"),
+            amount_minor,
+        };
+        let long = "x".repeat(TEXT_MAX + 1);
+        for (reason, whole_invoice, rides, expected) in [
+            ("A mistake", true, vec![], None),
+            ("A mistake", false, vec![ride(0)], None),
+            (" ", true, vec![], Some("reason")),
+            ("two\nlines", true, vec![], Some("reason")),
+            (long.as_str(), true, vec![], Some("reason")),
+            ("A mistake", false, vec![], Some("rides")),
+            ("A mistake", true, vec![ride(1)], Some("rides")),
+            ("A", false, vec![ride(-1)], Some("rides[0].amount_minor")),
+            ("A", false, vec![ride(1), ride(2)], Some("rides[1].trip")),
+        ] {
+            let request = CreateCreditNoteRequest {
+                request_id: ID.to_owned(),
+                invoice: format!("invoices/{ID}"),
+                rides,
+                whole_invoice,
+                reason: reason.to_owned(),
+                operator: format!("operators/{ID}"),
+            };
+            let field = credit_note(&request).err().map(|error| error.field);
+            assert_eq!(field.as_deref(), expected, "{request:?}");
+        }
+    }
+}

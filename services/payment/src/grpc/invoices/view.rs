@@ -1,0 +1,86 @@
+//! Converts invoices and bank transfers to the messages of the API.
+
+use hexcab_proto::{convert::to_timestamp, payment::v1 as proto};
+use hexcab_types::{Money, OperatorId, Timestamp, id::BankEntryId};
+
+use crate::{
+    domain::invoice::{
+        credit::ride_amounts,
+        payment::{BankEntry, InvoicePayment, InvoicePaymentMethod},
+    },
+    events::outgoing::invoices::summary,
+    store::invoices::InvoiceDetails,
+};
+
+pub fn invoice(details: &InvoiceDetails, now: Timestamp) -> proto::Invoice {
+    let credit_notes = details.credit_notes.iter();
+    proto::Invoice {
+        rides: rides(details),
+        credit_notes: credit_notes.map(|note| summary(note, now)).collect(),
+        payments: details.payments.iter().map(Into::into).collect(),
+        ..summary(&details.invoice, now)
+    }
+}
+
+fn rides(details: &InvoiceDetails) -> Vec<proto::InvoicedRide> {
+    let invoice = &details.invoice;
+    let money = |minor: i64| Some(Money::new(minor, invoice.total.currency).into());
+    let mut items: Vec<_> = details
+        .document
+        .lines
+        .iter()
+        .filter_map(|line| Some((line.item.ride.as_ref()?, &line.item.cost_centre.code)))
+        .collect();
+    items.sort_by_key(|(ride, _)| (ride.local_time, ride.trip));
+    // A ride with extras has two lines.
+    items.dedup_by_key(|(ride, _)| ride.trip);
+    let amounts = ride_amounts(&details.document);
+    items
+        .into_iter()
+        .map(|(ride, cost_centre)| {
+            let time = ride.local_time.and_local_timezone(invoice.time_zone);
+            proto::InvoicedRide {
+                trip: ride.trip.name(),
+                time: time.earliest().map(|time| to_timestamp(time.to_utc())),
+                cost_centre: cost_centre.clone(),
+                pickup: ride.pickup.clone(),
+                dropoff: ride.destination.clone(),
+                amount: money(amounts.get(&ride.trip).copied().unwrap_or(0)),
+                credited: money(details.credited.get(&ride.trip).copied().unwrap_or(0)),
+            }
+        })
+        .collect()
+}
+
+impl From<&InvoicePayment> for proto::InvoicePayment {
+    fn from(payment: &InvoicePayment) -> Self {
+        let method = match payment.method {
+            InvoicePaymentMethod::Bank => proto::InvoicePaymentMethod::Bank,
+            InvoicePaymentMethod::Card => proto::InvoicePaymentMethod::Card,
+        };
+        let bank_entry = payment.bank_entry.map(BankEntryId::name);
+        Self {
+            amount: Some(payment.amount.into()),
+            method: method.into(),
+            create_time: Some(to_timestamp(payment.created_at)),
+            bank_entry: bank_entry.unwrap_or_default(),
+            note: payment.note.clone(),
+            operator: payment.operator.map(OperatorId::name).unwrap_or_default(),
+        }
+    }
+}
+
+impl From<BankEntry> for proto::BankEntry {
+    fn from(entry: BankEntry) -> Self {
+        Self {
+            name: entry.id.name(),
+            booking_date: entry.booked_on.to_string(),
+            amount: Some(entry.amount.into()),
+            payer: entry.payer,
+            text: entry.remittance,
+            unassigned: Some(entry.unassigned.into()),
+            is_dismissed: entry.is_dismissed,
+            invoice_numbers: entry.invoice_numbers,
+        }
+    }
+}

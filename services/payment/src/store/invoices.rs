@@ -1,0 +1,94 @@
+//! Invoices and credit notes. One transaction gives a document its number, marks its rides, posts
+//! its transfers and writes the event for its e-mail. If it fails, no number is used.
+//!
+//! - [`issue`]: invoices; [`credit_notes`]: credit notes; [`numbers`]: their common series
+//! - [`payments`]: payments by hand; [`bank_entries`]: transfers in statements of the bank
+//! - [`mails`]: reminders, and sending a document again
+//! - [`reads`]: what requests and lists read
+
+use hexcab_pg::PgError;
+use hexcab_types::{RequestKey, Timestamp};
+use sqlx::PgConnection;
+use uuid::Uuid;
+
+use super::StoreError;
+use crate::domain::invoice::InvoiceRefusal;
+
+mod bank_entries;
+mod credit_notes;
+mod issue;
+mod mails;
+mod numbers;
+pub(super) mod payments;
+mod reads;
+
+pub use credit_notes::NewCreditNote;
+pub use issue::UninvoicedRides;
+pub use reads::{InvoiceDetails, InvoiceFilter, InvoiceKey, InvoiceState};
+
+/// Why a request about an invoice failed.
+#[derive(Debug, thiserror::Error)]
+pub enum InvoiceError {
+    /// The refusal is stored, so a repeated request is refused in the same way.
+    #[error("{}", .0.message())]
+    Refused(InvoiceRefusal),
+    #[error(transparent)]
+    Store(#[from] StoreError),
+}
+
+impl From<InvoiceRefusal> for InvoiceError {
+    fn from(refusal: InvoiceRefusal) -> Self {
+        Self::Refused(refusal)
+    }
+}
+
+impl From<sqlx::Error> for InvoiceError {
+    fn from(error: sqlx::Error) -> Self {
+        Self::Store(error.into())
+    }
+}
+
+/// The id of what a request has created or changed, or its refusal.
+type RequestAnswer = Result<Uuid, InvoiceRefusal>;
+
+/// Claims the request. Returns the answer if the request was made before.
+async fn earlier_answer(
+    conn: &mut PgConnection,
+    key: &RequestKey,
+    now: Timestamp,
+) -> Result<Option<RequestAnswer>, PgError> {
+    if hexcab_pg::requests::claim(conn, key, now).await? {
+        return Ok(None);
+    }
+    let query = "SELECT body_hash, refusal, made[1] FROM requests WHERE request_id = $1";
+    let answer = hexcab_pg::requests::replay(conn, key, query, InvoiceRefusal::parse);
+    answer.await.map(Some)
+}
+
+/// Stores the answer to a claimed request. The transaction is also committed after a refusal, so
+/// nothing may be written before one.
+async fn store_answer(
+    conn: &mut PgConnection,
+    key: &RequestKey,
+    result: Result<Uuid, InvoiceError>,
+) -> Result<RequestAnswer, StoreError> {
+    match result {
+        Ok(id) => {
+            sqlx::query("UPDATE requests SET made = ARRAY[$2] WHERE request_id = $1")
+                .bind(key.id.uuid())
+                .bind(id)
+                .execute(conn)
+                .await?;
+            Ok(Ok(id))
+        }
+        Err(InvoiceError::Refused(refusal)) => {
+            hexcab_pg::requests::store_refusal(conn, key, refusal.as_str()).await?;
+            Ok(Err(refusal))
+        }
+        Err(InvoiceError::Store(error)) => Err(error),
+    }
+}
+
+fn unreadable(error: impl std::fmt::Display) -> StoreError {
+    StoreError::Unreadable(format!("an invoice: {error}"))
+}
