@@ -13,6 +13,7 @@ use crate::folder::Folder;
 use problem::Problem;
 use tariffs::{Tariff, dates::Holidays, zone::TariffZone};
 
+mod books;
 mod by_distance;
 mod check;
 mod company;
@@ -32,6 +33,7 @@ mod shifts;
 pub mod tariffs;
 mod trip;
 
+pub use books::{BookAccount, BooksRules, Chart};
 pub use by_distance::{DistanceStep, TaxRate};
 pub use company::Company;
 pub use country::country_of_time_zone;
@@ -99,6 +101,8 @@ pub struct City {
     /// The company as written in the file. [`City::company`] adds the defaults.
     #[serde(default)]
     pub company: Company,
+    #[serde(default)]
+    pub books: BooksRules,
     /// The areas between which tariffs differ, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub zones: BTreeMap<String, TariffZone>,

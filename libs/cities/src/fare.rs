@@ -27,6 +27,7 @@ use crate::{
     city::tariffs::{Applied, Rates, Surcharge},
 };
 
+mod agreed;
 mod prices;
 
 pub use prices::{OPEN_ORDER_S, Prices};
@@ -65,7 +66,7 @@ hexcab_types::text_enum! {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Line {
-    /// One of the texts of [`Label`], or the name of a tariff.
+    /// One of the texts of [`Label`], `discount`, or the name of a tariff.
     pub label: String,
     pub amount: Money,
 }

@@ -36,10 +36,10 @@ use hexcab_road::{CellTable, GraphError, RoadGraph, RoadTimes};
 
 pub use city::tariffs::Journey;
 pub use city::{
-    Area, Circle, City, CityError, Company, DispatchPolicy, DispatchRules, ExchangeRules,
-    ExperimentRules, Extra, FarePolicy, MeterRules, Need, NeedError, PickupArea, Product,
-    QueueRules, RepositionPolicy, RepositionRules, Rule, SafetyRules, ShiftLimit, ShiftRules,
-    StartCodeRule, SurgeRules, TripRules, WorkLeft, WorkSpan,
+    Area, BookAccount, BooksRules, Chart, Circle, City, CityError, Company, DispatchPolicy,
+    DispatchRules, ExchangeRules, ExperimentRules, Extra, FarePolicy, MeterRules, Need, NeedError,
+    PickupArea, Product, QueueRules, RepositionPolicy, RepositionRules, Rule, SafetyRules,
+    ShiftLimit, ShiftRules, StartCodeRule, SurgeRules, TripRules, WorkLeft, WorkSpan,
 };
 pub use current::{CurrentRules, RULES_HEALTH};
 pub use folder::BUILT_IN;

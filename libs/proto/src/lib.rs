@@ -1,6 +1,6 @@
-//! The code generated from `proto/`, with one module per package, [`convert`] for conversions to
-//! `hexcab-types`, [`errors`] with the errors of every RPC, and [`erased`] for the event of an
-//! erased account.
+//! The code generated from `proto/`, with one module per package, [`convert`] and [`billing`] for
+//! conversions to `hexcab-types`, [`errors`] with the errors of every RPC, and [`erased`] for the
+//! event of an erased account.
 
 #![allow(
     missing_docs,
@@ -9,6 +9,7 @@
     clippy::large_enum_variant
 )]
 
+pub mod billing;
 pub mod convert;
 pub mod erased;
 pub mod errors;

@@ -5,6 +5,7 @@
 //! - [`place`] has points on earth in units of 1e-7 degrees, their distance, and H3 cells
 //!   ([`Cell`]).
 //! - [`money`] has amounts in integer minor units with a currency.
+//! - [`billing`] has to whom a ride on account is billed, and the prices of a customer.
 //! - [`needs`] has what a vehicle offers and what a request needs.
 //! - [`operator_role`] has what operators do.
 //! - [`quote`] has the claims of a signed quote, which pricing writes and trip reads.
@@ -12,6 +13,7 @@
 //! - [`page`] has the pages of lists, and [`request`] the key of an idempotent request.
 //! - [`text_enum!`] declares an enum whose values have a text.
 
+pub mod billing;
 pub mod email;
 pub mod id;
 pub mod money;
@@ -24,6 +26,7 @@ pub mod request;
 mod text;
 pub mod time;
 
+pub use billing::{AgreedRate, Billing, BillingField, PriceTerms};
 pub use email::Email;
 pub use id::{
     ApiKeyId, CardId, ChargeId, CityId, DebtPaymentId, DecisionId, DriverId, EventId, ExchangeId,

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     BasisPoints, CityId, FeatureSet, Money, Point, ProductId, QuoteId, RiderId, Timestamp,
+    id::CustomerId,
 };
 
 /// The `typ` in the header of a quote token. With it, no other kind of token is accepted as a quote
@@ -67,6 +68,12 @@ pub struct QuoteClaims {
     /// begin a trip.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replaces: Option<QuoteId>,
+    /// The customer whose prices these are. The trip must be on their account.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customer: Option<CustomerId>,
+    /// The rate of `tax`. It is set with `customer`, whose invoice names it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tax_rate: Option<BasisPoints>,
 }
 
 /// What a price depends on besides the two ends of the ride.

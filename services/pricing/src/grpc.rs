@@ -219,6 +219,11 @@ impl From<SignedQuote> for pb::Quote {
             stops: stops.collect(),
             passenger_count: journey.passenger_count.into(),
             luggage_count: journey.luggage_count.into(),
+            customer: quote
+                .request
+                .customer
+                .map(|id| id.name())
+                .unwrap_or_default(),
         }
     }
 }

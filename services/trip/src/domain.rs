@@ -164,7 +164,10 @@ impl Rules {
         match method {
             PaymentMethod::Cash if !self.cash => Err(Refusal::CashNotTaken),
             PaymentMethod::Terminal if !self.terminal => Err(Refusal::TerminalNotTaken),
-            PaymentMethod::Card | PaymentMethod::Cash | PaymentMethod::Terminal => Ok(()),
+            PaymentMethod::Card
+            | PaymentMethod::Cash
+            | PaymentMethod::Terminal
+            | PaymentMethod::Account => Ok(()),
         }
     }
 

@@ -1,7 +1,7 @@
 //! Removes what leads to a person from their trips, when their account is erased: the exact places
 //! and the stops of a rider's trips, their passengers, what the vehicle had to offer, their notes
-//! for the driver, their objections, and the notes of operators. Trips, their times and their
-//! prices stay.
+//! for the driver, cost centres and fields for invoices, their objections, and the notes of
+//! operators. Trips, their times, their prices and who paid them stay.
 
 use hexcab_bus::{Failure, Incoming};
 use hexcab_proto::{
@@ -63,6 +63,10 @@ fn without_personal_data(
             trip.passenger = None;
             trip.note.clear();
             trip.needs.clear();
+            if let Some(billing) = &mut trip.billing {
+                billing.cost_centre.clear();
+                billing.fields.clear();
+            }
         }
         if let Some(cancellation) = &mut trip.cancellation {
             cancellation.note.clear();

@@ -103,6 +103,7 @@ fn command_for(payment: &PaymentEvent) -> Result<Option<(TripId, Command)>, Fail
             | Happened::Voided(_)
             | Happened::CashCollected(_)
             | Happened::TerminalCollected(_)
+            | Happened::Billed(_)
             | Happened::DebtIncurred(_)
             | Happened::RestCharged(_)
             | Happened::RestDeclined(_)
@@ -117,6 +118,7 @@ fn command_for(payment: &PaymentEvent) -> Result<Option<(TripId, Command)>, Fail
             | Happened::PayoutBatchConfirmed(_)
             | Happened::MismatchFound(_)
             | Happened::MismatchResolved(_)
+            | Happened::InvoiceMailRequested(_)
             | Happened::ReceiptIssued(_),
         )
         | None => Ok(None),

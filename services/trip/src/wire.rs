@@ -33,6 +33,8 @@ impl From<&Trip> for proto::Trip {
             offer: offer(&trip.state),
             pickup: Some(order.pickup.into()),
             dropoff: Some(order.dropoff.into()),
+            tax_bp: details::billed_tax_bp(order),
+            billing: order.billing.as_ref().map(Into::into),
             passenger: order.passenger.as_ref().map(details::passenger),
             pickup_place: order.places.pickup.as_ref().map(details::place),
             dropoff_place: order.places.dropoff.as_ref().map(details::place),
@@ -360,6 +362,7 @@ const fn payment_method(method: PaymentMethod) -> proto::PaymentMethod {
         PaymentMethod::Card => proto::PaymentMethod::Card,
         PaymentMethod::Cash => proto::PaymentMethod::Cash,
         PaymentMethod::Terminal => proto::PaymentMethod::Terminal,
+        PaymentMethod::Account => proto::PaymentMethod::Account,
     }
 }
 

@@ -42,11 +42,15 @@ fn countries() -> impl Iterator<Item = (&'static str, &'static str)> {
         .map(|line| line.split_once(' ').unwrap_or((line, "")))
 }
 
+pub(super) fn is_country(text: &str) -> bool {
+    countries().any(|(code, _)| code == text)
+}
+
 pub(super) fn check(city: &City) -> CheckResult {
     let Some(country) = &city.country else {
         return Ok(());
     };
-    let is_known = countries().any(|(code, _)| code == country);
+    let is_known = is_country(country);
     let example = country_of_time_zone(city.time_zone.name()).unwrap_or("DE");
     let rule = format!("must be the two capital letters of ISO 3166, such as {example:?}");
     require("country", is_known, &rule, &format_args!("{country:?}"))

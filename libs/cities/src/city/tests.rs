@@ -397,6 +397,8 @@ fn every_field_is_described() {
     city.holidays = section("holidays").try_into().unwrap();
     city.tariffs = section("tariffs").try_into().unwrap();
     city.queues = section("queues").try_into().unwrap();
+    city.books.datev_accounts = [("NAME".to_owned(), 1)].into();
+    city.books.quickbooks_accounts = [("NAME".to_owned(), String::new())].into();
     let mut fields = std::collections::BTreeSet::new();
     for form in [
         PickupArea::Bounds(city.area),
@@ -447,9 +449,50 @@ fn the_data_of_a_company_fits_on_a_receipt() {
             "receipt_prefix = \"gg\"".to_owned(),
             "company.receipt_prefix",
         ),
+        ("country = \"de\"".to_owned(), "company.country"),
+        ("email = \"office\"".to_owned(), "company.email"),
+        (
+            "iban = \"DE88370400440532013000\"".to_owned(),
+            "company.iban",
+        ),
+        ("bic = \"COBADE\"".to_owned(), "company.bic"),
     ] {
         let text = format!("{SF}\n[company]\n{line}\n");
         let error = City::parse("city.toml", &text).unwrap_err().to_string();
         assert!(error.contains(&format!("{field} must")), "{error}");
+    }
+}
+
+#[test]
+fn a_company_has_defaults_for_its_invoices() {
+    let table = "[company]\naddress = ['1 Main St', 'Town']\niban = 'DE89 3704 0044 0532 0130 00'";
+    let city = City::parse("city.toml", &format!("{SF}\n{table}\n")).unwrap();
+    let company = city.company();
+    assert_eq!(
+        [company.street, company.country, company.iban],
+        ["1 Main St", "US", "DE89370400440532013000"]
+    );
+}
+
+#[test]
+fn the_books_have_only_known_accounts() {
+    for (line, is_valid) in [
+        (
+            "datev_accounts = { bank = 1210, sales_7 = 8301, 'sales_3.25' = 8250 }",
+            true,
+        ),
+        (
+            "quickbooks_accounts = { drivers = 'Owed to drivers' }",
+            true,
+        ),
+        ("datev_accounts = { banks = 1210 }", false),
+        ("datev_accounts = { sales_07 = 8300 }", false),
+        ("datev_accounts = { bank = 0 }", false),
+        ("quickbooks_accounts = { bank = '' }", false),
+        ("datev_consultant = 1000", false),
+        ("first_month = 13", false),
+    ] {
+        let city = City::parse("city.toml", &format!("{SF}\n[books]\n{line}\n"));
+        assert_eq!(city.is_ok(), is_valid, "{line}");
     }
 }

@@ -1,9 +1,9 @@
 //! The rules that decide the price of one order: the fare of its day, its tariffs, its tax rate,
 //! and the terms of the taximeter.
 
-use hexcab_types::{BasisPoints, Journey as Details, MeterTerms, Money, MoneyError};
+use hexcab_types::{BasisPoints, Journey as Details, MeterTerms, Money, MoneyError, PriceTerms};
 
-use super::{Fare, Ride, with_tariffs};
+use super::{Fare, Ride, agreed, with_tariffs};
 use crate::{
     City, FarePolicy, Product,
     city::tariffs::{Applied, Journey},
@@ -27,6 +27,8 @@ pub struct Prices<'a> {
     details: &'a Details,
     policy: FarePolicy,
     tariffs: Applied<'a>,
+    /// Set if a customer has prices of their own, also if these have no discount.
+    discount: Option<BasisPoints>,
 }
 
 impl City {
@@ -44,6 +46,7 @@ impl City {
             details,
             policy: product.fare_on(self.local_time(journey.pickup_at).date),
             tariffs: self.tariffs_of(product, journey, details),
+            discount: None,
         }
     }
 
@@ -63,6 +66,17 @@ impl City {
 }
 
 impl Prices<'_> {
+    /// The prices of this order for a customer with these terms.
+    #[must_use]
+    pub fn with_terms(mut self, terms: &PriceTerms) -> Self {
+        if let Some(rate) = terms.rate(&self.product.id) {
+            self.policy = agreed::with_rate(self.policy, rate);
+            self.tariffs = Applied::default();
+        }
+        self.discount = terms.apply_to(&self.product.id).then_some(terms.discount);
+        self
+    }
+
     /// # Errors
     /// Returns an error when an amount does not fit into 64 bits.
     pub fn fare(&self, ride: &Ride) -> Result<Fare, MoneyError> {
@@ -71,7 +85,15 @@ impl Prices<'_> {
             ..self.policy.clone()
         };
         let currency = self.city.currency;
-        with_tariffs(&policy, currency, ride, &self.tariffs, self.details)
+        let fare = |ride: &Ride| with_tariffs(&policy, currency, ride, &self.tariffs, self.details);
+        let Some(discount) = self.discount else {
+            return fare(ride);
+        };
+        let without_surge = Ride {
+            surge: BasisPoints::ONE,
+            ..*ride
+        };
+        agreed::with_discount(fare(&without_surge)?, discount)
     }
 
     /// The first of the fare's `tax_rates` that fits, or else its `tax`.
@@ -100,10 +122,12 @@ impl Prices<'_> {
     /// Returns an error when an amount does not fit into 64 bits.
     pub fn meter_terms(&self, ride: &Ride) -> Result<Option<MeterTerms>, MoneyError> {
         let is_open = self.details.has_no_destination;
-        if self.product.meter.is_none() && !is_open {
+        // A taximeter does not know the prices of a customer.
+        let meter = self.product.meter.filter(|_| self.discount.is_none());
+        if meter.is_none() && !is_open {
             return Ok(None);
         }
-        let rules = self.product.meter.unwrap_or_default();
+        let rules = meter.unwrap_or_default();
         let estimate = |distance_m, duration_s| {
             let assumed = Ride {
                 distance_m,
@@ -124,7 +148,7 @@ impl Prices<'_> {
             // hold.
             limit: Money::new(limit.minor.max(hold.minor), limit.currency),
             tax: self.tax_rate(ride.distance_m),
-            is_by_way: self.product.meter.is_none(),
+            is_by_way: meter.is_none(),
         }))
     }
 }

@@ -3,10 +3,11 @@
 //! Invariants: repeating a request with the same content returns the same quote. A request with the
 //! same id and different content is refused.
 
-use hexcab_cities::{City, NeedError, Product};
+use hexcab_cities::{City, NeedError, Product, fare::Prices};
 use hexcab_types::{
-    BasisPoints, CityId, FeatureSet, Journey, MeterTerms, Money, MoneyError, Point, ProductId,
-    QuoteClaims, QuoteId, RequestId, RiderId, SnapshotId, Stop, Timestamp, WaitingTerms,
+    BasisPoints, CityId, FeatureSet, Journey, MeterTerms, Money, MoneyError, Point, PriceTerms,
+    ProductId, QuoteClaims, QuoteId, RequestId, RiderId, SnapshotId, Stop, Timestamp, WaitingTerms,
+    id::CustomerId,
 };
 
 use super::{
@@ -39,6 +40,10 @@ pub struct QuoteRequest {
     pub journey: Journey,
     /// The quote of the trip that gets another destination.
     pub replaces: Option<QuoteId>,
+    /// The customer who pays by invoice; `None` if the rider pays.
+    pub customer: Option<CustomerId>,
+    /// The customer's prices for this product.
+    pub price_terms: PriceTerms,
 }
 
 /// The request for the price of a trip with another destination.
@@ -204,14 +209,22 @@ impl QuoteRequest {
         self.journey.stops.iter().map(|stop| stop.wait_s).sum()
     }
 
-    /// What decides which tariffs apply.
-    const fn conditions(&self, pickup_at: Timestamp) -> hexcab_cities::Journey<'_> {
-        hexcab_cities::Journey {
+    /// The prices of this order at a pickup time. `journey` may have more stops than the order.
+    fn prices<'a>(
+        &'a self,
+        city: &'a City,
+        product: &'a Product,
+        pickup_at: Timestamp,
+        journey: &'a Journey,
+    ) -> Prices<'a> {
+        let conditions = hexcab_cities::Journey {
             pickup_at,
             pickup: self.pickup,
             dropoff: self.dropoff,
             needs: &self.needs,
-        }
+        };
+        city.prices(product, &conditions, journey)
+            .with_terms(&self.price_terms)
     }
 
     /// The ride whose price a quote shows. Without a destination it is the shortest one.
@@ -299,7 +312,7 @@ impl Quote {
             let turns = at.vias.iter().map(|&point| Stop { point, wait_s: 0 });
             journey.stops.extend(turns);
         }
-        let prices = city.prices(product, &request.conditions(at.pickup_at), &journey);
+        let prices = request.prices(city, product, at.pickup_at, &journey);
         let fare = prices.fare(&ride)?;
         let meter = prices.meter_terms(&ride)?;
         let tax_rate = prices.tax_rate(distance_m);
@@ -312,7 +325,8 @@ impl Quote {
         };
         // A fixed price has no surge. An open order keeps its multiplier for the driven way, also
         // if the shortest ride has no such line.
-        let has_surge = request.journey.has_no_destination
+        let is_agreed = request.price_terms.apply_to(&product.id);
+        let has_surge = request.journey.has_no_destination && !is_agreed
             || fare
                 .lines
                 .iter()
@@ -351,7 +365,8 @@ impl Quote {
         surge: BasisPoints,
     ) -> Result<Fare, MoneyError> {
         let request = &self.request;
-        city.prices(product, &request.conditions(pickup_at), &request.journey)
+        request
+            .prices(city, product, pickup_at, &request.journey)
             .fare(&request.priced_ride(self.distance_m, self.duration_s, surge))
     }
 
@@ -372,11 +387,7 @@ impl Quote {
             duration_s: (driven.duration_s - request.waiting_s()).max(0),
             surge: self.surge,
         };
-        let prices = city.prices(
-            product,
-            &request.conditions(self.tariff_time),
-            &request.journey,
-        );
+        let prices = request.prices(city, product, self.tariff_time, &request.journey);
         Ok((prices.fare(&ride)?, prices.tax_rate(ride.distance_m)))
     }
 
@@ -432,6 +443,8 @@ impl Quote {
             meter: self.meter,
             journey: self.request.journey.clone(),
             replaces: self.request.replaces,
+            customer: self.request.customer,
+            tax_rate: self.request.customer.and(self.tax_rate),
         }
     }
 

@@ -2,10 +2,11 @@
 
 use chrono::SubsecRound as _;
 use hexcab_proto::{
-    convert::{FieldError, name, parsed, point, timestamp},
+    billing,
+    convert::{FieldError, name, optional_name, parsed, point, timestamp},
     pricing::v1 as pb,
 };
-use hexcab_types::{FeatureSet, Journey, ProductId, STOPS_MAX, Stop};
+use hexcab_types::{FeatureSet, Journey, PriceTerms, ProductId, STOPS_MAX, Stop};
 
 use crate::domain::quote::{NewDestination, QuoteRequest};
 
@@ -21,6 +22,7 @@ pub fn quote_request(request: pb::CreateQuoteRequest) -> Result<QuoteRequest, Fi
     let product = product(&request.product)?;
     let pickup = point(request.pickup, "pickup")?;
     let journey = journey(&request)?;
+    let price_terms = price_terms(&request, &product)?;
     if request.via.is_some() {
         return Err(FieldError::new("via", "is allowed only with `replaces`"));
     }
@@ -44,6 +46,8 @@ pub fn quote_request(request: pb::CreateQuoteRequest) -> Result<QuoteRequest, Fi
         },
         journey,
         replaces: None,
+        customer: optional_name(&request.customer, "customer")?,
+        price_terms,
     })
 }
 
@@ -56,6 +60,22 @@ pub fn new_destination(request: &pb::CreateQuoteRequest) -> Result<NewDestinatio
         dropoff: point(request.dropoff, "dropoff")?,
         via: request.via.map(|via| point(Some(via), "via")).transpose()?,
     })
+}
+
+/// The terms without the rates of other products, which a quote need not store.
+fn price_terms(
+    request: &pb::CreateQuoteRequest,
+    product: &ProductId,
+) -> Result<PriceTerms, FieldError> {
+    let Some(given) = &request.price_terms else {
+        return Ok(PriceTerms::default());
+    };
+    if request.customer.is_empty() {
+        return Err(FieldError::new("price_terms", "need a `customer`"));
+    }
+    let mut terms = billing::price_terms(given)?;
+    terms.rates.retain(|rate| rate.product == *product);
+    Ok(terms)
 }
 
 fn journey(request: &pb::CreateQuoteRequest) -> Result<Journey, FieldError> {

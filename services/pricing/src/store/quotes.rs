@@ -5,9 +5,9 @@
 use hexcab_pg::{PgError, named};
 use hexcab_types::{
     BasisPoints, CityId, Currency, FeatureSet, Journey, MeterTerms, Money, Page, PageToken, Point,
-    ProductId, QuoteId, RequestId, RiderId, Stop, Timestamp, WaitingTerms,
+    PriceTerms, ProductId, QuoteId, RequestId, RiderId, Stop, Timestamp, WaitingTerms,
 };
-use sqlx::{FromRow, PgConnection, PgExecutor};
+use sqlx::{FromRow, PgConnection, PgExecutor, types::Json};
 use uuid::Uuid;
 
 use super::{DemandRecord, Store, add_demand, invalid_row};
@@ -26,7 +26,7 @@ macro_rules! columns {
          cancellation_fee_minor, line_labels, line_amounts_minor, surge_bp, surge_snapshot, fare_version, create_time, \
          expire_time, traceparent, needs, pickup_at, tax_bp, waiting_free_s, meter_hold_minor, meter_limit_minor, \
          waiting_paid_after_s, waiting_minute_minor, has_no_destination, meter_is_by_way, stop_lats_e7, stop_lons_e7, stop_waits_s, \
-         passenger_count, luggage_count, replaces, via_lats_e7, via_lons_e7, tariff_time"
+         passenger_count, luggage_count, replaces, via_lats_e7, via_lons_e7, tariff_time, customer, price_terms"
     };
 }
 
@@ -75,6 +75,8 @@ struct Row {
     via_lats_e7: Vec<i32>,
     via_lons_e7: Vec<i32>,
     tariff_time: Option<Timestamp>,
+    customer: Option<Uuid>,
+    price_terms: Option<Json<PriceTerms>>,
 }
 
 impl Store {
@@ -201,7 +203,7 @@ async fn insert(connection: &mut PgConnection, quote: &Quote) -> Result<bool, Pg
                  $meter_limit_minor, $waiting_paid_after_s, $waiting_minute_minor, \
                  $has_no_destination, $meter_is_by_way, $stop_lats_e7, $stop_lons_e7, \
                  $stop_waits_s, $passenger_count, $luggage_count, $replaces, $via_lats_e7, \
-                 $via_lons_e7, $tariff_time) \
+                 $via_lons_e7, $tariff_time, $customer, $price_terms) \
              ON CONFLICT DO NOTHING RETURNING quote_id, create_time) \
              INSERT INTO unbooked_quotes SELECT * FROM stored"
         ),
@@ -248,6 +250,8 @@ async fn insert(connection: &mut PgConnection, quote: &Quote) -> Result<bool, Pg
         via_lats_e7 = column(&quote.vias, |via| via.lat_e7()),
         via_lons_e7 = column(&quote.vias, |via| via.lon_e7()),
         tariff_time = quote.tariff_time,
+        customer = request.customer.map(|customer| customer.uuid()),
+        price_terms = request.customer.map(|_| Json(&request.price_terms)),
     )
     .execute(connection)
     .await?;
@@ -306,6 +310,8 @@ impl Row {
                 pickup_at: self.pickup_at,
                 journey,
                 replaces: self.replaces.map(Into::into),
+                customer: self.customer.map(Into::into),
+                price_terms: self.price_terms.map(|json| json.0).unwrap_or_default(),
             },
             vias: points(&self.via_lats_e7, &self.via_lons_e7)?,
             tariff_time: self

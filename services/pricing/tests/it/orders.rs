@@ -1,9 +1,10 @@
-//! Quotes with stops, passengers and luggage, without a destination, and with another one.
+//! Quotes with stops, passengers and luggage, without a destination, with another one, and for a
+//! customer.
 
 use std::time::Duration;
 
 use hexcab_proto::{
-    common::v1::LatLng,
+    common::v1::{AgreedRate, LatLng, PriceTerms},
     convert::to_timestamp,
     pricing::v1::{CreateQuoteRequest, GetDrivenPriceRequest, GetPriceAtRequest, Quote, Stop},
 };
@@ -280,5 +281,67 @@ async fn a_ride_can_leave_the_home_area_and_an_impossible_order_is_refused() {
         let (reason, _, message) = refusal(service.quote(request).await);
         let said = format!("{reason}: {message}");
         assert!(said.contains(expected), "{expected}: {said}");
+    }
+}
+
+#[tokio::test]
+async fn every_price_of_a_customers_ride_follows_their_terms() {
+    type Case = (fn(&mut CreateQuoteRequest), &'static str);
+    fn terms(request: &mut CreateQuoteRequest) -> &mut PriceTerms {
+        request.price_terms.as_mut().unwrap()
+    }
+    let mut service = service().await;
+    let customer = "customers/00000000-0000-0000-0000-00000000c001";
+    // Every ride costs 20.00 less 10 %, wherever it goes.
+    let rate = AgreedRate {
+        product: "standard".to_owned(),
+        base_minor: 2_000,
+        ..AgreedRate::default()
+    };
+    let request = || CreateQuoteRequest {
+        customer: customer.to_owned(),
+        price_terms: Some(PriceTerms {
+            discount_bp: 1_000,
+            rates: vec![rate.clone()],
+        }),
+        ..quote_request()
+    };
+    let quote = quote_twice(&mut service, request()).await;
+    // Other riders pay a fixed price for a ride that ends downtown.
+    let changed = quote_twice(&mut service, instead_of(&quote, PICKUP, Some(MISSION))).await;
+    for quote in [&quote, &changed] {
+        assert_eq!((price(quote), quote.customer.as_str()), (1_800, customer));
+        let claims = claims(&service, quote);
+        assert_eq!(claims.customer.unwrap().name(), customer);
+        assert_eq!(claims.tax_rate.unwrap().0, 1_000);
+    }
+    let driven = GetDrivenPriceRequest {
+        quote: quote.name,
+        distance_m: 9_000,
+        duration_s: 900,
+    };
+    let driven = service.client.get_driven_price(driven).await.unwrap();
+    assert_eq!(driven.into_inner().price.unwrap().amount_minor, 1_800);
+
+    let cases: [Case; 4] = [
+        (|it| it.customer.clear(), "price_terms:"),
+        (
+            |it| terms(it).discount_bp = 10_000,
+            "price_terms.discount_bp:",
+        ),
+        (
+            |it| terms(it).rates.extend_from_within(..),
+            "price_terms.rates:",
+        ),
+        (
+            |it| terms(it).rates[0].per_km_minor = -1,
+            "price_terms.rates.per_km_minor:",
+        ),
+    ];
+    for (alter, field) in cases {
+        let mut invalid = request();
+        alter(&mut invalid);
+        let status = service.quote(invalid).await.unwrap_err();
+        assert!(status.message().starts_with(field), "{status:?}");
     }
 }

@@ -70,6 +70,8 @@ fn request(stack: &Stack) -> anyhow::Result<CreateTripRequest> {
         meter: None,
         journey: Journey::default(),
         replaces: None,
+        customer: None,
+        tax_rate: None,
     };
     Ok(CreateTripRequest {
         request_id: Uuid::new_v4().to_string(),

@@ -47,6 +47,7 @@ pub fn change(
         fare: quote.price,
         driver_pay: quote.driver_pay,
         tax: quote.tax,
+        tax_rate: quote.tax_rate,
         duration_s: quote.duration_s,
         distance_m: quote.distance_m,
         meter: quote.meter,
@@ -80,6 +81,9 @@ fn check_quote(order: &Order, quote: &QuoteClaims, now: Timestamp) -> Result<(),
     }
     if quote.replaces != Some(order.quote) || quote.price.currency != order.fare.currency {
         return Err(Refusal::QuoteForAnotherRide);
+    }
+    if quote.customer != order.customer() {
+        return Err(Refusal::QuoteForAnotherPayer);
     }
     if now > quote.expires_at {
         return Err(Refusal::QuoteExpired);

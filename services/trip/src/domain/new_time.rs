@@ -68,6 +68,9 @@ pub fn move_to(
     if !is_same_ride {
         return Err(Refusal::QuoteForAnotherRide);
     }
+    if quote.customer != order.customer() {
+        return Err(Refusal::QuoteForAnotherPayer);
+    }
     let pickup_time = quote.pickup_at.ok_or(Refusal::PickupTimeNotQuoted)?;
     let is_planned = [order.booked_by, new.operator].iter().any(Option::is_some);
     let is_planned = is_planned || order.series.is_some();
@@ -92,6 +95,7 @@ pub fn move_to(
         fare: quote.price,
         driver_pay: quote.driver_pay,
         tax: quote.tax,
+        tax_rate: quote.tax_rate,
         cancellation_fee: quote.cancellation_fee,
         duration_s: quote.duration_s,
         distance_m: quote.distance_m,

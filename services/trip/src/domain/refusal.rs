@@ -73,6 +73,7 @@ refusals! {
     AlreadyPromised    State     "ALREADY_PROMISED"     "a driver has already promised the trip; choose another trip, or end that promise first"
     NotPromised        State     "NOT_PROMISED"         "the driver has not promised the trip, or the promise has ended; read the booked trips again"
     PromiseOverlaps    State     "PROMISE_OVERLAPS"     "the driver has another ride at this time, or too little time between the two; choose another trip or another driver"
+    QuoteForAnotherPayer Malformed "QUOTE_FOR_ANOTHER_PAYER" "the quote has the prices of another payer; request one for the customer account that pays this trip, or without one if the rider pays"
     QuoteForAnotherRide Malformed "QUOTE_FOR_ANOTHER_RIDE" "the quote is for another ride; request one with the places, the product and the needs of this trip"
     PromiseTooLate     State     "PROMISE_TOO_LATE"     "the trip can no longer be promised; it will be offered to drivers nearby"
     // Hand-overs to other fleets.
@@ -119,7 +120,7 @@ refusals! {
     ExtraUnknown       Malformed "EXTRA_UNKNOWN"        "the city has no extra of this kind in this currency; choose one that GET /v1/cities lists"
     ExtraTooHigh       Malformed "EXTRA_TOO_HIGH"       "an extra is higher than the city allows; check the amount"
     PaymentNotConfirmed Malformed "PAYMENT_NOT_CONFIRMED" "confirm how the passenger has paid: at the terminal, or in cash"
-    NotPaidInCar       Malformed "NOT_PAID_IN_CAR"      "this trip is paid in the app; do not take money in the car"
+    NotPaidInCar       Malformed "NOT_PAID_IN_CAR"      "this trip is paid in the app or by invoice; do not take money in the car"
     NoShowTooEarly     State     "NO_SHOW_TOO_EARLY"    "the driver has not waited long enough for a no-show; wait until the time in no_show_at"
     NoDriver           State     "NO_DRIVER"            "the trip has no driver; assign one first"
     AlreadyAssigned    State     "ALREADY_ASSIGNED"     "the driver already has this trip or its offer"

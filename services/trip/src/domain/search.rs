@@ -1,6 +1,8 @@
 //! Creates a trip, and ends it if no driver is found.
 
-use hexcab_types::{CardId, OperatorId, QuoteClaims, RiderId, SeriesId, Timestamp, TripId};
+use hexcab_types::{
+    Billing, CardId, OperatorId, QuoteClaims, RiderId, SeriesId, Timestamp, TripId,
+};
 
 use super::{
     Event, Order, Passenger, PaymentMethod, Places, Refusal, Rules, StartCode, StartCodeRule, Trip,
@@ -26,6 +28,8 @@ pub struct NewTrip {
     pub payment_method: PaymentMethod,
     /// The card that the rider chose; `None` for their default card.
     pub card: Option<CardId>,
+    /// Set exactly for [`PaymentMethod::Account`].
+    pub billing: Option<Billing>,
     /// What the driver should know.
     pub note: Option<String>,
     /// The operator who books the trip for the rider; `None` if the rider does.
@@ -42,9 +46,9 @@ pub struct NewTrip {
 /// rider's limit of one trip ([`Order::is_limited_to_one`]).
 ///
 /// # Errors
-/// `NOT_YOUR_QUOTE`, `QUOTE_EXPIRED`, `QUOTE_FOR_ANOTHER_RIDE`, `PICKUP_TIME_NOT_QUOTED`,
-/// `CASH_NOT_TAKEN` or `TERMINAL_NOT_TAKEN`; for a booking also `PICKUP_TIME_PASSED` or
-/// `SCHEDULE_TOO_FAR`.
+/// `NOT_YOUR_QUOTE`, `QUOTE_EXPIRED`, `QUOTE_FOR_ANOTHER_RIDE`, `QUOTE_FOR_ANOTHER_PAYER`,
+/// `PICKUP_TIME_NOT_QUOTED`, `CASH_NOT_TAKEN` or `TERMINAL_NOT_TAKEN`; for a booking also
+/// `PICKUP_TIME_PASSED` or `SCHEDULE_TOO_FAR`.
 pub fn request(new: NewTrip, rules: &Rules, now: Timestamp) -> Result<(Trip, Event), Refusal> {
     let NewTrip {
         id,
@@ -56,6 +60,7 @@ pub fn request(new: NewTrip, rules: &Rules, now: Timestamp) -> Result<(Trip, Eve
         places,
         payment_method,
         card,
+        billing,
         note,
         booked_by,
         series,
@@ -70,6 +75,9 @@ pub fn request(new: NewTrip, rules: &Rules, now: Timestamp) -> Result<(Trip, Eve
     }
     if quote.replaces.is_some() {
         return Err(Refusal::QuoteForAnotherRide);
+    }
+    if quote.customer != billing.as_ref().map(|billing| billing.customer) {
+        return Err(Refusal::QuoteForAnotherPayer);
     }
     let pickup_time = quoted_pickup_time(&quote, pickup_time)?;
     rules.check_payment_method(payment_method)?;
@@ -99,6 +107,7 @@ pub fn request(new: NewTrip, rules: &Rules, now: Timestamp) -> Result<(Trip, Eve
         fare: quote.price,
         driver_pay: quote.driver_pay,
         tax: quote.tax,
+        tax_rate: quote.tax_rate,
         cancellation_fee: quote.cancellation_fee,
         duration_s: quote.duration_s,
         distance_m: quote.distance_m,
@@ -110,6 +119,7 @@ pub fn request(new: NewTrip, rules: &Rules, now: Timestamp) -> Result<(Trip, Eve
         activates_at,
         payment_method,
         card,
+        billing,
         note,
         booked_by,
         needs,

@@ -95,7 +95,7 @@ pub fn completed(
     let exact = with_extras(price)?;
     let rounding_minor = match method {
         PaymentMethod::Cash => rounding_minor(exact.minor, rules.cash_step_minor),
-        PaymentMethod::Card | PaymentMethod::Terminal => 0,
+        PaymentMethod::Card | PaymentMethod::Terminal | PaymentMethod::Account => 0,
     };
     let rounding = Money::new(rounding_minor, exact.currency);
     Ok(Event::Completed {
@@ -122,7 +122,7 @@ fn payment_method(
     let Some(paid_with) = paid_with else {
         return Ok(ordered);
     };
-    if [ordered, paid_with].contains(&PaymentMethod::Card) {
+    if !ordered.is_in_car() || !paid_with.is_in_car() {
         return Err(Refusal::NotPaidInCar);
     }
     // What was ordered stays possible if the city's rules change during the ride.

@@ -4,8 +4,9 @@
 //! state that follows it. `decide` checks whether an event may happen.
 
 use hexcab_types::{
-    CardId, CityId, DriverId, FeatureSet, Journey, MeterTerms, Money, OperatorId, Point, ProductId,
-    QuoteId, RiderId, SeriesId, Timestamp, TripId, WaitingTerms, id::FleetId,
+    BasisPoints, Billing, CardId, CityId, DriverId, FeatureSet, Journey, MeterTerms, Money,
+    OperatorId, Point, ProductId, QuoteId, RiderId, SeriesId, Timestamp, TripId, WaitingTerms,
+    id::{CustomerId, FleetId},
 };
 
 use super::{
@@ -66,6 +67,8 @@ pub struct Order {
     /// The driver's part of the fare.
     pub driver_pay: Money,
     pub tax: Money,
+    /// The rate of `tax`, if the trip is on account.
+    pub tax_rate: Option<BasisPoints>,
     pub cancellation_fee: Money,
     /// The estimated driving time of the ride, in seconds.
     pub duration_s: i32,
@@ -88,6 +91,8 @@ pub struct Order {
     pub payment_method: PaymentMethod,
     /// The card that the rider chose; `None` for their default card. Payment owns the cards.
     pub card: Option<CardId>,
+    /// To whom the trip is billed. It is set exactly for [`PaymentMethod::Account`].
+    pub billing: Option<Billing>,
     /// What the driver should know, such as where the rider waits.
     pub note: Option<String>,
     /// The operator who booked the trip for the rider; `None` if the rider did.
@@ -117,10 +122,26 @@ hexcab_types::text_enum! {
         Cash = "CASH",
         /// By card in the car. The money goes to the house without the processor.
         Terminal = "TERMINAL",
+        /// By invoice to a customer. There is no hold, and the driver collects nothing.
+        Account = "ACCOUNT",
+    }
+}
+
+impl PaymentMethod {
+    pub const fn is_in_car(self) -> bool {
+        match self {
+            Self::Cash | Self::Terminal => true,
+            Self::Card | Self::Account => false,
+        }
     }
 }
 
 impl Order {
+    /// The customer who pays by invoice. Every quote of the trip must have their prices.
+    pub fn customer(&self) -> Option<CustomerId> {
+        self.billing.as_ref().map(|billing| billing.customer)
+    }
+
     /// Whether the rider ordered the trip in the app, for now and for themselves. They can have one
     /// such trip at a time, which stops double taps (I1). The index `trips_one_alive_per_rider` has
     /// the same condition.

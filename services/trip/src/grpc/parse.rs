@@ -5,6 +5,7 @@ mod details;
 use chrono::SubsecRound as _;
 use hexcab_chassis::token::Verifier;
 use hexcab_proto::{
+    billing::billing,
     convert::{self, FieldError, enum_text, name, optional_name, parsed, request_key, timestamp},
     trip::v1 as proto,
 };
@@ -61,8 +62,12 @@ pub fn create_trip(
     let payment_method = payment_method(request.payment_method)?;
     let card = optional_name(&request.card, "card")?;
     if card.is_some() && payment_method != PaymentMethod::Card {
-        let problem = "cannot pay for a trip that is paid in the car";
+        let problem = "cannot pay for a trip that is paid in the car or by invoice";
         return Err(FieldError::new("card", problem).into());
+    }
+    if request.billing.is_some() != (payment_method == PaymentMethod::Account) {
+        let problem = "must be set with the payment method ACCOUNT, and only with it";
+        return Err(FieldError::new("billing", problem).into());
     }
     let new = NewTrip {
         rider,
@@ -72,6 +77,7 @@ pub fn create_trip(
         places: details::places(&request, &quote.journey.stops)?,
         payment_method,
         card,
+        billing: request.billing.as_ref().map(billing).transpose()?,
         note: driver_note(&request.note)?,
         booked_by: optional_name(&request.booked_by, "booked_by")?,
         series: optional_name(&request.series, "series")?,
@@ -115,6 +121,7 @@ fn plain_trip(quote: QuoteClaims) -> NewTrip {
         places: Places::default(),
         payment_method: PaymentMethod::Card,
         card: None,
+        billing: None,
         note: None,
         booked_by: None,
         series: None,
@@ -313,6 +320,7 @@ fn payment_method(method: i32) -> Result<PaymentMethod, FieldError> {
         }
         Ok(proto::PaymentMethod::Cash) => Ok(PaymentMethod::Cash),
         Ok(proto::PaymentMethod::Terminal) => Ok(PaymentMethod::Terminal),
+        Ok(proto::PaymentMethod::Account) => Ok(PaymentMethod::Account),
         Err(_) => Err(FieldError::new(
             "payment_method",
             format!("{method} is not a valid payment method"),

@@ -122,11 +122,12 @@ async fn erase_events(
     Ok(())
 }
 
-/// Removes the passenger, the places in words, and the stops.
+/// Removes the passenger, the places in words, the stops, and what the invoice says about the ride.
 async fn erase_directions(tx: &mut Tx, trips: &[Uuid]) -> Result<(), ExecuteError> {
     sqlx::query(
-        "UPDATE trips SET passenger = NULL, places = NULL, journey = journey - 'stops'
-         WHERE id = ANY ($1) AND (passenger IS NOT NULL OR places IS NOT NULL OR journey ? 'stops')",
+        "UPDATE trips SET passenger = NULL, places = NULL, journey = journey - 'stops', billing = billing - 'cost_centre' - 'fields'
+         WHERE id = ANY ($1)
+           AND (passenger IS NOT NULL OR places IS NOT NULL OR journey ? 'stops' OR billing ?| '{cost_centre,fields}')",
     )
     .bind(trips)
     .execute(&mut **tx)

@@ -2,8 +2,9 @@
 
 use hexcab_pg::parameters;
 use hexcab_types::{
-    BasisPoints, CardId, CityId, Currency, DriverId, FeatureSet, Journey, MeterTerms, Money,
-    OperatorId, Point, ProductId, QuoteId, SeriesId, Timestamp, TripId, WaitingTerms, id::FleetId,
+    BasisPoints, Billing, CardId, CityId, Currency, DriverId, FeatureSet, Journey, MeterTerms,
+    Money, OperatorId, Point, ProductId, QuoteId, SeriesId, Timestamp, TripId, WaitingTerms,
+    id::FleetId,
 };
 use sqlx::{FromRow, types::Json};
 use uuid::Uuid;
@@ -61,6 +62,8 @@ trip_columns! {
         activates_at: Option<Timestamp>,
         payment_method: String,
         card: Option<Uuid>,
+        billing: Option<Json<Billing>>,
+        tax_bp: Option<i32>,
         note: Option<String>,
         booked_by: Option<Uuid>,
         needs: Vec<String>,
@@ -175,6 +178,8 @@ impl OrderColumns {
             dropoff_lon_e7: order.dropoff.lon_e7(),
             journey: unless_default(&order.journey),
             places: unless_default(&order.places),
+            tax_bp: order.tax_rate.map(|rate| rate.0.cast_signed()),
+            billing: order.billing.clone().map(Json),
             passenger: order.passenger.clone().map(Json),
             quote: order.quote.uuid(),
             currency: order.fare.currency.code().to_owned(),
@@ -234,6 +239,8 @@ impl OrderColumns {
             dropoff: Point::from_e7(self.dropoff_lat_e7, self.dropoff_lon_e7).ok()?,
             journey: or_default(self.journey.as_ref()),
             places: or_default(self.places.as_ref()),
+            tax_rate: self.tax_bp.map(|rate| BasisPoints(rate.cast_unsigned())),
+            billing: self.billing.clone().map(|json| json.0),
             passenger: self.passenger.clone().map(|json| json.0),
             quote: QuoteId::from(self.quote),
             fare: Money::new(self.fare_minor, currency),

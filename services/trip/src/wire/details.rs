@@ -62,3 +62,10 @@ pub fn driver_pay(trip: &Trip) -> Money {
         (None, _) | (_, None) => trip.order.driver_pay,
     }
 }
+
+/// The tax rate of a trip on account, or 0. The end of a metered ride can change the quote's rate.
+pub fn billed_tax_bp(order: &Order) -> i32 {
+    let quoted = order.tax_rate;
+    let rate = quoted.map(|quoted| order.meter.map_or(quoted, |terms| terms.tax));
+    rate.map_or(0, |rate| rate.0.cast_signed())
+}

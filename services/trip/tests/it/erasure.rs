@@ -39,7 +39,7 @@ fn erased(account: String) -> Incoming {
 impl Store {
     /// A trip of rider n with all kinds of personal data, whose driver n is on the way.
     async fn with_note(&self, n: u128) -> TripId {
-        let mut new = new_trip(rider(n));
+        let mut new = on_account(rider(n), 1);
         new.note = Some("rings at the back door".to_owned());
         new.quote.needs = FeatureSet::parse(["wheelchair"]).unwrap();
         new.passenger = Some(Passenger {
@@ -116,6 +116,8 @@ async fn the_ended_trips_of_an_erased_rider_lose_places_and_notes() {
             "Huber",
             "7654321",
             "Dialysis",
+            "Nephrology",
+            "P-OXYZ",
             "wait_s",
             "their name",
             "377749000",

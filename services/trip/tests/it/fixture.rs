@@ -9,8 +9,9 @@ use hexcab_trip::domain::{
     Places, Refusal, Rules, Settlement, StartCode, StartCodeRule, Takeover, Trip, decide, request,
 };
 use hexcab_types::{
-    BasisPoints, CityId, Currency, DriverId, ExchangeId, FeatureSet, Journey, Money, OperatorId,
-    Point, ProductId, QuoteClaims, QuoteId, RequestId, RequestKey, RiderId, Timestamp, TripId,
+    BasisPoints, Billing, BillingField, CityId, Currency, DriverId, ExchangeId, FeatureSet,
+    Journey, Money, OperatorId, Point, ProductId, QuoteClaims, QuoteId, RequestId, RequestKey,
+    RiderId, Timestamp, TripId,
 };
 use uuid::Uuid;
 
@@ -143,6 +144,8 @@ pub fn quote(rider: RiderId) -> QuoteClaims {
         meter: None,
         journey: Journey::default(),
         replaces: None,
+        customer: None,
+        tax_rate: None,
     }
 }
 
@@ -157,12 +160,33 @@ pub fn new_trip(rider: RiderId) -> NewTrip {
         places: Places::default(),
         payment_method: PaymentMethod::Card,
         card: None,
+        billing: None,
         note: None,
         booked_by: None,
         series: None,
         start_code: code(),
         traceparent: None,
     }
+}
+
+/// A trip of this rider on the account of customer n, with a quote for that customer.
+pub fn on_account(rider: RiderId, n: u128) -> NewTrip {
+    let mut new = new_trip(rider);
+    let customer = Uuid::from_u128(0xc000 + n).into();
+    new.quote.customer = Some(customer);
+    new.quote.tax_rate = Some(BasisPoints(325));
+    new.payment_method = PaymentMethod::Account;
+    new.billing = Some(Billing {
+        customer,
+        cost_centre: "Nephrology".to_owned(),
+        fields: vec![BillingField {
+            label: "Patient".to_owned(),
+            value: "P-OXYZ".to_owned(),
+        }],
+        voucher: None,
+        desk: None,
+    });
+    new
 }
 
 /// A trip with a pickup time this many seconds after [`start`].

@@ -15,6 +15,7 @@
 //! - `passengers`, `calls`, `destinations` and `settlements` test who rides and who needs a code,
 //!   trips that begin with a call or later, open orders, and extras and payment in the car.
 //!   `phone_orders` tests them, and rides from the street, over gRPC.
+//! - `billing` tests trips that a customer pays by invoice.
 //! - `trip_search` tests how operators find trips by words, ids and times, and their totals.
 //! - `fees` writes the table of fees in docs/fees.md.
 //! - `exchanges` tests exchanges in the domain and in the store.
@@ -33,6 +34,7 @@
 mod api;
 mod architecture;
 mod assignments;
+mod billing;
 mod blocks;
 mod book_trips;
 mod bookings;

@@ -139,7 +139,7 @@ pub fn paid_in_car(method: i32, field: &str) -> Result<Option<PaymentMethod>, Fi
         Ok(proto::PaymentMethod::Unspecified) => Ok(None),
         Ok(proto::PaymentMethod::Cash) => Ok(Some(PaymentMethod::Cash)),
         Ok(proto::PaymentMethod::Terminal) => Ok(Some(PaymentMethod::Terminal)),
-        Ok(proto::PaymentMethod::Card) | Err(_) => {
+        Ok(proto::PaymentMethod::Card | proto::PaymentMethod::Account) | Err(_) => {
             Err(FieldError::new(field, "must be CASH or TERMINAL"))
         }
     }

@@ -176,3 +176,32 @@ async fn the_order_trigger_watches_every_column_of_the_order() {
          held_since"
     );
 }
+
+#[tokio::test]
+async fn a_trip_on_account_stays_with_its_customer() {
+    let store = Store::new().await;
+    let private = store.request(1).await.id;
+    let unbilled = copy_trip(
+        private,
+        new_trip_id(),
+        &[("payment_method", "'ACCOUNT'".into())],
+    );
+    assert_guarded_by(
+        &store,
+        Guard::Check,
+        "trips_billed_iff_on_account",
+        &unbilled,
+    )
+    .await;
+
+    let new = on_account(rider(2), 1);
+    let trip = store.trips.create(key(), new).await.unwrap().id;
+    let other = "billing = jsonb_set(billing, '{customer}', to_jsonb(gen_random_uuid()))";
+    let offered = change_trip(trip, 2, "OfferMade", &format!("{}, {other}", offer(1)));
+    assert_guarded_by(&store, ON_ORDER, "trips_order_is_fixed", &offered).await;
+
+    store.execute_all(trip, [force_end()]).await;
+    let ended = format!("UPDATE trips SET {other} WHERE id = '{trip}'");
+    let on_erasure = Guard::Trigger("trips", "guard_erasure");
+    assert_guarded_by(&store, on_erasure, "trips_erasure_only_removes", &ended).await;
+}
