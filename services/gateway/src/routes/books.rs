@@ -1,0 +1,175 @@
+//! The routes for the bookkeeper's reports and files. The payment service writes all of them.
+
+use axum::{
+    Json,
+    extract::State,
+    response::{IntoResponse, Response},
+};
+use chrono::NaiveDate;
+use hexcab_proto::payment::v1::{
+    BooksFile, BooksPeriod, ExportBooksRequest, ExportBooksResponse, GetSalesReportRequest,
+    GetShiftReportRequest,
+};
+use hexcab_types::DriverId;
+use http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_TYPE, X_CONTENT_TYPE_OPTIONS};
+use schemars::JsonSchema;
+use serde::Deserialize;
+use uuid::Uuid;
+
+use super::{
+    Shared,
+    input::{Operator, Query},
+    route::{Route, get},
+};
+use crate::{
+    api::{
+        operation::{Describe, Operation},
+        problem::Problem,
+        text::{EnumName, Label, enum_value},
+    },
+    call,
+    callers::access::{Access, Scope},
+    views::books::{SalesReportView, ShiftReportView},
+};
+
+const READ: Access = Access::Operator(Scope::PaymentsRead);
+
+pub fn routes() -> Vec<Route> {
+    vec![
+        get("/v1/operator/books/sales", READ, sales, "Get the sales of a period")
+            .details(
+                "By VAT rate, payment method and vehicle. Receipts and credit notes count on the day of their issue, and rides on \
+                 account on the day of their end.",
+            )
+            .calls(&["BooksService/GetSalesReport"]),
+        get("/v1/operator/books/shifts", READ, shifts, "Get what drivers took in")
+            .details("A row for each shift and car. A shift ends with five hours without a trip, or with the period.")
+            .calls(&["BooksService/GetShiftReport"]),
+        get("/v1/operator/books/file", READ, file, "Get a file for the bookkeeper")
+            .details("CSV for a spreadsheet, or the journal for DATEV or QuickBooks. docs/books.md describes each file.")
+            .calls(&["BooksService/ExportBooks"]),
+    ]
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct SalesQuery {
+    /// The id of the city.
+    #[schemars(example = &"sf")]
+    city: Label,
+    /// The first day, in the city's time zone.
+    #[schemars(example = &"2008-05-01")]
+    from: NaiveDate,
+    /// The last day. A period has at most 93 days.
+    #[schemars(example = &"2008-05-31")]
+    to: NaiveDate,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct TakingsQuery {
+    /// The id of the city.
+    #[schemars(example = &"sf")]
+    city: Label,
+    /// The first day, in the city's time zone.
+    #[schemars(example = &"2008-05-01")]
+    from: NaiveDate,
+    /// The last day. A period has at most 93 days.
+    #[schemars(example = &"2008-05-31")]
+    to: NaiveDate,
+    /// Only the shifts of this driver.
+    #[serde(default)]
+    driver: Option<Uuid>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct BooksFileQuery {
+    /// The id of the city.
+    #[schemars(example = &"sf")]
+    city: Label,
+    /// The first day, in the city's time zone.
+    #[schemars(example = &"2008-05-01")]
+    from: NaiveDate,
+    /// The last day. A period has at most 93 days.
+    #[schemars(example = &"2008-05-31")]
+    to: NaiveDate,
+    /// What the file contains, or for which program it is.
+    #[serde(deserialize_with = "enum_value")]
+    #[schemars(with = "EnumName<BooksFile>")]
+    file: BooksFile,
+    /// `de` for a German spreadsheet, with semicolons and decimal commas, or `en`. By default the
+    /// language of the city.
+    #[serde(default)]
+    language: Option<Label>,
+}
+
+fn period(city: Label, from: NaiveDate, to: NaiveDate) -> BooksPeriod {
+    BooksPeriod {
+        city: city.into(),
+        first_day: from.to_string(),
+        last_day: to.to_string(),
+    }
+}
+
+async fn sales(
+    State(gateway): Shared,
+    Operator(_): Operator,
+    Query(query): Query<SalesQuery>,
+) -> Result<Json<SalesReportView>, Problem> {
+    let request = GetSalesReportRequest {
+        period: Some(period(query.city, query.from, query.to)),
+    };
+    let report = call!(gateway.peers.books, get_sales_report(request)).await?;
+    Ok(Json(report.into()))
+}
+
+async fn shifts(
+    State(gateway): Shared,
+    Operator(_): Operator,
+    Query(query): Query<TakingsQuery>,
+) -> Result<Json<ShiftReportView>, Problem> {
+    let driver = query.driver.map(|id| DriverId::from(id).name());
+    let request = GetShiftReportRequest {
+        period: Some(period(query.city, query.from, query.to)),
+        driver: driver.unwrap_or_default(),
+    };
+    let report = call!(gateway.peers.books, get_shift_report(request)).await?;
+    Ok(Json(report.into()))
+}
+
+async fn file(
+    State(gateway): Shared,
+    Operator(_): Operator,
+    Query(query): Query<BooksFileQuery>,
+) -> Result<Download, Problem> {
+    let request = ExportBooksRequest {
+        period: Some(period(query.city, query.from, query.to)),
+        file: query.file.into(),
+        language: query.language.map(String::from).unwrap_or_default(),
+    };
+    let file = call!(gateway.peers.books, export_books(request)).await?;
+    Ok(Download(file))
+}
+
+struct Download(ExportBooksResponse);
+
+impl IntoResponse for Download {
+    fn into_response(self) -> Response {
+        let Self(file) = self;
+        let attachment = format!("attachment; filename=\"{}\"", file.file_name);
+        let headers = [
+            (CONTENT_TYPE, file.content_type.as_str()),
+            (CONTENT_DISPOSITION, &attachment),
+            (CACHE_CONTROL, "private, no-store"),
+            (X_CONTENT_TYPE_OPTIONS, "nosniff"),
+        ];
+        (headers, file.content).into_response()
+    }
+}
+
+impl Describe for Download {
+    fn describe(operation: &mut Operation<'_>) {
+        operation.result_file("text/csv", "The file.");
+    }
+}

@@ -1,0 +1,71 @@
+//! Writes the journal for the import of journal entries in QuickBooks Online.
+
+use hexcab_cities::BooksRules;
+use hexcab_invoice::{Language, spreadsheet_text};
+use hexcab_types::Currency;
+
+use super::{
+    decimal,
+    journal::{Account, Booking},
+    table::line,
+};
+
+const COLUMNS: [&str; 7] = [
+    "Journal No",
+    "Journal Date",
+    "Account Name",
+    "Debits",
+    "Credits",
+    "Description",
+    "Name",
+];
+/// The account in which QuickBooks keeps all customers. A line for it must name the customer.
+const RECEIVABLES: &str = "Accounts Receivable (A/R)";
+
+/// `bookings` must be sorted by day.
+pub fn file(bookings: &[Booking], rules: &BooksRules, currency: Currency) -> Vec<u8> {
+    let mut text = line(COLUMNS.map(str::to_owned), ",");
+    for of_day in bookings.chunk_by(|one, next| one.day == next.day) {
+        // The numbers do not depend on the period, so QuickBooks notices a day that is imported
+        // twice.
+        for (number, booking) in (1..).zip(of_day) {
+            let entry = format!("{}-{number}", booking.day.format("%Y%m%d"));
+            let description = format!("{} {}", booking.document, booking.text(Language::English));
+            let row = |account: &Account, debit: &str, credit: &str| {
+                let [account, customer] = names(account, rules);
+                let date = booking.day.format("%m/%d/%Y").to_string();
+                let fields: [&str; 7] = [
+                    &entry,
+                    &date,
+                    &account,
+                    debit,
+                    credit,
+                    description.trim(),
+                    &customer,
+                ];
+                line(
+                    fields.map(|field| spreadsheet_text(field).into_owned()),
+                    ",",
+                )
+            };
+            for part in booking.with_tax_apart() {
+                let amount = decimal(part.amount_minor, currency);
+                text += &row(&part.debit, &amount, "");
+                text += &row(&part.credit, "", &amount);
+            }
+        }
+    }
+    text.into_bytes()
+}
+
+/// The names of the account and of its customer.
+fn names(account: &Account, rules: &BooksRules) -> [String; 2] {
+    match account {
+        Account::Customer(debtor) => [RECEIVABLES.to_owned(), debtor.name.clone()],
+        Account::General(_) | Account::Sales(_) => {
+            let chosen = rules.quickbooks_accounts.get(&account.key()).cloned();
+            let name = chosen.unwrap_or_else(|| account.name(Language::English));
+            [name, String::new()]
+        }
+    }
+}

@@ -1,0 +1,284 @@
+//! The gRPC service `hexcab.payment.v1.BooksService`: reports and files for the bookkeeper.
+
+use std::{
+    collections::{BTreeSet, HashMap},
+    sync::Arc,
+};
+
+use chrono::{Datelike as _, NaiveDate};
+use futures::{StreamExt as _, stream};
+use hexcab_chassis::{
+    Clock,
+    client::{Channel, ClientConfig, channel},
+    status,
+};
+use hexcab_cities::{City, CurrentRules};
+use hexcab_invoice::Language;
+use hexcab_proto::{
+    convert::{FieldError, optional_name, parsed, required, to_timestamp},
+    identity::v1::{GetDriverRequest, driver_service_client::DriverServiceClient},
+    payment::v1::{self as proto, BooksFile, books_service_server::BooksService},
+};
+use hexcab_types::{CityId, DriverId};
+use tonic::{Code, Request, Response, Status};
+
+use crate::{
+    config::Config,
+    domain::books::{
+        InvalidPeriod, Period,
+        datev::Batch,
+        quickbooks,
+        reports::{Sales, Takings},
+        table,
+    },
+    receipts::Cities,
+    status::DOMAIN,
+    store::{Store, books::BooksError},
+};
+
+/// How many drivers' names are requested at the same time.
+const NAMES_AT_ONCE: usize = 8;
+const CSV: &str = "text/csv; charset=utf-8";
+
+pub struct Books {
+    store: Store,
+    cities: Cities,
+    clock: Clock,
+    /// `None` if identity is not configured.
+    drivers: Option<DriverServiceClient<Channel>>,
+}
+
+impl Books {
+    /// # Errors
+    /// If the endpoint of identity is not a valid URL.
+    pub fn new(
+        store: Store,
+        cities: Cities,
+        clock: Clock,
+        config: &Config,
+    ) -> anyhow::Result<Self> {
+        let client = ClientConfig {
+            service_token: config.peers_token.clone(),
+            ..ClientConfig::default()
+        };
+        let drivers = match config.peers.identity.as_str() {
+            "" => None,
+            endpoint => Some(DriverServiceClient::new(channel(endpoint, &client)?)),
+        };
+        Ok(Self {
+            store,
+            cities,
+            clock,
+            drivers,
+        })
+    }
+
+    fn scope(&self, given: Option<proto::BooksPeriod>) -> Result<(Arc<City>, Period), Status> {
+        let given = required(given, "period")?;
+        let id: CityId = parsed(&given.city, "period.city")?;
+        let first_day = day(&given.first_day, "period.first_day")?;
+        let last_day = day(&given.last_day, "period.last_day")?;
+        let period = Period::new(first_day, last_day)?;
+        let city = self.cities.get(&id).map(CurrentRules::get).ok_or_else(|| {
+            let message = format!("city {id} is not served; GET /v1/cities lists the cities");
+            status::error(Code::NotFound, "CITY_UNKNOWN", DOMAIN, message)
+        })?;
+        Ok((city, period))
+    }
+
+    async fn shifts(
+        &self,
+        city: &City,
+        period: Period,
+        driver: Option<DriverId>,
+    ) -> Result<Vec<Takings>, BooksError> {
+        let mut shifts = self.store.books(city, period).await?.shifts(driver).await?;
+        let drivers: BTreeSet<DriverId> = shifts.iter().map(|shift| shift.driver).collect();
+        let names: HashMap<DriverId, Option<String>> = stream::iter(drivers)
+            .map(|driver| async move { (driver, self.driver_name(driver).await) })
+            .buffer_unordered(NAMES_AT_ONCE)
+            .collect()
+            .await;
+        for shift in &mut shifts {
+            shift.driver_name = names[&shift.driver].clone().unwrap_or_default();
+        }
+        Ok(shifts)
+    }
+
+    /// A report also has the id of each driver, so it does not fail for a missing name.
+    async fn driver_name(&self, driver: DriverId) -> Option<String> {
+        let request = GetDriverRequest {
+            name: driver.name(),
+        };
+        let found = self.drivers.clone()?.get_driver(request).await.ok()?;
+        let driver = found.into_inner().driver?;
+        let name = format!("{} {}", driver.first_name, driver.last_name);
+        Some(name.trim().to_owned())
+    }
+
+    /// The first part of the file's name, and its content.
+    async fn file(
+        &self,
+        city: &City,
+        period: Period,
+        file: BooksFile,
+        language: Language,
+    ) -> Result<(&'static str, Vec<u8>), Status> {
+        let books = self.store.books(city, period);
+        let currency = city.currency;
+        Ok(match file {
+            BooksFile::Unspecified => return Err(FieldError::new("file", "is required").into()),
+            BooksFile::Sales => {
+                let sales = books.await?.sales().await?;
+                ("sales", table::file(&sales, language, currency))
+            }
+            BooksFile::Shifts => {
+                let shifts = self.shifts(city, period, None).await?;
+                ("shifts", table::file(&shifts, language, currency))
+            }
+            BooksFile::Documents => {
+                let documents = books.await?.documents().await?;
+                ("documents", table::file(&documents, language, currency))
+            }
+            BooksFile::OpenItems => {
+                let items = books.await?.open_items().await?;
+                ("open-items", table::file(&items, language, currency))
+            }
+            BooksFile::Journal => {
+                let journal = books.await?.journal().await?;
+                ("journal", table::file(&journal, language, currency))
+            }
+            BooksFile::Quickbooks => {
+                let journal = books.await?.journal().await?;
+                (
+                    "quickbooks",
+                    quickbooks::file(&journal, &city.books, currency),
+                )
+            }
+            BooksFile::Datev => {
+                let batch = Batch {
+                    rules: &city.books,
+                    period,
+                    currency,
+                    created_at: self
+                        .clock
+                        .now()
+                        .with_timezone(&city.time_zone)
+                        .naive_local(),
+                };
+                let journal = books.await?.journal().await?;
+                // DATEV offers only files whose name begins with EXTF_ for an import.
+                ("EXTF_Buchungsstapel", batch.file(&journal)?)
+            }
+        })
+    }
+}
+
+#[tonic::async_trait]
+impl BooksService for Books {
+    async fn get_sales_report(
+        &self,
+        request: Request<proto::GetSalesReportRequest>,
+    ) -> Result<Response<proto::GetSalesReportResponse>, Status> {
+        let (city, period) = self.scope(request.into_inner().period)?;
+        let sales = self.store.books(&city, period).await?.sales().await?;
+        Ok(Response::new(proto::GetSalesReportResponse {
+            currency_code: city.currency.to_string(),
+            rows: sales.into_iter().map(sales_row).collect(),
+        }))
+    }
+
+    async fn get_shift_report(
+        &self,
+        request: Request<proto::GetShiftReportRequest>,
+    ) -> Result<Response<proto::GetShiftReportResponse>, Status> {
+        let request = request.into_inner();
+        let driver = optional_name(&request.driver, "driver")?;
+        let (city, period) = self.scope(request.period)?;
+        let shifts = self.shifts(&city, period, driver).await?;
+        Ok(Response::new(proto::GetShiftReportResponse {
+            currency_code: city.currency.to_string(),
+            shifts: shifts.into_iter().map(shift_takings).collect(),
+        }))
+    }
+
+    async fn export_books(
+        &self,
+        request: Request<proto::ExportBooksRequest>,
+    ) -> Result<Response<proto::ExportBooksResponse>, Status> {
+        let request = request.into_inner();
+        let file = request.file();
+        let (city, period) = self.scope(request.period)?;
+        let language = Language::from_tag(match request.language.as_str() {
+            "" => city.language(),
+            tag => tag,
+        });
+        let (kind, content) = self.file(&city, period, file, language).await?;
+        let content_type = if file == BooksFile::Datev {
+            "text/csv; charset=windows-1252"
+        } else {
+            CSV
+        };
+        Ok(Response::new(proto::ExportBooksResponse {
+            file_name: format!(
+                "{kind}_{}_{}_{}.csv",
+                city.id, period.first_day, period.last_day
+            ),
+            content_type: content_type.to_owned(),
+            content,
+        }))
+    }
+}
+
+fn day(text: &str, field: &str) -> Result<NaiveDate, FieldError> {
+    (text.parse::<NaiveDate>().ok())
+        .filter(|day| (1970..=9999).contains(&day.year()))
+        .ok_or_else(|| FieldError::new(field, "must be a date such as 2026-12-31"))
+}
+
+fn sales_row(sales: Sales) -> proto::SalesRow {
+    proto::SalesRow {
+        tax_bp: sales.sum.rate.0.cast_signed(),
+        method: proto::PaymentMethod::from(sales.method).into(),
+        plate: sales.plate,
+        rides: sales.rides,
+        net_minor: sales.sum.net_minor(),
+        tax_minor: sales.sum.tax_minor,
+        gross_minor: sales.sum.gross_minor,
+    }
+}
+
+fn shift_takings(takings: Takings) -> proto::ShiftTakings {
+    proto::ShiftTakings {
+        driver: takings.driver.name(),
+        driver_name: takings.driver_name,
+        plate: takings.plate,
+        start_time: Some(to_timestamp(takings.first_at.to_utc())),
+        end_time: Some(to_timestamp(takings.last_at.to_utc())),
+        rides: takings.rides,
+        cash_minor: takings.cash_minor,
+        terminal_minor: takings.terminal_minor,
+        card_minor: takings.card_minor,
+        account_minor: takings.account_minor,
+        tips_minor: takings.tips_minor,
+        driver_share_minor: takings.driver_share_minor,
+    }
+}
+
+impl From<InvalidPeriod> for Status {
+    fn from(invalid: InvalidPeriod) -> Self {
+        FieldError::new("period.last_day", invalid.to_string()).into()
+    }
+}
+
+impl From<BooksError> for Status {
+    fn from(error: BooksError) -> Self {
+        match error {
+            BooksError::TooLong => {
+                let message = error.to_string();
+                status::error(Code::FailedPrecondition, "BOOKS_TOO_LONG", DOMAIN, message)
+            }
+            BooksError::Store(error) => error.into(),
+        }
+    }
+}

@@ -1,0 +1,312 @@
+//! The reports and the journal for the bookkeeper, from real rides, receipts and invoices.
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use chrono_tz::America::Los_Angeles;
+use hexcab_bus::Incoming;
+use hexcab_chassis::{Clock, status};
+use hexcab_invoice::Party;
+use hexcab_payment::{
+    config::Config,
+    domain::invoice::{
+        credit::CreditScope,
+        draft::{BilledCustomer, Issuer, Parties},
+        payment::{InvoicePayment, InvoicePaymentMethod},
+        period::InvoicePeriod,
+        reminder::ReminderSteps,
+    },
+    grpc::books::Books,
+    plates::PlateReader,
+    receipts::{ReceiptIssuer, cities},
+    store::invoices::NewCreditNote,
+};
+use hexcab_proto::{
+    convert::to_timestamp,
+    payment::v1::{
+        BooksFile, BooksPeriod, ExportBooksRequest, books_service_server::BooksService as _,
+    },
+    trip::v1::TripEvent,
+};
+use hexcab_types::{Currency, DriverId, Money, TripId, id::CustomerId};
+use prost::Message as _;
+use tonic::{Code, Request, Status};
+use uuid::Uuid;
+
+use crate::{
+    on_account::OnAccount,
+    receipts::KnownRides,
+    rig::{Ride, Rig, refund_terms, request_key},
+};
+
+const MAY: [&str; 2] = ["2026-05-01", "2026-05-31"];
+const JUNE: [&str; 2] = ["2026-06-01", "2026-06-30"];
+
+async fn deliver_now(rig: &Rig, event: &Incoming) {
+    let mut body = TripEvent::decode(event.payload.clone()).unwrap();
+    body.occur_time = Some(to_timestamp(rig.store.now()));
+    let dated = Incoming {
+        payload: body.encode_to_vec().into(),
+        time: rig.store.now(),
+        ..event.clone()
+    };
+    rig.deliver(&dated).await;
+    rig.run_due_steps().await;
+}
+
+/// Returns the rig and the driver after these events.
+/// - At noon on 31 May: a ride by card with a tip, of which half is refunded; a ride in cash; and
+///   a ride on account with a toll.
+/// - Six hours later, when it is already June in UTC: a no-show on account.
+/// - On 1 June the invoice, and on 5 June a credit note for the no-show and a first payment.
+async fn two_months() -> (Rig, DriverId) {
+    let (clock, hand) = Clock::manual("2026-05-31T19:00:00Z".parse().unwrap());
+    let rig = Rig::start_at(clock).await;
+    let by_card = Ride::new();
+    let driver = by_card.driver;
+    let [in_cash, driven, missed] = [(); 3].map(|()| Ride {
+        driver,
+        ..Ride::new()
+    });
+    let account = OnAccount::new();
+    for event in [
+        by_card.requested(),
+        by_card.completed(2_000),
+        Ride::in_cash(&in_cash.completed(2_000)),
+        account.event(&driven.completed_with_toll(880, 0)),
+    ] {
+        deliver_now(&rig, &event).await;
+    }
+    let tip = Money::new(300, Currency::Usd);
+    let key = request_key();
+    let tipped = rig.store.tip(&key, by_card.trip, by_card.rider, tip);
+    tipped.await.unwrap();
+    let half = refund_terms(Some(1_000), false);
+    let refunded = rig.store.refund(&request_key(), by_card.trip, &half).await;
+    refunded.unwrap();
+    hand.advance(Duration::from_hours(6));
+    deliver_now(&rig, &account.event(&missed.no_show(500, 350))).await;
+    rig.finish_all_steps().await;
+
+    let rides = Arc::new(KnownRides::with_driver(&by_card));
+    let served = cities(&["sf".to_owned()]).unwrap();
+    let receipts = ReceiptIssuer::new(rig.store.clone(), rides.clone(), served);
+    while receipts.issue_due().await.unwrap() > 0 {}
+    let plates = PlateReader {
+        store: rig.store.clone(),
+        rides,
+    };
+    plates.read_missing().await.unwrap();
+
+    hand.set("2026-06-01T19:00:00Z".parse().unwrap());
+    let settle_later = || hand.set("2026-06-05T19:00:00Z".parse().unwrap());
+    invoice_and_settle_a_part(&rig, account.customer, missed.trip, settle_later).await;
+    (rig, driver)
+}
+
+fn parties(customer: CustomerId) -> Parties {
+    Parties {
+        issuer: Issuer {
+            seller: Party::default(),
+            bank_account: None,
+            prefix: "SF-INV".to_owned(),
+            time_zone: Los_Angeles,
+            language: "en",
+        },
+        customer: BilledCustomer {
+            id: customer,
+            number: 10_001,
+            city: "sf".to_owned(),
+            buyer: Party {
+                name: "Clinic".to_owned(),
+                ..Party::default()
+            },
+            language: String::new(),
+            buyer_reference: String::new(),
+            payment_days: 14,
+            period: InvoicePeriod::Monthly,
+            shows_passengers: false,
+            cost_centres: BTreeMap::new(),
+        },
+    }
+}
+
+async fn invoice_and_settle_a_part(
+    rig: &Rig,
+    customer: CustomerId,
+    credited: TripId,
+    let_time_pass: impl FnOnce(),
+) {
+    let store = &rig.store;
+    let parties = parties(customer);
+    let operator = Uuid::now_v7().into();
+    let reminders = ReminderSteps::new(Vec::new()).unwrap();
+    let invoice = (store
+        .issue_invoice_now(&request_key(), &parties, &reminders, operator)
+        .await)
+        .unwrap();
+    let_time_pass();
+    let note = NewCreditNote {
+        invoice,
+        scope: CreditScope::Rides([(credited, None)].into()),
+        reason: "The car was at the wrong door.".to_owned(),
+        operator,
+    };
+    let issued = store
+        .issue_credit_note(&request_key(), &note, &parties)
+        .await;
+    issued.unwrap();
+    let payment = InvoicePayment {
+        id: Uuid::now_v7(),
+        invoice,
+        amount: Money::new(1_000, Currency::Usd),
+        method: InvoicePaymentMethod::Bank,
+        bank_entry: None,
+        note: String::new(),
+        operator: Some(operator),
+        created_at: store.now(),
+    };
+    let recorded = store.record_invoice_payment(&request_key(), &payment).await;
+    recorded.unwrap();
+}
+
+/// The lines of an English file, without the names of the columns and without the currency.
+async fn lines(
+    rig: &Rig,
+    city: &str,
+    file: BooksFile,
+    days: [&str; 2],
+) -> Result<Vec<String>, Status> {
+    let mut config = Config::default();
+    config.peers.identity.clear();
+    let served = cities(&["sf".to_owned()]).unwrap();
+    let books = Books::new(rig.store.clone(), served, Clock::system(), &config).unwrap();
+    let request = ExportBooksRequest {
+        period: Some(BooksPeriod {
+            city: city.to_owned(),
+            first_day: days[0].to_owned(),
+            last_day: days[1].to_owned(),
+        }),
+        file: file.into(),
+        language: "en".to_owned(),
+    };
+    let answer = books.export_books(Request::new(request)).await?;
+    let text = String::from_utf8(answer.into_inner().content).unwrap();
+    let line = |line: &str| line.strip_suffix(",USD").unwrap().to_owned();
+    Ok(text.lines().skip(1).map(line).collect())
+}
+
+#[tokio::test]
+async fn the_reports_show_each_ride_and_document_on_its_day_in_the_city() {
+    let (rig, driver) = two_months().await;
+    let noon = format!(
+        ",{driver},7ABC123,2026-05-31 12:00,2026-05-31 12:00,3,20.00,0.00,20.00,28.80,3.00,50.80"
+    );
+    let evening =
+        format!(",{driver},,2026-05-31 18:00,2026-05-31 18:00,1,0.00,0.00,0.00,5.00,0.00,3.50");
+    let cases: [(_, _, &[&str]); 9] = [
+        (
+            BooksFile::Sales,
+            MAY,
+            &[
+                "8.11,On account,7ABC123,1,18.50,1.50,20.00",
+                "8.11,Card in the app,7ABC123,1,9.25,0.75,10.00",
+                "8.11,Cash,7ABC123,1,18.50,1.50,20.00",
+                "0,On account,,1,5.00,0.00,5.00",
+                "0,On account,7ABC123,0,8.80,0.00,8.80",
+            ],
+        ),
+        (
+            BooksFile::Sales,
+            JUNE,
+            &["0,On account,,0,-5.00,0.00,-5.00"],
+        ),
+        (BooksFile::Shifts, MAY, &[&noon, &evening]),
+        (BooksFile::Shifts, JUNE, &[]),
+        (
+            BooksFile::Documents,
+            JUNE,
+            &[
+                "2026-06-01,Invoice,SF-INV-2026-000001,On account,,10001,Clinic,8.11,18.50,1.50,20.00",
+                "2026-06-01,Invoice,SF-INV-2026-000001,On account,,10001,Clinic,0,13.80,0.00,13.80",
+                "2026-06-05,Credit note,SF-INV-2026-000002,On account,,10001,Clinic,0,-5.00,0.00,-5.00",
+            ],
+        ),
+        (BooksFile::OpenItems, MAY, &[]),
+        (
+            BooksFile::OpenItems,
+            ["2026-06-04"; 2],
+            &["10001,Clinic,SF-INV-2026-000001,2026-06-01,2026-06-15,0,33.80,0.00,0.00,33.80"],
+        ),
+        (
+            BooksFile::OpenItems,
+            JUNE,
+            &["10001,Clinic,SF-INV-2026-000001,2026-06-01,2026-06-15,15,33.80,5.00,10.00,18.80"],
+        ),
+        (
+            BooksFile::Journal,
+            ["2026-06-05"; 2],
+            &[
+                "2026-06-05,SF-INV-2026-000002,Credit note Clinic,Sales 0%,10001 Clinic,5.00,0.00",
+                "2026-06-05,SF-INV-2026-000001,Payment Clinic,Bank,10001 Clinic,10.00,0.00",
+            ],
+        ),
+    ];
+    for (file, days, expected) in cases {
+        let found = lines(&rig, "sf", file, days).await.unwrap();
+        assert_eq!(found, expected, "{file:?} {days:?}");
+    }
+
+    let unknown = lines(&rig, "atlantis", BooksFile::Sales, MAY).await;
+    assert_eq!(
+        status::reason(&unknown.unwrap_err()).as_deref(),
+        Some("CITY_UNKNOWN")
+    );
+    for days in [
+        ["2026-05-02", "2026-05-01"],
+        ["2026-01-01", "2026-12-31"],
+        ["May", "June"],
+    ] {
+        let refused = lines(&rig, "sf", BooksFile::Sales, days).await;
+        assert_eq!(
+            refused.unwrap_err().code(),
+            Code::InvalidArgument,
+            "{days:?}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn the_journal_ends_with_the_balances_of_the_ledger() {
+    let (rig, _) = two_months().await;
+    let minor = |text: &str| text.replace('.', "").parse::<i64>().unwrap();
+    let mut books = BTreeMap::<String, i64>::new();
+    let journal = lines(&rig, "sf", BooksFile::Journal, [MAY[0], JUNE[1]]).await;
+    for line in journal.unwrap() {
+        let cells: Vec<&str> = line.split(',').collect();
+        for (account, sign) in [(cells[3], -1), (cells[4], 1)] {
+            *books.entry(account.to_owned()).or_default() += sign * minor(cells[5]);
+            if account.starts_with("Sales") {
+                *books.entry("VAT".to_owned()).or_default() += sign * minor(cells[6]);
+            }
+        }
+    }
+
+    let mut ledger = BTreeMap::<String, i64>::new();
+    for (account, balance) in rig.all_balances().await {
+        let kind = account.split('/').next().unwrap();
+        *ledger.entry(kind.to_owned()).or_default() += balance.0;
+    }
+    for (in_books, in_ledger) in [
+        ("Bank", "bank"),
+        ("Card processor", "processor"),
+        ("Riders", "riders"),
+        ("Drivers", "drivers"),
+        ("10001 Clinic", "customers"),
+        ("VAT", "platform:tax"),
+    ] {
+        assert_eq!(
+            books[in_books], ledger[in_ledger],
+            "{in_books}: {books:?} {ledger:?}"
+        );
+    }
+}
