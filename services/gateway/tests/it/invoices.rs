@@ -28,6 +28,8 @@ impl InvoiceService for FakeServer {
             ..pb::InvoicedRide::default()
         });
         let credit_note = pb::Invoice {
+            name: format!("invoices/{}", Uuid::new_v4()),
+            customer: format!("customers/{}", Uuid::new_v4()),
             kind: InvoiceKind::CreditNote.into(),
             corrects: request.invoice,
             reason: request.reason,

@@ -198,8 +198,8 @@ impl InvoiceRig {
         };
         let mut all = Vec::new();
         loop {
-            let page = self.api.list_invoices(Request::new(request.clone())).await;
-            let page = page.unwrap().into_inner();
+            let listed = self.api.list_invoices(Request::new(request.clone())).await;
+            let page = listed.unwrap().into_inner();
             all.extend(page.invoices);
             if page.next_page_token.is_empty() {
                 all.sort_by(|one: &Invoice, other| one.number.cmp(&other.number));

@@ -151,8 +151,8 @@ async fn transfers_pay_the_invoices_that_they_name_once_and_others_wait_for_an_o
         operator: OPERATOR.to_owned(),
     };
     let dismissed = rig.api.dismiss_bank_entry(Request::new(request)).await;
-    let dismissed = dismissed.unwrap().into_inner().entry.unwrap();
-    assert!(dismissed.is_dismissed && dismissed.invoice_numbers.is_empty());
+    let entry = dismissed.unwrap().into_inner().entry.unwrap();
+    assert!(entry.is_dismissed && entry.invoice_numbers.is_empty());
     let left = rig.unmatched().await;
     assert_eq!((left.len(), minor(left[0].unassigned.as_ref())), (1, 500));
     assert_eq!(rig.list(InvoiceState::Open).await, []);
