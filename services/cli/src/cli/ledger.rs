@@ -25,7 +25,7 @@ pub enum LedgerCommand {
     /// Show the posted and pending balance of every account; exits with 1 if the totals of a
     /// currency are not zero
     Balance {
-        /// List each rider and driver separately
+        /// List each rider, driver, customer and fleet separately
         #[arg(long)]
         all: bool,
     },

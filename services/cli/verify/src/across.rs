@@ -81,13 +81,14 @@ fn flows(databases: &mut Databases) -> Vec<&'static EventFlow> {
 static EVENT_FLOWS: [EventFlow; 5] = [
     EventFlow {
         name: "events trip→payment",
-        rule: "payment has processed every request, activation, exchange, change of destination and end of a trip, and every start with a waiting fee, exactly once",
+        rule: "payment has processed every request, activation, exchange, change of destination and end of a trip, every start with a waiting fee, and every booking on account, exactly once",
         from: ServiceDatabase::Trip,
         to: ServiceDatabase::Payment,
         published: "SELECT o.event_id FROM outbox o JOIN trip_events e ON e.event = o.event_id JOIN trips t ON t.id = e.trip
                WHERE e.kind IN ('TripRequested', 'TripActivated', 'TripExchanged', 'DestinationChanged', 'TripCompleted', 'TripCancelled',
                                 'TripExpired')
-                  OR (e.kind = 'TripStarted' AND t.waiting_fee_minor > 0)",
+                  OR (e.kind = 'TripStarted' AND t.waiting_fee_minor > 0)
+                  OR (e.kind IN ('TripScheduled', 'TripMoved') AND t.payment_method = 'ACCOUNT')",
         processed: "SELECT event_id FROM inbox WHERE consumer = 'payment'",
         since: ALWAYS,
     },
@@ -119,7 +120,9 @@ static EVENT_FLOWS: [EventFlow; 5] = [
                WHERE kind IN ('hexcab.payment.v1.HoldDeclined', 'hexcab.payment.v1.CaptureFailed', 'hexcab.payment.v1.RestDeclined',
                               'hexcab.payment.v1.TipDeclined', 'hexcab.payment.v1.ConfirmationRequired', 'hexcab.payment.v1.Refunded',
                               'hexcab.payment.v1.ReceiptIssued')",
-        processed: "SELECT event_id FROM inbox WHERE consumer = 'notification' AND kind LIKE 'hexcab.payment.v1.%'",
+        // Notification records a request for an invoice's e-mail only if it has a mail server.
+        processed: "SELECT event_id FROM inbox WHERE consumer = 'notification' AND kind LIKE 'hexcab.payment.v1.%'
+                AND kind <> 'hexcab.payment.v1.InvoiceMailRequested'",
         since: "SELECT bus_id_at(installed_on) FROM _sqlx_migrations WHERE version = 3",
     },
     EventFlow {

@@ -5,6 +5,7 @@
 //! - [`history`]: checks that read the events of each trip in order.
 //! - [`money`]: compares the money in trips, payment intents, the ledger and the payment processor.
 //! - [`receipts`]: checks the numbers of receipts.
+//! - [`invoices`]: compares the rides on account with their invoices and the ledger.
 //! - [`across`]: compares databases with each other, such as outboxes with inboxes.
 //! - [`messages`]: compares the messages to riders and drivers with the events of their trips.
 //! - [`trace_index`] stores the received spans; [`rides`] checks that each ride is one connected
@@ -18,6 +19,7 @@
 pub mod across;
 pub mod funnel;
 mod history;
+mod invoices;
 mod messages;
 mod money;
 mod receipts;
@@ -248,6 +250,7 @@ pub async fn run_checks(
         results.push(check.run(&mut databases.payment).await?);
     }
     results.extend(receipts::run(&mut databases.payment, by).await?);
+    results.extend(invoices::run(databases, now).await?);
     results.extend(across::run(databases, by).await?);
     results.extend(messages::run(databases).await?);
     results.sort_by_key(|result| result.name);

@@ -108,7 +108,7 @@ fn trips(records: &MoneyRecords) -> CheckResult {
     });
     CheckResult::new(
         "money of trips",
-        "every trip has one intent; it captured the fare, recorded it as the rider's debt, or as paid in the car",
+        "every trip has one intent; it captured the fare, recorded it as the rider's debt or as paid in the car, or billed it to a customer",
         records.trips.len(),
         wrong.collect(),
     )
@@ -168,7 +168,10 @@ fn compare_money(trip: &Trip, intent: &Intent) -> Option<String> {
         ("CAPTURE_FAILED" | "DECLINED", charge) => owed == charge,
         ("CASH_COLLECTED", charge) => driven && charge > 0 && method == "CASH",
         ("TERMINAL_COLLECTED", charge) => driven && charge > 0 && method == "TERMINAL",
-        ("OWED", charge) => !driven && owed == charge && charge > 0 && method != "CARD",
+        ("BILLED", charge) => charge > 0 && owed == 0 && method == "ACCOUNT",
+        ("OWED", charge) => {
+            !driven && owed == charge && charge > 0 && matches!(method, "CASH" | "TERMINAL")
+        }
         _ => false,
     };
     let detail = format!(

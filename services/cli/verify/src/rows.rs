@@ -135,13 +135,15 @@ pub const MONEY: &[SqlCheck] = &[
     },
     SqlCheck {
         name: "ledger references",
-        rule: "every transfer refers to an intent, the payment of a debt or a payout, or has a code that does not need one",
+        rule: "every transfer refers to an intent, the payment of a debt, a payout, an invoice or its payment, or has a code that does not need one",
         count_sql: "SELECT count(*) FROM ledger.transfers",
-        violations_sql: "SELECT t.id::text AS id, format('transfer %s refers to %s, which is no intent, debt payment or payout', t.code, t.reference) AS detail
+        violations_sql: "SELECT t.id::text AS id, format('transfer %s refers to %s, which is no intent, payment, payout or invoice', t.code, t.reference) AS detail
               FROM ledger.transfers t
               WHERE NOT EXISTS (SELECT FROM intents i WHERE i.id = t.reference)
                 AND NOT EXISTS (SELECT FROM payouts p WHERE p.id = t.reference)
                 AND NOT EXISTS (SELECT FROM checkout_sessions s WHERE s.id = t.reference)
+                AND NOT EXISTS (SELECT FROM invoices v WHERE v.id = t.reference)
+                AND NOT EXISTS (SELECT FROM invoice_payments q WHERE q.id = t.reference)
                 AND t.code NOT IN ('settlement', 'processor_fee', 'dispute_fee', 'debt_payment', 'write_off', 'cash_commission',
                                    'payout_return', 'compensation', 'commission', 'commission_payment', 'adjustment')",
     },
@@ -158,6 +160,7 @@ pub const MONEY: &[SqlCheck] = &[
                   UNION ALL SELECT id, 'Voided', 1 FROM intents WHERE state = 'VOIDED'
                   UNION ALL SELECT id, 'CashCollected', 1 FROM intents WHERE state = 'CASH_COLLECTED'
                   UNION ALL SELECT id, 'TerminalCollected', 1 FROM intents WHERE state = 'TERMINAL_COLLECTED'
+                  UNION ALL SELECT id, 'Billed', 1 FROM intents WHERE state = 'BILLED'
                   UNION ALL SELECT id, 'DebtIncurred', 1 FROM intents
                             WHERE state = 'OWED' OR (state = 'DECLINED' AND owed_minor IS NOT NULL)
                   UNION ALL

@@ -19,6 +19,7 @@ const RIDER: &str = "00000000-0000-0000-0000-00000000000a";
 const DRIVER: &str = "00000000-0000-0000-0000-00000000000d";
 const INTENT: &str = "00000000-0000-0000-0000-000000000011";
 
+mod invoices;
 mod messages;
 mod money;
 
@@ -197,7 +198,10 @@ async fn ride(city: &mut City, kinds: &[&str], state: &str, money: &str) {
             .await;
         }
     }
-    money::put(databases, money).await;
+    match money {
+        "BILLED" => invoices::put_billed(databases).await,
+        _ => money::put(databases, money).await,
+    }
 }
 
 async fn publish(connection: &mut PgConnection, id: &str, topic: &str, kind: &str, subject: &str) {

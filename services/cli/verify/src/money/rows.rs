@@ -84,7 +84,12 @@ impl Intent {
     pub fn is_open(&self) -> bool {
         matches!(
             self.state.as_str(),
-            "REQUIRES_HOLD" | "HELD" | "UNKNOWN" | "AWAITS_CASH" | "AWAITS_TERMINAL"
+            "REQUIRES_HOLD"
+                | "HELD"
+                | "UNKNOWN"
+                | "AWAITS_CASH"
+                | "AWAITS_TERMINAL"
+                | "AWAITS_BILLING"
         )
     }
 

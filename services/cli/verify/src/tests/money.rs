@@ -4,7 +4,7 @@
 use super::*;
 use crate::funnel;
 
-const AT: &str = "2008-05-31T00:00:00Z";
+pub const AT: &str = "2008-05-31T00:00:00Z";
 const PAYOUT: &str = "00000000-0000-0000-0000-000000000077";
 const DEBT_PAYMENT: &str = "00000000-0000-0000-0000-000000000078";
 /// The tables of payment and the ledger whose constraints are removed.
@@ -43,11 +43,11 @@ pub async fn database(bus: &[&str]) -> (TestDb, PgConnection) {
 }
 
 /// Disables all triggers, so that the database neither computes nor refuses anything.
-async fn disable_triggers(payment: &mut PgConnection) {
+pub async fn disable_triggers(payment: &mut PgConnection) {
     change(payment, "SET session_replication_role = replica").await;
 }
 
-async fn row(payment: &mut PgConnection, table: &str, row: Value) {
+pub async fn row(payment: &mut PgConnection, table: &str, row: Value) {
     change(payment, "SET session_replication_role = replica").await;
     super::put(payment, table, row).await;
     change(payment, "SET session_replication_role = origin").await;
@@ -55,7 +55,7 @@ async fn row(payment: &mut PgConnection, table: &str, row: Value) {
 
 /// A transfer.
 #[derive(Clone, Copy)]
-struct Line<'a> {
+pub struct Line<'a> {
     number: u32,
     kind: &'a str,
     debit: &'a str,
@@ -66,7 +66,13 @@ struct Line<'a> {
     code: &'a str,
 }
 
-fn posted<'a>(number: u32, debit: &'a str, credit: &'a str, minor: i64, code: &'a str) -> Line<'a> {
+pub fn posted<'a>(
+    number: u32,
+    debit: &'a str,
+    credit: &'a str,
+    minor: i64,
+    code: &'a str,
+) -> Line<'a> {
     Line {
         number,
         kind: "posted",
@@ -105,7 +111,7 @@ impl Line<'_> {
 }
 
 /// Inserts a group of transfers that refer to the same intent or payout.
-async fn transfers(payment: &mut PgConnection, about: &str, group: &[Line<'_>]) {
+pub async fn transfers(payment: &mut PgConnection, about: &str, group: &[Line<'_>]) {
     let id = |number: u32| format!("00000000-0000-0000-0000-0000000002{number:02}");
     let lines: Vec<String> = (1..)
         .zip(group)
@@ -145,7 +151,12 @@ async fn put_receipt(payment: &mut PgConnection, number: u32, minor: i64, refund
 
 /// Publishes an event about the intent, and marks it as processed by trip, and by notification if
 /// its rider gets a message.
-async fn publish_intent_event(databases: &mut Databases, number: i32, kind: &str, subject: &str) {
+pub async fn publish_intent_event(
+    databases: &mut Databases,
+    number: i32,
+    kind: &str,
+    subject: &str,
+) {
     let is_for_rider = matches!(
         kind,
         "HoldDeclined"
@@ -431,7 +442,7 @@ async fn a_hold_may_be_declined_during_the_ride_but_not_before() {
 }
 
 /// Runs the statement in one of the databases, expects that this check finds it, and undoes it.
-async fn expect_found(
+pub async fn expect_found(
     city: &mut City,
     database: fn(&mut Databases) -> &mut PgConnection,
     check: &str,

@@ -1,0 +1,221 @@
+//! Checks the rides on account and their invoices: each charge is on exactly one invoice, the
+//! numbers have no gaps, and the ledger has what the documents say.
+//!
+//! Invariant: the amounts of rides are read from the stored documents, because customers get those.
+
+use std::collections::HashMap;
+
+use anyhow::Context as _;
+use hexcab_types::Timestamp;
+use sqlx::PgConnection;
+use uuid::Uuid;
+
+use super::{CheckResult, Databases, Finding, SqlCheck};
+
+/// Runs the checks. `now` is the time of the city's clock.
+pub async fn run(databases: &mut Databases, now: Timestamp) -> anyhow::Result<Vec<CheckResult>> {
+    let mut results = vec![
+        customers_of_trips(databases).await?,
+        rides_are_invoiced(&mut databases.payment, now).await?,
+    ];
+    for check in CHECKS {
+        results.push(check.run(&mut databases.payment).await?);
+    }
+    Ok(results)
+}
+
+/// Compares who pays each trip according to trip and according to payment.
+async fn customers_of_trips(databases: &mut Databases) -> anyhow::Result<CheckResult> {
+    const OF_TRIP: &str =
+        "SELECT id, billing ->> 'customer' FROM trips WHERE payment_method = 'ACCOUNT'";
+    const OF_PAYMENT: &str = "SELECT trip, customer::text FROM account_rides";
+    let mut billed = customers(&mut databases.payment, OF_PAYMENT).await?;
+    let ordered = customers(&mut databases.trip, OF_TRIP).await?;
+    let mut findings = Vec::new();
+    let mut report = |trip: &Uuid, ordered: Option<&String>, billed: Option<&String>| {
+        let name = |customer: Option<&String>| customer.map_or("nobody", String::as_str).to_owned();
+        findings.push(Finding {
+            id: trip.to_string(),
+            detail: format!(
+                "was ordered for {}, but payment bills {}",
+                name(ordered),
+                name(billed)
+            ),
+        });
+    };
+    for (trip, customer) in &ordered {
+        let payer = billed.remove(trip).flatten();
+        if payer.is_none() || payer != *customer {
+            report(trip, customer.as_ref(), payer.as_ref());
+        }
+    }
+    for (trip, payer) in &billed {
+        report(trip, None, payer.as_ref());
+    }
+    Ok(CheckResult::new(
+        "account trips",
+        "payment bills every trip on account to the customer for whom it was ordered, and no other trip",
+        ordered.len(),
+        findings,
+    ))
+}
+
+async fn customers(
+    database: &mut PgConnection,
+    sql: &'static str,
+) -> anyhow::Result<HashMap<Uuid, Option<String>>> {
+    let rows: Vec<(Uuid, Option<String>)> = sqlx::query_as(sql)
+        .fetch_all(database)
+        .await
+        .context("cannot read the customers of trips")?;
+    Ok(rows.into_iter().collect())
+}
+
+/// A ride waits for the end of its customer's period, and the longest period is a month.
+async fn rides_are_invoiced(
+    payment: &mut PgConnection,
+    now: Timestamp,
+) -> anyhow::Result<CheckResult> {
+    const CHECK: SqlCheck = SqlCheck {
+        name: "invoices due",
+        rule: "every charge on account is on an invoice 32 days after its trip has ended",
+        count_sql: "SELECT count(*) FROM account_rides WHERE charge_minor > 0",
+        violations_sql: "SELECT trip::text AS id, format('ended at %s, but is on no invoice of customer %s', ended_at, customer) AS detail
+              FROM account_rides
+              WHERE invoice IS NULL AND charge_minor > 0
+                AND ended_at < current_setting('hexcab.city_time')::timestamptz - interval '32 days'",
+    };
+    sqlx::query("SELECT set_config('hexcab.city_time', $1, false)")
+        .bind(now.to_rfc3339())
+        .execute(&mut *payment)
+        .await
+        .context("cannot prepare the checks of invoices")?;
+    CHECK.run(payment).await
+}
+
+/// What each invoice and credit note says about each trip: `invoice`, `trip` and `minor`.
+macro_rules! documented_rides {
+    () => {
+        "(SELECT i.id AS invoice, i.corrects, (line #>> '{item,ride,trip}')::uuid AS trip,
+                 sum((line #>> '{item,gross_minor}')::bigint) AS minor
+          FROM invoices i CROSS JOIN jsonb_array_elements(i.document -> 'lines') AS line GROUP BY 1, 2, 3)"
+    };
+}
+
+/// Checks of the database `payment`.
+const CHECKS: &[SqlCheck] = &[
+    SqlCheck {
+        name: "account rides",
+        rule: "a ride on account has the charge, the tax and the extras of its intent",
+        count_sql: "SELECT count(*) FROM account_rides",
+        violations_sql: "SELECT trip::text AS id,
+                     format('the ride charges %s %s with a tax of %s, but its intent charges %s %s with %s',
+                            r.charge_minor, r.currency, r.tax_minor, i.charge_minor, i.currency, i.tax_minor) AS detail
+              FROM (SELECT * FROM account_rides WHERE charge_minor > 0) r
+              FULL JOIN (SELECT * FROM intents WHERE state = 'BILLED') i USING (trip)
+              WHERE (r.currency, r.charge_minor, r.tax_minor, r.extras_minor)
+                    IS DISTINCT FROM (i.currency, i.charge_minor, i.tax_minor, i.extras_minor)",
+    },
+    SqlCheck {
+        name: "invoiced rides",
+        rule: "an invoiced ride is on exactly one invoice, which is its customer's and has its charge",
+        count_sql: "SELECT count(*) FROM account_rides WHERE invoice IS NOT NULL",
+        violations_sql: concat!("SELECT coalesce(trip, invoice)::text AS id,
+                     format('invoice %s charges %s for it, but should charge %s', invoice, coalesce(d.minor, 0), coalesce(r.charge_minor, 0)) AS detail
+              FROM (SELECT * FROM ", documented_rides!(), " AS documented WHERE corrects IS NULL) d
+              FULL JOIN (SELECT * FROM account_rides WHERE invoice IS NOT NULL) r USING (invoice, trip)
+              WHERE d.minor IS DISTINCT FROM r.charge_minor
+              UNION ALL
+              SELECT r.trip::text, format('belongs to customer %s in %s, but invoice %s is for %s in %s', r.customer, r.currency, i.id, i.customer, i.currency)
+              FROM account_rides r JOIN invoices i ON i.id = r.invoice WHERE (r.customer, r.currency) <> (i.customer, i.currency)"),
+    },
+    SqlCheck {
+        name: "credit notes",
+        rule: "a credit note is about rides of its invoice, and all credit for a ride is at most its charge",
+        count_sql: "SELECT count(*) FROM invoices WHERE corrects IS NOT NULL",
+        violations_sql: concat!("SELECT invoice::text AS id,
+                     format('shows %s for trip %s, but %s is recorded', coalesce(d.minor, 0), trip, coalesce(c.amount_minor, 0)) AS detail
+              FROM (SELECT * FROM ", documented_rides!(), " AS documented WHERE corrects IS NOT NULL) d
+              FULL JOIN (SELECT credit_note AS invoice, trip, amount_minor FROM credited_rides) c USING (invoice, trip)
+              WHERE d.minor IS DISTINCT FROM c.amount_minor
+              UNION ALL
+              SELECT c.trip::text, format('has credit of %s on invoice %s, which charges %s for it', sum(c.amount_minor), n.corrects, coalesce(r.charge_minor, 0))
+              FROM credited_rides c JOIN invoices n ON n.id = c.credit_note
+              LEFT JOIN account_rides r ON r.trip = c.trip AND r.invoice = n.corrects AND r.customer = n.customer
+              GROUP BY c.trip, n.corrects, r.charge_minor HAVING sum(c.amount_minor) > coalesce(r.charge_minor, 0)"),
+    },
+    SqlCheck {
+        name: "invoice numbers",
+        rule: "the numbers of invoices and their credit notes begin with 1 and have no gaps, for each company and year",
+        count_sql: "SELECT count(*) FROM invoices",
+        violations_sql: "SELECT format('%s-%s', prefix, year) AS id,
+                     format('counts to %s, but has %s numbers from %s to %s', coalesce(last, 0), coalesce(numbers, 0), lowest, highest) AS detail
+              FROM invoice_series
+              FULL JOIN (SELECT prefix, year, count(DISTINCT number) AS numbers, min(number) AS lowest, max(number) AS highest
+                         FROM invoices GROUP BY prefix, year) AS issued USING (prefix, year)
+              WHERE (last, last, last) IS DISTINCT FROM (numbers, highest, numbers + lowest - 1)",
+    },
+    SqlCheck {
+        name: "invoice totals",
+        rule: "the total and the tax of an invoice or credit note are those of its lines, and its document shows them",
+        count_sql: "SELECT count(*) FROM invoices",
+        violations_sql: "SELECT id::text AS id,
+                     format('has a total of %s with a tax of %s; its lines have %s with %s, and its document shows %s with %s',
+                            total_minor, tax_minor, gross, gross - net, document -> 'gross_minor', document -> 'tax_minor') AS detail
+              FROM invoices CROSS JOIN LATERAL (
+                  SELECT sum((line #>> '{item,gross_minor}')::bigint) AS gross, sum((line ->> 'net_minor')::bigint) AS net
+                  FROM jsonb_array_elements(document -> 'lines') AS line) AS lines
+              WHERE (total_minor, tax_minor, total_minor, tax_minor)
+                    IS DISTINCT FROM (gross, gross - net, (document ->> 'gross_minor')::bigint, (document ->> 'tax_minor')::bigint)",
+    },
+    SqlCheck {
+        name: "invoices open",
+        rule: "the open amount of an invoice is its total less credit notes and payments, and no transfer of the bank pays more than its amount",
+        count_sql: "SELECT count(*) FROM invoice_balances",
+        violations_sql: "SELECT id::text AS id, format('%s is open, but its balance says %s', expected, b.open_minor) AS detail
+              FROM (SELECT id, total_minor - (SELECT coalesce(sum(total_minor), 0) FROM invoices WHERE corrects = i.id)
+                                           - (SELECT coalesce(sum(amount_minor), 0) FROM invoice_payments WHERE invoice = i.id) AS expected
+                    FROM invoices i WHERE corrects IS NULL) AS computed
+              LEFT JOIN invoice_balances b ON b.invoice = id WHERE b.open_minor IS DISTINCT FROM expected
+              UNION ALL
+              SELECT e.id::text, format('a transfer of %s pays %s, and %s of it is unassigned', e.amount_minor, coalesce(sum(p.amount_minor), 0), e.unassigned_minor)
+              FROM bank_entries e LEFT JOIN invoice_payments p ON p.bank_entry = e.id
+              GROUP BY e.id HAVING coalesce(sum(p.amount_minor), 0) + e.unassigned_minor <> e.amount_minor",
+    },
+    SqlCheck {
+        name: "invoice stories",
+        rule: "every account received the amount that follows from an invoice's rounding of tax, a credit note or a payment by transfer",
+        count_sql: "SELECT (SELECT count(*) FROM invoices) + (SELECT count(*) FROM invoice_payments)",
+        // A payment by card is a payment of a debt in the ledger, which has a check of its own.
+        violations_sql: "WITH rounding AS (
+                  SELECT id, tax_minor - (SELECT coalesce(sum(tax_minor), 0) FROM account_rides WHERE invoice = i.id) AS minor
+                  FROM invoices i WHERE corrects IS NULL),
+              by_bank AS (SELECT p.id, p.amount_minor, i.customer FROM invoice_payments p JOIN invoices i ON i.id = p.invoice WHERE p.method = 'bank'),
+              due (id, account, minor) AS (
+                  SELECT id, 'platform:tax', minor FROM rounding
+                  UNION ALL SELECT id, 'platform:revenue', -minor FROM rounding
+                  UNION ALL SELECT id, 'customers/' || customer, total_minor FROM invoices WHERE corrects IS NOT NULL
+                  UNION ALL SELECT id, 'platform:tax', -tax_minor FROM invoices WHERE corrects IS NOT NULL
+                  UNION ALL SELECT id, 'platform:revenue', tax_minor - total_minor FROM invoices WHERE corrects IS NOT NULL
+                  UNION ALL SELECT id, 'customers/' || customer, amount_minor FROM by_bank
+                  UNION ALL SELECT id, 'bank', -amount_minor FROM by_bank),
+              posted AS (
+                  SELECT o.id, l.account, l.posted FROM (SELECT id FROM invoices UNION ALL SELECT id FROM by_bank) o CROSS JOIN ledger_story(o.id) l)
+              SELECT id::text AS id, format('%s: the rows give %s, but the ledger has %s', account, coalesce(minor, 0), coalesce(posted, 0)) AS detail
+              FROM due FULL JOIN posted USING (id, account) WHERE coalesce(minor, 0) <> coalesce(posted, 0)",
+    },
+    SqlCheck {
+        name: "customers owe",
+        rule: "a customer's account in the ledger equals their open invoices and the charges that are on no invoice yet",
+        count_sql: "SELECT count(DISTINCT customer) FROM account_rides",
+        violations_sql: "SELECT account AS id, format('owes %s %s, but the ledger has %s', sum(owed), currency, sum(posted)) AS detail
+              FROM (SELECT 'customers/' || customer AS account, currency, charge_minor AS owed, 0 AS posted
+                    FROM account_rides WHERE invoice IS NULL AND charge_minor > 0
+                    UNION ALL
+                    SELECT 'customers/' || i.customer, i.currency, b.open_minor, 0 FROM invoice_balances b JOIN invoices i ON i.id = b.invoice
+                    UNION ALL
+                    SELECT account::text, currency::text, 0, CASE side WHEN 'debit' THEN posted_minor ELSE -posted_minor END
+                    FROM ledger.entries WHERE account LIKE 'customers/%') AS amounts
+              GROUP BY account, currency HAVING sum(owed) <> sum(posted)",
+    },
+];
