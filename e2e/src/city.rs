@@ -23,7 +23,7 @@ use tokio::process::{Child, Command};
 
 pub(crate) use clock::CityClock;
 pub use requirement::Requirement;
-pub use start::{old_rules, san_francisco};
+pub use start::{embedded_settings, old_rules, san_francisco};
 
 use crate::{
     Api,
@@ -35,6 +35,8 @@ use crate::{
 const POSITION_STORES: [&str; 2] = ["cassandra", "scylla"];
 
 pub struct City {
+    /// The id in the city's rules.
+    pub id: String,
     pub api: Api,
     pub file: Value,
     pub spans: Spans,
@@ -173,6 +175,12 @@ pub fn binary(name: &str) -> PathBuf {
 /// The folder `target/debug` of a checkout of an older release, for [`Requirement::OldRelease`].
 pub fn old_release() -> PathBuf {
     let folder = environment::variable(environment::OLD_RELEASE);
+    folder.expect("the scenario requires it").into()
+}
+
+/// The folder for the files of the simulated month, for [`Requirement::Month`].
+pub fn month_folder() -> PathBuf {
+    let folder = environment::variable(environment::MONTH);
     folder.expect("the scenario requires it").into()
 }
 

@@ -59,8 +59,9 @@ impl Driver {
             has_changed: Notify::new(),
         });
         let url = format!(
-            "{}/v1/driver/ws?city=sf&access_token={token}",
-            city.api.gateway().replacen("http", "ws", 1)
+            "{}/v1/driver/ws?city={}&access_token={token}",
+            city.api.gateway().replacen("http", "ws", 1),
+            city.id
         );
         #[expect(clippy::disallowed_methods, reason = "a test's own task")]
         let task = tokio::spawn(stay_connected(url, app.clone(), city.clock.clone()));
@@ -185,7 +186,7 @@ pub async fn wait_until_no_drivers_near(city: &City, position: LatLon) {
     let token = city.api.sign_in("rider").await.0;
     let lat = position.lat;
     let lon = position.lon;
-    let path = format!("/v1/nearby?city=sf&lat={lat}&lon={lon}");
+    let path = format!("/v1/nearby?city={}&lat={lat}&lon={lon}", city.id);
     eventually("there are no drivers on the map", || async {
         let nearby = city.api.get(&token, &path).await;
         let drivers = nearby.body["drivers"].as_array()?;

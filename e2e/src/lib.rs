@@ -30,7 +30,10 @@ use std::{
 };
 
 pub use api::{Api, Response, new_key};
-pub use city::{City, Requirement, binary, old_release, old_rules, run, san_francisco};
+pub use city::{
+    City, Requirement, binary, embedded_settings, month_folder, old_release, old_rules, run,
+    san_francisco,
+};
 pub use driver::{Driver, wait_until_no_drivers_near};
 pub use process_control::{REPLICATED, SERVICES};
 pub use rider::Rider;

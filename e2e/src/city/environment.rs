@@ -9,6 +9,7 @@
 //! | `HEXCAB_COMPOSE_PROJECT` | the name of its Compose project, with which its containers are controlled |
 //! | `HEXCAB_REPLICAS` | set if it has two replicas of each service |
 //! | `HEXCAB_OLD_RELEASE` | the folder `target/debug` of a checkout of an older release, for the scenario of an upgrade |
+//! | `HEXCAB_MONTH` | a folder for the files of the scenario that plays a month of customers |
 //! | `HEXCAB_STACK` | the stores of a city that the tests start: `local` or `embedded` |
 
 pub(super) const GATEWAY: &str = "HEXCAB_GATEWAY";
@@ -20,6 +21,7 @@ pub(super) const PROMETHEUS: &str = "HEXCAB_PROMETHEUS";
 pub(super) const COMPOSE_PROJECT: &str = "HEXCAB_COMPOSE_PROJECT";
 pub(super) const REPLICAS: &str = "HEXCAB_REPLICAS";
 pub(super) const OLD_RELEASE: &str = "HEXCAB_OLD_RELEASE";
+pub(super) const MONTH: &str = "HEXCAB_MONTH";
 pub(super) const STACK: &str = "HEXCAB_STACK";
 
 /// The value of a variable, if it is set.

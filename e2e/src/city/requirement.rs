@@ -1,7 +1,8 @@
 //! What a scenario requires of the city in addition to the public API, and whether the city has it.
 
 use super::environment::{
-    CITY_DIR, COMPOSE_PROJECT, GATEWAY, JAEGER, OLD_RELEASE, PROMETHEUS, REPLICAS, STACK, variable,
+    CITY_DIR, COMPOSE_PROJECT, GATEWAY, JAEGER, MONTH, OLD_RELEASE, PROMETHEUS, REPLICAS, STACK,
+    variable,
 };
 
 /// What a scenario requires of the city in addition to the public API.
@@ -30,6 +31,8 @@ pub enum Requirement {
     TwoReplicas,
     /// The binaries of an older release. `./dev upgrade-test` builds them.
     OldRelease,
+    /// A folder for the files of a simulated month, which takes minutes. `./dev month` names it.
+    Month,
 }
 
 impl Requirement {
@@ -52,6 +55,7 @@ impl Requirement {
             Self::Prometheus => has(PROMETHEUS),
             Self::TwoReplicas => has(REPLICAS),
             Self::OldRelease => has(OLD_RELEASE),
+            Self::Month => has(MONTH),
         }
     }
 
@@ -62,7 +66,7 @@ impl Requirement {
             Self::Api | Self::Prometheus => &[],
             Self::Services => &[CITY_DIR],
             Self::Spans => &[CITY_DIR, JAEGER],
-            Self::Metrics | Self::Launcher | Self::OldRelease => {
+            Self::Metrics | Self::Launcher | Self::OldRelease | Self::Month => {
                 return Some("needs a city that the tests start".to_owned());
             }
             Self::Processes | Self::SingleReplicas | Self::PositionStore | Self::TwoReplicas => {

@@ -37,6 +37,8 @@ const SPEED: &str = "4";
 const START_TIMEOUT: Duration = Duration::from_secs(900);
 /// The dispatch policy of the scenarios. It has all features: exchanges and suggestions.
 const POLICY: &str = "swaps+flow";
+/// The id of San Francisco. A scenario with other rules sets its own.
+const CITY_ID: &str = "sf";
 /// The stack of cities that a scenario starts for itself. Such a scenario tests rules, not stores.
 const EMBEDDED: &str = "embedded";
 
@@ -155,6 +157,11 @@ fn settings(stack: &str) -> Vec<String> {
     .concat()
 }
 
+/// The settings of a city that a scenario starts with [`City::start_in`], in the format of `--set`.
+pub fn embedded_settings() -> Vec<String> {
+    settings(EMBEDDED)
+}
+
 /// The value of a changed rule, in a city of the tests or in another one.
 pub(super) fn rule(name: &str, is_own_city: bool) -> Duration {
     let rule = CHANGED_RULES
@@ -235,6 +242,7 @@ impl City {
         let sign_in = file["sign_in"].as_str().expect("an address");
         let project = variable(COMPOSE_PROJECT);
         let city = Self {
+            id: CITY_ID.to_owned(),
             api: Api::new(gateway, sign_in),
             spans: variable(JAEGER).map_or(Spans::None, Spans::Jaeger),
             process_control: project.map_or(ProcessControl::None, |project| {
@@ -333,6 +341,7 @@ impl City {
         .await;
         let text = |key: &str| file[key].as_str().expect("an address").to_owned();
         let city = Self {
+            id: CITY_ID.to_owned(),
             api: Api::new(&text("gateway"), &text("sign_in")),
             spans,
             process_control: ProcessControl::Launcher {

@@ -17,7 +17,7 @@ use hexcab_e2e::{
 use serde_json::Value;
 use tokio::process::Command;
 
-use crate::{PICKUP, accepted_trip, cards::add_card, sign_in::Phone};
+use crate::{PICKUP, accepted_trip, cards::add_card, customers::bill_a_ride, sign_in::Phone};
 
 /// grpcurl's exit code is the gRPC status code plus this number.
 const EXIT_CODE_OFFSET: usize = 64;
@@ -65,7 +65,9 @@ fn fixture(path: &str) -> Fixture {
             | "ReceiptService"
             | "RatingService"
             | "BookingService"
-            | "CompensationService",
+            | "CompensationService"
+            | "CreditService"
+            | "InvoiceService",
             _,
         ) => Fixture::CompletedRide,
         ("IdentityService", "SignIn") => Fixture::SentCode,
@@ -310,12 +312,15 @@ impl Shell<'_> {
 }
 
 /// Completes a ride and its payment. Returns variables with its trip, rider and driver, a card of
-/// the rider, and the ID of a mismatch that does not exist.
+/// the rider, a customer with a ride that is on no invoice, and the ID of a mismatch that does not
+/// exist.
 async fn complete_ride(city: &City) -> BTreeMap<String, String> {
     let ride = accepted_trip(city).await;
     ride.finish(city).await;
     let card = add_card(city, &ride.rider, "4242424242424242").await;
+    let billed = bill_a_ride(city, &ride.driver).await;
     let variables = [
+        ("CUSTOMER", billed.customer),
         ("CARD", card["id"].as_str().expect("an id").to_owned()),
         ("TRIP", ride.trip),
         ("RIDER", ride.rider.id),

@@ -15,15 +15,21 @@ const RETURN_URL: &str = "https://rides.example/";
 
 /// Presses a button on a page of the sandbox, and expects to continue at [`RETURN_URL`].
 async fn press(city: &City, page: &Value, name: &str, value: &str) {
-    let page = Url::parse(page.as_str().expect("an address")).unwrap();
+    let page = page.as_str().expect("an address");
+    submit(city, page, (name, value), RETURN_URL).await;
+}
+
+/// Sends a field of the form on a page of the sandbox, and expects to continue at `return_url`.
+pub async fn submit(city: &City, page: &str, field: (&str, &str), return_url: &str) {
+    let page = Url::parse(page).unwrap();
     // The address is for the browsers of riders, and may not be reachable from here.
     let url = format!("{}{}", city.service("sandbox"), page.path());
     let browser = Client::builder().redirect(Policy::none()).build().unwrap();
     eventually("the page accepts the answer", || async {
-        let request = browser.post(&url).form(&[(name, value)]);
+        let request = browser.post(&url).form(&[field]);
         let response = request.send().await.ok()?;
         let next = response.headers().get("location")?;
-        (next == RETURN_URL).then_some(())
+        (next == return_url).then_some(())
     })
     .await;
 }

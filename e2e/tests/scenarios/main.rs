@@ -17,6 +17,7 @@ mod cards;
 mod clients;
 mod console;
 mod crashes;
+mod customers;
 mod dashboards;
 mod degraded;
 mod dispatcher;
@@ -25,6 +26,7 @@ mod exchanges;
 mod experiments;
 mod grpc;
 mod invalid_input;
+mod month;
 mod morning;
 mod notifications;
 mod offers;
@@ -169,11 +171,13 @@ fn all() -> Vec<Scenario> {
         Pickup Services Local payments::in_cash_leave_the_driver_in_debt,
         Pickup Services Local payments::are_followed_by_tips_refunds_and_payouts,
         Pickup Services Local cards::of_riders_pay_for_their_rides,
+        Pickup Services Embedded customers::get_an_invoice_and_pay_it_by_transfer,
         // These start their own cities, so they are skipped if the tests run against an existing
         // one.
         OwnCity Metrics Embedded suggestions::are_followed_or_dismissed,
         OwnCity Metrics Embedded experiments::are_explained_logged_and_analysed,
         OwnCity Launcher Embedded backups::bring_back_a_city_whose_machine_was_lost,
+        OwnCity Month Embedded month::of_a_clinic_a_hotel_and_a_school,
         City TwoReplicas Local crashes::of_each_replica_only_delay_rides,
         City Processes Both stores::a_crash_of_the_broker_only_delays_a_ride,
         City Processes Local stores::a_crash_of_the_database_only_delays_a_ride,

@@ -23,7 +23,7 @@ const SERVICES: [(&str, &str); 8] = [
 ];
 
 /// Metrics that are emitted only after an error, for rare events or with some settings.
-const RARE: [&str; 22] = [
+const RARE: [&str; 23] = [
     "hexcab.load.refused",
     "hexcab.backup.age",
     "hexcab.certificate.left",
@@ -37,6 +37,7 @@ const RARE: [&str; 22] = [
     "hexcab.dlq.letters",
     "hexcab.notification.alerts",
     "hexcab.notification.deliveries",
+    "hexcab.notification.invoice_mails",
     "hexcab.notification.notices",
     "hexcab.notification.pushes",
     "hexcab.location.store.away",

@@ -11,6 +11,7 @@ mod compile;
 mod crate_cache;
 mod disk;
 mod environment;
+mod month;
 mod package;
 mod parallel;
 mod process;
@@ -25,7 +26,7 @@ use anyhow::bail;
 
 use crate::{process::Failed, workspace::Workspace};
 
-const USAGE: &str = "usage: cargo xtask test | chaos | guards | upgrade-test | bench | \
+const USAGE: &str = "usage: cargo xtask test | chaos | guards | upgrade-test | month | bench | \
                      build-hexcab | build-scenarios | package-docs (`./dev help` lists the options)";
 
 fn main() -> ExitCode {
@@ -54,6 +55,7 @@ fn run(arguments: &[&str]) -> anyhow::Result<()> {
         "chaos" => chaos::run(&workspace, options),
         "guards" => guards(&workspace, options),
         "upgrade-test" => upgrade::run(&workspace, options.first().copied()),
+        "month" => month::run(&workspace, options.first().copied()),
         "bench" => bench::run(&workspace, options),
         "package-docs" => package::write_docs(&workspace, options),
         "build-hexcab" => compile::binary(&workspace, "hexcab").map(drop),
