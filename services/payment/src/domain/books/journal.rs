@@ -194,7 +194,7 @@ fn purpose(code: &str) -> Words {
 }
 
 impl Account {
-    /// Its key in the `[books]` of a city.
+    /// Its key in the `[books]` of a city, such as `bank`, `sales_19` or `sales_0`.
     pub(super) fn key(&self) -> String {
         match self {
             Self::General(account) => account.as_str().to_owned(),
