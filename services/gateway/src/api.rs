@@ -4,10 +4,13 @@
 //! - [`text`]: checks on text that apps send; [`encoding`]: the compressions that they accept
 //! - [`order`]: the places and the passenger of an order; [`phone`]: phone numbers as people type
 //!   them
+//! - [`billing`]: the customer who pays for an order
 //! - [`path_parameter`]: the id in the path, which checks and handlers share
+//! - [`scheme`]: whether a client has used HTTPS
 //! - [`quote_token`]: what a quote says about a ride
 //! - [`operation`]: how arguments and results describe themselves for the API reference
 
+pub mod billing;
 pub mod encoding;
 pub mod money;
 pub mod operation;
@@ -16,4 +19,5 @@ pub mod path_parameter;
 pub mod phone;
 pub mod problem;
 pub mod quote_token;
+pub mod scheme;
 pub mod text;

@@ -4,9 +4,11 @@
 //! - [`receipt_page`]: receipts, and the evidence against a chargeback
 //! - [`link_page`]: pages for people without an app, who follow a trip or drive it;
 //!   [`street_map`]: small images of the map for them
+//! - [`desk_page`]: the page on which a reception desk orders rides
 //! - [`language`]: the language that a reader asks for
 //! - [`html`]: escapes text in pages
 
+pub mod desk_page;
 pub mod html;
 pub mod language;
 pub mod link_page;

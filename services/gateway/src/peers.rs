@@ -33,6 +33,8 @@ pub struct Peers {
     pub cards: Peer<Cards>,
     /// Riders' debts in the payment service.
     pub debts: Peer<Debts>,
+    /// What customers owe and have ordered, in the payment service.
+    pub credit: Peer<Credit>,
     pub links: Peer<Links>,
     /// Ratings in the trip service.
     pub ratings: Peer<Ratings>,
@@ -50,6 +52,10 @@ pub struct Peers {
     pub commissions: Peer<Commissions>,
     /// Receipts in the payment service.
     pub receipts: Peer<Receipts>,
+    /// Invoices to customers. A long one takes longer than other calls.
+    pub invoices: Peer<Invoices>,
+    /// Reports for the bookkeeper. They take longer than other calls.
+    pub books: Peer<Books>,
     identity: Option<IdentityPeers>,
     notification: Option<NotificationPeers>,
     ping_streams: Location,
@@ -120,8 +126,11 @@ impl Peers {
             compensations: Peer::new(&payment),
             commissions: Peer::new(&payment),
             receipts: Peer::new(&payment),
+            credit: Peer::new(&payment),
             cards: Peer::new(&processor),
             debts: Peer::new(&processor),
+            invoices: Peer::new(&processor),
+            books: Peer::new(&processor),
             identity,
             notification,
             ping_streams: Client::through(channel(&peers.location, &endless)?),

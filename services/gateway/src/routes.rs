@@ -3,7 +3,8 @@
 //! - [`route`]: how a route is declared: who may call it, its handler and its description
 //! - [`mod@reference`]: the API reference, generated from these declarations
 //! - [`input`]: extractors for bodies, queries, ids and keys; [`output`]: results other than `Json`
-//! - `quote_request`, `order`: what the prices and orders of riders, callers and series share
+//! - `quote_request`, `order`: what the prices and orders of riders, callers and series share;
+//!   `on_account`: the checks of those that a customer pays
 //! - [`signed_in`]: the answer of every way to sign in
 //! - `secret_page`: pages for everybody who has their address; [`web`]: the web apps
 //!
@@ -15,14 +16,17 @@ mod assignment;
 mod audit;
 mod blocks;
 pub mod bookings;
+mod books;
 mod cards;
 mod city;
 mod city_rules;
 mod contact;
 mod conversation;
 mod current_session;
+pub mod customers;
 mod dead_letters;
 mod debt_payment;
+mod desks;
 mod destination;
 mod directory;
 mod driver;
@@ -33,11 +37,14 @@ mod dry_run;
 mod evidence;
 mod handovers;
 pub mod input;
+mod invoices;
 mod links;
 mod live;
+mod memberships;
 mod messages;
 mod money;
 pub mod objections;
+mod on_account;
 mod operator;
 mod operator_account;
 mod operator_messages;
@@ -117,6 +124,8 @@ pub fn groups() -> Vec<reference::Group> {
         ("Booked trips", bookings::routes()),
         ("Promises of drivers", promises::routes()),
         ("Series of trips", series::routes()),
+        ("Rides on account", memberships::routes()),
+        ("Reception desks", desks::routes()),
         ("Objections to fees", objections::routes()),
         ("Drivers for trips", assignment::routes()),
         ("Messages from operators", operator_messages::routes()),
@@ -143,6 +152,9 @@ pub fn groups() -> Vec<reference::Group> {
         ("Positions from Traccar Client", traccar::routes()),
         ("Money", money::routes()),
         ("Receipts", receipts::routes()),
+        ("Customers", customers::routes()),
+        ("Invoices", invoices::routes()),
+        ("Books", books::routes()),
         ("Chargebacks", evidence::routes()),
         ("Ratings", ratings::routes()),
         ("Paid debts", debt_payment::routes()),

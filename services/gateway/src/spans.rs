@@ -34,7 +34,7 @@ pub struct RequestInfo<'a> {
 /// The path for a span: that of the route if its last part is a secret. A path without a route is
 /// left out, because people also type secret addresses, for example with a slash at the end.
 pub fn path_without_secret<'a>(route: &'a str, path: &'a str) -> &'a str {
-    if route.is_empty() || route.ends_with("{key}") {
+    if route.is_empty() || route.contains("{key}") {
         route
     } else {
         path
@@ -140,6 +140,11 @@ mod tests {
                 "/v1/traccar/{key}",
             ),
             ("/f/{key}", "/f/q83vEjRW", "/f/{key}"),
+            (
+                "/v1/desks/{key}/trips",
+                "/v1/desks/q83vEjRW/trips",
+                "/v1/desks/{key}/trips",
+            ),
             ("", "/f/q83vEjRW/", ""),
             (
                 "/v1/trips/{id}/tip",

@@ -7,13 +7,14 @@
 //! - [`driver`]: a driver as they themselves, operators and riders see them; [`position_key`]: keys
 //!   that report their position; [`photo`]: photos of their papers, vehicles and face
 //! - [`fleet`]: partner fleets, and rides that they hand to each other
-//! - [`quote`]: quotes and surge
+//! - [`quote`]: quotes and surge; [`billing`]: what orders on account say
 //! - [`sign_in`]: tokens and sessions; [`session`]: the caller's own one
 //! - [`suggestion`]: where an idle driver could wait
 //! - [`card`]: riders' cards, and the processor's pages for riders; [`debt`]: payments of debts
 //! - [`money`]: payments, statements and payouts; [`payout`]: drivers' bank accounts and payments
 //! - [`receipt`]: receipts and credit notes; [`objection`]: objections to charges; [`rating`]:
 //!   ratings
+//! - [`invoice`]: invoices to customers, their payments, and transfers in statements of the bank
 //! - [`message`]: messages to a session; [`live`]: those for the live map
 //! - [`notification`]: users' messages and devices, and webhooks; [`preferences`]: how they are
 //!   notified
@@ -24,15 +25,18 @@
 //! Invariant: only the rider's view has the start code; the operator's has it for trips that an
 //! operator booked. Only the operator's view has excluded drivers, notes and the traceparent.
 //! A driver gets the passenger's name and the notes of places only while the trip is theirs, and
-//! never the passenger's phone number.
+//! never the passenger's phone number. Only the rider and the house learn to whom a trip is billed.
 
 pub mod account;
+pub mod billing;
+pub mod books;
 pub mod card;
 pub mod cost;
 pub mod debt;
 pub mod driver;
 pub mod dry_run;
 pub mod fleet;
+pub mod invoice;
 pub mod live;
 pub mod message;
 pub mod money;

@@ -56,7 +56,7 @@ pub fn policy() -> &'static str {
 }
 
 /// The currencies that do not have two decimals, each with their number: `BHD3BIF0…`.
-fn digits() -> &'static str {
+pub(super) fn digits() -> &'static str {
     static DIGITS: LazyLock<String> = LazyLock::new(|| {
         Currency::ALL
             .iter()

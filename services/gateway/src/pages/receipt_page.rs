@@ -193,7 +193,10 @@ fn amounts(receipt: &Receipt, locale: &Locale) -> String {
         (ReceiptKind::DebitNote, _) => &texts.returned_by_bank,
         (_, PaymentMethod::Cash) => &texts.paid_in_cash,
         (_, PaymentMethod::Terminal) => &texts.paid_at_terminal,
-        (_, PaymentMethod::Card | PaymentMethod::Unspecified) => &texts.paid_by_card,
+        // A ride on account has an invoice and no receipt.
+        (_, PaymentMethod::Card | PaymentMethod::Account | PaymentMethod::Unspecified) => {
+            &texts.paid_by_card
+        }
     };
     if paid.amount_minor != 0 {
         row(" class=\"note\"", method, &locale.amount(Some(&paid)));

@@ -30,11 +30,14 @@ clients! {
     Audit = identity::audit_service_client::AuditServiceClient;
     Blocks = trip::block_service_client::BlockServiceClient;
     Bookings = trip::booking_service_client::BookingServiceClient;
+    Books = payment::books_service_client::BooksServiceClient;
     Cards = payment::payment_method_service_client::PaymentMethodServiceClient;
     Commissions = payment::commission_service_client::CommissionServiceClient;
     Compensations = payment::compensation_service_client::CompensationServiceClient;
     Contacts = identity::contact_service_client::ContactServiceClient;
     Conversations = notification::conversation_service_client::ConversationServiceClient;
+    Credit = payment::credit_service_client::CreditServiceClient;
+    Customers = identity::customer_service_client::CustomerServiceClient;
     Debts = payment::debt_service_client::DebtServiceClient;
     Devices = notification::device_service_client::DeviceServiceClient;
     Directory = identity::directory_service_client::DirectoryServiceClient;
@@ -43,11 +46,13 @@ clients! {
     Drivers = identity::driver_service_client::DriverServiceClient;
     Fleets = identity::fleet_service_client::FleetServiceClient;
     Handovers = trip::handover_service_client::HandoverServiceClient;
+    Invoices = payment::invoice_service_client::InvoiceServiceClient;
     Links = trip::link_service_client::LinkServiceClient;
     Location = location::location_service_client::LocationServiceClient;
     Messages = notification::notification_service_client::NotificationServiceClient;
     Objections = trip::objection_service_client::ObjectionServiceClient;
     Operators = identity::operator_service_client::OperatorServiceClient;
+    Orderers = identity::orderer_service_client::OrdererServiceClient;
     Passkeys = identity::passkey_service_client::PasskeyServiceClient;
     Payment = payment::payment_service_client::PaymentServiceClient;
     Photos = identity::photo_service_client::PhotoServiceClient;
@@ -76,6 +81,10 @@ pub struct IdentityPeers {
     pub api_keys: Peer<ApiKeys>,
     pub audit: Peer<Audit>,
     pub contacts: Peer<Contacts>,
+    /// Customers to import. Many take longer than the other calls about customers.
+    pub customer_imports: Peer<Customers>,
+    /// Customers who pay by invoice.
+    pub customers: Peer<Customers>,
     /// The search for riders and drivers, and their names.
     pub directory: Peer<Directory>,
     pub driver_counts: Peer<DriverCounts>,
@@ -85,6 +94,8 @@ pub struct IdentityPeers {
     pub imports: Peer<Drivers>,
     /// Operators: links and sign-in.
     pub operators: Peer<Operators>,
+    /// The members, desks and vouchers of customers.
+    pub orderers: Peer<Orderers>,
     pub passkeys: Peer<Passkeys>,
     /// Photos of drivers. A large one takes longer than other calls.
     pub photos: Peer<Photos>,
@@ -108,12 +119,15 @@ impl IdentityPeers {
             api_keys: Peer::new(channel),
             audit: Peer::new(channel),
             contacts: Peer::new(channel),
+            customer_imports: Peer::new(patient),
+            customers: Peer::new(channel),
             directory: Peer::new(channel),
             driver_counts: Peer::new(channel),
             drivers: Peer::new(channel),
             fleets: Peer::new(channel),
             imports: Peer::new(patient),
             operators: Peer::new(patient),
+            orderers: Peer::new(channel),
             passkeys: Peer::new(channel),
             photos: Peer::new(patient),
             position_keys: Peer::new(channel),

@@ -30,12 +30,13 @@ const PAYMENTS_PAGE: i32 = 500;
 /// How many of a driver's latest trips are checked for payments that are in progress.
 const LATEST_TRIPS: i32 = 20;
 /// States of a payment that has not ended.
-const OPEN_PAYMENTS: [IntentState; 5] = [
+const OPEN_PAYMENTS: [IntentState; 6] = [
     IntentState::RequiresHold,
     IntentState::Held,
     IntentState::Unknown,
     IntentState::AwaitsCash,
     IntentState::AwaitsTerminal,
+    IntentState::AwaitsBilling,
 ];
 
 pub const OBSTACLES: &[(StatusCode, &str)] = &[

@@ -188,6 +188,11 @@ fn of_rider(peers: &Arc<Peers>, id: RiderId) -> Vec<Part> {
             rider::cards(peers.clone(), id),
         ),
         Part::new(
+            "memberships",
+            "The companies and institutions that let you order rides on their account. They get the invoices for these rides.",
+            rider::memberships(peers.clone(), id),
+        ),
+        Part::new(
             "debts",
             "What you owe, because a card was refused after a ride.",
             rider::debts(peers.clone(), id),

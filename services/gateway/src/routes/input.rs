@@ -10,7 +10,10 @@ use axum::{
 use hexcab_types::{
     ApiKeyId, CardId, DebtPaymentId, DriverId, ObjectionId, OperatorId, PasskeyId, PayoutId,
     PositionKeyId, RequestId, RiderId, SessionId, TripId,
-    id::{AlertId, DeliveryId, DeviceId, FleetId, HandoverId, WebhookId},
+    id::{
+        AlertId, BankEntryId, CustomerId, DeliveryId, DeviceId, FleetId, HandoverId, InvoiceId,
+        WebhookId,
+    },
 };
 use http::{Extensions, StatusCode, request::Parts};
 use schemars::JsonSchema;
@@ -179,6 +182,9 @@ ids_in_path! {
     AlertInPath(AlertId): "The id of the alert.";
     DeliveryInPath(DeliveryId): "The id of the delivery.";
     PayoutInPath(PayoutId): "The id of the payout batch.";
+    CustomerInPath(CustomerId): "The id of the customer.";
+    InvoiceInPath(InvoiceId): "The id of the invoice or credit note.";
+    BankEntryInPath(BankEntryId): "The id of the imported transfer.";
 }
 
 /// The address of the client, as the middleware has found it.
@@ -279,7 +285,7 @@ impl Describe for RequiredKey {
 }
 
 /// The request id of a call without a token: the header `Idempotency-Key` as it was sent, or a new
-/// id. Identity keeps the ids of each phone number apart.
+/// id. Identity keeps the ids of each phone number apart, and the routes of desks those of each desk.
 pub struct SignInRequestId(pub RequestId);
 
 impl FromRequestParts<Arc<Gateway>> for SignInRequestId {

@@ -1,16 +1,21 @@
-//! What the orders of riders, operators and series share: who rides, the chosen places, and how a
-//! caller pays.
+//! What the orders of riders, operators and series share: who rides, the chosen places, how a
+//! caller pays, and the call that creates the trip.
 
 use hexcab_cities::TripRules;
-use hexcab_proto::trip::v1::{CreateTripRequest, PaymentMethod};
+use hexcab_proto::trip::v1::{CreateTripRequest, PaymentMethod, Trip};
+use hexcab_types::TripId;
 
+use super::on_account::{AccountOrder, credit};
 use crate::{
     api::{
         order::{PassengerBody, PlaceBody, chosen_place},
         problem::Problem,
         quote_token::QuoteToken,
     },
+    call,
     cities::ShownCities,
+    gateway::Gateway,
+    peers::required_trip,
 };
 
 /// The fields of an order that say in words what its quote says in points. The bodies of the routes
@@ -48,6 +53,36 @@ impl OrderDetails {
             ..CreateTripRequest::default()
         })
     }
+}
+
+/// Creates a trip. One on account is first checked against the customer's rules and limits.
+///
+/// # Errors
+/// The error of a service.
+pub async fn create_trip(
+    gateway: &Gateway,
+    mut request: CreateTripRequest,
+    account: Option<&AccountOrder>,
+) -> Result<Trip, Problem> {
+    let mut reservation = None;
+    if let Some(account) = account {
+        let mut results = credit::reserve(gateway, account, std::slice::from_ref(&request)).await?;
+        let reserved = results.pop().ok_or_else(Problem::internal)??;
+        request.billing = Some(reserved.billing.clone());
+        reservation = Some(reserved);
+    }
+    let created = call!(gateway.peers.trip, create_trip(request)).await;
+    // Without an answer the trip may exist, so its price stays reserved.
+    if let (Err(problem), Some(reservation)) = (&created, reservation)
+        && credit::is_refusal(problem)
+    {
+        reservation.release(&gateway.peers, &problem.reason).await;
+    }
+    let trip = required_trip(created?.trip)?;
+    if let Ok(id) = TripId::from_name(&trip.name) {
+        gateway.trip_cache.observe(id, &trip);
+    }
+    Ok(trip)
 }
 
 /// The first of cash and terminal that the city of a quote takes.

@@ -12,7 +12,7 @@ use hexcab_proto::{
     payment::v1::ListCardsRequest,
     trip::v1::{CreateTripRequest, PaymentMethod},
 };
-use hexcab_types::{CardId, RiderId, Timestamp, TripId, id::FleetId};
+use hexcab_types::{CardId, RiderId, Timestamp, id::FleetId};
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -22,16 +22,18 @@ use uuid::Uuid;
 use super::{
     Shared,
     input::{Body, HasQuote, IdempotencyKey, OfFleet, Operator, Quoted, RequiredKey},
-    order::{OrderDetails, payment_in_car},
+    on_account::{self, AccountOrder, OrderedBy, payer_of_quotes},
+    order::{OrderDetails, create_trip, payment_in_car},
     output::Created,
     phone_callers::{caller_phone, find_rider},
     quote_request::{QuoteRequest, create_quote},
     route::{Route, post},
-    sign_in::NOT_CONFIGURED,
+    sign_in::NO_IDENTITY,
     trip_payment::{self, DEBTS_OPEN, pickup_price},
 };
 use crate::{
     api::{
+        billing::BillingBody,
         order::{PassengerBody, PlaceBody},
         problem::Problem,
         quote_token::QuoteToken,
@@ -44,7 +46,6 @@ use crate::{
         fleet_access::{self, FleetRule},
     },
     gateway::Gateway,
-    peers::required_trip,
     views::{
         MoneyView, PointView,
         quote::{QuoteView, QuotedStop},
@@ -58,8 +59,8 @@ pub fn routes() -> Vec<Route> {
         post("/v1/operator/quotes", WRITE, quote, "Get the price of a ride for a caller")
             .for_fleets(FleetRule::Limited)
             .details("The price is signed and valid for some minutes. This creates no account.")
-            .calls(&["RiderService/FindRider", "PricingService/CreateQuote"])
-            .fails(NOT_CONFIGURED),
+            .calls(&["RiderService/FindRider", "CustomerService/FindPayer", "PricingService/CreateQuote"])
+            .fails(&[NO_IDENTITY, on_account::IN_OTHER_CITY]),
         post("/v1/operator/trips", WRITE, book, "Book a trip for a caller")
             .continues_quote::<PhoneOrder>()
             .for_fleets(FleetRule::Limited)
@@ -67,15 +68,18 @@ pub fn routes() -> Vec<Route> {
                 "The trip belongs to the rider with this phone number, whose account is created if there is none. They can sign \
                  in with the number and see the trip. With `pickup_at` the trip is booked ahead; send it with the quote, too. What a \
                  partner fleet books for a rider who has never requested one of its rides in the app is paid in the car, and not with \
-                 their card. A caller can have any number of trips at once.",
+                 their card. A caller can have any number of trips at once. Only the house can book with `billing`.",
             )
             .calls(&[
                 "RiderService/AddRider",
                 "TripService/CreateTrip",
                 "PaymentMethodService/CheckTripPayment",
                 "PricingService/GetPriceAt",
+                "CustomerService/FindPayer",
+                "CustomerService/AuthorizeOrder",
+                "CreditService/ReserveCredit",
             ])
-            .fails(&[trip_payment::CARDS_NOT_TAKEN, (StatusCode::CONFLICT, DEBTS_OPEN), (StatusCode::NOT_FOUND, "SIGN_IN_NOT_CONFIGURED")]),
+            .fails(&[trip_payment::CARDS_NOT_TAKEN, (StatusCode::CONFLICT, DEBTS_OPEN), NO_IDENTITY, on_account::DESTINATION_REQUIRED]),
     ]
 }
 
@@ -117,6 +121,9 @@ pub struct PhoneQuote {
     /// the pickup is as soon as possible.
     #[serde(default)]
     pickup_at: Option<Timestamp>,
+    /// The customer who pays by invoice, at its own prices. Without it, the caller pays.
+    #[serde(default)]
+    billing: Option<BillingBody>,
 }
 
 /// `POST /v1/operator/quotes`
@@ -145,8 +152,11 @@ pub async fn quote(
         luggage: body.luggage,
         needs: body.needs,
         pickup_at: body.pickup_at,
+        billing: None,
     };
-    let quote = create_quote(&gateway, rider, id, ride, fleet.as_ref()).await?;
+    let by = OrderedBy::Operator(fleet.as_ref());
+    let payer = payer_of_quotes(&gateway.peers, by, body.billing).await?;
+    let quote = create_quote(&gateway, rider, id, ride, fleet.as_ref(), payer.as_ref()).await?;
     Ok(Created(quote))
 }
 
@@ -168,10 +178,13 @@ pub struct PhoneOrder {
     /// quote, or it begins as soon as possible.
     #[serde(default)]
     pickup_at: Option<Timestamp>,
-    /// How the caller pays. The default is by card.
+    /// How the caller pays. The default is by card, or on account with `billing`.
     #[serde(default, deserialize_with = "optional_enum_value")]
     #[schemars(with = "Option<EnumName<PaymentMethod>>")]
     payment_method: Option<PaymentMethod>,
+    /// The customer who pays by invoice, at its own prices. Without it, the caller pays.
+    #[serde(default)]
+    billing: Option<BillingBody>,
     /// The id of the caller's card that pays. Without it, their default card pays.
     #[serde(default)]
     #[schemars(with = "Option<Uuid>")]
@@ -226,9 +239,12 @@ pub async fn book(
         stop_places: body.stop_places,
     }
     .request(&gateway.shown_cities, quote)?;
+    let mut method =
+        on_account::payment_method(body.payment_method, body.card, body.billing.as_ref())?;
+    let by = OrderedBy::Operator(fleet.as_ref());
+    let account = AccountOrder::read(&gateway.peers, by, body.billing).await?;
     let rider = rider_of(&gateway, &caller, quote, fleet.as_ref(), &request_id).await?;
     let cities = &gateway.shown_cities;
-    let mut method = body.payment_method.unwrap_or(PaymentMethod::Card);
     let mut card = body.card;
 
     let pickup_at = body.pickup_at.or(quote.claims.pickup_at);
@@ -254,12 +270,8 @@ pub async fn book(
         waits_for_call: body.waits_for_call,
         ..order
     };
-    let created = call!(gateway.peers.trip, create_trip(request));
-    let trip = required_trip(created.await?.trip)?;
+    let trip = create_trip(&gateway, request, account.as_ref()).await?;
     details.set_object(&trip.name);
-    if let Ok(id) = TripId::from_name(&trip.name) {
-        gateway.trip_cache.observe(id, &trip);
-    }
     Ok(Created(OperatorTripView::with_phone(&trip)))
 }
 

@@ -18,6 +18,7 @@ use self::addresses::{UsualAddress, usual_addresses, with_names};
 use super::{
     Shared,
     input::{Body, LoggedIn, OfFleet, Operator},
+    memberships::order_forms,
     route::{Route, post},
     sign_in::NOT_CONFIGURED,
 };
@@ -35,7 +36,7 @@ use crate::{
     },
     gateway::Gateway,
     peers::RIDER_STATES,
-    views::{card::CardView, optional_resource_id, trip::OperatorTripView},
+    views::{billing::OrderFormView, card::CardView, optional_resource_id, trip::OperatorTripView},
 };
 
 /// How many of the caller's newest trips are searched for usual addresses.
@@ -88,6 +89,8 @@ pub struct CallerView {
     addresses: Vec<UsualAddress>,
     /// The cards that can pay. Without a card, the caller pays in cash.
     cards: Vec<CardView>,
+    /// The customers of which the caller is a member. A partner fleet gets none.
+    customers: Vec<OrderFormView>,
 }
 
 /// `POST /v1/operator/callers/find`. The number is in the body, so that it gets into no log of
@@ -121,6 +124,7 @@ pub async fn find(
             open_trips: Vec::new(),
             addresses: Vec::new(),
             cards: Vec::new(),
+            customers: Vec::new(),
         }));
     };
     details.set_object(&rider.name);
@@ -154,6 +158,10 @@ pub async fn find(
             .map(|trip| OperatorTripView::for_caller(trip, &caller))
             .collect(),
         addresses: with_names(&gateway, usual_addresses(&trips)).await,
+        customers: match fleet {
+            Some(_) => Vec::new(),
+            None => customers(&gateway, &rider.name).await,
+        },
         cards: if has_cards {
             cards(&gateway, rider.name).await
         } else {
@@ -196,4 +204,17 @@ async fn cards(gateway: &Gateway, rider: String) -> Vec<CardView> {
             Vec::new()
         }
     }
+}
+
+/// The customers of which a rider is a member. Without them, the operator can still choose any one.
+async fn customers(gateway: &Gateway, rider: &str) -> Vec<OrderFormView> {
+    let Ok(rider) = RiderId::from_name(rider) else {
+        return Vec::new();
+    };
+    order_forms(&gateway.peers, rider)
+        .await
+        .unwrap_or_else(|problem| {
+            tracing::warn!(%problem, "identity cannot list the customers of a caller");
+            Vec::new()
+        })
 }

@@ -32,7 +32,7 @@ const LIMIT_MAX: usize = 20;
 /// So many points fit into the address of a request.
 const POINTS_MAX: usize = 200;
 /// The errors of a city without places.
-const MISSING: &[(StatusCode, &str)] = &[
+pub(super) const MISSING: &[(StatusCode, &str)] = &[
     (StatusCode::BAD_REQUEST, "CITY_UNKNOWN"),
     (StatusCode::NOT_FOUND, "PLACES_MISSING"),
 ];
@@ -171,15 +171,30 @@ pub async fn search(
         let problem = format!("must be from 1 to {LIMIT_MAX}");
         return Err(Problem::field("limit", problem));
     }
-    let area = shown_city(&gateway, query.city.as_str())?.rules().area;
-    let find = move |places: &Places| places.search(&query.query, near, limit + LIMIT_MAX);
-    let found = with_places(&gateway, query.city.as_str(), find).await?;
+    let found = served_places(&gateway, query.city.as_str(), query.query, near, limit);
+    found.await.map(Json)
+}
+
+/// The places in the service area of a city that fit a text best.
+///
+/// # Errors
+/// 400 CITY_UNKNOWN, or 404 PLACES_MISSING.
+pub(super) async fn served_places(
+    gateway: &Gateway,
+    city: &str,
+    text: String,
+    near: Option<Point>,
+    limit: usize,
+) -> Result<FoundPlaces, Problem> {
+    let area = shown_city(gateway, city)?.rules().area;
+    let find = move |places: &Places| places.search(&text, near, limit + LIMIT_MAX);
+    let found = with_places(gateway, city, find).await?;
     // A ride to a place outside of the service area would be refused.
     let served = found.into_iter().filter(|place| area.contains(place.at));
-    Ok(Json(FoundPlaces {
+    Ok(FoundPlaces {
         places: served.take(limit).map(Into::into).collect(),
         attribution: ATTRIBUTION,
-    }))
+    })
 }
 
 /// `POST /v1/places/search`. The text is in the body, so that it gets into no log of addresses.

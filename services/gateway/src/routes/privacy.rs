@@ -26,6 +26,7 @@ use crate::{
     people::{
         erasure::{self, OBSTACLES},
         export::{self, file::ExportFile},
+        memberships,
     },
     views::instant,
 };
@@ -200,9 +201,15 @@ async fn erase(
 ) -> Result<Json<Erasure>, Problem> {
     let privacy = &gateway.peers.identity()?.privacy;
     erasure::check(&gateway.peers, &gateway.clock, person).await?;
-    let erased = call!(privacy, erase_account(request));
+    let members = match person {
+        User::Rider(rider) => memberships::to_erase(&gateway.peers, rider).await?,
+        User::Driver(_) | User::Operator(_) => Vec::new(),
+    };
+    let erased = call!(privacy, erase_account(request)).await?;
+    // Only now, because a wrong code must not end a membership.
+    memberships::erase(&gateway.peers, members).await?;
     Ok(Json(Erasure {
-        erased_at: instant(erased.await?.erase_time),
+        erased_at: instant(erased.erase_time),
     }))
 }
 

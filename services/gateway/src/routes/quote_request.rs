@@ -2,6 +2,7 @@
 
 use hexcab_proto::{
     convert::to_timestamp,
+    identity::v1::Payer,
     pricing::v1::{CreateQuoteRequest, Stop},
 };
 use hexcab_types::{RequestId, RiderId, Timestamp, id::FleetId};
@@ -9,9 +10,9 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::suitable;
+use super::{on_account::IN_OTHER_CITY, suitable};
 use crate::{
-    api::{problem::Problem, text::Label},
+    api::{billing::BillingBody, problem::Problem, text::Label},
     call,
     callers::fleet_access,
     gateway::Gateway,
@@ -56,9 +57,13 @@ pub struct QuoteRequest {
     /// the pickup is as soon as possible.
     #[serde(default)]
     pub pickup_at: Option<Timestamp>,
+    /// The customer who pays by invoice, at its own prices. Without it, the rider pays.
+    #[serde(default)]
+    pub billing: Option<BillingBody>,
 }
 
-/// Gets the price of a ride for a rider. With a fleet, only its cars serve the ride.
+/// Gets the price of a ride for a rider. With a fleet, only its cars serve the ride. The
+/// caller finds the `payer` of the request's `billing`, once for all rides of a series.
 ///
 /// # Errors
 /// 400 FIELD_INVALID for a need that nobody can choose, or the error of the pricing service.
@@ -68,6 +73,7 @@ pub async fn create_quote(
     request_id: RequestId,
     ride: QuoteRequest,
     fleet: Option<&FleetId>,
+    payer: Option<&Payer>,
 ) -> Result<QuoteView, Problem> {
     let mut needs: Vec<String> = ride.needs.into_iter().map(Into::into).collect();
     if let Some(derived) = needs.iter().find(|need| need.contains(':')) {
@@ -77,6 +83,15 @@ pub async fn create_quote(
     }
     needs.extend(fleet_access::needs(fleet));
     let city = String::from(ride.city);
+    // The agreed prices are in the currency of the customer's city.
+    if let Some(payer) = payer.filter(|payer| payer.city != city) {
+        let (status, reason) = IN_OTHER_CITY;
+        let detail = format!(
+            "this account pays only for rides in the city {:?}; pay in another way",
+            payer.city
+        );
+        return Err(Problem::new(status, reason, detail));
+    }
     let pickup = ride.pickup.point("pickup")?;
     let dropoff = ride.dropoff.map(|at| at.point("dropoff")).transpose()?;
     if dropoff.is_none() && !ride.stops.is_empty() {
@@ -98,6 +113,10 @@ pub async fn create_quote(
         luggage_count: ride.luggage.unwrap_or_default().into(),
         needs: needs.clone(),
         pickup_time: ride.pickup_at.map(to_timestamp),
+        customer: payer
+            .map(|payer| payer.customer.clone())
+            .unwrap_or_default(),
+        price_terms: payer.and_then(|payer| payer.price_terms.clone()),
         ..CreateQuoteRequest::default()
     };
     let is_suitable_online = async {

@@ -12,7 +12,7 @@ use hexcab_proto::{
         State as TripState, Trip as TripProto, cancel_trip_request::By,
     },
 };
-use hexcab_types::{CardId, DriverId, Timestamp, TripId};
+use hexcab_types::{CardId, DriverId, Timestamp};
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -23,18 +23,21 @@ use super::{
     input::{
         Body, Caller, HasQuote, IdempotencyKey, LoggedIn, Query, Quoted, RequiredKey, Rider, Trip,
     },
-    order::OrderDetails,
+    on_account::{self, AccountOrder, OrderedBy, payer_of_quotes},
+    order::{OrderDetails, create_trip},
     output::{Created, Upgraded},
     quote_request::{QuoteRequest, create_quote},
     route::{Route, get, post},
+    sign_in::NO_IDENTITY,
     trip_payment::{self, pickup_price},
 };
 use crate::{
     api::{
+        billing::BillingBody,
         order::{PassengerBody, PlaceBody},
         problem::Problem,
         quote_token::QuoteToken,
-        text::{EnumName, FreeText, enum_value, non_empty},
+        text::{EnumName, FreeText, non_empty, optional_enum_value},
     },
     call,
     callers::{
@@ -58,7 +61,8 @@ pub fn routes() -> Vec<Route> {
                 "The price is signed and valid for some minutes. For a ride that is booked ahead, send its `pickup_at`: prices depend \
                  on the time.",
             )
-            .calls(&["PricingService/CreateQuote"]),
+            .calls(&["CustomerService/FindPayer", "PricingService/CreateQuote"])
+            .fails(&[on_account::IN_OTHER_CITY, NO_IDENTITY]),
         post("/v1/trips", Access::Rider, request, "Book a trip")
             .continues_quote::<TripRequest>()
             .details(
@@ -66,8 +70,21 @@ pub fn routes() -> Vec<Route> {
                  `pickup_at` with the quote. A quote without it counts only if the ride does not cost more at that time. A rider has \
                  one immediate trip for themselves at a time, and any number that are booked ahead or name a `passenger`.",
             )
-            .calls(&["TripService/CreateTrip", "PaymentMethodService/CheckTripPayment", "PricingService/GetPriceAt"])
-            .fails(&[trip_payment::CARDS_NOT_TAKEN, (StatusCode::CONFLICT, trip_payment::DEBTS_OPEN), (StatusCode::BAD_REQUEST, "PHONE_INVALID")]),
+            .calls(&[
+                "TripService/CreateTrip",
+                "PaymentMethodService/CheckTripPayment",
+                "PricingService/GetPriceAt",
+                "CustomerService/FindPayer",
+                "CustomerService/AuthorizeOrder",
+                "CreditService/ReserveCredit",
+            ])
+            .fails(&[
+                trip_payment::CARDS_NOT_TAKEN,
+                (StatusCode::CONFLICT, trip_payment::DEBTS_OPEN),
+                (StatusCode::BAD_REQUEST, "PHONE_INVALID"),
+                on_account::DESTINATION_REQUIRED,
+                NO_IDENTITY,
+            ]),
         get("/v1/trips", Access::RiderOrDriver, list, "List own trips")
             .details("The newest first, 50 per page.")
             .calls(&["TripService/ListTrips"]),
@@ -95,9 +112,19 @@ pub async fn quote(
     State(gateway): Shared,
     Rider(rider): Rider,
     key: IdempotencyKey,
-    Body(body): Body<QuoteRequest>,
+    Body(mut body): Body<QuoteRequest>,
 ) -> Result<Created<QuoteView>, Problem> {
-    let quote = create_quote(&gateway, rider, key.or_generate(), body, None).await?;
+    let payer =
+        payer_of_quotes(&gateway.peers, OrderedBy::Rider(rider), body.billing.take()).await?;
+    let quote = create_quote(
+        &gateway,
+        rider,
+        key.or_generate(),
+        body,
+        None,
+        payer.as_ref(),
+    )
+    .await?;
     Ok(Created(quote))
 }
 
@@ -111,10 +138,13 @@ pub struct TripRequest {
     /// quote, or it begins as soon as possible.
     #[serde(default)]
     pickup_at: Option<Timestamp>,
-    /// How the rider pays. The default is by card.
-    #[serde(default = "card", deserialize_with = "enum_value")]
-    #[schemars(with = "EnumName<PaymentMethod>")]
-    payment_method: PaymentMethod,
+    /// How the rider pays. The default is by card, or on account with `billing`.
+    #[serde(default, deserialize_with = "optional_enum_value")]
+    #[schemars(with = "Option<EnumName<PaymentMethod>>")]
+    payment_method: Option<PaymentMethod>,
+    /// The customer who pays by invoice, at its own prices. Without it, the rider pays.
+    #[serde(default)]
+    billing: Option<BillingBody>,
     /// The id of the rider's card that pays. Without it, their default card pays.
     #[serde(default)]
     #[schemars(with = "Option<Uuid>")]
@@ -147,10 +177,6 @@ impl HasQuote for TripRequest {
     }
 }
 
-const fn card() -> PaymentMethod {
-    PaymentMethod::Card
-}
-
 /// `POST /v1/trips`
 pub async fn request(
     State(gateway): Shared,
@@ -159,7 +185,7 @@ pub async fn request(
     Quoted(body): Quoted<TripRequest>,
 ) -> Result<Created<TripView>, Problem> {
     let request_id = key.id()?.to_string();
-    let method = body.payment_method;
+    let method = on_account::payment_method(body.payment_method, body.card, body.billing.as_ref())?;
     let quote = &body.quote_token;
     let order = OrderDetails {
         passenger: body.passenger,
@@ -168,6 +194,7 @@ pub async fn request(
         stop_places: body.stop_places,
     }
     .request(&gateway.shown_cities, quote)?;
+    let account = AccountOrder::read(&gateway.peers, OrderedBy::Rider(rider), body.billing).await?;
     pickup_price::check(&gateway.peers, quote, body.pickup_at).await?;
     trip_payment::check(&gateway, rider, method, body.card, quote).await?;
     let request = CreateTripRequest {
@@ -175,17 +202,13 @@ pub async fn request(
         rider: rider.name(),
         quote_token: body.quote_token.text,
         pickup_time: body.pickup_at.map(to_timestamp),
-        payment_method: body.payment_method.into(),
+        payment_method: method.into(),
         card: body.card.map(CardId::name).unwrap_or_default(),
         note: body.note.into(),
         waits_for_call: body.waits_for_call,
         ..order
     };
-    let response = call!(gateway.peers.trip, create_trip(request)).await?;
-    let trip = required_trip(response.trip)?;
-    if let Ok(id) = TripId::from_name(&trip.name) {
-        gateway.trip_cache.observe(id, &trip);
-    }
+    let trip = create_trip(&gateway, request, account.as_ref()).await?;
     Ok(Created(TripView::for_rider(&trip)))
 }
 

@@ -20,6 +20,7 @@ use super::{
     Shared,
     city_rules::shown_city,
     input::{Body, IdempotencyKey, Operator, Rider},
+    on_account::{DESTINATION_REQUIRED, IN_OTHER_CITY, OrderedBy, payer_of_quotes},
     output::Created,
     phone_callers::{caller_phone, find_rider},
     quote_request::{QuoteRequest, create_quote},
@@ -28,7 +29,7 @@ use super::{
     sign_in::NOT_CONFIGURED,
 };
 use crate::{
-    api::{problem::Problem, text::Label},
+    api::{billing::BillingBody, problem::Problem, text::Label},
     callers::{
         access::{Access, Scope},
         request_ids,
@@ -41,13 +42,18 @@ use crate::{
 };
 
 const CITY_UNKNOWN: (StatusCode, &str) = (StatusCode::BAD_REQUEST, "CITY_UNKNOWN");
-const CALLER_ERRORS: &[(StatusCode, &str)] = &[CITY_UNKNOWN, NOT_CONFIGURED[0]];
+const QUOTE_ERRORS: &[(StatusCode, &str)] = &[CITY_UNKNOWN, NOT_CONFIGURED[0], IN_OTHER_CITY];
 const RIDER_BOOKING_ERRORS: &[(StatusCode, &str)] = &[
     (StatusCode::BAD_REQUEST, "PHONE_INVALID"),
     super::trip_payment::CARDS_NOT_TAKEN,
+    DESTINATION_REQUIRED,
+    NOT_CONFIGURED[0],
 ];
-const CALLER_BOOKING_ERRORS: &[(StatusCode, &str)] =
-    &[NOT_CONFIGURED[0], super::trip_payment::CARDS_NOT_TAKEN];
+const CALLER_BOOKING_ERRORS: &[(StatusCode, &str)] = &[
+    NOT_CONFIGURED[0],
+    super::trip_payment::CARDS_NOT_TAKEN,
+    DESTINATION_REQUIRED,
+];
 /// How many rides of a series are priced or checked at the same time.
 const AT_ONCE: usize = 8;
 
@@ -65,8 +71,8 @@ pub fn routes() -> Vec<Route> {
             "Get the prices of a series of rides",
         )
         .details(PRICES)
-        .calls(&["PricingService/CreateQuote"])
-        .fails(&[CITY_UNKNOWN]),
+        .calls(&["CustomerService/FindPayer", "PricingService/CreateQuote"])
+        .fails(QUOTE_ERRORS),
         post(
             "/v1/series",
             Access::Rider,
@@ -77,6 +83,9 @@ pub fn routes() -> Vec<Route> {
         .calls(&[
             "BookingService/BookTrips",
             "PaymentMethodService/CheckTripPayment",
+            "CustomerService/FindPayer",
+            "CustomerService/AuthorizeOrder",
+            "CreditService/ReserveCredit",
         ])
         .fails(RIDER_BOOKING_ERRORS),
         post(
@@ -86,8 +95,12 @@ pub fn routes() -> Vec<Route> {
             "Get the prices of a series for a caller",
         )
         .details(PRICES)
-        .calls(&["RiderService/FindRider", "PricingService/CreateQuote"])
-        .fails(CALLER_ERRORS),
+        .calls(&[
+            "RiderService/FindRider",
+            "CustomerService/FindPayer",
+            "PricingService/CreateQuote",
+        ])
+        .fails(QUOTE_ERRORS),
         post(
             "/v1/operator/series",
             WRITE,
@@ -99,6 +112,9 @@ pub fn routes() -> Vec<Route> {
             "RiderService/AddRider",
             "BookingService/BookTrips",
             "PaymentMethodService/CheckTripPayment",
+            "CustomerService/FindPayer",
+            "CustomerService/AuthorizeOrder",
+            "CreditService/ReserveCredit",
         ])
         .fails(CALLER_BOOKING_ERRORS),
     ]
@@ -188,6 +204,9 @@ pub struct SeriesRequest {
     /// Other dates to leave out.
     #[serde(default)]
     except: Vec<NaiveDate>,
+    /// The customer who pays by invoice, at its own prices. Without it, the rider pays.
+    #[serde(default)]
+    billing: Option<BillingBody>,
 }
 
 /// A ride of a series with its price.
@@ -217,9 +236,15 @@ pub async fn quote(
     key: IdempotencyKey,
     Body(body): Body<SeriesRequest>,
 ) -> Result<Created<PricedSeries>, Problem> {
-    priced(&gateway, rider, key.or_generate(), body)
-        .await
-        .map(Created)
+    priced(
+        &gateway,
+        rider,
+        OrderedBy::Rider(rider),
+        key.or_generate(),
+        body,
+    )
+    .await
+    .map(Created)
 }
 
 /// A series for a caller.
@@ -247,12 +272,15 @@ pub async fn quote_for_caller(
         // The caller has no account yet. The order creates one with this id, as for a single ride.
         None => RiderId::from(id.uuid()),
     };
-    priced(&gateway, rider, id, body.series).await.map(Created)
+    priced(&gateway, rider, OrderedBy::Operator(None), id, body.series)
+        .await
+        .map(Created)
 }
 
 async fn priced(
     gateway: &Gateway,
     rider: RiderId,
+    by: OrderedBy<'_>,
     id: RequestId,
     body: SeriesRequest,
 ) -> Result<PricedSeries, Problem> {
@@ -276,6 +304,8 @@ async fn priced(
     let planned = plan
         .rides(&city, gateway.clock.now())
         .map_err(|error| Problem::field("until", error.to_string()))?;
+    let found = payer_of_quotes(&gateway.peers, by, body.billing).await?;
+    let payer = found.as_ref();
     let request = |ride: PlannedRide| {
         let mut request = QuoteRequest {
             city: body.city.clone(),
@@ -287,6 +317,7 @@ async fn priced(
             luggage: body.luggage,
             needs: body.needs.clone(),
             pickup_at: Some(ride.pickup_at),
+            billing: None,
         };
         if let Some(dropoff) = request.dropoff.as_mut().filter(|_| ride.is_back) {
             std::mem::swap(&mut request.pickup, dropoff);
@@ -303,7 +334,7 @@ async fn priced(
                 Ok::<_, Problem>(PricedRide {
                     pickup_at: ride.pickup_at,
                     is_back: ride.is_back,
-                    quote: create_quote(gateway, rider, id, request, None).await?,
+                    quote: create_quote(gateway, rider, id, request, None, payer).await?,
                 })
             }
         })

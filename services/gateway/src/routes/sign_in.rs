@@ -36,8 +36,8 @@ use crate::{
 };
 
 /// The error of a gateway without the service identity.
-pub const NOT_CONFIGURED: &[(StatusCode, &str)] =
-    &[(StatusCode::NOT_FOUND, "SIGN_IN_NOT_CONFIGURED")];
+pub const NOT_CONFIGURED: &[(StatusCode, &str)] = &[NO_IDENTITY];
+pub const NO_IDENTITY: (StatusCode, &str) = (StatusCode::NOT_FOUND, "SIGN_IN_NOT_CONFIGURED");
 
 pub fn routes() -> Vec<Route> {
     vec![

@@ -27,8 +27,10 @@ const OFFER: [&str; 4] = [
     "/v1/driver/promises",
 ];
 /// Routes that look like orders, because their method is POST, and only compute something.
-const INFORMATION: [&str; 7] = [
+const INFORMATION: [&str; 9] = [
     "/v1/quotes",
+    "/v1/desks/{key}/quotes",
+    "/v1/desks/{key}/places",
     "/v1/series/quotes",
     "/v1/operator/quotes",
     "/v1/operator/series/quotes",

@@ -95,8 +95,8 @@ impl From<&Stop> for QuotedStop {
 /// A part of the price.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct LineView {
-    /// base, distance, time, surge, minimum, booking, stops, passengers, luggage or tax, or the name
-    /// of a tariff of the city, such as Night.
+    /// base, distance, time, surge, minimum, booking, stops, passengers, luggage, discount or tax, or
+    /// the name of a tariff of the city, such as Night.
     #[schemars(example = &"distance")]
     pub label: String,
     /// The amount of this part.

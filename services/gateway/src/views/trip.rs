@@ -15,6 +15,7 @@ use uuid::Uuid;
 
 use super::{
     MoneyView, PointView,
+    billing::BillingView,
     cost::ExtraView,
     driver::DriverProfileView,
     instant, optional_resource_id,
@@ -74,6 +75,9 @@ pub struct TripView {
     /// How the rider pays.
     #[schemars(with = "EnumName<PaymentMethod>")]
     pub payment_method: &'static str,
+    /// To whom a trip on account is billed. Drivers and partner fleets do not get it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub billing: Option<BillingView>,
     /// The price in the quote.
     pub fare: Option<MoneyView>,
     /// Set if the taximeter decides the price. `fare` is then an estimate.
@@ -265,6 +269,7 @@ impl TripView {
         Self {
             start_code: non_empty(trip.start_code.clone()),
             card: optional_resource_id(&trip.card),
+            billing: trip.billing.as_ref().map(Into::into),
             passenger: trip.passenger.as_ref().map(PassengerView::with_phone),
             ..Self::with_order(trip)
         }
@@ -310,6 +315,7 @@ impl TripView {
             car_changed: has_car_changed(trip),
             pickup_at: instant(trip.pickup_time),
             payment_method: trip.payment_method().text(),
+            billing: None,
             fare: trip.fare.clone().map(Into::into),
             meter: trip.meter.clone().map(|terms| MeterView {
                 limit: terms.limit.map(Into::into),
@@ -404,19 +410,28 @@ impl DriverPositionView {
 }
 
 impl OperatorTripView {
-    /// The trip with its passenger's phone number, for an operator who may see it.
+    /// The trip with its passenger's phone number and its customer, for an operator who may see them.
     pub fn with_phone(trip: &Trip) -> Self {
-        let mut view = Self::from(trip);
+        let mut view = Self::with_billing(trip);
         view.trip.passenger = trip.passenger.as_ref().map(PassengerView::with_phone);
         view
     }
 
-    /// The trip for this caller. Partner fleets and API keys get no phone number.
+    fn with_billing(trip: &Trip) -> Self {
+        let mut view = Self::from(trip);
+        view.trip.billing = trip.billing.as_ref().map(Into::into);
+        view
+    }
+
+    /// The trip for this caller. Partner fleets and API keys get no phone number, and partner fleets
+    /// no customer.
     pub fn for_caller(trip: &Trip, caller: &Login) -> Self {
-        if caller.fleet.is_none() && caller.scopes.is_none() {
-            Self::with_phone(trip)
-        } else {
+        if caller.fleet.is_some() {
             Self::from(trip)
+        } else if caller.scopes.is_some() {
+            Self::with_billing(trip)
+        } else {
+            Self::with_phone(trip)
         }
     }
 }

@@ -214,6 +214,22 @@ fn only_some_roles_move_money_see_everything_about_a_person_or_manage_others() {
             &[Administrator],
         ),
         ("POST", "/v1/operator/rules/changes", &[Administrator]),
+        (
+            "POST",
+            "/v1/operator/customers",
+            &[Administrator, Accountant],
+        ),
+        ("GET", "/v1/operator/customers/{id}", &all),
+        (
+            "GET",
+            "/v1/operator/customers/{id}/vouchers",
+            &[Administrator, Accountant],
+        ),
+        (
+            "GET",
+            "/v1/operator/books/file",
+            &[Administrator, Accountant, Viewer],
+        ),
         ("POST", "/v1/operator/keys", &[Administrator]),
         ("POST", "/v1/operator/webhooks", &[Administrator]),
         ("POST", "/v1/operator/operators", &[Administrator]),

@@ -10,7 +10,7 @@ use crate::reference::check_request;
 /// The servers of a test city that are not the gateway. The tests of `services/cli` check their
 /// routes.
 const OTHER_SERVERS: [&str; 2] = ["https://sandbox.test", "https://sign-in.test"];
-const WITH_VALUE: [&str; 6] = ["-H", "-X", "-d", "-o", "--json", "--data"];
+const WITH_VALUE: [&str; 7] = ["-H", "-X", "-d", "-o", "--json", "--data", "--data-binary"];
 
 /// Reads a call of curl: the method, the URL, and the body.
 fn request(words: &[String]) -> (Method, &str, Option<Value>) {
@@ -31,6 +31,8 @@ fn request(words: &[String]) -> (Method, &str, Option<Value>) {
                     serde_json::from_str(json).unwrap_or_else(|error| panic!("{json}: {error}")),
                 )
             }
+            // A file, which is no JSON.
+            ("--data-binary", Some(_)) => method = method.or(Some(Method::POST)),
             _ if word.contains("://") => url = word,
             _ => {}
         }

@@ -181,7 +181,16 @@ impl PreferenceService for FakeServer {
         request: Request<pb::GetPreferencesRequest>,
     ) -> GrpcResult<pb::GetPreferencesResponse> {
         self.0.record("get_preferences", request)?;
-        Ok(Response::new(pb::GetPreferencesResponse::default()))
+        let email = self.0.email.lock().clone();
+        let preferences = email.map(|(email, email_confirmed)| pb::Preferences {
+            email,
+            email_confirmed,
+            ..pb::Preferences::default()
+        });
+        Ok(Response::new(pb::GetPreferencesResponse {
+            preferences,
+            ..pb::GetPreferencesResponse::default()
+        }))
     }
 
     async fn update_preferences(

@@ -2,6 +2,8 @@
 
 mod block;
 mod conversation;
+mod credit;
+mod customer;
 mod dispatch;
 mod identity;
 mod location;
@@ -20,12 +22,14 @@ use hexcab_proto::{
     identity::v1::{
         Action, Driver, SigningKey, WorkSpan, api_key_service_server::ApiKeyServiceServer,
         audit_service_server::AuditServiceServer, contact_service_server::ContactServiceServer,
+        customer_service_server::CustomerServiceServer,
         directory_service_server::DirectoryServiceServer,
         driver_count_service_server::DriverCountServiceServer,
         driver_service_server::DriverServiceServer, fleet_service_server::FleetServiceServer,
         identity_service_server::IdentityServiceServer,
         operator_service_server::OperatorServiceServer,
-        passkey_service_server::PasskeyServiceServer, photo_service_server::PhotoServiceServer,
+        orderer_service_server::OrdererServiceServer, passkey_service_server::PasskeyServiceServer,
+        photo_service_server::PhotoServiceServer,
         position_key_service_server::PositionKeyServiceServer,
         privacy_service_server::PrivacyServiceServer,
         recovery_code_service_server::RecoveryCodeServiceServer,
@@ -47,13 +51,15 @@ use hexcab_proto::{
         webhook_service_server::WebhookServiceServer,
     },
     payment::v1::{
-        Intent, commission_service_server::CommissionServiceServer,
+        Intent, books_service_server::BooksServiceServer,
+        commission_service_server::CommissionServiceServer,
         compensation_service_server::CompensationServiceServer,
-        debt_service_server::DebtServiceServer,
+        credit_service_server::CreditServiceServer, debt_service_server::DebtServiceServer,
+        invoice_service_server::InvoiceServiceServer,
         payment_method_service_server::PaymentMethodServiceServer,
         payment_service_server::PaymentServiceServer, receipt_service_server::ReceiptServiceServer,
     },
-    pricing::v1::pricing_service_server::PricingServiceServer,
+    pricing::v1::{Quote, pricing_service_server::PricingServiceServer},
     trip::v1::{
         Block, Trip, block_service_server::BlockServiceServer,
         booking_service_server::BookingServiceServer,
@@ -69,7 +75,10 @@ use tokio::net::TcpListener;
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::{Code, Request, Response, Status};
 
-pub use self::identity::{ACCOUNT, SESSION};
+pub use self::{
+    customer::{CUSTOMER, DESK, DESK_KEY, MEMBER_EMAIL, VOUCHER_CODE},
+    identity::{ACCOUNT, SESSION},
+};
 use crate::access::{Owners, Ownership};
 
 #[derive(Debug, Clone)]
@@ -89,6 +98,12 @@ pub struct Peers {
     pub trips: Mutex<HashMap<String, Trip>>,
     /// The payments of trips, the newest first. Other trips have a hold.
     pub payments: Mutex<Vec<Intent>>,
+    /// The quotes for customers by name.
+    pub quotes: Mutex<HashMap<String, Quote>>,
+    /// The e-mail address of every user, and whether they have confirmed it.
+    pub email: Mutex<Option<(String, bool)>>,
+    /// The riders without a debt.
+    pub debtless: Mutex<HashSet<String>>,
     /// The riders without a card.
     pub cardless: Mutex<HashSet<String>>,
     pub positions: Mutex<HashMap<String, GetDriverPositionResponse>>,
@@ -245,6 +260,11 @@ pub async fn serve_on(peers: Arc<Peers>, tasks: &Tasks, listener: TcpListener) -
         .add_service(TripSearchServiceServer::new(server.clone()))
         .add_service(ReportServiceServer::new(server.clone()))
         .add_service(DriverCountServiceServer::new(server.clone()))
+        .add_service(CustomerServiceServer::new(server.clone()))
+        .add_service(OrdererServiceServer::new(server.clone()))
+        .add_service(CreditServiceServer::new(server.clone()))
+        .add_service(BooksServiceServer::new(server.clone()))
+        .add_service(InvoiceServiceServer::new(server.clone()))
         .add_service(LocationServiceServer::new(server))
         .serve_with_incoming_shutdown(
             TcpListenerStream::new(listener),

@@ -41,9 +41,10 @@ fn sources(folder: &Path, text: &mut String) {
 fn strip(value: &mut Value, names: &mut BTreeSet<String>) {
     match value {
         Value::Object(fields) => {
-            // A field can have the name `description`, so only texts are removed.
+            // A field can have the name `description` or `example`. Its value is then a schema.
             fields.retain(|name, value| {
-                let is_example = matches!(name.as_str(), "example" | "examples");
+                let is_field = value.get("type").is_some() && value.get("description").is_some();
+                let is_example = matches!(name.as_str(), "example" | "examples") && !is_field;
                 !(is_example || name == "description" && value.is_string())
             });
             if let Some(name) = fields

@@ -1,13 +1,15 @@
 //! Translates field names of the other services' requests to the names that apps send.
 
 /// Field names in requests to other services, and the names that apps use for them.
-const SENT_AS: [(&str, &str); 18] = [
+const SENT_AS: [(&str, &str); 20] = [
     ("as_of_time", "as_of"),
     ("credential_json", "credential"),
     ("currency_code", "currency"),
     ("expire_date", "expires_on"),
     ("extras", "costs"),
+    ("first_day", "from"),
     ("from_time", "from"),
+    ("last_day", "to"),
     ("lat_e7", "lat"),
     ("lon_e7", "lon"),
     ("luggage_count", "luggage"),
@@ -23,7 +25,7 @@ const SENT_AS: [(&str, &str); 18] = [
 ];
 
 /// The field that causes a reason code, for errors that name no field.
-const OF_REASON: [(&str, &str); 31] = [
+const OF_REASON: [(&str, &str); 32] = [
     ("AS_OF_IN_FUTURE", "as_of"),
     ("CASH_NOT_TAKEN", "payment_method"),
     ("CITY_UNKNOWN", "city"),
@@ -45,6 +47,7 @@ const OF_REASON: [(&str, &str); 31] = [
     ("PICKUP_TIME_PASSED", "pickup_at"),
     ("PRODUCT_UNKNOWN", "product"),
     ("QUOTE_EXPIRED", "quote_token"),
+    ("QUOTE_FOR_ANOTHER_PAYER", "quote_token"),
     ("QUOTE_FOR_ANOTHER_RIDE", "quote_token"),
     ("QUOTE_FORGED", "quote_token"),
     ("QUOTE_USED", "quote_token"),
@@ -63,6 +66,7 @@ pub fn sent(path: &str) -> String {
     if path.starts_with("passenger.") || path.contains("_place") {
         return path.to_owned();
     }
+    let path = path.strip_prefix("period.").unwrap_or(path);
     let known = |part: &str| SENT_AS.iter().find(|(theirs, _)| *theirs == part);
     path.split('.')
         .map(|part| known(part).map_or(part, |(_, sent)| sent))
@@ -87,6 +91,7 @@ mod tests {
             ("passenger.name", "passenger.name"),
             ("stop_places[1].name", "stop_places[1].name"),
             ("passenger_count", "passengers"),
+            ("period.last_day", "to"),
         ] {
             assert_eq!(sent(theirs), expected);
         }

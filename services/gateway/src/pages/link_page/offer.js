@@ -155,6 +155,7 @@ function paidInCar() {
 }
 
 function cash() {
+  if (trip.is_on_account) add(main, 'p', '', say('On account: collect nothing', 'Auf Rechnung: nichts kassieren'));
   const isFixed = !trip.meter && !trip.is_by_way;
   if (paidInCar()) add(main, 'p', '', paidInCar() + (isFixed ? ': ' + money(trip.cash || trip.terminal) : ''));
 }

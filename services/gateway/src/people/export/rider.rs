@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use hexcab_proto::{
+    identity::v1::Membership,
     payment::v1::{
         Intent, ListCardsRequest, ListDebtPaymentsRequest, ListDebtsRequest, ListIntentsRequest,
         ListReceiptsRequest,
@@ -11,11 +12,14 @@ use hexcab_proto::{
 };
 use hexcab_types::{RiderId, Timestamp};
 use serde::Serialize;
+use serde_json::json;
 
 use super::pages::{PAGE, Pages, once, paged, values};
 use crate::{
+    api::text::non_empty,
     call,
     peers::Peers,
+    people::memberships::{confirmed_email, list},
     views::{
         MoneyView, card::CardView, debt::DebtPaymentView, instant, money::IntentView,
         quote::QuoteView, receipt::ReceiptView, resource_id,
@@ -30,6 +34,25 @@ pub(super) fn cards(peers: Arc<Peers>, rider: RiderId) -> Pages {
         let cards = &peers.cards;
         let listed = call!(cards, list_cards(request));
         Ok(values::<_, CardView>(listed.await?.cards))
+    })
+}
+
+pub(super) fn memberships(peers: Arc<Peers>, rider: RiderId) -> Pages {
+    let exported = |membership: Membership| {
+        let member = membership.member.unwrap_or_default();
+        json!({
+            "customer": membership.payer.unwrap_or_default().title,
+            "contact": member.contact,
+            "cost_centre": non_empty(member.cost_centre),
+            "max_ride_minor": (member.max_ride_minor > 0).then_some(member.max_ride_minor),
+            "orders_for_others": member.orders_for_others,
+            "created_at": instant(member.create_time),
+        })
+    };
+    once(async move {
+        let email = confirmed_email(&peers, rider).await?;
+        let listed = list(&peers, rider, email).await?;
+        Ok(listed.into_iter().map(exported).collect())
     })
 }
 

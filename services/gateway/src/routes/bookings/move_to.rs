@@ -11,6 +11,7 @@ use chrono::{NaiveDate, NaiveTime, TimeDelta};
 use hexcab_cities::City;
 use hexcab_proto::{
     convert::to_timestamp,
+    identity::v1::{Customer, GetCustomerRequest},
     pricing::v1::{CreateQuoteRequest, Quote, Stop},
     trip::v1::{MoveTripRequest, Trip as TripProto},
 };
@@ -30,6 +31,7 @@ use crate::{
         Shared,
         city_rules::shown_city,
         input::{Body, IdempotencyKey, Operator, RequiredKey, Rider},
+        on_account,
         series::plan::local_time,
     },
     views::{
@@ -114,6 +116,9 @@ async fn price_all(
         let trip = movable(gateway, id, owner).await?;
         let pickup_at = new_time(gateway, &trip, body.date, time)?;
         let quote = quote(gateway, &trip, request_ids::part(key, id), pickup_at).await?;
+        if let Some(rider) = owner {
+            on_account::check_move(gateway, rider, &trip, &quote.token.clone().into()).await?;
+        }
         Ok(MovePrice {
             trip: resource_id(&trip.name),
             pickup_at,
@@ -174,6 +179,9 @@ async fn move_all(
                     .token
             }
         };
+        if let Some(rider) = owner {
+            on_account::check_move(gateway, rider, &trip, &quote_token.clone().into()).await?;
+        }
         let request = MoveTripRequest {
             name: trip.name,
             request_id: key.to_string(),
@@ -236,6 +244,7 @@ async fn quote(
     request_id: RequestId,
     pickup_at: Timestamp,
 ) -> Result<Quote, Problem> {
+    let customer = customer(gateway, trip).await?.unwrap_or_default();
     let stops = trip.stops.iter().map(|stop| Stop {
         point: stop.point,
         wait_s: stop.wait_s,
@@ -253,6 +262,8 @@ async fn quote(
         luggage_count: trip.luggage_count,
         needs: trip.needs.clone(),
         pickup_time: Some(to_timestamp(pickup_at)),
+        customer: customer.name,
+        price_terms: customer.price_terms,
         ..CreateQuoteRequest::default()
     };
     let pricing = &gateway.peers.pricing;
@@ -260,6 +271,18 @@ async fn quote(
         .await?
         .quote
         .ok_or_else(Problem::internal)
+}
+
+/// The customer who pays for a trip on account.
+async fn customer(gateway: &Gateway, trip: &TripProto) -> Result<Option<Customer>, Problem> {
+    let Some(billing) = &trip.billing else {
+        return Ok(None);
+    };
+    let request = GetCustomerRequest {
+        name: billing.customer.clone(),
+    };
+    let customers = &gateway.peers.identity()?.customers;
+    Ok(call!(customers, get_customer(request)).await?.customer)
 }
 
 #[cfg(test)]

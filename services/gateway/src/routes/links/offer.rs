@@ -129,7 +129,9 @@ pub struct OfferLinkView {
     pickup_eta_s: Option<i32>,
     /// What the driver earns. After the ride, with the fee for waiting.
     pay: Option<MoneyView>,
-    /// What the rider pays the driver in cash; null if they pay by card.
+    /// Whether a customer pays by invoice. The driver collects nothing.
+    is_on_account: bool,
+    /// What the rider pays the driver in cash; null if they pay in another way.
     cash: Option<MoneyView>,
     /// What the rider pays by card in the car; null if they pay in another way.
     terminal: Option<MoneyView>,
@@ -199,6 +201,7 @@ async fn offered(gateway: &Gateway, trip: &TripProto) -> OfferLinkView {
             .clone()
             .or_else(|| trip.driver_pay.clone())
             .map(Into::into),
+        is_on_account: trip.payment_method() == PaymentMethod::Account,
         cash: paid_by(PaymentMethod::Cash).map(Into::into),
         terminal: paid_by(PaymentMethod::Terminal).map(Into::into),
         meter: trip.meter.is_some() && !is_by_way,

@@ -18,6 +18,7 @@ use uuid::Uuid;
 use super::{AT_ONCE, plan::RIDES_MAX};
 use crate::{
     api::{
+        billing::BillingBody,
         order::{PassengerBody, PlaceBody},
         problem::Problem,
         quote_token::QuoteToken,
@@ -29,6 +30,10 @@ use crate::{
     routes::{
         Shared,
         input::{Body, Operator, RequiredKey, Rider},
+        on_account::{
+            self, AccountOrder, OrderedBy,
+            credit::{self, Reservation},
+        },
         order::OrderDetails,
         output::Created,
         phone_bookings::{PhoneRider, for_operator, rider_of},
@@ -59,10 +64,13 @@ struct RideToBook {
 pub struct SeriesOrder {
     /// The rides, at most 200.
     rides: Vec<RideToBook>,
-    /// How the rider pays. The default is by card.
+    /// How the rider pays. The default is by card, or on account with `billing`.
     #[serde(default, deserialize_with = "optional_enum_value")]
     #[schemars(with = "Option<EnumName<PaymentMethod>>")]
     payment_method: Option<PaymentMethod>,
+    /// The customer who pays by invoice, at its own prices. Without it, the rider pays.
+    #[serde(default)]
+    billing: Option<BillingBody>,
     /// The id of the rider's card that pays. Without it, their default card pays.
     #[serde(default)]
     #[schemars(with = "Option<Uuid>")]
@@ -123,13 +131,13 @@ pub async fn book(
     Body(body): Body<SeriesOrder>,
 ) -> Result<Created<BookedSeries<TripView>>, Problem> {
     let first = first_quote(&body)?;
-    let method = body.payment_method.unwrap_or(PaymentMethod::Card);
+    let method = body.payment_method()?;
     let there = CreateTripRequest {
         rider: rider.name(),
         ..body.way_there(&gateway, first, method)?
     };
     trip_payment::check(&gateway, rider, method, body.card, first).await?;
-    let booked = booked(&gateway, key.id()?, body, there).await?;
+    let booked = booked(&gateway, key.id()?, OrderedBy::Rider(rider), body, there).await?;
     Ok(Created(booked.with(TripView::for_rider)))
 }
 
@@ -163,19 +171,23 @@ pub async fn book_for_caller(
         name: body.name,
     };
     let card = body.series.card;
-    let method = body.series.payment_method.unwrap_or(PaymentMethod::Card);
+    let method = body.series.payment_method()?;
     let mut there = body.series.way_there(&gateway, first, method)?;
     let rider = rider_of(&gateway, &caller, first, None, &id.to_string()).await?;
     there.rider = rider.name();
     there.booked_by = operator.name();
     let checked = trip_payment::check(&gateway, rider, method, card, first).await;
     checked.map_err(for_operator)?;
-    let booked = booked(&gateway, id, body.series, there).await?;
+    let booked = booked(&gateway, id, OrderedBy::Operator(None), body.series, there).await?;
     details.set_object(SeriesId::from(id.uuid()).name());
     Ok(Created(booked.with(OperatorTripView::with_phone)))
 }
 
 impl SeriesOrder {
+    fn payment_method(&self) -> Result<PaymentMethod, Problem> {
+        on_account::payment_method(self.payment_method, self.card, self.billing.as_ref())
+    }
+
     /// What all rides on the way there have in common, but for their rider.
     fn way_there(
         &self,
@@ -225,8 +237,8 @@ fn first_quote(order: &SeriesOrder) -> Result<&QuoteToken, Problem> {
     Ok(&first.quote_token)
 }
 
-/// Books the rides, all or none of them, except for those that the trip service refuses. The series
-/// has the id of the request.
+/// Books the rides, all or none of them, except for those that the trip service or the rules of a
+/// customer refuse. The series has the id of the request.
 ///
 /// # Errors
 /// The first error, if no ride could be booked, or if a service is not available. Then the request
@@ -234,12 +246,13 @@ fn first_quote(order: &SeriesOrder) -> Result<&QuoteToken, Problem> {
 async fn booked(
     gateway: &Gateway,
     id: RequestId,
+    by: OrderedBy<'_>,
     order: SeriesOrder,
     there: CreateTripRequest,
 ) -> Result<BookedSeries<TripProto>, Problem> {
-    let times: Vec<Timestamp> = order.rides.iter().map(|ride| ride.pickup_at).collect();
     check_prices(gateway, &order.rides).await?;
     let first_pickup = first_quote(&order)?.claims.pickup;
+    let account = AccountOrder::read(&gateway.peers, by, order.billing).await?;
     let rides = order.rides.into_iter().enumerate();
     let requests = rides.map(|(number, ride)| {
         let claims = &ride.quote_token.claims;
@@ -248,40 +261,116 @@ async fn booked(
         } else {
             there.clone()
         };
-        CreateTripRequest {
+        let request = CreateTripRequest {
             request_id: request_ids::part(id, number).to_string(),
             quote_token: ride.quote_token.text,
             pickup_time: Some(to_timestamp(ride.pickup_at)),
             series: SeriesId::from(id.uuid()).name(),
             ..way
+        };
+        Booking {
+            pickup_at: ride.pickup_at,
+            request,
+            reservation: None,
         }
     });
-    let request = BookTripsRequest {
-        trips: requests.collect(),
-    };
-    let bookings = &gateway.peers.bookings;
-    let results = call!(bookings, book_trips(request));
     let mut series = BookedSeries {
         series: id.to_string(),
         trips: Vec::new(),
         failed: Vec::new(),
     };
-    for (pickup_at, result) in times.into_iter().zip(results.await?.trips) {
-        match result.trip {
-            Some(trip) => {
-                if let Ok(id) = TripId::from_name(&trip.name) {
-                    gateway.trip_cache.observe(id, &trip);
-                }
-                series.trips.push(trip);
+    let mut bookings: Vec<Booking> = requests.collect();
+    if let Some(account) = &account {
+        bookings = within_limits(gateway, account, bookings, &mut series.failed).await?;
+    }
+    book_trips(gateway, bookings, &mut series).await?;
+    series.failed.sort_by_key(|ride| ride.pickup_at);
+    Ok(series)
+}
+
+/// A ride for the trip service.
+struct Booking {
+    pickup_at: Timestamp,
+    request: CreateTripRequest,
+    /// Set for a ride on account.
+    reservation: Option<Reservation>,
+}
+
+/// The rides that the customer pays for. The others are added to `failed`.
+///
+/// # Errors
+/// The first refusal, if no ride is left.
+async fn within_limits(
+    gateway: &Gateway,
+    account: &AccountOrder,
+    bookings: Vec<Booking>,
+    failed: &mut Vec<FailedRide>,
+) -> Result<Vec<Booking>, Problem> {
+    let requests: Vec<_> = bookings.iter().map(|ride| ride.request.clone()).collect();
+    let results = credit::reserve(gateway, account, &requests).await?;
+    if let Some(Err(first)) = results.first()
+        && results.iter().all(Result::is_err)
+    {
+        return Err(first.clone());
+    }
+    let mut paid = Vec::new();
+    for (mut booking, result) in bookings.into_iter().zip(results) {
+        match result {
+            Ok(reservation) => {
+                booking.request.billing = Some(reservation.billing.clone());
+                booking.reservation = Some(reservation);
+                paid.push(booking);
             }
-            None => series.failed.push(FailedRide {
-                pickup_at,
-                reason: result.reason,
-                detail: result.detail,
+            Err(problem) => failed.push(FailedRide {
+                pickup_at: booking.pickup_at,
+                reason: problem.reason,
+                detail: problem.detail,
             }),
         }
     }
-    Ok(series)
+    Ok(paid)
+}
+
+/// Creates the trips, and adds the result for each ride to the series.
+async fn book_trips(
+    gateway: &Gateway,
+    bookings: Vec<Booking>,
+    series: &mut BookedSeries<TripProto>,
+) -> Result<(), Problem> {
+    let peers = &gateway.peers;
+    let request = BookTripsRequest {
+        trips: bookings.iter().map(|ride| ride.request.clone()).collect(),
+    };
+    let results = match call!(peers.bookings, book_trips(request)).await {
+        Ok(booked) => booked.trips,
+        Err(problem) if credit::is_refusal(&problem) => {
+            for booking in bookings {
+                if let Some(reservation) = booking.reservation {
+                    reservation.release(peers, &problem.reason).await;
+                }
+            }
+            return Err(problem);
+        }
+        Err(problem) => return Err(problem),
+    };
+    for (booking, result) in bookings.into_iter().zip(results) {
+        if let Some(trip) = result.trip {
+            if let Ok(id) = TripId::from_name(&trip.name) {
+                gateway.trip_cache.observe(id, &trip);
+            }
+            series.trips.push(trip);
+            continue;
+        }
+        if let Some(reservation) = booking.reservation {
+            reservation.release(peers, &result.reason).await;
+        }
+        series.failed.push(FailedRide {
+            pickup_at: booking.pickup_at,
+            reason: result.reason,
+            detail: result.detail,
+        });
+    }
+    Ok(())
 }
 
 /// Checks that no ride costs more at its pickup time than in its quote.

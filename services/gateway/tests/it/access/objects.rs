@@ -75,6 +75,9 @@ impl Owners {
         let mut names = names(request);
         // A photo is in the query, not in the path. Identity compares it with the named driver.
         names.retain(|name| !name.starts_with("photos/"));
+        // So are the members, desks and vouchers of a customer.
+        let of_customer = ["members/", "desks/", "vouchers/"];
+        names.retain(|name| !of_customer.iter().any(|kind| name.starts_with(kind)));
         // Positions have the id of their driver as bytes.
         let drivers = owners.keys().filter(|name| name.starts_with("drivers/"));
         names.extend(drivers.filter(|name| contains_id(request, name)).cloned());
@@ -248,7 +251,7 @@ async fn a_foreign_object_answers_as_a_missing_one() {
         let Some(kind) = kind(&route) else {
             // The key in the path is the right to see the object.
             assert!(
-                !route.path.contains('{') || route.path.ends_with("/{key}"),
+                !route.path.contains('{') || route.path.contains("/{key}"),
                 "{} has another parameter",
                 route.path
             );

@@ -1,7 +1,10 @@
 //! The fake of pricing, with fixed prices.
 
+use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hexcab_proto::pricing::v1::{self as pricing, pricing_service_server::PricingService};
+use serde_json::json;
 use tonic::{Request, Response};
+use uuid::Uuid;
 
 use super::{FakeServer, GrpcResult};
 
@@ -12,7 +15,7 @@ impl PricingService for FakeServer {
         request: Request<pricing::CreateQuoteRequest>,
     ) -> GrpcResult<pricing::CreateQuoteResponse> {
         let request = self.0.record("create_quote", request)?;
-        let quote = pricing::Quote {
+        let mut quote = pricing::Quote {
             name: "quotes/7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e6f".to_owned(),
             rider: request.rider,
             city: request.city,
@@ -32,6 +35,20 @@ impl PricingService for FakeServer {
             price: Some(crate::harness::usd(500)),
             ..pricing::Quote::default()
         };
+        // The gateway reads the quote of an order on account again.
+        if !request.customer.is_empty() {
+            let id = Uuid::new_v4();
+            let rider = crate::harness::id(&quote.rider);
+            let claims = json!({"quote": id, "rider": rider, "city": quote.city}).to_string();
+            quote.name = format!("quotes/{id}");
+            quote.token = format!("e30.{}.e30", URL_SAFE_NO_PAD.encode(claims));
+            quote.customer = request.customer;
+            quote.pickup_time = request.pickup_time;
+            self.0
+                .quotes
+                .lock()
+                .insert(quote.name.clone(), quote.clone());
+        }
         Ok(Response::new(pricing::CreateQuoteResponse {
             quote: Some(quote),
         }))
@@ -42,6 +59,10 @@ impl PricingService for FakeServer {
         request: Request<pricing::GetQuoteRequest>,
     ) -> GrpcResult<pricing::GetQuoteResponse> {
         let request = self.0.record("get_quote", request)?;
+        let quote = self.0.quotes.lock().get(&request.name).cloned();
+        if quote.is_some() {
+            return Ok(Response::new(pricing::GetQuoteResponse { quote }));
+        }
         let line = |label: &str, minor| pricing::FareLine {
             label: label.to_owned(),
             amount: Some(crate::harness::usd(minor)),

@@ -75,6 +75,7 @@ impl TripService for FakeServer {
         trip.rider = request.rider;
         trip.card = request.card;
         trip.payment_method = request.payment_method;
+        trip.billing = request.billing;
         trip.booked_by = request.booked_by;
         trip.passenger = request.passenger;
         trip.pickup_place = request.pickup_place;

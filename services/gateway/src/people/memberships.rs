@@ -1,0 +1,76 @@
+//! The customers on whose account a rider may order. A customer names its members by phone number
+//! or e-mail address. Identity knows the rider's number, and notification their confirmed address.
+
+use hexcab_proto::{
+    identity::v1::{ListMembershipsRequest, Membership, RemoveMemberRequest},
+    notification::v1::GetPreferencesRequest,
+};
+use hexcab_types::RiderId;
+use uuid::Uuid;
+
+use crate::{api::problem::Problem, call, peers::Peers};
+
+/// The e-mail address that the rider has confirmed; empty if there is none.
+///
+/// # Errors
+/// The error of the notification service.
+pub async fn confirmed_email(peers: &Peers, rider: RiderId) -> Result<String, Problem> {
+    let Ok(notification) = peers.notification() else {
+        return Ok(String::new());
+    };
+    let request = GetPreferencesRequest { user: rider.name() };
+    let found = call!(notification.preferences, get_preferences(request)).await?;
+    let confirmed = found.preferences.filter(|known| known.email_confirmed);
+    Ok(confirmed.map(|known| known.email).unwrap_or_default())
+}
+
+/// The memberships of the rider's phone number and of this address.
+///
+/// # Errors
+/// The error of the identity service.
+pub async fn list(
+    peers: &Peers,
+    rider: RiderId,
+    confirmed_email: String,
+) -> Result<Vec<Membership>, Problem> {
+    let Ok(identity) = peers.identity() else {
+        return Ok(Vec::new());
+    };
+    let request = ListMembershipsRequest {
+        rider: rider.name(),
+        confirmed_email,
+    };
+    Ok(call!(identity.customers, list_memberships(request))
+        .await?
+        .memberships)
+}
+
+/// The memberships that identity cannot find when it erases the rider, because they can be those of
+/// an e-mail address.
+///
+/// # Errors
+/// The error of a service.
+pub async fn to_erase(peers: &Peers, rider: RiderId) -> Result<Vec<Membership>, Problem> {
+    let email = confirmed_email(peers, rider).await?;
+    if email.is_empty() {
+        return Ok(Vec::new());
+    }
+    list(peers, rider, email).await
+}
+
+/// Removes the members of a rider who has been erased.
+///
+/// # Errors
+/// The error of the identity service.
+pub async fn erase(peers: &Peers, memberships: Vec<Membership>) -> Result<(), Problem> {
+    for membership in memberships {
+        let request = RemoveMemberRequest {
+            // A member that does not exist is no error, so the id need not be the same again.
+            request_id: Uuid::now_v7().to_string(),
+            customer: membership.payer.unwrap_or_default().customer,
+            member: membership.member.unwrap_or_default().name,
+        };
+        call!(peers.identity()?.orderers, remove_member(request)).await?;
+    }
+    Ok(())
+}

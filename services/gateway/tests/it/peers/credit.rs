@@ -1,0 +1,44 @@
+//! The fake of the credit of customers. Every ride fits.
+
+use hexcab_proto::payment::v1::{self as pb, credit_service_server::CreditService};
+use tonic::{Request, Response};
+
+use super::{FakeServer, GrpcResult};
+
+#[tonic::async_trait]
+impl CreditService for FakeServer {
+    async fn reserve_credit(
+        &self,
+        request: Request<pb::ReserveCreditRequest>,
+    ) -> GrpcResult<pb::ReserveCreditResponse> {
+        self.0.record("reserve_credit", request)?;
+        Ok(Response::new(pb::ReserveCreditResponse {}))
+    }
+
+    async fn get_customer_balance(
+        &self,
+        request: Request<pb::GetCustomerBalanceRequest>,
+    ) -> GrpcResult<pb::GetCustomerBalanceResponse> {
+        let request = self.0.record("get_customer_balance", request)?;
+        let amount = |amount_minor| {
+            Some(hexcab_proto::common::v1::Money {
+                currency_code: request.currency_code.clone(),
+                amount_minor,
+            })
+        };
+        Ok(Response::new(pb::GetCustomerBalanceResponse {
+            invoiced: amount(100),
+            uninvoiced: amount(20),
+            ordered: amount(3),
+            total: amount(123),
+        }))
+    }
+
+    async fn release_credit(
+        &self,
+        request: Request<pb::ReleaseCreditRequest>,
+    ) -> GrpcResult<pb::ReleaseCreditResponse> {
+        self.0.record("release_credit", request)?;
+        Ok(Response::new(pb::ReleaseCreditResponse {}))
+    }
+}
