@@ -18,6 +18,7 @@ use crate::{
     api::{
         operation::{Describe, Operation},
         problem::Problem,
+        scheme::came_through_https,
     },
     call,
     callers::{access::Access, browser},
@@ -29,7 +30,6 @@ use crate::{
         secret_page::PageKey,
         trip_payment::check_cards_taken,
     },
-    server::strict_transport::came_through_https,
 };
 
 pub fn routes() -> Vec<Route> {
