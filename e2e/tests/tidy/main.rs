@@ -157,7 +157,7 @@ fn every_mutation_has_a_request_id() {
     // once. A fleet replaces its earlier data, a driver who is moved twice is in the same fleet,
     // and an offer between fleets ends only once, like the claim of an objection. Trips that are
     // booked together have a request id each. A block exists or not, and a report about a vehicle
-    // replaces the last one.
+    // replaces the last one. Authorizing an order and exporting the books only read.
     let others = [
         "StreamPings",
         "ReportPings",
@@ -178,6 +178,8 @@ fn every_mutation_has_a_request_id() {
         "CreateBlock",
         "DeleteBlock",
         "ReportVehicleUse",
+        "AuthorizeOrder",
+        "ExportBooks",
     ];
     let protos = files(&["proto/hexcab"], "proto");
     let violations = rpcs().into_iter().filter(|(_, rpc, request, _)| {
