@@ -22,7 +22,7 @@ const DESK_KEY_BYTES: usize = 24;
 const CODE_ALPHABET: &[u8; 32] = b"23456789ABCDEFGHJKLMNPQRSTUVWXYZ";
 
 /// What limits an orderer more than the rules of the customer do.
-#[derive(Debug, Clone, Default, PartialEq, Eq, sqlx::FromRow)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct OrdererLimits {
     /// The code of the only cost centre that they may use.
     pub cost_centre: Option<String>,

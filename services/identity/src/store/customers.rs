@@ -8,7 +8,10 @@ use uuid::Uuid;
 
 use super::{Store, drivers::check_repeated, invalid_row};
 use crate::{
-    domain::customer::{Customer, CustomerAccount, NUMBERS},
+    domain::{
+        customer::{Customer, CustomerAccount, NUMBERS},
+        orderer::OrdererLimits,
+    },
     status::CustomerFailure,
 };
 
@@ -89,6 +92,22 @@ impl TryFrom<CustomerRow> for Customer {
             account: row.account.0,
             created_at: row.customer_time,
         })
+    }
+}
+
+/// The columns that members, desks and vouchers have in common.
+#[derive(sqlx::FromRow)]
+pub(super) struct LimitsRow {
+    cost_centre: Option<String>,
+    max_ride_minor: Option<i64>,
+}
+
+impl From<LimitsRow> for OrdererLimits {
+    fn from(row: LimitsRow) -> Self {
+        Self {
+            cost_centre: row.cost_centre,
+            max_ride_minor: row.max_ride_minor,
+        }
     }
 }
 

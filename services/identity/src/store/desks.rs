@@ -9,10 +9,10 @@ use uuid::Uuid;
 
 use super::{
     Store,
-    customers::{check_cost_centre, claim, customer},
+    customers::{LimitsRow, check_cost_centre, claim, customer},
 };
 use crate::{
-    domain::orderer::{DESKS_MAX, Desk, OrdererLimits},
+    domain::orderer::{DESKS_MAX, Desk},
     status::CustomerFailure,
 };
 
@@ -28,7 +28,7 @@ struct DeskRow {
     customer_id: Uuid,
     title: String,
     #[sqlx(flatten)]
-    limits: OrdererLimits,
+    limits: LimitsRow,
     create_time: Timestamp,
 }
 
@@ -37,7 +37,7 @@ impl From<DeskRow> for Desk {
         Self {
             id: row.desk_id.into(),
             title: row.title,
-            limits: row.limits,
+            limits: row.limits.into(),
             created_at: row.create_time,
         }
     }

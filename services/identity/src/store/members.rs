@@ -7,12 +7,12 @@ use uuid::Uuid;
 
 use super::{
     Store,
-    customers::{CustomerRow, check_cost_centre, claim, customer, customer_columns},
+    customers::{CustomerRow, LimitsRow, check_cost_centre, claim, customer, customer_columns},
 };
 use crate::{
     domain::{
         customer::Customer,
-        orderer::{MEMBERS_MAX, Member, MemberId, OrdererLimits},
+        orderer::{MEMBERS_MAX, Member, MemberId},
     },
     status::CustomerFailure,
 };
@@ -31,7 +31,7 @@ struct MemberRow {
     member_id: Uuid,
     contact: String,
     #[sqlx(flatten)]
-    limits: OrdererLimits,
+    limits: LimitsRow,
     orders_for_others: bool,
     create_time: Timestamp,
 }
@@ -49,7 +49,7 @@ impl From<MemberRow> for Member {
         Self {
             id: MemberId(row.member_id),
             contact: row.contact,
-            limits: row.limits,
+            limits: row.limits.into(),
             orders_for_others: row.orders_for_others,
             created_at: row.create_time,
         }

@@ -12,11 +12,11 @@ use uuid::Uuid;
 
 use super::{
     Store,
-    customers::{check_cost_centre, claim, customer},
+    customers::{LimitsRow, check_cost_centre, claim, customer},
     invalid_row,
 };
 use crate::{
-    domain::orderer::{OrdererLimits, Voucher, VoucherCode},
+    domain::orderer::{Voucher, VoucherCode},
     status::CustomerFailure,
 };
 
@@ -34,7 +34,7 @@ struct VoucherRow {
     title: String,
     code: String,
     #[sqlx(flatten)]
-    limits: OrdererLimits,
+    limits: LimitsRow,
     max_uses: Option<i32>,
     budget_minor: Option<i64>,
     first_date: Option<NaiveDate>,
@@ -51,7 +51,7 @@ impl TryFrom<VoucherRow> for Voucher {
             id: row.voucher_id.into(),
             title: row.title,
             code: row.code.parse().map_err(invalid_row)?,
-            limits: row.limits,
+            limits: row.limits.into(),
             max_uses: row.max_uses,
             budget_minor: row.budget_minor,
             first_date: row.first_date,
