@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     domain::{
+        invoice::reminder::ReminderSteps,
         pain001::{AddressInput, Debtor},
         tip::TipRules,
     },
@@ -42,6 +43,8 @@ pub struct Config {
     pub reconciler: ReconcilerConfig,
     /// Payouts to drivers.
     pub payouts: PayoutsConfig,
+    /// Invoices to customers.
+    pub invoices: InvoicesConfig,
     /// The cities whose receipts this process issues: built-in ids or folders. Their `city.toml`
     /// has the company. All other work is the same for every city and does not need this.
     pub cities: Vec<String>,
@@ -85,6 +88,7 @@ impl Default for Config {
             webhook: WebhookConfig::default(),
             reconciler: ReconcilerConfig::default(),
             payouts: PayoutsConfig::default(),
+            invoices: InvoicesConfig::default(),
             cities: vec!["sf".to_owned()],
             peers: PeersConfig::default(),
             peers_token: None,
@@ -134,7 +138,8 @@ pub struct PeersConfig {
     /// destination.
     pub location: String,
     /// The identity service, which has the drivers, and the names and addresses of partner fleets.
-    /// Without it, a receipt does not say who drove the rider, and in whose car.
+    /// Without it, a receipt does not say who drove the rider, and in whose car, and no invoice is
+    /// issued.
     pub identity: String,
 }
 
@@ -279,6 +284,31 @@ impl PayoutsConfig {
             .map_err(|(setting, problem)| {
                 anyhow::anyhow!("configuration: payouts.{setting} {problem}")
             })
+    }
+}
+
+/// Invoices to customers.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct InvoicesConfig {
+    /// The days from the due date of an open invoice to each of its reminders. `[]` sends none.
+    pub reminder_days: Vec<u16>,
+}
+
+impl Default for InvoicesConfig {
+    fn default() -> Self {
+        Self {
+            reminder_days: vec![7, 21, 35],
+        }
+    }
+}
+
+impl InvoicesConfig {
+    /// # Errors
+    /// Fails if the days do not ascend.
+    pub fn reminder_steps(&self) -> anyhow::Result<ReminderSteps> {
+        ReminderSteps::new(self.reminder_days.clone())
+            .map_err(|problem| anyhow::anyhow!("configuration: invoices.reminder_days {problem}"))
     }
 }
 
