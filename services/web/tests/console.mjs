@@ -3,6 +3,7 @@
 // TRIP has ended, in a city that is recorded. The test of the scenarios calls this (e2e/tests/scenarios/console.rs).
 import assert from 'node:assert/strict';
 import { checkAccessibility, watch } from './checks.mjs';
+import { bookOnAccount } from './customers.mjs';
 import { bookForCaller, bookForHotel, lookAfterFleet } from './dispatcher.mjs';
 import { openPage, start } from './page.mjs';
 import { lookAtPast } from './past.mjs';
@@ -25,6 +26,7 @@ await searchEverything(page, check, trip);
 await findEndedTrips(page, check);
 await lookAfterFleet(page, check);
 await addPhotoForDriver(page, check);
+await bookOnAccount(page, check);
 
 await lookAsOwner(page, check);
 await changePrices(page, check);

@@ -47,6 +47,7 @@ const GERMAN: Record<string, string> = {
   UNKNOWN: 'Unklar', PARTLY_REFUNDED: 'Teilweise erstattet', REFUNDED: 'Erstattet', CAPTURE_FAILED: 'Abbuchung fehlgeschlagen',
   AWAITS_CASH: 'Wird bar bezahlt', CASH_COLLECTED: 'Bar bezahlt', OWED: 'Noch offen', AWAITED: 'Läuft', DONE: 'Erledigt', REFUSED: 'Abgelehnt',
   TERMINAL: 'Karte im Wagen', AWAITS_TERMINAL: 'Wird im Wagen mit Karte bezahlt', TERMINAL_COLLECTED: 'Im Wagen mit Karte bezahlt',
+  ACCOUNT: 'Auf Rechnung', AWAITS_BILLING: 'Geht auf Rechnung', BILLED: 'Dem Kunden belastet',
   // Drivers
   NEW: 'Neu', APPLIED: 'Bewerbung', APPROVED: 'Zugelassen', SUSPENDED: 'Gesperrt',
   driving_licence: 'Führerschein', insurance: 'Versicherung', passenger_transport_licence: 'Personenbeförderungsschein',
@@ -70,6 +71,7 @@ const GERMAN: Record<string, string> = {
 const ENGLISH: Record<string, string> = {
   EXPIRED: 'No driver found', NOT_CALLED: 'No call came', photos: 'Photo', reject: 'Photo rejected',
   TERMINAL: 'Card in the car', AWAITS_TERMINAL: 'To be paid by card in the car', TERMINAL_COLLECTED: 'Paid by card in the car',
+  ACCOUNT: 'On account', AWAITS_BILLING: 'To be charged to the customer', BILLED: 'Charged to the customer',
 };
 
 /** `EN_ROUTE` in words. */

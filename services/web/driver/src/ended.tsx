@@ -12,6 +12,7 @@ const t = texts(
     earned: 'You earned',
     collect: (sum: string) => `Collect ${sum} in cash`,
     card: 'The rider has paid by card.',
+    account: 'This ride is on account. Collect nothing.',
     terminal: (sum: string) => `${sum} paid by card in the car`,
     including: (costs: string) => `Including ${costs}.`,
     rounded: 'Rounded to the smallest coin.',
@@ -28,6 +29,7 @@ const t = texts(
     earned: 'Sie haben verdient',
     collect: (sum) => `Kassieren Sie ${sum} bar`,
     card: 'Der Fahrgast hat mit Karte bezahlt.',
+    account: 'Diese Fahrt geht auf Rechnung. Kassieren Sie nichts.',
     terminal: (sum) => `${sum} mit Karte im Auto bezahlt`,
     including: (costs) => `Einschließlich ${costs}.`,
     rounded: 'Auf die kleinste Münze gerundet.',
@@ -40,6 +42,8 @@ const t = texts(
     next: 'Weiter',
   },
 );
+
+const isPaidInCar = ({ payment_method: method }: Trip) => method === 'CASH' || method === 'TERMINAL';
 
 export function Ended({ shift, trip }: { shift: Shift; trip: Trip }) {
   const isCompleted = trip.state === 'COMPLETED';
@@ -64,7 +68,7 @@ export function Ended({ shift, trip }: { shift: Shift; trip: Trip }) {
       {(by === 'RIDER' || by === 'OPERATOR') && <p>{t()[by]}</p>}
       {!!cancellation?.fee?.amount_minor && <p>{t().fee(amount(cancellation.fee))}</p>}
       {!isCompleted && !cancellation && <p>{t().takenText}</p>}
-      {isCompleted && trip.payment_method !== 'CARD' && <Receipt trip={trip.id} />}
+      {isCompleted && isPaidInCar(trip) && <Receipt trip={trip.id} />}
       {isCompleted && !trip.is_street_ride && <Conversation trip={trip.id} me="driver" name={trip.passenger_name} />}
       {(isCompleted || cancellation) && <ObjectionTo trip={trip.id} />}
       {hasMet && <Block trip={trip.id} me="driver" />}
@@ -83,7 +87,9 @@ function Payment({ trip }: { trip: Trip }) {
   const details = [costs && t().including(costs), !!trip.rounding?.amount_minor && t().rounded].filter(Boolean).join(' ');
   return (
     <>
-      {trip.payment_method === 'CARD' ? <p>{t().card}</p> : <p class="collect">{trip.payment_method === 'CASH' ? t().collect(sum) : t().terminal(sum)}</p>}
+      {trip.payment_method === 'CARD' && <p>{t().card}</p>}
+      {trip.payment_method === 'ACCOUNT' && <p class="collect">{t().account}</p>}
+      {isPaidInCar(trip) && <p class="collect">{trip.payment_method === 'CASH' ? t().collect(sum) : t().terminal(sum)}</p>}
       {details && <p class="hint">{details}</p>}
     </>
   );

@@ -48,6 +48,7 @@ const t = texts(
     cash: (sum: string) => `Cash: ${sum}`,
     cashByMeter: 'Pays in cash',
     terminal: 'Card in the car',
+    account: 'On account: collect nothing',
   },
   {
     toRider: 'Zum Fahrgast fahren',
@@ -75,6 +76,7 @@ const t = texts(
     cash: (sum) => `Bar: ${sum}`,
     cashByMeter: 'Zahlt bar',
     terminal: 'Karte im Auto',
+    account: 'Auf Rechnung: nichts kassieren',
   },
 );
 
@@ -165,6 +167,7 @@ function Facts({ shift, trip }: { shift: Shift; trip: Trip }) {
     waitS && t().stopWait(minutes(waitS)),
     trip.payment_method === 'CASH' && (cash ? t().cash(amount(cash)) : t().cashByMeter),
     trip.payment_method === 'TERMINAL' && t().terminal,
+    trip.payment_method === 'ACCOUNT' && t().account,
   ].filter((fact) => typeof fact === 'string');
   return facts.length > 0 ? <p class="facts">{facts.join(' · ')}</p> : null;
 }

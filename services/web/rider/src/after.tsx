@@ -20,7 +20,7 @@ const LATE_RECEIPT_EVERY_MS = 15_000;
 
 type Payment = Schemas['IntentView'];
 /** The amount is collected some seconds after the ride. */
-const OPEN = new Set<Payment['state']>(['REQUIRES_HOLD', 'HELD', 'UNKNOWN', 'AWAITS_CASH', 'AWAITS_TERMINAL']);
+const OPEN = new Set<Payment['state']>(['REQUIRES_HOLD', 'HELD', 'UNKNOWN', 'AWAITS_CASH', 'AWAITS_TERMINAL', 'AWAITS_BILLING']);
 const PAYMENT_EVERY_MS = 2_000;
 
 /**

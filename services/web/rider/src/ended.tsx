@@ -20,7 +20,7 @@ import { t } from './texts';
 export const Block = lazy(async () => (await import('../../shared/src/block')).Block);
 
 export function EndedTrip({ city, trip }: { city: City; trip: Trip }) {
-  const { pickup, stops, dropoff } = trip;
+  const { pickup, stops, dropoff, billing } = trip;
   const isCompleted = trip.state === 'COMPLETED';
   const { line, show } = useRoute(city.id, pickup, dropoff, stops);
   const fee = trip.cancellation?.fee;
@@ -45,6 +45,8 @@ export function EndedTrip({ city, trip }: { city: City; trip: Trip }) {
       passenger: trip.passenger ?? undefined,
       passengers: trip.passengers ?? undefined,
       luggage: trip.luggage,
+      // A trip does not have the code of its voucher.
+      business: billing && !billing.voucher ? { name: t().ACCOUNT, payer: { customer: billing.customer }, details: { fields: billing.fields, ...(billing.cost_centre && { cost_centre: billing.cost_centre }) } } : undefined,
     };
     open('/ride/order');
   };
@@ -63,7 +65,7 @@ export function EndedTrip({ city, trip }: { city: City; trip: Trip }) {
       ) : (
         <p>{hasFee ? t().cancelledFee(amount(fee)) : whatNow(trip)}</p>
       )}
-      {(isCompleted || hasFee) && <Receipt trip={trip} />}
+      {(isCompleted || hasFee) && (billing ? <p>{t().ACCOUNT}</p> : <Receipt trip={trip} />)}
       {hasFee && <ObjectionTo trip={trip.id} />}
       {trip.driver && <Block trip={trip.id} me="rider" />}
       {wantsOther && (

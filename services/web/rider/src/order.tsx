@@ -14,7 +14,6 @@ import { Screen } from '../../shared/src/screen';
 import { Icon } from './icon';
 import { carMarks, type FreeCars } from './nearby';
 import { Notices } from './notices';
-import { PaymentDialog } from './payment-dialog';
 import { change, keepPlaces, needs, plan } from './plan';
 import { PriceLines } from './price-lines';
 import { priceOf, Products } from './products';
@@ -26,6 +25,8 @@ import { addCard, cardName, cards, chooseInCar, defaultCard, loadWallet, paysInC
 import { PlannedWay } from './way';
 import { WhenDialog } from './when-dialog';
 
+const Business = lazy(async () => (await import('./business')).Business);
+const PaymentDialog = lazy(async () => (await import('./payment-dialog')).PaymentDialog);
 const PassengerDialog = lazy(async () => (await import('./passenger-dialog')).PassengerDialog);
 const OptionsDialog = lazy(async () => (await import('./options-dialog')).OptionsDialog);
 const WayDialog = lazy(async () => (await import('./way-dialog')).WayDialog);
@@ -40,7 +41,7 @@ type Order = Parameters<typeof post<'/v1/trips'>>[1];
 type DialogName = 'when' | 'payment' | 'options' | 'passenger' | 'way';
 
 export function OrderPage({ city }: { city: City }) {
-  const { from, stops = [], to, isOpen, at, passenger, product = city.products[0]?.id } = plan.value;
+  const { from, stops = [], to, isOpen, at, passenger, business, product = city.products[0]?.id } = plan.value;
   const [round, setRound] = useState(0);
   const offered = useQuotes(city, round);
   const [problem, setProblem] = useState<string>();
@@ -60,12 +61,12 @@ export function OrderPage({ city }: { city: City }) {
   const unansweredRef = useRef<{ wish: string; body: Order }>(undefined);
   const { line, show } = useRoute(city.id, from, to, stops);
   const chosen = offered?.quotes.get(product ?? '') ?? offered?.quotes.values().next().value;
-  const priceBefore = usePriceBefore(chosen);
+  const priceBefore = usePriceBefore(chosen, business?.name);
   if (!isPlanned) return null;
 
   const inCar = paysInCar(city);
   const [firstInCar] = waysInCar(city);
-  const needsCard = !inCar && cards.value?.length === 0;
+  const needsCard = !business && !inCar && cards.value?.length === 0;
   /** A rider has one ride for themselves at a time. */
   const needsPassenger = !at && !passenger && !isBusy && running.value.some((trip) => !trip.passenger);
   const close = () => setDialog(undefined);
@@ -90,8 +91,8 @@ export function OrderPage({ city }: { city: City }) {
       keepPlaces(plan.value);
       apply(trip);
       showTrip(trip.id);
-      // The back button must not lead to the same order.
-      change({ isAnother: false });
+      // The back button must not lead to the same order, and the next ride can be a private one.
+      change({ isAnother: false, business: undefined });
       open('/ride/');
     } catch (error) {
       if (error instanceof ApiError && !error.isOpen) unansweredRef.current = undefined;
@@ -137,14 +138,15 @@ export function OrderPage({ city }: { city: City }) {
         )}
         {!at && chosen?.is_suitable_online === false && <p class="notice">{t().nobodySuitable}</p>}
         {options.length > 0 && <p class="chosen-options">{options.join(' · ')}</p>}
+        <Business city={city} />
         <div class="order-options">
           <button onClick={() => setDialog('when')}>
             <Icon name="recent" size={18} />
             {at ? when(at, city.time_zone, 'moment') : t().now}
           </button>
           <button onClick={() => setDialog('payment')}>
-            <Icon name={inCar === 'CASH' ? 'cash' : 'card'} size={18} />
-            {inCar ? t()[inCar] : defaultCard.value ? cardName(defaultCard.value).replace(/•+\s/, '') : t().payment}
+            <Icon name={business ? 'work' : inCar === 'CASH' ? 'cash' : 'card'} size={18} />
+            {business ? t().ACCOUNT : inCar ? t()[inCar] : defaultCard.value ? cardName(defaultCard.value).replace(/•+\s/, '') : t().payment}
           </button>
           <button ref={optionsButton} onClick={() => setDialog('options')}>
             <Icon name="options" size={18} />
@@ -214,9 +216,13 @@ function chosenOptions(city: City): string[] {
 }
 
 /** The price that the rider saw before for the same ride, if it is another one now. Prices expire after some minutes. */
-function usePriceBefore(chosen: Quote | undefined): Quote['price'] {
+function usePriceBefore(chosen: Quote | undefined, customer: string | undefined): Quote['price'] {
   const lastRef = useRef<Quote>(undefined);
   const [before, setBefore] = useState<Quote['price']>(null);
+  // A customer can have other prices.
+  useEffect(() => {
+    lastRef.current = undefined;
+  }, [customer]);
   useEffect(() => {
     if (!chosen) return;
     const last = lastRef.current;

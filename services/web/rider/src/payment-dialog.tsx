@@ -4,14 +4,18 @@ import type { City } from '../../shared/src/cities';
 import { problemText } from '../../shared/src/problems';
 import { Dialog } from './dialog';
 import { Icon } from './icon';
+import { change, plan } from './plan';
 import { t } from './texts';
+import { Voucher } from './voucher';
 import { addCard, cardName, cards, chooseInCar, makeDefault, paysInCar, waysInCar, type Card } from './wallet';
 
 export function PaymentDialog({ city, close }: { city: City; close: () => void }) {
   const [problem, setProblem] = useState<string>();
   const failed = (error: unknown) => setProblem(problemText(error));
   const inCar = paysInCar(city);
+  const isPrivate = !plan.value.business;
   const pay = (card: Card) => {
+    change({ business: undefined });
     chooseInCar(undefined);
     if (card.is_default) close();
     else makeDefault(card).then(close, failed);
@@ -21,7 +25,7 @@ export function PaymentDialog({ city, close }: { city: City; close: () => void }
       <ul class="list">
         {(city.cards ? cards.value : [])?.map((card) => (
           <li key={card.id}>
-            <button class="row" aria-pressed={!inCar && card.is_default} onClick={() => pay(card)}>
+            <button class="row" aria-pressed={isPrivate && !inCar && card.is_default} onClick={() => pay(card)}>
               <Icon name="card" />
               <span>
                 <strong>{cardName(card)}</strong>
@@ -34,8 +38,9 @@ export function PaymentDialog({ city, close }: { city: City; close: () => void }
           <li key={way}>
             <button
               class="row"
-              aria-pressed={way === inCar}
+              aria-pressed={isPrivate && way === inCar}
               onClick={() => {
+                change({ business: undefined });
                 chooseInCar(way);
                 close();
               }}
@@ -52,6 +57,7 @@ export function PaymentDialog({ city, close }: { city: City; close: () => void }
       </ul>
       {problem && <p role="alert">{problem}</p>}
       {city.cards && <button onClick={() => addCard('/ride/order').catch(failed)}>{t().addCard}</button>}
+      <Voucher city={city} done={close} />
     </Dialog>
   );
 }

@@ -2,6 +2,7 @@
 import { effect, signal } from '@preact/signals';
 import { open, path, query } from '../../shared/src/address';
 import { remember, remembered, STORED } from '../../shared/src/account';
+import type { BillingDetails, Payer } from '../../shared/src/billing';
 import { STOPS_MAX } from '../../shared/src/chosen-place';
 import type { City, Place } from '../../shared/src/cities';
 import { isWithin } from '../../shared/src/cities';
@@ -31,6 +32,8 @@ export interface Plan {
   product?: string | undefined;
   /** What the driver should know. */
   note?: string | undefined;
+  /** The customer who pays, if the rider does not. */
+  business?: { name: string; payer: Payer; details?: BillingDetails } | undefined;
 }
 
 const PLAN = `${STORED}plan`;

@@ -6,7 +6,7 @@ import { paysInCar } from './wallet';
 const point = ({ lat, lon }: Place) => ({ lat, lon });
 
 /** What the price depends on, apart from the product and the time. It is undefined while an end of the ride is missing. */
-export function quoteFields(city: City, { from, to, isOpen, stops = [], passengers, luggage }: Plan) {
+export function quoteFields(city: City, { from, to, isOpen, stops = [], passengers, luggage, business }: Plan) {
   if (!from || !(to || isOpen)) return undefined;
   return {
     city: city.id,
@@ -15,15 +15,16 @@ export function quoteFields(city: City, { from, to, isOpen, stops = [], passenge
     ...(stops.length > 0 && { stops: stops.map(({ lat, lon, wait_s }) => ({ lat, lon, wait_s })) }),
     ...(passengers && { passengers }),
     ...(luggage && { luggage }),
+    ...(business && { billing: business.payer }),
     // The rider may have chosen them in another city, which does not offer them.
     needs: needs.value.filter((id) => city.needs.some((need) => need.id === id)),
   };
 }
 
 /** What an order says besides its prices. */
-export function orderFields(city: City, { from, to, stops = [], passenger, note }: Plan) {
+export function orderFields(city: City, { from, to, stops = [], passenger, note, business }: Plan) {
   return {
-    payment_method: paysInCar(city) ?? ('CARD' as const),
+    ...(business ? { billing: { ...business.payer, ...business.details } } : { payment_method: paysInCar(city) ?? ('CARD' as const) }),
     ...(note?.trim() && { note: note.trim() }),
     ...(passenger && { passenger }),
     ...(from?.chosen && { pickup_place: from.chosen }),

@@ -15,6 +15,7 @@ import { largeEnough, orderFields, quoteFields } from './request';
 import { apply } from './rides';
 import { cards, loadWallet, paysInCar } from './wallet';
 import { PlannedWay, priceText } from './way';
+import './business-problems';
 
 const t = texts(
   {
@@ -31,6 +32,7 @@ const t = texts(
     price: 'Show the price',
     total: (count: number, sum: string) => `${count} rides for ${sum}`,
     book: 'Book these rides',
+    paidBy: (name: string) => `On the account of ${name}`,
     needsCard: 'Add a card first, or choose cash.',
     failed: (count: number) => `${count} rides could not be booked. The others are booked.`,
   },
@@ -48,6 +50,7 @@ const t = texts(
     price: 'Preis anzeigen',
     total: (count, sum) => `${count} Fahrten für ${sum}`,
     book: 'Diese Fahrten buchen',
+    paidBy: (name) => `Auf Rechnung von ${name}`,
     needsCard: 'Fügen Sie zuerst eine Karte hinzu, oder wählen Sie Barzahlung.',
     failed: (count) => `${count} Fahrten konnten nicht gebucht werden. Die anderen sind gebucht.`,
   },
@@ -61,7 +64,7 @@ type Day = (typeof DAYS)[number];
 const dayName = (index: number) => new Intl.DateTimeFormat(locale(), { weekday: 'short', timeZone: 'UTC' }).format(Date.UTC(2024, 0, 1 + index));
 
 export function Several({ city }: { city: City }) {
-  const { to, passengers, note = '' } = plan.value;
+  const { to, passengers, business, note = '' } = plan.value;
   const ride = quoteFields(city, plan.value);
   const isPlanned = !!ride;
   const [backWaits, setBackWaits] = useState(false);
@@ -113,9 +116,12 @@ export function Several({ city }: { city: City }) {
       booked.trips.forEach(apply);
       setPriced(undefined);
       if (booked.failed.length > 0) setProblem(t().failed(booked.failed.length));
-      else open('/ride/');
+      else {
+        change({ business: undefined });
+        open('/ride/');
+      }
     });
-  const needsCard = !paysInCar(city) && cards.value?.length === 0;
+  const needsCard = !business && !paysInCar(city) && cards.value?.length === 0;
   return (
     <PageFrame title={t().title} back="/ride/order">
       <p class="way">
@@ -183,6 +189,7 @@ export function Several({ city }: { city: City }) {
         </label>
       )}
       {priced && <NoteField text={note} change={(text) => change({ note: text })} />}
+      {priced && business && <p>{t().paidBy(business.name)}</p>}
       {priced && needsCard && <p role="alert">{t().needsCard}</p>}
       {priced && (
         <button class="main" disabled={isBusy || needsCard} onClick={book}>

@@ -100,7 +100,7 @@ function Paid({ trip }: { trip: Trip }) {
       <Included trip={trip} />
       <dl class="facts">
         <dt>{t().paidWith}</dt>
-        <dd>{payment ? (payment.method === 'CASH' || payment.method === 'TERMINAL' ? t()[payment.method] : payment.card ? cardName(payment.card) : t().card) : <span class="loading words" />}</dd>
+        <dd>{payment ? (payment.method === 'CASH' || payment.method === 'TERMINAL' || payment.method === 'ACCOUNT' ? t()[payment.method] : payment.card ? cardName(payment.card) : t().card) : <span class="loading words" />}</dd>
         {lines.map(
           ([label, value]) =>
             (value?.amount_minor ?? 0) > 0 && [<dt key={label}>{label}</dt>, <dd key={`${label} amount`}>{amount(value)}</dd>],
@@ -108,7 +108,7 @@ function Paid({ trip }: { trip: Trip }) {
       </dl>
       {trip.state === 'COMPLETED' && <Rating trip={trip} />}
       {trip.state === 'COMPLETED' && <Tip trip={trip} />}
-      <Receipt trip={trip} />
+      {!trip.billing && <Receipt trip={trip} />}
       <ObjectionTo trip={trip.id} isOver={!endedWithin(OBJECTION_DAYS, trip)} />
     </>
   );

@@ -108,6 +108,11 @@ export function remove(path: With<'delete'>, options: Options = {}): Promise<voi
   return call('DELETE', path, options);
 }
 
+/** Sends a file as the body. It has no idempotency key, so the route must be safe to repeat. */
+export function upload<P extends With<'post'>>(path: P, file: Blob): Promise<Result<paths[P]['post']>> {
+  return call('POST', path, {}, file);
+}
+
 /** Ends the session of this browser. Fails if the gateway does not answer, because only it can remove the cookie. */
 export async function signOut(): Promise<void> {
   await remove('/v1/sessions/current').catch((error: ApiError) => {
@@ -165,13 +170,14 @@ async function send(method: string, path: string, options: Options & { isFile?: 
   const late = new AbortController();
   const signal = options.signal ? AbortSignal.any([options.signal, late.signal]) : late.signal;
   const request: RequestInit = { method, headers, signal };
-  if (body !== undefined) {
+  if (body instanceof Blob) request.body = body;
+  else if (body !== undefined) {
     headers.set('content-type', 'application/json');
     request.body = JSON.stringify(body);
   }
   const wish = `${method} ${url.href} ${JSON.stringify(body)}`;
   const key = keyOf(wish);
-  const changes = method !== 'GET' && !SEARCH.test(path);
+  const changes = method !== 'GET' && !SEARCH.test(path) && !(body instanceof Blob);
   const subject = changes ? subjectOf(method, path) : undefined;
   if (changes) headers.set('idempotency-key', key);
   const missing = changes ? undefined : OFTEN_MISSING[path];

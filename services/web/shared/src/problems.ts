@@ -91,10 +91,17 @@ const t = texts(
   },
 );
 
+const moreTexts: (() => Record<string, string>)[] = [];
+
+/** Adds the texts for errors of a part of an app that is loaded later. */
+export function addProblemTexts(more: () => Record<string, string>): void {
+  moreTexts.push(more);
+}
+
 /** What to tell the person about an error. */
 export function problemText(error: unknown): string {
   if (!(error instanceof ApiError)) return t().other(error instanceof Error ? error.message : String(error));
-  const known = Object.entries(t()).find(([reason]) => reason === error.reason)?.[1];
+  const known = [t, ...moreTexts].flatMap((all) => Object.entries<unknown>(all())).find(([reason]) => reason === error.reason)?.[1];
   if (typeof known === 'string') return known;
   if (error.status >= 500) return t().busy;
   const text = error.message.charAt(0).toUpperCase() + error.message.slice(1);

@@ -11,6 +11,7 @@ import { useServedCity, type ServedCity } from '../city/served';
 import type { LiveCity } from '../live/feed';
 import { t, words } from '../language';
 import { problemText } from '../problems';
+import { AccountFields, useAccount } from './account';
 import { Folds } from './folds';
 import { useNearest } from './free-cars';
 import { NeedsField } from './needs';
@@ -31,6 +32,8 @@ export interface Start {
   dropoff?: Place | undefined;
   when?: When;
   isAnother?: boolean;
+  /** The id of the customer who pays. */
+  customer?: string | undefined;
 }
 
 export interface Booking {
@@ -65,7 +68,9 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
   const change = (part: Partial<Ride>) => setRide((before) => ({ ...before, ...part }));
   const usual = usualPlaces(caller, city);
   const dropoff = destinationOf(ride);
-  const wanted = quoteFields(city.id, ride, caller);
+  const account = useAccount(city.id, start.customer);
+  const route = quoteFields(city.id, ride, caller);
+  const wanted = route && account.isKnown ? { ...route, ...account.quoteFields } : undefined;
   const time = timeFields(when, city.time_zone);
   const plan = when.kind === 'several' ? when.plan : undefined;
   const price = usePrice(live, caller && wanted && time && { phone: caller.phone, ...wanted, ...time });
@@ -91,12 +96,12 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
 
   const book = async (person: Caller, form: FormData) => {
     const who = { phone: person.phone, ...(name.trim() && { name: name.trim() }) };
-    const order = orderFields(ride, form);
+    const order = { ...orderFields(ride, form), ...account.orderFields(form) };
     if (plan) return bookedSeries(await bookSeries(prices.priced!, { ...who, order, plan }), order.passenger?.name ?? who.name ?? who.phone);
     const body = { ...who, ...order, ...time, quote_token: price.quote!.token, waits_for_call: when.kind === 'later' && when.waitsForCall };
     // An order without an answer is sent again at once. Later it would have a new price, and count as a second ride.
     const trip = await persistently(() => post('/v1/operator/trips', body));
-    return booked({ trip, name: who.name ?? who.phone, another: { phone: who.phone, pickup: ride.pickup, when, isAnother: true } });
+    return booked({ trip, name: who.name ?? who.phone, another: { phone: who.phone, pickup: ride.pickup, when, isAnother: true, customer: account.form?.id } });
   };
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
@@ -202,8 +207,9 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
               </select>
             </label>
           )}
-          <PaymentField served={served} caller={caller} />
+          {!account.choice && <PaymentField served={served} caller={caller} />}
         </div>
+        <AccountFields account={account} caller={caller} />
         <NeedsField needs={served?.needs ?? []} wanted={ride.needs} change={(needs) => change({ needs })} />
         <label>
           {t('Note for the driver', 'Notiz für den Fahrer')}

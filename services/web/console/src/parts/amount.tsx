@@ -1,7 +1,7 @@
 /** A field for an amount of money, as people write it: `12.50` or `12,50`. */
 import { decimalsOf } from '../../../shared/src/currency';
 import type { Money } from '../../../shared/src/format';
-import { t } from '../language';
+import { LOCALE, t } from '../language';
 
 /** The amount of a text, or undefined if it is none. */
 export function parseAmount(text: string, currency: string): Money | undefined {
@@ -21,20 +21,27 @@ export function amountIn(fields: FormData, name: string, currency: string): Mone
   return amount;
 }
 
+function typed(minor: number, currency: string): string {
+  const decimals = decimalsOf(currency);
+  return (minor / 10 ** decimals).toLocaleString(LOCALE, { minimumFractionDigits: decimals, useGrouping: false, numberingSystem: 'latn' });
+}
+
 interface Props {
   name: string;
   label: string;
   currency: string;
   hint?: string;
   required?: boolean;
+  /** What the field has at first, in minor units. */
+  minor?: number | null | undefined;
 }
 
-export function AmountField({ name, label, currency, hint, required = false }: Props) {
+export function AmountField({ name, label, currency, hint, required = false, minor }: Props) {
   return (
     <label>
       {label}
       <span class="amount">
-        <input name={name} inputMode="decimal" autocomplete="off" required={required} />
+        <input name={name} inputMode="decimal" autocomplete="off" required={required} defaultValue={typeof minor === 'number' ? typed(minor, currency) : ''} />
         {currency}
       </span>
       {hint && <small class="hint">{hint}</small>}

@@ -5,6 +5,7 @@ import { clockTime, money, type Money } from '../../../shared/src/format';
 import { Row } from '../row';
 import { t, words } from '../language';
 import { problemText } from '../problems';
+import { BillingRows } from './billing';
 
 type Intent = Schemas['IntentView'];
 
@@ -30,6 +31,7 @@ export function Payment({ trip, zone }: { trip: Schemas['OperatorTripView']; zon
     <>
       <dl class="facts">
         <Row name={t('Paid by', 'Bezahlt mit')}>{card ? t(`${words(card.brand)} ending in ${card.last4}`, `${words(card.brand)}, endet auf ${card.last4}`) : words(trip.payment_method)}</Row>
+        {trip.billing && <BillingRows billing={trip.billing} />}
         {payment && (
           <Row name={t('State', 'Zustand')}>
             {words(payment.state)}

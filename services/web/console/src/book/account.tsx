@@ -1,0 +1,73 @@
+/** Puts a booking on the account of a customer, or pays it with a voucher. The form has this only in a city with customers. */
+import { useState } from 'preact/hooks';
+import { detailsIn, type OrderForm, type Payer } from '../../../shared/src/billing';
+import { BillingFields } from '../../../shared/src/billing-fields';
+import { loadCustomers, orderFormOf } from '../customers/customer';
+import { isOfHouse } from '../fleets/me';
+import { t } from '../language';
+import { useLoaded } from '../parts/load';
+import type { Caller } from './places';
+
+/** The choice of a voucher. Other choices are the id of a customer, or empty. */
+const VOUCHER = 'voucher';
+
+export type Account = ReturnType<typeof useAccount>;
+
+/** `first` is the customer of the cab before, in the same call. */
+export function useAccount(city: string, first = '') {
+  const loaded = useLoaded(isOfHouse() ? city : undefined, (signal) => loadCustomers(city, signal));
+  const [choice, choose] = useState(first);
+  const [code, setCode] = useState('');
+  const forms = (loaded.value ?? []).filter((customer) => !customer.is_blocked || customer.id === choice).map(orderFormOf);
+  const form = forms.find(({ id }) => id === choice);
+  const payer: Payer | undefined = form ? { customer: form.id } : choice === VOUCHER && code ? { voucher: code } : undefined;
+  return {
+    forms,
+    form,
+    choice,
+    choose,
+    setCode,
+    /** Whether the price can be asked for. Without the payer it would be that of a private ride. */
+    isKnown: !choice || !!payer,
+    quoteFields: payer && { billing: payer },
+    orderFields: (data: FormData) => payer && { billing: { ...payer, ...(form && detailsIn(data, form)) } },
+  };
+}
+
+export function AccountFields({ account: { forms, form, choice, choose, setCode }, caller }: { account: Account; caller: Caller | undefined }) {
+  if (forms.length === 0) return null;
+  const own = forms.filter(({ id }) => caller?.customers.some((customer) => customer.id === id));
+  const option = ({ id, name }: OrderForm) => (
+    <option key={id} value={id} translate={false}>
+      {name}
+    </option>
+  );
+  return (
+    <div class="pair">
+      <label>
+        {t('On the account of', 'Auf Rechnung von')}
+        <select
+          value={choice}
+          onChange={(event) => {
+            choose(event.currentTarget.value);
+            setCode('');
+          }}
+        >
+          <option value="">{t('Nobody: the rider pays', 'Niemand: Der Fahrgast zahlt')}</option>
+          {[...own, ...forms.filter((one) => !own.includes(one)).toSorted((a, b) => a.name.localeCompare(b.name))].map(option)}
+          <option value={VOUCHER}>{t('A voucher', 'Ein Gutschein')}</option>
+        </select>
+        {!choice && own.length > 0 && <small class="hint">{t(`The caller is a member of ${namesOf(own)}.`, `Der Anrufer ist Mitglied von ${namesOf(own)}.`)}</small>}
+      </label>
+      {form && <BillingFields key={form.id} form={form} />}
+      {choice === VOUCHER && (
+        <label>
+          {t('Code of the voucher', 'Code des Gutscheins')}
+          <input required maxLength={40} autocomplete="off" spellcheck={false} onChange={(event) => setCode(event.currentTarget.value.trim())} />
+        </label>
+      )}
+    </div>
+  );
+}
+
+const namesOf = (forms: readonly OrderForm[]) => forms.map(({ name }) => name).join(', ');

@@ -1,0 +1,27 @@
+/** The facts of a ride on a customer's account: who pays, and what the line on their invoice says. */
+import { get, type Schemas } from '../../../shared/src/api';
+import { may } from '../fleets/me';
+import { t } from '../language';
+import { Skeleton } from '../parts/layout';
+import { useLoaded } from '../parts/load';
+import { Row } from '../row';
+
+export function BillingRows({ billing: { customer: id, cost_centre: centre, fields, voucher, desk } }: { billing: Schemas['BillingView'] }) {
+  const { value, problem } = useLoaded(id, (signal) => get('/v1/operator/customers/{id}', { id, signal }));
+  const name = value?.title ?? (problem ? t('Customer', 'Kunde') : <Skeleton />);
+  return (
+    <>
+      <Row name={t('Customer', 'Kunde')}>
+        {may('payments:read') ? <a href={`/console/customers/${id}`}>{name}</a> : name}
+        {voucher && <small>{t('With a voucher', 'Mit einem Gutschein')}</small>}
+        {desk && <small>{t('Ordered by a desk', 'Von einem Empfang bestellt')}</small>}
+      </Row>
+      {centre && <Row name={t('Cost centre', 'Kostenstelle')}>{centre}</Row>}
+      {fields.map(({ label, value: text }) => (
+        <Row key={label} name={label}>
+          <span translate={false}>{text}</span>
+        </Row>
+      ))}
+    </>
+  );
+}
