@@ -120,8 +120,9 @@ mod tests {
 
     fn rows(document: &Document) -> Vec<String> {
         let text = String::from_utf8(write(document)).unwrap();
-        let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap();
-        text.split_terminator("\r\n")
+        text.strip_prefix(BYTE_ORDER_MARK)
+            .unwrap()
+            .split_terminator("\r\n")
             .map(|row| row.replace('"', ""))
             .collect()
     }
