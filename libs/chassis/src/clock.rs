@@ -116,30 +116,38 @@ impl Clock {
         real.mul_f64(self.speed())
     }
 
-    /// Sleeps for this much city time.
+    /// Sleeps for this much city time. See [`Clock::pause`] for a clock that is set back.
     pub async fn sleep(&self, city: Duration) {
-        let until = self.now() + TimeDelta::from_std(city).unwrap_or(TimeDelta::MAX);
-        self.sleep_until(until).await;
+        let began = self.now();
+        let end = began + TimeDelta::from_std(city).unwrap_or(TimeDelta::MAX);
+        self.pause(began, end).await;
     }
 
-    pub async fn sleep_until(&self, until: Timestamp) {
+    /// Sleeps until the clock shows `end`, however often it is set. This is for deadlines.
+    pub async fn sleep_until(&self, end: Timestamp) {
+        self.pause(Timestamp::MIN_UTC, end).await;
+    }
+
+    /// Sleeps until `end`, or until the clock is set back to before `began`. This is for periodic
+    /// work, which would otherwise stop for as long as the clock's step.
+    pub async fn pause(&self, began: Timestamp, end: Timestamp) {
+        let is_over = |now: &Timestamp| !(began..end).contains(now);
         let max_sleep = match &self.0 {
             Kind::Running(_) => MAX_SLEEP,
             // A change of the speed is announced this much earlier, so no sleep misses one.
             Kind::Paced(_) => pace::ANNOUNCED_BEFORE,
             Kind::Manual(sender) => {
                 // The wait cannot fail, because this clock owns the sender.
-                let _ = sender.subscribe().wait_for(|now| *now >= until).await;
+                let _ = sender.subscribe().wait_for(is_over).await;
                 return;
             }
         };
         loop {
-            let Ok(left) = (until - self.now()).to_std() else {
-                return;
-            };
-            if left.is_zero() {
+            let now = self.now();
+            if is_over(&now) {
                 return;
             }
+            let left = (end - now).to_std().unwrap_or_default();
             tokio::time::sleep(self.to_real(left).min(max_sleep)).await;
         }
     }
@@ -198,5 +206,18 @@ mod tests {
         hand.advance(Duration::from_secs(1));
         sleeper.await;
         assert_eq!(clock.now(), start + TimeDelta::seconds(10));
+    }
+
+    #[tokio::test]
+    async fn a_clock_that_is_set_back_ends_a_pause_but_not_the_wait_for_a_deadline() {
+        let start = Timestamp::from_timestamp(1_000, 0).unwrap();
+        let (clock, hand) = Clock::manual(start);
+        let mut pause = Box::pin(clock.sleep(Duration::from_secs(10)));
+        let mut deadline = Box::pin(clock.sleep_until(start + TimeDelta::seconds(10)));
+        assert!(futures::poll!(&mut pause).is_pending());
+        assert!(futures::poll!(&mut deadline).is_pending());
+        hand.set(start - TimeDelta::seconds(300));
+        assert!(futures::poll!(&mut pause).is_ready());
+        assert!(futures::poll!(&mut deadline).is_pending());
     }
 }

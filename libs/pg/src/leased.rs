@@ -24,8 +24,6 @@ use crate::PgError;
 
 /// The pause after a query for rows has failed.
 const ERROR_PAUSE: Duration = Duration::from_millis(500);
-/// How often a pause looks whether the clock was set back. Most pauses are shorter.
-const CLOCK_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Rows that one replica at a time handles, for as long as its lease on them lasts.
 pub trait LeasedWork: Sync {
@@ -111,7 +109,7 @@ impl Runner {
             if running.has_new_room {
                 continue;
             }
-            let due: OptionFuture<_> = again_at.map(|at| self.pause(round_began, at)).into();
+            let due: OptionFuture<_> = again_at.map(|at| self.clock.pause(round_began, at)).into();
             tokio::select! {
                 () = shutdown.cancelled() => {}
                 Some(receiver) = running.rows.next() => running.remove(receiver),
@@ -120,20 +118,6 @@ impl Runner {
             }
         }
         while running.rows.next().await.is_some() {}
-    }
-
-    /// Sleeps until `end`, or until the clock is before `round_began`. A clock that is set back
-    /// would otherwise stop the work for as long as its step.
-    async fn pause(&self, round_began: Timestamp, end: Timestamp) {
-        let set_back = async {
-            while self.clock.now() >= round_began {
-                tokio::time::sleep(CLOCK_CHECK_INTERVAL).await;
-            }
-        };
-        tokio::select! {
-            () = self.clock.sleep_until(end) => {}
-            () = set_back => {}
-        }
     }
 
     /// Begins the due rows for which there is room. Returns when to look again, or `None` if that

@@ -94,16 +94,17 @@ impl RepositionLoop {
 
     async fn run_loop(&self, on: &Repositioning) -> anyhow::Result<()> {
         let every = TimeDelta::seconds(on.rules.every_s.into());
-        let mut next = Timestamp::MIN_UTC;
-        let mut next_update = self.clock.now();
+        let mut planned_at = Timestamp::MIN_UTC;
+        let mut updated_at = Timestamp::MIN_UTC;
         loop {
             tokio::select! {
                 () = on.events_pending() => self.publish_events(on),
-                () = self.clock.sleep_until(next_update) => {
+                () = self.clock.pause(updated_at, updated_at + UPDATE_INTERVAL) => {
                     let now = self.clock.now();
-                    next_update = now + UPDATE_INTERVAL;
-                    if self.update_positions(on, now) && now >= next && self.plan(on, now).await? {
-                        next = now + every;
+                    updated_at = now;
+                    let is_due = !(planned_at..planned_at + every).contains(&now);
+                    if self.update_positions(on, now) && is_due && self.plan(on, now).await? {
+                        planned_at = now;
                     }
                     self.publish_events(on);
                 }

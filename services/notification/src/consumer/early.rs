@@ -111,11 +111,11 @@ impl TripEvents {
     ) -> anyhow::Result<()> {
         loop {
             // An event that becomes overdue during this look-up is found by the next one in time.
-            let next = self.clock.now() + OVERDUE_INTERVAL;
+            let began = self.clock.now();
             if let Err(error) = self.overdue().await {
                 tracing::warn!(%error, "cannot record events that have waited for their trip; trying again");
             }
-            let pause = self.clock.sleep_until(next);
+            let pause = self.clock.pause(began, began + OVERDUE_INTERVAL);
             if shutdown.run_until_cancelled(pause).await.is_none() {
                 return Ok(());
             }
