@@ -1,11 +1,14 @@
-// A whole ride in two browsers: a rider orders it, and a driver drives them. An operator watches in the console.
+// A whole ride in two browsers: a rider orders it, and a driver drives them. An operator watches in the console. A second ride is on a
+// customer's account, and the operator invoices it.
 //   node services/web/tests/rider.mjs GATEWAY SIGN_IN RIDERS_PHONE DRIVERS_PHONE
 // SIGN_IN is the address where a test city returns codes and tokens. The scenarios call this (e2e/tests/scenarios/apps.rs).
 import assert from 'node:assert/strict';
 import { drawSeldom, launch, quick, sizes, tapEnter } from './browser.mjs';
+import { addSchool, rideOnAccount } from './business.mjs';
 import { checkAccessibility, explainFailure, watch } from './checks.mjs';
 import { City, readAs, until } from './city.mjs';
 import { openDriverApp, tap, waitOrTap } from './driver-app.mjs';
+import { invoiceRide } from './invoices.mjs';
 
 const [gateway, signIn, phone, driversPhone] = process.argv.slice(2);
 const pickup = { lat: 37.7793, lon: -122.4193 };
@@ -257,6 +260,11 @@ await page.getByRole('button', { name: 'Receipt', disabled: true }).waitFor();
 await check('a trip without its receipt');
 await page.unroute('**/receipt');
 await receipt.waitFor();
+
+// The rider has blocked the first driver, so another one gets this ride.
+const school = await addSchool(city, phone);
+const schoolTrip = await rideOnAccount(page, { city, problems, check, school, pickup, dropoff });
+
 await page.goto(`${gateway}/ride/account`);
 await button('Deutsch').click();
 await tap(button('Abmelden'), page.getByText('Ihre Telefonnummer'));
@@ -276,6 +284,9 @@ await driver.button('Enter an account').click();
 await driver.page.getByLabel('Account holder').fill('Ana Silva');
 await driver.page.getByLabel('IBAN', { exact: true }).fill('DE89 3704 0044 0532 0130 00');
 await driver.tap(/^Save$/, driver.page.getByText('number ending in'));
+await driver.page.close();
+
+await invoiceRide(browser, { city, problems, customer: school, trip: schoolTrip });
 assert.deepEqual(problems, []);
 console.log('the rider app works');
 // This also ends the browser.

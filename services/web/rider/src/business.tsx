@@ -36,7 +36,7 @@ export function Business({ city }: { city: City }) {
       {facts && <p class="chosen-options">{facts.filter(Boolean).join(' · ')}</p>}
       {customers.length > 0 && (
         <div class="choices" role="group" aria-label={t().kind}>
-          <button aria-pressed={!chosen} onClick={() => change({ business: undefined })}>
+          <button aria-pressed={!business} onClick={() => change({ business: undefined })}>
             {t().own}
           </button>
           <button aria-pressed={!!chosen} onClick={begin}>

@@ -62,6 +62,7 @@ export function CurrentTrip({ city, trip }: { city: City; trip: Trip }) {
       {!isRiding && <MeetingPoint city={city} end="pickup" place={pickup} stop={meeting} />}
       {trip.driver && <Conversation key={trip.driver} trip={trip.id} me="rider" name={trip.driver_profile?.first_name} />}
       <TripWay city={city} trip={trip} hasPrice />
+      {trip.billing && <p class="hint">{t().onAccount}</p>}
       {!isRiding && <OwnNote trip={trip} />}
       <div class="buttons">
         {!isSearching(trip) && <ShareRide trip={trip.id} />}

@@ -65,7 +65,7 @@ export function EndedTrip({ city, trip }: { city: City; trip: Trip }) {
       ) : (
         <p>{hasFee ? t().cancelledFee(amount(fee)) : whatNow(trip)}</p>
       )}
-      {(isCompleted || hasFee) && (billing ? <p>{t().ACCOUNT}</p> : <Receipt trip={trip} />)}
+      {(isCompleted || hasFee) && (billing ? <p>{t().onAccount}</p> : <Receipt trip={trip} />)}
       {hasFee && <ObjectionTo trip={trip.id} />}
       {trip.driver && <Block trip={trip.id} me="rider" />}
       {wantsOther && (

@@ -71,6 +71,7 @@ export function TripPage({ id, city }: { id: string; city: City }) {
       {loaded.passenger && <p>{t().rideFor(loaded.passenger.name)}</p>}
       <TripWay city={home} trip={loaded} />
       {hasEnded(loaded) ? <Paid trip={loaded} /> : <p class="total">{fareOf(loaded)}</p>}
+      {!hasEnded(loaded) && loaded.billing && <p class="hint">{t().onAccount}</p>}
       {hasEnded(loaded) && loaded.driver && <Block trip={loaded.id} me="rider" />}
       {loaded.state === 'SCHEDULED' && <Ready trip={loaded} />}
       {loaded.state === 'SCHEDULED' && <OwnNote trip={loaded} />}

@@ -6,7 +6,7 @@ import { load } from './source.mjs';
 globalThis.addEventListener = () => undefined;
 
 const { detailsIn, fitsPattern } = await load('shared/src/billing.ts');
-const { candidates } = await load('console/src/invoices/open-items.ts');
+const { assignedTransfers, candidates } = await load('console/src/invoices/open-items.ts');
 const { monthOf, sumsBy } = await load('console/src/books/sums.ts');
 const { orderFields, quoteFields } = await load('rider/src/request.ts');
 
@@ -38,6 +38,11 @@ test('a transfer is offered the invoice that it names, then one with its amount,
   const all = invoices.map(([number, name, open]) => ({ number, customer_name: name, open: usd(open) }));
   const offered = candidates(all, { payer: 'BAY CLINIC INC', text: 'for inv 7', unassigned: usd(500) });
   assert.deepEqual(offered.map(({ number }) => number), ['INV-7', 'amount', 'payer', 'other']);
+});
+
+test('only what is left of a transfer can be taken back', () => {
+  const payments = [['a', 500], [null, 100], ['b', 200], ['a', -300], ['b', -200]].map(([id, minor], at) => ({ bank_entry: id, amount: usd(minor), pay_date: `2026-05-0${at + 1}` }));
+  assert.deepEqual(assignedTransfers(payments), [{ id: 'a', day: '2026-05-01', minor: 200 }]);
 });
 
 test('the month before has all its days, also across a year and in a leap year', () => {

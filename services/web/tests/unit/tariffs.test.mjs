@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { fieldText, quantityOf, storedNumber } = await load('console/src/city/quantity.ts');
+const { fieldText, quantityOf, roundingText, storedNumber } = await load('console/src/city/quantity.ts');
 const { draftOf, hoursIn, tariffOf } = await load('console/src/city/tariff-draft.ts');
 const { differenceLines } = await load('console/src/city/difference-words.ts');
 
@@ -69,4 +69,10 @@ test('a tariff that changes on a later day is told as one change', () => {
   const [line, ...others] = differenceLines({ values: [], removed_tariffs: [night], added_tariffs: added, is_reordered: false }, rules);
   assert.deepEqual([line.subject, line.note, others], ['Tariff “Night”', 'from 1 Apr 2027', []]);
   assert.match(`${line.before} ${line.after}`, /1\.25 .*1\.40$/);
+});
+
+test('a price per mile that whole cents per kilometre cannot give names the nearest one', () => {
+  const perMile = { unit: '$', factor: 100_000 / 1609.344, decimals: 2, isMoney: true };
+  assert.match(roundingText('2.50', perMile), /is 2[.,]49\.$/);
+  for (const text of ['2.49', '2,51', '', 'x']) assert.equal(roundingText(text, perMile), undefined);
 });

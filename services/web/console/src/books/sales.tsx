@@ -27,7 +27,7 @@ export function Sales({ city, period }: { city: City; period: Period }) {
   const all = sumOf(value.rows);
   return (
     <div class="stack">
-      <Totals of={[[t('Rides and fees', 'Fahrten und Gebühren'), all.rides], ...AMOUNTS.map(([key, name]) => [name, amount(all[key])] as const)]} />
+      <Totals of={[[t('Rides', 'Fahrten'), all.rides], ...AMOUNTS.map(([key, name]) => [name, amount(all[key])] as const)]} />
       {GROUPS.map(([title, column, nameOf]) => (
         <Part key={title} title={title}>
           <Scrolls label={t(`Table: ${title}`, `Tabelle: ${title}`)}>

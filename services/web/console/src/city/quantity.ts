@@ -70,3 +70,12 @@ export function storedNumber(text: string, quantity: Quantity, before?: number):
   const isAsBefore = before !== undefined && typed === Number(fieldText(before, quantity).replace(',', '.'));
   return isAsBefore ? before : stored;
 }
+
+/** What to say below a field whose price cannot be stored. Prices are whole cents per kilometre, so not every price per mile exists. */
+export function roundingText(text: string, quantity: Quantity): string | undefined {
+  const stored = storedNumber(text, quantity);
+  if (!quantity.isMoney || stored === undefined) return undefined;
+  const nearest = fieldText(stored, quantity);
+  if (Number(nearest.replace(',', '.')) === Number(text.replace(',', '.'))) return undefined;
+  return t(`Prices are kept per kilometre. The nearest possible price is ${nearest}.`, `Preise gelten pro Kilometer. Der nächste mögliche Preis ist ${nearest}.`);
+}

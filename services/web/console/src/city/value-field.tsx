@@ -2,7 +2,7 @@
 import { useEffect, useRef } from 'preact/hooks';
 import { t } from '../language';
 import { namedValues } from './plain';
-import { fieldText, numberIn, quantityOf, storedNumber } from './quantity';
+import { fieldText, numberIn, quantityOf, roundingText, storedNumber } from './quantity';
 
 interface NumberProps {
   /** The key of the rule, which decides the unit. */
@@ -25,16 +25,14 @@ export function NumberField({ rule, currency, text, change, label, placeholder, 
   const advice = quantity.decimals > 0 ? t(`Write a number such as ${example}.`, `Schreiben Sie eine Zahl wie ${example}.`) : t('Write a whole number.', 'Schreiben Sie eine ganze Zahl.');
   const problem = text.trim() !== '' && stored === undefined ? advice : '';
   useEffect(() => input.current?.setCustomValidity(problem), [problem]);
-  // The file has whole cents per kilometre, so not every price per mile exists.
-  const nearest = stored === undefined ? '' : fieldText(stored, quantity);
-  const isRounded = quantity.isMoney && stored !== undefined && Number(nearest.replace(',', '.')) !== Number(text.replace(',', '.'));
+  const rounding = roundingText(text, quantity);
   return (
     <>
       <span class="with-unit" data-changed={isChanged} data-wrong={problem !== ''} data-money={quantity.isMoney}>
         <input ref={input} aria-label={label} value={text} placeholder={placeholder} required={!isOptional} inputMode="decimal" autocomplete="off" onInput={(event) => change(event.currentTarget.value)} />
         <span>{quantity.unit}</span>
       </span>
-      {isRounded && <small class="hint">{t(`The nearest possible price is ${nearest}.`, `Der nächste mögliche Preis ist ${nearest}.`)}</small>}
+      {rounding && <small class="hint">{rounding}</small>}
     </>
   );
 }

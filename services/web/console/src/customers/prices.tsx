@@ -1,6 +1,7 @@
 /** The prices that a customer has agreed on: a discount, and rates that replace those of a vehicle class. */
+import { useState } from 'preact/hooks';
 import { distanceUnit } from '../../../shared/src/units';
-import { fieldText, quantityOf, storedNumber } from '../city/quantity';
+import { fieldText, quantityOf, roundingText, storedNumber } from '../city/quantity';
 import { inPercent, t } from '../language';
 import type { City } from '../live/feed';
 import { Ask, textOf } from '../parts/ask';
@@ -87,13 +88,16 @@ function RateFields({ city, rate, field }: { city: City; rate: Rate | undefined;
 
 function NumberField({ name, rule, label, value, city }: { name: string; rule: string; label: string; value: number; city: City }) {
   const quantity = quantityOf(rule, city.currency);
+  const [text, setText] = useState(fieldText(value, quantity));
+  const rounding = roundingText(text, quantity);
   return (
     <label>
       {label}
       <span class="amount">
-        <input name={name} inputMode="decimal" autocomplete="off" defaultValue={fieldText(value, quantity)} />
+        <input name={name} inputMode="decimal" autocomplete="off" value={text} onInput={(event) => setText(event.currentTarget.value)} />
         {quantity.unit}
       </span>
+      {rounding && <small class="hint">{rounding}</small>}
     </label>
   );
 }

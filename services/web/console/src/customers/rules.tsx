@@ -35,7 +35,7 @@ export function OrderRules(props: CustomerProps) {
   const title = t('What may be ordered', 'Was bestellt werden darf');
   const submit = async (fields: FormData) => {
     const rules = {
-      hours: rowsIn(fields, 'hours').map((row) => ({ weekdays: row.getAll('day').map(Number), from: textOf(row, 'from'), to: textOf(row, 'to') })),
+      hours: rowsIn(fields, 'hours').map(hoursIn),
       areas: rowsIn(fields, 'areas').map((row) => areaIn(row, city)),
       max_ride_minor: amountIn(fields, 'max_ride', city.currency)?.amount_minor ?? null,
     };
@@ -80,6 +80,13 @@ function HoursFields({ hours, field }: { hours: Hours | undefined; field: (name:
       </div>
     </>
   );
+}
+
+function hoursIn(row: FormData): Hours {
+  const weekdays = row.getAll('day').map(Number);
+  // For the gateway, hours without a day apply on every day.
+  if (weekdays.length === 0) throw new Error(t('Choose at least one day for each time.', 'Wählen Sie für jede Zeit mindestens einen Tag.'));
+  return { weekdays, from: textOf(row, 'from'), to: textOf(row, 'to') };
 }
 
 const radiusQuantity = (city: City) => quantityOf('radius_m', city.currency);

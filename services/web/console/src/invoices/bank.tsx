@@ -6,7 +6,7 @@ import { money } from '../../../shared/src/format';
 import { may } from '../fleets/me';
 import { t } from '../language';
 import type { City } from '../live/feed';
-import { AmountField, amountIn } from '../parts/amount';
+import { AmountField, positiveAmountIn } from '../parts/amount';
 import { Ask } from '../parts/ask';
 import { dayText } from '../parts/day';
 import { Nothing, Waiting } from '../parts/layout';
@@ -107,7 +107,7 @@ function Assign({ city, transfer, changed, close }: { city: City; transfer: Tran
   const invoice = invoices?.find((one) => one.id === picked) ?? invoices?.[0];
   const { amount_minor: restMinor, currency } = transfer.unassigned!;
   const submit = async (fields: FormData) => {
-    const body = { amount: amountIn(fields, 'amount', currency)!, bank_entry: transfer.id, note: '' };
+    const body = { amount: positiveAmountIn(fields, 'amount', currency), bank_entry: transfer.id, note: '' };
     const { open } = await post('/v1/operator/invoices/{id}/payments', body, { id: invoice!.id }).finally(changed);
     return openText(invoice!, open);
   };

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { post, type Schemas } from '../../../shared/src/api';
 import { clockTime, money } from '../../../shared/src/format';
 import { t } from '../language';
-import { AmountField, amountIn } from '../parts/amount';
+import { AmountField, positiveAmountIn } from '../parts/amount';
 import { Ask, Reason, textOf } from '../parts/ask';
 import { fits } from '../trips/filter';
 
@@ -13,6 +13,9 @@ type Ride = Schemas['InvoicedRideView'];
 const SEARCH_FROM = 8;
 
 export const creditableMinor = ({ amount, credited }: Ride) => (amount?.amount_minor ?? 0) - (credited?.amount_minor ?? 0);
+
+/** Enter in the search would issue the credit note, which cannot be undone. */
+const ignoreEnter = (event: KeyboardEvent) => event.key === 'Enter' && event.preventDefault();
 
 interface Props {
   invoice: Schemas['InvoiceView'];
@@ -33,7 +36,8 @@ export function CreditNote({ invoice, zone, changed, close }: Props) {
   const shown = rides.filter((ride) => chosen.includes(ride.trip) || fits(text, `${timeOf(ride)} ${wayOf(ride)}`));
   const toggle = (trip: string) => setChosen(chosen.includes(trip) ? chosen.filter((one) => one !== trip) : [...chosen, trip]);
   const submit = async (fields: FormData) => {
-    const credits = isWhole ? [] : chosen.map((trip) => ({ trip, amount_minor: amountIn(fields, trip, currency)!.amount_minor }));
+    // The gateway takes zero for the whole ride.
+    const credits = isWhole ? [] : chosen.map((trip) => ({ trip, amount_minor: positiveAmountIn(fields, trip, currency).amount_minor }));
     const note = await post('/v1/operator/invoices/{id}/credit-notes', { reason: textOf(fields, 'reason'), whole_invoice: isWhole, rides: credits }, { id: invoice.id }).finally(changed);
     return t(`The credit note ${note.number} is issued: ${money(note.total)}.`, `Die Gutschrift ${note.number} ist ausgestellt: ${money(note.total)}.`);
   };
@@ -44,9 +48,9 @@ export function CreditNote({ invoice, zone, changed, close }: Props) {
         <input type="checkbox" checked={isWhole} onChange={() => setWhole(!isWhole)} />
         {t('The whole invoice', 'Die ganze Rechnung')}
       </label>
-      {!isWhole && rides.length >= SEARCH_FROM && <input type="search" aria-label={t('Find a ride', 'Fahrt suchen')} placeholder={t('Day, cost centre or place', 'Tag, Kostenstelle oder Ort')} value={text} onInput={(event) => setText(event.currentTarget.value)} />}
+      {!isWhole && rides.length >= SEARCH_FROM && <input type="search" aria-label={t('Find a ride', 'Fahrt suchen')} placeholder={t('Day, cost centre or place', 'Tag, Kostenstelle oder Ort')} value={text} onKeyDown={ignoreEnter} onInput={(event) => setText(event.currentTarget.value)} />}
       {!isWhole && (
-        <ul class="failed-lines" aria-label={t('Rides', 'Fahrten')}>
+        <ul class="credit-rides" aria-label={t('Rides', 'Fahrten')}>
           {shown.map((ride) => (
             <li key={ride.trip}>
               <label class="choice">

@@ -4,7 +4,7 @@ import { get, post, type Schemas } from '../../../shared/src/api';
 import { clockTime, money } from '../../../shared/src/format';
 import { may } from '../fleets/me';
 import { t } from '../language';
-import type { City } from '../live/feed';
+import type { LiveCity } from '../live/feed';
 import { Ask } from '../parts/ask';
 import { dayAt, dayText } from '../parts/day';
 import { saveAndTell } from '../parts/file';
@@ -19,13 +19,14 @@ type Invoice = Schemas['InvoiceView'];
 
 const FILES = [
   ['pdf', 'PDF'],
-  ['xml', t('E-invoice (XML)', 'E-Rechnung (XML)')],
+  ['xml', t('E-invoice', 'E-Rechnung')],
   ['csv', 'CSV'],
 ] as const;
 /** More rides are shown on request. */
 const RIDES_SHOWN = 10;
 
-export function InvoiceParts({ id, city, changed }: { id: string; city: City; changed: () => void }) {
+export function InvoiceParts({ id, live, changed }: { id: string; live: LiveCity; changed: () => void }) {
+  const zone = live.city.time_zone;
   const { value: invoice, problem, reload } = useLoaded(id, (signal) => get('/v1/operator/invoices/{id}', { id, signal }));
   if (!invoice) {
     return (
@@ -41,7 +42,7 @@ export function InvoiceParts({ id, city, changed }: { id: string; city: City; ch
   return (
     <>
       <Part title={invoice.number}>
-        <Facts invoice={invoice} zone={city.time_zone} />
+        <Facts invoice={invoice} zone={zone} />
         <p class="actions">
           <a class="button" href={invoice.url} target="_blank" rel="noopener noreferrer">
             {t('Customer’s page', 'Seite des Kunden')}
@@ -52,10 +53,10 @@ export function InvoiceParts({ id, city, changed }: { id: string; city: City; ch
             </button>
           ))}
         </p>
-        {may('payments:write') && <Actions invoice={invoice} zone={city.time_zone} changed={loadAll} />}
+        {may('payments:write') && <Actions invoice={invoice} live={live} changed={loadAll} />}
       </Part>
-      <Movements invoice={invoice} zone={city.time_zone} />
-      <Rides rides={invoice.rides} zone={city.time_zone} />
+      <Movements invoice={invoice} zone={zone} />
+      <Rides rides={invoice.rides} zone={zone} />
     </>
   );
 }
@@ -92,7 +93,8 @@ function Facts({ invoice, zone }: { invoice: Invoice; zone: string }) {
   );
 }
 
-function Actions({ invoice, zone, changed }: { invoice: Invoice; zone: string; changed: () => void }) {
+function Actions({ invoice, live, changed }: { invoice: Invoice; live: LiveCity; changed: () => void }) {
+  const zone = live.city.time_zone;
   const [dialog, setDialog] = useState<'pay' | 'back' | 'credit' | 'send'>();
   const close = () => setDialog(undefined);
   const isInvoice = invoice.kind === 'INVOICE';
@@ -111,7 +113,7 @@ function Actions({ invoice, zone, changed }: { invoice: Invoice; zone: string; c
       {isInvoice && invoice.rides.some((ride) => creditableMinor(ride) > 0) && <button onClick={() => setDialog('credit')}>{t('Credit note…', 'Gutschrift…')}</button>}
       {paidMinor > 0 && <button onClick={() => setDialog('back')}>{t('Record a repayment…', 'Rückzahlung erfassen…')}</button>}
       <button onClick={() => setDialog('send')}>{t('Send again…', 'Noch einmal senden…')}</button>
-      {(dialog === 'pay' || dialog === 'back') && <RecordPayment invoice={invoice} isBack={dialog === 'back'} changed={changed} close={close} />}
+      {(dialog === 'pay' || dialog === 'back') && <RecordPayment invoice={invoice} isBack={dialog === 'back'} today={dayAt(live.now(), zone)} changed={changed} close={close} />}
       {dialog === 'credit' && <CreditNote invoice={invoice} zone={zone} changed={changed} close={close} />}
       {dialog === 'send' && (
         <Ask title={t(`Send ${invoice.number} again`, `${invoice.number} noch einmal senden`)} action={t('Send', 'Senden')} submit={send} close={close}>
@@ -141,7 +143,7 @@ function Movements({ invoice: { payments, credit_notes: notes }, zone }: { invoi
           <li key={`${payment.created_at} ${payment.bank_entry}`}>
             <span>{kindOf(payment)}</span>
             <b class="number">{money(payment.amount)}</b>
-            <small>{[day(payment.created_at), payment.note].filter(Boolean).join(' · ')}</small>
+            <small>{[dayText(payment.pay_date), payment.note].filter(Boolean).join(' · ')}</small>
           </li>
         ))}
       </ul>

@@ -5,7 +5,7 @@ import { get } from '../../../shared/src/api';
 import { money } from '../../../shared/src/format';
 import { may } from '../fleets/me';
 import { t } from '../language';
-import type { City, LiveCity } from '../live/feed';
+import type { LiveCity } from '../live/feed';
 import { dayAt, dayText } from '../parts/day';
 import { addressWith, Nothing, Split, Switch, Totals } from '../parts/layout';
 import { useLoaded } from '../parts/load';
@@ -27,7 +27,8 @@ const VIEWS = [
 
 const invoicesText = (count: number) => (count === 1 ? t('1 invoice', '1 Rechnung') : t(`${count} invoices`, `${count} Rechnungen`));
 
-export function InvoicesPage({ city: { city } }: { city: LiveCity }) {
+export function InvoicesPage({ city: live }: { city: LiveCity }) {
+  const { city } = live;
   const [isImporting, setImporting] = useState(false);
   /** Counts what the operator has changed, so that all parts load again. */
   const [changes, setChanges] = useState(0);
@@ -57,28 +58,29 @@ export function InvoicesPage({ city: { city } }: { city: LiveCity }) {
         )}
       </div>
       <Totals of={[sumOf(t('Open', 'Offen'), open.value), sumOf(t('Overdue', 'Überfällig'), open.value?.filter((one) => one.overdue))]} />
-      {view === 'bank' ? <Transfers city={city} changes={changes} changed={changed} /> : <Invoices city={city} customer={customer} state={view} changes={changes} changed={changed} />}
+      {view === 'bank' ? <Transfers city={city} changes={changes} changed={changed} /> : <Invoices live={live} customer={customer} state={view} changes={changes} changed={changed} />}
       {isImporting && <ImportStatement changed={changed} close={() => setImporting(false)} />}
     </main>
   );
 }
 
 interface Props {
-  city: City;
+  live: LiveCity;
   customer: string | undefined;
   state: string;
   changes: number;
   changed: () => void;
 }
 
-function Invoices({ city, customer, state, changes, changed }: Props) {
+function Invoices({ live, customer, state, changes, changed }: Props) {
+  const { city } = live;
   const list = usePaged(`${city.id} ${customer} ${state} ${changes}`, async (page_token, signal) => {
     const page = await get('/v1/operator/invoices', { query: { city: city.id, customer, state, page_token }, signal });
     return { items: page.invoices, next: page.next_page_token };
   });
   const chosen = query.value.get('invoice');
   return (
-    <Split name={t('Invoice', 'Rechnung')} chosen={chosen} details={chosen && <InvoiceParts id={chosen} city={city} changed={changed} />} close={() => setQuery({ invoice: undefined })}>
+    <Split name={t('Invoice', 'Rechnung')} chosen={chosen} details={chosen && <InvoiceParts id={chosen} live={live} changed={changed} />} close={() => setQuery({ invoice: undefined })}>
       {list.items?.length === 0 && (
         <Nothing title={state ? t('No invoice matches', 'Keine Rechnung passt') : t('There are no invoices yet', 'Es gibt noch keine Rechnungen')}>
           <p>{t('Customers get an invoice for their rides at the end of each period.', 'Kunden bekommen am Ende jedes Zeitraums eine Rechnung über ihre Fahrten.')}</p>

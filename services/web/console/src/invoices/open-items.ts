@@ -1,4 +1,4 @@
-/** The invoices that are not settled, and which of them a transfer probably pays. */
+/** The invoices that are not settled, which of them a transfer probably pays, and which transfers have paid one. */
 import { get, type Schemas } from '../../../shared/src/api';
 
 type Invoice = Schemas['InvoiceSummary'];
@@ -18,4 +18,22 @@ export function candidates(invoices: readonly Invoice[], { payer, text, unassign
     4 * Number(plain(text).includes(plain(number))) + 2 * Number(open?.amount_minor === unassigned?.amount_minor) + Number(plain(payer).includes(plain(name)));
   const payable = invoices.filter(({ open }) => open && open.amount_minor > 0 && open.currency === unassigned?.currency);
   return payable.toSorted((a, b) => score(b) - score(a));
+}
+
+/** The part of a transfer that pays one invoice. */
+export interface AssignedTransfer {
+  id: string;
+  day: string;
+  minor: number;
+}
+
+/** The transfers among the payments of an invoice, less what was taken back of them. */
+export function assignedTransfers(payments: readonly Schemas['InvoicePaymentView'][]): AssignedTransfer[] {
+  const transfers = new Map<string, AssignedTransfer>();
+  for (const { bank_entry: id, pay_date: day, amount } of payments) {
+    if (!id) continue;
+    const before = transfers.get(id) ?? { id, day, minor: 0 };
+    transfers.set(id, { ...before, minor: before.minor + (amount?.amount_minor ?? 0) });
+  }
+  return [...transfers.values()].filter(({ minor }) => minor > 0);
 }

@@ -21,6 +21,13 @@ export function amountIn(fields: FormData, name: string, currency: string): Mone
   return amount;
 }
 
+/** The amount in a required field, for which zero makes no sense. */
+export function positiveAmountIn(fields: FormData, name: string, currency: string): Money {
+  const amount = amountIn(fields, name, currency);
+  if (!amount?.amount_minor) throw new Error(t('Enter an amount above zero.', 'Geben Sie einen Betrag über null ein.'));
+  return amount;
+}
+
 function typed(minor: number, currency: string): string {
   const decimals = decimalsOf(currency);
   return (minor / 10 ** decimals).toLocaleString(LOCALE, { minimumFractionDigits: decimals, useGrouping: false, numberingSystem: 'latn' });
