@@ -31,7 +31,7 @@ pub struct RequestInfo<'a> {
     pub trip: Option<TripId>,
 }
 
-/// The path for a span: that of the route if its last part is a secret. A path without a route is
+/// The path for a span: that of the route if one of its parts is a secret. A path without a route is
 /// left out, because people also type secret addresses, for example with a slash at the end.
 pub fn path_without_secret<'a>(route: &'a str, path: &'a str) -> &'a str {
     if route.is_empty() || route.contains("{key}") {

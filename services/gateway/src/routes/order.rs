@@ -5,7 +5,10 @@ use hexcab_cities::TripRules;
 use hexcab_proto::trip::v1::{CreateTripRequest, PaymentMethod, Trip};
 use hexcab_types::TripId;
 
-use super::on_account::{AccountOrder, credit};
+use super::on_account::{
+    AccountOrder,
+    credit::{self, Reservation},
+};
 use crate::{
     api::{
         order::{PassengerBody, PlaceBody, chosen_place},
@@ -64,19 +67,16 @@ pub async fn create_trip(
     mut request: CreateTripRequest,
     account: Option<&AccountOrder>,
 ) -> Result<Trip, Problem> {
-    let mut reservation = None;
+    let mut reservation = Reservation::default();
     if let Some(account) = account {
-        let mut results = credit::reserve(gateway, account, std::slice::from_ref(&request)).await?;
-        let reserved = results.pop().ok_or_else(Problem::internal)??;
-        request.billing = Some(reserved.billing.clone());
-        reservation = Some(reserved);
+        let mut checked = credit::reserve(gateway, account, std::slice::from_ref(&request)).await?;
+        request.billing = checked.rides.pop().transpose()?;
+        reservation = checked.reservation;
     }
     let created = call!(gateway.peers.trip, create_trip(request)).await;
     // Without an answer the trip may exist, so its price stays reserved.
-    if let (Err(problem), Some(reservation)) = (&created, reservation)
-        && credit::is_refusal(problem)
-    {
-        reservation.release(&gateway.peers, &problem.reason).await;
+    if created.as_ref().is_err_and(credit::has_no_trip) {
+        reservation.release(&gateway.peers).await;
     }
     let trip = required_trip(created?.trip)?;
     if let Ok(id) = TripId::from_name(&trip.name) {

@@ -62,7 +62,7 @@ pub fn routes() -> Vec<Route> {
     const PRICES: &str = "Each ride has the price of its own time, for some minutes. At most 200 rides. The time of day is that of the city, \
          also after the clocks change.";
     const BOOK: &str = "The rides become trips that share a series. `failed` has those that could not be booked, with the reason. The \
-         others stay booked. A repeated request books nothing twice, and a request whose client leaves is completed.";
+         others stay booked. A credit limit or a voucher that does not cover all rides refuses the whole series. A repeated request books nothing twice, and a request whose client leaves is completed.";
     vec![
         post(
             "/v1/series/quotes",

@@ -1,7 +1,8 @@
-//! Orders that a customer pays by invoice: of members, with vouchers, by phone, and as a series.
+//! Orders that a customer pays by invoice: of members, with vouchers, and by phone.
 
 mod desks;
 mod people;
+mod series;
 
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hexcab_proto::{
@@ -245,9 +246,6 @@ async fn a_voucher_pays_within_its_limits_and_a_repeated_order_survives_its_end(
         &["vouchers/", "voucher_max_uses: 40", "amount_minor: 70000"],
     );
 
-    for trip in harness.peers.trips.lock().values_mut() {
-        trip.quote = format!("quotes/{}", priced["id"].as_str().unwrap());
-    }
     harness.peers.fail_next(
         "authorize_order",
         refuse(Code::NotFound, "VOUCHER_NOT_FOUND"),
@@ -285,50 +283,6 @@ async fn the_house_books_for_a_caller_on_any_account_and_a_partner_fleet_on_none
         .post("/v1/operator/callers/find", json!({"phone": PHONE}))
         .await;
     assert_eq!(caller.body["customers"][0]["name"], "Bay Clinic");
-}
-
-#[tokio::test]
-async fn each_ride_of_a_series_is_checked_for_its_own_time() {
-    let harness = open().await;
-    let house = harness.user(&operator());
-    let mut series = ride(&of_clinic());
-    let days =
-        json!({"from": "2030-07-01", "until": "2030-07-03", "time": "07:30", "back": "22:15"});
-    series
-        .as_object_mut()
-        .unwrap()
-        .extend(days.as_object().unwrap().clone());
-    let priced = house
-        .post(
-            "/v1/operator/series/quotes",
-            json!({"phone": PHONE, "series": series}),
-        )
-        .await;
-    let rides = priced.body["rides"].as_array().unwrap().iter();
-    let rides: Vec<Value> = rides
-        .map(|ride| json!({"quote_token": ride["quote"]["token"], "pickup_at": ride["pickup_at"]}))
-        .collect();
-    let book = async |rides: &[Value]| {
-        let order = json!({"phone": PHONE, "series": {"rides": rides, "billing": of_clinic()}});
-        with_key(&house, "/v1/operator/series", order).await
-    };
-
-    let full = refuse(Code::FailedPrecondition, "CREDIT_LIMIT_REACHED");
-    harness.peers.fail_next("reserve_credit", full);
-    let late = refuse(Code::FailedPrecondition, "QUOTE_EXPIRED");
-    harness.peers.fail_next("create_trip", late);
-    let booked = book(&rides).await.body;
-    let failed = booked["failed"].as_array().unwrap().iter();
-    let reasons: Vec<&Value> = failed.map(|ride| &ride["reason"]).collect();
-    let night = "ORDER_OUTSIDE_HOURS";
-    assert_eq!(
-        reasons,
-        ["CREDIT_LIMIT_REACHED", night, "QUOTE_EXPIRED", night, night]
-    );
-    assert_eq!(booked["trips"][0]["billing"]["cost_centre"], "A");
-    assert_eq!(harness.peers.calls("release_credit").len(), 1);
-
-    book(&rides[1..2]).await.refused(409, night);
 }
 
 #[tokio::test]

@@ -7,6 +7,7 @@
 use axum::extract::State;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use hexcab_proto::{
+    common::v1::Billing,
     convert::to_timestamp,
     trip::v1::{BookTripsRequest, CreateTripRequest, PaymentMethod, Place, Trip as TripProto},
 };
@@ -271,7 +272,6 @@ async fn booked(
         Booking {
             pickup_at: ride.pickup_at,
             request,
-            reservation: None,
         }
     });
     let mut series = BookedSeries {
@@ -280,10 +280,13 @@ async fn booked(
         failed: Vec::new(),
     };
     let mut bookings: Vec<Booking> = requests.collect();
+    let mut reservation = Reservation::default();
     if let Some(account) = &account {
-        bookings = within_limits(gateway, account, bookings, &mut series.failed).await?;
+        let checked = credit::reserve(gateway, account, &trip_requests(&bookings)).await?;
+        bookings = billed(bookings, checked.rides, &mut series.failed)?;
+        reservation = checked.reservation;
     }
-    book_trips(gateway, bookings, &mut series).await?;
+    book_trips(gateway, bookings, reservation, &mut series).await?;
     series.failed.sort_by_key(|ride| ride.pickup_at);
     Ok(series)
 }
@@ -292,22 +295,21 @@ async fn booked(
 struct Booking {
     pickup_at: Timestamp,
     request: CreateTripRequest,
-    /// Set for a ride on account.
-    reservation: Option<Reservation>,
+}
+
+fn trip_requests(bookings: &[Booking]) -> Vec<CreateTripRequest> {
+    bookings.iter().map(|ride| ride.request.clone()).collect()
 }
 
 /// The rides that the customer pays for. The others are added to `failed`.
 ///
 /// # Errors
 /// The first refusal, if no ride is left.
-async fn within_limits(
-    gateway: &Gateway,
-    account: &AccountOrder,
+fn billed(
     bookings: Vec<Booking>,
+    results: Vec<Result<Billing, Problem>>,
     failed: &mut Vec<FailedRide>,
 ) -> Result<Vec<Booking>, Problem> {
-    let requests: Vec<_> = bookings.iter().map(|ride| ride.request.clone()).collect();
-    let results = credit::reserve(gateway, account, &requests).await?;
     if let Some(Err(first)) = results.first()
         && results.iter().all(Result::is_err)
     {
@@ -316,9 +318,8 @@ async fn within_limits(
     let mut paid = Vec::new();
     for (mut booking, result) in bookings.into_iter().zip(results) {
         match result {
-            Ok(reservation) => {
-                booking.request.billing = Some(reservation.billing.clone());
-                booking.reservation = Some(reservation);
+            Ok(billing) => {
+                booking.request.billing = Some(billing);
                 paid.push(booking);
             }
             Err(problem) => failed.push(FailedRide {
@@ -331,44 +332,47 @@ async fn within_limits(
     Ok(paid)
 }
 
-/// Creates the trips, and adds the result for each ride to the series.
+/// Creates the trips, adds the result for each ride to the series, and releases the credit of the
+/// rides that the trip service refuses.
 async fn book_trips(
     gateway: &Gateway,
     bookings: Vec<Booking>,
+    mut reservation: Reservation,
     series: &mut BookedSeries<TripProto>,
 ) -> Result<(), Problem> {
     let peers = &gateway.peers;
     let request = BookTripsRequest {
-        trips: bookings.iter().map(|ride| ride.request.clone()).collect(),
+        trips: trip_requests(&bookings),
     };
     let results = match call!(peers.bookings, book_trips(request)).await {
         Ok(booked) => booked.trips,
-        Err(problem) if credit::is_refusal(&problem) => {
-            for booking in bookings {
-                if let Some(reservation) = booking.reservation {
-                    reservation.release(peers, &problem.reason).await;
-                }
+        Err(problem) => {
+            if credit::has_no_trip(&problem) {
+                reservation.release(peers).await;
             }
             return Err(problem);
         }
-        Err(problem) => return Err(problem),
     };
+    let is_reused = results
+        .iter()
+        .any(|result| result.reason == credit::REQUEST_ID_REUSED);
     for (booking, result) in bookings.into_iter().zip(results) {
         if let Some(trip) = result.trip {
             if let Ok(id) = TripId::from_name(&trip.name) {
                 gateway.trip_cache.observe(id, &trip);
             }
+            reservation.keep(&trip.quote);
             series.trips.push(trip);
             continue;
-        }
-        if let Some(reservation) = booking.reservation {
-            reservation.release(peers, &result.reason).await;
         }
         series.failed.push(FailedRide {
             pickup_at: booking.pickup_at,
             reason: result.reason,
             detail: result.detail,
         });
+    }
+    if !is_reused {
+        reservation.release(peers).await;
     }
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! The fake of the trip service. It keeps trips, and changes them as the commands of drivers,
 //! riders and operators say.
 
+use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hexcab_proto::trip::v1::{self as trip, trip_service_server::TripService};
 use tonic::{Code, Request, Response, Status};
 
@@ -75,6 +76,12 @@ impl TripService for FakeServer {
         trip.rider = request.rider;
         trip.card = request.card;
         trip.payment_method = request.payment_method;
+        if request.billing.is_some() {
+            let payload = request.quote_token.split('.').nth(1).unwrap();
+            let json = URL_SAFE_NO_PAD.decode(payload).unwrap();
+            let claims: serde_json::Value = serde_json::from_slice(&json).unwrap();
+            trip.quote = format!("quotes/{}", claims["quote"].as_str().unwrap());
+        }
         trip.billing = request.billing;
         trip.booked_by = request.booked_by;
         trip.passenger = request.passenger;
