@@ -39,7 +39,7 @@ const CHANGES_MAX: usize = 500;
 pub fn routes() -> Vec<Route> {
     vec![
         get("/v1/operator/customers.csv", READ, export, "Export customers as CSV")
-            .details("The file has no fields, rules, rates and members. It can be changed and imported again.")
+            .details("The file has no rules, members and patterns of fields. It can be changed and imported again.")
             .calls(&["CustomerService/ListCustomers"])
             .fails(NOT_CONFIGURED),
         post("/v1/operator/customers/import", WRITE, import, "Import customers from CSV")

@@ -1,11 +1,13 @@
-//! Customers as the rows of a CSV file. A row changes only what its cells change, so the fields,
-//! rules and rates of a customer, which have no columns, survive an import.
+//! Customers as the rows of a CSV file. A row changes only what its cells change, so the rules
+//! of a customer, which have no columns, survive an import.
+
+mod lists;
 
 use std::collections::HashMap;
 
 use hexcab_proto::{
     convert::EnumText as _,
-    identity::v1::{CostCentre, Customer, InvoicePeriod},
+    identity::v1::{Customer, InvoicePeriod},
 };
 
 use super::view::PAYMENT_DAYS;
@@ -43,7 +45,7 @@ macro_rules! text_column {
     };
 }
 
-static COLUMNS: [Column; 19] = [
+static COLUMNS: [Column; 21] = [
     Column {
         name: "number",
         get: |it| it.number.to_string(),
@@ -97,9 +99,25 @@ static COLUMNS: [Column; 19] = [
         },
     },
     Column {
+        name: "rates",
+        get: |it| lists::rates_text(it.price_terms.as_ref()),
+        set: |it, cell| {
+            let terms = it.price_terms.get_or_insert_default();
+            put(&mut terms.rates, lists::rates(cell)?)
+        },
+    },
+    Column {
         name: "cost_centres",
-        get: |it| cost_centres_text(&it.cost_centres),
-        set: |it, cell| put(&mut it.cost_centres, cost_centres(cell)),
+        get: |it| lists::cost_centres_text(&it.cost_centres),
+        set: |it, cell| put(&mut it.cost_centres, lists::cost_centres(cell)),
+    },
+    Column {
+        name: "fields",
+        get: |it| lists::fields_text(&it.fields),
+        set: |it, cell| {
+            let fields = lists::fields(cell, &it.fields);
+            put(&mut it.fields, fields)
+        },
     },
     Column {
         name: "is_blocked",
@@ -337,29 +355,6 @@ fn invoice_period(cell: &str) -> Result<InvoicePeriod, &'static str> {
         return Ok(InvoicePeriod::Monthly);
     }
     InvoicePeriod::from_text(&cell.to_uppercase()).ok_or("must be monthly, weekly or by_ride")
-}
-
-/// Cost centres as `4100=Dialysis|4200`.
-fn cost_centres_text(centres: &[CostCentre]) -> String {
-    let text = |centre: &CostCentre| match centre.title.as_str() {
-        "" => centre.code.clone(),
-        title => format!("{}={title}", centre.code),
-    };
-    centres.iter().map(text).collect::<Vec<_>>().join("|")
-}
-
-fn cost_centres(cell: &str) -> Vec<CostCentre> {
-    let centre = |text: &str| {
-        let (code, title) = text.split_once('=').unwrap_or((text, ""));
-        CostCentre {
-            code: code.trim().to_owned(),
-            title: title.trim().to_owned(),
-        }
-    };
-    cell.split('|')
-        .filter(|text| !text.trim().is_empty())
-        .map(centre)
-        .collect()
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! A file changes what its cells change, and its mistakes name their line.
 
-use hexcab_proto::identity::v1::{CustomerField, PostalAddress};
+use hexcab_proto::identity::v1::{CostCentre, CustomerField, PostalAddress};
 
 use super::*;
 
@@ -21,7 +21,12 @@ fn known() -> [Customer; 1] {
             code: "A".into(),
             title: "Ward 1|2".into(),
         }],
-        fields: vec![CustomerField::default()],
+        fields: vec![CustomerField {
+            label: "Patient".into(),
+            is_required: true,
+            pattern: "P-[0-9]+|none".into(),
+            example: "P-1".into(),
+        }],
         version: 3,
         ..Customer::default()
     }]
@@ -50,7 +55,7 @@ fn a_row_keeps_what_has_no_column() {
     let [stored] = known();
     let expected = Customer {
         title: "Bay".into(),
-        cost_centres: cost_centres("A=Ward|B"),
+        cost_centres: lists::cost_centres("A=Ward|B"),
         is_blocked: true,
         ..stored
     };
@@ -60,6 +65,28 @@ fn a_row_keeps_what_has_no_column() {
         (&*new.name, &*new.city, new.payment_days),
         ("", "la", PAYMENT_DAYS)
     );
+}
+
+#[test]
+fn a_row_sets_rates_and_fields_and_a_field_keeps_its_pattern() {
+    let file = "number,rates,fields\n10001,standard=300/180/0/800|van=1/2/3/4,Room*|Patient\n";
+    let (_, changed) = read(file, "", &known()).unwrap().customers.remove(0);
+    let rates = &changed.price_terms.as_ref().unwrap().rates;
+    assert_eq!([rates[0].per_km_minor, rates[1].minimum_minor], [180, 4]);
+    let fields = changed.fields.iter();
+    assert!(
+        fields
+            .map(|field| (&*field.label, field.is_required, &*field.pattern))
+            .eq([("Room", true, ""), ("Patient", false, "P-[0-9]+|none")])
+    );
+    let exported = write(&[changed], ',');
+    assert!(exported.contains(",standard=300/180/0/800|van=1/2/3/4,"));
+    assert!(exported.contains(",Room*|Patient,"));
+
+    for cell in ["standard", "standard=1/2/3", "standard=3.00/2/3/4"] {
+        let changes = read(&format!("number,rates\n10001,{cell}"), "", &known()).unwrap();
+        assert_eq!(changes.mistakes[0].column.as_deref(), Some("rates"));
+    }
 }
 
 #[test]
