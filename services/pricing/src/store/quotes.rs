@@ -182,7 +182,8 @@ async fn fetch(
     row.map(Row::quote).transpose()
 }
 
-/// Returns false when the request already has a quote.
+/// Returns false when the request already has a quote. `unbooked_quotes` has no foreign key, because
+/// its check would read `quotes`.
 async fn insert(connection: &mut PgConnection, quote: &Quote) -> Result<bool, PgError> {
     let Quote { request, fare, .. } = quote;
     let labels: Vec<&str> = fare.lines.iter().map(|line| line.label.as_str()).collect();

@@ -282,3 +282,27 @@ async fn a_larger_vehicle_costs_more() {
     );
     assert!(xl > standard, "{xl} {standard}");
 }
+
+/// The ids of new quotes are on one index page. A predicate lock on it would conflict with every
+/// quote that is stored at the same time.
+#[tokio::test]
+async fn storing_a_quote_does_not_lock_the_page_of_new_quotes() {
+    let mut service = TestService::start().await;
+    service.quote(quote_request()).await.unwrap();
+    let pg = service.db.connect().await;
+    // While this transaction is open, Postgres keeps the predicate locks of committed transactions.
+    let mut meanwhile = pg.session().await.unwrap();
+    sqlx::raw_sql("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT count(*) FROM fare_policies")
+        .execute(&mut meanwhile)
+        .await
+        .unwrap();
+    service.quote(quote_request()).await.unwrap();
+    let locks: i64 = sqlx::query_scalar(
+        "SELECT count(*) FROM pg_locks WHERE mode = 'SIReadLock' AND relation = 'quotes_pkey'::regclass \
+         AND database = (SELECT oid FROM pg_database WHERE datname = current_database())",
+    )
+    .fetch_one(pg.pool())
+    .await
+    .unwrap();
+    assert_eq!(locks, 0);
+}

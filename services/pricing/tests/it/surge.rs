@@ -305,6 +305,7 @@ async fn a_quote_that_nobody_has_booked_is_deleted_after_a_month() {
     // The surge task deletes old rows.
     service.manual_clock.advance(INTERVAL);
     eventually(async || (count("quotes").await == 1).then_some(())).await;
+    assert_eq!(count("unbooked_quotes").await, 0);
     let mut read = async |name: String| {
         let read = service.client.get_quote(GetQuoteRequest { name }).await;
         read.map(|_| ()).map_err(|status| status.code())
