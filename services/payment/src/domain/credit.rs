@@ -1,24 +1,31 @@
-//! Decides whether a ride on account fits the customer's credit limit and the limits of its
+//! Decides whether rides on account fit the customer's credit limit and the limits of their
 //! voucher.
 //!
 //! The limits are checked once, with the price of the quote. A ride that gets more expensive on the
 //! way can exceed them, because no passenger is refused at the door.
 
 use hexcab_types::{
-    Money, QuoteId, RequestId,
+    Currency, Money, QuoteId, RequestId,
     id::{CustomerId, VoucherId},
 };
 
-/// A ride that is about to be ordered. All amounts have one currency.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// Rides that are about to be ordered together. All amounts are in `currency`.
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CreditRequest {
     pub id: RequestId,
-    pub quote: QuoteId,
     pub customer: CustomerId,
-    /// Zero or more.
-    pub amount: Money,
+    pub currency: Currency,
+    /// Each quote once.
+    pub rides: Vec<QuotedRide>,
     pub credit_limit: Option<Money>,
     pub voucher: Option<VoucherLimits>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct QuotedRide {
+    pub quote: QuoteId,
+    /// Zero or more.
+    pub amount: Money,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,17 +66,17 @@ pub struct VoucherUse {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CreditRefusal {
     #[error(
-        "the ride would exceed the customer's credit limit; pay in another way, or ask the dispatch office"
+        "the order would exceed the customer's credit limit; pay in another way, or ask the dispatch office"
     )]
     CreditLimit,
-    #[error("the voucher was used as often as it allows; pay in another way")]
+    #[error("the voucher has too few rides left; pay in another way")]
     VoucherUsedUp,
-    #[error("the ride costs more than is left on the voucher; pay in another way")]
+    #[error("the order costs more than is left on the voucher; pay in another way")]
     VoucherBudget,
 }
 
 impl CreditRequest {
-    /// `balance` is that without this ride.
+    /// `balance` is that without these rides.
     pub fn check_credit_limit(&self, balance: &CustomerBalance) -> Result<(), CreditRefusal> {
         if self.exceeds(balance.total(), self.credit_limit) {
             return Err(CreditRefusal::CreditLimit);
@@ -77,12 +84,14 @@ impl CreditRequest {
         Ok(())
     }
 
-    /// `used` is without this ride.
+    /// `used` is without these rides.
     pub fn check_voucher(&self, used: &VoucherUse) -> Result<(), CreditRefusal> {
         let Some(voucher) = self.voucher else {
             return Ok(());
         };
-        if voucher.max_uses.is_some_and(|max| used.ride_count >= max) {
+        let added = i32::try_from(self.rides.len()).unwrap_or(i32::MAX);
+        let ride_count = used.ride_count.saturating_add(added);
+        if voucher.max_uses.is_some_and(|max| ride_count > max) {
             return Err(CreditRefusal::VoucherUsedUp);
         }
         if self.exceeds(used.amount, voucher.budget) {
@@ -92,7 +101,9 @@ impl CreditRequest {
     }
 
     fn exceeds(&self, used: Money, limit: Option<Money>) -> bool {
-        limit.is_some_and(|limit| used.minor.saturating_add(self.amount.minor) > limit.minor)
+        let prices = self.rides.iter().map(|ride| ride.amount.minor);
+        let total_minor = prices.fold(used.minor, i64::saturating_add);
+        limit.is_some_and(|limit| total_minor > limit.minor)
     }
 }
 
@@ -103,19 +114,23 @@ mod tests {
     use super::*;
     use crate::domain::samples::{customer, usd};
 
-    fn ride_for_2000() -> CreditRequest {
+    fn two_rides_for_2000() -> CreditRequest {
+        let ride = |quote: u128, minor: i64| QuotedRide {
+            quote: Uuid::from_u128(quote).into(),
+            amount: usd(minor),
+        };
         CreditRequest {
             id: Uuid::from_u128(1).into(),
-            quote: Uuid::from_u128(2).into(),
             customer: customer(),
-            amount: usd(2_000),
+            currency: Currency::Usd,
+            rides: vec![ride(1, 1_200), ride(2, 800)],
             credit_limit: None,
             voucher: None,
         }
     }
 
     #[test]
-    fn a_ride_may_reach_the_credit_limit_but_not_exceed_it() {
+    fn an_order_may_reach_the_credit_limit_but_not_exceed_it() {
         let refused = Err(CreditRefusal::CreditLimit);
         for (limit, [invoiced, uninvoiced, ordered], expected) in [
             (None, [i64::MAX, 1, 1], Ok(())),
@@ -127,7 +142,7 @@ mod tests {
         ] {
             let request = CreditRequest {
                 credit_limit: limit.map(usd),
-                ..ride_for_2000()
+                ..two_rides_for_2000()
             };
             let balance = CustomerBalance {
                 invoiced: usd(invoiced),
@@ -140,15 +155,15 @@ mod tests {
     }
 
     #[test]
-    fn a_voucher_pays_a_whole_ride_within_its_uses_and_budget() {
+    fn a_voucher_pays_a_whole_order_within_its_uses_and_budget() {
         let used = VoucherUse {
             ride_count: 2,
             amount: usd(3_000),
         };
         for (max_uses, budget, expected) in [
             (None, None, Ok(())),
-            (Some(3), Some(5_000), Ok(())),
-            (Some(2), None, Err(CreditRefusal::VoucherUsedUp)),
+            (Some(4), Some(5_000), Ok(())),
+            (Some(3), None, Err(CreditRefusal::VoucherUsedUp)),
             (None, Some(4_999), Err(CreditRefusal::VoucherBudget)),
         ] {
             let voucher = VoucherLimits {
@@ -158,7 +173,7 @@ mod tests {
             };
             let request = CreditRequest {
                 voucher: Some(voucher),
-                ..ride_for_2000()
+                ..two_rides_for_2000()
             };
             assert_eq!(request.check_voucher(&used), expected, "{voucher:?}");
         }

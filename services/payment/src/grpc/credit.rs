@@ -1,21 +1,23 @@
 //! The gRPC service `hexcab.payment.v1.CreditService`: the limits of customers and vouchers.
 
+use std::collections::HashSet;
+
 use hexcab_ledger::AMOUNT_MAX_MINOR;
 use hexcab_proto::{
     common::v1::Money as WireMoney,
-    convert::{FieldError, money, name, optional_name, parsed},
+    convert::{FieldError, money, name, optional_name, parsed, required},
     payment::v1::{self as proto, credit_service_server::CreditService},
 };
-use hexcab_types::{Currency, Money, id::VoucherId};
+use hexcab_types::{Currency, Money, QuoteId, id::VoucherId};
 use tonic::{Request, Response, Status};
 
 use crate::{
-    domain::credit::{CreditRequest, VoucherLimits},
+    domain::credit::{CreditRequest, QuotedRide, VoucherLimits},
     store::Store,
 };
 
-/// For how many vouchers one request can ask.
-const VOUCHERS_MAX: usize = 1_000;
+/// How many rides, quotes or vouchers one request can have.
+const ENTRIES_MAX: usize = 1_000;
 
 pub struct Credit {
     store: Store,
@@ -44,8 +46,13 @@ impl CreditService for Credit {
     ) -> Result<Response<proto::ReleaseCreditResponse>, Status> {
         let request = request.into_inner();
         let id = parsed(&request.request_id, "request_id")?;
-        let quote = name(&request.quote, "quote")?;
-        self.store.release_credit(id, quote).await?;
+        check_length(&request.quotes, "quotes")?;
+        let quotes: Vec<QuoteId> = request
+            .quotes
+            .iter()
+            .map(|quote| name(quote, "quotes"))
+            .collect::<Result<_, _>>()?;
+        self.store.release_credit(id, &quotes).await?;
         Ok(Response::new(proto::ReleaseCreditResponse {}))
     }
 
@@ -70,10 +77,7 @@ impl CreditService for Credit {
         request: Request<proto::GetVoucherUseRequest>,
     ) -> Result<Response<proto::GetVoucherUseResponse>, Status> {
         let request = request.into_inner();
-        if request.vouchers.len() > VOUCHERS_MAX {
-            let problem = format!("must have at most {VOUCHERS_MAX} entries");
-            return Err(FieldError::new("vouchers", problem).into());
-        }
+        check_length(&request.vouchers, "vouchers")?;
         let vouchers: Vec<VoucherId> = request
             .vouchers
             .iter()
@@ -95,16 +99,33 @@ impl CreditService for Credit {
     }
 }
 
+fn check_length<T>(entries: &[T], field: &str) -> Result<(), FieldError> {
+    if entries.len() > ENTRIES_MAX {
+        let problem = format!("must have at most {ENTRIES_MAX} entries");
+        return Err(FieldError::new(field, problem));
+    }
+    Ok(())
+}
+
 fn credit_request(request: proto::ReserveCreditRequest) -> Result<CreditRequest, FieldError> {
-    let amount = money(request.amount, "amount")?;
-    if !(0..=AMOUNT_MAX_MINOR).contains(&amount.minor) {
-        let problem = format!("must be 0 to {AMOUNT_MAX_MINOR} minor units");
-        return Err(FieldError::new("amount", problem));
+    check_length(&request.rides, "rides")?;
+    let rides: Vec<QuotedRide> = request
+        .rides
+        .into_iter()
+        .map(quoted_ride)
+        .collect::<Result<_, _>>()?;
+    let currency = required(rides.first(), "rides")?.amount.currency;
+    if rides.iter().any(|ride| ride.amount.currency != currency) {
+        return Err(FieldError::new("rides.amount", "must have one currency"));
+    }
+    let quotes: HashSet<QuoteId> = rides.iter().map(|ride| ride.quote).collect();
+    if quotes.len() < rides.len() {
+        return Err(FieldError::new("rides.quote", "must not be repeated"));
     }
     if request.voucher_max_uses < 0 {
         return Err(FieldError::new("voucher_max_uses", "is below zero"));
     }
-    let budget = limit(request.voucher_budget, amount.currency, "voucher_budget")?;
+    let budget = limit(request.voucher_budget, currency, "voucher_budget")?;
     let voucher = optional_name(&request.voucher, "voucher")?.map(|id| VoucherLimits {
         id,
         max_uses: Some(request.voucher_max_uses).filter(|uses| *uses > 0),
@@ -112,11 +133,23 @@ fn credit_request(request: proto::ReserveCreditRequest) -> Result<CreditRequest,
     });
     Ok(CreditRequest {
         id: parsed(&request.request_id, "request_id")?,
-        quote: name(&request.quote, "quote")?,
         customer: name(&request.customer, "customer")?,
-        amount,
-        credit_limit: limit(request.credit_limit, amount.currency, "credit_limit")?,
+        currency,
+        rides,
+        credit_limit: limit(request.credit_limit, currency, "credit_limit")?,
         voucher,
+    })
+}
+
+fn quoted_ride(ride: proto::QuotedRide) -> Result<QuotedRide, FieldError> {
+    let amount = money(ride.amount, "rides.amount")?;
+    if !(0..=AMOUNT_MAX_MINOR).contains(&amount.minor) {
+        let problem = format!("must be 0 to {AMOUNT_MAX_MINOR} minor units");
+        return Err(FieldError::new("rides.amount", problem));
+    }
+    Ok(QuotedRide {
+        quote: name(&ride.quote, "rides.quote")?,
+        amount,
     })
 }
 
@@ -127,7 +160,10 @@ fn limit(
 ) -> Result<Option<Money>, FieldError> {
     let limit = given.map(|given| money(Some(given), field)).transpose()?;
     if limit.is_some_and(|limit| limit.currency != currency) {
-        return Err(FieldError::new(field, "has another currency than amount"));
+        return Err(FieldError::new(
+            field,
+            "has another currency than the rides",
+        ));
     }
     Ok(limit)
 }

@@ -23,8 +23,8 @@ use crate::domain::credit::{CreditRefusal, CreditRequest, CustomerBalance, Vouch
 const RESERVATION_MAX: Duration = Duration::from_secs(15 * 60);
 
 impl Store {
-    /// Reserves the price of a ride, unless it exceeds a limit. A quote that already counts is
-    /// accepted without a check, so that a repeated order is not refused because of itself.
+    /// Reserves the prices of all rides, or of none if they exceed a limit. A quote that already
+    /// counts needs no more credit, so that a repeated order is not refused because of itself.
     ///
     /// # Errors
     /// The outer error is that of the database. A refusal is not stored.
@@ -33,8 +33,9 @@ impl Store {
         request: &CreditRequest,
     ) -> Result<Result<(), CreditRefusal>, StoreError> {
         self.in_turn("payment.reserve_credit", |mut tx| async move {
-            if !is_counted(&mut tx, request).await?
-                && let Err(refusal) = check(&mut tx, request).await?
+            let added = without_counted_rides(&mut tx, request).await?;
+            if !added.rides.is_empty()
+                && let Err(refusal) = check(&mut tx, &added).await?
             {
                 return Ok(Err(refusal));
             }
@@ -44,16 +45,17 @@ impl Store {
         .await
     }
 
-    /// Ends a reservation that only this request has made.
+    /// Ends the reservations that only this request has made.
     pub async fn release_credit(
         &self,
         request: RequestId,
-        quote: QuoteId,
+        quotes: &[QuoteId],
     ) -> Result<(), StoreError> {
+        let quotes: Vec<Uuid> = quotes.iter().map(|quote| quote.uuid()).collect();
         sqlx::query(
-            "UPDATE credit_reservations SET expires_at = now() WHERE quote = $1 AND request = $2 AND expires_at > now()",
+            "UPDATE credit_reservations SET expires_at = now() WHERE quote = ANY($1) AND request = $2 AND expires_at > now()",
         )
-        .bind(quote.uuid())
+        .bind(quotes)
         .bind(request.uuid())
         .execute(self.pg.pool())
         .await?;
@@ -66,7 +68,7 @@ impl Store {
         currency: Currency,
     ) -> Result<CustomerBalance, StoreError> {
         let conn = &mut *self.pg.pool().acquire().await?;
-        balance(conn, customer, currency, None).await
+        balance(conn, customer, currency, &[]).await
     }
 
     /// Returns the use of each voucher, in the same order.
@@ -76,31 +78,46 @@ impl Store {
         currency: Currency,
     ) -> Result<Vec<VoucherUse>, StoreError> {
         let conn = &mut *self.pg.pool().acquire().await?;
-        voucher_use(conn, vouchers, currency, None).await
+        voucher_use(conn, vouchers, currency, &[]).await
     }
 }
 
-/// Whether the quote has a trip, or a reservation with the same voucher.
-async fn is_counted(conn: &mut PgConnection, request: &CreditRequest) -> Result<bool, StoreError> {
-    let counted: Option<bool> = sqlx::query_scalar(
-        "SELECT has_trip OR (expires_at > now() AND (customer, voucher, amount_minor) IS NOT DISTINCT FROM ($2, $3, $4))
-         FROM credit_reservations WHERE quote = $1",
+fn quotes(request: &CreditRequest) -> Vec<Uuid> {
+    request.rides.iter().map(|ride| ride.quote.uuid()).collect()
+}
+
+fn prices_minor(request: &CreditRequest) -> Vec<i64> {
+    request.rides.iter().map(|ride| ride.amount.minor).collect()
+}
+
+/// Leaves out the rides that have a trip, or a reservation with the same payer and price.
+async fn without_counted_rides(
+    conn: &mut PgConnection,
+    request: &CreditRequest,
+) -> Result<CreditRequest, StoreError> {
+    let counted: Vec<Uuid> = sqlx::query_scalar(
+        "SELECT quote FROM unnest($1::uuid[], $2::bigint[]) AS ride (quote, price_minor) JOIN credit_reservations USING (quote)
+         WHERE has_trip
+            OR (expires_at > now() AND customer = $3 AND voucher IS NOT DISTINCT FROM $4 AND amount_minor = price_minor)",
     )
-    .bind(request.quote.uuid())
+    .bind(quotes(request))
+    .bind(prices_minor(request))
     .bind(request.customer.uuid())
     .bind(request.voucher.map(|voucher| voucher.id.uuid()))
-    .bind(request.amount.minor)
-    .fetch_optional(conn)
+    .fetch_all(conn)
     .await?;
-    Ok(counted.unwrap_or_default())
+    let mut rest = request.clone();
+    rest.rides
+        .retain(|ride| !counted.contains(&ride.quote.uuid()));
+    Ok(rest)
 }
 
 async fn check(
     conn: &mut PgConnection,
     request: &CreditRequest,
 ) -> Result<Result<(), CreditRefusal>, StoreError> {
-    let currency = request.amount.currency;
-    let without = Some(request.quote);
+    let currency = request.currency;
+    let without = &quotes(request);
     if let Some(voucher) = request.voucher {
         let uses = voucher_use(conn, &[voucher.id], currency, without).await?;
         if let Err(refusal) = uses.iter().try_for_each(|used| request.check_voucher(used)) {
@@ -121,18 +138,19 @@ async fn reserve(conn: &mut PgConnection, request: &CreditRequest) -> Result<(),
     named!(
         query,
         "INSERT INTO credit_reservations AS r (quote, request, customer, voucher, currency, amount_minor, expires_at)
-         VALUES ($quote, $request, $customer, $voucher, $currency, $amount_minor, now() + $lasts_ms * interval '1 millisecond')
+         SELECT quote, $request, $customer, $voucher, $currency, price_minor, now() + $lasts_ms * interval '1 millisecond'
+         FROM unnest($quotes::uuid[], $prices_minor::bigint[]) AS ride (quote, price_minor)
          ON CONFLICT (quote) DO UPDATE
          SET (customer, voucher, currency, amount_minor, expires_at)
                = (excluded.customer, excluded.voucher, excluded.currency, excluded.amount_minor, excluded.expires_at),
              request = CASE WHEN r.expires_at <= now() OR r.request = excluded.request THEN excluded.request END
          WHERE NOT r.has_trip",
-        quote = request.quote.uuid(),
+        quotes = quotes(request),
         request = request.id.uuid(),
         customer = request.customer.uuid(),
         voucher = request.voucher.map(|voucher| voucher.id.uuid()),
-        currency = request.amount.currency.code(),
-        amount_minor = request.amount.minor,
+        currency = request.currency.code(),
+        prices_minor = prices_minor(request),
         lasts_ms = millis(RESERVATION_MAX),
     )
     .execute(conn)
@@ -140,12 +158,12 @@ async fn reserve(conn: &mut PgConnection, request: &CreditRequest) -> Result<(),
     Ok(())
 }
 
-/// The reservation of the quote `without` is left out.
+/// The reservations of the quotes `without` are left out.
 async fn balance(
     conn: &mut PgConnection,
     customer: CustomerId,
     currency: Currency,
-    without: Option<QuoteId>,
+    without: &[Uuid],
 ) -> Result<CustomerBalance, StoreError> {
     let (owed, uninvoiced, ordered): (i64, i64, i64) = sqlx::query_as(
         "SELECT (SELECT coalesce(sum(debits_posted - credits_posted), 0) FROM ledger.balances
@@ -156,12 +174,12 @@ async fn balance(
                   WHERE customer = $2 AND currency = $3 AND ended_at IS NULL)
                  + (SELECT coalesce(sum(amount_minor), 0) FROM credit_reservations
                     WHERE customer = $2 AND currency = $3 AND NOT has_trip AND expires_at > now()
-                      AND quote IS DISTINCT FROM $4))::bigint",
+                      AND quote <> ALL($4)))::bigint",
     )
     .bind(Account::Customer(customer).to_string())
     .bind(customer.uuid())
     .bind(currency.code())
-    .bind(without.map(QuoteId::uuid))
+    .bind(without)
     .fetch_one(conn)
     .await?;
     Ok(CustomerBalance {
@@ -171,12 +189,12 @@ async fn balance(
     })
 }
 
-/// The reservation of the quote `without` is left out.
+/// The reservations of the quotes `without` are left out.
 async fn voucher_use(
     conn: &mut PgConnection,
     vouchers: &[VoucherId],
     currency: Currency,
-    without: Option<QuoteId>,
+    without: &[Uuid],
 ) -> Result<Vec<VoucherUse>, StoreError> {
     let ids: Vec<Uuid> = vouchers.iter().map(|voucher| voucher.uuid()).collect();
     let rows: Vec<(i32, i64)> = sqlx::query_as(
@@ -187,14 +205,14 @@ async fn voucher_use(
                  WHERE voucher = v.id AND currency = $2 AND (ended_at IS NULL OR ended_as = 'DRIVEN' OR charge_minor > 0)
                  UNION ALL
                  SELECT amount_minor FROM credit_reservations
-                 WHERE voucher = v.id AND currency = $2 AND NOT has_trip AND expires_at > now() AND quote IS DISTINCT FROM $3
+                 WHERE voucher = v.id AND currency = $2 AND NOT has_trip AND expires_at > now() AND quote <> ALL($3)
              ) AS rides
          ) AS used
          ORDER BY v.place",
     )
     .bind(ids)
     .bind(currency.code())
-    .bind(without.map(QuoteId::uuid))
+    .bind(without)
     .fetch_all(conn)
     .await?;
     let used = rows.into_iter().map(|(ride_count, minor)| VoucherUse {

@@ -4,11 +4,11 @@ use futures::future::join_all;
 use hexcab_chassis::{Clock, status};
 use hexcab_payment::{config::Config, grpc::credit::Credit, store::Store};
 use hexcab_proto::payment::v1::{
-    GetCustomerBalanceRequest, GetVoucherUseRequest, ReleaseCreditRequest, ReserveCreditRequest,
-    credit_service_server::CreditService as _,
+    GetCustomerBalanceRequest, GetVoucherUseRequest, QuotedRide, ReleaseCreditRequest,
+    ReserveCreditRequest, credit_service_server::CreditService as _,
 };
 use hexcab_testkit::eventually;
-use hexcab_types::id::VoucherId;
+use hexcab_types::{Currency, Money, id::VoucherId};
 use tonic::Request;
 use uuid::Uuid;
 
@@ -17,13 +17,19 @@ use crate::{
     rig::{Ride, Rig, usd},
 };
 
+fn quoted(ride: &Ride, price_minor: i64) -> QuotedRide {
+    QuotedRide {
+        quote: quote(ride).name(),
+        amount: usd(price_minor),
+    }
+}
+
 /// An order for 20.00 of a customer who may owe 45.00.
 fn order(account: OnAccount, ride: &Ride) -> ReserveCreditRequest {
     ReserveCreditRequest {
         request_id: Uuid::now_v7().to_string(),
-        quote: quote(ride).name(),
         customer: account.customer.name(),
-        amount: usd(2_000),
+        rides: vec![quoted(ride, 2_000)],
         credit_limit: usd(4_500),
         voucher: account.voucher.map(VoucherId::name).unwrap_or_default(),
         ..ReserveCreditRequest::default()
@@ -42,7 +48,7 @@ async fn reserve(store: &Store, request: &ReserveCreditRequest) -> String {
 async fn release(rig: &Rig, order: &ReserveCreditRequest) {
     let request = ReleaseCreditRequest {
         request_id: order.request_id.clone(),
-        quote: order.quote.clone(),
+        quotes: order.rides.iter().map(|ride| ride.quote.clone()).collect(),
     };
     let credit = Credit::new(rig.store.clone());
     credit.release_credit(Request::new(request)).await.unwrap();
@@ -96,10 +102,51 @@ async fn an_order_counts_once_as_reservation_then_as_trip_and_then_with_its_char
 
     rig.deliver(&account.event(&rides[0].cancelled(0))).await;
     let cheaper = ReserveCreditRequest {
-        amount: usd(1_900),
+        rides: vec![quoted(&rides[2], 1_900)],
         ..third
     };
     assert_eq!(reserve(&rig.store, &cheaper).await, "OK");
+}
+
+#[tokio::test]
+async fn a_series_is_reserved_and_released_whole_and_its_counted_rides_need_no_more_credit() {
+    let rig = Rig::start().await;
+    let account = OnAccount::new();
+    let rides: Vec<Ride> = std::iter::repeat_with(Ride::new).take(1_001).collect();
+    let whole = ReserveCreditRequest {
+        rides: rides.iter().map(|ride| quoted(ride, 5)).collect(),
+        ..order(account, &rides[0])
+    };
+    let first = |count: usize| ReserveCreditRequest {
+        rides: whole.rides[..count].to_vec(),
+        ..whole.clone()
+    };
+    let with_second = |second: QuotedRide| ReserveCreditRequest {
+        rides: vec![quoted(&rides[0], 5), second],
+        ..whole.clone()
+    };
+    let in_euros = QuotedRide {
+        amount: Some(Money::new(5, Currency::Eur).into()),
+        ..quoted(&rides[1], 5)
+    };
+    for (request, expected, ordered) in [
+        (first(0), "FIELD_INVALID", 0),
+        (first(1_001), "FIELD_INVALID", 0),
+        (with_second(quoted(&rides[0], 5)), "FIELD_INVALID", 0),
+        (with_second(quoted(&rides[1], -1)), "FIELD_INVALID", 0),
+        (with_second(in_euros), "FIELD_INVALID", 0),
+        (first(1_000), "CREDIT_LIMIT_REACHED", 0),
+        (first(600), "OK", 3_000),
+        (first(901), "CREDIT_LIMIT_REACHED", 3_000),
+        (first(900), "OK", 4_500),
+        (first(900), "OK", 4_500),
+    ] {
+        let count = request.rides.len();
+        assert_eq!(reserve(&rig.store, &request).await, expected, "{count}");
+        assert_eq!(balance(&rig, account).await[2], ordered, "{count}");
+    }
+    release(&rig, &first(899)).await;
+    assert_eq!(balance(&rig, account).await, [0, 0, 5, 5]);
 }
 
 #[tokio::test]
@@ -151,7 +198,7 @@ async fn a_voucher_is_used_by_rides_and_fees_but_not_by_free_cancellations() {
         ..limited(&next, 0, 0)
     };
     let in_euros = ReserveCreditRequest {
-        voucher_budget: Some(hexcab_types::Money::new(9_000, hexcab_types::Currency::Eur).into()),
+        voucher_budget: Some(Money::new(9_000, Currency::Eur).into()),
         ..limited(&next, 0, 0)
     };
     for (request, expected) in [
