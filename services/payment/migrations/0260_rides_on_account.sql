@@ -46,8 +46,8 @@ CREATE INDEX account_rides_of_driver ON account_rides (driver) WHERE driver IS N
 CREATE INDEX account_rides_without_plate ON account_rides (plate_until) WHERE plate_until IS NOT NULL;
 CREATE INDEX account_rides_without_name ON account_rides (rider) WHERE rider_name IS NULL AND passenger_name = '';
 
--- A row keeps personal data only while an invoice needs it. The invoice of an erased rider's ride needs the fields, such as an order
--- number, because the customer does not pay without them.
+-- A row keeps personal data only until it is on an invoice, whose document has what the customer gets. The invoice of an erased
+-- rider's ride needs the fields, such as an order number, because the customer does not pay without them.
 CREATE FUNCTION account_rides_lose_personal_data() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
     NEW.passenger_name := '';
@@ -61,7 +61,8 @@ BEGIN
     RETURN NEW;
 END $$;
 CREATE TRIGGER account_rides_lose_personal_data BEFORE INSERT OR UPDATE ON account_rides
-    FOR EACH ROW WHEN (NEW.is_erased OR NEW.charge_minor = 0) EXECUTE FUNCTION account_rides_lose_personal_data();
+    FOR EACH ROW WHEN (NEW.is_erased OR NEW.invoice IS NOT NULL OR NEW.charge_minor = 0)
+    EXECUTE FUNCTION account_rides_lose_personal_data();
 
 CREATE FUNCTION account_rides_are_final() RETURNS trigger LANGUAGE plpgsql AS $$
 DECLARE

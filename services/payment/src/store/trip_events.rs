@@ -76,7 +76,7 @@ impl Store {
                             begun.extend(steps);
                         }
                         TripUpdate::Booked(ride) => {
-                            account_rides::save(&mut tx, ride, None).await?
+                            account_rides::save(&mut tx, ride, None).await?;
                         }
                         TripUpdate::Exchanged(Some(owed)) => {
                             submit(&mut tx, &journal::compensation(owed, now)).await?;

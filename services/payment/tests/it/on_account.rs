@@ -209,11 +209,10 @@ async fn a_row_keeps_personal_data_only_while_an_invoice_needs_it() {
     );
 
     crate::invoice_cards::issue(&rig, account).await;
-    assert_eq!(row(&rig, &other, columns).await, whole);
-    assert_eq!(
-        row(&rig, &erased, columns).await,
-        json!(["", "", "", "A", []])
-    );
+    for ride in [other, erased] {
+        let invoiced = row(&rig, &ride, columns).await;
+        assert_eq!(invoiced, json!(["", "", "", "A", []]));
+    }
 }
 
 #[tokio::test]
@@ -274,6 +273,5 @@ async fn an_invoice_names_the_rider_if_the_order_names_no_passenger() {
     let invoice = crate::invoice_cards::issue(&rig, account).await;
     let document = json!(rig.store.invoice_document(invoice).await.unwrap()).to_string();
     assert_eq!(document.matches("Ana Silva").count(), 1, "{document}");
-    rig.store.erase_rider(known.rider).await.unwrap();
     assert_eq!(row(&rig, &known, "rider_name").await, json!([""]));
 }
