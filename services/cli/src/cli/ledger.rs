@@ -29,9 +29,10 @@ pub enum LedgerCommand {
         #[arg(long)]
         all: bool,
     },
-    /// Show the entries of a driver's account with the balance after each of them
+    /// Show the entries of a driver's account, or a customer's invoices, credit notes and payments,
+    /// with the balance after each of them
     Statement {
-        /// The driver, as drivers/UUID
+        /// The account, as drivers/UUID or customers/UUID
         account: String,
         /// Show entries from this time on, such as 2008-05-30T17:00 in the city's time zone, or an
         /// RFC 3339 time [default: the first entry]

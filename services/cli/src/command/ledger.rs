@@ -1,6 +1,6 @@
-//! `hexcab ledger`: prints the trial balance or a driver's statement.
+//! `hexcab ledger`: prints the trial balance or the statement of a driver or a customer.
 //!
-//! It adds up only the totals of the trial balance. They must be zero for every currency.
+//! The totals of the trial balance must be zero for every currency.
 
 use std::{collections::BTreeMap, process::ExitCode};
 
@@ -18,7 +18,7 @@ use hexcab_proto::{
     },
 };
 use hexcab_stack::folder::CityFile;
-use hexcab_types::{Currency, DriverId, Money, Timestamp};
+use hexcab_types::{Currency, DriverId, Money, Timestamp, id::CustomerId};
 use serde_json::{Value, json};
 
 use super::payment;
@@ -27,20 +27,30 @@ use crate::{
     local_time,
 };
 
+mod customer;
+
 /// Runs the subcommand. The exit code is 1 when the trial balance does not sum to zero.
 ///
 /// # Errors
 /// Fails when no city is running, or when payment does not answer or refuses the request.
 pub async fn run(arguments: LedgerArguments) -> anyhow::Result<ExitCode> {
     let (_, city) = CityFile::find(arguments.city.dir.as_deref())?;
-    let client = PaymentServiceClient::new(payment::channel(&city)?);
+    let channel = payment::channel(&city)?;
     match arguments.command {
-        LedgerCommand::Balance { all } => balance(client, all, arguments.json).await,
+        LedgerCommand::Balance { all } => {
+            balance(PaymentServiceClient::new(channel), all, arguments.json).await
+        }
         LedgerCommand::Statement { account, from, to } => {
             let rules = City::load(&city.city)
                 .with_context(|| format!("cannot read the rules of {}", city.city))?;
-            let request = request(&rules, &account, from.as_deref(), to.as_deref())?;
-            statement(client, request, rules.time_zone, arguments.json).await?;
+            let period = Period::parse(&rules, from.as_deref(), to.as_deref())?;
+            let statements = match Holder::parse(&account)? {
+                Holder::Driver(driver) => driver_statements(channel, driver, period).await?,
+                Holder::Customer(id) => {
+                    customer::statements(channel, id, period, rules.currency).await?
+                }
+            };
+            print_statements(&account, &statements, rules.time_zone, arguments.json)?;
             Ok(ExitCode::SUCCESS)
         }
     }
@@ -127,59 +137,81 @@ fn balance_json(accounts: &[Account], totals: &Totals) -> Value {
     })
 }
 
-fn request(
-    city: &City,
-    account: &str,
-    from: Option<&str>,
-    to: Option<&str>,
-) -> anyhow::Result<GetDriverStatementRequest> {
-    let driver = DriverId::from_name(account)
-        .with_context(|| format!("cannot print the statement of {account:?}"))?;
-    let time = |text: Option<&str>, flag: &str| match text {
-        None => Ok(None),
-        Some(text) => {
-            let time = local_time::parse(flag, text, city)?;
-            anyhow::Ok(Some(convert::to_timestamp(time)))
-        }
-    };
-    Ok(GetDriverStatementRequest {
-        driver: driver.name(),
-        from_time: time(from, "--from")?,
-        to_time: time(to, "--to")?,
-    })
+/// Whose account a statement shows.
+#[derive(Debug, PartialEq, Eq)]
+enum Holder {
+    Driver(DriverId),
+    Customer(CustomerId),
 }
 
-async fn statement(
-    mut client: PaymentServiceClient<Channel>,
-    request: GetDriverStatementRequest,
-    time_zone: Tz,
-    json: bool,
-) -> anyhow::Result<()> {
-    let driver = request.driver.clone();
-    let response = client
+impl Holder {
+    fn parse(account: &str) -> anyhow::Result<Self> {
+        let driver = DriverId::from_name(account).map(Self::Driver).ok();
+        let customer = CustomerId::from_name(account).map(Self::Customer).ok();
+        driver.or(customer).with_context(|| {
+            format!("{account:?} is not a name of the form drivers/UUID or customers/UUID")
+        })
+    }
+}
+
+/// The times that a statement covers. It includes `from`, but not `to`.
+#[derive(Debug, Clone, Copy)]
+struct Period {
+    from: Option<Timestamp>,
+    to: Option<Timestamp>,
+}
+
+impl Period {
+    fn parse(city: &City, from: Option<&str>, to: Option<&str>) -> anyhow::Result<Self> {
+        let time = |text: Option<&str>, flag: &str| {
+            text.map(|text| local_time::parse(flag, text, city))
+                .transpose()
+        };
+        Ok(Self {
+            from: time(from, "--from")?,
+            to: time(to, "--to")?,
+        })
+    }
+}
+
+async fn driver_statements(
+    channel: Channel,
+    driver: DriverId,
+    period: Period,
+) -> anyhow::Result<Vec<Statement>> {
+    let request = GetDriverStatementRequest {
+        driver: driver.name(),
+        from_time: period.from.map(convert::to_timestamp),
+        to_time: period.to.map(convert::to_timestamp),
+    };
+    let response = PaymentServiceClient::new(channel)
         .get_driver_statement(request)
         .await
         .map_err(payment::refused)?
         .into_inner();
-    let statements: Vec<Statement> = response
-        .statements
-        .iter()
-        .map(Statement::parse)
-        .collect::<Result<_, _>>()?;
+    response.statements.iter().map(Statement::parse).collect()
+}
+
+fn print_statements(
+    account: &str,
+    statements: &[Statement],
+    time_zone: Tz,
+    json: bool,
+) -> anyhow::Result<()> {
     if json {
         let all: Vec<Value> = statements.iter().map(Statement::json).collect();
         println!(
             "{}",
-            serde_json::to_string_pretty(&json!({"account": driver, "statements": all}))?
+            serde_json::to_string_pretty(&json!({"account": account, "statements": all}))?
         );
         return Ok(());
     }
     if statements.is_empty() {
         bail!(
-            "{driver} has no account in the ledger; `hexcab ledger balance --all` lists the accounts"
+            "{account} has no account in the ledger; `hexcab ledger balance --all` lists the accounts"
         );
     }
-    for statement in &statements {
+    for statement in statements {
         println!("{}", statement.table(time_zone));
     }
     Ok(())
@@ -189,6 +221,8 @@ struct Statement {
     opening: Money,
     closing: Money,
     lines: Vec<Line>,
+    /// Of a customer: the charges that are on no invoice yet, and not in `closing`.
+    uninvoiced: Option<Money>,
 }
 
 struct Line {
@@ -209,6 +243,7 @@ impl Statement {
                 .iter()
                 .map(Line::parse)
                 .collect::<Result<_, _>>()?,
+            uninvoiced: None,
         })
     }
 
@@ -233,13 +268,21 @@ impl Statement {
             ]);
         }
         table.add_row(edge("closing", self.closing));
+        if let Some(uninvoiced) = self.uninvoiced {
+            table.add_row(edge("not invoiced yet", uninvoiced));
+        }
         crate::table::align_right(table, 3)
     }
 
     fn json(&self) -> Value {
         let line = |line: &Line| json!({"time": line.at, "what": line.what, "about": line.about, "amount": line.amount, "balance": line.balance});
         let lines: Vec<Value> = self.lines.iter().map(line).collect();
-        json!({"opening": self.opening, "closing": self.closing, "lines": lines})
+        let mut statement =
+            json!({"opening": self.opening, "closing": self.closing, "lines": lines});
+        if let Some(uninvoiced) = self.uninvoiced {
+            statement["uninvoiced"] = json!(uninvoiced);
+        }
+        statement
     }
 }
 
@@ -311,17 +354,17 @@ mod tests {
     }
 
     #[test]
-    fn a_statement_needs_a_driver_and_valid_times() {
+    fn a_statement_needs_a_driver_or_a_customer_and_valid_times() {
+        let id = uuid::Uuid::from_u128(1);
+        let holder = |collection: &str| Holder::parse(&format!("{collection}/{id}")).ok();
+        assert_eq!(holder("drivers"), Some(Holder::Driver(id.into())));
+        assert_eq!(holder("customers"), Some(Holder::Customer(id.into())));
+        assert_eq!(holder("riders"), None);
+
         let city = City::built_in("sf").unwrap();
-        let request = |account, from, to| request(&city, account, from, to);
-        let driver = "drivers/00000000-0000-0000-0000-000000000001";
-        let parsed = request(driver, Some("2008-05-30T17:00"), None).unwrap();
-        assert_eq!((parsed.driver.as_str(), parsed.to_time), (driver, None));
-        assert_eq!(
-            parsed.from_time.map(|time| time.seconds),
-            Some(1_212_192_000)
-        );
-        assert!(request("riders/00000000-0000-0000-0000-000000000001", None, None).is_err());
-        assert!(request(driver, None, Some("yesterday")).is_err());
+        let period = Period::parse(&city, Some("2008-05-30T17:00"), None).unwrap();
+        let from_s = period.from.map(|time| time.timestamp());
+        assert_eq!((from_s, period.to), (Some(1_212_192_000), None));
+        assert!(Period::parse(&city, None, Some("yesterday")).is_err());
     }
 }
