@@ -157,7 +157,7 @@ const CHECKS: &[SqlCheck] = &[
     },
     SqlCheck {
         name: "invoice totals",
-        rule: "the total and the tax of an invoice or credit note are those of its lines, and its document shows them",
+        rule: "the total and the tax of an invoice or credit note are those of its lines, and its document shows them for each rate",
         count_sql: "SELECT count(*) FROM invoices",
         violations_sql: "SELECT id::text AS id,
                      format('has a total of %s with a tax of %s; its lines have %s with %s, and its document shows %s with %s',
@@ -166,11 +166,19 @@ const CHECKS: &[SqlCheck] = &[
                   SELECT sum((line #>> '{item,gross_minor}')::bigint) AS gross, sum((line ->> 'net_minor')::bigint) AS net
                   FROM jsonb_array_elements(document -> 'lines') AS line) AS lines
               WHERE (total_minor, tax_minor, total_minor, tax_minor)
-                    IS DISTINCT FROM (gross, gross - net, (document ->> 'gross_minor')::bigint, (document ->> 'tax_minor')::bigint)",
+                    IS DISTINCT FROM (gross, gross - net, (document ->> 'gross_minor')::bigint, (document ->> 'tax_minor')::bigint)
+              UNION ALL
+              SELECT id::text, format('shows %s with a tax of %s for the rate %s, but its lines have %s with %s', gross_minor, shown.tax_minor, rate, gross, gross - net)
+              FROM (SELECT id, part.* FROM invoices
+                    CROSS JOIN jsonb_to_recordset(document -> 'rates') AS part (rate integer, gross_minor bigint, tax_minor bigint)) AS shown
+              FULL JOIN (SELECT id, (line #>> '{item,tax_rate}')::integer AS rate,
+                                sum((line #>> '{item,gross_minor}')::bigint) AS gross, sum((line ->> 'net_minor')::bigint) AS net
+                         FROM invoices CROSS JOIN jsonb_array_elements(document -> 'lines') AS line GROUP BY 1, 2) AS lines USING (id, rate)
+              WHERE (gross_minor, shown.tax_minor) IS DISTINCT FROM (gross, gross - net)",
     },
     SqlCheck {
         name: "invoices open",
-        rule: "the open amount of an invoice is its total less credit notes and payments, and no transfer of the bank pays more than its amount",
+        rule: "the open amount of an invoice is its total less credit notes and payments, and no bank transfer or card pays more than its amount",
         count_sql: "SELECT count(*) FROM invoice_balances",
         violations_sql: "SELECT id::text AS id, format('%s is open, but its balance says %s', expected, b.open_minor) AS detail
               FROM (SELECT id, total_minor - (SELECT coalesce(sum(total_minor), 0) FROM invoices WHERE corrects = i.id)
@@ -180,7 +188,12 @@ const CHECKS: &[SqlCheck] = &[
               UNION ALL
               SELECT e.id::text, format('a transfer of %s pays %s, and %s of it is unassigned', e.amount_minor, coalesce(sum(p.amount_minor), 0), e.unassigned_minor)
               FROM bank_entries e LEFT JOIN invoice_payments p ON p.bank_entry = e.id
-              GROUP BY e.id HAVING coalesce(sum(p.amount_minor), 0) + e.unassigned_minor <> e.amount_minor",
+              GROUP BY e.id HAVING coalesce(sum(p.amount_minor), 0) + e.unassigned_minor <> e.amount_minor
+              UNION ALL
+              SELECT id::text, format('a card has paid %s, but %s is recorded for its invoice', coalesce(s.amount_minor, 0), coalesce(p.amount_minor, 0))
+              FROM (SELECT * FROM checkout_sessions WHERE invoice IS NOT NULL AND payment IS NOT NULL) s
+              FULL JOIN (SELECT * FROM invoice_payments WHERE method = 'card') p USING (id, invoice)
+              WHERE s.amount_minor IS DISTINCT FROM p.amount_minor",
     },
     SqlCheck {
         name: "invoice stories",

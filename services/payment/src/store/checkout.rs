@@ -11,11 +11,7 @@ use uuid::Uuid;
 
 use super::{RequestError, Store, StoreError, cards, invoices, postgres::submit, requests};
 use crate::{
-    domain::{
-        ProcessorId,
-        debt_payment::Payer,
-        invoice::payment::{InvoicePayment, InvoicePaymentMethod},
-    },
+    domain::{ProcessorId, debt_payment::Payer},
     journal,
     processor::checkout::{EnteredCard, SessionState},
 };
@@ -311,19 +307,7 @@ async fn save_payment(
             submit(conn, &transfers).await
         }
         Payer::Customer { invoice, .. } => {
-            // The transfer refers to the payment's id, and `debt_payment_story` looks for that of
-            // the page.
-            let payment = InvoicePayment {
-                id: session.id,
-                invoice,
-                amount,
-                method: InvoicePaymentMethod::Card,
-                bank_entry: None,
-                note: String::new(),
-                operator: None,
-                created_at: now,
-            };
-            invoices::payments::add(conn, &payment).await
+            invoices::payments::add_by_card(conn, session.id, invoice, amount, now).await
         }
     }
 }

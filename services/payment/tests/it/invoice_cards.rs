@@ -70,6 +70,7 @@ async fn pay_by_bank(rig: &Rig, invoice: InvoiceId, amount_minor: i64) {
         bank_entry: None,
         note: String::new(),
         operator: Some(OperatorId::from(Uuid::now_v7())),
+        paid_on: rig.store.now().date_naive(),
         created_at: rig.store.now(),
     };
     let key = request_key();

@@ -45,10 +45,11 @@ pub async fn put_billed(databases: &mut Databases) {
 
 /// An invoice or credit note with one line for the trip.
 fn document(id: &str, number: u32, gross_minor: i64, tax_minor: i64) -> Value {
-    let line = json!({"item": {"ride": {"trip": T}, "gross_minor": gross_minor}, "net_minor": gross_minor - tax_minor});
+    let line = json!({"item": {"ride": {"trip": T}, "tax_rate": 526, "gross_minor": gross_minor}, "net_minor": gross_minor - tax_minor});
+    let rate = json!({"rate": 526, "gross_minor": gross_minor, "tax_minor": tax_minor});
     json!({"id": id, "customer": CUSTOMER, "customer_name": "Clinic", "city": "sf", "time_zone": "UTC", "prefix": "SF-INV",
         "year": 2008, "number": number, "issued_at": AT, "currency": "USD", "total_minor": gross_minor, "tax_minor": tax_minor,
-        "reason": "", "page_key": id, "document": {"lines": [line], "gross_minor": gross_minor, "tax_minor": tax_minor}})
+        "reason": "", "page_key": id, "document": {"lines": [line], "rates": [rate], "gross_minor": gross_minor, "tax_minor": tax_minor}})
 }
 
 async fn billed_ride() -> City {
@@ -83,7 +84,7 @@ async fn invoice_ride(payment: &mut PgConnection) {
         "payer": "Clinic", "remittance": "", "imported_at": AT, "imported_by": RIDER, "unassigned_minor": 100});
     row(payment, "bank_entries", entry).await;
     let paid = json!({"id": PAYMENT_ID, "invoice": INVOICE, "amount_minor": 500, "method": "bank", "bank_entry": BANK_ENTRY,
-        "note": "", "created_at": AT});
+        "note": "", "paid_on": "2008-05-20", "created_at": AT});
     row(payment, "invoice_payments", paid).await;
     let paid = posted(13, "bank", &customer, 500, "invoice_payment");
     transfers(payment, PAYMENT_ID, &[paid]).await;
@@ -148,7 +149,15 @@ async fn violations_in_invoices_are_found() {
         ("invoice numbers", "UPDATE invoice_series SET last = 3"),
         ("invoice totals", other_line),
         ("invoice totals", "UPDATE invoices SET tax_minor = 9"),
+        (
+            "invoice totals",
+            "UPDATE invoices SET document = jsonb_set(document, '{rates,0,rate}', '700')",
+        ),
         ("invoices open", "DELETE FROM invoice_balances"),
+        (
+            "invoices open",
+            "UPDATE invoice_payments SET method = 'card'",
+        ),
         (
             "invoices open",
             "UPDATE bank_entries SET amount_minor = 599",
