@@ -45,7 +45,7 @@ pub async fn prepare(server: &Server, manifest: &Manifest) -> anyhow::Result<()>
         connection.close().await?;
     }
     if has("payment") {
-        begin_receipt_series(server, manifest, now).await?;
+        begin_number_series(server, manifest, now).await?;
     }
     if has("notification") {
         let accounts: Vec<String> = if has("identity") {
@@ -65,9 +65,9 @@ pub async fn prepare(server: &Server, manifest: &Manifest) -> anyhow::Result<()>
     republish(server, manifest).await
 }
 
-/// Receipts get a new series, because the numbers after the backup may be on receipts that riders
-/// have.
-async fn begin_receipt_series(
+/// Receipts and invoices get new series, because the numbers after the backup may be on documents
+/// that riders and customers have.
+async fn begin_number_series(
     server: &Server,
     manifest: &Manifest,
     now: Timestamp,
@@ -79,7 +79,7 @@ async fn begin_receipt_series(
             .bind(manifest.time)
             .execute(&mut payment)
             .await
-            .context("cannot begin a new series of receipts")?;
+            .context("cannot begin a new series of receipts and invoices")?;
     }
     Ok(payment.close().await?)
 }

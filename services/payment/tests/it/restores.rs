@@ -10,13 +10,17 @@ use hexcab_payment::{
     config::{Config, ReconcilerConfig},
     consumer::TripListener,
     domain::State,
-    store::Store,
+    store::{Store, invoices::InvoiceKey},
     worker::Worker,
 };
 use hexcab_pg::Pg;
 use hexcab_testkit::TestDb;
 
-use crate::rig::{Ride, Rig, Sandbox};
+use crate::{
+    invoice_cards::issue,
+    on_account::OnAccount,
+    rig::{Ride, Rig, Sandbox},
+};
 
 /// What the backup has: the fares of these rides are on hold.
 async fn back_up(pg: Pg, sandbox: &Sandbox, rides: &[Ride]) {
@@ -96,4 +100,22 @@ async fn a_fare_that_was_taken_for_a_trip_that_ends_for_free_is_reported() {
         rig.open_mismatches().await,
         [("STUCK_UNKNOWN".to_owned(), subject, 1)]
     );
+}
+
+#[tokio::test]
+async fn numbers_of_lost_invoices_are_not_used_again() {
+    let (clock, _manual) = Clock::manual("2026-12-22T12:00:00Z".parse().unwrap());
+    let rig = Rig::start_at(clock).await;
+    let account = OnAccount::new();
+    let next_number = async || {
+        account.completed_ride(&rig).await;
+        let key = InvoiceKey::Id(issue(&rig, account).await);
+        rig.store.invoice(&key).await.unwrap().unwrap().number
+    };
+    assert_eq!(next_number().await, "SF-INV-2026-000001");
+    sqlx::query("INSERT INTO restores VALUES ('2026-12-22T04:15Z', '2026-12-22T03:15Z')")
+        .execute(rig.pg.pool())
+        .await
+        .unwrap();
+    assert_eq!(next_number().await, "SF-INV-R12220415-2026-000001");
 }
