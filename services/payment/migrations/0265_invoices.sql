@@ -83,9 +83,11 @@ CREATE TABLE invoice_payments (
     bank_entry   uuid        REFERENCES bank_entries,
     note         text        NOT NULL,
     operator     uuid,
-    created_at   timestamptz NOT NULL -- city clock
+    paid_on      date        NOT NULL, -- when the money arrived, in the invoice's time zone; the books have this day
+    created_at   timestamptz NOT NULL  -- city clock; the ledger has this time
 );
 CREATE INDEX payments_of_invoice ON invoice_payments (invoice);
+CREATE INDEX invoice_payments_by_day ON invoice_payments (paid_on);
 CREATE INDEX payments_of_bank_entry ON invoice_payments (bank_entry) WHERE bank_entry IS NOT NULL;
 
 CREATE TRIGGER invoices_are_final BEFORE UPDATE OR DELETE OR TRUNCATE ON invoices

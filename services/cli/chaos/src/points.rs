@@ -323,7 +323,7 @@ mod tests {
         ("payment.bank_entry.recorded", NO_CUSTOMERS),
     ];
     const NO_CUSTOMERS: &str =
-        "no rider of a run pays by invoice; the tests of payment interrupt these transactions";
+        "no rider of a run pays by invoice; a test of payment kills its process at this point";
 
     /// Returns the Rust files of the libraries and services, without those of this crate.
     fn sources() -> Vec<(PathBuf, String)> {

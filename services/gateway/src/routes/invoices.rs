@@ -13,6 +13,7 @@ mod files;
 use std::num::NonZeroU32;
 
 use axum::{Json, extract::State, response::NoContent};
+use chrono::NaiveDate;
 use hexcab_proto::payment::v1::{
     CreateCreditNoteRequest, CreditedRide, GetInvoiceRequest, Invoice, InvoiceState,
     IssueInvoiceRequest, ListInvoicesRequest, RecordInvoicePaymentRequest, SendInvoiceRequest,
@@ -264,6 +265,10 @@ struct NewInvoicePayment {
     #[serde(default)]
     #[schemars(with = "Option<Uuid>")]
     bank_entry: Option<BankEntryId>,
+    /// The day on which the money arrived, in the city's time zone. The books have this day. By
+    /// default that of `bank_entry`, or today.
+    #[serde(default)]
+    pay_date: Option<NaiveDate>,
     /// A note for other operators.
     #[serde(default)]
     note: Line<200>,
@@ -282,6 +287,7 @@ async fn record_payment(
         invoice: invoice.name(),
         amount: Some(body.amount.into()),
         bank_entry: body.bank_entry.map(BankEntryId::name).unwrap_or_default(),
+        pay_date: body.pay_date.map(|day| day.to_string()).unwrap_or_default(),
         note: body.note.into(),
         operator: operator.name(),
     };

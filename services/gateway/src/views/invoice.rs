@@ -146,6 +146,9 @@ pub struct InvoicePaymentView {
     /// How it was paid.
     #[schemars(with = "EnumName<pb::InvoicePaymentMethod>")]
     method: &'static str,
+    /// The day on which the money arrived, in the city's time zone.
+    #[schemars(with = "NaiveDate")]
+    pay_date: String,
     /// When it was recorded.
     created_at: Option<Timestamp>,
     /// The id of the imported transfer of which it is a part.
@@ -163,6 +166,7 @@ impl From<pb::InvoicePayment> for InvoicePaymentView {
         Self {
             method: payment.method().text(),
             amount: payment.amount.map(Into::into),
+            pay_date: payment.pay_date,
             created_at: instant(payment.create_time),
             bank_entry: optional_resource_id(&payment.bank_entry),
             note: non_empty(payment.note),

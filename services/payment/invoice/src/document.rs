@@ -140,19 +140,14 @@ impl Header {
     }
 }
 
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(tag = "type", rename_all = "snake_case")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum ItemKind {
-    #[default]
     Ride,
     CancellationFee,
     NoShowFee,
-    /// Costs that the driver passes on, such as a toll. The name may be empty.
-    Extra {
-        name: String,
-    },
-    /// An amount of a credit note that belongs to no single ride.
-    Reduction,
+    /// Costs that the driver passes on, such as a toll.
+    Extras,
 }
 
 /// Something that the customer needs to know about a ride, such as an order number.
@@ -169,6 +164,7 @@ pub struct Ride {
     /// In the city's time zone.
     pub local_time: NaiveDateTime,
     pub pickup: String,
+    pub stops: Vec<String>,
     pub destination: String,
     /// Empty unless the customer wants names on its invoices.
     pub passenger: String,
@@ -186,7 +182,7 @@ pub struct CostCentre {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Item {
     pub kind: ItemKind,
-    pub ride: Option<Ride>,
+    pub ride: Ride,
     pub cost_centre: CostCentre,
     pub tax_rate: BasisPoints,
     /// With VAT.
@@ -250,12 +246,9 @@ impl Document {
             .iter()
             .try_fold(0, |sum, item| item.gross_minor.checked_add(sum))
             .ok_or(MoneyError::Overflow)?;
-        items.sort_by_cached_key(|item| {
-            let time = item.ride.as_ref().map(|ride| ride.local_time);
-            (item.cost_centre.code.clone(), time)
-        });
-        for ride in items.iter().filter_map(|item| item.ride.as_ref()) {
-            let day = ride.local_time.date();
+        items.sort_by_cached_key(|item| (item.cost_centre.code.clone(), item.ride.local_time));
+        for item in &items {
+            let day = item.ride.local_time.date();
             header.period.first_day = header.period.first_day.min(day);
             header.period.last_day = header.period.last_day.max(day);
         }

@@ -25,6 +25,6 @@ pub use document::{
     Language, Line, Party, Period, RateTotal, Ride,
 };
 pub use file::{File, Format, file, formats};
-pub use page::{Download, PAGE_STYLE, PageOptions, page};
+pub use page::{Download, PageOptions, page};
 pub use text::spreadsheet_text;
 pub use ubl::FileError;

@@ -3,7 +3,7 @@
 use chrono::{NaiveDate, NaiveDateTime};
 use hexcab_types::{BasisPoints, Currency};
 
-use crate::{Item, ItemKind, Kind, Language, text::plain};
+use crate::{ItemKind, Kind, Language};
 
 pub struct Locale {
     pub tag: &'static str,
@@ -32,6 +32,7 @@ pub struct Locale {
     pub cost_centre_name: &'static str,
     pub no_cost_centre: &'static str,
     pub pickup: &'static str,
+    pub stops: &'static str,
     pub destination: &'static str,
     pub passenger: &'static str,
     pub trip: &'static str,
@@ -61,8 +62,7 @@ pub struct Locale {
     ride: &'static str,
     cancellation_fee: &'static str,
     no_show_fee: &'static str,
-    extra: &'static str,
-    reduction: &'static str,
+    extras: &'static str,
 }
 
 const ENGLISH: Locale = Locale {
@@ -92,6 +92,7 @@ const ENGLISH: Locale = Locale {
     cost_centre_name: "Name of cost centre",
     no_cost_centre: "Without cost centre",
     pickup: "From",
+    stops: "Via",
     destination: "To",
     passenger: "Passenger",
     trip: "Trip",
@@ -117,8 +118,7 @@ const ENGLISH: Locale = Locale {
     ride: "Ride",
     cancellation_fee: "Cancellation fee",
     no_show_fee: "No-show fee",
-    extra: "Extras",
-    reduction: "Reduction",
+    extras: "Extras",
 };
 
 const GERMAN: Locale = Locale {
@@ -149,6 +149,7 @@ const GERMAN: Locale = Locale {
     cost_centre_name: "Name der Kostenstelle",
     no_cost_centre: "Ohne Kostenstelle",
     pickup: "Von",
+    stops: "Über",
     destination: "Nach",
     passenger: "Fahrgast",
     trip: "Auftrag",
@@ -174,8 +175,7 @@ const GERMAN: Locale = Locale {
     ride: "Fahrt",
     cancellation_fee: "Stornogebühr",
     no_show_fee: "Gebühr für Nichterscheinen",
-    extra: "Auslagen",
-    reduction: "Minderung",
+    extras: "Auslagen",
 };
 
 impl Locale {
@@ -193,14 +193,12 @@ impl Locale {
         }
     }
 
-    pub fn item_name(&self, item: &Item) -> String {
-        match &item.kind {
-            ItemKind::Ride => self.ride.to_owned(),
-            ItemKind::CancellationFee => self.cancellation_fee.to_owned(),
-            ItemKind::NoShowFee => self.no_show_fee.to_owned(),
-            ItemKind::Extra { name } if plain(name).is_empty() => self.extra.to_owned(),
-            ItemKind::Extra { name } => plain(name),
-            ItemKind::Reduction => self.reduction.to_owned(),
+    pub fn item_name(&self, kind: ItemKind) -> &'static str {
+        match kind {
+            ItemKind::Ride => self.ride,
+            ItemKind::CancellationFee => self.cancellation_fee,
+            ItemKind::NoShowFee => self.no_show_fee,
+            ItemKind::Extras => self.extras,
         }
     }
 

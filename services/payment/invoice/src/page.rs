@@ -8,8 +8,8 @@ use crate::{
     text::escaped,
 };
 
-/// The text of the page's only `<style>`, for the hash in its `Content-Security-Policy`.
-pub const PAGE_STYLE: &str = include_str!("page/style.css");
+/// The gateway's `Content-Security-Policy` allows only the first `<style>` of the page.
+const PAGE_STYLE: &str = include_str!("page/style.css");
 
 /// What the page shows besides the document.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -60,17 +60,18 @@ pub fn ride(day_of_march: u32, rate_bp: u32, gross_minor: i64) -> Item {
     let trip = format!("00000000-0000-7000-8000-{day_of_march:012}");
     Item {
         kind: ItemKind::Ride,
-        ride: Some(Ride {
+        ride: Ride {
             trip: trip.parse().unwrap(),
             local_time: day(day_of_march).and_hms_opt(8, 5, 0).unwrap(),
             pickup: "1 Station Road".into(),
+            stops: Vec::new(),
             destination: "Example Clinic".into(),
             passenger: String::new(),
             fields: vec![Field {
                 label: "Order number".into(),
                 value: "A-17".into(),
             }],
-        }),
+        },
         cost_centre: cost_centre("4100", "Dialysis"),
         tax_rate: BasisPoints(rate_bp),
         gross_minor,
@@ -94,9 +95,7 @@ pub fn invoice() -> Document {
         ride(9, 1900, 11_900),
         ride(3, 700, 2140),
         Item {
-            kind: ItemKind::Extra {
-                name: "Toll".into(),
-            },
+            kind: ItemKind::Extras,
             ..ride(3, 0, 350)
         },
         Item {
@@ -119,14 +118,13 @@ pub fn credit_note() -> Document {
         number: "EX-INV-2027-000002".into(),
         ..invoice
     };
-    let reduction = Item {
-        kind: ItemKind::Reduction,
-        ride: None,
+    let mut fee = Item {
+        kind: ItemKind::NoShowFee,
         cost_centre: CostCentre::default(),
-        tax_rate: BasisPoints(1900),
-        gross_minor: 500,
+        ..ride(4, 1900, 500)
     };
-    Document::new(header, vec![ride(3, 700, 2140), reduction]).unwrap()
+    fee.ride.stops = vec!["Pharmacy".into(), "Bakery".into()];
+    Document::new(header, vec![ride(3, 700, 2140), fee]).unwrap()
 }
 
 /// A German invoice with 300 rides.
@@ -163,14 +161,11 @@ pub fn with_every_text(text: &str) -> [Document; 2] {
         }
         for item in document.lines.iter_mut().map(|line| &mut line.item) {
             texts.extend([&mut item.cost_centre.code, &mut item.cost_centre.name]);
-            if let ItemKind::Extra { name } = &mut item.kind {
-                texts.push(name);
-            }
-            if let Some(ride) = &mut item.ride {
-                texts.extend([&mut ride.pickup, &mut ride.destination, &mut ride.passenger]);
-                for field in &mut ride.fields {
-                    texts.extend([&mut field.label, &mut field.value]);
-                }
+            let ride = &mut item.ride;
+            texts.extend([&mut ride.pickup, &mut ride.destination, &mut ride.passenger]);
+            texts.extend(&mut ride.stops);
+            for field in &mut ride.fields {
+                texts.extend([&mut field.label, &mut field.value]);
             }
         }
         for entered in texts {

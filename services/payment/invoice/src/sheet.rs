@@ -2,7 +2,7 @@
 //! they cannot differ in what they say.
 
 use crate::{
-    BankAccount, CostCentre, Document, Header, Item, ItemKind, Kind, Line, Party,
+    BankAccount, CostCentre, Document, Header, Item, ItemKind, Kind, Line, Party, Ride,
     locale::Locale,
     text::{joined, plain},
 };
@@ -171,26 +171,18 @@ fn heading(centre: &CostCentre, is_only: bool, locale: &Locale) -> Option<String
 }
 
 fn row(position: usize, item: &Item, amounts: Amounts, locale: &Locale) -> Row {
-    let name = locale.item_name(item);
-    let way = way(item);
-    let description = match item.kind {
-        ItemKind::Ride if !way.is_empty() => way,
-        ItemKind::Ride
-        | ItemKind::CancellationFee
-        | ItemKind::NoShowFee
-        | ItemKind::Extra { .. }
-        | ItemKind::Reduction => joined([name, way], ": "),
+    let way = way(&item.ride);
+    let description = if item.kind == ItemKind::Ride && !way.is_empty() {
+        way
+    } else {
+        joined([locale.item_name(item.kind), way.as_str()], ": ")
     };
-    let details = details(item, locale)
+    let details = details(&item.ride, locale)
         .into_iter()
         .map(|detail| format!("{}: {}", detail.label, detail.value));
     Row {
         position,
-        time: item
-            .ride
-            .as_ref()
-            .map(|ride| locale.day_and_time(ride.local_time))
-            .unwrap_or_default(),
+        time: locale.day_and_time(item.ride.local_time),
         description,
         details: joined(details, " · "),
         rate: locale.rate(item.tax_rate),
@@ -198,23 +190,14 @@ fn row(position: usize, item: &Item, amounts: Amounts, locale: &Locale) -> Row {
     }
 }
 
-/// Pickup and destination of the item's ride. It can be empty.
-pub fn way(item: &Item) -> String {
-    let Some(ride) = &item.ride else {
-        return String::new();
-    };
-    let pickup = plain(&ride.pickup);
-    match plain(&ride.destination).as_str() {
-        "" => pickup,
-        destination => plain(&format!("{pickup} → {destination}")),
-    }
+/// Pickup, stops and destination. It is empty if the rider was erased before the invoice.
+pub fn way(ride: &Ride) -> String {
+    let places = std::iter::once(&ride.pickup).chain(&ride.stops);
+    joined(places.chain([&ride.destination]), " → ")
 }
 
-/// The passenger and the fields of the item's ride.
-pub fn details(item: &Item, locale: &Locale) -> Vec<Labelled> {
-    let Some(ride) = &item.ride else {
-        return Vec::new();
-    };
+/// The passenger and the fields.
+pub fn details(ride: &Ride, locale: &Locale) -> Vec<Labelled> {
     let passenger = Labelled::new(locale.passenger, &ride.passenger);
     let fields = ride
         .fields

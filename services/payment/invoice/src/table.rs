@@ -4,7 +4,7 @@
 //! amounts of a credit note are negative, so that the rows of several files can be added up.
 
 use crate::{
-    Document, Field, Kind, Line,
+    Document, Kind, Line,
     locale::{Locale, decimal, percent},
     text::{joined, plain, spreadsheet_text},
 };
@@ -35,16 +35,16 @@ pub fn write(document: &Document) -> Vec<u8> {
 /// In the order in which they first occur.
 fn field_labels(document: &Document) -> Vec<&str> {
     let mut labels = Vec::new();
-    for field in document.lines.iter().flat_map(fields) {
+    for field in document
+        .lines
+        .iter()
+        .flat_map(|line| &line.item.ride.fields)
+    {
         if !labels.contains(&field.label.as_str()) {
             labels.push(field.label.as_str());
         }
     }
     labels
-}
-
-fn fields(line: &Line) -> impl Iterator<Item = &Field> {
-    line.item.ride.iter().flat_map(|ride| &ride.fields)
 }
 
 fn cell(text: &str) -> String {
@@ -66,6 +66,7 @@ fn headings(locale: &Locale, labels: &[&str]) -> Vec<String> {
         locale.date,
         locale.time,
         locale.pickup,
+        locale.stops,
         locale.destination,
         locale.passenger,
         locale.trip,
@@ -77,6 +78,7 @@ fn row(document: &Document, position: usize, line: &Line, labels: &[&str]) -> Ve
     let header = &document.header;
     let locale = Locale::get(header.language);
     let item = &line.item;
+    let ride = &item.ride;
     let sign = match header.kind {
         Kind::Invoice { .. } => 1,
         Kind::CreditNote { .. } => -1,
@@ -87,25 +89,24 @@ fn row(document: &Document, position: usize, line: &Line, labels: &[&str]) -> Ve
         position.to_string(),
         cell(&item.cost_centre.code),
         cell(&item.cost_centre.name),
-        cell(&locale.item_name(item)),
+        cell(locale.item_name(item.kind)),
         percent(item.tax_rate, locale.decimal_mark),
         amount(line.net_minor),
         amount(item.gross_minor - line.net_minor),
         amount(item.gross_minor),
         header.currency.to_string(),
+        ride.local_time.format(locale.csv_date_format).to_string(),
+        ride.local_time.format("%H:%M").to_string(),
+        cell(&ride.pickup),
+        cell(&joined(&ride.stops, " → ")),
+        cell(&ride.destination),
+        cell(&ride.passenger),
+        ride.trip.to_string(),
     ];
-    cells.extend(item.ride.as_ref().map_or_else(Default::default, |ride| {
-        [
-            ride.local_time.format(locale.csv_date_format).to_string(),
-            ride.local_time.format("%H:%M").to_string(),
-            cell(&ride.pickup),
-            cell(&ride.destination),
-            cell(&ride.passenger),
-            ride.trip.to_string(),
-        ]
-    }));
     cells.extend(labels.iter().map(|label| {
-        let values = fields(line)
+        let values = ride
+            .fields
+            .iter()
             .filter(|field| field.label == *label)
             .map(|field| &field.value);
         cell(&joined(values, ", "))
@@ -136,7 +137,7 @@ mod tests {
         assert_eq!(
             rows[2],
             "EX-INV-2027-000001;2;4100;Dialysis;Fahrt;7;20,00;1,40;21,40;EUR;03.03.2027;08:05;\
-             1 Station Road;Example Clinic;;00000000-0000-7000-8000-000000000003;A-17"
+             1 Station Road;;Example Clinic;;00000000-0000-7000-8000-000000000003;A-17"
         );
     }
 
@@ -144,7 +145,8 @@ mod tests {
     fn the_amounts_of_a_credit_note_are_negative() {
         assert_eq!(
             rows(&samples::credit_note())[1],
-            "EX-INV-2027-000002,1,,,Reduction,19,-4.20,-0.80,-5.00,EUR,,,,,,,"
+            "EX-INV-2027-000002,1,,,No-show fee,19,-4.20,-0.80,-5.00,EUR,2027-03-04,08:05,\
+             1 Station Road,Pharmacy → Bakery,Example Clinic,,00000000-0000-7000-8000-000000000004,A-17"
         );
     }
 
@@ -152,7 +154,10 @@ mod tests {
     fn no_cell_is_a_formula() {
         for document in samples::with_every_text("\n=1+1") {
             let text = String::from_utf8(write(&document)).unwrap();
-            assert_eq!(text.matches('=').count(), text.matches("\"'=").count());
+            assert!(
+                text.contains("\"'=1+1\"") && !text.contains("\"="),
+                "{text}"
+            );
         }
     }
 }

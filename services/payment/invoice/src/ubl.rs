@@ -311,12 +311,7 @@ fn line(header: &Header, position: usize, line: &Line) -> Xml {
         Kind::Invoice { .. } => ("InvoiceLine", "InvoicedQuantity"),
         Kind::CreditNote { .. } => ("CreditNoteLine", "CreditedQuantity"),
     };
-    let day = line.item.ride.iter().map(|ride| {
-        period(Period {
-            first_day: ride.local_time.date(),
-            last_day: ride.local_time.date(),
-        })
-    });
+    let day = line.item.ride.local_time.date();
     let price = amount("PriceAmount", line.net_minor, header.currency);
     aggregate(
         name,
@@ -326,7 +321,10 @@ fn line(header: &Header, position: usize, line: &Line) -> Xml {
             basic_with(quantity, " unitCode=\"C62\"", "1"),
             amount("LineExtensionAmount", line.net_minor, header.currency),
             basic("AccountingCost", &line.item.cost_centre.code),
-            day.collect(),
+            period(Period {
+                first_day: day,
+                last_day: day,
+            }),
             item(line, Locale::get(header.language)),
             aggregate("Price", [price]),
         ],
@@ -334,11 +332,8 @@ fn line(header: &Header, position: usize, line: &Line) -> Xml {
 }
 
 fn item(Line { item, .. }: &Line, locale: &Locale) -> Xml {
-    let time = item
-        .ride
-        .iter()
-        .map(|ride| locale.day_and_time(ride.local_time));
-    let properties = sheet::details(item, locale)
+    let time = locale.day_and_time(item.ride.local_time);
+    let properties = sheet::details(&item.ride, locale)
         .into_iter()
         .filter(|detail| !detail.label.is_empty())
         .map(|detail| {
@@ -348,8 +343,8 @@ fn item(Line { item, .. }: &Line, locale: &Locale) -> Xml {
     aggregate(
         "Item",
         [
-            basic("Description", &joined(time.chain([sheet::way(item)]), ", ")),
-            basic("Name", &locale.item_name(item)),
+            basic("Description", &joined([time, sheet::way(&item.ride)], ", ")),
+            basic("Name", locale.item_name(item.kind)),
             aggregate("ClassifiedTaxCategory", tax_category(item.tax_rate, "")),
             properties.collect(),
         ],

@@ -21,7 +21,7 @@ pub mod reminder;
 #[cfg(test)]
 mod samples;
 
-/// The most rides on one invoice. With more, its XML file would not fit into a gRPC message.
+/// The most rides on one invoice. Its XML file then has some megabytes, and is sent by e-mail.
 pub const RIDES_MAX: usize = 2_000;
 
 /// An invoice or a credit note without its lines, and what is open of it.

@@ -230,8 +230,9 @@ impl BooksService for Books {
     }
 }
 
-fn day(text: &str, field: &str) -> Result<NaiveDate, FieldError> {
-    (text.parse::<NaiveDate>().ok())
+pub(super) fn day(text: &str, field: &str) -> Result<NaiveDate, FieldError> {
+    text.parse::<NaiveDate>()
+        .ok()
         .filter(|day| (1970..=9999).contains(&day.year()))
         .ok_or_else(|| FieldError::new(field, "must be a date such as 2026-12-31"))
 }

@@ -1,7 +1,7 @@
 //! The gRPC service `hexcab.payment.v1.InvoiceService`: invoices, credit notes and their payments.
 
 use hexcab_proto::{
-    convert::{name, page, parsed, request_key},
+    convert::{name, optional_name, page, parsed, request_key},
     payment::v1::{self as proto, invoice_service_server::InvoiceService},
 };
 use hexcab_types::id::InvoiceId;
@@ -138,10 +138,16 @@ impl InvoiceService for Invoices {
     ) -> Result<Response<proto::RecordInvoicePaymentResponse>, Status> {
         let request = request.into_inner();
         let key = request_key("RecordInvoicePayment", &request.request_id, &request)?;
-        let payment = parse::payment(request, self.store.now())?;
+        let id: InvoiceId = name(&request.invoice, "invoice")?;
+        let invoice = self.find(&InvoiceKey::Id(id)).await?;
+        let entry = match optional_name(&request.bank_entry, "bank_entry")? {
+            Some(entry) => Some(self.store.bank_entry(entry).await?),
+            None => None,
+        };
+        let payment = parse::payment(request, &invoice, entry.as_ref(), self.store.now())?;
         self.store.record_invoice_payment(&key, &payment).await?;
         Ok(Response::new(proto::RecordInvoicePaymentResponse {
-            invoice: Some(self.details(&InvoiceKey::Id(payment.invoice)).await?),
+            invoice: Some(self.details(&InvoiceKey::Id(id)).await?),
         }))
     }
 

@@ -28,7 +28,7 @@ macro_rules! statement {
     ($file:literal) => {
         concat!(
             "WITH asked AS NOT MATERIALIZED (
-                 SELECT $1::text AS city, $2::text AS currency, $3::text AS zone, $5::date AS last_day, $6::uuid AS driver,
+                 SELECT $1::text AS city, $2::text AS currency, $3::text AS zone, $4::date AS first_day, $5::date AS last_day, $6::uuid AS driver,
                         $4::date::timestamp AT TIME ZONE $3 AS since, ($5::date + 1)::timestamp AT TIME ZONE $3 AS until)\n",
             include_str!($file),
             "LIMIT $7"

@@ -57,7 +57,8 @@ async fn deliver_now(rig: &Rig, event: &Incoming) {
 /// - At noon on 31 May: a ride by card with a tip, of which half is refunded; a ride in cash; and
 ///   a ride on account with a toll.
 /// - Six hours later, when it is already June in UTC: a no-show on account.
-/// - On 1 June the invoice, and on 5 June a credit note for the no-show and a first payment.
+/// - On 1 June the invoice, and on 5 June a credit note for the no-show. On that day a first
+///   payment is recorded, which arrived on 3 June.
 async fn two_months() -> (Rig, DriverId) {
     let (clock, hand) = Clock::manual("2026-05-31T19:00:00Z".parse().unwrap());
     let rig = Rig::start_at(clock).await;
@@ -140,9 +141,9 @@ async fn invoice_and_settle_a_part(
     let parties = parties(customer);
     let operator = Uuid::now_v7().into();
     let reminders = ReminderSteps::new(Vec::new()).unwrap();
-    let invoice = (store
+    let invoice = store
         .issue_invoice_now(&request_key(), &parties, &reminders, operator)
-        .await)
+        .await
         .unwrap();
     let_time_pass();
     let note = NewCreditNote {
@@ -163,6 +164,7 @@ async fn invoice_and_settle_a_part(
         bank_entry: None,
         note: String::new(),
         operator: Some(operator),
+        paid_on: "2026-06-03".parse().unwrap(),
         created_at: store.now(),
     };
     let recorded = store.record_invoice_payment(&request_key(), &payment).await;
@@ -203,7 +205,7 @@ async fn the_reports_show_each_ride_and_document_on_its_day_in_the_city() {
     );
     let evening =
         format!(",{driver},,2026-05-31 18:00,2026-05-31 18:00,1,0.00,0.00,0.00,5.00,0.00,3.50");
-    let cases: [(_, _, &[&str]); 9] = [
+    let cases: [(_, _, &[&str]); 11] = [
         (
             BooksFile::Sales,
             MAY,
@@ -234,8 +236,13 @@ async fn the_reports_show_each_ride_and_document_on_its_day_in_the_city() {
         (BooksFile::OpenItems, MAY, &[]),
         (
             BooksFile::OpenItems,
-            ["2026-06-04"; 2],
+            ["2026-06-02"; 2],
             &["10001,Clinic,SF-INV-2026-000001,2026-06-01,2026-06-15,0,33.80,0.00,0.00,33.80"],
+        ),
+        (
+            BooksFile::OpenItems,
+            ["2026-06-03"; 2],
+            &["10001,Clinic,SF-INV-2026-000001,2026-06-01,2026-06-15,0,33.80,0.00,10.00,23.80"],
         ),
         (
             BooksFile::OpenItems,
@@ -244,11 +251,13 @@ async fn the_reports_show_each_ride_and_document_on_its_day_in_the_city() {
         ),
         (
             BooksFile::Journal,
+            ["2026-06-03"; 2],
+            &["2026-06-03,SF-INV-2026-000001,Payment Clinic,Bank,10001 Clinic,10.00,0.00"],
+        ),
+        (
+            BooksFile::Journal,
             ["2026-06-05"; 2],
-            &[
-                "2026-06-05,SF-INV-2026-000002,Credit note Clinic,Sales 0%,10001 Clinic,5.00,0.00",
-                "2026-06-05,SF-INV-2026-000001,Payment Clinic,Bank,10001 Clinic,10.00,0.00",
-            ],
+            &["2026-06-05,SF-INV-2026-000002,Credit note Clinic,Sales 0%,10001 Clinic,5.00,0.00"],
         ),
     ];
     for (file, days, expected) in cases {

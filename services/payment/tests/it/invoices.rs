@@ -18,6 +18,7 @@ use hexcab_payment::{
     receipts::cities,
     store::Store,
 };
+use hexcab_pg::PgConfig;
 use hexcab_proto::{
     convert::to_timestamp,
     identity::v1::{Customer, InvoicePeriod, PostalAddress},
@@ -35,7 +36,7 @@ use uuid::Uuid;
 
 use crate::{
     on_account::OnAccount,
-    rig::{Ride, Rig},
+    rig::{Ride, Rig, Sandbox, migrated_database},
 };
 
 const OPERATOR: &str = "operators/00000000-0000-0000-0000-000000000001";
@@ -73,6 +74,7 @@ impl Customers for KnownCustomers {
 /// The payment service with customers. Its clock begins in May 2008.
 pub struct InvoiceRig {
     pub rig: Rig,
+    postgres: PgConfig,
     clock: Clock,
     manual_clock: ManualClock,
     customers: Arc<KnownCustomers>,
@@ -84,7 +86,9 @@ impl InvoiceRig {
     pub async fn start() -> Self {
         hexcab_testkit::telemetry();
         let (clock, manual_clock) = Clock::manual(time(IN_MAY));
-        let rig = Rig::start_at(clock.clone()).await;
+        let db = migrated_database().await;
+        let postgres = db.config();
+        let rig = Rig::with_database(db, Sandbox::start().await, clock.clone()).await;
         let customers = Arc::new(KnownCustomers::default());
         let config = Config::default();
         let directory = Directory::new(Some(customers.clone()), cities(&config.cities).unwrap());
@@ -93,6 +97,7 @@ impl InvoiceRig {
         Self {
             api: Invoices::new(store, directory.clone(), reminders, rig.checkout()),
             rig,
+            postgres,
             clock,
             manual_clock,
             customers,
@@ -316,6 +321,24 @@ async fn each_period_of_each_customer_gets_one_invoice_with_the_next_number() {
             assert_eq!(minor(invoice.total.as_ref()), total, "{issued}");
         }
     }
+}
+
+#[tokio::test]
+async fn two_replicas_issue_each_invoice_and_send_each_reminder_once() {
+    let rig = InvoiceRig::start().await;
+    for _ in 0..2 {
+        rig.ride(rig.customer(InvoicePeriod::Monthly), IN_MAY).await;
+    }
+    for (now, mails) in [(JUNE, 2), ("2008-06-22T18:00:00Z", 4)] {
+        rig.manual_clock.set(time(now));
+        let mut workers = [rig.worker(), rig.worker()];
+        let rounds = workers.iter_mut().map(|worker| worker.do_what_is_due());
+        futures::future::try_join_all(rounds).await.unwrap();
+        // The replica that loses a conflict may give up until its next round.
+        rig.work_at(now).await;
+        assert_eq!(rig.mails().await.len(), mails);
+    }
+    assert_eq!(rig.list(InvoiceState::Unspecified).await.len(), 2);
 }
 
 #[tokio::test]

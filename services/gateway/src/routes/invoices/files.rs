@@ -6,7 +6,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use base64::{Engine as _, engine::general_purpose::STANDARD};
-use hexcab_proto::payment::v1::{GetInvoiceFileRequest, InvoiceFormat};
+use hexcab_proto::payment::v1::{GetInvoiceFileRequest, GetInvoiceFileResponse, InvoiceFormat};
 use http::{
     StatusCode,
     header::{
@@ -24,7 +24,6 @@ use crate::{
         operation::{Describe, Operation},
         problem::Problem,
     },
-    call,
     callers::access::Access,
     gateway::Gateway,
     pages::language::Language,
@@ -39,6 +38,8 @@ use crate::{
 /// The policy of a page without a style. `form-action` is missing because browsers apply it to the
 /// redirect to the processor's page, too.
 const POLICY: &str = "default-src 'none'; base-uri 'none'; frame-ancestors 'none'";
+/// The XML of 2,000 rides with many fields is larger than gRPC's default of 4 MiB.
+const FILE_MAX_BYTES: usize = 25 << 20;
 
 pub fn routes() -> Vec<Route> {
     vec![
@@ -115,11 +116,23 @@ impl Describe for InvoiceFile {
     }
 }
 
+async fn read_file(
+    gateway: &Gateway,
+    request: GetInvoiceFileRequest,
+) -> Result<GetInvoiceFileResponse, Problem> {
+    let invoices = &gateway.peers.invoices;
+    let file = invoices.call(request, |client, request| async move {
+        let mut client = client.max_decoding_message_size(FILE_MAX_BYTES);
+        client.get_invoice_file(request).await
+    });
+    file.await
+}
+
 async fn download(
     gateway: &Gateway,
     request: GetInvoiceFileRequest,
 ) -> Result<InvoiceFile, Problem> {
-    let file = call!(gateway.peers.invoices, get_invoice_file(request)).await?;
+    let file = read_file(gateway, request).await?;
     let attachment = format!("attachment; filename=\"{}\"", file.file_name);
     let headers = [
         (CONTENT_TYPE, file.content_type.as_str()),
@@ -201,8 +214,7 @@ async fn page(
         page_key,
         format: InvoiceFormat::Html.into(),
     };
-    let found = call!(gateway.peers.invoices, get_invoice_file(request)).await;
-    let (status, html) = match found {
+    let (status, html) = match read_file(&gateway, request).await {
         Ok(file) => {
             let html = String::from_utf8_lossy(&file.content);
             (StatusCode::OK, html.into_owned())

@@ -49,6 +49,7 @@ fn a_german_credit_note_names_its_invoice_and_asks_for_no_payment() {
             "lang=\"de\"",
             "<h1>Rechnungskorrektur</h1>",
             "EX-INV-2027-000001 (01.04.2027)",
+            "Nichterscheinen: 1 Station Road → Pharmacy → Bakery → Example Clinic",
             "Grund: The car was late",
             "vermindert sich um 26,40 EUR",
         ],

@@ -36,7 +36,7 @@ fn a_long_invoice_has_every_ride_once_and_numbered_pages_with_headings() {
 #[test]
 fn text_that_is_longer_than_a_page_is_complete_and_stays_inside_the_margins() {
     let mut item = samples::ride(3, 700, 1000);
-    item.ride.as_mut().unwrap().pickup = "Ж".repeat(3000) + &" ЖЖ".repeat(500);
+    item.ride.pickup = "Ж".repeat(3000) + &" ЖЖ".repeat(500);
     let pages = pages(&Document::new(samples::header(), vec![item]).unwrap());
     let fonts = Fonts::new();
     let mut letters = 0;

@@ -34,9 +34,8 @@ impl Batch<'_> {
         let mut lines = vec![self.header()?, Vec::from_iter(COLUMNS.lines()).join(";")];
         for booking in bookings {
             // The accounts of known rates take the VAT out of a sale by themselves.
-            let is_automatic =
-                (booking.rate()).is_some_and(|rate| self.sales_account(rate).is_some());
-            if is_automatic {
+            let automatic_account = booking.rate().and_then(|rate| self.sales_account(rate));
+            if automatic_account.is_some() {
                 lines.push(self.line(booking));
             } else {
                 lines.extend(booking.with_tax_apart().iter().map(|part| self.line(part)));
@@ -108,12 +107,13 @@ impl Batch<'_> {
     fn number(&self, account: &Account) -> String {
         let number = match account {
             Account::Customer(debtor) => return debtor.number.clone(),
-            Account::Sales(rate) => (self.sales_account(*rate))
+            Account::Sales(rate) => self
+                .sales_account(*rate)
                 .or_else(|| self.chosen(&Account::Sales(BasisPoints(0))))
                 .unwrap_or_else(|| self.in_chart([8200, 4200])),
-            Account::General(general) => {
-                (self.chosen(account)).unwrap_or_else(|| self.in_chart(general_account(*general)))
-            }
+            Account::General(general) => self
+                .chosen(account)
+                .unwrap_or_else(|| self.in_chart(general_account(*general))),
         };
         number.to_string()
     }

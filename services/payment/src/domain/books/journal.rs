@@ -55,7 +55,7 @@ pub struct Documents {
     pub sum: Taxed,
 }
 
-/// The sum of a day's similar transfers.
+/// The payment of an invoice, or the sum of a day's other transfers that are similar.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Transfers {
     pub day: NaiveDate,
@@ -72,24 +72,24 @@ pub struct Transfers {
     pub amount_minor: i64,
 }
 
-/// The bookings by day. The sales of a day come first.
+/// The bookings by day. The sales of a day come first. The payments of invoices come last and keep
+/// their order, so one that is recorded days later does not change the position of other bookings.
 pub fn bookings(documents: Vec<Documents>, transfers: Vec<Transfers>) -> Vec<Booking> {
+    let (others, payments): (Vec<Booking>, Vec<Booking>) = transfers
+        .into_iter()
+        .filter_map(movement)
+        .partition(|booking| booking.document.is_empty());
     let mut sums = BTreeMap::<_, Booking>::new();
-    for booking in transfers.into_iter().filter_map(movement) {
+    for booking in others {
         let accounts = [booking.debit.clone(), booking.credit.clone()];
-        let key = (
-            booking.day,
-            booking.purpose,
-            accounts,
-            booking.document.clone(),
-        );
-        sums.entry(key)
+        sums.entry((booking.day, booking.purpose, accounts))
             .and_modify(|sum| sum.amount_minor += booking.amount_minor)
             .or_insert(booking);
     }
     let sales = documents.into_iter().map(sale);
     let mut all: Vec<Booking> = sales
         .chain(sums.into_values())
+        .chain(payments)
         .filter(|booking| booking.amount_minor > 0)
         .collect();
     all.sort_by_key(|booking| booking.day);
@@ -141,11 +141,12 @@ fn movement(transfers: Transfers) -> Option<Booking> {
         ("riders", _) if is_driver_pay => Account::General(BookAccount::DriverPay),
         _ => Account::General(general_account(side)),
     });
+    let name = transfers.debtor.as_ref().map(|debtor| debtor.name.clone());
     (debit != credit).then(|| Booking {
         day: transfers.day,
         document: transfers.invoice.clone(),
         purpose: purpose(code),
-        detail: (transfers.debtor.as_ref().map(|debtor| debtor.name.clone())).unwrap_or_default(),
+        detail: name.unwrap_or_default(),
         debit,
         credit,
         amount_minor: transfers.amount_minor,

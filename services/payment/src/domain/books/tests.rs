@@ -88,13 +88,34 @@ fn documents_replace_the_transfers_that_they_explain() {
             invoice: String::new(),
             amount_minor: 100,
         };
-        let found = bookings(Vec::new(), vec![transfers.clone(), transfers]);
-        let found = Vec::from_iter(
-            (found.iter()).map(|it| ([it.debit.key(), it.credit.key()], it.amount_minor)),
-        );
+        let found: Vec<_> = bookings(Vec::new(), vec![transfers.clone(), transfers])
+            .iter()
+            .map(|it| ([it.debit.key(), it.credit.key()], it.amount_minor))
+            .collect();
         let expected = Vec::from_iter(expected.map(|keys| (keys.map(str::to_owned), 200)));
         assert_eq!(found, expected, "{code}: {debit} to {credit}");
     }
+}
+
+#[test]
+fn payments_of_invoices_end_their_day_in_the_order_in_which_they_were_recorded() {
+    let transfers = |code: &str, invoice: &str| Transfers {
+        day: day("2026-12-05"),
+        code: code.to_owned(),
+        debit: "bank".to_owned(),
+        credit: "customers".to_owned(),
+        has_document: false,
+        debtor: Some(clinic()),
+        invoice: invoice.to_owned(),
+        amount_minor: 100,
+    };
+    let payments = ["2", "1", "2"].map(|invoice| transfers("invoice_payment", invoice));
+    let all = payments.into_iter().chain([transfers("write_off", "")]);
+    let numbers: Vec<String> = bookings(Vec::new(), all.collect())
+        .into_iter()
+        .map(|booking| booking.document)
+        .collect();
+    assert_eq!(numbers, ["", "2", "1", "2"]);
 }
 
 #[test]

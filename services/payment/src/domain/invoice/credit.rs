@@ -26,9 +26,7 @@ pub enum CreditScope {
 pub fn ride_amounts(document: &Document) -> RideAmounts {
     let mut amounts = RideAmounts::new();
     for line in &document.lines {
-        if let Some(ride) = &line.item.ride {
-            *amounts.entry(ride.trip).or_default() += line.item.gross_minor;
-        }
+        *amounts.entry(line.item.ride.trip).or_default() += line.item.gross_minor;
     }
     amounts
 }
@@ -74,7 +72,7 @@ pub fn items(invoice: &Document, credited: &RideAmounts, amounts: &RideAmounts) 
     let mut to_skip = credited.clone();
     let mut to_credit = amounts.clone();
     let item = |item: &Item| {
-        let trip = item.ride.as_ref()?.trip;
+        let trip = item.ride.trip;
         let skipped = take(&mut to_skip, trip, item.gross_minor);
         let gross_minor = take(&mut to_credit, trip, item.gross_minor - skipped);
         (gross_minor > 0).then(|| Item {

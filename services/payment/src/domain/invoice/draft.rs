@@ -58,6 +58,7 @@ pub struct BilledRide {
     pub kind: ItemKind,
     pub pickup_at: Timestamp,
     pub pickup: String,
+    pub stops: Vec<String>,
     pub dropoff: String,
     pub passenger: String,
     pub cost_centre: String,
@@ -122,15 +123,16 @@ impl Parties {
         let passenger = customer.shows_passengers.then(|| billed.passenger.clone());
         let cost_centre = customer.cost_centres.get(&billed.cost_centre);
         let fare = Item {
-            kind: billed.kind.clone(),
-            ride: Some(Ride {
+            kind: billed.kind,
+            ride: Ride {
                 trip: billed.trip,
                 local_time: billed.pickup_at.with_timezone(&time_zone).naive_local(),
                 pickup: billed.pickup.clone(),
+                stops: billed.stops.clone(),
                 destination: billed.dropoff.clone(),
                 passenger: passenger.unwrap_or_default(),
                 fields: billed.fields.clone(),
-            }),
+            },
             cost_centre: CostCentre {
                 code: billed.cost_centre.clone(),
                 name: cost_centre.cloned().unwrap_or_default(),
@@ -139,9 +141,7 @@ impl Parties {
             gross_minor: billed.charge.minor - billed.extras_minor,
         };
         let extras = Item {
-            kind: ItemKind::Extra {
-                name: String::new(),
-            },
+            kind: ItemKind::Extras,
             tax_rate: BasisPoints(0),
             gross_minor: billed.extras_minor,
             ..fare.clone()
@@ -154,10 +154,7 @@ impl Parties {
 
 /// The days from the first ride to the last.
 pub(super) fn days_of(items: &[Item]) -> Result<Period, DocumentError> {
-    let days = || {
-        let rides = items.iter().filter_map(|item| item.ride.as_ref());
-        rides.map(|ride| ride.local_time.date())
-    };
+    let days = || items.iter().map(|item| item.ride.local_time.date());
     Ok(Period {
         first_day: days().min().ok_or(DocumentError::NoItems)?,
         last_day: days().max().ok_or(DocumentError::NoItems)?,
@@ -187,6 +184,7 @@ mod tests {
         assert_eq!(lines, [(2_140, 700), (1_070, 700), (300, 0)]);
         assert_eq!((document.gross_minor, document.tax_minor), (3_510, 210));
         assert_eq!(document.lines[0].item.cost_centre.name, "Dialysis");
+        assert_eq!(document.lines[0].item.ride.stops, ["Pharmacy"]);
         let header = document.header;
         assert_eq!(header.period.first_day, date("2026-05-03"));
         assert_eq!(header.period.last_day, date("2026-05-20"));

@@ -1,13 +1,16 @@
 //! Decides which payments an invoice accepts, and which invoices a bank transfer pays.
 
-use chrono::NaiveDate;
+use chrono::{Days, NaiveDate};
 use hexcab_types::{
     Money, OperatorId, Timestamp,
     id::{BankEntryId, InvoiceId},
 };
 use uuid::Uuid;
 
-use super::{InvoiceRefusal, IssuedInvoice};
+use super::{InvoiceRefusal, IssuedInvoice, local_date};
+
+/// How long before its invoice a customer can have paid. An earlier date has a mistyped year.
+const PREPAID_MAX: Days = Days::new(90);
 
 hexcab_types::text_enum! {
     pub enum InvoicePaymentMethod {
@@ -26,6 +29,8 @@ pub struct InvoicePayment {
     pub bank_entry: Option<BankEntryId>,
     pub note: String,
     pub operator: Option<OperatorId>,
+    /// When the money arrived. The books have this day, and the ledger has `created_at`.
+    pub paid_on: NaiveDate,
     pub created_at: Timestamp,
 }
 
@@ -43,6 +48,42 @@ pub struct BankEntry {
     pub is_dismissed: bool,
     /// The numbers of the invoices that it pays.
     pub invoice_numbers: Vec<String>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("must be a day from {first} to {today}")]
+pub struct InvalidPayDate {
+    first: NaiveDate,
+    today: NaiveDate,
+}
+
+/// Checks the day that an operator enters for a payment.
+///
+/// # Errors
+/// If it is in the future, or long before the invoice.
+pub fn check_date(
+    day: NaiveDate,
+    invoice: &IssuedInvoice,
+    now: Timestamp,
+) -> Result<NaiveDate, InvalidPayDate> {
+    let first = local_date(invoice.issued_at, invoice.time_zone) - PREPAID_MAX;
+    let today = local_date(now, invoice.time_zone);
+    if (first..=today).contains(&day) {
+        Ok(day)
+    } else {
+        Err(InvalidPayDate { first, today })
+    }
+}
+
+/// The day of a payment for which nobody has entered one: that of its transfer, or today. A bank
+/// can book a transfer of the weekend on the next working day, which has not come yet.
+pub fn default_date(
+    booked_on: Option<NaiveDate>,
+    invoice: &IssuedInvoice,
+    now: Timestamp,
+) -> NaiveDate {
+    let today = local_date(now, invoice.time_zone);
+    booked_on.map_or(today, |day| day.min(today))
 }
 
 /// Checks a payment that an operator enters. `earlier` has the payments of the invoice so far.
@@ -130,6 +171,7 @@ mod tests {
             bank_entry,
             note: String::new(),
             operator: None,
+            paid_on: date("2026-06-10"),
             created_at: time("2026-06-11T00:00:00Z"),
         }
     }
@@ -156,6 +198,23 @@ mod tests {
             let checked = check(amount, entry, &issued(open), &earlier);
             assert_eq!(checked, expected, "{amount:?} of {open}");
         }
+    }
+
+    #[test]
+    fn a_payment_has_no_day_in_the_future_or_long_before_its_invoice() {
+        // It is already 11 June in Berlin.
+        let now = time("2026-06-10T22:00:00Z");
+        for (day, is_valid, of_transfer) in [
+            ("2026-03-02", false, "2026-03-02"),
+            ("2026-03-03", true, "2026-03-03"),
+            ("2026-06-11", true, "2026-06-11"),
+            ("2026-06-12", false, "2026-06-11"),
+        ] {
+            let day = date(day);
+            assert_eq!(check_date(day, &issued(1), now).is_ok(), is_valid, "{day}");
+            assert_eq!(default_date(Some(day), &issued(1), now), date(of_transfer));
+        }
+        assert_eq!(default_date(None, &issued(1), now), date("2026-06-11"));
     }
 
     #[test]

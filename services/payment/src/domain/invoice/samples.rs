@@ -55,6 +55,7 @@ pub fn ride(day: u32, fare_minor: i64, extras_minor: i64) -> BilledRide {
         kind: ItemKind::Ride,
         pickup_at: time(&format!("2026-05-{:02}T22:30:00Z", day - 1)),
         pickup: "Station".to_owned(),
+        stops: vec!["Pharmacy".to_owned()],
         dropoff: "Clinic".to_owned(),
         passenger: "A patient".to_owned(),
         cost_centre: "A".to_owned(),

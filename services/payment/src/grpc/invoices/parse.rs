@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use chrono::NaiveDate;
 use hexcab_proto::{
     convert::{FieldError, money, name, optional_name, parsed},
     payment::v1::{
@@ -14,9 +15,9 @@ use uuid::Uuid;
 
 use crate::{
     domain::invoice::{
-        RIDES_MAX,
+        IssuedInvoice, RIDES_MAX,
         credit::CreditScope,
-        payment::{InvoicePayment, InvoicePaymentMethod},
+        payment::{BankEntry, InvoicePayment, InvoicePaymentMethod, check_date, default_date},
     },
     store::invoices::{InvoiceFilter, InvoiceKey, InvoiceState, NewCreditNote},
 };
@@ -57,22 +58,35 @@ pub fn filter(request: &ListInvoicesRequest) -> Result<InvoiceFilter, FieldError
 
 pub fn payment(
     request: RecordInvoicePaymentRequest,
+    invoice: &IssuedInvoice,
+    entry: Option<&BankEntry>,
     now: Timestamp,
 ) -> Result<InvoicePayment, FieldError> {
     let amount = money(request.amount, "amount")?;
     if amount.minor == 0 {
         return Err(FieldError::new("amount", "must not be zero"));
     }
+    let paid_on = match request.pay_date.as_str() {
+        "" => default_date(entry.map(|entry| entry.booked_on), invoice, now),
+        entered => pay_date(entered, invoice, now)?,
+    };
     Ok(InvoicePayment {
         id: Uuid::now_v7(),
-        invoice: name(&request.invoice, "invoice")?,
+        invoice: invoice.id,
         amount,
         method: InvoicePaymentMethod::Bank,
-        bank_entry: optional_name(&request.bank_entry, "bank_entry")?,
+        bank_entry: entry.map(|entry| entry.id),
         note: line(&request.note, "note")?,
         operator: Some(name(&request.operator, "operator")?),
+        paid_on,
         created_at: now,
     })
+}
+
+fn pay_date(text: &str, invoice: &IssuedInvoice, now: Timestamp) -> Result<NaiveDate, FieldError> {
+    let day = crate::grpc::books::day(text, "pay_date")?;
+    check_date(day, invoice, now)
+        .map_err(|problem| FieldError::new("pay_date", problem.to_string()))
 }
 
 pub fn credit_note(request: &CreateCreditNoteRequest) -> Result<NewCreditNote, FieldError> {

@@ -29,7 +29,7 @@ fn rides(details: &InvoiceDetails) -> Vec<proto::InvoicedRide> {
         .document
         .lines
         .iter()
-        .filter_map(|line| Some((line.item.ride.as_ref()?, &line.item.cost_centre.code)))
+        .map(|line| (&line.item.ride, &line.item.cost_centre.code))
         .collect();
     items.sort_by_key(|(ride, _)| (ride.local_time, ride.trip));
     // A ride with extras has two lines.
@@ -62,6 +62,7 @@ impl From<&InvoicePayment> for proto::InvoicePayment {
         Self {
             amount: Some(payment.amount.into()),
             method: method.into(),
+            pay_date: payment.paid_on.to_string(),
             create_time: Some(to_timestamp(payment.created_at)),
             bank_entry: bank_entry.unwrap_or_default(),
             note: payment.note.clone(),

@@ -18,7 +18,9 @@ use crate::{
     domain::{
         invoice::{
             InvoiceRefusal,
-            payment::{BankEntry, InvoicePayment, InvoicePaymentMethod, paid_by_transfer},
+            payment::{
+                BankEntry, InvoicePayment, InvoicePaymentMethod, default_date, paid_by_transfer,
+            },
         },
         receipt,
     },
@@ -112,6 +114,12 @@ impl Store {
         Ok(imported)
     }
 
+    /// # Errors
+    /// A refusal if there is no such transfer.
+    pub async fn bank_entry(&self, id: BankEntryId) -> Result<BankEntry, InvoiceError> {
+        required(&mut *self.pg.pool().acquire().await?, id).await
+    }
+
     pub async fn bank_entries(
         &self,
         only_unmatched: bool,
@@ -157,7 +165,7 @@ impl Store {
             store_answer(&mut tx, key, result).await
         });
         answer.await??;
-        required(&mut *self.pg.pool().acquire().await?, id).await
+        self.bank_entry(id).await
     }
 }
 
@@ -197,6 +205,7 @@ async fn import(conn: &mut PgConnection, new: &NewEntry<'_>) -> Result<(), Store
             bank_entry: Some(new.id),
             note: String::new(),
             operator: Some(new.operator),
+            paid_on: default_date(Some(entry.booked_on), invoice, new.now),
             created_at: new.now,
         };
         payments::add(conn, &payment).await?;

@@ -45,6 +45,7 @@ struct RideRow {
     ended_as: String,
     pickup_at: Timestamp,
     pickup: String,
+    stops: Vec<String>,
     dropoff: String,
     passenger_name: String,
     cost_centre: String,
@@ -68,6 +69,7 @@ impl RideRow {
             },
             pickup_at: self.pickup_at,
             pickup: self.pickup,
+            stops: self.stops,
             dropoff: self.dropoff,
             passenger: self.passenger_name,
             cost_centre: self.cost_centre,
@@ -187,8 +189,8 @@ async fn select_rides(
     selection: RideSelection,
 ) -> Result<Vec<BilledRide>, StoreError> {
     let rows: Vec<RideRow> = sqlx::query_as(
-        "SELECT trip, ended_as, pickup_at, pickup, dropoff, cost_centre, fields, currency, charge_minor, extras_minor, tax_minor, tax_bp,
-                coalesce(nullif(passenger_name, ''), rider_name, '') AS passenger_name
+        "SELECT trip, ended_as, pickup_at, pickup, stops, dropoff, cost_centre, fields, currency, charge_minor, extras_minor, tax_minor,
+                tax_bp, coalesce(nullif(passenger_name, ''), rider_name, '') AS passenger_name
          FROM account_rides
          WHERE customer = $1 AND invoice IS NULL AND charge_minor > 0 AND ended_at < coalesce($2, 'infinity'::timestamptz)
          ORDER BY ended_at, trip LIMIT $3",

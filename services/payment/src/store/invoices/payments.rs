@@ -1,8 +1,9 @@
 //! Records the payments of invoices. One transaction stores a payment, lowers what is open of its
 //! invoice, and posts its transfer.
 
+use hexcab_pg::named;
 use hexcab_types::{
-    OperatorId, RequestKey,
+    Money, OperatorId, RequestKey, Timestamp,
     id::{BankEntryId, CustomerId, InvoiceId},
 };
 use sqlx::PgConnection;
@@ -10,7 +11,7 @@ use uuid::Uuid;
 
 use super::{InvoiceError, bank_entries, earlier_answer, reads, store_answer};
 use crate::{
-    domain::invoice::payment::{self, InvoicePayment},
+    domain::invoice::payment::{self, InvoicePayment, InvoicePaymentMethod},
     journal,
     store::{Store, StoreError, postgres::submit},
 };
@@ -52,20 +53,49 @@ async fn check_and_add(
     Ok(payment.id)
 }
 
+/// Records what was paid on a page of the processor. The payment gets the id of the page, because
+/// `debt_payment_story` looks for transfers that refer to it.
+pub async fn add_by_card(
+    conn: &mut PgConnection,
+    page: Uuid,
+    invoice: InvoiceId,
+    amount: Money,
+    now: Timestamp,
+) -> Result<(), StoreError> {
+    let invoice = reads::stored(conn, invoice).await?;
+    let payment = InvoicePayment {
+        id: page,
+        invoice: invoice.id,
+        amount,
+        method: InvoicePaymentMethod::Card,
+        bank_entry: None,
+        note: String::new(),
+        operator: None,
+        paid_on: payment::default_date(None, &invoice, now),
+        created_at: now,
+    };
+    add(conn, &payment).await
+}
+
 /// Records a payment and posts it. It refuses none, because the money has already moved.
-pub async fn add(conn: &mut PgConnection, payment: &InvoicePayment) -> Result<(), StoreError> {
-    sqlx::query(
-        "INSERT INTO invoice_payments (id, invoice, amount_minor, method, bank_entry, note, operator, created_at)
-         VALUES ($1, $2, $3, $4, $5, $6, $7, $8)",
+pub(super) async fn add(
+    conn: &mut PgConnection,
+    payment: &InvoicePayment,
+) -> Result<(), StoreError> {
+    named!(
+        query,
+        "INSERT INTO invoice_payments (id, invoice, amount_minor, method, bank_entry, note, operator, paid_on, created_at)
+         VALUES ($id, $invoice, $amount_minor, $method, $bank_entry, $note, $operator, $paid_on, $created_at)",
+        id = payment.id,
+        invoice = payment.invoice.uuid(),
+        amount_minor = payment.amount.minor,
+        method = payment.method.as_str(),
+        bank_entry = payment.bank_entry.map(BankEntryId::uuid),
+        note = &payment.note,
+        operator = payment.operator.map(OperatorId::uuid),
+        paid_on = payment.paid_on,
+        created_at = payment.created_at,
     )
-    .bind(payment.id)
-    .bind(payment.invoice.uuid())
-    .bind(payment.amount.minor)
-    .bind(payment.method.as_str())
-    .bind(payment.bank_entry.map(BankEntryId::uuid))
-    .bind(&payment.note)
-    .bind(payment.operator.map(OperatorId::uuid))
-    .bind(payment.created_at)
     .execute(&mut *conn)
     .await?;
     if let Some(entry) = payment.bank_entry {

@@ -120,6 +120,7 @@ struct PaymentRow {
     bank_entry: Option<Uuid>,
     note: String,
     operator: Option<Uuid>,
+    paid_on: NaiveDate,
     created_at: Timestamp,
 }
 
@@ -259,7 +260,7 @@ pub(super) async fn payments(
     invoice: &IssuedInvoice,
 ) -> Result<Vec<InvoicePayment>, StoreError> {
     let rows: Vec<PaymentRow> = sqlx::query_as(
-        "SELECT id, amount_minor, method, bank_entry, note, operator, created_at FROM invoice_payments
+        "SELECT id, amount_minor, method, bank_entry, note, operator, paid_on, created_at FROM invoice_payments
          WHERE invoice = $1 ORDER BY created_at, id",
     )
     .bind(invoice.id.uuid())
@@ -275,6 +276,7 @@ pub(super) async fn payments(
             bank_entry: row.bank_entry.map(Into::into),
             note: row.note,
             operator: row.operator.map(Into::into),
+            paid_on: row.paid_on,
             created_at: row.created_at,
         })
     };

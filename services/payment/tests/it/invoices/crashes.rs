@@ -1,62 +1,172 @@
-//! Processes that are killed in the middle of a transaction, and replicas that work at the same
-//! time.
+//! The real process, which is killed at each crash point of invoices.
 
-use hexcab_proto::{identity::v1::InvoicePeriod, payment::v1::InvoiceState};
-use hexcab_testkit::eventually;
-use sqlx::AssertSqlSafe;
+use std::{
+    os::unix::process::ExitStatusExt as _,
+    process::{Child, Command, Stdio},
+    sync::Arc,
+};
 
-use super::{IN_MAY, InvoiceRig, JUNE, new_id, time};
+use hexcab_bus::topic;
+use hexcab_chassis::{ClockConfig, Tasks, crash};
+use hexcab_payment::invoices::directory::Customers as _;
+use hexcab_proto::{
+    convert::name,
+    identity::v1::{
+        GetCustomerRequest, GetCustomerResponse, InvoicePeriod,
+        customer_service_server::{CustomerService, CustomerServiceServer},
+    },
+    payment::v1::{
+        ImportBankStatementRequest, InvoiceState, invoice_service_client::InvoiceServiceClient,
+    },
+};
+use hexcab_testkit::{Broker, ReservedPort, eventually};
+use serde_json::json;
+use tokio::net::TcpListener;
+use tonic::{
+    Request, Response, Status,
+    transport::{Server, server::TcpIncoming},
+};
 
-/// Lets the work run until it waits for this lock, and then ends its connection, as `kill -9` does.
-async fn kill_at(rig: &InvoiceRig, lock: &str, work: impl Future<Output: std::fmt::Debug>) {
-    let pool = rig.rig.pg.pool();
-    let mut gate = pool.begin_with("BEGIN").await.unwrap();
-    sqlx::raw_sql(AssertSqlSafe(lock))
-        .execute(&mut *gate)
-        .await
-        .unwrap();
-    let waiting = eventually(|| async {
-        sqlx::query_scalar::<_, i32>(
-            "SELECT pid FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'",
-        )
-        .fetch_optional(pool)
-        .await
-        .unwrap()
-    });
-    let session = tokio::select! {
-        ended = work => panic!("the work did not wait: {ended:?}"),
-        session = waiting => session,
-    };
-    sqlx::query("SELECT pg_terminate_backend($1, 300000)")
-        .bind(session)
-        .execute(pool)
-        .await
-        .unwrap();
-    gate.rollback().await.unwrap();
-    // The pool drops the ended connection when it has noticed its end.
-    let service = rig.rig.service.pool();
-    eventually(|| async { (service.num_idle() == service.size() as usize).then_some(()) }).await;
+use super::{IN_MAY, InvoiceRig, JUNE, KnownCustomers, OPERATOR, new_id, payments, time};
+
+const SIGKILL: i32 = 9;
+
+struct Identity(Arc<KnownCustomers>);
+
+#[tonic::async_trait]
+impl CustomerService for Identity {
+    async fn get_customer(
+        &self,
+        request: Request<GetCustomerRequest>,
+    ) -> Result<Response<GetCustomerResponse>, Status> {
+        let id = name(&request.get_ref().name, "name")?;
+        Ok(Response::new(GetCustomerResponse {
+            customer: Some(self.0.customer(id).await?),
+        }))
+    }
+}
+
+/// Starts processes of the service on the database of a rig.
+struct Launcher<'a> {
+    rig: &'a InvoiceRig,
+    identity_url: String,
+    broker: Broker,
+    port: ReservedPort,
+    dir: tempfile::TempDir,
+    _tasks: Tasks,
+}
+
+impl<'a> Launcher<'a> {
+    async fn new(rig: &'a InvoiceRig) -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let identity_url = format!("http://{}", listener.local_addr().unwrap());
+        let identity = CustomerServiceServer::new(Identity(rig.customers.clone()));
+        let server = Server::builder().add_service(identity);
+        let tasks = Tasks::new();
+        tasks.spawn("identity", async move {
+            let incoming = TcpIncoming::from(listener);
+            Ok(server.serve_with_incoming(incoming).await?)
+        });
+        let broker = Broker::start();
+        for topic in topic::ALL {
+            broker.create_topic(topic, 1);
+        }
+        Self {
+            rig,
+            identity_url,
+            broker,
+            port: ReservedPort::reserve(),
+            dir: tempfile::tempdir().unwrap(),
+            _tasks: tasks,
+        }
+    }
+
+    /// Starts a process whose clock begins at `now`, and that kills itself at this point.
+    fn start(&self, now: &str, crash_point: &str) -> Process {
+        let order = self.dir.path().join("crash-point");
+        std::fs::write(&order, crash_point).unwrap();
+        let postgres = &self.rig.postgres;
+        let clock = ClockConfig::starting_now(time(now), 1.0).unwrap();
+        let settings = json!({
+            "CLOCK": clock.to_string(),
+            "CRASH_POINT": order,
+            "EXIT_WITH_PARENT": std::process::id(),
+            "KAFKA__BROKERS": self.broker.brokers(),
+            "PEERS__IDENTITY": self.identity_url,
+            "POSTGRES__URL": postgres.url.expose(),
+            "POSTGRES__MIGRATE_AT_START": false,
+            "POSTGRES__ACQUIRE_TIMEOUT_MS": postgres.acquire_timeout_ms,
+            "POSTGRES__STATEMENT_TIMEOUT_MS": postgres.statement_timeout_ms,
+            "POSTGRES__LOCK_TIMEOUT_MS": postgres.lock_timeout_ms,
+            "POSTGRES__IDLE_IN_TRANSACTION_TIMEOUT_MS": postgres.idle_in_transaction_timeout_ms,
+            "PROCESSOR__URL": self.rig.rig.sandbox.url(),
+            "PROCESSOR__BALANCE_INTERVAL_S": 0,
+            "RECONCILER__INTERVAL_S": 0,
+            "SERVER__LISTEN": self.port.addr(),
+        });
+        let mut command = Command::new(env!("CARGO_BIN_EXE_hexcab-payment"));
+        command.env_clear().stdin(Stdio::null());
+        for (key, value) in settings.as_object().unwrap() {
+            let text = value.as_str().map_or_else(|| value.to_string(), Into::into);
+            command.env(format!("HEXCAB_{key}"), text);
+        }
+        let log = std::fs::File::create(self.dir.path().join("log")).unwrap();
+        Process(command.stdout(Stdio::null()).stderr(log).spawn().unwrap())
+    }
+
+    async fn until_killed(&self, mut process: Process) {
+        let status = eventually(|| std::future::ready(process.0.try_wait().unwrap())).await;
+        let log = std::fs::read_to_string(self.dir.path().join("log")).unwrap();
+        assert_eq!(status.signal(), Some(SIGKILL), "{log}");
+    }
+
+    /// Sends a statement again and again, as a client does that gets no answer.
+    async fn keep_importing(&self, request: &ImportBankStatementRequest) {
+        let url = format!("http://{}", self.port.addr());
+        eventually(|| async {
+            let mut client = InvoiceServiceClient::connect(url.clone()).await.ok()?;
+            client.import_bank_statement(request.clone()).await.ok()
+        })
+        .await;
+    }
+}
+
+struct Process(Child);
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
 }
 
 #[tokio::test]
-async fn a_killed_process_loses_no_number_and_repeats_no_invoice_reminder_or_payment() {
-    const OUTBOX: &str = "LOCK TABLE outbox IN SHARE MODE";
+async fn a_process_that_is_killed_at_each_crash_point_loses_and_repeats_nothing() {
+    const REMINDERS_DUE: &str = "2008-06-22T18:00:00Z";
+    // `./dev test` has the feature.
+    if !crash::compiled_in() {
+        return;
+    }
     let rig = InvoiceRig::start().await;
     for _ in 0..2 {
         rig.ride(rig.customer(InvoicePeriod::Monthly), IN_MAY).await;
     }
-    // The event for the e-mail is the last that a transaction writes.
-    for (now, mails) in [(JUNE, 2), ("2008-06-22T18:00:00Z", 4)] {
-        rig.manual_clock.set(time(now));
-        kill_at(&rig, OUTBOX, Box::pin(rig.worker().do_what_is_due())).await;
-        assert_eq!(rig.mails().await.len(), mails - 2);
-        // Of two replicas, the one that loses a conflict may give up until its next round.
-        let mut workers = [rig.worker(), rig.worker()];
-        let rounds = workers.iter_mut().map(|worker| worker.do_what_is_due());
-        futures::future::try_join_all(rounds).await.unwrap();
-        rig.work_at(now).await;
-        assert_eq!(rig.mails().await.len(), mails);
+    let launcher = Launcher::new(&rig).await;
+    // Each process continues the work of the one before it.
+    for (now, crash_point, invoices, mails) in [
+        (JUNE, "payment.invoice.prepared", 0, 0),
+        (JUNE, "payment.invoice.issued", 1, 1),
+        (JUNE, "payment.invoice.issued", 2, 2),
+        (REMINDERS_DUE, "payment.reminder.sent", 2, 3),
+    ] {
+        let process = launcher.start(now, crash_point);
+        launcher.until_killed(process).await;
+        let found = rig.list(InvoiceState::Open).await.len();
+        let sent = rig.mails().await.len();
+        assert_eq!((found, sent), (invoices, mails), "{crash_point}");
     }
+    rig.work_at(REMINDERS_DUE).await;
+    assert_eq!(rig.mails().await.len(), 4);
     let invoices = rig.list(InvoiceState::Open).await;
     let numbers: Vec<&str> = invoices.iter().map(|one| one.number.as_str()).collect();
     assert_eq!(numbers, ["SF-INV-2008-000001", "SF-INV-2008-000002"]);
@@ -65,11 +175,19 @@ async fn a_killed_process_loses_no_number_and_repeats_no_invoice_reminder_or_pay
         ("R1", 20, "CRDT", numbers[0]),
         ("R2", 20, "CRDT", numbers[1]),
     ];
-    let second = "SELECT FROM invoice_balances WHERE invoice = (SELECT id FROM invoices WHERE number = 2) FOR UPDATE";
-    let request = new_id();
-    kill_at(&rig, second, rig.import(&transfers, &request)).await;
+    let request = ImportBankStatementRequest {
+        request_id: new_id(),
+        content: payments::statement(&transfers).into_bytes(),
+        operator: OPERATOR.to_owned(),
+    };
+    let process = launcher.start(REMINDERS_DUE, "payment.bank_entry.recorded");
+    tokio::select! {
+        () = launcher.until_killed(process) => {}
+        () = launcher.keep_importing(&request) => panic!("the import was not interrupted"),
+    }
     assert_eq!(rig.balance("bank").await, -2_000);
-    assert_eq!(rig.import(&transfers, &request).await.entries.len(), 2);
+    let repeated = rig.import(&transfers, &request.request_id).await;
+    assert_eq!(repeated.entries.len(), 2);
     assert_eq!(rig.balance("bank").await, -4_000);
     rig.assert_ledger_agrees().await;
 }

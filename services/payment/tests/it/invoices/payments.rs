@@ -6,13 +6,13 @@ use hexcab_proto::payment::v1::{
     self as proto, BankEntry, ImportBankStatementResponse, Invoice, InvoiceState,
     invoice_service_server::InvoiceService as _,
 };
-use tonic::{Request, Status};
+use tonic::{Code, Request, Status};
 
 use super::{InvoiceRig, OPERATOR, minor, new_id, reason};
 use crate::rig::usd;
 
 /// A camt.053 file. Each transfer has the bank's reference, dollars, a direction and a text.
-fn statement(transfers: &[(&str, i64, &str, &str)]) -> String {
+pub fn statement(transfers: &[(&str, i64, &str, &str)]) -> String {
     let mut entries = String::new();
     for (reference, dollars, direction, text) in transfers {
         let _ = write!(
@@ -67,6 +67,7 @@ impl InvoiceRig {
             bank_entry: bank_entry.to_owned(),
             note: String::new(),
             operator: OPERATOR.to_owned(),
+            pay_date: String::new(),
         };
         let paid = self.api.record_invoice_payment(Request::new(request)).await;
         Ok(minor(paid?.into_inner().invoice.unwrap().open.as_ref()))
@@ -106,6 +107,36 @@ async fn a_payment_counts_once_and_what_was_paid_too_much_can_be_paid_back() {
 }
 
 #[tokio::test]
+async fn a_payment_has_the_entered_day_or_that_of_its_transfer_or_today() {
+    let rig = InvoiceRig::start().await;
+    let invoice = rig.invoice(1).await;
+    let imported = rig.import(&[("R1", 5, "CRDT", "")], &new_id()).await;
+    let transfer = imported.entries[0].name.as_str();
+    for (bank_entry, entered, expected) in [
+        ("", "", Ok("2008-05-20")),
+        (transfer, "", Ok("2008-05-19")),
+        (transfer, "2008-05-18", Ok("2008-05-18")),
+        ("", "2008-05-21", Err(Code::InvalidArgument)),
+        ("", "yesterday", Err(Code::InvalidArgument)),
+    ] {
+        let request = proto::RecordInvoicePaymentRequest {
+            request_id: new_id(),
+            invoice: invoice.name.clone(),
+            amount: usd(100),
+            bank_entry: bank_entry.to_owned(),
+            note: String::new(),
+            operator: OPERATOR.to_owned(),
+            pay_date: entered.to_owned(),
+        };
+        let paid = rig.api.record_invoice_payment(Request::new(request)).await;
+        let payments = rig.get(&invoice).await.payments;
+        let newest = payments.last().unwrap().pay_date.as_str();
+        let found = paid.map(|_| newest).map_err(|status| status.code());
+        assert_eq!(found, expected, "{bank_entry} {entered}");
+    }
+}
+
+#[tokio::test]
 async fn transfers_pay_the_invoices_that_they_name_once_and_others_wait_for_an_operator() {
     let rig = InvoiceRig::start().await;
     let mut invoices = Vec::new();
@@ -128,6 +159,8 @@ async fn transfers_pay_the_invoices_that_they_name_once_and_others_wait_for_an_o
         .map(|entry| entry.invoice_numbers.len())
         .collect();
     assert_eq!((paid, first.known_count), (vec![1, 2], 0));
+    let payments = rig.get(&invoices[0]).await.payments;
+    assert_eq!(payments[0].pay_date, "2008-05-19");
     let overlapping = rig.import(&transfers, &new_id()).await;
     assert_eq!(overlapping.known_count, 2);
     let [twice, too_much] = &overlapping.entries[..] else {
