@@ -16,29 +16,47 @@ use crate::{
 async fn a_desk_orders_sees_and_cancels_only_its_own_trips() {
     let harness = open().await;
     let post = async |action: &str, body: Value| {
-        harness.post(&format!("/v1/desks/{DESK_KEY}/{action}"), &[], body).await
+        harness
+            .post(&format!("/v1/desks/{DESK_KEY}/{action}"), &[], body)
+            .await
     };
     let listed = async || {
         let url = harness.url(&format!("/v1/desks/{DESK_KEY}/trips"));
         let page = read(harness.client.get(url)).await.body;
-        let trips = page["trips"].as_array().unwrap().iter();
-        trips.map(|trip| trip["id"].clone()).collect::<Value>()
+        let trips = page["trips"].as_array().unwrap();
+        trips
+            .iter()
+            .map(|trip| trip["id"].clone())
+            .collect::<Value>()
     };
     let priced = post("quotes", ride(&Value::Null)).await.body;
     assert_last_call(&harness, "create_quote", &[CUSTOMER, id(DESK)]);
-    let mut order = json!({"quote_token": priced["token"], "fields": [{"label": "Patient", "value": "P-17"}]});
-    assert_eq!(post("trips", order.clone()).await.body["field"], "passenger");
+    let mut order =
+        json!({"quote_token": priced["token"], "fields": [{"label": "Patient", "value": "P-17"}]});
+    assert_eq!(
+        post("trips", order.clone()).await.body["field"],
+        "passenger"
+    );
     order["passenger"] = json!({"name": "Maria Gruber"});
     let made = post("trips", order).await.body;
     assert_eq!(made["billing"]["desk"], id(DESK), "{made}");
-    assert_last_call(&harness, "authorize_order", &["is_for_other_passenger: true", "P-17"]);
+    assert_last_call(
+        &harness,
+        "authorize_order",
+        &["is_for_other_passenger: true", "P-17"],
+    );
     assert_eq!(harness.peers.calls("reserve_credit").len(), 1);
 
     let foreign = trip(State::Requested, 1);
     harness.peers.put(&foreign);
     assert_eq!(listed().await, json!([made["id"]]));
-    post("cancel", json!({"trip": id(&foreign.name)})).await.refused(404, "TRIP_NOT_FOUND");
-    assert_eq!(post("cancel", json!({"trip": made["id"]})).await.body["state"], "CANCELLED");
+    post("cancel", json!({"trip": id(&foreign.name)}))
+        .await
+        .refused(404, "TRIP_NOT_FOUND");
+    assert_eq!(
+        post("cancel", json!({"trip": made["id"]})).await.body["state"],
+        "CANCELLED"
+    );
 
     // The names of guests leave the list a day after their rides.
     for trip in harness.peers.trips.lock().values_mut() {
@@ -55,7 +73,10 @@ async fn nothing_works_with_a_wrong_key() {
     let harness = open().await;
     let get = async |path: &str| read(harness.client.get(harness.url(path))).await;
     let page = get(&format!("/desk/{DESK_KEY}")).await;
-    assert!(page.body.as_str().unwrap().contains("Bay Clinic"), "{page:?}");
+    assert!(
+        page.body.as_str().unwrap().contains("Bay Clinic"),
+        "{page:?}"
+    );
     assert_eq!(page.header("referrer-policy"), Some("no-referrer"));
     assert_eq!(get("/desk/wrong").await.status, 404);
     for path in ["/v1/desks/wrong", "/v1/desks/wrong/trips"] {
@@ -64,10 +85,15 @@ async fn nothing_works_with_a_wrong_key() {
     for (action, body) in [
         ("places", json!({"query": "Valencia"})),
         ("quotes", ride(&Value::Null)),
-        ("trips", json!({"quote_token": "x", "passenger": {"name": "Maria"}})),
+        (
+            "trips",
+            json!({"quote_token": "x", "passenger": {"name": "Maria"}}),
+        ),
         ("cancel", json!({"trip": id(DESK)})),
     ] {
-        let answer = harness.post(&format!("/v1/desks/wrong/{action}"), &[], body).await;
+        let answer = harness
+            .post(&format!("/v1/desks/wrong/{action}"), &[], body)
+            .await;
         answer.refused(404, "DESK_NOT_FOUND");
     }
 }

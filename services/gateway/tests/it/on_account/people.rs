@@ -36,7 +36,11 @@ async fn drivers_links_and_partner_fleets_do_not_learn_who_pays() {
     for (token, path, is_shown) in [
         (harness.token(&ride.rider), "/v1/trips/", true),
         (harness.token(&operator()), "/v1/operator/trips/", true),
-        ("hexcab_key_trips:read".to_owned(), "/v1/operator/trips/", true),
+        (
+            "hexcab_key_trips:read".to_owned(),
+            "/v1/operator/trips/",
+            true,
+        ),
         (harness.token(&of_acme()), "/v1/operator/trips/", false),
         (harness.token(&car), "/v1/trips/", false),
         (harness.token(&car), "/v1/offer-links/offer-", false),
@@ -58,14 +62,21 @@ async fn the_membership_of_an_address_is_exported_and_ends_with_the_account() {
     let me = harness.user(&name);
     *harness.peers.email.lock() = Some((MEMBER_EMAIL.to_owned(), true));
     let export = me.get("/v1/account/export").await.body;
-    let mut parts = export["parts"].as_array().unwrap().iter();
-    let part = parts.find(|part| part["name"] == "memberships").unwrap();
+    let parts = export["parts"].as_array().unwrap();
+    let part = parts
+        .iter()
+        .find(|part| part["name"] == "memberships")
+        .unwrap();
     assert_eq!(part["data"][0]["contact"], MEMBER_EMAIL);
 
     harness.peers.debtless.lock().insert(name);
-    harness.peers.fail_next("erase_account", refuse(Code::Unauthenticated, "CODE_WRONG"));
+    harness
+        .peers
+        .fail_next("erase_account", refuse(Code::Unauthenticated, "CODE_WRONG"));
     for (status, removed) in [(401, 0), (200, 1)] {
-        let answer = me.post("/v1/account/erase", json!({"code": "123456"})).await;
+        let answer = me
+            .post("/v1/account/erase", json!({"code": "123456"}))
+            .await;
         assert_eq!(answer.status, status, "{answer:?}");
         assert_eq!(harness.peers.calls("remove_member").len(), removed);
     }

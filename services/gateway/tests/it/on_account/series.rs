@@ -55,8 +55,8 @@ async fn the_allowed_rides_are_reserved_in_one_call_and_only_refused_ones_are_re
     harness.peers.fail_next("create_trip", late);
 
     let booked = book(&house, &rides).await.body;
-    let failed = booked["failed"].as_array().unwrap().iter();
-    let reasons: Vec<&Value> = failed.map(|ride| &ride["reason"]).collect();
+    let failed = booked["failed"].as_array().unwrap();
+    let reasons: Vec<&Value> = failed.iter().map(|ride| &ride["reason"]).collect();
     assert_eq!(reasons, ["QUOTE_EXPIRED", NIGHT, NIGHT, NIGHT]);
     assert_eq!(booked["trips"][0]["billing"]["cost_centre"], "A");
     assert_eq!(named_rides(&harness, "reserve_credit", &rides), [[0, 2, 4]]);
