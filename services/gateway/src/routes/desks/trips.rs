@@ -121,7 +121,11 @@ pub async fn list(State(gateway): Shared, key: PageKey) -> Result<Json<DeskTrips
     };
     let open_states = [&RIDER_STATES[..], &[TripState::Scheduled]].concat();
     let mut open = in_states(&open_states, OPEN_MAX).await?.trips;
-    let ended_states = [TripState::Completed, TripState::Cancelled, TripState::Expired];
+    let ended_states = [
+        TripState::Completed,
+        TripState::Cancelled,
+        TripState::Expired,
+    ];
     let mut ended = in_states(&ended_states, ENDED_MAX).await?.trips;
     // A trip that ends between the two calls is in both lists.
     open.retain(|trip| ended.iter().all(|other| other.name != trip.name));
