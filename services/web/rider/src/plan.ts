@@ -110,7 +110,7 @@ export function keepPlaces({ from, stops = [], to }: Plan): void {
 export async function named(city: City, place: Place, otherwise: string): Promise<NamedPlace> {
   const found = await nearestPlace(city, place);
   const { lat, lon } = place;
-  return { lat, lon, name: found?.name ?? otherwise, area: found?.area ?? undefined };
+  return { lat, lon, name: found?.name ?? otherwise, area: found?.area ?? undefined, isNearest: !!found };
 }
 
 const LOCATE = { enableHighAccuracy: true, timeout: 15_000, maximumAge: 30_000 };

@@ -9,6 +9,8 @@ export interface NamedPlace extends Place {
   area?: string | undefined;
   /** What orders say about it. A point on the map has no name in it, because `name` is only the nearest address. */
   chosen?: ChosenPlace | undefined;
+  /** Whether `name` and `area` are those of the nearest address. */
+  isNearest?: boolean;
 }
 
 const RECENT = 'places';

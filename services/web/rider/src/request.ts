@@ -1,4 +1,5 @@
 /** The plan as parts of requests. One ride and a series have the same ones. */
+import { placeTitle, type ChosenPlace } from '../../shared/src/chosen-place';
 import type { City, Place } from '../../shared/src/cities';
 import { needs, type Plan } from './plan';
 import { paysInCar } from './wallet';
@@ -23,14 +24,23 @@ export function quoteFields(city: City, { from, to, isOpen, stops = [], passenge
 
 /** What an order says besides its prices. */
 export function orderFields(city: City, { from, to, stops = [], passenger, note, business }: Plan) {
+  const words = (place: Plan['from']) => (business ? forInvoice(place) : place?.chosen);
+  const pickup = words(from);
+  const dropoff = words(to);
   return {
     ...(business ? { billing: { ...business.payer, ...business.details } } : { payment_method: paysInCar(city) ?? ('CARD' as const) }),
     ...(note?.trim() && { note: note.trim() }),
     ...(passenger && { passenger }),
-    ...(from?.chosen && { pickup_place: from.chosen }),
-    ...(to?.chosen && { dropoff_place: to.chosen }),
-    ...(stops.length > 0 && { stop_places: stops.map((stop) => stop.chosen ?? null) }),
+    ...(pickup && { pickup_place: pickup }),
+    ...(dropoff && { dropoff_place: dropoff }),
+    ...(stops.length > 0 && { stop_places: stops.map((stop) => words(stop) ?? null) }),
   };
+}
+
+/** An invoice shows coordinates for a place without a name, such as the position of the phone. */
+function forInvoice(place: Plan['from']): ChosenPlace | undefined {
+  if (!place?.isNearest || placeTitle(place.chosen)) return place?.chosen;
+  return { ...place.chosen, name: place.name, address: place.area ?? null };
 }
 
 /** The products with enough seats. An earlier release has stored cities without their seats. */

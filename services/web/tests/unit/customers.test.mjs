@@ -33,6 +33,14 @@ test('a business ride has no payment method, and its price depends only on who p
   assert.deepEqual(orderFields(city, { ...plan, business: undefined }), { payment_method: 'CASH' });
 });
 
+test('a business ride names the address nearest to the phone, for its invoice', () => {
+  const city = { id: 'sf', cash: true, needs: [] };
+  const from = { name: '1 Main St', area: 'Centre', isNearest: true, chosen: { entrance: 'Gate 2' } };
+  const plan = { from, to: { name: 'Point on the map', isNearest: false }, business: { payer: { customer: 'c' } } };
+  assert.deepEqual(orderFields(city, plan), { billing: { customer: 'c' }, pickup_place: { entrance: 'Gate 2', name: '1 Main St', address: 'Centre' } });
+  assert.deepEqual(orderFields(city, { ...plan, business: undefined }).pickup_place, from.chosen);
+});
+
 test('a transfer is offered the invoice that it names, then one with its amount, then one of its payer', () => {
   const invoices = [['other', 'Hotel', 100], ['payer', 'Bay Clinic', 200], ['amount', 'School', 500], ['INV-7', 'Hotel', 300], ['overpaid', 'Bay Clinic', -500]];
   const all = invoices.map(([number, name, open]) => ({ number, customer_name: name, open: usd(open) }));
