@@ -110,7 +110,7 @@ pub enum Command {
     /// Compare the payment processor's records with hexcab's payments and ledger; exits with 1 if a
     /// mismatch is open
     Reconcile(ReconcileArguments),
-    /// Show the trial balance of the ledger, or the statement of one driver
+    /// Show the trial balance of the ledger, or the statement of a driver or a customer
     Ledger(LedgerArguments),
     /// Import the drivers of a fleet from a CSV file
     Drivers(DriversArguments),
