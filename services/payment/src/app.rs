@@ -107,7 +107,7 @@ pub fn build(config: Config, clock: Clock) -> BoxFuture<'static, anyhow::Result<
 async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     let debtor = config.payouts.debtor()?;
     let cities = receipts::cities(&config.cities)?;
-    let rides = RideServices::new(&config)?;
+    let rides = RideServices::new(&config, clock.clone())?;
     let riders = rider_names::connect(&config)?;
     let directory = Directory::connect(&config, cities.clone())?;
     let reminders = config.invoices.reminder_steps()?;

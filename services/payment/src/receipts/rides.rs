@@ -4,7 +4,9 @@
 
 use anyhow::Context as _;
 use async_trait::async_trait;
+use chrono::TimeDelta;
 use hexcab_chassis::{
+    Clock,
     client::{Channel, ClientConfig, channel},
     status,
 };
@@ -31,6 +33,9 @@ use crate::{
 };
 
 mod route;
+
+/// For so long after a ride, its driver is taken to be still in the same car.
+const SAME_CAR_FOR: TimeDelta = TimeDelta::minutes(10);
 
 #[derive(Debug, Clone, PartialEq)]
 pub struct Ride {
@@ -71,6 +76,7 @@ pub struct RideServices {
     drivers: Option<DriverServiceClient<Channel>>,
     pricing: Option<PricingServiceClient<Channel>>,
     location: Option<LocationServiceClient<Channel>>,
+    clock: Clock,
 }
 
 impl RideServices {
@@ -78,7 +84,7 @@ impl RideServices {
     ///
     /// # Errors
     /// If an endpoint is not a valid URL.
-    pub fn new(config: &Config) -> anyhow::Result<Option<Self>> {
+    pub fn new(config: &Config, clock: Clock) -> anyhow::Result<Option<Self>> {
         let client = ClientConfig {
             service_token: config.peers_token.clone(),
             ..ClientConfig::default()
@@ -99,6 +105,7 @@ impl RideServices {
             drivers: identity.map(DriverServiceClient::new),
             pricing: configured(&peers.pricing)?.map(PricingServiceClient::new),
             location: configured(&peers.location)?.map(LocationServiceClient::new),
+            clock,
         }))
     }
 
@@ -206,14 +213,20 @@ impl Rides for RideServices {
         let mut driven = ride(&trip, quote?, is_driven, legs)?;
         driven.carrier = carrier?;
         if let Some(route) = &mut driven.route {
-            route.driver = driver.and_then(|driver| ride_driver(driver, !route.line.is_empty()));
+            let is_recent = !route.line.is_empty() || has_just_ended(&trip, self.clock.now());
+            route.driver = driver.and_then(|driver| ride_driver(driver, is_recent));
         }
         Ok(driven)
     }
 }
 
+fn has_just_ended(trip: &Trip, now: Timestamp) -> bool {
+    timestamp(trip.end_time, "end_time").is_ok_and(|ended| now - ended <= SAME_CAR_FOR)
+}
+
 /// Identity knows only the vehicle that the driver uses now. It is that of the ride if the ride
-/// `is_recent`: location still has its way, which it forgets after some minutes.
+/// `is_recent`: it has just ended, or location still has its way. A driver without the app has no
+/// way, and the books need their car, too.
 fn ride_driver(driver: Driver, is_recent: bool) -> Option<RideDriver> {
     if driver.first_name.is_empty() {
         return None;
@@ -344,6 +357,17 @@ mod tests {
             currency_code: "USD".to_owned(),
             amount_minor,
         })
+    }
+
+    #[test]
+    fn a_ride_has_just_ended_for_ten_minutes() {
+        let ended = Timestamp::UNIX_EPOCH;
+        let trip = Trip {
+            end_time: Some(convert::to_timestamp(ended)),
+            ..Trip::default()
+        };
+        assert!(has_just_ended(&trip, ended + TimeDelta::seconds(600)));
+        assert!(!has_just_ended(&trip, ended + TimeDelta::seconds(601)));
     }
 
     #[test]

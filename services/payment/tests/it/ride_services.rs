@@ -1,6 +1,6 @@
 //! What a receipt asks the other services about the company whose car drove the rider.
 
-use hexcab_chassis::Tasks;
+use hexcab_chassis::{Clock, Tasks};
 use hexcab_payment::{
     config::{Config, PeersConfig},
     domain::receipt::Company,
@@ -142,7 +142,9 @@ async fn the_company_of_a_partner_fleet_comes_from_identity() {
         ..Config::default()
     };
     let carrier = async |identity: &str, trip: u128| {
-        let services = RideServices::new(&config(identity)).unwrap().unwrap();
+        let services = RideServices::new(&config(identity), Clock::system())
+            .unwrap()
+            .unwrap();
         let trip = TripId::from(Uuid::from_u128(trip));
         eventually(|| async {
             match services.ride(trip, true).await {
