@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use chrono::TimeDelta;
 use hexcab_e2e::{City, Driver, eventually, new_key};
 use hexcab_proto::payment::v1::IntentState;
 use serde_json::{Value, json};
@@ -79,11 +80,14 @@ pub fn bank_statement(booked_on: &str, invoices: &[Value]) -> String {
         .iter()
         .map(|invoice| transfer(booked_on, invoice))
         .collect();
+    let currency = invoices[0]["open"]["currency"].as_str().expect("a code");
     format!(
         r#"<?xml version="1.0" encoding="UTF-8"?>
 <Document xmlns="urn:iso:std:iso:20022:tech:xsd:camt.053.001.08"><BkToCstmrStmt>
 <GrpHdr><MsgId>{booked_on}</MsgId><CreDtTm>{booked_on}T23:00:00</CreDtTm></GrpHdr>
 <Stmt><Id>{booked_on}</Id><Acct><Id><IBAN>DE89370400440532013000</IBAN></Id></Acct>
+<Bal><Tp><CdOrPrtry><Cd>OPBD</Cd></CdOrPrtry></Tp><Amt Ccy="{currency}">0.00</Amt><CdtDbtInd>CRDT</CdtDbtInd>
+  <Dt><Dt>{booked_on}</Dt></Dt></Bal>
 {entries}</Stmt>
 </BkToCstmrStmt></Document>
 "#
@@ -99,7 +103,7 @@ fn transfer(booked_on: &str, invoice: &Value) -> String {
     let number = text(&invoice["number"]);
     format!(
         r#"<Ntry><Amt Ccy="{currency}">{amount}</Amt><CdtDbtInd>CRDT</CdtDbtInd><Sts><Cd>BOOK</Cd></Sts>
-  <BookgDt><Dt>{booked_on}</Dt></BookgDt><NtryDtls><TxDtls>
+  <BookgDt><Dt>{booked_on}</Dt></BookgDt><BkTxCd/><NtryDtls><TxDtls>
   <RltdPties><Dbtr><Pty><Nm>{payer}</Nm></Pty></Dbtr></RltdPties><RmtInf><Ustrd>Re. {number}</Ustrd></RmtInf>
 </TxDtls></NtryDtls></Ntry>
 "#
@@ -166,12 +170,19 @@ pub async fn get_an_invoice_and_pay_it_by_transfer(city: Arc<City>) {
     let credited = office.read_again(&invoice).await;
     assert_eq!(minor(&credited["open"]), ride.charge_minor - 200);
 
-    let today = city.clock().now().date_naive().to_string();
-    let statement = bank_statement(&today, &[credited]);
+    // In the evening the date of UTC is in the future of San Francisco.
+    let today = (city.clock().now() - TimeDelta::hours(8)).date_naive();
+    let statement = bank_statement(&today.to_string(), &[credited]);
     office.import_statement(&statement).await;
     let again = office.import_statement(&statement).await;
     assert_eq!(again["entries"], json!([]), "each transfer counts once");
     assert_eq!(minor(&office.read_again(&invoice).await["open"]), 0);
     let balance = office.get(&format!("{customer}/balance")).await;
     assert_eq!(minor(&balance["total"]), 0, "{balance}");
+
+    let (exit, printed) = city.hexcab(&["ledger", "statement", &customer]).await;
+    assert_eq!(exit, 0, "{printed}");
+    for line in ["credit note", "bank transfer"] {
+        assert!(printed.contains(line), "{printed}");
+    }
 }

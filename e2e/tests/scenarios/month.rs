@@ -39,7 +39,7 @@ pub async fn of_a_clinic_a_hotel_and_a_school(_: Arc<City>) {
 
     rides::play_november(&office, &customers, &fleet).await;
     drop(fleet);
-    billing::play_december(&office, &customers, &folder).await;
+    billing::play_december(&office, &customers, &mail, &folder).await;
     files::save_all(&office, &mail, &folder).await;
 
     let (exit, checks) = city.hexcab(&["verify", "--settle", "15m"]).await;
@@ -62,7 +62,7 @@ async fn start_city(folder: &Path, mail: &SmtpServer) -> City {
         "notification.mail.from=rechnung@taxi.example".to_owned(),
     ]);
     let mut arguments = vec!["--city", &rules, "--from", "2026-11-01T20:00"];
-    arguments.extend(["--speed", "4", "--no-fsync", "--faults"]);
+    arguments.extend(["--speed", "2", "--no-fsync", "--faults"]);
     arguments.extend(settings.iter().flat_map(|setting| ["--set", setting]));
     let mut city = City::start_in(&folder.join("city"), &binary("hexcab"), &arguments).await;
     CITY_ID.clone_into(&mut city.id);

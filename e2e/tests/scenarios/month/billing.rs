@@ -4,6 +4,7 @@
 use std::path::Path;
 
 use hexcab_e2e::eventually;
+use hexcab_testkit::SmtpServer;
 use reqwest::{Client, redirect::Policy};
 use serde_json::{Value, json};
 
@@ -18,7 +19,12 @@ const DECEMBER: u32 = 12;
 /// Four whole weeks, and the one that begins on 30 November.
 const HOTEL_INVOICES: usize = 5;
 
-pub async fn play_december(office: &Office<'_>, customers: &Customers, folder: &Path) {
+pub async fn play_december(
+    office: &Office<'_>,
+    customers: &Customers,
+    mail: &SmtpServer,
+    folder: &Path,
+) {
     let city = office.city;
     advance_to(city, DECEMBER, 1, 8).await;
     city.kill("payment").await;
@@ -27,6 +33,9 @@ pub async fn play_december(office: &Office<'_>, customers: &Customers, folder: &
     let rides = of_clinic["rides"].as_array().expect("rides");
     assert_eq!(rides.len(), CLINIC_RIDES);
     pay_drivers(office).await;
+    wait_for_mails(mail, "klinik", 1).await;
+    wait_for_mails(mail, "schule", 1).await;
+    wait_for_mails(mail, "hotel", HOTEL_INVOICES - 1).await;
 
     advance_to(city, DECEMBER, 8, 9).await;
     let credit = json!({"reason": "Der Wagen kam zu spät.", "rides": [{"trip": rides[0]["trip"]}]});
@@ -34,6 +43,8 @@ pub async fn play_december(office: &Office<'_>, customers: &Customers, folder: &
     office.post(&path, credit).await;
     let mut transferred = invoices(office, &customers.hotel, HOTEL_INVOICES).await;
     pay_by_card(office, &transferred.pop().expect("an invoice")).await;
+    wait_for_mails(mail, "klinik", 2).await;
+    wait_for_mails(mail, "hotel", HOTEL_INVOICES).await;
 
     advance_to(city, DECEMBER, 14, 9).await;
     transferred.push(office.read_again(&of_clinic).await);
@@ -55,6 +66,7 @@ pub async fn play_december(office: &Office<'_>, customers: &Customers, folder: &
         (invoice["overdue"] == true && invoice["reminders"] == 1).then_some(())
     })
     .await;
+    wait_for_mails(mail, "schule", 2).await;
     advance_to(city, DECEMBER, 28, 9).await;
     let payment = json!({"amount": of_school["total"], "note": "nach der Erinnerung"});
     let path = format!("invoices/{}/payments", id(&of_school));
@@ -78,6 +90,18 @@ async fn invoices(office: &Office<'_>, customer: &str, count: usize) -> Vec<Valu
 async fn only_invoice(office: &Office<'_>, customer: &str) -> Value {
     let listed = invoices(office, customer, 1).await;
     office.read_again(&listed[0]).await
+}
+
+/// Notification drops an e-mail that has waited for a week, and the reminder of a paid invoice. So
+/// the month continues only when they are sent.
+async fn wait_for_mails(server: &SmtpServer, customer: &str, count: usize) {
+    let domain = format!("@{customer}.example");
+    eventually(&format!("{domain} has {count} e-mails"), || async {
+        let mails = server.received();
+        let arrived = mails.iter().filter(|mail| mail.to.contains(&domain));
+        (arrived.count() >= count).then_some(())
+    })
+    .await;
 }
 
 async fn pay_drivers(office: &Office<'_>) {

@@ -1,5 +1,5 @@
-//! The customers of the month. The clinic calls the office, the hotel has a desk and a voucher, and
-//! a member of the school orders in the app.
+//! The customers of the month. The office books for patients, the hotel has a desk and a voucher,
+//! and a member of the school orders in the app.
 
 use hexcab_e2e::{LatLon, Response, Rider};
 use serde_json::{Value, json};
@@ -13,7 +13,6 @@ use crate::{
 
 /// How many rides the hotel's voucher pays.
 pub const VOUCHER_USES: usize = 5;
-const CLINIC_PHONE: &str = "+493023125100";
 
 #[derive(Clone)]
 pub struct Place {
@@ -98,12 +97,13 @@ impl Customers {
         let field = json!({"label": "Patientennummer", "value": format!("P-{:04}", 100 + patient)});
         let billing =
             json!({"customer": self.clinic, "cost_centre": cost_centre, "fields": [field]});
-        let call = json!({"phone": CLINIC_PHONE, "billing": billing});
+        let phone = format!("+4930231251{patient:02}");
+        let call = json!({"phone": phone, "billing": billing});
         let quote = office
             .post("quotes", with(way.quote_request(), &call))
             .await;
         let mut order = with(way.order(&quote), &call);
-        order["passenger"] = json!({"name": format!("Patient {patient}")});
+        order["name"] = json!(format!("Patient {patient}"));
         office.post("trips", order).await
     }
 

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use hexcab_e2e::eventually;
 use hexcab_testkit::SmtpServer;
 
 use super::CITY_ID;
@@ -21,21 +20,21 @@ const BOOKS: [&str; 7] = [
 const PERIODS: [(&str, &str); 2] = [("2026-11", "30"), ("2026-12", "23")];
 
 pub async fn save_all(office: &Office<'_>, mail: &SmtpServer, folder: &Path) {
-    let documents = save_invoices(office, &folder.join("invoices")).await;
-    // The last one is the school's reminder.
-    save_mails(mail, documents + 1, &folder.join("mail")).await;
+    save_invoices(office, &folder.join("invoices")).await;
+    save_mails(mail, &folder.join("mail"));
     for (month, last_day) in PERIODS {
         let period = format!("city={CITY_ID}&from={month}-01&to={month}-{last_day}");
         for file in BOOKS {
             let path = format!("/v1/operator/books/file?{period}&file={file}");
-            let saved = folder.join(format!("books/{month}/{file}.csv"));
+            // DATEV offers only files whose names begin like this.
+            let prefix = if file == "datev" { "EXTF_" } else { "" };
+            let saved = folder.join(format!("books/{month}/{prefix}{file}.csv"));
             save(&saved, &office.download(&path).await);
         }
     }
 }
 
-/// Returns the number of invoices and credit notes.
-async fn save_invoices(office: &Office<'_>, folder: &Path) -> usize {
+async fn save_invoices(office: &Office<'_>, folder: &Path) {
     let listed = office.get("invoices").await;
     let invoices = listed["invoices"].as_array().expect("invoices");
     for invoice in invoices {
@@ -50,16 +49,17 @@ async fn save_invoices(office: &Office<'_>, folder: &Path) -> usize {
             save(&folder.join(format!("{number}.{format}")), &file);
         }
     }
-    invoices.len()
 }
 
-async fn save_mails(server: &SmtpServer, count: usize, folder: &Path) {
-    let mails = eventually(&format!("{count} e-mails have arrived"), || async {
-        Some(server.received()).filter(|mails| mails.len() >= count)
-    })
-    .await;
-    for (number, mail) in (1..).zip(mails) {
-        let text = mail.lines.join("\r\n");
+fn save_mails(server: &SmtpServer, folder: &Path) {
+    for (number, mail) in (1..).zip(server.received()) {
+        // SMTP doubles a full stop at the beginning of a line.
+        let lines: Vec<&str> = mail
+            .lines
+            .iter()
+            .map(|line| line.strip_prefix('.').unwrap_or(line))
+            .collect();
+        let text = lines.join("\r\n");
         save(&folder.join(format!("{number:02}.eml")), text.as_bytes());
     }
 }

@@ -1,5 +1,7 @@
 //! The drivers of the month. They accept what dispatch offers them.
 
+use std::sync::atomic::{AtomicU64, Ordering};
+
 use hexcab_e2e::{Driver, LatLon, eventually};
 use serde_json::{Value, json};
 
@@ -17,7 +19,10 @@ pub const STATION: LatLon = LatLon {
     lon: 9.4900,
 };
 
-pub struct Fleet(Vec<Driver>);
+pub struct Fleet {
+    drivers: Vec<Driver>,
+    driven_rides: AtomicU64,
+}
 
 impl Fleet {
     pub async fn new(office: &Office<'_>) -> Self {
@@ -31,14 +36,31 @@ impl Fleet {
             let token = sign_in_again(office.city, "driver", &id).await;
             drivers.push(Driver::with_token(office.city, STATION, token, id));
         }
-        Self(drivers)
+        Self {
+            drivers,
+            driven_rides: AtomicU64::new(0),
+        }
+    }
+
+    pub fn driven_rides(&self) -> u64 {
+        self.driven_rides.load(Ordering::Relaxed)
+    }
+
+    /// Reports the positions at once. After a jump of the clock, the last ones are too old for
+    /// dispatch.
+    pub fn return_to_station(&self) {
+        for driver in &self.drivers {
+            driver.move_to(STATION);
+        }
     }
 
     /// Waits until a driver has the offer of this trip, and has come to the pickup.
     pub async fn send_driver(&self, trip: &Value, way: &Way) -> &Driver {
         let trip = id(trip);
         let driver = eventually(&format!("trip {trip} is offered"), || async {
-            self.0.iter().find(|driver| driver.was_offered(trip, 0))
+            self.drivers
+                .iter()
+                .find(|driver| driver.was_offered(trip, 0))
         })
         .await;
         let offer = driver.wait_for_offer(trip).await;
@@ -56,6 +78,7 @@ impl Fleet {
             end["costs"] = json!([{"kind": "parking", "amount": fee}]);
         }
         driver.command(id(trip), "complete", end).await.ok();
+        self.driven_rides.fetch_add(1, Ordering::Relaxed);
         driver.move_to(STATION);
     }
 }

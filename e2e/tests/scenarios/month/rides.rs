@@ -6,7 +6,7 @@ use hexcab_e2e::{LatLon, Rider, eventually};
 use serde_json::json;
 
 use super::{
-    YEAR, advance_to,
+    CITY_ID, YEAR, advance_to,
     customers::{Customers, Place, VOUCHER_USES, Way, order_in_app},
     fleet::{Fleet, STATION},
 };
@@ -98,6 +98,7 @@ impl Month<'_> {
     }
 
     async fn serve_all(&self, day: u32, patients: u32, is_morning: bool) {
+        self.fleet.return_to_station();
         let patients = (1..=patients).map(|patient| self.serve_patient(patient, is_morning));
         tokio::join!(
             join_all(patients),
@@ -105,6 +106,7 @@ impl Month<'_> {
             self.serve_guest(day, is_morning),
             self.serve_private_rider(is_morning),
         );
+        self.wait_for_plates().await;
     }
 
     async fn serve_patient(&self, patient: u32, is_morning: bool) {
@@ -156,6 +158,7 @@ impl Month<'_> {
         }
         let refused = self.customers.order_with_voucher(&guest, &way).await;
         refused.expect_error(409, "VOUCHER_USED_UP");
+        self.wait_for_plates().await;
     }
 
     async fn wait_for_guest_in_vain(&self) {
@@ -166,6 +169,22 @@ impl Month<'_> {
         let later = city.clock().now() + NO_SHOW_AFTER;
         city.advance_clock_to(later).await;
         driver.command(id(&trip), "no-show", json!({})).await.ok();
+    }
+
+    /// Payment finds the car of a ride only in the minutes after it, so the clock must not jump yet.
+    async fn wait_for_plates(&self) {
+        let path = format!("books/sales?city={CITY_ID}&from={YEAR}-11-01&to={YEAR}-11-30");
+        eventually("the books have the car of each ride", || async {
+            let sales = self.office.get(&path).await;
+            let with_plate: u64 = sales["rows"]
+                .as_array()?
+                .iter()
+                .filter(|row| row["plate"].is_string())
+                .filter_map(|row| row["rides"].as_u64())
+                .sum();
+            (with_plate >= self.fleet.driven_rides()).then_some(())
+        })
+        .await;
     }
 
     /// A night in the city takes only a moment, in which payment may not have caught up.
