@@ -394,7 +394,7 @@ services:
       HEXCAB_PROCESSOR__TIMEOUT_MS: ${PROCESSOR_TIMEOUT_MS}
       HEXCAB_WEBHOOK__LISTEN: 0.0.0.0:7001
       HEXCAB_WEBHOOK__SECRETS_FILE: /processor/webhook-secret
-      # For receipts.
+      # For receipts and invoices.
       HEXCAB_PEERS__TRIP: http://trip:7000
       HEXCAB_PEERS__PRICING: http://pricing:7000
       HEXCAB_PEERS__LOCATION: http://location:7000

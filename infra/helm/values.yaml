@@ -181,7 +181,7 @@ services:
       HEXCAB_PROCESSOR__API_KEY_FILE: /keys/processor-key
       HEXCAB_WEBHOOK__LISTEN: 0.0.0.0:7001
       HEXCAB_WEBHOOK__SECRETS_FILE: /keys/webhook-secret
-      # For receipts.
+      # For receipts and invoices.
       HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
       HEXCAB_PEERS__TRIP: 'http://{{ include "hexcab.name" . }}-trip:7000'
       HEXCAB_PEERS__PRICING: 'http://{{ include "hexcab.name" . }}-pricing:7000'
