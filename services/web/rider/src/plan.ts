@@ -2,6 +2,7 @@
 import { effect, signal } from '@preact/signals';
 import { open, path, query } from '../../shared/src/address';
 import { remember, remembered, STORED } from '../../shared/src/account';
+import type { BillingDetails, Payer } from '../../shared/src/billing';
 import { STOPS_MAX } from '../../shared/src/chosen-place';
 import type { City, Place } from '../../shared/src/cities';
 import { isWithin } from '../../shared/src/cities';
@@ -31,6 +32,8 @@ export interface Plan {
   product?: string | undefined;
   /** What the driver should know. */
   note?: string | undefined;
+  /** The customer who pays, if the rider does not. */
+  business?: { name: string; payer: Payer; details?: BillingDetails } | undefined;
 }
 
 const PLAN = `${STORED}plan`;
@@ -107,7 +110,7 @@ export function keepPlaces({ from, stops = [], to }: Plan): void {
 export async function named(city: City, place: Place, otherwise: string): Promise<NamedPlace> {
   const found = await nearestPlace(city, place);
   const { lat, lon } = place;
-  return { lat, lon, name: found?.name ?? otherwise, area: found?.area ?? undefined };
+  return { lat, lon, name: found?.name ?? otherwise, area: found?.area ?? undefined, isNearest: !!found };
 }
 
 const LOCATE = { enableHighAccuracy: true, timeout: 15_000, maximumAge: 30_000 };

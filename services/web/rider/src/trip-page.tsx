@@ -71,6 +71,7 @@ export function TripPage({ id, city }: { id: string; city: City }) {
       {loaded.passenger && <p>{t().rideFor(loaded.passenger.name)}</p>}
       <TripWay city={home} trip={loaded} />
       {hasEnded(loaded) ? <Paid trip={loaded} /> : <p class="total">{fareOf(loaded)}</p>}
+      {!hasEnded(loaded) && loaded.billing && <p class="hint">{t().onAccount}</p>}
       {hasEnded(loaded) && loaded.driver && <Block trip={loaded.id} me="rider" />}
       {loaded.state === 'SCHEDULED' && <Ready trip={loaded} />}
       {loaded.state === 'SCHEDULED' && <OwnNote trip={loaded} />}
@@ -100,7 +101,7 @@ function Paid({ trip }: { trip: Trip }) {
       <Included trip={trip} />
       <dl class="facts">
         <dt>{t().paidWith}</dt>
-        <dd>{payment ? (payment.method === 'CASH' || payment.method === 'TERMINAL' ? t()[payment.method] : payment.card ? cardName(payment.card) : t().card) : <span class="loading words" />}</dd>
+        <dd>{payment ? (payment.method === 'CASH' || payment.method === 'TERMINAL' || payment.method === 'ACCOUNT' ? t()[payment.method] : payment.card ? cardName(payment.card) : t().card) : <span class="loading words" />}</dd>
         {lines.map(
           ([label, value]) =>
             (value?.amount_minor ?? 0) > 0 && [<dt key={label}>{label}</dt>, <dd key={`${label} amount`}>{amount(value)}</dd>],
@@ -108,7 +109,7 @@ function Paid({ trip }: { trip: Trip }) {
       </dl>
       {trip.state === 'COMPLETED' && <Rating trip={trip} />}
       {trip.state === 'COMPLETED' && <Tip trip={trip} />}
-      <Receipt trip={trip} />
+      {!trip.billing && <Receipt trip={trip} />}
       <ObjectionTo trip={trip.id} isOver={!endedWithin(OBJECTION_DAYS, trip)} />
     </>
   );
