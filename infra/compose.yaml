@@ -132,7 +132,7 @@ services:
     read_only: true
     cap_drop: [ALL]
     tmpfs: [/tmp, /var/run/postgresql]
-    command: [postgres, -c, max_connections=200, -c, max_pred_locks_per_transaction=640]
+    command: [postgres, -c, max_connections=300, -c, max_pred_locks_per_transaction=640]
     environment:
       POSTGRES_USER: hexcab
       POSTGRES_PASSWORD: ${POSTGRES_PASSWORD}
@@ -419,6 +419,7 @@ services:
     <<: *service
     image: ${HEXCAB_IMAGE}/dispatch:${HEXCAB_VERSION}
     build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-dispatch } }
+    mem_limit: 1g # grows with the city's streets (docs/machine-sizes.md)
     environment:
       <<: [*log, *kafka, *peer, *city]
       HEXCAB_PEERS__TRIP: http://trip:7000
@@ -471,6 +472,7 @@ services:
     <<: *service
     image: ${HEXCAB_IMAGE}/gateway:${HEXCAB_VERSION}
     build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-gateway } }
+    mem_limit: 512m # grows with the open sessions (docs/machine-sizes.md)
     volumes:
       - keys:/keys:ro
       # The console saves changed prices here, if the user 65532 may write the city's folder (docs/compose.md).

@@ -94,6 +94,10 @@ backup:
   claim: "" # a PersistentVolumeClaim for them; if empty, none are made
   schedule: "15 * * * *" # every hour
   keepDays: 14
+  deadlineSeconds: 21600 # after which a backup that hangs is ended; no other backup begins while one runs
+
+# The time after which Kubernetes ends a hook that migrates tables. Give Helm as long: helm upgrade --timeout 1h.
+migrationDeadlineSeconds: 3600
 
 # Volumes for the console (docs/console.md): PersistentVolumeClaims that you create. All replicas of the gateway mount them, so their
 # access mode is ReadWriteMany if the replicas run on several nodes.
@@ -198,6 +202,7 @@ services:
   # Kafka's consumer group assigns each city to one replica. With one city the other replica is a standby, which forwards requests
   # about that city.
   dispatch:
+    resources: { limits: { memory: 1Gi } } # grows with the city's streets (docs/machine-sizes.md)
     headless: true # the Service's name resolves to the addresses of all replicas
     keys: [service-token]
     env:
@@ -281,6 +286,7 @@ services:
       HEXCAB_MAIL__FROM: "{{ .Values.mail.from }}"
   gateway:
     autoscale: { max: 8, cpu: 60 }
+    resources: { limits: { memory: 512Mi } } # grows with the open sessions (docs/machine-sizes.md)
     keys: [service-token, user-public.pem]
     open: true # for users, who authenticate with their own tokens instead of the services' token
     volumes:

@@ -22,7 +22,7 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 2
-      activeDeadlineSeconds: 3000
+      activeDeadlineSeconds: {{ int (default 21600 .deadlineSeconds) }}
       template:
         metadata:
           labels: {{- $labels | nindent 12 }}

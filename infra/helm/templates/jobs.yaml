@@ -22,7 +22,7 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
   backoffLimit: 4
-  activeDeadlineSeconds: 600
+  activeDeadlineSeconds: {{ int (default 3600 $root.Values.migrationDeadlineSeconds) }}
   template:
     metadata:
       labels: {{- $labels | nindent 8 }}
