@@ -135,7 +135,7 @@ payouts:
 # `env` are templates. `volumes` are claims by their path, with variables that are set only if there is a claim.
 defaults:
   replicas: 2
-  autoscale: { max: 0, cpu: 70 } # a maximum below 2 turns autoscaling off
+  autoscale: { max: 0, cpu: 70 } # autoscaling is off unless the maximum is above `replicas`
   # Time between the removal of a pod from its Service and SIGTERM. It must last until no node sends it new connections.
   preStopSeconds: 5
   # Age at which a server ends a gRPC connection, after its open calls. Clients connect again, which spreads them over all replicas.

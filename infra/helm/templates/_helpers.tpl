@@ -2,7 +2,8 @@
 {{ .Release.Name | trunc 40 | trimSuffix "-" }}
 {{- end }}
 
-{{/* Whether the service notification runs: "true" or "false". An upgrade does not add it by itself, because it needs a database. */}}
+{{/* Whether the service notification runs: "true" or "false". An upgrade does not add it by itself, because it needs a database. A
+release whose first installation failed has no gateway, and counts as new. */}}
 {{- define "hexcab.notification" -}}
 {{- $enabled := .Values.notification.enabled }}
 {{- if or (kindIs "bool" $enabled) $enabled }}
@@ -10,7 +11,12 @@
 {{- else if .Release.IsInstall }}
 {{- true }}
 {{- else }}
-{{- not (empty (lookup "apps/v1" "Deployment" .Release.Namespace (printf "%s-notification" (include "hexcab.name" .)))) }}
+{{- $name := include "hexcab.name" . }}
+{{- $notification := lookup "apps/v1" "Deployment" .Release.Namespace (printf "%s-notification" $name) }}
+{{- $gateway := lookup "apps/v1" "Deployment" .Release.Namespace (printf "%s-gateway" $name) }}
+{{- /* Without a cluster, as in `helm template`, no lookup finds anything. */}}
+{{- $hasCluster := not (empty (lookup "v1" "Secret" .Release.Namespace .Values.keysSecret)) }}
+{{- or (not (empty $notification)) (and $hasCluster (empty $gateway)) }}
 {{- end }}
 {{- end }}
 
@@ -29,12 +35,14 @@ app.kubernetes.io/instance: {{ .root.Release.Name }}
 app.kubernetes.io/component: {{ .service }}
 {{- end }}
 
-{{/* Not root, a read-only file system, no capabilities. */}}
+{{/* Not root, a read-only file system, no capabilities. Without the policy, each start of a pod would change the mode of every file
+in its volumes, which is slow and lets the group read backups. */}}
 {{- define "hexcab.podSecurity" -}}
 runAsNonRoot: true
 runAsUser: 65532
 runAsGroup: 65532
 fsGroup: 65532
+fsGroupChangePolicy: OnRootMismatch
 seccompProfile: { type: RuntimeDefault }
 {{- end }}
 

@@ -20,8 +20,12 @@ metadata:
   annotations:
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
 spec:
-  backoffLimit: 4
+  # Helm does not delete a failed hook, even when the release is uninstalled.
+  ttlSecondsAfterFinished: 86400
+  # Three failed attempts end before Helm stops waiting (5 minutes), so that it can print the reason.
+  backoffLimit: 2
   activeDeadlineSeconds: {{ int (default 3600 $root.Values.migrationDeadlineSeconds) }}
   template:
     metadata:

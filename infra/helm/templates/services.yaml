@@ -25,7 +25,8 @@
 {{- end }}
 {{- end }}
 {{- if and $root.Values.cities.claim (hasKey (default dict $it.env) "HEXCAB_CITIES") }}
-{{- $_ := set $volumes "/cities" (dict "claim" $root.Values.cities.claim "name" "cities" "env" dict) }}
+{{- /* Only the gateway writes there, when an operator saves prices in the console. */}}
+{{- $_ := set $volumes "/cities" (dict "claim" $root.Values.cities.claim "name" "cities" "env" dict "readOnly" (ne $service "gateway")) }}
 {{- end }}
 {{- $program := tpl (default "" $it.program) $root }}
 {{- if $program }}
@@ -33,7 +34,7 @@
 {{- end }}
 {{- $name := printf "%s-%s" (include "hexcab.name" $root) $service }}
 {{- $labels := include "hexcab.labels" (dict "root" $root "service" $service) }}
-{{- $autoscaled := gt (int $it.autoscale.max) 1 }}
+{{- $autoscaled := and (gt (int $it.replicas) 0) (gt (int $it.autoscale.max) (int $it.replicas)) }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -72,6 +73,7 @@ spec:
           args: [cluster, program, --to, /tmp/hexcab]
           securityContext: {{- include "hexcab.containerSecurity" $root | nindent 12 }}
           volumeMounts: [{ name: tmp, mountPath: /tmp }]
+          resources: {{- toYaml $root.Values.defaults.resources | nindent 12 }}
       {{- end }}
       containers:
         - name: {{ $service }}
@@ -123,7 +125,7 @@ spec:
             - { name: keys, mountPath: /keys, readOnly: true }
             - { name: state, mountPath: /state }
             {{- range $path, $volume := $volumes }}
-            - { name: {{ $volume.name }}, mountPath: {{ $path }} }
+            - { name: {{ $volume.name }}, mountPath: {{ $path }}{{ if $volume.readOnly }}, readOnly: true{{ end }} }
             {{- end }}
             {{- if $program }}
             - { name: tmp, mountPath: /tmp }
@@ -134,13 +136,13 @@ spec:
           resources: {{- toYaml $it.resources | nindent 12 }}
           {{- if $it.http }}
           startupProbe: { httpGet: { path: /healthz, port: 7000 }, periodSeconds: 2, failureThreshold: 60 }
-          readinessProbe: { httpGet: { path: /healthz, port: 7000 }, periodSeconds: 5 }
+          readinessProbe: { httpGet: { path: /healthz, port: 7000 }, periodSeconds: 5, timeoutSeconds: 3 }
           {{- else }}
           # Ready means that stores and consumers work. A restart would not repair them, so liveness only checks that the port is
           # open.
           startupProbe: { tcpSocket: { port: 7000 }, periodSeconds: 2, failureThreshold: 150 }
-          readinessProbe: { grpc: { port: 7000 }, periodSeconds: 5, failureThreshold: 2 }
-          livenessProbe: { tcpSocket: { port: 7000 }, periodSeconds: 10, failureThreshold: 6 }
+          readinessProbe: { grpc: { port: 7000 }, periodSeconds: 5, timeoutSeconds: 3, failureThreshold: 2 }
+          livenessProbe: { tcpSocket: { port: 7000 }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
           {{- end }}
       volumes:
         - { name: state, emptyDir: { sizeLimit: 10Mi } }
