@@ -342,6 +342,7 @@ services:
     <<: *service
     image: ${HEXCAB_IMAGE}/location:${HEXCAB_VERSION}
     build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-location } }
+    mem_limit: 512m # grows with the drivers (docs/machine-sizes.md)
     environment:
       <<: [*log, *kafka, *peer, *city]
       HEXCAB_STORE__NODES: store:9042

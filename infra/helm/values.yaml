@@ -35,6 +35,7 @@ certificatesSecret: ""
 
 # A secret with these files: user-public.pem, quote-private.pem, quote-public.pem, service-token, processor-key, webhook-secret,
 # notification-secret.
+# With sandbox=false also NAME-processor-key and NAME-webhook-secret for each named cell.
 # For signIn.sender also user-private.pem, identity-secret, sender-secret. `hexcab cluster keys --dir DIR` makes them. Each service can
 # read only the files that it needs.
 keysSecret: ""
@@ -89,7 +90,7 @@ notification:
     headers: false # whether keysSecret has the file calls-headers, with the line Authorization: Basic …
     timeoutMs: 3000
 
-# Backups of the databases, the keys and the folder of the city (docs/backup.md).
+# Backups of the databases, the keys and the folders of the cities (docs/backup.md).
 backup:
   claim: "" # a PersistentVolumeClaim for them; if empty, none are made
   schedule: "15 * * * *" # every hour
@@ -110,10 +111,19 @@ dryRun:
   memory: 1Gi # the limit of the gateway's pods, in which the simulations run
 
 otlpEndpoint: "" # http://collector:4317
-city: sf # the id of the city
-cities:
-  claim: "" # a PersistentVolumeClaim with the folder of the city (docs/cities.md), named by its id; if empty, the city is a built-in one
 log: info
+
+city: sf # the id of the city, if cities.list is empty
+cities:
+  # A PersistentVolumeClaim with the folder of each city (docs/cities.md), named by its id; if empty, the city is a built-in one.
+  claim: ""
+  # Several cities (docs/kubernetes.md). Those with the same cell share services and databases. At least one has no cell.
+  #   - { id: sf }
+  #   - { id: berlin, cell: europe }
+  list: []
+# Values of this file that differ for a cell. Each cell needs a PostgreSQL server of its own. The cell without a name is `default` here.
+#   europe: { postgres: { address: pg-europe.example:5432 }, services: { gateway: { replicas: 4 } } }
+cells: {}
 
 # The payment processor. The sandbox moves no money.
 sandbox: true
@@ -150,11 +160,12 @@ services:
     # whatever `replicas` and `autoscale` say.
     single: "{{ empty .Values.store.nodes }}"
     autoscale: { max: 6, cpu: 70 }
+    resources: { limits: { memory: 512Mi } } # grows with the drivers (docs/machine-sizes.md)
     keys: [service-token]
     store: true
     migrates: "{{ not (empty .Values.store.nodes) }}"
     env:
-      HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
+      HEXCAB_CITIES: '{{ include "hexcab.cities" . }}'
       HEXCAB_STORE__MAKE_TABLES: "false"
   trip:
     autoscale: { max: 6, cpu: 70 }
@@ -162,14 +173,14 @@ services:
     keys: [service-token, quote-public.pem]
     migrates: "true"
     env:
-      HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
+      HEXCAB_CITIES: '{{ include "hexcab.cities" . }}'
       HEXCAB_QUOTE_PUBLIC_KEY_FILE: /keys/quote-public.pem
   pricing:
     database: pricing
     keys: [service-token, quote-private.pem]
     migrates: "true"
     env:
-      HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
+      HEXCAB_CITIES: '{{ include "hexcab.cities" . }}'
       HEXCAB_QUOTE_PRIVATE_KEY_FILE: /keys/quote-private.pem
   payment:
     database: payment
@@ -186,11 +197,11 @@ services:
       HEXCAB_WEBHOOK__LISTEN: 0.0.0.0:7001
       HEXCAB_WEBHOOK__SECRETS_FILE: /keys/webhook-secret
       # For receipts and invoices.
-      HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
+      HEXCAB_CITIES: '{{ include "hexcab.cities" . }}'
       HEXCAB_PEERS__TRIP: 'http://{{ include "hexcab.name" . }}-trip:7000'
       HEXCAB_PEERS__PRICING: 'http://{{ include "hexcab.name" . }}-pricing:7000'
       HEXCAB_PEERS__LOCATION: 'http://{{ include "hexcab.name" . }}-location:7000'
-      HEXCAB_PEERS__IDENTITY: '{{ if .Values.signIn.sender }}http://{{ include "hexcab.name" . }}-identity:7000{{ end }}'
+      HEXCAB_PEERS__IDENTITY: '{{ if .Values.signIn.sender }}http://{{ include "hexcab.release" . }}-identity:7000{{ end }}'
       HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
       HEXCAB_PAYOUTS__DEBTOR_NAME: '{{ .Values.payouts.debtorName }}'
       HEXCAB_PAYOUTS__DEBTOR_IBAN: '{{ .Values.payouts.debtorIban }}'
@@ -206,7 +217,7 @@ services:
     headless: true # the Service's name resolves to the addresses of all replicas
     keys: [service-token]
     env:
-      HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
+      HEXCAB_CITIES: '{{ include "hexcab.cities" . }}'
       HEXCAB_PEERS__TRIP: 'http://{{ include "hexcab.name" . }}-trip:7000'
       HEXCAB_PEERS__LOCATION: 'http://{{ include "hexcab.name" . }}-location:7000'
       HEXCAB_PEERS__DISPATCH: 'http://{{ include "hexcab.name" . }}-dispatch:7000'
@@ -260,10 +271,10 @@ services:
     env:
       HEXCAB_SECRET_FILE: /keys/notification-secret
       HEXCAB_PUSH__CONTACT: '{{ .Values.notification.contact }}'
-      HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
+      HEXCAB_CITIES: '{{ include "hexcab.cities" . }}'
       HEXCAB_LANGUAGE: "{{ .Values.notification.language }}"
-      HEXCAB_PUBLIC_URL: "{{ .Values.notification.publicUrl }}"
-      HEXCAB_PEERS__IDENTITY: '{{ if .Values.signIn.sender }}http://{{ include "hexcab.name" . }}-identity:7000{{ end }}'
+      HEXCAB_PUBLIC_URL: '{{ with .Values.notification.publicUrl }}{{ if $.Cell.name }}{{ trimSuffix "/" . }}/cells/{{ $.Cell.name }}{{ else }}{{ . }}{{ end }}{{ end }}'
+      HEXCAB_PEERS__IDENTITY: '{{ if .Values.signIn.sender }}http://{{ include "hexcab.release" . }}-identity:7000{{ end }}'
       HEXCAB_PEERS__PAYMENT: 'http://{{ include "hexcab.name" . }}-payment:7000'
       HEXCAB_PEERS__TRIP: 'http://{{ include "hexcab.name" . }}-trip:7000'
       HEXCAB_PEERS__LOCATION: 'http://{{ include "hexcab.name" . }}-location:7000'
@@ -304,8 +315,12 @@ services:
     # An init container copies the program `hexcab` to /tmp.
     program: "{{ .Values.dryRun.claim }}"
     env:
-      HEXCAB_CITIES: '["{{ .Values.city }}"]'
-      HEXCAB_WEB__CITIES: '["{{ include "hexcab.city" . }}"]'
+      HEXCAB_CITIES: '{{ toJson .Cell.cities }}'
+      HEXCAB_CELL__NAME: "{{ .Cell.name }}"
+      HEXCAB_CELL__DIRECTORY: /cells/cells.json
+      # A Service chooses a replica for each connection, not for each call.
+      HEXCAB_PEERS_CONNECTIONS: "8"
+      HEXCAB_WEB__CITIES: '{{ include "hexcab.cities" . }}'
       HEXCAB_HTTP__LISTEN: 0.0.0.0:8080
       # For this time after SIGTERM each answer closes its connection, so that clients reconnect to other replicas.
       HEXCAB_HTTP__LEAVE_MS: "5000"
@@ -315,6 +330,6 @@ services:
       HEXCAB_PEERS__LOCATION: 'http://{{ include "hexcab.name" . }}-location:7000'
       HEXCAB_PEERS__DISPATCH: 'http://{{ include "hexcab.name" . }}-dispatch:7000'
       HEXCAB_PEERS__PAYMENT: 'http://{{ include "hexcab.name" . }}-payment:7000'
-      HEXCAB_PEERS__IDENTITY: '{{ if .Values.signIn.sender }}http://{{ include "hexcab.name" . }}-identity:7000{{ end }}'
+      HEXCAB_PEERS__IDENTITY: '{{ if .Values.signIn.sender }}http://{{ include "hexcab.release" . }}-identity:7000{{ end }}'
       HEXCAB_PEERS__NOTIFICATION: '{{ if eq (include "hexcab.notification" .) "true" }}http://{{ include "hexcab.name" . }}-notification:7000{{ end }}'
       HEXCAB_PEERS_TOKEN_FILE: /keys/service-token

@@ -25,6 +25,7 @@ var kinds = map[string]func() any{
 	"batch/v1 CronJob":                       func() any { return new(batchv1.CronJob) },
 	"batch/v1 Job":                           func() any { return new(batchv1.Job) },
 	"policy/v1 PodDisruptionBudget":          func() any { return new(policyv1.PodDisruptionBudget) },
+	"v1 ConfigMap":                           func() any { return new(corev1.ConfigMap) },
 	"v1 Service":                             func() any { return new(corev1.Service) },
 }
 

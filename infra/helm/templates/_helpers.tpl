@@ -1,5 +1,10 @@
-{{- define "hexcab.name" -}}
+{{- define "hexcab.release" -}}
 {{ .Release.Name | trunc 40 | trimSuffix "-" }}
+{{- end }}
+
+{{/* What the names of a cell's objects begin with. */}}
+{{- define "hexcab.name" -}}
+{{ include "hexcab.release" . }}{{ with .Cell.name }}-{{ . }}{{ end }}
 {{- end }}
 
 {{/* Whether the service notification runs: "true" or "false". An upgrade does not add it by itself, because it needs a database. A
@@ -11,7 +16,7 @@ release whose first installation failed has no gateway, and counts as new. */}}
 {{- else if .Release.IsInstall }}
 {{- true }}
 {{- else }}
-{{- $name := include "hexcab.name" . }}
+{{- $name := include "hexcab.release" . }}
 {{- $notification := lookup "apps/v1" "Deployment" .Release.Namespace (printf "%s-notification" $name) }}
 {{- $gateway := lookup "apps/v1" "Deployment" .Release.Namespace (printf "%s-gateway" $name) }}
 {{- /* Without a cluster, as in `helm template`, no lookup finds anything. */}}
@@ -24,15 +29,15 @@ release whose first installation failed has no gateway, and counts as new. */}}
 {{ .root.Values.image.registry }}/{{ .image }}:{{ .root.Values.image.tag | default .root.Chart.AppVersion }}
 {{- end }}
 
-{{/* The city with its rules: a folder, or the id of a built-in one. */}}
-{{- define "hexcab.city" -}}
-{{ if .Values.cities.claim }}/cities/{{ end }}{{ .Values.city }}
-{{- end }}
-
+{{/* The component includes the cell, because the selectors of the cell without a name cannot change, and would otherwise match the
+pods of all cells. */}}
 {{- define "hexcab.labels" -}}
 app.kubernetes.io/name: hexcab
 app.kubernetes.io/instance: {{ .root.Release.Name }}
-app.kubernetes.io/component: {{ .service }}
+app.kubernetes.io/component: {{ with .root.Cell.name }}{{ . }}-{{ end }}{{ .service }}
+{{- with .root.Cell.name }}
+hexcab/cell: {{ quote . }}
+{{- end }}
 {{- end }}
 
 {{/* Not root, a read-only file system, no capabilities. Without the policy, each start of a pod would change the mode of every file
@@ -60,11 +65,14 @@ capabilities: { drop: [ALL] }
       name: {{ required "postgres.passwordSecret.name: the secret with the password of Postgres" .root.Values.postgres.passwordSecret.name }}
       key: {{ .root.Values.postgres.passwordSecret.key }}
 - name: HEXCAB_POSTGRES__URL
-  value: {{ printf "postgres://%s@%s/%s%s" (urlquery .root.Values.postgres.user) (required "postgres.address: host:port of Postgres" .root.Values.postgres.address) .database .root.Values.postgres.parameters | quote }}
+  value: {{ printf "postgres://%s@%s/%s%s" (urlquery .root.Values.postgres.user) .root.Values.postgres.address .database .root.Values.postgres.parameters | quote }}
 {{- end }}
 
-{{/* The security of connections to Kafka. */}}
+{{/* The prefix of the cell's topics and groups, and the security of connections to Kafka. */}}
 {{- define "hexcab.kafka" -}}
+{{- with .root.Cell.name -}}
+- { name: HEXCAB_KAFKA__PREFIX, value: {{ quote . }} }
+{{ end }}
 {{- with .root.Values.kafka -}}
 - { name: HEXCAB_KAFKA__SECURITY_PROTOCOL, value: {{ lower .securityProtocol | quote }} }
 {{- if hasPrefix "sasl" (lower .securityProtocol) }}
@@ -86,6 +94,9 @@ capabilities: { drop: [ALL] }
 
 {{/* The store of positions, for location and its migration. */}}
 {{- define "hexcab.store" -}}
+{{- with .root.Cell.name -}}
+- { name: HEXCAB_STORE__KEYSPACE, value: hexcab_location_{{ replace "-" "_" . }} }
+{{ end }}
 {{- with .root.Values.store -}}
 - { name: HEXCAB_STORE__NODES, value: {{ .nodes | quote }} }
 - { name: HEXCAB_STORE__REPLICATION, value: {{ .replication | quote }} }

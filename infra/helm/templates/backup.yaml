@@ -1,12 +1,16 @@
-{{- /* Backs up everything on a schedule. The alert backup-too-old watches it. */}}
-{{- $root := . }}
+{{- /* Backs up each cell on a schedule. The alert backup-too-old watches it. */}}
+{{- $cells := dict }}
+{{- include "hexcab.cells" (dict "root" . "into" $cells) }}
+{{- range $root := $cells }}
 {{- with .Values.backup }}
 {{- if .claim }}
 {{- $labels := include "hexcab.labels" (dict "root" $root "service" "backup") }}
 {{- $server := printf "postgres://%s@%s%s" (urlquery $root.Values.postgres.user) $root.Values.postgres.address $root.Values.postgres.parameters }}
-{{- $args := list "backup" "--to" "/backups" "--postgres" $server "--keys" "/keys" "--keep-days" (toString .keepDays) }}
+{{- $folder := ternary "/backups" (printf "/backups/cells/%s" $root.Cell.name) (empty $root.Cell.name) }}
+{{- $hasOneCity := eq (len $root.Cell.cities) 1 }}
+{{- $args := list "backup" "--to" $folder "--postgres" $server "--keys" "/keys" "--keep-days" (toString .keepDays) }}
 {{- if $root.Values.cities.claim }}
-{{- $args = concat $args (list "--rules" (include "hexcab.city" $root)) }}
+{{- $args = concat $args (list "--rules" (ternary (include "hexcab.city" $root) "/cities" $hasOneCity)) }}
 {{- end }}
 ---
 apiVersion: batch/v1
@@ -48,7 +52,9 @@ spec:
                 - { name: keys, mountPath: /keys, readOnly: true }
                 - { name: tmp, mountPath: /tmp }
                 {{- if $root.Values.cities.claim }}
-                - { name: cities, mountPath: /cities, readOnly: true }
+                {{- range $root.Cell.cities }}
+                - { name: cities, mountPath: /cities/{{ . }}, subPath: {{ quote . }}, readOnly: true }
+                {{- end }}
                 {{- end }}
                 {{- if $root.Values.certificatesSecret }}
                 - { name: certificates, mountPath: /certificates, readOnly: true }
@@ -66,5 +72,6 @@ spec:
             {{- with $root.Values.certificatesSecret }}
             - { name: certificates, secret: { secretName: {{ . }}, defaultMode: 0440 } }
             {{- end }}
+{{- end }}
 {{- end }}
 {{- end }}

@@ -1,5 +1,7 @@
 {{- /* Hooks that run before an install or upgrade: the new version creates topics and tables. Replicas never do. */}}
-{{- $root := . }}
+{{- $cells := dict }}
+{{- include "hexcab.cells" (dict "root" . "into" $cells) }}
+{{- range $root := $cells }}
 {{- $jobs := dict "topics" (dict "image" "cli" "args" (list "cluster" "topics" "--brokers" .Values.kafka.brokers "--replicas" (toString .Values.kafka.replicas)) "kafka" true) }}
 {{- range $service, $own := .Values.services }}
 {{- if eq (tpl (default "" $own.migrates) $root) "true" }}
@@ -58,4 +60,5 @@ spec:
       volumes:
         - { name: certificates, secret: { secretName: {{ . }}, defaultMode: 0440 } }
       {{- end }}
+{{- end }}
 {{- end }}

@@ -1,4 +1,6 @@
-{{- $root := . }}
+{{- $cells := dict }}
+{{- include "hexcab.cells" (dict "root" . "into" $cells) }}
+{{- range $root := $cells }}
 {{- $services := deepCopy .Values.services }}
 {{- if .Values.sandbox }}
 {{- $_ := set $services "sandbox" (dict "replicas" 1 "database" "sandbox" "keys" (list "processor-key" "webhook-secret") "http" true "migrates" "true" "env" (dict
@@ -127,6 +129,9 @@ spec:
             {{- range $path, $volume := $volumes }}
             - { name: {{ $volume.name }}, mountPath: {{ $path }}{{ if $volume.readOnly }}, readOnly: true{{ end }} }
             {{- end }}
+            {{- if $it.open }}
+            - { name: cells, mountPath: /cells, readOnly: true }
+            {{- end }}
             {{- if $program }}
             - { name: tmp, mountPath: /tmp }
             {{- end }}
@@ -149,6 +154,9 @@ spec:
         {{- range $volumes }}
         - { name: {{ .name }}, persistentVolumeClaim: { claimName: {{ .claim }} } }
         {{- end }}
+        {{- if $it.open }}
+        - { name: cells, configMap: { name: {{ include "hexcab.release" $root }}-cells } }
+        {{- end }}
         {{- if $program }}
         - { name: tmp, emptyDir: {} }
         {{- end }}
@@ -159,7 +167,7 @@ spec:
             items:
               {{- range $it.keys }}
               {{- with tpl . $root }}
-              - { key: {{ . }}, path: {{ . }} }
+              - { key: {{ include "hexcab.key" (dict "root" $root "file" .) }}, path: {{ . }} }
               {{- end }}
               {{- end }}
         {{- with $root.Values.certificatesSecret }}
@@ -214,5 +222,6 @@ spec:
         target: { type: Utilization, averageUtilization: {{ $it.autoscale.cpu }} }
   behavior:
     scaleDown: { stabilizationWindowSeconds: 300 }
+{{- end }}
 {{- end }}
 {{- end }}
