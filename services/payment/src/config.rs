@@ -52,7 +52,8 @@ pub struct Config {
     pub peers: PeersConfig,
     /// The service token for these services, sent as `authorization: Bearer …`.
     pub peers_token: Option<Secret>,
-    /// Number of workers, which is the maximum number of concurrent requests to the processor.
+    /// Number of workers, which is the maximum number of payment steps in progress. A worker has no
+    /// connection to Postgres while it waits for the processor.
     pub workers: u32,
     /// How long a worker may take for one step, in seconds of real time. After that, another worker
     /// takes over the step. The effective value is never less than `processor.timeout_ms` + 10 s.
@@ -92,7 +93,7 @@ impl Default for Config {
             cities: vec!["sf".to_owned()],
             peers: PeersConfig::default(),
             peers_token: None,
-            workers: 8,
+            workers: 128,
             lease_s: 60,
             search_lag_ms: 60_000,
             waiting_reserve_minor: 0,
@@ -160,9 +161,13 @@ pub struct ProcessorConfig {
     /// The Stripe customer (`cus_…`) that `payment_method` belongs to. Stripe rejects a saved
     /// payment method without its customer. Leave this empty for Stripe's test payment methods.
     pub customer: String,
-    /// Request timeout in milliseconds of real time. After a timeout the result of the request is
-    /// unknown. Stripe's own libraries use 80 s.
+    /// Request timeout in milliseconds of real time, including waits for the rate limit. After a
+    /// timeout the result of the request is unknown. Stripe's own libraries use 80 s.
     pub timeout_ms: u64,
+    /// The most requests per second that this process sends to each endpoint. 0 means Stripe's
+    /// usual limit of 25 for Stripe, and no limit for the sandbox. Processes that use the same
+    /// account share its limit.
+    pub requests_per_s: u32,
     /// How long a rider can confirm a hold if their bank wants that (3-D Secure), in seconds of
     /// real time. After that the hold counts as declined, and the trip is cancelled.
     pub confirm_within_s: u32,
@@ -180,6 +185,7 @@ impl Default for ProcessorConfig {
             payment_method: "pm_card_visa".to_owned(),
             customer: String::new(),
             timeout_ms: 80_000,
+            requests_per_s: 0,
             confirm_within_s: 300,
             balance_interval_s: 3_600,
         }

@@ -83,8 +83,13 @@ pub trait Processor: Send + Sync {
     async fn get(&self, id: &ProcessorId) -> Result<Payment, Failure>;
     /// Returns the payment that [`Processor::hold`] or [`Processor::charge`] created with this key,
     /// at `since` or later. The search is complete, also for payments that were created a moment
-    /// ago.
-    async fn find(&self, key: &str, since: Timestamp) -> Result<Option<Payment>, Failure>;
+    /// ago. `card` is that of the request.
+    async fn find(
+        &self,
+        key: &str,
+        since: Timestamp,
+        card: Option<&ChargedCard>,
+    ) -> Result<Option<Payment>, Failure>;
     /// Returns the refund of this payment that was created with this key. The search is complete.
     async fn find_refund(
         &self,

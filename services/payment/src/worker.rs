@@ -17,7 +17,7 @@ use hexcab_chassis::Clock;
 use hexcab_pg::leased::{Backoff, LeasedWork, Round, Runner};
 use hexcab_stripe::card;
 use hexcab_types::Timestamp;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, Semaphore};
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument as _, Span};
 
@@ -49,12 +49,16 @@ const CLOCK_SKEW_MAX: Duration = Duration::from_secs(60);
 /// How often the database is checked for steps of processes that stopped before they could carry
 /// them out.
 const IDLE_POLL_INTERVAL: Duration = Duration::from_secs(5);
+/// How many leased steps are read at the same time. After an outage all workers get a step at once,
+/// and would take every connection to Postgres from the requests of riders.
+const READS_AT_ONCE: usize = 4;
 
 #[derive(Clone)]
 pub struct Worker {
     store: Store,
     processor: Arc<dyn Processor>,
     wake: Arc<Notify>,
+    reads: Arc<Semaphore>,
 }
 
 impl Worker {
@@ -64,6 +68,7 @@ impl Worker {
             store,
             processor,
             wake,
+            reads: Arc::new(Semaphore::new(READS_AT_ONCE)),
         }
     }
 
@@ -95,6 +100,11 @@ impl Worker {
         };
         self.carry_out_traced(claim).await;
         Ok(true)
+    }
+
+    async fn read(&self, step: LeasedStep) -> Result<Claim, StoreError> {
+        let _permit = self.reads.acquire().await.expect("it is never closed");
+        self.store.read_step(step).await
     }
 
     async fn carry_out_traced(&self, claim: Claim) {
@@ -245,7 +255,8 @@ impl Worker {
             ProcessorCall::Hold { .. } | ProcessorCall::Charge(_) => {
                 // `begun_at` is from the database's clock, but the processor filters by its own.
                 let since = claim.begun_at - CLOCK_SKEW_MAX;
-                self.processor.find(key, since).await.transpose()
+                let card = claim.card.as_ref();
+                self.processor.find(key, since, card).await.transpose()
             }
             ProcessorCall::IncrementAuthorization { id, .. }
             | ProcessorCall::Capture { id, .. }
@@ -339,7 +350,7 @@ impl LeasedWork for Worker {
 
     async fn handle(&self, step: LeasedStep) {
         // The intent is read here and not in the claim, so that the reads of several steps overlap.
-        match self.store.read_step(step).await {
+        match self.read(step).await {
             Ok(claim) => self.carry_out_traced(claim).await,
             Err(error) => tracing::warn!(
                 error = format!("{:#}", anyhow::Error::from(error)),

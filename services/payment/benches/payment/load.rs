@@ -87,7 +87,7 @@ async fn until_ended(database: &mut PgConnection, trip: TripId) -> anyhow::Resul
     Ok(())
 }
 
-async fn until_settled(database: &mut PgConnection) -> anyhow::Result<()> {
+pub async fn until_settled(database: &mut PgConnection) -> anyhow::Result<()> {
     let is_open = "SELECT EXISTS (SELECT FROM work WHERE finished_at IS NULL)";
     while sqlx::query_scalar(is_open)
         .fetch_one(&mut *database)

@@ -21,6 +21,8 @@ pub const EVENTS: usize = 6;
 /// A ride for 14.50, of which the driver gets 10.87.
 pub struct Ride {
     pub trip: TripId,
+    /// The key of its events, which selects their partition.
+    key: String,
     state: Trip,
     now: Timestamp,
 }
@@ -51,7 +53,17 @@ impl Ride {
             payment_method: PaymentMethod::Card.into(),
             ..Trip::default()
         };
-        Self { trip, state, now }
+        Self {
+            trip,
+            key: state.city.clone(),
+            state,
+            now,
+        }
+    }
+
+    /// Publishes the events of the ride with those of this city.
+    pub fn with_key(self, key: String) -> Self {
+        Self { key, ..self }
     }
 
     /// The event with this number, from 0 to [`EVENTS`].
@@ -73,7 +85,7 @@ impl Ride {
         };
         Outgoing {
             topic: topic::TRIP,
-            key: "sf".to_owned(),
+            key: self.key.clone(),
             kind: "hexcab.trip.v1.TripChanged".to_owned(),
             source: "trip",
             subject: self.state.name.clone(),

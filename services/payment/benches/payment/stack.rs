@@ -14,25 +14,37 @@ use hexcab_testkit::{Broker, ReservedPort};
 
 const DATABASE: &str = "payment";
 const SANDBOX_DATABASE: &str = "sandbox";
+/// Each of two replicas gets one. The events of a city are in one partition.
+const PARTITIONS: i32 = 2;
 const WEBHOOK_SECRET: &str = "whsec_bench";
 
 pub struct Stack {
     pub producer: Producer,
     pub server: Server,
-    running: Tasks,
+    pub sandbox_url: String,
+    pub running: Tasks,
+    kafka: BusConfig,
+    webhooks: ReservedPort,
+    has_payment: bool,
     _broker: Broker,
-    _webhooks: ReservedPort,
 }
 
 impl Stack {
     pub async fn start() -> anyhow::Result<Self> {
+        let mut stack = Self::without_payment().await?;
+        let sandbox = stack.sandbox_url.clone();
+        stack.add_payment(&sandbox, 0).await?;
+        Ok(stack)
+    }
+
+    pub async fn without_payment() -> anyhow::Result<Self> {
         let server = Server::start().await?;
         for database in [DATABASE, SANDBOX_DATABASE] {
             server.postgres.create_database(database).await?;
         }
         let broker = Broker::start();
         for name in topic::ALL {
-            broker.create_topic(name, 1);
+            broker.create_topic(name, PARTITIONS);
             broker.create_topic(&topic::dead_letters(name), 1);
         }
         let kafka = BusConfig {
@@ -54,31 +66,45 @@ impl Stack {
         let url = format!("http://{}", processor.addr());
         let stopped = running.shutdown().cancelled_owned();
         running.spawn("sandbox", processor.run(stopped));
-
-        let service = Config {
-            postgres: config(&server, DATABASE),
-            kafka: kafka.clone(),
-            processor: ProcessorConfig {
-                url,
-                ..ProcessorConfig::default()
-            },
-            webhook: WebhookConfig {
-                listen: webhooks.addr(),
-                secrets: Secret::new(WEBHOOK_SECRET),
-                ..WebhookConfig::default()
-            },
-            ..Config::default()
-        };
-        let payment = app::build(service, Clock::system()).await?;
-        let stopped = running.shutdown().cancelled_owned();
-        running.spawn("payment", payment.run(stopped));
         Ok(Self {
             producer: Producer::connect(&kafka)?,
             server,
+            sandbox_url: url,
             running,
+            kafka,
+            webhooks,
+            has_payment: false,
             _broker: broker,
-            _webhooks: webhooks,
         })
+    }
+
+    /// Starts a replica of payment. The first one gets the webhooks.
+    pub async fn add_payment(
+        &mut self,
+        processor: &str,
+        requests_per_s: u32,
+    ) -> anyhow::Result<()> {
+        let mut webhook = WebhookConfig::default();
+        if !self.has_payment {
+            webhook.listen = self.webhooks.addr();
+            webhook.secrets = Secret::new(WEBHOOK_SECRET);
+        }
+        let service = Config {
+            postgres: config(&self.server, DATABASE),
+            kafka: self.kafka.clone(),
+            processor: ProcessorConfig {
+                url: processor.to_owned(),
+                requests_per_s,
+                ..ProcessorConfig::default()
+            },
+            webhook,
+            ..Config::default()
+        };
+        let payment = app::build(service, Clock::system()).await?;
+        let stopped = self.running.shutdown().cancelled_owned();
+        self.running.spawn("payment", payment.run(stopped));
+        self.has_payment = true;
+        Ok(())
     }
 
     pub async fn create_database(&self, name: &str) -> anyhow::Result<()> {

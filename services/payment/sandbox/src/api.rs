@@ -250,6 +250,7 @@ async fn carry_out(
             | Kind::Error401
             | Kind::Error403
             | Kind::Error424
+            | Kind::Error429
             | Kind::Error500Kept
             | Kind::Error400Kept
             | Kind::WebhookDuplicate

@@ -44,6 +44,9 @@ pub enum Kind {
     /// Responds with status 424 and changes nothing, as if a service that Stripe needs were down.
     #[serde(rename = "error_424")]
     Error424,
+    /// Responds with status 429 and changes nothing, as if there were too many requests.
+    #[serde(rename = "error_429")]
+    Error429,
     /// Changes nothing, and responds after the caller's timeout.
     TimeoutBefore,
     /// Carries out the request, but responds after the caller's timeout.
@@ -85,6 +88,12 @@ impl Kind {
                 "dependency_failed",
                 "A service outside of Stripe failed.",
             ),
+            Self::Error429 => (
+                429,
+                ErrorType::InvalidRequest,
+                "rate_limit",
+                "Too many requests.",
+            ),
             Self::Decline
             | Self::Error500Kept
             | Self::Error400Kept
@@ -114,6 +123,7 @@ impl Kind {
             | Self::Error401
             | Self::Error403
             | Self::Error424
+            | Self::Error429
             | Self::TimeoutBefore
             | Self::TimeoutAfter
             | Self::Slow => match verb {

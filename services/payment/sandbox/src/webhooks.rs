@@ -134,6 +134,7 @@ impl Sender {
                 | Kind::Error401
                 | Kind::Error403
                 | Kind::Error424
+                | Kind::Error429
                 | Kind::Error500Kept
                 | Kind::Error400Kept
                 | Kind::TimeoutBefore

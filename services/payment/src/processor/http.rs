@@ -4,20 +4,24 @@
 //! - [`calls`]: the HTTP request for each method of [`super::Processor`]
 //! - [`checkout`]: customers, and the pages on which they enter a card or pay
 //! - [`failure`]: converts error responses
+//! - [`rate_limit`]: spaces the requests
 //! - [`version`]: the parameters that depend on the version of the API
 //!
 //! Invariants:
 //! - Every request that changes something has an `Idempotency-Key`, except a DELETE, which has its
 //!   effect once anyway.
 //! - A response without a clear result becomes [`Failure::Unanswered`].
+//! - A request that gets status 429 is sent again, with the same key. The time limit covers all
+//!   these attempts and their waits, so that they end within the lease of a worker.
 //! - The secret key is sent only in the `Authorization` header, and a live key only over TLS.
 
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use hexcab_chassis::Secret;
+use hexcab_pg::leased::Backoff;
 use hexcab_telemetry::metrics::{Counter, KeyValue};
-use reqwest::{Client, Method, Url, redirect};
+use reqwest::{Client, Method, Response, StatusCode, Url, redirect};
 use serde::de::DeserializeOwned;
 use tracing::{Instrument as _, Span, field::Empty};
 
@@ -27,11 +31,19 @@ use crate::config::ProcessorConfig;
 mod calls;
 mod checkout;
 mod failure;
+mod rate_limit;
 mod version;
 
+use rate_limit::RateLimit;
 use version::ApiVersion;
 
-const IDLE_CONNECTIONS: usize = 16;
+/// As many as there are workers by default. Each new connection needs a TLS handshake.
+const IDLE_CONNECTIONS: usize = 128;
+/// The pauses before a request that got status 429 is sent again.
+const RATE_LIMITED_BACKOFF: Backoff = Backoff {
+    first: Duration::from_millis(200),
+    max: Duration::from_secs(2),
+};
 /// The prefixes of Stripe's secret keys that move real money.
 const LIVE_KEYS: [&str; 2] = ["sk_live_", "rk_live_"];
 /// The prefix of Stripe's test payment methods. Stripe refuses them with a live key.
@@ -46,7 +58,7 @@ const REQUEST_ID: &str = "request-id";
 static FAILURES: Counter = Counter::new(
     "hexcab.processor.failures",
     "{request}",
-    "requests to the payment processor that failed, by error.type; blocked: the secret key is wrong or lacks a permission",
+    "requests to the payment processor that failed, by error.type; blocked: the secret key is wrong or lacks a permission; rate_limited: status 429, the request is sent again",
 );
 
 /// A client for processors with Stripe's HTTP API.
@@ -56,6 +68,8 @@ pub struct HttpProcessor {
     base: Url,
     api_key: Secret,
     api_version: ApiVersion,
+    timeout: Duration,
+    rate_limit: RateLimit,
     /// What pays for riders without their own card; `None` if they cannot pay by card.
     shared_method: Option<SharedMethod>,
 }
@@ -100,7 +114,6 @@ impl HttpProcessor {
         let is_refused = live && config.payment_method.starts_with(TEST_METHODS);
         let is_usable = !config.payment_method.is_empty() && !is_refused;
         let client = Client::builder()
-            .timeout(Duration::from_millis(config.timeout_ms))
             .pool_max_idle_per_host(IDLE_CONNECTIONS)
             .redirect(redirect::Policy::none())
             .no_proxy()
@@ -108,6 +121,8 @@ impl HttpProcessor {
             .context("cannot create the HTTP client for the processor")?;
         Ok(Self {
             client,
+            timeout: Duration::from_millis(config.timeout_ms),
+            rate_limit: RateLimit::new(config.requests_per_s, &base),
             base,
             api_key: config.api_key.clone(),
             api_version: ApiVersion(config.api_version.clone()),
@@ -120,7 +135,10 @@ impl HttpProcessor {
 
     async fn send<T: DeserializeOwned>(&self, call: ApiRequest<'_>) -> Result<T, Failure> {
         let span = self.span(&call);
-        let answer = self.exchange(call, &span).instrument(span.clone()).await;
+        let exchange = self.exchange(&call, &span).instrument(span.clone());
+        let answer = tokio::time::timeout(self.timeout, exchange)
+            .await
+            .unwrap_or_else(|_| Err(failure::timed_out(self.timeout)));
         if let Err(failure) = &answer {
             let error_type = failure::error_type(failure);
             FAILURES.add(1, &[KeyValue::new("error.type", error_type)]);
@@ -144,17 +162,62 @@ impl HttpProcessor {
 
     async fn exchange<T: DeserializeOwned>(
         &self,
-        call: ApiRequest<'_>,
+        call: &ApiRequest<'_>,
         span: &Span,
     ) -> Result<T, Failure> {
+        let response = self.send_until_admitted(call, span).await?;
+        let status = response.status();
+        let replayed = header(&response, REPLAYED).is_some_and(|value| value == "true");
+        let id = header(&response, REQUEST_ID);
+        let body = response.bytes().await.map_err(failure::unanswered)?;
+        if status.is_success() {
+            return serde_json::from_slice(&body).map_err(|error| {
+                Failure::Unanswered(format!("the response is not valid JSON: {error}"))
+            });
+        }
+        let body = self.scrub(&body);
+        Err(failure::read(status, replayed, id.as_deref(), &body))
+    }
+
+    /// Returns the first response whose status is not 429. If that status counted as an unknown
+    /// result, the worker would search the list of payments for each refused hold. In a large fleet
+    /// these are many more requests, and the processor would refuse them, too.
+    async fn send_until_admitted(
+        &self,
+        call: &ApiRequest<'_>,
+        span: &Span,
+    ) -> Result<Response, Failure> {
+        let mut attempt = 1;
+        loop {
+            self.rate_limit.wait(&call.method, call.route).await;
+            let response = self.send_once(call, span).await?;
+            span.record("http.response.status_code", response.status().as_u16());
+            if response.status() != StatusCode::TOO_MANY_REQUESTS {
+                return Ok(response);
+            }
+            FAILURES.add(1, &[KeyValue::new("error.type", "rate_limited")]);
+            if attempt == 1 {
+                tracing::warn!(
+                    limit = header(&response, RATE_LIMIT),
+                    "the processor refuses requests because there are too many; retrying. If this \
+                     continues, lower processor.requests_per_s or ask for a higher limit"
+                );
+            }
+            // The connection can be used again only after the body was read.
+            let _reason = response.bytes().await;
+            tokio::time::sleep(RATE_LIMITED_BACKOFF.delay(attempt)).await;
+            attempt += 1;
+        }
+    }
+
+    async fn send_once(&self, call: &ApiRequest<'_>, span: &Span) -> Result<Response, Failure> {
         let url = self
             .base
             .join(&call.path)
             .map_err(|error| Failure::Rejected(error.to_string()))?;
-        let get = call.method == Method::GET;
         let mut request = self
             .client
-            .request(call.method, url)
+            .request(call.method.clone(), url)
             .bearer_auth(self.api_key.expose())
             .header("Stripe-Version", &self.api_version.0);
         if let Some(key) = call.key {
@@ -163,35 +226,12 @@ impl HttpProcessor {
         if let Some(traceparent) = hexcab_telemetry::traceparent_of(span) {
             request = request.header("traceparent", traceparent);
         }
-        let request = if get {
+        let request = if call.method == Method::GET {
             request.query(call.fields)
         } else {
             request.form(call.fields)
         };
-        let response = request.send().await.map_err(failure::unanswered)?;
-        let status = response.status();
-        span.record("http.response.status_code", status.as_u16());
-        let header = |name: &str| {
-            let value = response.headers().get(name)?.to_str().ok()?;
-            Some(value.to_owned())
-        };
-        let replayed = header(REPLAYED).is_some_and(|value| value == "true");
-        let id = header(REQUEST_ID);
-        let limit = header(RATE_LIMIT);
-        let body = response.bytes().await.map_err(failure::unanswered)?;
-        if status.is_success() {
-            return serde_json::from_slice(&body).map_err(|error| {
-                Failure::Unanswered(format!("the response is not valid JSON: {error}"))
-            });
-        }
-        if let Some(limit) = limit {
-            tracing::warn!(
-                limit,
-                "the processor refuses requests because there are too many"
-            );
-        }
-        let body = self.scrub(&body);
-        Err(failure::read(status, replayed, id.as_deref(), &body))
+        request.send().await.map_err(failure::unanswered)
     }
 
     /// Returns the body of an error response without the secret key, in case a proxy repeats the
@@ -220,6 +260,11 @@ impl HttpProcessor {
             otel.status_code = Empty,
         )
     }
+}
+
+fn header(response: &Response, name: &str) -> Option<String> {
+    let value = response.headers().get(name)?.to_str().ok()?;
+    Some(value.to_owned())
 }
 
 #[cfg(test)]

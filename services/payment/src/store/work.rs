@@ -14,6 +14,11 @@ use uuid::Uuid;
 use super::{Claim, StoreError, cards, charges_and_refunds, intents};
 use crate::domain::{HoldStep, Intent, Step, StepKind};
 
+/// How long before its creation a hold counts as due, so that it is leased before other steps. A
+/// driver is already on the way while the card is not checked, and a capture can wait. The time is
+/// limited so that holds cannot keep the other steps waiting for ever.
+const HOLD_HEAD_START: Duration = Duration::from_secs(300);
+
 /// A step that is leased, before its intent is read.
 #[derive(sqlx::FromRow)]
 pub struct LeasedStep {
@@ -95,9 +100,15 @@ pub async fn add(
         StepKind::Charge => Some(4),
         StepKind::Tip | StepKind::Refund => None,
     };
+    let head_start = if step.kind() == StepKind::Hold {
+        HOLD_HEAD_START
+    } else {
+        Duration::ZERO
+    };
     let added = sqlx::query(
-        "INSERT INTO work (intent, ordinal, step, raise_to, extra, refund, traceparent)
-         VALUES ($1, coalesce($2, (SELECT greatest(4, max(ordinal)) + 1 FROM work WHERE intent = $1)), $3, $4, $5, $6, $7)
+        "INSERT INTO work (intent, ordinal, step, raise_to, extra, refund, traceparent, due_at)
+         VALUES ($1, coalesce($2, (SELECT greatest(4, max(ordinal)) + 1 FROM work WHERE intent = $1)), $3, $4, $5, $6, $7,
+                 now() - $8 * interval '1 millisecond')
          ON CONFLICT ON CONSTRAINT one_step_per_place DO NOTHING",
     )
     .bind(intent.uuid())
@@ -107,6 +118,7 @@ pub async fn add(
     .bind(extra)
     .bind(refund)
     .bind(traceparent)
+    .bind(millis(head_start))
     .execute(conn)
     .await?;
     Ok(added.rows_affected() == 1)

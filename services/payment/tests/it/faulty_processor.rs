@@ -5,7 +5,7 @@ use std::{future::Future, sync::Arc};
 
 use async_trait::async_trait;
 use hexcab_payment::{
-    domain::{ProcessorId, StepKind},
+    domain::{ProcessorId, StepKind, card::ChargedCard},
     processor::{
         Dispute, Failure, Page, Payment, PaymentRequest, Processor, Refund, RefundRequest,
         TimeRange, http::HttpProcessor,
@@ -172,13 +172,18 @@ impl Processor for FaultyProcessor {
         }
         answer
     }
-    async fn find(&self, key: &str, since: Timestamp) -> Result<Option<Payment>, Failure> {
+    async fn find(
+        &self,
+        key: &str,
+        since: Timestamp,
+        card: Option<&ChargedCard>,
+    ) -> Result<Option<Payment>, Failure> {
         match self.with {
             ProcessorFault::FindsNothing => Ok(None),
             ProcessorFault::LosesMessages(_)
             | ProcessorFault::AnswersNever(_)
             | ProcessorFault::KillsWorker(_)
-            | ProcessorFault::Pauses(_) => self.inner.find(key, since).await,
+            | ProcessorFault::Pauses(_) => self.inner.find(key, since, card).await,
         }
     }
     async fn find_refund(

@@ -33,6 +33,7 @@ mod payouts;
 mod processor;
 mod processor_balance;
 mod random_trips;
+mod rate_limits;
 mod receipts;
 mod reconcile;
 mod refunds;

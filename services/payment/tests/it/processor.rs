@@ -103,7 +103,7 @@ async fn payments_and_refunds_are_found_only_by_their_own_key() {
     let found = |key| {
         let processor = &processor;
         async move {
-            let found = processor.find(key, Timestamp::UNIX_EPOCH).await;
+            let found = processor.find(key, Timestamp::UNIX_EPOCH, None).await;
             found.unwrap().map(|payment| payment.id)
         }
     };
@@ -133,7 +133,7 @@ async fn the_processors_lists_are_read_in_pages_and_by_time() {
         processor.charge(&key, &request(500)).await.unwrap();
     }
     // This payment is on the second page of the list.
-    let first = processor.find("k0", before).await.unwrap().unwrap();
+    let first = processor.find("k0", before, None).await.unwrap().unwrap();
     for key in ["r1", "r2"] {
         processor.refund(key, &refund(&first, 100)).await.unwrap();
     }
@@ -338,7 +338,7 @@ async fn increments_and_captures_are_retried_with_a_new_key_after_a_stored_error
     assert!(unanswered(&processor.hold("h", &payment_request).await));
     let spent = processor.hold("h", &payment_request).await;
     assert!(matches!(spent, Err(Failure::Spent(_))), "{spent:?}");
-    let found = processor.find("h", Timestamp::UNIX_EPOCH).await;
+    let found = processor.find("h", Timestamp::UNIX_EPOCH, None).await;
     assert_eq!(found.unwrap(), None);
     let back = refund(&held, 100);
     assert!(matches!(

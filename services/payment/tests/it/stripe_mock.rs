@@ -139,7 +139,8 @@ async fn stripe_accepts_every_request_and_every_answer_can_be_read() {
     assert_eq!(refunded.amount, usd(700));
 
     assert_eq!(stripe.get(&id).await.unwrap().id, id);
-    stripe.find("k1", Timestamp::UNIX_EPOCH).await.unwrap();
+    let since = Timestamp::UNIX_EPOCH;
+    stripe.find("k1", since, None).await.unwrap();
     stripe.find_refund(&id, "k6").await.unwrap();
     stripe.dispute("dp_123").await.unwrap();
     let now = Clock::system().now();
@@ -189,6 +190,8 @@ async fn stripe_accepts_every_request_about_cards() {
         payment_method: "pm_123".into(),
         return_url: "https://rides.example/".into(),
     };
+    let since = Timestamp::UNIX_EPOCH;
+    stripe.find("k1", since, Some(&card)).await.unwrap();
     for (customer, price) in [
         (Some(&customer), None),
         (Some(&customer), Some(usd(500))),

@@ -29,6 +29,9 @@ const SANDBOX_TIMEOUT_MS: u32 = 2_000;
 /// The sandbox finds a new payment at once. The default is for Stripe, whose search may lag by a
 /// minute.
 const SANDBOX_SEARCH_LAG_MS: u32 = 2_000;
+/// The sandbox shares the processors with the city. With more requests at once it is not faster,
+/// and on a busy machine they would all time out. The default is for Stripe, which takes a second.
+const SANDBOX_WORKERS: u32 = 8;
 
 /// Within this time of the city's clock services must answer, because drivers have 15 s for an
 /// offer. On a slow clock the services' own default is shorter.
@@ -247,6 +250,7 @@ impl ServiceSpecs<'_> {
                     environment.set("PROCESSOR__TIMEOUT_MS", SANDBOX_TIMEOUT_MS);
                     environment.set("LEASE_S", PAYMENT_LEASE_S);
                     environment.set("SEARCH_LAG_MS", SANDBOX_SEARCH_LAG_MS);
+                    environment.set("WORKERS", SANDBOX_WORKERS);
                 }
             }
             Service::Dispatch => {

@@ -306,14 +306,23 @@ impl Processor for HttpProcessor {
     }
 
     /// Reads the list of payments, because Stripe's search can miss a payment for up to an hour
-    /// after its creation.
-    async fn find(&self, key: &str, since: Timestamp) -> Result<Option<Payment>, Failure> {
+    /// after its creation. The list is limited to the card's customer: a fleet of 50,000 cars adds
+    /// 14 pages per minute, and after an outage thousands of steps would read them all.
+    async fn find(
+        &self,
+        key: &str,
+        since: Timestamp,
+        card: Option<&ChargedCard>,
+    ) -> Result<Option<Payment>, Failure> {
+        // The id is empty after the rider was erased.
+        let customer = card.map(|card| &card.customer).filter(|id| !id.is_empty());
         let mut after: Option<String> = None;
         loop {
             let mut fields = vec![
                 ("limit", PAGE.to_owned()),
                 ("created[gte]", since.timestamp().to_string()),
             ];
+            fields.extend(customer.map(|id| ("customer", id.clone())));
             fields.extend(after.take().map(|after| ("starting_after", after)));
             let page: wire::List<wire::PaymentIntent> =
                 self.read(PAYMENTS, PAYMENTS.to_owned(), &fields).await?;

@@ -5,6 +5,8 @@
 //! - A response without a clear result becomes [`Failure::Unanswered`].
 //! - A response that says nothing about the request itself becomes [`Failure::Blocked`].
 
+use std::time::Duration;
+
 use hexcab_stripe::card;
 use hexcab_telemetry::with_causes;
 use reqwest::StatusCode;
@@ -16,16 +18,18 @@ use crate::{
 
 /// The failure for a request without a response, which may or may not have had an effect.
 pub(super) fn unanswered(error: reqwest::Error) -> Failure {
-    let what = if error.is_timeout() {
-        "timed out"
-    } else {
-        "connection failed"
-    };
-    Failure::Unanswered(format!("{what}: {}", with_causes(&error)))
+    Failure::Unanswered(format!("connection failed: {}", with_causes(&error)))
 }
 
-/// Converts an error response. `replayed` means that the processor repeats its first response to
-/// the idempotency key.
+pub(super) fn timed_out(after: Duration) -> Failure {
+    let after_ms = after.as_millis();
+    Failure::Unanswered(format!(
+        "timed out after {after_ms} ms, including waits for the rate limit"
+    ))
+}
+
+/// Converts an error response other than 429, after which the client sends the request again.
+/// `replayed` means that the processor repeats its first response to the idempotency key.
 pub(super) fn read(
     status: StatusCode,
     replayed: bool,
@@ -48,8 +52,6 @@ pub(super) fn read(
         // Another request with this idempotency key is still running.
         StatusCode::CONFLICT => Failure::InFlight,
         StatusCode::NOT_FOUND => Failure::Missing(described),
-        // This is a client error, but the request is valid and is repeated with the same key.
-        StatusCode::TOO_MANY_REQUESTS => Failure::Unanswered(described),
         StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN | StatusCode::FAILED_DEPENDENCY => {
             Failure::Blocked(described)
         }
@@ -119,7 +121,6 @@ mod tests {
         for status in [
             StatusCode::INTERNAL_SERVER_ERROR,
             StatusCode::BAD_GATEWAY,
-            StatusCode::TOO_MANY_REQUESTS,
             StatusCode::TEMPORARY_REDIRECT,
         ] {
             assert!(
