@@ -15,6 +15,7 @@ pub mod driven;
 pub mod message;
 pub mod suggestion;
 pub mod traccar;
+mod turns;
 
 use std::sync::{
     Arc,
@@ -120,7 +121,8 @@ impl DriverSession {
     }
 
     /// Handles messages until the app sends no more and all its commands have a result.
-    pub async fn handle_messages(self, mut messages: impl Stream<Item = DriverInput> + Unpin) {
+    pub async fn handle_messages(self, messages: impl Stream<Item = DriverInput> + Unpin) {
+        let mut messages = turns::one_per_turn(messages);
         let mut commands: FuturesUnordered<BoxFuture<'_, ()>> = FuturesUnordered::new();
         let shown =
             suggestion::send_current(&self.context.peers, self.guard.user(), self.guard.session());

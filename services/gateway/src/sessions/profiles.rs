@@ -255,6 +255,12 @@ impl Answers {
         }
     }
 
+    /// Like [`Self::is_due`], for a caller who does not need the answer. If identity has never
+    /// answered in time, every position of every driver would otherwise begin a question.
+    fn is_due_in_background(&self, driver: DriverId) -> bool {
+        self.questions.available_permits() > 0 && self.is_due(driver)
+    }
+
     fn put(&self, driver: DriverId, profile: Arc<Profile>, keep: Duration) {
         let replace_at = Instant::now() + keep;
         let known = Known {
@@ -326,23 +332,25 @@ impl Profiles {
     /// Asks identity about a driver if the last answer is too old. Returns none if it is not, and
     /// otherwise what to wait for.
     pub fn update(&self, driver: DriverId) -> Option<impl Future<Output = ()>> {
-        if !self.answers.is_due(driver) {
-            return None;
-        }
-        // The first question about a driver is also asked without a permit.
+        let is_due = self.answers.is_due_in_background(driver);
+        is_due.then(|| self.ask(driver))
+    }
+
+    fn ask(&self, driver: DriverId) -> impl Future<Output = ()> {
+        // A caller who needs the first answer about a driver also asks without a permit.
         let permit = self.answers.questions.try_acquire().ok();
-        Some(async move {
+        async move {
             let asked = self.peers.driver(driver);
             // Work is reported as often as the profile is replaced, and so needs no timer.
             let (answer, ()) = tokio::join!(asked, self.shifts.report_work(driver));
             self.answers.handle(driver, answer);
             drop(permit);
-        })
+        }
     }
 
     pub async fn get(&self, driver: DriverId) -> Arc<Profile> {
-        if let Some(update) = self.update(driver) {
-            update.await;
+        if self.answers.is_due(driver) {
+            self.ask(driver).await;
         }
         self.answers.last(driver)
     }
@@ -524,5 +532,15 @@ mod tests {
         assert!(profiles.is_due(Uuid::from_u128(8).into()), "a new driver");
         drop(in_progress);
         assert!(profiles.is_due(known));
+    }
+
+    #[test]
+    fn positions_of_unknown_drivers_begin_a_limited_number_of_questions() {
+        let profiles = Answers::default();
+        let unknown = DriverId::from(Uuid::from_u128(7));
+        let in_progress = profiles.questions.try_acquire_many(QUESTIONS_MAX as u32);
+        assert!(!profiles.is_due_in_background(unknown));
+        drop(in_progress);
+        assert!(profiles.is_due_in_background(unknown));
     }
 }
