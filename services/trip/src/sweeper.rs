@@ -22,7 +22,7 @@ use crate::store::{DueTrip, ExecuteError, TripStore};
 /// The time between two polls, by the city's clock, and its limits by the machine's clock.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const POLL_INTERVAL_MIN: Duration = Duration::from_millis(50);
-const POLL_INTERVAL_MAX: Duration = Duration::from_millis(250);
+const POLL_INTERVAL_MAX: Duration = Duration::from_millis(500);
 /// The time to wait after the query for due trips failed, by the machine's clock.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// The maximum number of trips in one sweep.

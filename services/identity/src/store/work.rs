@@ -63,25 +63,18 @@ async fn add(
     span: WorkSpan,
     now: Timestamp,
 ) -> Result<(), PgError> {
-    let touched: Vec<(Timestamp, Timestamp)> = sqlx::query_as(
-        "DELETE FROM driver_work WHERE account_id = $1 AND driving = $2 AND start_time <= $4 AND end_time >= $3 \
-         RETURNING start_time, end_time",
+    // The aggregates read all deleted rows first, so the new row can have the key of one of them.
+    sqlx::query(
+        "WITH touched AS ( \
+             DELETE FROM driver_work WHERE account_id = $1 AND driving = $2 AND start_time <= $4 AND end_time >= $3 \
+             RETURNING start_time, end_time) \
+         INSERT INTO driver_work (account_id, driving, start_time, end_time, record_time) \
+         SELECT $1, $2, least($3, min(start_time)), greatest($4, max(end_time)), $5 FROM touched",
     )
     .bind(driver.uuid())
     .bind(span.driving)
     .bind(span.start_time)
     .bind(span.end_time)
-    .fetch_all(&mut *connection)
-    .await?;
-    let starts = touched.iter().map(|(start, _)| *start);
-    let ends = touched.iter().map(|(_, end)| *end);
-    sqlx::query(
-        "INSERT INTO driver_work (account_id, driving, start_time, end_time, record_time) VALUES ($1, $2, $3, $4, $5)",
-    )
-    .bind(driver.uuid())
-    .bind(span.driving)
-    .bind(starts.fold(span.start_time, Timestamp::min))
-    .bind(ends.fold(span.end_time, Timestamp::max))
     .bind(now)
     .execute(connection)
     .await?;

@@ -55,7 +55,7 @@ fn the_sweeper_continues_at_once_only_after_a_full_batch_with_progress() {
         assert_eq!(pause(&swept, &fast), expected, "{swept:?}");
     }
     let seldom = pause(&Ok(swept(0, 0)), &clock(1.0));
-    assert_eq!(seldom, Duration::from_millis(250));
+    assert_eq!(seldom, Duration::from_millis(500));
 }
 
 #[tokio::test]

@@ -5,17 +5,22 @@
 //! always waits for the whole time, so clients use a short limit and ask many times per second. A
 //! client that finds nothing soon sends a fetch that it has sent before: librdkafka names the
 //! partitions in turn, each time beginning with the next one. Such a fetch is forwarded when
-//! someone has produced a record since, at the latest after [`HOLD_MAX`].
+//! someone has produced a record since, or when the client sends another request, and at the latest
+//! after [`HOLD_MAX`].
 
-use std::collections::HashSet;
+use std::collections::HashMap;
 use std::time::Duration;
 
-use tokio::sync::watch;
+use tokio::{sync::watch, time::Instant};
 
 use super::message;
 
-/// How long a fetch is held back. It limits the damage if a record arrived unnoticed.
-const HOLD_MAX: Duration = Duration::from_millis(500);
+/// A fetch is held back for this part of the time since the client's last new one. A client that
+/// gets or resumes a partition asks for it only after the answer, and that mostly happens soon after
+/// other changes.
+const HOLD_DIVISOR: u32 = 4;
+const HOLD_MIN: Duration = Duration::from_millis(500);
+const HOLD_MAX: Duration = Duration::from_secs(4);
 /// Maximum number of requests that are remembered: more than a client has partitions.
 const FORWARDED_MAX: usize = 100;
 
@@ -39,9 +44,9 @@ impl Produced {
 #[derive(Debug)]
 pub struct FetchHold {
     produced: watch::Receiver<u64>,
-    /// The requests that were forwarded since this number of producers had got an answer.
-    forwarded: HashSet<Vec<u8>>,
-    count: u64,
+    /// For each fetch, the number of producers that had got an answer when it was last forwarded.
+    forwarded: HashMap<Vec<u8>, u64>,
+    last_new_fetch: Instant,
 }
 
 impl FetchHold {
@@ -49,36 +54,40 @@ impl FetchHold {
     pub fn new(produced: &Produced) -> Self {
         Self {
             produced: produced.0.subscribe(),
-            forwarded: HashSet::new(),
-            count: 0,
+            forwarded: HashMap::new(),
+            last_new_fetch: Instant::now(),
         }
     }
 
-    /// Returns when a request can be forwarded.
-    pub async fn wait(&mut self, request: &[u8]) {
+    /// Returns when a request can be forwarded. `next_request` completes when the client sends
+    /// more, which cannot overtake this request.
+    pub async fn wait(&mut self, request: &[u8], next_request: impl Future<Output = ()>) {
         let Some(fetch) = message::fetch(request) else {
             return;
         };
-        if self.forwarded.contains(fetch) {
-            let count = self.count;
-            let produced = self.produced.wait_for(|now| *now != count);
-            let _in_time = tokio::time::timeout(HOLD_MAX, produced).await;
+        if let Some(count) = self.forwarded.get(fetch).copied() {
+            let hold = (self.last_new_fetch.elapsed() / HOLD_DIVISOR).clamp(HOLD_MIN, HOLD_MAX);
+            tokio::select! {
+                _ = self.produced.wait_for(|now| *now != count) => {}
+                () = next_request => {}
+                () = tokio::time::sleep(hold) => {}
+            }
+        } else {
+            self.last_new_fetch = Instant::now();
+            if self.forwarded.len() >= FORWARDED_MAX {
+                self.forwarded.clear();
+            }
         }
         let count = *self.produced.borrow();
-        if count != self.count || self.forwarded.len() >= FORWARDED_MAX {
-            // After a new record, a fetch that found nothing before can find something.
-            self.forwarded.clear();
-            self.count = count;
-        }
-        if !self.forwarded.contains(fetch) {
-            self.forwarded.insert(fetch.to_vec());
-        }
+        self.forwarded.insert(fetch.to_vec(), count);
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use tokio::time::Instant;
+    use std::future::pending;
+
+    use tokio::time::sleep;
 
     use super::*;
 
@@ -86,30 +95,56 @@ mod tests {
         [&[0, 0, 0, 9, 0, 1, 0, 11, 0, 0, 0, id][..], &[offset]].concat()
     }
 
+    /// How long a request is held back if the client sends nothing else.
+    async fn held(hold: &mut FetchHold, request: &[u8]) -> Duration {
+        let began = Instant::now();
+        hold.wait(request, pending()).await;
+        began.elapsed()
+    }
+
     #[tokio::test(start_paused = true)]
     async fn only_a_repeated_fetch_waits_until_something_is_produced() {
         let produced = Produced::default();
         let mut hold = FetchHold::new(&produced);
-        let began = Instant::now();
-        for (id, offset) in [(1, 0), (2, 5), (3, 6)] {
-            hold.wait(&fetch(id, offset)).await;
+        let metadata = vec![0, 0, 0, 8, 0, 3, 0, 9, 0, 0, 0, 3];
+        for request in [fetch(1, 0), fetch(2, 5), fetch(3, 6), metadata] {
+            assert_eq!(held(&mut hold, &request).await, Duration::ZERO);
         }
-        hold.wait(&[0, 0, 0, 8, 0, 3, 0, 9, 0, 0, 0, 3]).await;
-        assert_eq!(began.elapsed(), Duration::ZERO);
-
-        hold.wait(&fetch(4, 5)).await;
-        assert_eq!(began.elapsed(), HOLD_MAX);
+        assert_eq!(held(&mut hold, &fetch(4, 5)).await, HOLD_MIN);
 
         produced.add();
-        hold.wait(&fetch(5, 6)).await;
-        assert_eq!(began.elapsed(), HOLD_MAX, "something may have arrived");
+        let waited = held(&mut hold, &fetch(5, 6)).await;
+        assert_eq!(waited, Duration::ZERO, "something may have arrived");
 
         let repeated = fetch(6, 6);
         let add = async {
-            tokio::time::sleep(HOLD_MAX / 5).await;
+            sleep(HOLD_MIN / 5).await;
             produced.add();
         };
-        tokio::join!(hold.wait(&repeated), add);
-        assert_eq!(began.elapsed(), HOLD_MAX + HOLD_MAX / 5);
+        let waited = tokio::join!(held(&mut hold, &repeated), add).0;
+        assert_eq!(waited, HOLD_MIN / 5);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_client_that_finds_nothing_for_long_waits_longer() {
+        let produced = Produced::default();
+        let mut hold = FetchHold::new(&produced);
+        held(&mut hold, &fetch(1, 0)).await;
+        sleep(Duration::from_secs(8)).await;
+        assert_eq!(held(&mut hold, &fetch(2, 0)).await, Duration::from_secs(2));
+        sleep(Duration::from_secs(60)).await;
+        assert_eq!(held(&mut hold, &fetch(3, 0)).await, HOLD_MAX);
+        held(&mut hold, &fetch(4, 1)).await;
+        assert_eq!(held(&mut hold, &fetch(5, 1)).await, HOLD_MIN);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn another_request_does_not_wait_behind_a_fetch() {
+        let produced = Produced::default();
+        let mut hold = FetchHold::new(&produced);
+        held(&mut hold, &fetch(1, 0)).await;
+        let began = Instant::now();
+        hold.wait(&fetch(2, 0), sleep(HOLD_MIN / 5)).await;
+        assert_eq!(began.elapsed(), HOLD_MIN / 5);
     }
 }

@@ -38,11 +38,12 @@ use std::{
 use hexcab_chassis::Tasks;
 use parking_lot::Mutex;
 use tokio::{
-    io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
+    io::{AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
     net::{
         TcpListener, TcpStream,
         tcp::{ReadHalf, WriteHalf},
     },
+    sync::Notify,
     time::Instant,
 };
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -61,7 +62,7 @@ const WATCHDOG_INTERVAL: Duration = Duration::from_millis(250);
 /// A watchdog interval that is late by more than this means that the process was paused. It must be
 /// less than a second, which is the time between a rebalance and the end of the members' sessions.
 const PAUSE_TOLERANCE: Duration = Duration::from_millis(750);
-/// How often a connection looks for late responses.
+/// How often a connection with an open JoinGroup request looks for late responses.
 const RESPONSE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Additional time for responses on a busy machine.
 const RESPONSE_TOLERANCE: Duration = Duration::from_secs(2);
@@ -203,6 +204,8 @@ struct Connection {
     pending: Mutex<BTreeMap<CorrelationId, ExpectedResponse>>,
     /// The group and the id of each member that joined over this connection.
     members: Mutex<BTreeSet<(Vec<u8>, Vec<u8>)>>,
+    /// Signals a JoinGroup request, so that other connections need no timer.
+    join_sent: Notify,
 }
 
 #[derive(Debug)]
@@ -243,6 +246,7 @@ impl Connection {
                 }
                 let joined = ExpectedResponse::Joined { group, by };
                 self.pending.lock().insert(id, joined);
+                self.join_sent.notify_one();
             }
             Request::CommitAsMember { group } => {
                 if !state.joined.lock().contains(&message[group.clone()]) {
@@ -270,13 +274,21 @@ impl Connection {
     /// Returns when a JoinGroup request has not been answered in time.
     async fn response_is_late(&self) {
         loop {
-            tokio::time::sleep(RESPONSE_CHECK_INTERVAL).await;
-            let now = Instant::now();
-            let late = |expected: &ExpectedResponse| matches!(expected, ExpectedResponse::Joined { by, .. } if *by < now);
-            if self.pending.lock().values().any(late) {
-                return;
+            match self.join_deadline() {
+                Some(by) if by < Instant::now() => return,
+                Some(_) => tokio::time::sleep(RESPONSE_CHECK_INTERVAL).await,
+                None => self.join_sent.notified().await,
             }
         }
+    }
+
+    /// The earliest time by which an open JoinGroup request must be answered.
+    fn join_deadline(&self) -> Option<Instant> {
+        let deadline = |expected: &ExpectedResponse| match expected {
+            ExpectedResponse::Joined { by, .. } => Some(*by),
+            ExpectedResponse::BrokerAddresses | ExpectedResponse::Produced => None,
+        };
+        self.pending.lock().values().filter_map(deadline).min()
     }
 }
 
@@ -292,7 +304,11 @@ async fn forward_requests(
     let mut hold = FetchHold::new(&state.produced);
     loop {
         read_message(&mut from, &mut message).await?;
-        hold.wait(&message).await;
+        let next_request = async {
+            // The next read reports an error.
+            let _ = from.fill_buf().await;
+        };
+        hold.wait(&message, next_request).await;
         connection.on_request(&mut message, state);
         to.write_all(&message).await?;
     }
