@@ -7,8 +7,12 @@
 //! gateway and the event consumers do.
 
 use std::{
-    future::Future,
+    future::{Future, poll_fn},
     pin::Pin,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
     task::{Context, Poll},
     time::Duration,
 };
@@ -54,12 +58,26 @@ impl ClientConfig {
     }
 }
 
-/// A channel to one service. Clones share its connection.
+/// A channel to one service. Clones share its connections.
 #[derive(Debug, Clone)]
 pub struct Channel {
-    inner: tonic::transport::Channel,
+    connections: Arc<Connections>,
     timeout: Option<Duration>,
     authorization: Option<HeaderValue>,
+}
+
+/// One or more connections, which are used in turn.
+#[derive(Debug)]
+struct Connections {
+    all: Vec<tonic::transport::Channel>,
+    calls: AtomicUsize,
+}
+
+impl Connections {
+    fn next(&self) -> tonic::transport::Channel {
+        let call = self.calls.fetch_add(1, Ordering::Relaxed);
+        self.all[call % self.all.len()].clone()
+    }
 }
 
 /// Time limit for connecting, including the name lookup. A host that is down does not refuse
@@ -73,7 +91,22 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 /// # Errors
 /// If the endpoint is not a valid URL or the token is not a valid header value.
 pub fn channel(endpoint: &str, config: &ClientConfig) -> anyhow::Result<Channel> {
-    channel_with_connector(HttpConnector::new(), endpoint, config)
+    pooled_channel(endpoint, config, 1)
+}
+
+/// Creates a channel whose calls use this number of connections in turn, and at least one.
+///
+/// A Kubernetes Service chooses a replica for each connection, not for each call, so the calls of
+/// one connection all reach the same replica.
+///
+/// # Errors
+/// If the endpoint is not a valid URL or the token is not a valid header value.
+pub fn pooled_channel(
+    endpoint: &str,
+    config: &ClientConfig,
+    connections: usize,
+) -> anyhow::Result<Channel> {
+    channel_with_connector(HttpConnector::new(), endpoint, config, connections)
 }
 
 /// Creates a channel with this connector. With tonic's own connector the time limit would apply to
@@ -82,20 +115,23 @@ fn channel_with_connector<R>(
     mut connector: HttpConnector<R>,
     endpoint: &str,
     config: &ClientConfig,
+    connections: usize,
 ) -> anyhow::Result<Channel>
 where
-    HttpConnector<R>: Service<Uri, Response = TokioIo<TcpStream>> + Send + 'static,
+    HttpConnector<R>: Service<Uri, Response = TokioIo<TcpStream>> + Clone + Send + 'static,
     <HttpConnector<R> as Service<Uri>>::Error: std::error::Error + Send + Sync,
     <HttpConnector<R> as Service<Uri>>::Future: Send,
 {
     connector.enforce_http(false);
     connector.set_nodelay(true);
-    let inner = Endpoint::from_shared(endpoint.to_owned())
+    let endpoint = Endpoint::from_shared(endpoint.to_owned())
         .with_context(|| format!("invalid endpoint {endpoint:?} of a service"))?
         .connect_timeout(CONNECT_TIMEOUT)
         .http2_keep_alive_interval(Duration::from_secs(30))
-        .keep_alive_timeout(Duration::from_secs(10))
-        .connect_with_connector_lazy(connector);
+        .keep_alive_timeout(Duration::from_secs(10));
+    let all = std::iter::repeat_n(connector, connections.max(1))
+        .map(|connector| endpoint.connect_with_connector_lazy(connector))
+        .collect();
     let authorization = match &config.service_token {
         Some(token) if !token.is_empty() => {
             let mut value = HeaderValue::from_str(&format!("Bearer {}", token.expose()))
@@ -107,7 +143,10 @@ where
     };
     let timeout = (config.timeout_ms > 0).then(|| Duration::from_millis(config.timeout_ms));
     Ok(Channel {
-        inner,
+        connections: Arc::new(Connections {
+            all,
+            calls: AtomicUsize::new(0),
+        }),
         timeout,
         authorization,
     })
@@ -118,14 +157,13 @@ impl Service<Request<Body>> for Channel {
     type Error = tonic::transport::Error;
     type Future = Pin<Box<dyn Future<Output = Result<Response<Body>, Self::Error>> + Send>>;
 
-    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Self::Error>> {
-        self.inner.poll_ready(cx)
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Self::Error>> {
+        // A call waits for room in its own connection, within its time limit.
+        Poll::Ready(Ok(()))
     }
 
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
-        // `poll_ready` has reserved room in this instance and not in a clone, so this one is taken.
-        let spare = self.inner.clone();
-        let mut inner = std::mem::replace(&mut self.inner, spare);
+        let connection = self.connections.next();
         let span = span(&request);
         if let Some(value) = &self.authorization {
             request
@@ -157,7 +195,7 @@ impl Service<Request<Body>> for Channel {
         Box::pin(
             async move {
                 let answer = async {
-                    match inner.call(request).await {
+                    match send(connection, request).await {
                         Ok(response) => map_body_errors(response, peer.clone()),
                         Err(error) => connection_error(&peer, &error).into_http(),
                     }
@@ -182,6 +220,14 @@ impl Service<Request<Body>> for Channel {
             .instrument(span),
         )
     }
+}
+
+async fn send(
+    mut connection: tonic::transport::Channel,
+    request: Request<Body>,
+) -> Result<Response<Body>, tonic::transport::Error> {
+    poll_fn(|cx| connection.poll_ready(cx)).await?;
+    connection.call(request).await
 }
 
 /// The domain of errors about the called service, such as `trip.hexcab` for
@@ -246,7 +292,9 @@ mod tests {
         net::{SocketAddr, TcpListener, TcpStream},
     };
 
+    use futures::StreamExt as _;
     use tokio::net::TcpSocket;
+    use tonic::transport::{Server, server::TcpIncoming};
     use tonic_health::pb::{HealthCheckRequest, health_client::HealthClient};
 
     use super::*;
@@ -293,7 +341,7 @@ mod tests {
         });
         let connector = HttpConnector::new_with_resolver(silent);
         let config = ClientConfig::default();
-        let channel = channel_with_connector(connector, "http://trip:50051", &config).unwrap();
+        let channel = channel_with_connector(connector, "http://trip:50051", &config, 1).unwrap();
         is_unavailable(&check_error(channel).await);
     }
 
@@ -309,6 +357,28 @@ mod tests {
             status::reason(&status).as_deref(),
             Some("DEADLINE_EXCEEDED")
         );
+    }
+
+    #[tokio::test]
+    async fn the_calls_of_a_pooled_channel_use_each_of_its_connections() {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let endpoint = format!("http://{}", listener.local_addr().unwrap());
+        let accepted = Arc::new(AtomicUsize::new(0));
+        let counted = accepted.clone();
+        let incoming = TcpIncoming::from(listener).inspect(move |_| {
+            counted.fetch_add(1, Ordering::Relaxed);
+        });
+        let (_reporter, health) = tonic_health::server::health_reporter();
+        let server = Server::builder().add_service(health);
+        tokio::spawn(server.serve_with_incoming(incoming));
+        let config = ClientConfig::default().with_timeout(TEST_TIMEOUT);
+        let channel = pooled_channel(&endpoint, &config, 3).unwrap();
+        for _ in 0..7 {
+            // Clients are cloned for each call, so clones must share the turn.
+            let mut client = HealthClient::new(channel.clone());
+            client.check(HealthCheckRequest::default()).await.unwrap();
+        }
+        assert_eq!(accepted.load(Ordering::Relaxed), 3);
     }
 
     fn is_unavailable(status: &Status) {

@@ -13,7 +13,7 @@ mod peer;
 
 use std::time::Duration;
 
-use hexcab_chassis::client::{Channel, channel};
+use hexcab_chassis::client::{Channel, ClientConfig, channel, pooled_channel};
 use http::StatusCode;
 
 pub use calls::{DRIVER_STATES, RIDER_STATES, required_trip};
@@ -21,6 +21,10 @@ pub use clients::*;
 pub use peer::Peer;
 
 use crate::{api::problem::Problem, config::Config};
+
+/// Maximum size of an answer of a watch. The first one has all drivers of a city, about 74 bytes
+/// each, and the default of 4 MiB would end at 56,000 drivers.
+const WATCH_ANSWER_MAX_BYTES: usize = 64 << 20;
 
 #[derive(Clone)]
 pub struct Peers {
@@ -58,8 +62,26 @@ pub struct Peers {
     pub books: Peer<Books>,
     identity: Option<IdentityPeers>,
     notification: Option<NotificationPeers>,
-    ping_streams: Location,
+    watches: Location,
+    ping_streams: PingStreams,
     channels: Vec<(&'static str, Channel)>,
+}
+
+/// Creates the clients for streams of pings.
+#[derive(Clone)]
+pub struct PingStreams {
+    endpoint: String,
+    config: ClientConfig,
+}
+
+impl PingStreams {
+    /// A client without a timeout and with a new connection, which can reach any replica.
+    ///
+    /// # Errors
+    /// Fails when the endpoint is not a valid URL.
+    pub fn connect(&self) -> anyhow::Result<Location> {
+        Ok(Location::new(channel(&self.endpoint, &self.config)?))
+    }
 }
 
 impl Peers {
@@ -75,9 +97,12 @@ impl Peers {
         // transaction. Each can need seconds.
         let patient = client.with_timeout(Duration::from_millis(config.http.deadline_ms));
         let endless = client.with_timeout(Duration::ZERO);
+        let pool = |endpoint: &str, client: &ClientConfig| {
+            pooled_channel(endpoint, client, config.peers_connections)
+        };
         let mut channels = Vec::new();
         let mut open = |name, endpoint: &str| {
-            let opened = channel(endpoint, &client)?;
+            let opened = pool(endpoint, &client)?;
             channels.push((name, opened.clone()));
             anyhow::Ok(opened)
         };
@@ -91,7 +116,7 @@ impl Peers {
             "" => None,
             endpoint => {
                 let opened = open("identity", endpoint)?;
-                Some(IdentityPeers::new(&opened, &channel(endpoint, &patient)?))
+                Some(IdentityPeers::new(&opened, &pool(endpoint, &patient)?))
             }
         };
         let notification = match peers.notification.as_str() {
@@ -133,7 +158,12 @@ impl Peers {
             books: Peer::new(&processor),
             identity,
             notification,
-            ping_streams: Client::through(channel(&peers.location, &endless)?),
+            watches: Location::new(channel(&peers.location, &endless)?)
+                .max_decoding_message_size(WATCH_ANSWER_MAX_BYTES),
+            ping_streams: PingStreams {
+                endpoint: peers.location.clone(),
+                config: endless,
+            },
             channels,
         })
     }

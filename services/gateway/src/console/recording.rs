@@ -4,9 +4,9 @@
 //! - [`folder`]: the files of a recording, and their limits
 //! - [`route`]: the route of one driver in a recording
 //!
-//! A recording consists of parts of five minutes. Each begins with everything that the map showed,
-//! so a replay can begin at any part. Parts contain the same messages as the live map, so the
-//! console shows both with the same code.
+//! A recording consists of parts of five minutes, or less in a very large city. Each begins with
+//! everything that the map showed, so a replay can begin at any part. Parts contain the same
+//! messages as the live map, so the console shows both with the same code.
 //!
 //! Several replicas can use one folder: the one that has its lock writes, and all of them read.
 //! **Invariant:** nothing depends on a recording. If it cannot be written, the gateway warns and
@@ -18,11 +18,10 @@ pub mod route;
 use std::{io, sync::Arc, time::Duration};
 
 use hexcab_chassis::Clock;
-use hexcab_types::Timestamp;
 use tokio::time::{MissedTickBehavior, interval, sleep};
 use tokio_util::sync::CancellationToken;
 
-use self::folder::Folder;
+use self::folder::{Folder, OpenPart};
 use super::live::{Follower, LiveMap, LiveMaps, picture::Picture};
 use crate::{cities::ShownCity, config::RecordingConfig, views::live::CityUpdate};
 
@@ -128,11 +127,12 @@ impl Recorder {
         let max_bytes = limits.max_mb.saturating_mul(1_000_000);
         let mut ticks = interval(every);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut part_from: Option<Timestamp> = None;
+        let mut open: Option<OpenPart> = None;
         loop {
             ticks.tick().await;
             let now = self.clock.now();
-            let is_new = part_from.is_none_or(|from| !folder::is_in_part(from, now));
+            open = open.filter(|part| part.has_room(now));
+            let is_new = open.is_none();
             let update = if is_new {
                 map.take(|picture| Some(picture.take_everything()))
             } else {
@@ -143,13 +143,13 @@ impl Recorder {
                 now,
                 ..self.follower.timed(update.without_riders())
             };
-            let from = if is_new {
-                now
-            } else {
-                part_from.unwrap_or(now)
-            };
-            part_from = Some(from);
             let line = serde_json::to_vec(&update)?;
+            let part = open.get_or_insert(OpenPart {
+                from: now,
+                bytes: 0,
+            });
+            part.bytes += line.len();
+            let from = part.from;
             let folder = folder.clone();
             blocking(move || {
                 if is_new {

@@ -27,7 +27,7 @@ use tonic_health::pb::{
     HealthCheckRequest, health_check_response::ServingStatus, health_client::HealthClient,
 };
 
-use super::{Location, Peers};
+use super::{Location, Peers, PingStreams};
 use crate::{api::problem::Problem, call};
 
 /// How long a page with rules waits for what a service says about them.
@@ -216,8 +216,12 @@ impl Peers {
         call!(self.trip, list_trips(request)).await
     }
 
-    /// A location client without a timeout, for long-lived streams.
-    pub fn ping_streams(&self) -> Location {
+    /// A location client without a timeout, for the drivers of a whole city.
+    pub fn watches(&self) -> Location {
+        self.watches.clone()
+    }
+
+    pub fn ping_streams(&self) -> PingStreams {
         self.ping_streams.clone()
     }
 

@@ -1,4 +1,7 @@
-//! Sends drivers' pings to the location service, with one queue and one long-lived stream per city.
+//! Sends drivers' pings to the location service, with one queue and one stream per city.
+//!
+//! A stream stays with one replica of location. It is replaced after `pings.stream_ms`, when all
+//! its batches are answered, so that new replicas get pings, too.
 //!
 //! Invariant: a ping never waits and never fails a session. While location is unavailable or slow,
 //! a full queue drops its oldest pings; newer ones follow within seconds. The location service
@@ -13,7 +16,7 @@ use std::{
     time::Duration,
 };
 
-use anyhow::bail;
+use anyhow::{Context as _, bail};
 use hexcab_proto::location::v1::{
     FeatureSet, Ping, RejectedPing, StreamPingsRequest, StreamPingsResponse,
 };
@@ -26,7 +29,7 @@ use tokio::{
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
 
-use crate::{api::problem::Problem, cities::ShownCities, config::PingConfig, peers::Location};
+use crate::{api::problem::Problem, cities::ShownCities, config::PingConfig, peers::PingStreams};
 
 /// Maximum number of pings that location accepts in one batch.
 const BATCH_LIMIT: usize = 1_000;
@@ -145,7 +148,7 @@ impl PingQueue {
     }
 
     /// Waits for a ping, collects more for the linger time, and returns the batch with the oldest
-    /// first.
+    /// first. If the future is dropped, the pings stay in the queue.
     async fn next_batch(&self) -> (Vec<DriverId>, StreamPingsRequest) {
         let batch_max = self.config.batch_max.clamp(1, BATCH_LIMIT);
         // `Notify` keeps a signal of a ping that an earlier batch has already taken, so the queue
@@ -175,7 +178,7 @@ impl PingQueue {
     /// rejects.
     pub async fn forward(
         self: Arc<Self>,
-        location: Location,
+        location: PingStreams,
         refused: impl Fn(DriverId, RejectedPing) + Send + Sync,
         shutdown: CancellationToken,
     ) -> anyhow::Result<()> {
@@ -187,11 +190,13 @@ impl PingQueue {
                 refused: &refused,
                 unanswered: Mutex::default(),
             };
-            let Some(broken) = shutdown
-                .run_until_cancelled(stream.run(location.clone()))
-                .await
-            else {
-                return Ok(());
+            let broken = match shutdown.run_until_cancelled(stream.run(&location)).await {
+                None => return Ok(()),
+                Some(Ok(())) => {
+                    wait = REOPEN_FIRST;
+                    continue;
+                }
+                Some(Err(broken)) => broken,
             };
             tracing::warn!(
                 city = self.city,
@@ -225,16 +230,21 @@ struct Stream<'a, F> {
 }
 
 impl<F: Fn(DriverId, RejectedPing)> Stream<'_, F> {
-    /// Sends batches until the stream fails, and returns the cause.
-    async fn run(&self, mut location: Location) -> anyhow::Error {
-        let capacity = Semaphore::new(self.queue.config.in_flight_max.max(1));
+    /// Sends batches until the stream has reached its age and all of them are answered.
+    async fn run(&self, location: &PingStreams) -> anyhow::Result<()> {
+        let in_flight_max = self.queue.config.in_flight_max.max(1);
+        let capacity = Semaphore::new(in_flight_max);
         let answer_timeout = self.answer_timeout();
         let (batches, outgoing) = mpsc::channel(1);
+        let mut client = location.connect()?;
+        // Pings stay in the queue until the stream is open, so a failed attempt loses none.
+        let opening = client.stream_pings(ReceiverStream::new(outgoing));
+        let mut answers = timeout(answer_timeout, opening)
+            .await
+            .context("location did not accept the stream in time")??
+            .into_inner();
+        let opened = Instant::now();
         let answered = async {
-            let mut answers = location
-                .stream_pings(ReceiverStream::new(outgoing))
-                .await?
-                .into_inner();
             loop {
                 match timeout(answer_timeout, answers.message()).await {
                     Ok(Ok(Some(answer))) => {
@@ -252,23 +262,35 @@ impl<F: Fn(DriverId, RejectedPing)> Stream<'_, F> {
             }
         };
         let sent = async {
-            loop {
+            while let Some(left) = self.age_max().checked_sub(opened.elapsed()) {
                 // The answer returns the permit. While location is slow, pings stay in the queue,
                 // which can drop the oldest ones.
-                capacity.acquire().await?.forget();
-                let (drivers, batch) = self.queue.next_batch().await;
+                let permit = capacity.acquire().await?;
+                let Ok((drivers, batch)) = timeout(left, self.queue.next_batch()).await else {
+                    break;
+                };
+                permit.forget();
                 // Before the batch is sent, so that its answer always finds it.
                 self.unanswered.lock().push_back((Instant::now(), drivers));
                 batches.send(batch).await?;
             }
+            // All permits are back when the last batch is answered.
+            let _all = capacity.acquire_many(u32::try_from(in_flight_max)?).await?;
+            anyhow::Ok(())
         };
-        let ended: anyhow::Result<()> = tokio::select! {
+        tokio::select! {
             ended = answered => ended,
             ended = sent => ended,
-        };
-        ended
-            .err()
-            .unwrap_or_else(|| anyhow::anyhow!("the stream was closed"))
+        }
+    }
+
+    fn age_max(&self) -> Duration {
+        let config = &self.queue.config;
+        match config.stream_ms {
+            0 => Duration::MAX,
+            // A stream that ends while its first batch is collected would send nothing.
+            ms => Duration::from_millis(ms.max(config.linger_ms.saturating_mul(2))),
+        }
     }
 
     /// Reports the rejected pings of the oldest unanswered batch.

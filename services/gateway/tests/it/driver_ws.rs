@@ -395,6 +395,30 @@ async fn location_gets_pings_with_the_drivers_id() {
 }
 
 #[tokio::test]
+async fn the_stream_of_pings_moves_to_new_connections_without_losing_a_ping() {
+    let harness = Harness::with(|config| {
+        config.pings.linger_ms = 0;
+        config.pings.stream_ms = 50;
+    })
+    .await;
+    let mut app = harness.user(&driver()).ws("/v1/driver/ws?city=sf").await;
+    let connections = || harness.peers.ping_senders.lock().len();
+    for round in 0..3 {
+        let before = connections();
+        for number in 0..10 {
+            app.send(ping(round * 10 + number)).await;
+        }
+        eventually(async || (connections() > before).then_some(())).await;
+    }
+    let times = || -> Vec<i64> {
+        let pings = harness.peers.pings.lock();
+        pings.iter().map(|ping| ping.record_time_ms).collect()
+    };
+    eventually(async || (times().len() >= 30).then_some(())).await;
+    assert_eq!(times(), (0..30).collect::<Vec<i64>>());
+}
+
+#[tokio::test]
 async fn an_outage_of_location_delays_pings_but_not_the_session() {
     let tasks = Tasks::new();
     let peers = Arc::new(Peers::default());

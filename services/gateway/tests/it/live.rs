@@ -161,6 +161,23 @@ async fn a_city_without_drivers_is_up_to_date() {
     while map.receive().await["unavailable"] != json!([]) {}
 }
 
+#[tokio::test]
+async fn the_map_shows_a_city_with_100_000_drivers() {
+    const DRIVERS: usize = 100_000;
+    let harness = Harness::open().await;
+    let car = |number| WatchedDriver {
+        driver: format!("drivers/{}", Uuid::from_u128(number)),
+        position: Some(PICKUP),
+        status: DriverStatus::Available.into(),
+        ..WatchedDriver::default()
+    };
+    harness.peers.watched.lock().drivers = (1..).map(car).take(DRIVERS).collect();
+    let me = harness.user(&operator());
+    let mut map = me.ws("/v1/operator/live?city=sf").await;
+    let shown = receive(&mut map, "new_drivers").await;
+    assert_eq!(shown.as_array().unwrap().len(), DRIVERS);
+}
+
 /// Sends a request as a browser does, without the comparison with the API reference.
 async fn browse(harness: &Harness, path: &str, header: (&str, &str)) -> reqwest::Response {
     let client = reqwest::Client::new().get(harness.url(path));

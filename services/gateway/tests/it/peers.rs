@@ -108,6 +108,8 @@ pub struct Peers {
     pub cardless: Mutex<HashSet<String>>,
     pub positions: Mutex<HashMap<String, GetDriverPositionResponse>>,
     pub pings: Mutex<Vec<Ping>>,
+    /// The addresses from which streams of pings were opened.
+    pub ping_senders: Mutex<HashSet<std::net::SocketAddr>>,
     pub tracks: Mutex<HashMap<String, GetDriverTrackResponse>>,
     pub watched: Mutex<WatchAreaResponse>,
     /// The open suggestions by driver.

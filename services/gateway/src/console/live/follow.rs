@@ -122,7 +122,7 @@ impl Follower {
             needs,
         };
         loop {
-            let mut location = self.peers.ping_streams();
+            let mut location = self.peers.watches();
             let opened = location.watch_area(request.clone()).await;
             let ended = match opened {
                 Err(status) => status,

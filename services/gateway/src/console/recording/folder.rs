@@ -13,6 +13,7 @@ use std::{
     collections::{HashMap, HashSet},
     fs::{self, File, OpenOptions, TryLockError},
     io::{self, Read as _, Write as _},
+    iter::once,
     path::{Path, PathBuf},
 };
 
@@ -22,6 +23,9 @@ use serde::Deserialize;
 
 /// Length of a part on the city's clock.
 const PART_MS: i64 = 300_000;
+/// Size at which a part ends early, because parts are read into memory. Five minutes of 100,000
+/// moving drivers would be 200 MB.
+const PART_MAX_BYTES: usize = 32_000_000;
 const OPEN: &str = ".jsonl";
 const FINISHED: &str = ".json.gz";
 
@@ -56,9 +60,18 @@ pub fn is_disk_full(error: &io::Error) -> bool {
     kind == io::ErrorKind::StorageFull || kind == io::ErrorKind::QuotaExceeded
 }
 
-/// Whether a part that began at `from` also has the messages of this time.
-pub fn is_in_part(from: Timestamp, now: Timestamp) -> bool {
-    (0..PART_MS).contains(&(now - from).num_milliseconds())
+/// The part that is being written.
+#[derive(Debug, Clone, Copy)]
+pub struct OpenPart {
+    pub from: Timestamp,
+    pub bytes: usize,
+}
+
+impl OpenPart {
+    /// Whether the message of this time belongs to the part.
+    pub fn has_room(&self, now: Timestamp) -> bool {
+        self.bytes < PART_MAX_BYTES && (0..PART_MS).contains(&(now - self.from).num_milliseconds())
+    }
 }
 
 impl Folder {
@@ -109,7 +122,10 @@ impl Folder {
             if let Some(part) = summarize(&text) {
                 let unfinished = self.0.join("unfinished");
                 let mut file = GzEncoder::new(File::create(&unfinished)?, Compression::default());
-                file.write_all(document(&text).as_bytes())?;
+                // Without a copy of the text: all cities finish their parts at the same time.
+                for piece in document(&text) {
+                    file.write_all(piece.as_bytes())?;
+                }
                 file.finish()?.sync_all()?;
                 for (old, file) in self.finished()? {
                     if (part.from_ms..part.until_ms).contains(&old.from_ms) {
@@ -209,7 +225,7 @@ impl Folder {
             let text = read_open(&path)?.unwrap_or_default();
             let part = summarize(&text);
             if part.is_some_and(|part| (part.from_ms..=part.until_ms).contains(&at_ms)) {
-                return Ok(Some(Content::Plain(document(&text))));
+                return Ok(Some(Content::Plain(document(&text).collect())));
             }
         }
         Ok(None)
@@ -324,9 +340,10 @@ fn lines(text: &str) -> impl Iterator<Item = &str> {
     complete.lines()
 }
 
-fn document(text: &str) -> String {
-    let lines: Vec<&str> = lines(text).collect();
-    format!("{{\"updates\":[{}]}}", lines.join(",\n"))
+/// The pieces of the JSON document with the messages of an open part.
+fn document(text: &str) -> impl Iterator<Item = &str> {
+    let messages = lines(text).flat_map(|line| [",\n", line]).skip(1);
+    once("{\"updates\":[").chain(messages).chain(once("]}"))
 }
 
 #[derive(Deserialize)]
@@ -480,7 +497,18 @@ mod tests {
 
     #[test]
     fn a_part_lasts_five_minutes_and_ends_when_the_clock_is_set_back() {
-        assert!(is_in_part(at(0), at(299)));
-        assert!(!is_in_part(at(0), at(300)) && !is_in_part(at(0), at(-1)));
+        let part = OpenPart {
+            from: at(0),
+            bytes: 0,
+        };
+        assert!(part.has_room(at(299)));
+        assert!(!part.has_room(at(300)) && !part.has_room(at(-1)));
+    }
+
+    #[test]
+    fn a_large_part_ends_early() {
+        let part = |bytes| OpenPart { from: at(0), bytes };
+        assert!(part(PART_MAX_BYTES - 1).has_room(at(5)));
+        assert!(!part(PART_MAX_BYTES).has_room(at(5)));
     }
 }

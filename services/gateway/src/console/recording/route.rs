@@ -7,8 +7,8 @@ use serde::Deserialize;
 
 use super::folder::Folder;
 
-/// Maximum number of parts that are read. They have three hours, which is longer than rides in a
-/// city.
+/// Maximum number of parts that are read. With five minutes each they have three hours, which is
+/// longer than rides in a city.
 const PARTS_MAX: usize = 36;
 /// Numbers for each driver in a message: number, latitude, longitude, heading, status.
 const RECORD: usize = 5;

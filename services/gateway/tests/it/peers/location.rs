@@ -13,6 +13,7 @@ impl LocationService for FakeServer {
         request: Request<tonic::Streaming<location::StreamPingsRequest>>,
     ) -> GrpcResult<BoxStream<'static, Result<location::StreamPingsResponse, Status>>> {
         let peers = self.0.clone();
+        peers.ping_senders.lock().extend(request.remote_addr());
         let answers = request.into_inner().map(move |batch| {
             let batch = batch?;
             let (kept, rejected) = sorted(batch.pings);

@@ -48,7 +48,7 @@ struct Entry {
 /// Where a position comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Source {
-    /// A driver's ping to this replica. It is saved to the store and added to the driver's track.
+    /// A driver's ping to this replica. It is saved to the store.
     Ping,
     /// The store, where another replica or an earlier process saved it.
     Store,
@@ -217,7 +217,7 @@ impl FleetIndex {
             };
             shard.drivers.insert(*hash, slot);
             self.add_to_tile(shard, writer, slot, position);
-            extend_track(shard, slot, None, position, writer.source);
+            extend_track(shard, slot, None, position);
             if writer.source == Source::Ping {
                 self.records.get(slot).set_clock_lag_s(*clock_lag_s);
             }
@@ -238,13 +238,8 @@ impl FleetIndex {
         let from = GridPoint::from(point);
         let to = GridPoint::from(position.point);
         let old_city = record.city_relaxed();
-        extend_track(
-            shard,
-            slot,
-            Some(Status::from_bits(attributes.status_bits())),
-            position,
-            writer.source,
-        );
+        let before = Status::from_bits(attributes.status_bits());
+        extend_track(shard, slot, Some(before), position);
         if old_city == writer.city && from.tile() == to.tile() {
             let mut is_first_change = false;
             let source = writer.source;
@@ -310,14 +305,10 @@ fn extend_track_late(shard: &mut Shard, slot: Option<Slot>, position: &Position,
     }
 }
 
-fn extend_track(
-    shard: &mut Shard,
-    slot: Slot,
-    before: Option<Status>,
-    position: &Position,
-    source: Source,
-) {
-    if source == Source::Ping && Track::is_tracked(position.status) {
+/// Positions from the store count, too: any replica can be asked for a track, and a driver's pings
+/// move to another replica during a ride.
+fn extend_track(shard: &mut Shard, slot: Slot, before: Option<Status>, position: &Position) {
+    if Track::is_tracked(position.status) {
         let track = shard.tracks.entry(slot).or_default();
         track.add(before, position);
     }

@@ -306,7 +306,7 @@ fn records_are_allocated_before_they_are_counted() {
 }
 
 #[test]
-fn positions_from_the_store_are_not_saved_again_and_not_tracked() {
+fn positions_from_the_store_are_not_saved_again() {
     let index = index();
     let changes = || {
         let mut all = Vec::new();
@@ -327,7 +327,7 @@ fn positions_from_the_store_are_not_saved_again_and_not_tracked() {
     };
     assert_eq!(take(ingest::Source::Store, 5_000), 1);
     assert!(index.newest_position(driver(1), now()).is_some());
-    assert!(changes().is_empty() && index.track(driver(1), now()).is_none());
+    assert!(changes().is_empty());
     // The newest position counts, whether it comes from a ping or from the store.
     assert_eq!(take(ingest::Source::Ping, 6_000), 0);
     assert_eq!(take(ingest::Source::Ping, 4_000), 1);
@@ -336,7 +336,34 @@ fn positions_from_the_store_are_not_saved_again_and_not_tracked() {
     // came from the store.
     let newest_ms = now().timestamp_millis() - 3_000;
     assert_eq!(changes(), [newest_ms]);
-    assert!(index.track(driver(1), now()).is_some());
+}
+
+#[test]
+fn a_track_is_whole_when_the_pings_move_between_replicas() {
+    use ingest::Source::{Ping, Store};
+    let index = index();
+    let ride = [
+        (Store, Status::Available, 37.770, 20_000),
+        (Store, Status::OnTrip, 37.770, 16_000),
+        (Store, Status::OnTrip, 37.771, 12_000),
+        (Ping, Status::OnTrip, 37.772, 8_000),
+        // The replica reads its own position again.
+        (Store, Status::OnTrip, 37.772, 8_000),
+        (Store, Status::OnTrip, 37.773, 4_000),
+    ];
+    for (source, status, lat, age_ms) in ride {
+        let mut batch = ingest::PositionBatch::default();
+        let position = Position {
+            status,
+            ..position(1, lat, age_ms)
+        };
+        batch.push(0, position);
+        index.ingest_from(source, SF, &mut batch, now());
+    }
+    let legs = index.track(driver(1), now()).unwrap().into_legs();
+    assert_eq!(legs.len(), 1);
+    assert_eq!(legs[0].end_ms - legs[0].start_ms, 12_000);
+    assert!((330.0..337.0).contains(&legs[0].distance_m), "{legs:?}");
 }
 
 #[test]
