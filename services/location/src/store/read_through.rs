@@ -5,9 +5,9 @@
 //! active cells again and again. A watch marks the cells of its map, and a supply count those of
 //! the whole city, which are read less often.
 //!
-//! There are at most [`CONCURRENT_READS`] reads at a time and [`CELLS_MAX`] active cells. A cell
-//! becomes inactive when nobody asked about it for [`ACTIVE_FOR`]. While the store is unavailable,
-//! searches use the positions in memory.
+//! There are at most [`CONCURRENT_READS`] reads at a time. The cells of the cities can always be
+//! active; others only within [`SPARE_CELLS`]. A cell becomes inactive when nobody asked about it
+//! for [`ACTIVE_FOR`]. While the store is unavailable, searches use the positions in memory.
 
 use std::{
     collections::HashMap,
@@ -32,13 +32,19 @@ use super::{
     coverage::CoverageCache,
     cql::{Cql, Partition, minute_of, oldest_minute},
 };
-use crate::domain::{CityNumber, FUTURE_MAX_MS};
+use crate::{
+    domain::{CityNumber, FUTURE_MAX_MS},
+    metrics::STORE_SKIPPED_CELLS,
+};
 
 /// How long a query waits for cells that were never read.
 pub const FIRST_READ_TIMEOUT: Duration = Duration::from_millis(75);
 /// Maximum number of cells that are read at the same time.
 const CONCURRENT_READS: usize = 16;
-const CELLS_MAX: usize = 10_000;
+/// Number of cells that may be active in addition to the number of the cities' cells.
+const SPARE_CELLS: usize = 10_000;
+/// Time between two warnings about cells that are not read, in milliseconds.
+const WARN_EVERY_MS: i64 = 60_000;
 /// How long a cell stays active after the last query.
 const ACTIVE_FOR: Duration = Duration::from_secs(30);
 /// One of this many reads covers all minutes; the others cover only the minutes that may have new
@@ -65,8 +71,12 @@ pub struct ReadThrough {
     context: StoreContext,
     intervals: RefreshIntervals,
     started: Instant,
-    /// The store's cells that cover each city.
+    /// The store's cells that cover each city, sorted.
     cities: HashMap<CityNumber, Vec<Cell>>,
+    /// With this number of active cells, only cells of `cities` are added.
+    cells_max: usize,
+    /// The time of the last warning about `cells_max`, in milliseconds since `started`.
+    warned_ms: AtomicI64,
     cells: RwLock<HashMap<Key, Arc<ActiveCell>>>,
     coverage: CoverageCache,
     wake: Notify,
@@ -145,6 +155,8 @@ impl ReadThrough {
             context,
             intervals,
             started: Instant::now(),
+            cells_max: SPARE_CELLS + cities.values().map(Vec::len).sum::<usize>(),
+            warned_ms: AtomicI64::new(NEVER_MS),
             cities,
             cells: RwLock::default(),
             coverage: CoverageCache::default(),
@@ -214,7 +226,8 @@ impl ReadThrough {
             // The read lock ends with this statement. `add` needs the write lock.
             let known = self.cells.read().get(&(city, *cell)).cloned();
             let Some(cell_state) = known.or_else(|| self.add((city, *cell))) else {
-                return; // too many active cells
+                self.report_skipped(city, now_ms);
+                continue;
             };
             cell_state.mark(interest, now_ms);
             if !cell_state.was_read() {
@@ -225,7 +238,7 @@ impl ReadThrough {
 
     fn add(&self, key: Key) -> Option<Arc<ActiveCell>> {
         let mut cells = self.cells.write();
-        if cells.len() >= CELLS_MAX {
+        if cells.len() >= self.cells_max && !self.is_in_city(key) {
             return None;
         }
         // Another query may have added the cell since `mark` looked for it.
@@ -233,6 +246,24 @@ impl ReadThrough {
             .entry(key)
             .or_insert_with(|| Arc::new(ActiveCell::new()));
         Some(cell_state.clone())
+    }
+
+    fn is_in_city(&self, (city, cell): Key) -> bool {
+        self.cities
+            .get(&city)
+            .is_some_and(|cells| cells.binary_search(&cell).is_ok())
+    }
+
+    fn report_skipped(&self, city: CityNumber, now_ms: i64) {
+        STORE_SKIPPED_CELLS.add(1, &[]);
+        if now_ms - self.warned_ms.load(Ordering::Relaxed) >= WARN_EVERY_MS {
+            self.warned_ms.store(now_ms, Ordering::Relaxed);
+            tracing::warn!(
+                city = self.context.index.city_id(city),
+                cells_max = self.cells_max,
+                "clients ask about too many H3 cells outside of the cities, so drivers of other replicas are missing there; check the area in city.toml"
+            );
+        }
     }
 
     /// Reads the active cells until `shutdown` is cancelled.
@@ -353,5 +384,52 @@ impl ReadQueue {
         if let Some((_, _, is_reading)) = self.known.get_mut(&key) {
             *is_reading = false;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hexcab_chassis::{Clock, Readiness};
+    use hexcab_types::Point;
+
+    use super::*;
+    use crate::{
+        domain::FleetIndex,
+        store::{connection::Connection, cql::cell_of},
+    };
+
+    /// 10,981 cells around a point, sorted.
+    fn cells(lat: f64, lon: f64) -> Vec<Cell> {
+        let middle = cell_of(Point::from_degrees(lat, lon).unwrap());
+        let mut cells: Vec<Cell> = middle.disk(60).collect();
+        cells.sort_unstable();
+        cells
+    }
+
+    #[tokio::test]
+    async fn only_cells_outside_of_the_cities_are_skipped_and_this_is_reported() {
+        let index = Arc::new(FleetIndex::new([("sf".to_owned(), Vec::new())]));
+        let city = index.city("sf").unwrap();
+        let context = StoreContext {
+            index,
+            clock: Clock::system(),
+            connection: Arc::new(Connection::new(Readiness::new().component("store"))),
+        };
+        let intervals = RefreshIntervals {
+            searched: ACTIVE_FOR,
+            counted: ACTIVE_FOR,
+        };
+        let own = cells(37.76, -122.44);
+        assert!(own.len() > SPARE_CELLS);
+        let reader = ReadThrough::new(context, intervals, [(city, own.clone())].into());
+        let has_warned = || reader.warned_ms.load(Ordering::Relaxed) != NEVER_MS;
+        reader.refresh_cells(city, &cells(48.0, 11.0)).await;
+        assert!(!has_warned());
+        reader.refresh_cells(city, &cells(40.0, -100.0)).await;
+        assert!(has_warned());
+        assert_eq!(reader.cells.read().len(), SPARE_CELLS + own.len());
+        reader.refresh_city(city).await;
+        let active = reader.cells.read();
+        assert!(own.iter().all(|cell| active.contains_key(&(city, *cell))));
     }
 }
