@@ -6,6 +6,7 @@
 //! - [`Pg::migrate`] creates a service's tables; [`Pg::connect_service`] can wait until they exist.
 //! - [`requests`] stores requests with their answers, so that a repeated request gets the same one.
 //! - [`leased`] runs work that waits in a table, and says when to repeat what failed.
+//! - [`months`] partitions a table by month while it is in use.
 //! - [`named!`] gives names to the parameters of a statement.
 //! - [`push_page`] completes the query of a list.
 //! - [`PgError`] groups errors by what the caller should do.
@@ -16,6 +17,7 @@ pub mod embedded;
 mod error;
 mod heartbeat;
 pub mod leased;
+pub mod months;
 mod page;
 pub mod requests;
 mod schema;

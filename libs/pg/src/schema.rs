@@ -24,10 +24,12 @@ const SERVER_WAIT_MAX: Duration = Duration::from_secs(60);
 /// The `application_name` of a session that migrates. The relays of outboxes do not wait for its
 /// transactions, so a migration must not write events.
 pub const MIGRATION_SESSION: &str = "hexcab migration";
-/// Settings of a session that migrates.
+/// Settings of a session that migrates. Without the check of the connection, the server would
+/// finish the statement of a killed process, and keep its locks until then.
 const SETTINGS: &str = "
     SELECT set_config('application_name', $1, false), set_config('statement_timeout', '0', false),
-           set_config('idle_in_transaction_session_timeout', '0', false)";
+           set_config('idle_in_transaction_session_timeout', '0', false),
+           set_config('client_connection_check_interval', '2s', false)";
 const UNDEFINED_TABLE: &str = "42P01";
 
 impl Pg {

@@ -4,6 +4,7 @@
 
 mod cancelled;
 mod failover;
+mod months;
 mod requests;
 mod schema;
 mod single_statement;

@@ -32,9 +32,10 @@ fn migrator(table: &'static str, statements: &[&'static str]) -> Migrator {
 
 const A: &str = "CREATE TABLE a (id int)";
 const B: &str = "CREATE TABLE b (id int)";
-/// Fails if a statement has a time limit.
+/// Fails if a statement has a time limit, or would continue without its client.
 const CHANGE_A: &str = "
     DO $$ BEGIN ASSERT current_setting('statement_timeout') = '0'; END $$;
+    DO $$ BEGIN ASSERT current_setting('client_connection_check_interval') <> '0'; END $$;
     ALTER TABLE a ADD COLUMN name text;";
 
 /// Waits until a service that waits for its tables logs this reason.
