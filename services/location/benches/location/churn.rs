@@ -31,8 +31,8 @@ pub async fn run(length: Duration, speed: f64) -> anyhow::Result<()> {
     let config = ClockConfig::starting_now(Clock::system().now(), speed)?;
     let clock = config.clock();
     let settings = ServiceSettings {
-        nodes: node.addr().to_string(),
         clock: Some(config.to_string()),
+        ..ServiceSettings::at(node.addr())
     };
     // One replica receives the pings. The other answers the queries, so it must read the store.
     let hears = Hexcab::start_with(&settings).await?;

@@ -118,7 +118,8 @@ impl Fleet {
         Self::from_number(1 << 32, size)
     }
 
-    fn from_number(first: u64, size: usize) -> Self {
+    /// A fleet whose drivers have numbers from `first` on.
+    pub fn from_number(first: u64, size: usize) -> Self {
         let mut chance = ChaCha8Rng::seed_from_u64(7);
         let city = City::new(&mut chance);
         let drivers = (first..first + size as u64)

@@ -13,6 +13,7 @@
 //! - `latency`: queries during many pings; `soak`: half of the maximum load for a long time;
 //!   `inprocess`: the index alone
 //! - `outage`: an outage of the store; `churn`: whether reads of the store skip tombstones
+//! - `replicas`: two replicas that share ten cities through the store
 //! - `report`: the tables for docs/benchmarks.md
 //!
 //! A ratio below its target is printed but is not an error.
@@ -24,6 +25,7 @@ mod inprocess;
 mod latency;
 mod outage;
 mod process;
+mod replicas;
 mod report;
 mod resp;
 mod rpc;
@@ -85,6 +87,10 @@ struct OtherMeasurement {
     /// with the city's clock at this speed, such as 4m 20
     #[arg(long, num_args = 2, value_names = ["TIME", "SPEED"])]
     churn: Option<Vec<String>>,
+    /// Measure two replicas that share the drivers of ten cities through Cassandra for this time,
+    /// such as 2m
+    #[arg(long, value_name = "TIME", value_parser = duration)]
+    replicas: Option<Duration>,
     /// Run as the bare server.
     #[arg(long = floor::FLAG, hide = true)]
     floor: bool,
@@ -124,6 +130,8 @@ fn main() -> anyhow::Result<()> {
             soak::run(&options, length).await
         } else if let Some(length) = what.outage {
             outage::run(&options, length).await
+        } else if let Some(length) = what.replicas {
+            replicas::run(&options, length).await
         } else if let Some([length, speed]) = what.churn.as_deref() {
             let speed = speed
                 .parse()

@@ -62,13 +62,15 @@ pub struct ServiceSettings {
     pub nodes: String,
     /// The city's clock; `None` for the machine's clock.
     pub clock: Option<String>,
+    /// The folders of the cities; empty for the built-in one.
+    pub cities: Vec<String>,
 }
 
 impl ServiceSettings {
     pub fn at(node: std::net::SocketAddr) -> Self {
         Self {
             nodes: node.to_string(),
-            clock: None,
+            ..Self::default()
         }
     }
 }
@@ -88,11 +90,14 @@ impl Hexcab {
             .clock
             .as_ref()
             .map(|clock| format!("clock = {clock:?}\n"));
+        let cities =
+            (!settings.cities.is_empty()).then(|| format!("cities = {:?}\n", settings.cities));
         std::fs::write(
             &config,
             format!(
-                "{}[server]\nlisten = \"127.0.0.1:{port}\"\n[kafka]\nbrokers = {:?}\n[store]\nnodes = {:?}\n",
+                "{}{}[server]\nlisten = \"127.0.0.1:{port}\"\n[kafka]\nbrokers = {:?}\n[store]\nnodes = {:?}\n",
                 clock.unwrap_or_default(),
+                cities.unwrap_or_default(),
                 broker.brokers(),
                 settings.nodes,
             ),
