@@ -25,6 +25,7 @@ use crate::{
         objections::ObjectionApi, queues::QueueApi, ratings::RatingApi, report::ReportApi,
         trip_search::TripSearchApi,
     },
+    months,
     store::TripStore,
     sweeper, text_offers,
 };
@@ -126,6 +127,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         "text offers",
         text_offers::run(trips.clone(), tasks.shutdown()),
     );
+    tasks.spawn("months", months::run(trips.clone(), tasks.shutdown()));
     tasks.spawn("deadlines", sweeper::run(trips, clock, tasks.shutdown()));
     Ok(App::new(server, tasks))
 }

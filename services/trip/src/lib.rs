@@ -11,6 +11,7 @@
 //!   identity; [`wire`] converts trips to protos.
 //! - [`erasure`] removes personal data from the trips of an erased account.
 //! - [`sweeper`] executes the commands of deadlines that have passed.
+//! - [`months`] moves trips that have ended into tables by month.
 //! - [`city_rules`] has the rules of the cities, which follow their files.
 //! - [`text_offers`] gives drivers without the app more time for their offers.
 //!
@@ -25,6 +26,7 @@ pub mod domain;
 pub mod erasure;
 pub mod events;
 pub mod grpc;
+pub mod months;
 pub mod status;
 pub mod store;
 pub mod sweeper;

@@ -16,6 +16,7 @@
 //! - Links change no trip, and have a table of their own (`links`).
 //! - An exchange is one SERIALIZABLE transaction over all its trips (`exchange`).
 //! - Fleets hand trips to each other ([`handovers`]). `fleets` has their drivers.
+//! - Trips that have ended move into tables by month (`months`).
 //! - The same request key always gets the same result, also if it is a refusal (I6). Errors such as
 //!   an unknown trip, contention or an outdated version are not stored, so the caller can retry
 //!   with the same key.
@@ -39,6 +40,7 @@ pub mod handovers;
 mod links;
 mod list;
 mod metrics;
+mod months;
 mod objections;
 mod overdue_ride;
 mod queues;

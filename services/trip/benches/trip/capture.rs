@@ -32,7 +32,9 @@ pub async fn one_trip_log(stack: &mut Stack) -> anyhow::Result<Captured> {
     log_statements(stack, "ALTER DATABASE trip RESET log_statement").await?;
     let log = std::fs::read_to_string(stack.postgres_log()).context("cannot read Postgres' log")?;
     let changes = executions(&log)
-        .filter(|(sql, values)| sql.contains("UPDATE trips") && mentions_trip(values, &trip_ids))
+        .filter(|(sql, values)| {
+            sql.contains("UPDATE ONLY trips") && mentions_trip(values, &trip_ids)
+        })
         .collect::<Vec<_>>();
     ensure!(
         changes.len() == STEPS,

@@ -53,13 +53,13 @@ pub async fn six_round_trips(
     };
     let change = format!(
         "{} RETURNING ctid::text AS row_location",
-        part("UPDATE trips", "RETURNING")?
+        part("UPDATE ONLY trips", "RETURNING")?
     );
     let mut script = Script::new(captured, trips.len() / CLIENTS);
     for step in 0..STEPS {
         script.line("BEGIN ISOLATION LEVEL SERIALIZABLE;");
         script.named(step, "INSERT INTO requests (request_id, body_hash, asked_at, trip, version) VALUES (:request::uuid, :hash::bytea, now(), :trip::uuid, :version::bigint);");
-        script.named(step, "SELECT * FROM trips WHERE id = :trip::uuid;");
+        script.named(step, "SELECT * FROM ONLY trips WHERE id = :trip::uuid;");
         script.statement(step, &change, " \\gset");
         script.named(step, "WITH new_event AS (INSERT INTO trip_events (trip, version, kind, occurred_at, event, payload) VALUES (:trip::uuid, :version::bigint, :kind, now(), :event::uuid, :payload::bytea) RETURNING trip, occurred_at, event, payload) INSERT INTO outbox (event_id, topic, key, kind, source, subject, occur_time, payload) SELECT event, 'hexcab.trip.v1', 'sf', 'hexcab.trip.v1', 'trip', 'trips/' || trip, occurred_at, payload FROM new_event;");
         script.line("COMMIT;");

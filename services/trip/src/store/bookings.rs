@@ -145,9 +145,9 @@ async fn rides_of(conn: &mut PgConnection, driver: DriverId) -> Result<Vec<Trip>
     let rows: Vec<TripRow> = sqlx::query_as(concat!(
         "SELECT ",
         columns!(),
-        " FROM trips t WHERE t.engaged_driver = $1 UNION ALL SELECT ",
+        " FROM ONLY trips t WHERE t.engaged_driver = $1 UNION ALL SELECT ",
         columns!(),
-        " FROM trips t WHERE t.promised_driver = $1 AND t.state = 'SCHEDULED'"
+        " FROM ONLY trips t WHERE t.promised_driver = $1 AND t.state = 'SCHEDULED'"
     ))
     .bind(driver.uuid())
     .fetch_all(conn)
@@ -159,7 +159,7 @@ fn query(filter: &BookingFilter) -> QueryBuilder<Postgres> {
     let mut query = QueryBuilder::<Postgres>::new(concat!(
         "SELECT ",
         columns!(),
-        " FROM trips t WHERE t.state = 'SCHEDULED'"
+        " FROM ONLY trips t WHERE t.state = 'SCHEDULED'"
     ));
     if let Some(city) = &filter.city {
         query

@@ -7,7 +7,7 @@ use sqlx::{PgPool, Postgres, QueryBuilder};
 use uuid::Uuid;
 
 use super::{
-    DueTrip, ExecuteError, TripFilter,
+    DueTrip, ExecuteError, TripFilter, fetch,
     row::{TripRow, columns},
 };
 use crate::domain::Trip;
@@ -17,15 +17,9 @@ use crate::domain::Trip;
 const ACTIVE: [&str; 5] = ["REQUESTED", "OFFERED", "EN_ROUTE", "ARRIVED", "IN_PROGRESS"];
 
 pub async fn get(pool: &PgPool, id: TripId) -> Result<Trip, ExecuteError> {
-    let row: Option<TripRow> = sqlx::query_as(concat!(
-        "SELECT ",
-        columns!(),
-        " FROM trips t WHERE t.id = $1"
-    ))
-    .bind(id.uuid())
-    .fetch_optional(pool)
-    .await?;
-    row.ok_or(ExecuteError::NoSuchTrip)?.trip()
+    let mut conn = pool.acquire().await?;
+    let trip = fetch::fetch(&mut conn, id).await?;
+    trip.ok_or(ExecuteError::NoSuchTrip)
 }
 
 /// Reads a page of trips, newest first, and the token of the next page.
@@ -33,7 +27,10 @@ pub async fn list(
     pool: &PgPool,
     filter: &TripFilter,
 ) -> Result<(Vec<Trip>, Option<PageToken>), ExecuteError> {
-    let mut query = QueryBuilder::<Postgres>::new(concat!("SELECT ", columns!(), " FROM trips t"));
+    let mut states = filter.states.iter();
+    let is_active = !filter.states.is_empty() && states.all(|state| ACTIVE.contains(state));
+    let mut query = QueryBuilder::<Postgres>::new(concat!("SELECT ", columns!(), " FROM "));
+    query.push(if is_active { "ONLY trips t" } else { "trips t" });
     // The trips of a fleet are few, and have their own index for this order.
     let (time, id) = match &filter.fleet {
         Some(fleet) => {
@@ -52,8 +49,6 @@ pub async fn list(
     if let Some(city) = &filter.city {
         query.push(" AND t.city = ").push_bind(city.as_str());
     }
-    let mut states = filter.states.iter();
-    let is_active = !filter.states.is_empty() && states.all(|state| ACTIVE.contains(state));
     if let Some(rider) = filter.rider {
         query.push(" AND t.rider = ").push_bind(rider.uuid());
         if is_active {
@@ -124,10 +119,10 @@ pub async fn due(
     let without: Vec<Uuid> = without.iter().map(|trip| trip.uuid()).collect();
     let rows: Vec<(Uuid, Option<String>)> = sqlx::query_as(
         "SELECT id, traceparent FROM (
-             (SELECT id, traceparent, due_at AS due FROM trips WHERE due_at < $1 AND id <> ALL ($3) ORDER BY due_at LIMIT $2)
+             (SELECT id, traceparent, due_at AS due FROM ONLY trips WHERE due_at < $1 AND id <> ALL ($3) ORDER BY due_at LIMIT $2)
              UNION ALL
              (SELECT id, traceparent, trip_booking_due_at(activates_at, reminded, promised_driver, promise_confirmed) AS due
-              FROM trips WHERE state = 'SCHEDULED' AND NOT waits_for_call AND due_at >= $1 AND id <> ALL ($3)
+              FROM ONLY trips WHERE state = 'SCHEDULED' AND NOT waits_for_call AND due_at >= $1 AND id <> ALL ($3)
                 AND trip_booking_due_at(activates_at, reminded, promised_driver, promise_confirmed) < $1
               ORDER BY due LIMIT $2)
          ) AS trips ORDER BY due LIMIT $2",

@@ -131,7 +131,7 @@ fn update_statement<P: Parameters>(order: &[&str], location: &str, answer: &str)
     // A `ctid` alone is not enough, because Postgres gives the place of a dead row to another one.
     statement(
         &format!(
-            "UPDATE trips SET {}, changes_hands = false
+            "UPDATE ONLY trips SET {}, changes_hands = false
         WHERE id = $id AND version = $version::bigint - 1{location}",
             assignments.join(", ")
         ),
@@ -194,7 +194,7 @@ pub async fn detach_drivers(conn: &mut PgConnection, trips: &[&Trip]) -> Result<
     let ids: Vec<Uuid> = trips.iter().map(|trip| trip.id.uuid()).collect();
     let versions: Vec<i64> = trips.iter().map(|trip| trip.version).collect();
     let gone = sqlx::query(
-        "UPDATE trips t SET changes_hands = true FROM unnest($1::uuid[], $2::bigint[]) AS it (id, version)
+        "UPDATE ONLY trips t SET changes_hands = true FROM unnest($1::uuid[], $2::bigint[]) AS it (id, version)
          WHERE t.id = it.id AND t.version = it.version",
     )
     .bind(ids)

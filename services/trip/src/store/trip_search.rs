@@ -231,7 +231,7 @@ impl TripStore {
         let ids = sqlx::query_scalar(
             "SELECT id FROM trips WHERE ended_at IS NOT NULL AND right(id::text, 6) = $1
              UNION ALL
-             SELECT id FROM trips WHERE due_at IS NOT NULL AND right(id::text, 6) = $1
+             SELECT id FROM ONLY trips WHERE due_at IS NOT NULL AND right(id::text, 6) = $1
              LIMIT 100",
         )
         .bind(short_id)

@@ -12,6 +12,7 @@ mod constraints;
 mod engagements;
 mod exchanges;
 mod history;
+mod months;
 mod offers;
 mod states;
 mod transitions;
@@ -70,7 +71,7 @@ async fn assert_guarded_by(store: &Store, guard: Guard, name: &str, sql: &str) {
 async fn remove_trips(store: &Store) {
     let removal = "SET LOCAL session_replication_role = replica;
          DELETE FROM trips; DELETE FROM trip_events; DELETE FROM requests; DELETE FROM start_code_attempts;
-         DELETE FROM outbox";
+         DELETE FROM trip_keys; DELETE FROM outbox";
     run(store, removal).await.unwrap();
 }
 

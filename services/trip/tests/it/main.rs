@@ -25,6 +25,7 @@
 //! - `contention` runs many clients against two replicas and checks the answers with `linearize`.
 //! - `lost_connections` cuts connections to Postgres at any byte.
 //! - `erasure` tests what trips lose when an account is erased.
+//! - `months` tests trips in their tables by month, and the upgrade to them.
 //! - `migrate` tests the command `migrate`, and the service that waits for it.
 //! - `deadlines`, `api`, `special_trips` and `events` test the sweeper, every RPC, and published
 //!   and consumed events.
@@ -57,6 +58,7 @@ mod links;
 mod lost_connections;
 mod metered;
 mod migrate;
+mod months;
 mod objections;
 mod offers;
 mod passengers;

@@ -226,6 +226,10 @@ async fn a_restored_backup_has_its_trips_and_constraints() {
     let store = Store::new().await;
     let trip = store.offered(1).await.id;
     let kept = store.execute_all(trip, [accept(driver(1), 1)]).await;
+    let other = store.request(2).await.id;
+    let moved = store.execute_all(other, [force_end()]).await;
+    store.advance(UNTIL_MOVED_S);
+    store.move_ended_trips().await;
     let copy = TestDb::create("restored").await;
     restore(&store.db.url(), &copy.url());
 
@@ -233,6 +237,7 @@ async fn a_restored_backup_has_its_trips_and_constraints() {
     let (clock, _) = Clock::manual(start());
     let restored = Store::client(&pg, clock);
     assert_eq!(restored.get(trip).await.unwrap(), kept);
+    assert_eq!(restored.get(moved.id).await.unwrap(), moved);
     let done = restored.execute(key(), trip, arrive(driver(1))).await;
     assert_eq!(done.unwrap().version, kept.version + 1);
     let back = "UPDATE trips SET state = 'REQUESTED', version = version + 1";

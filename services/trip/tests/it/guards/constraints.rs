@@ -96,8 +96,8 @@ async fn a_trip_id_is_unique_and_start_codes_refer_to_a_trip() {
         "INSERT INTO start_code_attempts VALUES ('{}', 1)",
         new_trip_id()
     );
-    let attempts = Guard::Table("start_code_attempts");
     let name = "start_code_attempts_trip_fkey";
+    let attempts = Guard::Trigger("start_code_attempts", name);
     assert_guarded_by(&store, attempts, name, &unknown).await;
     let twice = format!("{NO_TRIGGERS} {}", copy_trip(trip, trip, &[]))
         .replace(&format!("'{trip}', 1, "), &format!("'{trip}', 2, "));

@@ -53,6 +53,9 @@ async fn i1_a_driver_has_one_active_trip() {
 async fn a_quote_is_used_once() {
     let store = Store::new().await;
     let trip = store.request(1).await.id;
+    // The trip of an earlier release has no row there.
+    let no_keys = "SET LOCAL session_replication_role = replica; DELETE FROM trip_keys";
+    run(&store, no_keys).await.unwrap();
     assert_guarded_by(
         &store,
         Guard::Index,
