@@ -7,6 +7,8 @@ use hexcab_chassis::Secret;
 use rdkafka::ClientConfig;
 use serde::{Deserialize, Serialize};
 
+use crate::Prefix;
+
 /// The time range of one outbox partition. A row is deleted with its partition, so up to this much
 /// later than configured.
 const PARTITION_HOURS: u32 = 24;
@@ -17,6 +19,9 @@ const PARTITION_HOURS: u32 = 24;
 pub struct BusConfig {
     /// Brokers as `host:port`, separated by commas.
     pub brokers: String,
+    /// The name of the cell, if cells share a Kafka cluster. With `north`, topics and consumer
+    /// groups begin with `north.`, except the topic of identity. Empty: no prefix.
+    pub prefix: Prefix,
     /// `plaintext`, `ssl`, `sasl_plaintext` or `sasl_ssl`. The `ssl` values encrypt connections;
     /// the `sasl` values authenticate with a user name and password.
     pub security_protocol: SecurityProtocol,
@@ -76,6 +81,7 @@ impl Default for BusConfig {
     fn default() -> Self {
         Self {
             brokers: "127.0.0.1:9092".to_owned(),
+            prefix: Prefix::default(),
             security_protocol: SecurityProtocol::Plaintext,
             sasl_mechanism: SaslMechanism::Plain,
             sasl_username: String::new(),
@@ -181,8 +187,8 @@ impl BusConfig {
         }
     }
 
-    /// Settings for a command that gets the brokers as an argument. Security settings come from the
-    /// environment (`HEXCAB_KAFKA__…`).
+    /// Settings for a command that gets the brokers as an argument. The prefix and the security
+    /// settings come from the environment (`HEXCAB_KAFKA__…`).
     ///
     /// # Errors
     /// If the environment has invalid settings.

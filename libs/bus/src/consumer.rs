@@ -103,6 +103,7 @@ pub trait Handler: Send + Sync {
 /// Consumes a set of topics.
 pub struct Consumer {
     config: BusConfig,
+    // These three are the names on the broker and in metrics, with the prefix of the cell.
     group: Option<String>,
     name: String,
     topics: Vec<String>,
@@ -133,7 +134,7 @@ impl Consumer {
     ) -> Self {
         Self::with(
             config,
-            Some(group.to_owned()),
+            Some(config.prefix.group(group)),
             group,
             topics,
             handler,
@@ -161,12 +162,12 @@ impl Consumer {
         handler: Arc<dyn Handler>,
         component: Component,
     ) -> Self {
-        let topics = topics.iter().map(|topic| (*topic).to_owned()).collect();
+        let topics = topics.iter().map(|topic| config.prefix.topic(topic));
         Self {
             config: config.clone(),
             group,
-            name: name.to_owned(),
-            topics,
+            name: config.prefix.group(name),
+            topics: topics.collect(),
             handler,
             component,
             max_concurrent: 1,
@@ -282,6 +283,15 @@ impl Consumer {
         self.config.backoff()
     }
 
+    /// The partitions as the handler knows them.
+    fn without_prefix(&self, partitions: &[Partition]) -> Vec<Partition> {
+        let prefix = &self.config.prefix;
+        partitions
+            .iter()
+            .map(|(topic, number)| (prefix.strip(topic).to_owned(), *number))
+            .collect()
+    }
+
     async fn on_change(
         &self,
         client: &Client,
@@ -294,6 +304,7 @@ impl Consumer {
                 tracing::info!(consumer = self.name, ?partitions, "partitions assigned");
                 state.positions.forget(&partitions);
                 state.paused.assigned(client, &partitions);
+                let partitions = self.without_prefix(&partitions);
                 let mut wait = self.backoff().after(None);
                 while let Err(error) = self.handler.assigned(&partitions).await {
                     tracing::warn!(consumer = self.name, %error, ?wait, "the handler cannot accept the partitions yet; retrying");
@@ -312,6 +323,7 @@ impl Consumer {
                 state.positions.forget(&partitions);
                 state.paused.revoked(&partitions);
                 lag::forget(&self.name, &partitions);
+                let partitions = self.without_prefix(&partitions);
                 self.handler.revoked(&partitions).await;
             }
         }

@@ -98,7 +98,7 @@ pub(crate) async fn send_to_dead_letters(
             value: Some(value),
         });
     }
-    let to = topic::dead_letters(record.topic());
+    let to = topic::dead_letters(producer.prefix().strip(record.topic()));
     producer
         .publish_raw(
             &to,

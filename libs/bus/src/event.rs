@@ -5,6 +5,8 @@ use hexcab_types::{EventId, Timestamp};
 use rdkafka::message::{Header, Headers as _, Message as _, OwnedHeaders};
 use uuid::Uuid;
 
+use crate::Prefix;
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outgoing {
     pub topic: &'static str,
@@ -53,6 +55,7 @@ impl Outgoing {
 
 #[derive(Debug, Clone)]
 pub struct Incoming {
+    /// Without the prefix of the cell.
     pub topic: String,
     pub partition: i32,
     pub offset: i64,
@@ -83,7 +86,10 @@ impl Incoming {
     }
 
     /// Reads a Kafka record. The error says which header is missing or invalid.
-    pub(crate) fn read(record: &rdkafka::message::BorrowedMessage<'_>) -> Result<Self, String> {
+    pub(crate) fn read(
+        record: &rdkafka::message::BorrowedMessage<'_>,
+        prefix: &Prefix,
+    ) -> Result<Self, String> {
         let headers: Vec<Header<'_, &[u8]>> = record
             .headers()
             .into_iter()
@@ -102,7 +108,7 @@ impl Incoming {
             .parse::<Timestamp>()
             .map_err(|error| format!("header ce_time {time:?}: {error}"))?;
         Ok(Self {
-            topic: record.topic().to_owned(),
+            topic: prefix.strip(record.topic()).to_owned(),
             partition: record.partition(),
             offset: record.offset(),
             key: String::from_utf8_lossy(record.key().unwrap_or_default()).into_owned(),

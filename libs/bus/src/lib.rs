@@ -10,7 +10,7 @@
 //!   and those of a service.
 //! - [`Producer`] publishes events that no database stores, such as supply and decisions.
 //! - [`records`] reads topics for operators; [`dlq`] has the dead letters.
-//! - [`topic`] names the topics.
+//! - [`topic`] names the topics. A [`Prefix`] separates those of several cells.
 //!
 //! Values are protobuf. Headers are CloudEvents 1.0 in binary mode plus `traceparent`. Kafka
 //! transactions are not used.
@@ -23,6 +23,7 @@ mod event;
 pub mod inbox;
 mod measures;
 pub mod outbox;
+mod prefix;
 mod producer;
 pub mod records;
 mod relay;
@@ -35,6 +36,7 @@ pub use config::{BusConfig, SaslMechanism, SecurityProtocol};
 pub use consumer::{Consumer, Failure, Handler};
 pub use database::ServiceDatabase;
 pub use event::{Incoming, Outgoing};
+pub use prefix::{InvalidPrefix, Prefix};
 pub use producer::{BusError, Producer};
 pub use relay::{Relay, recall, republish};
 

@@ -17,7 +17,7 @@ use uuid::Uuid;
 
 use self::client::{Client, Parts};
 use crate::{
-    BusConfig, Outgoing,
+    BusConfig, Outgoing, Prefix,
     event::{self, Record},
 };
 
@@ -97,12 +97,12 @@ impl Producer {
         // with.
         let own = hexcab_telemetry::traceparent_of(&span);
         let headers = event::headers(event, id, own.as_deref().or(event.traceparent));
+        let topic = self.prefix().topic(event.topic);
         let record = Parts {
-            topic: event.topic,
+            topic: &topic,
             key: event.key.as_bytes(),
             payload: event.payload,
         };
-        let topic = event.topic.to_owned();
         let client = self.client();
         let delivery = match client.enqueue(record, headers) {
             Ok(delivery) => delivery,
@@ -123,7 +123,7 @@ impl Producer {
     /// If the broker does not report the number of partitions in time. The caller may retry.
     pub async fn partition_of(&self, topic: &str, key: &str) -> anyhow::Result<i32> {
         let client = self.client();
-        let topic_name = topic.to_owned();
+        let topic_name = self.prefix().topic(topic);
         // The metadata request blocks its thread.
         let counted = tokio::task::spawn_blocking(move || {
             let count = client
@@ -139,6 +139,10 @@ impl Producer {
         });
         let count = counted.await??;
         Ok(i32::try_from(crc32fast::hash(key.as_bytes()) % count)?)
+    }
+
+    pub(crate) fn prefix(&self) -> &Prefix {
+        &self.shared.config.prefix
     }
 
     fn client(&self) -> Arc<Client> {
@@ -185,14 +189,15 @@ impl Producer {
         payload: &[u8],
         headers: rdkafka::message::OwnedHeaders,
     ) -> Result<(), BusError> {
+        let topic = self.prefix().topic(topic);
         let record = Parts {
-            topic,
+            topic: &topic,
             key,
             payload,
         };
         let client = self.client();
         let sent = client.send(record, headers, QUEUE_WAIT).await;
-        sent.map_err(|source| self.failed(&client, topic.to_owned(), source))
+        sent.map_err(|source| self.failed(&client, topic, source))
     }
 
     /// Discards all events that are not acknowledged, at once, so that none overtakes another.

@@ -80,7 +80,7 @@ impl Partition {
     }
 }
 
-/// The partitions of these topics.
+/// The partitions of these topics, which are named as on the broker.
 ///
 /// # Errors
 /// If the broker does not answer.
@@ -122,7 +122,8 @@ pub fn settings(config: &BusConfig) -> ClientConfig {
 }
 
 /// Passes the newest records of each partition to `each`, at most `newest` per partition, without
-/// keeping them all in memory.
+/// keeping them all in memory. `topics` are named without the prefix of the cell; the records have
+/// it, so that a position cannot be taken for one of another cell.
 ///
 /// # Errors
 /// If the broker does not answer.
@@ -135,6 +136,8 @@ pub async fn fold_newest<T: Send + 'static>(
 ) -> anyhow::Result<T> {
     let settings = settings(config);
     let brokers = config.brokers.clone();
+    let with_prefix = |topic: String| config.prefix.topic(&topic);
+    let topics: Vec<String> = topics.into_iter().map(with_prefix).collect();
     let newest = i64::try_from(newest).unwrap_or(i64::MAX);
     // Calls of librdkafka block the thread.
     tokio::task::spawn_blocking(move || {

@@ -61,7 +61,8 @@ pub async fn watch(
             let reader = config.reader();
             let name = consumer.to_owned();
             let mut counted = std::mem::take(dead_letters);
-            let from = topic::dead_letters(source);
+            let letters = topic::dead_letters(config.prefix.strip(source));
+            let from = config.prefix.topic(&letters);
             // Requests to the broker block their thread.
             let updated = tokio::task::spawn_blocking(move || {
                 let updated = counted.update(&shared, &reader, &name, &from);

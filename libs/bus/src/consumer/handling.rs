@@ -64,7 +64,7 @@ impl Consumer {
         record: &BorrowedMessage<'_>,
         refusals: u32,
     ) -> anyhow::Result<RecordResult> {
-        let (reason, at) = match Incoming::read(record) {
+        let (reason, at) = match Incoming::read(record, &self.config.prefix) {
             Ok(event) => match self.handle(&event).await {
                 Ok(()) => {
                     crash::point("consumer.handled");
@@ -100,7 +100,7 @@ impl Consumer {
     async fn handle_together(&self, queue: &[BatchRecord<'_, BorrowedMessage<'_>>]) -> bool {
         let Ok(events) = queue
             .iter()
-            .map(|entry| Incoming::read(entry.record))
+            .map(|entry| Incoming::read(entry.record, &self.config.prefix))
             .collect::<Result<Vec<_>, _>>()
         else {
             return false;

@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod broker_lost;
+mod cells;
 mod concurrent;
 mod consuming;
 mod dead_letters;

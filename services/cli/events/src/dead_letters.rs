@@ -9,6 +9,7 @@ use anyhow::{Context as _, bail, ensure};
 use clap::{Args, Subcommand};
 use comfy_table::{Table, presets::UTF8_FULL_CONDENSED};
 use hexcab_bus::{
+    BusConfig, Prefix,
     dlq::{self, DeadLetters},
     topic,
 };
@@ -177,8 +178,9 @@ fn list(letters: &[Record]) {
 
 async fn resolve(brokers: &str, letters: &[&Record], resolution: Resolution) -> anyhow::Result<()> {
     let writer = Writer::new(brokers)?;
+    let prefix = BusConfig::for_command(brokers)?.prefix;
     for (done, letter) in letters.iter().enumerate() {
-        resolve_one(&writer, letter, resolution)
+        resolve_one(&writer, &prefix, letter, resolution)
             .await
             .with_context(|| {
                 let position = letter.position();
@@ -196,11 +198,15 @@ async fn resolve(brokers: &str, letters: &[&Record], resolution: Resolution) -> 
 
 async fn resolve_one(
     writer: &Writer,
+    prefix: &Prefix,
     letter: &Record,
     resolution: Resolution,
 ) -> anyhow::Result<()> {
     match resolution {
-        Resolution::Replayed => writer.write(origin(letter)?, &original(letter)).await?,
+        Resolution::Replayed => {
+            let topic = origin(letter, prefix)?;
+            writer.write(&topic, &original(letter)).await?;
+        }
         Resolution::Dropped => {}
     }
     // Marked last. In the other order, a failure in between would lose the event.
@@ -208,12 +214,15 @@ async fn resolve_one(
 }
 
 /// Returns the original topic: from the header, or derived from the name of the dead-letter topic.
-fn origin(letter: &Record) -> anyhow::Result<&'static str> {
+fn origin(letter: &Record, prefix: &Prefix) -> anyhow::Result<String> {
     let named = letter.header(dlq::TOPIC);
-    let is_origin = |topic: &&str| *topic == named || topic::dead_letters(topic) == letter.topic;
+    let is_origin = |topic: &&str| {
+        prefix.topic(topic) == named || topic::dead_letters(topic) == prefix.strip(&letter.topic)
+    };
     topic::ALL
         .into_iter()
         .find(is_origin)
+        .map(|topic| prefix.topic(topic))
         .with_context(|| format!("its original topic {named:?} is not a topic of hexcab"))
 }
 

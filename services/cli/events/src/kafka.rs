@@ -1,4 +1,5 @@
-//! Reads and writes Kafka records for the commands, which get the broker as an argument.
+//! Reads and writes Kafka records for the commands, which get the broker as an argument. The
+//! functions that read take topics without the prefix of the cell, and return records with it.
 
 use anyhow::Context as _;
 pub use hexcab_bus::records::Record;
@@ -41,7 +42,10 @@ pub async fn fold_all<T: Send + 'static>(
 
 /// Creates a consumer that receives only new records of these topics.
 pub async fn follow(brokers: &str, topics: Vec<String>) -> anyhow::Result<StreamConsumer> {
-    let settings = settings(&BusConfig::for_command(brokers)?);
+    let config = BusConfig::for_command(brokers)?;
+    let settings = settings(&config);
+    let with_prefix = |topic: String| config.prefix.topic(&topic);
+    let topics: Vec<String> = topics.into_iter().map(with_prefix).collect();
     // librdkafka blocks the thread while it fetches the partitions.
     tokio::task::spawn_blocking(move || {
         let client: BaseConsumer = settings.create().context("cannot connect to the broker")?;
@@ -76,7 +80,7 @@ impl Writer {
         ))
     }
 
-    /// Writes a record and waits for the broker's confirmation.
+    /// Writes a record to a topic, named as on the broker, and waits for the confirmation.
     ///
     /// # Errors
     /// Fails when the broker does not accept the record.

@@ -2,7 +2,7 @@
 
 use std::{net::SocketAddr, path::PathBuf};
 
-use clap::Subcommand;
+use clap::{Subcommand, value_parser};
 
 /// The subcommands of `hexcab cluster`, for the deployments in `infra/compose.yaml` and
 /// `infra/helm`.
@@ -15,7 +15,7 @@ pub enum ClusterCommand {
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
     },
-    /// Create missing Kafka topics
+    /// Create missing Kafka topics. For a cell, set HEXCAB_KAFKA__PREFIX to its name
     Topics {
         /// Kafka brokers, as HOST:PORT[,HOST:PORT…]
         #[arg(long, value_name = "ADDRESSES")]
@@ -23,6 +23,10 @@ pub enum ClusterCommand {
         /// Number of replicas of each partition
         #[arg(long, value_name = "N", default_value_t = 1)]
         replicas: i32,
+        /// Number of partitions of a new topic for trips. A city is in one partition, so this
+        /// limits how many replicas of dispatch, payment and notification share the work
+        #[arg(long, value_name = "N", default_value_t = 12, value_parser = value_parser!(i32).range(1..))]
+        trip_partitions: i32,
     },
     /// Copy this program to another file. The gateway of a cluster needs it to try changed rules
     Program {

@@ -7,7 +7,7 @@ use anyhow::{Context as _, ensure};
 use hexcab_bus::BusConfig;
 use hexcab_chassis::Tasks;
 use hexcab_stack::{
-    kafka::topics,
+    kafka::topics::{self, NewTopics},
     keys::Keys,
     sign_in::{self, Issuer},
     stop::Stop,
@@ -35,8 +35,16 @@ pub async fn run(command: ClusterCommand, stop: Stop) -> anyhow::Result<ExitCode
                 dir.display()
             ));
         }
-        ClusterCommand::Topics { brokers, replicas } => {
-            topics::create_missing(&BusConfig::for_command(&brokers)?, replicas).await?;
+        ClusterCommand::Topics {
+            brokers,
+            replicas,
+            trip_partitions,
+        } => {
+            let new = NewTopics {
+                replicas,
+                trip_partitions,
+            };
+            topics::create_missing(&BusConfig::for_command(&brokers)?, new).await?;
             terminal::step(format_args!("{brokers}: all topics exist"));
         }
         ClusterCommand::Program { to } => {

@@ -66,7 +66,7 @@ impl Kafka {
                     brokers: self.bootstrap.clone(),
                     ..BusConfig::default()
                 };
-                topics::create_missing(&kafka, 1).await
+                topics::create_missing(&kafka, topics::NewTopics::LOCAL).await
             }
         }
     }

@@ -67,13 +67,14 @@ fn the_original_event_is_replayed() {
 
 #[test]
 fn a_letter_is_replayed_to_its_original_topic() {
-    assert_eq!(origin(&letter(0)).unwrap(), topic::TRIP);
+    let unnamed = Prefix::default();
+    assert_eq!(origin(&letter(0), &unnamed).unwrap(), topic::TRIP);
     let bare = Record {
         headers: Vec::new(),
         ..letter(0)
     };
     assert_eq!(
-        origin(&bare).unwrap(),
+        origin(&bare, &unnamed).unwrap(),
         topic::TRIP,
         "derived from the dead-letter topic"
     );
@@ -81,7 +82,23 @@ fn a_letter_is_replayed_to_its_original_topic() {
         topic: "elsewhere.dlq".into(),
         ..bare
     };
-    assert!(origin(&odd).is_err());
+    assert!(origin(&odd, &unnamed).is_err());
+}
+
+#[test]
+fn a_letter_of_a_cell_is_replayed_to_the_topic_that_the_cell_reads() {
+    let north: Prefix = "north".parse().unwrap();
+    for (letters, original) in [
+        ("north.hexcab.trip.v1.dlq", "north.hexcab.trip.v1"),
+        ("north.hexcab.identity.v1.dlq", "hexcab.identity.v1"),
+    ] {
+        let letter = Record {
+            topic: letters.into(),
+            headers: vec![(dlq::TOPIC.to_owned(), original.into())],
+            ..letter(0)
+        };
+        assert_eq!(origin(&letter, &north).unwrap(), original);
+    }
 }
 
 /// A consumer that refuses events about the subjects in `refused`.

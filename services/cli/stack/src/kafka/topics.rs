@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
-use hexcab_bus::{BusConfig, topic};
+use hexcab_bus::{BusConfig, Prefix, topic};
 use rdkafka::{
     admin::{
         AdminClient, AdminOptions, AlterConfig, ConfigEntry, ConfigSource, NewTopic,
@@ -17,6 +17,9 @@ use tokio::time::Instant;
 /// The longest time until Kafka must have created the topics, counted from when it listens.
 const CREATE_TIMEOUT: Duration = Duration::from_secs(60);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long Kafka may have fewer brokers than replicas. The brokers of a cluster that is starting
+/// register one after the other.
+const BROKERS_TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 /// How long a topic keeps its events, milliseconds. Kafka's default of a week is too short for dead
 /// letters.
@@ -27,6 +30,7 @@ const EVENTS_KEPT_MS: &str = "1209600000";
 const DEAD_LETTERS_KEPT_MS: &str = "3888000000";
 
 /// Trip events are keyed by city. With a second partition, two cities can be processed in parallel.
+/// A cluster has more: see [`NewTopics`].
 const TOPICS: [(&str, i32); 7] = [
     (topic::TRIP, 2),
     (topic::PAYMENT, 1),
@@ -50,20 +54,68 @@ pub fn all() -> Vec<(String, i32)> {
         .collect()
 }
 
-/// Creates missing topics with this number of replicas for each partition. Existing topics for dead
+/// How topics are created. Existing topics keep their partitions and replicas.
+#[derive(Debug, Clone, Copy)]
+pub struct NewTopics {
+    /// Copies of each partition.
+    pub replicas: i32,
+    pub trip_partitions: i32,
+}
+
+impl NewTopics {
+    /// For the single broker of `hexcab up`.
+    pub const LOCAL: Self = Self {
+        replicas: 1,
+        trip_partitions: TOPICS[0].1,
+    };
+
+    /// The topics of a cell as the broker names them, with the numbers of their partitions.
+    fn in_cell(self, prefix: &Prefix) -> Vec<(String, i32)> {
+        let on_broker = |(name, partitions): (String, i32)| {
+            let partitions = if name == topic::TRIP {
+                self.trip_partitions
+            } else {
+                partitions
+            };
+            (prefix.topic(&name), partitions)
+        };
+        all().into_iter().map(on_broker).collect()
+    }
+}
+
+/// Kafka has refused a topic because it has fewer brokers than the topic has replicas.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "Kafka cannot keep {0} replicas of each partition; start that many brokers, or lower \
+     --replicas (kafka.replicas of the Helm chart) to their number"
+)]
+struct TooFewBrokers(i32);
+
+/// Creates the missing topics of a cell, and the common one of identity. Existing topics for dead
 /// letters get their retention, unless somebody has set another one.
 ///
 /// # Errors
 /// Fails when Kafka does not create or change them.
-pub async fn create_missing(kafka: &BusConfig, replicas: i32) -> anyhow::Result<()> {
+pub async fn create_missing(kafka: &BusConfig, new: NewTopics) -> anyhow::Result<()> {
     let admin = kafka
         .client()
         .create()
         .context("cannot create a Kafka client")?;
-    let deadline = Instant::now() + CREATE_TIMEOUT;
-    while let Err(error) = create_once(&admin, replicas).await {
+    let created = retry(|| create_once(&admin, &kafka.prefix, new)).await;
+    created.context("cannot create the topics")
+}
+
+async fn retry<F>(attempt: impl Fn() -> F) -> anyhow::Result<()>
+where
+    F: Future<Output = anyhow::Result<()>>,
+{
+    let mut deadline = Instant::now() + CREATE_TIMEOUT;
+    while let Err(error) = attempt().await {
+        if error.is::<TooFewBrokers>() {
+            deadline = deadline.min(Instant::now() + BROKERS_TIMEOUT);
+        }
         if Instant::now() > deadline {
-            return Err(error.context("cannot create the topics"));
+            return Err(error);
         }
         tokio::time::sleep(RETRY_DELAY).await;
     }
@@ -72,9 +124,11 @@ pub async fn create_missing(kafka: &BusConfig, replicas: i32) -> anyhow::Result<
 
 async fn create_once(
     admin: &AdminClient<DefaultClientContext>,
-    replicas: i32,
+    prefix: &Prefix,
+    new: NewTopics,
 ) -> anyhow::Result<()> {
-    let all = all();
+    let replicas = new.replicas;
+    let all = new.in_cell(prefix);
     let wanted: Vec<NewTopic<'_>> = all
         .iter()
         .map(|(name, partitions)| topic_of(name, *partitions, replicas))
@@ -87,6 +141,7 @@ async fn create_once(
         match made {
             Ok(_) => {}
             Err((topic, RDKafkaErrorCode::TopicAlreadyExists)) => existing.push(topic),
+            Err((_, RDKafkaErrorCode::InvalidReplicationFactor)) => bail!(TooFewBrokers(replicas)),
             Err((topic, code)) => bail!("{topic}: {code}"),
         }
     }
@@ -97,7 +152,7 @@ async fn create_once(
 fn is_for_dead_letters(name: &str) -> bool {
     TOPICS
         .iter()
-        .any(|(topic, _)| topic::dead_letters(topic) == name)
+        .any(|(topic, _)| name.ends_with(&topic::dead_letters(topic)))
 }
 
 /// Sets the retention of topics that were created without one.
@@ -184,10 +239,37 @@ mod tests {
         );
         assert!(hours(EVENTS_KEPT_MS) > u64::from(config.outbox_keep_hours));
         let letters = topic::dead_letters(topic::TRIP);
-        assert_eq!(
-            topic_of(&letters, 1, 1).config,
-            [(RETENTION, DEAD_LETTERS_KEPT_MS)]
-        );
+        for name in [format!("north.{letters}"), letters] {
+            assert_eq!(
+                topic_of(&name, 1, 1).config,
+                [(RETENTION, DEAD_LETTERS_KEPT_MS)]
+            );
+        }
+    }
+
+    #[test]
+    fn a_cell_has_its_own_topics_and_the_one_of_identity() {
+        let new = NewTopics {
+            replicas: 3,
+            trip_partitions: 12,
+        };
+        let mut topics = new.in_cell(&"north".parse().unwrap());
+        topics.retain(|(name, partitions)| *partitions > 1 || !name.starts_with("north."));
+        let expected = [("north.hexcab.trip.v1", 12), ("hexcab.identity.v1", 1)];
+        assert_eq!(topics, expected.map(|(name, n)| (name.to_owned(), n)));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn missing_brokers_are_reported_sooner_than_other_errors() {
+        let too_few: fn() -> anyhow::Error = || TooFewBrokers(3).into();
+        let other: fn() -> anyhow::Error = || anyhow::anyhow!("no answer");
+        for (error, timeout) in [(too_few, BROKERS_TIMEOUT), (other, CREATE_TIMEOUT)] {
+            let began = Instant::now();
+            retry(|| std::future::ready(Err(error())))
+                .await
+                .unwrap_err();
+            assert_eq!(began.elapsed().as_secs(), timeout.as_secs());
+        }
     }
 
     async fn settings(admin: &AdminClient<DefaultClientContext>, topic: &str) -> Vec<String> {
@@ -262,7 +344,7 @@ mod tests {
         })
         .await;
         for _ in 0..2 {
-            create_missing(&config, 1).await.unwrap();
+            create_missing(&config, NewTopics::LOCAL).await.unwrap();
             let kept = format!("{RETENTION}={DEAD_LETTERS_KEPT_MS}");
             let expected = ["min.insync.replicas=1".to_owned(), kept];
             // A broker learns from the controller that settings have changed.
@@ -272,6 +354,18 @@ mod tests {
             .await;
             assert_eq!(settings(&admin, &chosen).await, ["retention.ms=-1"]);
         }
+        let north = BusConfig {
+            prefix: "north".parse().unwrap(),
+            ..config
+        };
+        create_missing(&north, NewTopics::LOCAL).await.unwrap();
+        let options = AdminOptions::new();
+        let again = [one("north.hexcab.identity.v1.dlq")];
+        let created = admin.create_topics(&again, &options).await.unwrap();
+        assert!(matches!(
+            created[..],
+            [Err((_, RDKafkaErrorCode::TopicAlreadyExists))]
+        ));
         kafka.child().stop().await;
         tasks.stop(Duration::from_secs(5)).await;
     }
