@@ -37,6 +37,7 @@ struct Schema {
 
 const LEDGER: &str = "services/payment/ledger";
 const BUS: &str = "libs/bus";
+const MONTHS: &str = "libs/pg";
 
 const SCHEMAS: [Schema; 7] = [
     Schema {
@@ -49,14 +50,14 @@ const SCHEMAS: [Schema; 7] = [
     Schema {
         folder: LEDGER,
         subject: "ledger",
-        before: &[],
+        before: &[MONTHS],
         after: &[],
         tests: &["guards::"],
     },
     Schema {
         folder: "services/payment",
         subject: "payment",
-        before: &[LEDGER],
+        before: &[MONTHS, LEDGER],
         after: &[BUS],
         tests: &["guards::"],
     },
@@ -77,7 +78,7 @@ const SCHEMAS: [Schema; 7] = [
     Schema {
         folder: "services/notification",
         subject: "notification",
-        before: &[],
+        before: &[MONTHS],
         after: &[BUS],
         tests: &["guards::"],
     },
@@ -333,6 +334,7 @@ async fn migrate(connection: &mut PgConnection, root: &Path, folder: &str) -> an
     match folder {
         BUS => migrator.dangerous_set_table_name("_hexcab_bus_migrations"),
         LEDGER => migrator.dangerous_set_table_name("_hexcab_ledger_migrations"),
+        MONTHS => migrator.dangerous_set_table_name("_hexcab_months_migrations"),
         _ => &mut migrator,
     };
     migrator

@@ -38,7 +38,7 @@ use crate::{
     outgoing::Outgoing,
     peers,
     push::{PushSender, Senders},
-    store::{DATABASE, Store},
+    store::{Store, schema},
     wake_ups::WakeUps,
     webhooks::WebhookSender,
 };
@@ -51,7 +51,7 @@ pub const SERVICE: Service<Config> = Service {
     build,
     migrate: Some(|config| {
         Box::pin(async move {
-            let migrated = DATABASE.connect_and_migrate(&config.postgres).await;
+            let migrated = schema::connect_and_migrate(&config.postgres).await;
             migrated.context("cannot migrate the database")
         })
     }),
@@ -82,11 +82,12 @@ async fn assemble(config: Config, city: Clock, clock: Clock) -> anyhow::Result<A
     let outgoing = Outgoing::new(&config.requests)?;
     let senders = Senders::new(&config.push, &keys, outgoing.clone(), &clock)?;
     let notices = Notices::new(&config, &clock)?;
-    let pg = DATABASE
-        .connect(&config.postgres)
+    let pg = schema::connect(&config.postgres)
         .await
         .context("cannot use the database in postgres.url")?;
     let store = Store::new(pg.clone()).with_channels(notices.channels());
+    // A month whose first message is in the default partition cannot get its own.
+    store.prepare_months(clock.now()).await;
 
     let readiness = Readiness::new();
     let tasks = Tasks::new();

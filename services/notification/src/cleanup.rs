@@ -1,5 +1,5 @@
 //! Deletes old messages, deliveries, streams and push notifications, and maintains the partitions
-//! of the inbox.
+//! of the messages and of the inbox.
 
 use std::time::Duration;
 
@@ -45,6 +45,7 @@ impl Cleanup {
 
     async fn clean(&self) -> Result<(), PgError> {
         let now = self.clock.now();
+        self.store.prepare_months(now).await;
         self.store.delete_expired(now, &self.keep).await?;
         retention::maintain(&self.pg, RetentionPeriods::new(&self.bus), now).await?;
         Ok(())

@@ -103,7 +103,8 @@ pub struct PeersConfig {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct KeepConfig {
-    /// Hours that messages and the lines of conversations are kept.
+    /// Hours that messages and the lines of conversations are kept. From 720 on, messages are
+    /// deleted by whole months, so up to 31 days later.
     pub messages_hours: u32,
     /// Days that alerts about the safety of riders and drivers are kept after somebody has closed
     /// them. Those about rides are also deleted when they were open for as long.

@@ -1,6 +1,7 @@
 //! The Postgres database of notification. Changes are SERIALIZABLE transactions, so they may run
 //! several times.
 //!
+//! - [`schema`]: creates the tables; [`months`]: the partitions of the messages
 //! - [`record`]: writes the messages, notifications and deliveries of events in one statement
 //! - [`early_events`]: events of payments that wait for the event of their trip
 //! - [`operator_messages`]: writes the messages of operators
@@ -25,18 +26,19 @@ pub mod early_events;
 pub mod invoice_mails;
 pub mod lines;
 pub mod messages;
+pub mod months;
 pub mod notices;
 pub mod operator_messages;
 pub mod preferences;
 pub mod pushes;
 pub mod record;
+pub mod schema;
 pub mod sent_texts;
 pub mod streams;
 pub mod webhooks;
 
 use std::time::Duration;
 
-use hexcab_bus::ServiceDatabase;
 use hexcab_pg::{Pg, PgError, invalid_row};
 use hexcab_types::Timestamp;
 use sqlx::Row as _;
@@ -47,10 +49,6 @@ use crate::{
     text_drivers::TextDrivers,
 };
 
-pub static DATABASE: ServiceDatabase = ServiceDatabase {
-    service: "notification",
-    migrations: sqlx::migrate!("./migrations"),
-};
 /// Maximum number of rows that one statement deletes, so that it locks none of them for long.
 const DELETED_AT_ONCE: i64 = 5_000;
 
@@ -64,7 +62,7 @@ pub struct Store {
 }
 
 impl Store {
-    /// Creates the store of a database with the tables of [`DATABASE`].
+    /// Creates the store of a database with the tables of [`schema`].
     pub fn new(pg: Pg) -> Self {
         Self {
             pg,
@@ -88,13 +86,6 @@ impl Store {
     pub async fn delete_expired(&self, now: Timestamp, keep: &KeepConfig) -> Result<(), PgError> {
         let hours = |hours: u32| Duration::from_secs(u64::from(hours) * 3_600);
         for (name, sql, before) in [
-            (
-                "notification.delete_messages",
-                "WITH deleted AS (DELETE FROM messages WHERE (log_id, seq) IN \
-                 (SELECT log_id, seq FROM messages WHERE write_time < $1 LIMIT $2) RETURNING seq) \
-                 SELECT count(*) FROM deleted",
-                now - hours(keep.messages_hours),
-            ),
             (
                 "notification.delete_operator_messages",
                 "WITH deleted AS (DELETE FROM operator_messages WHERE request_id IN \
@@ -159,16 +150,26 @@ impl Store {
                 now - streams::SEEN_WITHIN,
             ),
         ] {
-            loop {
-                let delete = || sqlx::query(sql).bind(before).bind(DELETED_AT_ONCE);
-                let row = self.pg.single_statement(name, delete).await?;
-                let deleted: i64 = row.map_or(Ok(0), |row| row.try_get(0))?;
-                if deleted < DELETED_AT_ONCE {
-                    break;
-                }
+            self.delete_in_batches(name, sql, before).await?;
+        }
+        self.delete_old_messages(now, keep.messages_hours).await
+    }
+
+    /// Repeats a statement that deletes at most `$2` rows from before `$1` and returns their number.
+    async fn delete_in_batches(
+        &self,
+        name: &'static str,
+        sql: &'static str,
+        before: Timestamp,
+    ) -> Result<(), PgError> {
+        loop {
+            let delete = || sqlx::query(sql).bind(before).bind(DELETED_AT_ONCE);
+            let row = self.pg.single_statement(name, delete).await?;
+            let deleted: i64 = row.map_or(Ok(0), |row| row.try_get(0))?;
+            if deleted < DELETED_AT_ONCE {
+                return Ok(());
             }
         }
-        Ok(())
     }
 }
 

@@ -19,6 +19,7 @@
 //! - [`webhook`]: receives the processor's webhooks
 //! - [`reconciler`]: compares the processor's records with our intents and the ledger
 //! - [`processor_balance`]: posts the processor's fees and payouts
+//! - [`months`]: creates the monthly partitions of the ledger's entries
 //! - [`backups`]: reports the age of the newest backup
 //! - [`crash`]: the points at which a chaos test can stop the process
 
@@ -33,6 +34,7 @@ pub mod events;
 pub mod grpc;
 pub mod invoices;
 pub mod journal;
+pub mod months;
 pub mod plates;
 pub mod processor;
 pub mod processor_balance;

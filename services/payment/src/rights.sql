@@ -12,7 +12,8 @@ BEGIN
     GRANT USAGE, SELECT ON ALL SEQUENCES IN SCHEMA public TO hexcab_payment;
     FOR one IN SELECT oid FROM pg_class
                WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p', 'v')
-                 AND relname NOT IN ('_sqlx_migrations', '_hexcab_ledger_migrations')
+                 AND relname NOT IN ('_sqlx_migrations', '_hexcab_ledger_migrations', '_hexcab_months_migrations',
+                                     'month_tables', 'month_partitions')
     LOOP
         EXECUTE format('GRANT SELECT, INSERT, UPDATE ON %s TO hexcab_payment', one);
     END LOOP;

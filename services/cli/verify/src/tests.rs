@@ -31,6 +31,7 @@ async fn unguarded(
 ) -> (TestDb, PgConnection) {
     let db = TestDb::copy_of(name, async |pg| {
         hexcab_bus::migrate(&pg).await.unwrap();
+        hexcab_pg::months::migrate(&pg).await.unwrap();
         pg.migrate(migrator).await.unwrap();
         plant(&pg, tables).await;
     })

@@ -7,7 +7,7 @@ use hexcab_chassis::{
     Clock, Secret, Tasks,
     client::{Channel, ClientConfig, channel},
 };
-use hexcab_notification::{Config, app, config::RequestConfig, store::DATABASE};
+use hexcab_notification::{Config, app, config::RequestConfig, store::schema};
 use hexcab_pg::{Pg, PgConfig};
 use hexcab_proto::notification::v1::device_service_client::DeviceServiceClient;
 use hexcab_testkit::Broker;
@@ -82,9 +82,7 @@ impl Stack {
     /// Creates another database with the tables of notification.
     pub async fn create_database(&self, name: &str) -> anyhow::Result<()> {
         self.server.postgres.create_database(name).await?;
-        DATABASE
-            .connect_and_migrate(&config(&self.server, name))
-            .await?;
+        schema::connect_and_migrate(&config(&self.server, name)).await?;
         Ok(())
     }
 

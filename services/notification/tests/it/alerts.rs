@@ -10,7 +10,7 @@ use std::{
 };
 
 use hexcab_chassis::Tasks;
-use hexcab_notification::store::{DATABASE, Store, alerts::AlertFilter};
+use hexcab_notification::store::{Store, alerts::AlertFilter, schema};
 use hexcab_proto::{
     convert::to_timestamp,
     location::v1::{GetDriverPositionResponse, NearbyDriver},
@@ -282,7 +282,7 @@ async fn an_operator_takes_an_alert_and_closes_it_with_a_note() {
 #[tokio::test]
 async fn an_alert_of_a_newer_version_hides_no_other() {
     let pg = TestDb::create("notification").await.connect().await;
-    DATABASE.migrate(&pg).await.unwrap();
+    schema::migrate(&pg).await.unwrap();
     let rows = "\
         INSERT INTO alerts (alert_id, kind, city, user_name, create_time, update_time)
             SELECT gen_random_uuid(), kind, 'sf', '', now(), now() FROM unnest(ARRAY ['FLAT_TYRE', 'DETOUR']) AS kind";

@@ -1,8 +1,9 @@
 //! The database refuses invalid rows even if the code does not.
 
-use hexcab_notification::store::DATABASE;
+use hexcab_notification::store::schema;
 use hexcab_pg::PgError;
 use hexcab_testkit::TestDb;
+use sqlx::AssertSqlSafe;
 
 const ROWS: &str = "\
     INSERT INTO logs (user_name, last_seq) VALUES ('riders/1', 1);
@@ -19,7 +20,7 @@ const ROWS: &str = "\
 #[tokio::test]
 async fn the_database_refuses_what_breaks_a_log_a_device_or_a_webhook() {
     let pg = TestDb::create("notification").await.connect().await;
-    DATABASE.migrate(&pg).await.unwrap();
+    schema::migrate(&pg).await.unwrap();
     sqlx::raw_sql(ROWS).execute(pg.pool()).await.unwrap();
     for (sql, guard) in [
         (
@@ -98,5 +99,37 @@ async fn the_database_refuses_what_breaks_a_log_a_device_or_a_webhook() {
             .map_err(PgError::from)
             .expect_err(sql);
         assert_eq!(refused.constraint(), Some(guard), "{sql}");
+    }
+}
+
+#[tokio::test]
+async fn a_number_of_a_message_cannot_be_used_again_in_another_month() {
+    let pg = TestDb::create("notification").await.connect().await;
+    schema::migrate(&pg).await.unwrap();
+    let insert = |table: &str, day: &str| {
+        format!(
+            "INSERT INTO {table} VALUES (1, 1, 'DRIVER_ARRIVED', gen_random_uuid(), 0, '', NULL, NULL, now(), NULL, '{day}Z')"
+        )
+    };
+    let february = insert("messages", "2030-02-15");
+    let rows = format!("SELECT prepare_months('messages', '2030-01-15Z'); {february}");
+    sqlx::raw_sql(AssertSqlSafe(rows))
+        .execute(pg.pool())
+        .await
+        .unwrap();
+    for (table, day) in [
+        ("messages", "2030-01-31"),
+        ("messages", "2030-03-01"),
+        ("messages", "2020-01-01"),
+        ("messages_2030_03", "2030-03-01"),
+        ("messages_rest", "2020-01-01"),
+    ] {
+        let refused = sqlx::query(AssertSqlSafe(insert(table, day)))
+            .execute(pg.pool())
+            .await
+            .map_err(PgError::from)
+            .expect_err(day);
+        let guard = Some("messages_numbered_once_in_all_months");
+        assert_eq!(refused.constraint(), guard, "{table} {day}");
     }
 }

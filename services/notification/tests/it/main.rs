@@ -10,6 +10,7 @@ mod fake_peers;
 mod guards;
 mod invoices;
 mod messages;
+mod months;
 mod operator_messages;
 mod outdated_texts;
 mod preferences;

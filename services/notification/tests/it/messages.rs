@@ -13,7 +13,7 @@ use hexcab_notification::{
     },
     events::TripNews,
     grpc::messages::message_to_proto,
-    store::{DATABASE, Store, record::EventNews},
+    store::{Store, record::EventNews, schema},
 };
 use hexcab_proto::{
     identity::v1::{AccountErased, IdentityEvent, identity_event},
@@ -169,7 +169,7 @@ fn event_news(user: User, trip: TripId, kind: Kind, at: Timestamp) -> EventNews<
 async fn an_event_is_recorded_once_and_deleted_later() {
     let db = TestDb::create("notification").await;
     let pg = db.connect().await;
-    DATABASE.migrate(&pg).await.unwrap();
+    schema::migrate(&pg).await.unwrap();
     let store = Store::new(pg.clone());
     let (clock, _) = Clock::manual(Clock::system().now());
     let now = clock.now();
@@ -185,7 +185,7 @@ async fn an_event_is_recorded_once_and_deleted_later() {
     }
     let day = Duration::from_secs(24 * 3_600);
     let keep = KeepConfig::default();
-    for (age, left) in [(29 * day, 1), (31 * day, 0)] {
+    for (age, left) in [(29 * day, 1), (62 * day, 0)] {
         store.delete_expired(now + age, &keep).await.unwrap();
         let messages = store.messages(&[(user.to_string(), 0)], 10).await.unwrap();
         assert_eq!(messages.len(), left, "after {age:?}");
@@ -196,7 +196,7 @@ async fn an_event_is_recorded_once_and_deleted_later() {
 async fn a_message_of_a_newer_version_stops_no_other() {
     let db = TestDb::create("notification").await;
     let pg = db.connect().await;
-    DATABASE.migrate(&pg).await.unwrap();
+    schema::migrate(&pg).await.unwrap();
     let user = User::Rider(Uuid::now_v7().into()).to_string();
     sqlx::query(
         "WITH log AS (INSERT INTO logs (user_name, last_seq) VALUES ($1, 2) RETURNING log_id) \
@@ -226,7 +226,7 @@ async fn a_message_of_a_newer_version_stops_no_other() {
 async fn events_that_are_recorded_together_give_messages_in_their_order() {
     let db = TestDb::create("notification").await;
     let pg = db.connect().await;
-    DATABASE.migrate(&pg).await.unwrap();
+    schema::migrate(&pg).await.unwrap();
     let store = Store::new(pg.clone());
     let (clock, _) = Clock::manual(Clock::system().now());
     let now = clock.now();

@@ -5,7 +5,7 @@ use hexcab_chassis::Clock;
 use hexcab_notification::{
     domain::channel::Channel,
     events::TripNews,
-    store::{DATABASE, Store, record::EventNews},
+    store::{Store, record::EventNews, schema},
 };
 use hexcab_proto::{
     convert::to_timestamp,
@@ -36,7 +36,7 @@ fn news(ride: &Ride, event: Event) -> EventNews<'static> {
 #[tokio::test]
 async fn a_driver_without_the_app_learns_that_they_lost_the_trip_although_another_one_has_it() {
     let pg = TestDb::create("notification").await.connect().await;
-    DATABASE.migrate(&pg).await.unwrap();
+    schema::migrate(&pg).await.unwrap();
     let store = Store::new(pg.clone()).with_channels(vec![Channel::Sms]);
     let clock = Clock::system();
     for at_once in [false, true] {

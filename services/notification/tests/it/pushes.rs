@@ -18,7 +18,7 @@ use hexcab_chassis::{Clock, Secret};
 use hexcab_notification::{
     Config,
     domain::{message::Kind, user::User},
-    store::{DATABASE, Store, devices::Provider},
+    store::{Store, devices::Provider, schema},
 };
 use hexcab_proto::{
     convert::to_timestamp,
@@ -166,7 +166,7 @@ async fn a_lost_phone_gets_nothing_after_an_operator_has_changed_the_number() {
 #[tokio::test]
 async fn a_replica_leaves_what_only_a_newer_version_knows_to_it() {
     let pg = TestDb::create("notification").await.connect().await;
-    DATABASE.migrate(&pg).await.unwrap();
+    schema::migrate(&pg).await.unwrap();
     let user = User::Driver(Uuid::now_v7().into());
     let rows = "\
         WITH device AS (

@@ -8,7 +8,7 @@ use hexcab_chassis::{
     Clock, ManualClock, Secret, ServerConfig, Tasks,
     client::{Channel, ClientConfig, channel},
 };
-use hexcab_notification::{Config, app, config::RequestConfig, store::DATABASE};
+use hexcab_notification::{Config, app, config::RequestConfig, store::schema};
 use hexcab_proto::{
     convert::to_timestamp,
     notification::v1::{
@@ -60,7 +60,7 @@ impl TestService {
         hexcab_testkit::telemetry();
         let broker = Broker::start();
         let db = TestDb::copy_of("notification", async |pg| {
-            DATABASE.migrate(&pg).await.unwrap()
+            schema::migrate(&pg).await.unwrap()
         })
         .await;
         for topic in [topic::TRIP, topic::PAYMENT, topic::IDENTITY] {

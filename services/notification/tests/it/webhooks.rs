@@ -6,8 +6,9 @@ use aws_lc_rs::hmac;
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use hexcab_chassis::Clock;
 use hexcab_notification::store::{
-    DATABASE, Store,
+    Store,
     deliveries::{AttemptResult, Replay, State},
+    schema,
 };
 use hexcab_proto::{
     notification::v1::{
@@ -238,7 +239,7 @@ async fn invalid_webhooks_are_refused_and_an_ended_one_gets_nothing() {
 #[tokio::test]
 async fn an_event_that_is_replayed_during_its_last_attempt_is_sent_again() {
     let pg = TestDb::create("notification").await.connect().await;
-    DATABASE.migrate(&pg).await.unwrap();
+    schema::migrate(&pg).await.unwrap();
     let store = Store::new(pg.clone());
     let now = Clock::system().now();
     let lease = Duration::from_secs(30);

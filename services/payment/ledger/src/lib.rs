@@ -14,7 +14,7 @@
 //! - [`LedgerState`] holds the rules as pure code. [`submit`] uses it to decide on the rows that it
 //!   has read from Postgres.
 //! - [`migrate`] creates the schema `ledger`, its triggers and the permissions of the service's
-//!   role.
+//!   role. [`prepare_months`] creates the monthly partitions of the entries.
 //!
 //! # Invariants
 //! - Transfers are append-only. No function changes a transfer, triggers refuse it, and the
@@ -38,7 +38,7 @@
 //!
 //! # In SQL
 //! The service's role (`hexcab_payment`) may INSERT into `ledger.transfers` and may SELECT from
-//! everything in the schema `ledger`:
+//! everything in the schema `ledger`, except single partitions:
 //!
 //! - the tables `transfers`, `entries` (two rows per transfer), `pendings` (unresolved pending
 //!   transfers) and `balances` (one row per account, currency and shard);
@@ -67,7 +67,8 @@ mod statement;
 mod store;
 mod transfer;
 
-use hexcab_pg::{Pg, PgError};
+use hexcab_pg::{Pg, PgError, months};
+use hexcab_types::Timestamp;
 
 pub use account::{Account, AccountError};
 pub use balance::Totals;
@@ -103,10 +104,21 @@ pub async fn migrate(pg: &Pg) -> Result<(), PgError> {
     sqlx::raw_sql(include_str!("role.sql"))
         .execute(pg.pool())
         .await?;
+    months::migrate(pg).await?;
     pg.migrate(&migrator()).await?;
     sqlx::raw_sql(include_str!("rights.sql"))
         .execute(pg.pool())
         .await?;
+    Ok(())
+}
+
+/// Creates the partitions of the entries for this month of the city's time and for the next two.
+/// Call it as the owner of the database, before the first transfer and then from time to time.
+///
+/// # Errors
+/// Returns an error when Postgres refuses, for example during a backup. Transfers still succeed.
+pub async fn prepare_months(pg: &Pg, now: Timestamp) -> Result<(), PgError> {
+    months::prepare(pg, "ledger.entries", now).await?;
     Ok(())
 }
 

@@ -32,6 +32,11 @@ async fn the_service_starts_after_another_process_has_migrated() {
     let tables = "SELECT count(*) FROM intents, ledger.transfers, outbox";
     let migrate = Box::pin(app::migrate_database(&config));
     build_during_migration(&db, build, migrate, tables).await;
+    let has_months: bool = sqlx::query_scalar("SELECT EXISTS (SELECT FROM month_partitions)")
+        .fetch_one(db.connect().await.pool())
+        .await
+        .unwrap();
+    assert!(has_months, "the start creates the months of the ledger");
 }
 
 /// Returns the permissions of the service's role on tables, functions, schemas and future objects.

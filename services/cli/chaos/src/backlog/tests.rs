@@ -18,6 +18,7 @@ async fn migrated(name: &str, migrator: &Migrator) -> (TestDb, Pg) {
     let pg = db.connect().await;
     hexcab_bus::migrate(&pg).await.unwrap();
     // Only payment uses the ledger. In the other databases its tables are empty.
+    hexcab_pg::months::migrate(&pg).await.unwrap();
     let mut ledger = sqlx::migrate!("../../payment/ledger/migrations");
     ledger.dangerous_set_table_name("_hexcab_ledger_migrations");
     pg.migrate(&ledger).await.unwrap();

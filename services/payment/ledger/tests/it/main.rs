@@ -7,6 +7,7 @@ mod contention;
 mod guards;
 mod model;
 mod model_comparison;
+mod months;
 mod permissions;
 mod races;
 mod random_groups;

@@ -71,7 +71,7 @@ async fn the_service_cannot_change_the_ledger_even_without_triggers() {
     rig.submit(&[post(rider(1), driver(1), 5)]).await.unwrap();
     let triggers: Vec<(String, String)> = sqlx::query_as(
         "SELECT tgrelid::regclass::text, tgname::text FROM pg_trigger JOIN pg_class c ON c.oid = tgrelid
-         WHERE NOT tgisinternal AND relnamespace = 'ledger'::regnamespace AND tgname <> 'transfers_post'",
+         WHERE NOT tgisinternal AND tgparentid = 0 AND relnamespace = 'ledger'::regnamespace AND tgname <> 'transfers_post'",
     )
     .fetch_all(rig.pg.pool())
     .await
@@ -105,6 +105,8 @@ async fn the_service_cannot_change_the_ledger_even_without_triggers() {
         "DELETE FROM ledger.settings",
         "ALTER TABLE ledger.transfers DISABLE TRIGGER ALL",
         "DROP TABLE ledger.transfers",
+        "DELETE FROM ledger.entries_rest",
+        "SELECT prepare_months('ledger.entries', now())",
         "SET session_replication_role = replica",
     ] {
         assert_eq!(

@@ -2,7 +2,7 @@
 //! stay within limits, and nobody writes these tables directly.
 
 use super::{Row, accepted, insert, refused_by, row_refused_by};
-use crate::rig::{Rig, driver, rider};
+use crate::rig::{Rig, at, driver, rider};
 
 /// Allows direct writes to the entries, as a faulty migration might.
 const BY_HAND: &str = "ALTER TABLE ledger.entries DISABLE TRIGGER entries_follow_transfers";
@@ -217,4 +217,45 @@ async fn only_hot_accounts_have_shards_and_they_cannot_have_limits() {
     }
     let second = "INSERT INTO ledger.settings (one) VALUES (false)".to_owned();
     assert_eq!(refused_by(&rig, &[second]).await, "settings_one");
+}
+
+#[tokio::test]
+async fn the_partition_of_a_month_has_the_guards_of_the_entries() {
+    let rig = Rig::start().await;
+    hexcab_ledger::prepare_months(&rig.pg, at(0)).await.unwrap();
+    let row = Row::posted();
+    accepted(&rig, &[insert(std::slice::from_ref(&row))]).await;
+    for partition in ["ledger.entries_2023_11", "ledger.entries_rest"] {
+        for (statement, guard) in [
+            ("UPDATE %s SET posted_minor = 1", "ledger_append_only"),
+            ("DELETE FROM %s", "ledger_append_only"),
+            ("TRUNCATE %s", "ledger_append_only"),
+            (
+                "INSERT INTO %s SELECT * FROM %s",
+                "entries_follow_transfers",
+            ),
+        ] {
+            let statement = statement.replace("%s", partition);
+            assert_eq!(refused_by(&rig, &[statement]).await, guard, "{partition}");
+        }
+    }
+    let in_december = entry("debit", "USD", 5, 0).replace("now()", "'2023-12-15Z'");
+    let again = in_december.replace("gen_random_uuid()", &format!("'{}'", row.id));
+    for (entry, guard) in [
+        (again, "entry_once_in_all_months"),
+        (in_december, "entries_sum_to_zero"),
+    ] {
+        assert_eq!(refused_by(&rig, &[BY_HAND.to_owned(), entry]).await, guard);
+    }
+    for (partition, time) in [("2023_12", "2023-12-15Z"), ("rest", "2020-01-15Z")] {
+        let one_side = [
+            format!(
+                "ALTER TABLE ledger.entries_{partition} DISABLE TRIGGER entries_follow_transfers"
+            ),
+            format!(
+                "INSERT INTO ledger.entries_{partition} VALUES (0, gen_random_uuid(), 'debit', 'bank', 'USD', 5, 0, '{time}')"
+            ),
+        ];
+        assert_eq!(refused_by(&rig, &one_side).await, "entries_sum_to_zero");
+    }
 }
