@@ -26,6 +26,7 @@ use crate::{
         api_keys::ApiKeys, audit::AuditLog, browser::BrowserSessions, limits::RateLimits,
         position_keys::PositionKeys, user_keys::UserKeys,
     },
+    cells::Cells,
     cities::ShownCities,
     console::{
         dry_run::DryRuns,
@@ -157,6 +158,7 @@ pub async fn build(config: Config, clock: Clock) -> anyhow::Result<(App, SocketA
         "rate-limits",
         remove_idle_buckets(gateway.clone(), shutdown.clone()),
     );
+    tasks.spawn("cells", follow_cells(gateway.clone(), shutdown.clone()));
     let recordings = config.recording.dir.clone();
     tasks.spawn("disk", disk::report_free(recordings, shutdown.clone()));
     let certificates = certificates::report_ends(config.certificates.clone(), shutdown.clone());
@@ -305,6 +307,7 @@ fn connect(
         alerts: Arc::default(),
         web: WebApps::load(config.web.dir.as_deref())?,
         street_map: Arc::new(StreetMap::new(config.web.map.as_deref(), &cities)),
+        cells: Cells::load(&config)?,
         config,
         clock,
         peers,
@@ -352,6 +355,10 @@ async fn close_sessions(gateway: Arc<Gateway>, shutdown: CancellationToken) -> a
         gateway.dry_runs.sessions.close()
     );
     Ok(())
+}
+
+async fn follow_cells(gateway: Arc<Gateway>, shutdown: CancellationToken) -> anyhow::Result<()> {
+    gateway.cells.follow(&gateway.config, shutdown).await
 }
 
 async fn remove_idle_buckets(

@@ -45,6 +45,9 @@ pub struct Config {
     pub peers_token: Option<Secret>,
     /// Timeout of a call to another service, milliseconds.
     pub peers_timeout_ms: u64,
+    /// Number of connections to each other service, which calls use in turn. Use several where one
+    /// address stands for several replicas, as in Kubernetes.
+    pub peers_connections: usize,
     /// The Kafka cluster with trip and dispatch events.
     pub kafka: BusConfig,
     /// Traces and logs.
@@ -53,6 +56,8 @@ pub struct Config {
     pub clock: ClockConfig,
     /// Ids of the cities that this gateway serves.
     pub cities: Vec<String>,
+    /// The cell of these cities, and where the other cells are.
+    pub cell: CellConfig,
     /// Maximum number of trips in the cache. The gateway asks the trip service for others.
     pub rides_remembered: u64,
     /// Whether riders can pay by card in the app. Turn it off while a fleet has no payment
@@ -77,10 +82,12 @@ impl Default for Config {
             peers: PeersConfig::default(),
             peers_token: None,
             peers_timeout_ms: 2_000,
+            peers_connections: 1,
             kafka: BusConfig::default(),
             telemetry: TelemetryConfig::default(),
             clock: ClockConfig::default(),
             cities: vec!["sf".to_owned()],
+            cell: CellConfig::default(),
             rides_remembered: 20_000,
             takes_cards: true,
         }
@@ -93,6 +100,29 @@ impl Config {
         ClientConfig {
             timeout_ms: self.peers_timeout_ms,
             service_token: self.peers_token.clone(),
+        }
+    }
+}
+
+/// Settings for an installation with several cells.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct CellConfig {
+    /// The name of this gateway's cell. Paths and the directory call the cell without a name
+    /// `default`.
+    pub name: String,
+    /// The JSON file with the addresses of all cells. Without one, there are no other cells.
+    pub directory: Option<PathBuf>,
+    /// How often the directory and the cities of the other cells are read, milliseconds.
+    pub interval_ms: u64,
+}
+
+impl Default for CellConfig {
+    fn default() -> Self {
+        Self {
+            name: String::new(),
+            directory: None,
+            interval_ms: 10_000,
         }
     }
 }
@@ -308,6 +338,9 @@ pub struct PingConfig {
     pub in_flight_max: usize,
     /// Time after which an unanswered batch means that the stream is broken, milliseconds.
     pub answer_ms: u64,
+    /// Time after which a stream is replaced by one on a new connection, so that new replicas of
+    /// location get pings, milliseconds. 0 means never.
+    pub stream_ms: u64,
     /// Every n-th ping gets a span of its own. 0 means none.
     pub span_one_in: u64,
 }
@@ -320,6 +353,7 @@ impl Default for PingConfig {
             linger_ms: 20,
             in_flight_max: 8,
             answer_ms: 5_000,
+            stream_ms: 300_000,
             span_one_in: 100,
         }
     }

@@ -11,6 +11,7 @@ use crate::{
         api_keys::ApiKeys, audit::AuditLog, browser::BrowserSessions, limits::RateLimits,
         position_keys::PositionKeys, user_keys::UserKeys,
     },
+    cells::Cells,
     cities::ShownCities,
     config::Config,
     console::{
@@ -42,6 +43,7 @@ pub struct Gateway {
     pub clock: Clock,
     pub peers: Arc<Peers>,
     pub shown_cities: ShownCities,
+    pub cells: Cells,
     /// The limit of requests and commands in progress.
     pub load: Arc<LoadLimit>,
     pub readiness: Readiness,

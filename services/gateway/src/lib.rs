@@ -17,6 +17,7 @@
 //! - [`spans`]: the trace of a ride
 //! - [`rule_changes`]: saves changed rules in a city's `city.toml`, with their history
 //! - [`views`]: the JSON objects of the API
+//! - [`cells`]: the other cells of the installation, with their cities
 //! - [`callers`]: who calls, what they may do, and how often
 //! - [`cities`]: the rules and places of the cities
 //! - [`peers`]: clients for the other services, with the only retries between an app and a service
@@ -35,6 +36,7 @@
 pub mod api;
 pub mod app;
 pub mod callers;
+pub mod cells;
 pub mod cities;
 pub mod config;
 pub mod console;

@@ -7,6 +7,7 @@
 //!   `on_account`: the checks of those that a customer pays
 //! - [`signed_in`]: the answer of every way to sign in
 //! - `secret_page`: pages for everybody who has their address; [`web`]: the web apps
+//! - [`cell_cities`]: the exchange of cities with other cells
 //!
 //! [`groups`] lists the other modules. Each has the routes about one thing.
 
@@ -18,6 +19,7 @@ mod blocks;
 pub mod bookings;
 mod books;
 mod cards;
+pub mod cell_cities;
 mod city;
 mod city_rules;
 mod contact;

@@ -3,6 +3,7 @@
 //!
 //! - [`graceful_shutdown`]: accepts connections and ends them; `connection`: timeouts of silent
 //!   ones
+//! - `forwarding`: passes requests for other cells to their gateways
 //! - [`request_middleware`]: authentication, limits, tracing and deadlines
 //! - `priority`: which requests are refused first; `run_to_end`: completes requests whose client
 //!   has left
@@ -11,6 +12,7 @@
 
 mod connection;
 pub mod cors;
+mod forwarding;
 pub mod graceful_shutdown;
 mod missing;
 mod priority;
@@ -32,11 +34,20 @@ use serde_json::json;
 
 use crate::{
     api::problem::Problem,
+    cells::other::CITIES_PATH,
     gateway::Gateway,
-    routes::{Shared, groups, route::Route, web},
+    routes::{Shared, cell_cities, groups, route::Route, web},
 };
 
 pub fn router(gateway: Arc<Gateway>) -> Router {
+    // A layer runs after its router has chosen the route. So the layer that changes the path needs
+    // a router of its own.
+    Router::new()
+        .fallback_service(own_cell(gateway.clone()))
+        .layer(middleware::from_fn_with_state(gateway, forwarding::run))
+}
+
+fn own_cell(gateway: Arc<Gateway>) -> Router {
     let routes: Vec<Route> = groups()
         .into_iter()
         .flat_map(|(_, routes)| routes)
@@ -55,6 +66,7 @@ pub fn router(gateway: Arc<Gateway>) -> Router {
         .layer(middleware::from_fn(missing::run))
         .route("/healthz", get(healthz))
         .route("/readyz", get(readyz))
+        .route(CITIES_PATH, get(cell_cities::own))
         .merge(web::router())
         .layer(middleware::from_fn_with_state(
             gateway.clone(),

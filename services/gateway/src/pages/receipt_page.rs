@@ -296,7 +296,7 @@ fn later(receipt: &Receipt, locale: &Locale, zone: chrono_tz::Tz) -> String {
         let amount = locale.amount(Some(&refunded));
         let _ = write!(
             notes,
-            "<p><strong>{}: {amount} {}.</strong> {}, <a href=\"{}\">{}</a></p>",
+            "<p><strong>{}: {amount} {}.</strong> {}, <a href=\"..{}\">{}</a></p>",
             name,
             escaped(&refunded.currency_code),
             locale.date(note.issue_time, zone),

@@ -38,6 +38,7 @@ use crate::{
     api::{problem::Problem, text::non_empty},
     call,
     callers::auth::User,
+    cells::CellPeers,
     peers::Peers,
     views::{driver::DriverView, instant, position_key::PositionKeyView, sign_in::SessionView},
 };
@@ -45,6 +46,7 @@ use crate::{
 pub struct Part {
     name: &'static str,
     about: &'static str,
+    cell: Option<String>,
     first: Vec<Value>,
     rest: Pages,
 }
@@ -54,6 +56,7 @@ impl Part {
         Self {
             name,
             about,
+            cell: None,
             first: Vec::new(),
             rest: pages,
         }
@@ -63,22 +66,56 @@ impl Part {
         Self {
             name,
             about,
+            cell: None,
             first,
             rest: stream::empty().boxed(),
         }
     }
+
+    fn in_cell(mut self, cell: &CellPeers) -> Self {
+        self.cell.clone_from(&cell.name);
+        self
+    }
 }
 
-/// Starts an export. The request counts for the limit only if every service answers.
+/// Starts an export. The request counts for the limit only if every service of every cell answers.
 ///
 /// # Errors
 /// 429 EXPORTS_LIMITED, or the error of a service.
 pub async fn start(
     peers: &Arc<Peers>,
+    cells: &[CellPeers],
     clock: &Clock,
     person: User,
     request: ExportAccountRequest,
 ) -> Result<Vec<Part>, Problem> {
+    let mut parts = Vec::new();
+    for cell in cells {
+        let of_cell = of_cell(&cell.peers, clock, person).into_iter();
+        parts.extend(of_cell.map(|part| part.in_cell(cell)));
+    }
+    parts.extend(of_identity(peers, person));
+    let first = parts.iter_mut().map(|part| part.rest.try_next());
+    let first = try_join_all(first).await?;
+    for (part, first) in parts.iter_mut().zip(first) {
+        part.first = first.unwrap_or_default();
+    }
+    // Identity counts the export for the limit, so it is asked last.
+    let account = call!(peers.identity()?.privacy, export_account(request)).await?;
+    if let Some(driver) = &account.driver {
+        parts.push(Part::new(
+            "photos",
+            "The photos of your documents, your vehicles and your face, with the time of their deletion. To see one, paste its `image` into the address bar of a browser.",
+            photos::photos(peers.clone(), driver),
+        ));
+    }
+    let mut all = account_parts(account);
+    all.append(&mut parts);
+    Ok(all)
+}
+
+/// The parts that each cell has.
+fn of_cell(peers: &Arc<Peers>, clock: &Clock, person: User) -> Vec<Part> {
     let mut parts = match person {
         User::Rider(rider) => of_rider(peers, rider),
         User::Driver(driver) => of_driver(peers, driver, clock.now()),
@@ -99,23 +136,24 @@ pub async fn start(
     if peers.notification().is_ok() {
         parts.extend(notifications(peers, person));
     }
-    let first = parts.iter_mut().map(|part| part.rest.try_next());
-    let first = try_join_all(first).await?;
-    for (part, first) in parts.iter_mut().zip(first) {
-        part.first = first.unwrap_or_default();
+    parts
+}
+
+/// The part that is common to all cells and has its own call.
+fn of_identity(peers: &Arc<Peers>, person: User) -> Option<Part> {
+    match person {
+        User::Rider(id) => Some(Part::new(
+            "memberships",
+            "The companies and institutions that let you order rides on their account. They get the invoices for these rides.",
+            rider::memberships(peers.clone(), id),
+        )),
+        User::Driver(id) => Some(Part::new(
+            "work",
+            "When you were online, and when you drove to or with riders. It is deleted after eight days.",
+            driver::work(peers.clone(), id),
+        )),
+        User::Operator(_) => None,
     }
-    // Identity counts the export for the limit, so it is asked last.
-    let account = call!(peers.identity()?.privacy, export_account(request)).await?;
-    if let Some(driver) = &account.driver {
-        parts.push(Part::new(
-            "photos",
-            "The photos of your documents, your vehicles and your face, with the time of their deletion. To see one, paste its `image` into the address bar of a browser.",
-            photos::photos(peers.clone(), driver),
-        ));
-    }
-    let mut all = account_parts(account);
-    all.append(&mut parts);
-    Ok(all)
 }
 
 fn account_parts(account: ExportAccountResponse) -> Vec<Part> {
@@ -188,11 +226,6 @@ fn of_rider(peers: &Arc<Peers>, id: RiderId) -> Vec<Part> {
             rider::cards(peers.clone(), id),
         ),
         Part::new(
-            "memberships",
-            "The companies and institutions that let you order rides on their account. They get the invoices for these rides.",
-            rider::memberships(peers.clone(), id),
-        ),
-        Part::new(
             "debts",
             "What you owe, because a card was refused after a ride.",
             rider::debts(peers.clone(), id),
@@ -236,11 +269,6 @@ fn of_driver(peers: &Arc<Peers>, id: DriverId, now: Timestamp) -> Vec<Part> {
             "position",
             "Your last position. Positions are kept only while you are online, and for a short time after.",
             driver::position(peers.clone(), id),
-        ),
-        Part::new(
-            "work",
-            "When you were online, and when you drove to or with riders. It is deleted after eight days.",
-            driver::work(peers.clone(), id),
         ),
         Part::new(
             "trips",

@@ -11,10 +11,11 @@ use hexcab_proto::{
 use hexcab_types::{Point, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{
     Shared,
+    cell_cities::with_others,
     city_rules::shown_city,
     input::{Caller, Query},
     route::{Route, get},
@@ -50,8 +51,9 @@ pub fn routes() -> Vec<Route> {
 
 #[derive(Serialize, JsonSchema)]
 pub struct ServedCities {
-    /// The cities that `web.cities` of the gateway names.
-    cities: Vec<ServedCity>,
+    /// The cities that `web.cities` of the gateway names, and then those of the other cells.
+    #[schemars(with = "Vec<ServedCity>")]
+    cities: Vec<Value>,
     /// The built-in names of price lines, for the trips of a city that is not in `cities`.
     default_price_lines: Vec<PriceLineNames>,
     /// The time on the cities' clock. Apps compare deadlines with it, because the clock of a phone
@@ -69,6 +71,10 @@ struct ServedCity {
     /// The id of the city.
     #[schemars(example = &"sf")]
     id: String,
+    /// The cell that serves the city. Calls about the city begin with `/cells/` and this name. Null
+    /// in an installation without cells.
+    #[schemars(example = &"west")]
+    cell: Option<String>,
     /// The name of the city.
     #[schemars(example = &"San Francisco")]
     name: String,
@@ -203,6 +209,15 @@ impl From<&Need> for ServedNeed {
 
 /// `GET /v1/cities`
 pub async fn cities(State(gateway): Shared, Caller(_): Caller) -> Json<ServedCities> {
+    Json(ServedCities {
+        cities: with_others(&gateway, own_cities(&gateway), |lists| &lists.served),
+        default_price_lines: price_lines(ReceiptLanguages::built_in()),
+        now: gateway.clock.now(),
+        speed: gateway.clock.speed(),
+    })
+}
+
+pub(super) fn own_cities(gateway: &Gateway) -> Vec<Value> {
     let cities = gateway.shown_cities.iter().map(|shown| {
         let city = shown.rules();
         let area = city.area;
@@ -226,6 +241,7 @@ pub async fn cities(State(gateway): Shared, Caller(_): Caller) -> Json<ServedCit
         });
         ServedCity {
             id: shown.id(),
+            cell: gateway.cells.name().map(str::to_owned),
             name: city.name.clone(),
             time_zone: city.time_zone.to_string(),
             country: city.country().map(str::to_owned),
@@ -250,12 +266,7 @@ pub async fn cities(State(gateway): Shared, Caller(_): Caller) -> Json<ServedCit
             has_map: gateway.street_map.file(Some(&shown.id())).is_some(),
         }
     });
-    Json(ServedCities {
-        cities: cities.collect(),
-        default_price_lines: price_lines(ReceiptLanguages::built_in()),
-        now: gateway.clock.now(),
-        speed: gateway.clock.speed(),
-    })
+    cities.map(|city| json!(city)).collect()
 }
 
 /// Maximum number of drivers in a response.

@@ -9,9 +9,11 @@ use axum::{
 use futures::StreamExt as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
 use super::{
     Shared,
+    cell_cities::with_others,
     input::{LoggedIn, OfFleet, Operator, Query},
     output::Upgraded,
     rider::sized,
@@ -24,6 +26,7 @@ use crate::{
         fleet_access::FleetRule,
     },
     cities::ShownCity,
+    gateway::Gateway,
     sessions::{driver::message::invalid, ws},
     views::live::{LiveMessage, ring},
 };
@@ -44,8 +47,9 @@ pub fn routes() -> Vec<Route> {
 
 #[derive(Serialize, JsonSchema)]
 pub struct Cities {
-    /// The cities.
-    cities: Vec<CityOnMap>,
+    /// The cities of all cells.
+    #[schemars(with = "Vec<CityOnMap>")]
+    cities: Vec<Value>,
 }
 
 /// A city on the live map.
@@ -54,6 +58,10 @@ struct CityOnMap {
     /// The id of the city.
     #[schemars(example = &"sf")]
     id: String,
+    /// The cell that serves the city. Calls about the city begin with `/cells/` and this name. Null
+    /// in an installation without cells.
+    #[schemars(example = &"west")]
+    cell: Option<String>,
     /// The name of the city.
     #[schemars(example = &"San Francisco")]
     name: String,
@@ -102,7 +110,7 @@ struct PickupCell {
 }
 
 impl CityOnMap {
-    fn new(shown: &ShownCity, has_map: bool) -> Self {
+    fn new(gateway: &Gateway, shown: &ShownCity) -> Self {
         let city = shown.rules();
         let products = city.products.iter().map(|product| ProductOnMap {
             id: product.id.to_string(),
@@ -116,13 +124,14 @@ impl CityOnMap {
         let area = city.area;
         Self {
             id: shown.id(),
+            cell: gateway.cells.name().map(str::to_owned),
             name: city.name.clone(),
             time_zone: city.time_zone.to_string(),
             currency: city.currency.to_string(),
             area: [area.west, area.south, area.east, area.north],
             products: products.collect(),
             cells: cells.collect(),
-            has_map,
+            has_map: gateway.street_map.file(Some(&shown.id())).is_some(),
             source: city.source.clone(),
         }
     }
@@ -130,13 +139,14 @@ impl CityOnMap {
 
 /// `GET /v1/operator/cities`
 pub async fn cities(State(gateway): Shared, Operator(_): Operator) -> Json<Cities> {
-    let has_map = |city: &ShownCity| gateway.street_map.file(Some(&city.id())).is_some();
-    let cities = gateway.shown_cities.iter();
     Json(Cities {
-        cities: cities
-            .map(|city| CityOnMap::new(city, has_map(city)))
-            .collect(),
+        cities: with_others(&gateway, own_cities(&gateway), |lists| &lists.on_map),
     })
+}
+
+pub(super) fn own_cities(gateway: &Gateway) -> Vec<Value> {
+    let on_map = |city| json!(CityOnMap::new(gateway, city));
+    gateway.shown_cities.iter().map(on_map).collect()
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -122,9 +122,10 @@ async fn start_export(
         account: person.to_string(),
         operator: operator.map(OperatorId::name).unwrap_or_default(),
     };
+    let cells = gateway.cells.all_peers(&gateway.peers, &gateway.config)?;
     Ok(ExportFile {
         started_at: super::sign_in::machine_now(),
-        parts: export::start(&gateway.peers, &gateway.clock, person, request).await?,
+        parts: export::start(&gateway.peers, &cells, &gateway.clock, person, request).await?,
     })
 }
 
@@ -200,7 +201,10 @@ async fn erase(
     request: EraseAccountRequest,
 ) -> Result<Json<Erasure>, Problem> {
     let privacy = &gateway.peers.identity()?.privacy;
-    erasure::check(&gateway.peers, &gateway.clock, person).await?;
+    for cell in gateway.cells.all_peers(&gateway.peers, &gateway.config)? {
+        let checked = erasure::check(&cell.peers, &gateway.clock, person).await;
+        checked.map_err(|problem| cell.named_in(problem))?;
+    }
     let members = match person {
         User::Rider(rider) => memberships::to_erase(&gateway.peers, rider).await?,
         User::Driver(_) | User::Operator(_) => Vec::new(),

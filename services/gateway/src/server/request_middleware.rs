@@ -331,9 +331,12 @@ async fn receive_body(
     Ok(())
 }
 
-/// The address of the client: as our outermost proxy saw it, or else the peer address of the
-/// connection.
-fn address(headers: &HeaderMap, extensions: &Extensions, proxies: usize) -> IpAddr {
+/// The address of the client: as the gateway of another cell stated it, as our outermost proxy saw
+/// it, or else the peer address of the connection.
+pub(super) fn address(headers: &HeaderMap, extensions: &Extensions, proxies: usize) -> IpAddr {
+    if let Some(ClientAddress(known)) = extensions.get::<ClientAddress>() {
+        return *known;
+    }
     let connection = extensions.get::<ConnectInfo<PeerConnection>>();
     let direct = || {
         connection.map_or(IpAddr::from([0, 0, 0, 0]), |connection| {
@@ -496,7 +499,7 @@ fn finish(span: &Span, mut response: Response) -> Response {
     response
 }
 
-fn refuse(span: &Span, problem: Problem) -> Response {
+pub(super) fn refuse(span: &Span, problem: Problem) -> Response {
     let response = span.in_scope(|| problem.into_response());
     finish(span, response)
 }

@@ -14,6 +14,7 @@ mod bookings;
 mod books;
 mod browsers;
 mod cards;
+mod cells;
 mod conversation;
 mod customers;
 mod destination;

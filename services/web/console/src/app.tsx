@@ -3,6 +3,7 @@ import { effect, signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { path, query } from '../../shared/src/address';
 import { ApiError, get } from '../../shared/src/api';
+import { enter, firstCity } from '../../shared/src/cell';
 import { session, sessionEnded } from '../../shared/src/session';
 import { showStaleNotice } from '../../shared/src/stale-notice';
 import { isStranger } from '../../shared/src/visit';
@@ -54,7 +55,7 @@ effect(() => {
 effect(() => {
   const all = cities.value;
   const wanted = query.value.get('city') ?? live.peek()?.city.id;
-  const city = all?.find((one) => one.id === wanted) ?? all?.[0];
+  const city = enter(all?.find((one) => one.id === wanted) ?? firstCity(all));
   if (city === live.peek()?.city) return;
   live.value = city && new LiveCity(city);
 });

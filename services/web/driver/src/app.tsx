@@ -3,6 +3,7 @@ import { effect, signal, untracked } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { account, remember, remembered } from '../../shared/src/account';
 import { path } from '../../shared/src/address';
+import { enter, firstCity } from '../../shared/src/cell';
 import { cities, isWithin, type City } from '../../shared/src/cities';
 import { lazyPage } from '../../shared/src/lazy';
 import { useModal } from '../../shared/src/modal';
@@ -73,13 +74,13 @@ effect(() => {
   const at = position.value;
   // The present city is responsible for the trip until it ends.
   const stays = !at || !!work?.trip.value || !!work?.offer.value || (last && isWithin(last, at));
-  const city = (stays ? undefined : all?.find((one) => isWithin(one, at))) ?? last ?? all?.[0];
+  const city = (stays ? undefined : all?.find((one) => isWithin(one, at))) ?? last ?? firstCity(all);
   if (city?.id === work?.city.id) return;
   if (city) {
     remember(CITY, city.id);
     setCountry(city.country);
   }
-  shift.value = city && new Shift(city);
+  shift.value = city && enter(city) && new Shift(city);
 });
 effect(() => {
   const work = shift.value;

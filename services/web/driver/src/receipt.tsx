@@ -1,6 +1,7 @@
 /** The receipt of a ride that was paid in the car. The passenger scans its address. */
 import { useState } from 'preact/hooks';
 import { ApiError, get } from '../../shared/src/api';
+import { inCell } from '../../shared/src/cell';
 import { texts } from '../../shared/src/texts';
 import { QrCode } from '../../shared/src/qr-code';
 import { useAction } from './use-action';
@@ -30,7 +31,7 @@ const PAUSE_MS = 2_000;
 
 async function receiptAddress(trip: string, triesLeft: number): Promise<string> {
   try {
-    return new URL((await get('/v1/driver/trips/{id}/receipt-link', { id: trip })).url, location.origin).href;
+    return location.origin + inCell((await get('/v1/driver/trips/{id}/receipt-link', { id: trip })).url);
   } catch (error) {
     const isMissing = error instanceof ApiError && error.reason === 'RECEIPT_NOT_FOUND';
     if (!isMissing) throw error;

@@ -4,6 +4,7 @@
  */
 import { useEffect, useState } from 'preact/hooks';
 import { get, post, remove, type Schemas } from '../../shared/src/api';
+import { inCell } from '../../shared/src/cell';
 import type { City } from '../../shared/src/cities';
 import { when } from '../../shared/src/local';
 import { texts } from '../../shared/src/texts';
@@ -63,7 +64,7 @@ export function Traccar({ city, shift }: { city: City; shift: Shift }) {
     const title = String(new FormData(event.currentTarget as HTMLFormElement).get('title'));
     run(async () => {
       const { path } = await post('/v1/driver/position-keys', { title, city: city.id, available: shift.isOnline.value });
-      setAddress(location.origin + path);
+      setAddress(location.origin + inCell(path));
       await read();
     });
   };

@@ -1,6 +1,7 @@
-/** The menu: trips, payment, notifications, language and colours. */
+/** The menu: city, trips, payment, notifications, language and colours. */
 import { useEffect, useState } from 'preact/hooks';
 import { account } from '../../shared/src/account';
+import { cities, type City } from '../../shared/src/cities';
 import { installPrompt } from '../../shared/src/install';
 import { LanguageChoice } from '../../shared/src/language-choice';
 import { leave } from '../../shared/src/leave';
@@ -11,11 +12,13 @@ import { problemText } from '../../shared/src/problems';
 import { isDark, switchTheme } from '../../shared/src/theme';
 import { Icon, type IconName } from './icon';
 import { PageFrame } from './page';
+import { chooseCity } from './plan';
 import { ReceiptAddress } from './receipt-address';
+import { running } from './rides';
 import { t } from './texts';
 import { takesCards } from './wallet';
 
-export function AccountPage() {
+export function AccountPage({ city }: { city: City }) {
   const [problem, setProblem] = useState<string>();
   const attempt = (action: () => Promise<unknown>) => {
     setProblem(undefined);
@@ -29,6 +32,7 @@ export function AccountPage() {
     <PageFrame title={account.value?.phone ?? t().menu} back="/ride/">
       {problem && <p role="alert">{problem}</p>}
       <ul class="list">
+        <CityChoice city={city} />
         {links.map(([to, icon, text]) => (
           <li key={to}>
             <a class="row" href={to}>
@@ -73,6 +77,29 @@ export function AccountPage() {
       <OwnPhone app="RIDER" />
       <OwnData app="RIDER" />
     </PageFrame>
+  );
+}
+
+/** The app stays in the city of a running trip. */
+function CityChoice({ city }: { city: City }) {
+  const all = cities.value ?? [];
+  if (all.length < 2) return null;
+  return (
+    <li>
+      <div class="row">
+        <Icon name="place" />
+        <label for="city">{t().city}</label>
+        <select id="city" value={city.id} disabled={running.value.length > 0} onChange={(event) => chooseCity(event.currentTarget.value)}>
+          {all
+            .toSorted((a, b) => a.name.localeCompare(b.name))
+            .map((one) => (
+              <option key={one.id} value={one.id}>
+                {one.name}
+              </option>
+            ))}
+        </select>
+      </div>
+    </li>
   );
 }
 

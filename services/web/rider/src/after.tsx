@@ -1,6 +1,7 @@
 /** The receipt of a trip, and a tip for its driver. */
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, get, post, type Schemas } from '../../shared/src/api';
+import { inCell } from '../../shared/src/cell';
 import { decimalsOf } from '../../shared/src/currency';
 import { amount } from '../../shared/src/local';
 import { problemText } from '../../shared/src/problems';
@@ -111,7 +112,7 @@ export function Receipt({ trip }: { trip: Trip }) {
     let tries = 0;
     const ask = () =>
       void get('/v1/trips/{id}/receipt', { id: trip.id }).then(
-        (receipt) => setPage(receipt.page),
+        (receipt) => setPage(inCell(receipt.page)),
         (error: ApiError) => {
           const isLater = error.status === 404 || error.status === 0 || error.status >= 500;
           const isLate = ++tries >= RECEIPT_TRIES;

@@ -1,8 +1,9 @@
 /** The frame of the rider app: who has signed in, the city, and the page. */
-import { computed, effect, untracked } from '@preact/signals';
+import { computed, effect, signal, untracked } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { account } from '../../shared/src/account';
 import { path, redirect } from '../../shared/src/address';
+import { enter, firstCity } from '../../shared/src/cell';
 import { cities, isWithin, type City } from '../../shared/src/cities';
 import { lazyPage } from '../../shared/src/lazy';
 import { usePageFocus } from '../../shared/src/page-focus';
@@ -16,7 +17,7 @@ import { EndedTrip } from './ended';
 import { Home } from './home';
 import { OrderPage } from './order';
 import { followLanguage } from './message-language';
-import { here, plan } from './plan';
+import { chosenCity, here, plan } from './plan';
 import { booked, follow, hasEnded, running, shown as shownTrip } from './rides';
 import { Search } from './search';
 import { t } from './texts';
@@ -47,14 +48,18 @@ effect(() => {
   if (PLANNING.has(path.peek())) redirect('/ride/');
 });
 
-/** The city of the current trip, the one where the rider is, or the first one. */
-const city = computed(() => {
+/** The city of the current trip, the one that the rider has chosen, the one where they are, or the first one. */
+const wantedCity = computed(() => {
   const all = cities.value;
-  const trip = shownTrip.value;
-  return all?.find((one) => one.id === trip?.city) ?? all?.find((one) => here.value && isWithin(one, here.value)) ?? all?.[0];
+  const withId = (id: string | undefined) => all?.find((one) => one.id === id);
+  return withId(shownTrip.value?.city) ?? withId(chosenCity.value) ?? all?.find((one) => here.value && isWithin(one, here.value)) ?? firstCity(all);
 });
+/** There is none while the page loads again for the cell of another city. */
+const city = signal<City | undefined>(undefined);
 effect(() => {
-  if (city.value) setCountry(city.value.country);
+  const entered = enter(wantedCity.value);
+  if (entered) setCountry(entered.country);
+  city.value = entered;
 });
 
 export function App() {
@@ -87,7 +92,7 @@ function Page({ city: shown }: { city: City }) {
   if (trip) return <TripPage key={trip} id={trip} city={shown} />;
   if (path.value === '/trips') return <TripsPage city={shown} />;
   if (path.value === '/payment') return <PaymentPage />;
-  if (path.value === '/account') return <AccountPage />;
+  if (path.value === '/account') return <AccountPage city={shown} />;
   const { isAnother, to } = plan.value;
   if (path.value === '/destination' && changing.value && to) return <NewDestination city={shown} trip={changing.value} to={to} />;
   // The trip comes first, unless the rider has asked for something else: nobody orders another one by mistake.

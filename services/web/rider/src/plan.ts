@@ -47,6 +47,18 @@ export function change(wish: Plan): void {
   plan.value = { ...plan.value, ...wish };
 }
 
+const CITY = `${STORED}chosen-city`;
+
+/** The city that the rider has chosen in the menu. It is forgotten with the tab, because they may travel on. */
+export const chosenCity = signal(sessionStorage.getItem(CITY) ?? undefined);
+
+export function chooseCity(id: string): void {
+  sessionStorage.setItem(CITY, id);
+  plan.value = {};
+  open('/ride/');
+  chosenCity.value = id;
+}
+
 const NEEDS = 'needs';
 
 /** What the vehicle must offer. A rider usually needs the same next time. */

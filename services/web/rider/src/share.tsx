@@ -1,6 +1,7 @@
 /** Shares a link with which friends follow the ride on a map, without an account. */
 import { useRef, useState } from 'preact/hooks';
 import { post } from '../../shared/src/api';
+import { inCell } from '../../shared/src/cell';
 import { problemText } from '../../shared/src/problems';
 import { texts } from '../../shared/src/texts';
 import { Dialog } from './dialog';
@@ -30,7 +31,7 @@ export function ShareRide({ trip }: { trip: string }) {
   const share = async () => {
     setProblem(undefined);
     const { path } = await post('/v1/trips/{id}/link', undefined, { id: trip });
-    const url = location.origin + path;
+    const url = location.origin + inCell(path);
     try {
       await navigator.share({ title: t().title, url });
     } catch (error) {

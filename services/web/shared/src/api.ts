@@ -1,5 +1,6 @@
 /** Calls the gateway's REST API. The types come from its OpenAPI document. */
 import type { components, paths } from '../generated/api';
+import { inCell } from './cell';
 import { watchRequest } from './gateway-alive';
 import { sessionEnded, token } from './session';
 
@@ -40,6 +41,9 @@ const OFTEN_MISSING: Partial<Record<string, string>> = {
 
 /** These only read. They are a POST, so that no name or phone number gets into an address. */
 const SEARCH = /\/(search|find|trip-search|trip-totals)$/;
+
+/** Every cell answers these. If the page's cell is down or gone, another one does, so that a person can choose another city. */
+const COMMON = /^\/v1\/(operator\/)?(cities|sessions|sign-in)/;
 
 function keyOf(request: string): string {
   const before = unknown.get(request);
@@ -154,13 +158,18 @@ export function saveFile(content: Blob, name: string): void {
 }
 
 async function call<T>(method: string, path: string, options: Options, body?: unknown): Promise<T> {
-  const response = await send(method, path, options, body);
+  const response = await send(method, path, options, body).catch((error: ApiError) => {
+    const isCellDown = error.status === 0 || error.status > 500 || error.reason === 'CELL_UNKNOWN';
+    if (!isCellDown || !COMMON.test(path) || inCell(path) === path) throw error;
+    return send(method, path, { ...options, isForAnyCell: true }, body);
+  });
   return (response.status === 204 ? undefined : await response.json()) as T;
 }
 
 /** Sends a request. The response is a success; everything else is an error. */
-async function send(method: string, path: string, options: Options & { isFile?: boolean }, body?: unknown): Promise<Response> {
-  const url = new URL(path.replace('{id}', encodeURIComponent(options.id ?? '')), location.origin);
+async function send(method: string, path: string, options: Options & { isFile?: boolean; isForAnyCell?: boolean }, body?: unknown): Promise<Response> {
+  const filled = path.replace('{id}', encodeURIComponent(options.id ?? ''));
+  const url = new URL(options.isForAnyCell ? filled : inCell(filled), location.origin);
   for (const [name, value] of Object.entries(options.query ?? {})) {
     if (value) url.searchParams.set(name, value);
   }

@@ -1,7 +1,7 @@
 /** Makes the app installable, and lets it open without a network. Also offers the installation, where the browser can do it. */
 import { effect, signal } from '@preact/signals';
 import { catalog, language } from './texts';
-import { tellWorkerLanguage } from './notifications';
+import { tellWorkerSettings } from './notifications';
 
 interface InstallPrompt extends Event {
   prompt(): Promise<unknown>;
@@ -23,6 +23,6 @@ export function registerWorker(): void {
   if (!('serviceWorker' in navigator) || import.meta.env.DEV) return;
   void navigator.serviceWorker.register(`${import.meta.env.BASE_URL}worker.js`);
   effect(() => {
-    if (catalog.value ?? language.value) void tellWorkerLanguage();
+    if (catalog.value ?? language.value) void tellWorkerSettings();
   });
 }

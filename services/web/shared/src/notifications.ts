@@ -2,6 +2,7 @@
 import { signal } from '@preact/signals';
 import { endPush, remember, remembered } from './account';
 import { get, post, remove, type ApiError } from './api';
+import { inCell } from './cell';
 import { deviceName } from './device';
 import { addressOf } from './push-address';
 import { catalog, language } from './texts';
@@ -12,11 +13,12 @@ export type PushState = 'unknown' | 'impossible' | 'off' | 'on' | 'blocked';
 export const pushState = signal<PushState>('unknown');
 const DEVICE = 'device';
 
-/** The service worker writes notifications in this language. It cannot read the app's settings, but it can read caches. */
-export async function tellWorkerLanguage(): Promise<void> {
+/** The service worker writes notifications in this language, and adds its device in this cell. It cannot read the app's settings, but it can read caches. */
+export async function tellWorkerSettings(): Promise<void> {
   if (!('caches' in window)) return;
   const settings = await caches.open('hexcab-settings');
   await settings.put('/language', new Response(language.value));
+  await settings.put(`/${location.pathname.split('/')[1]}/cell`, new Response(inCell('')));
   await settings.put('/catalog', new Response(JSON.stringify(catalog.value ?? {})));
 }
 

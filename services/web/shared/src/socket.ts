@@ -1,10 +1,11 @@
 /** Opens a WebSocket of the gateway as the person who is signed in, and tells its heartbeat from its messages. */
+import { inCell } from './cell';
 import { token } from './session';
 
 const PLAIN = 'hexcab';
 
 export function openSocket(path: string): WebSocket {
-  const url = new URL(path, location.href);
+  const url = new URL(inCell(path), location.href);
   url.protocol = url.protocol.replace('http', 'ws');
   const protocols = ['hexcab.heartbeat', PLAIN];
   return new WebSocket(url, token.value ? [...protocols, `bearer.${token.value}`] : protocols);

@@ -3,6 +3,8 @@ const say = (english, german) => (lang === 'de' ? german : english);
 const main = document.getElementById('main');
 const first = JSON.parse(document.getElementById('data').textContent);
 const key = location.pathname.split('/').pop();
+/** The prefix of the page's cell, such as `/cells/west`, or nothing. */
+const cellPrefix = location.pathname.split('/').slice(0, -2).join('/');
 
 /** An element with this class and text. */
 function add(parent, tag, name, text) {
@@ -78,7 +80,7 @@ function request(path, body, id) {
     options.headers['idempotency-key'] = id;
     options.body = JSON.stringify(body);
   }
-  return fetch(path, options).then((answer) =>
+  return fetch(cellPrefix + path, options).then((answer) =>
     answer.json().then((data) => {
       if (answer.ok) return data;
       const error = new Error(data.detail);

@@ -75,7 +75,7 @@ const map = (function () {
     for (let x = from(view.x, frame.clientWidth); x <= to(view.x, frame.clientWidth); x += 1) {
       for (let y = from(view.y, frame.clientHeight); y <= to(view.y, frame.clientHeight); y += 1) {
         const name = zoom + '/' + x + '/' + y;
-        const image = tiles[name] || newTile('/map/' + name + '.svg');
+        const image = tiles[name] || newTile(cellPrefix + '/map/' + name + '.svg');
         const corner = pixels([x / many, y / many]);
         image.style.left = corner[0] + 'px';
         image.style.top = corner[1] + 'px';

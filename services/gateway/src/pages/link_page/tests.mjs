@@ -65,7 +65,8 @@ function open(page, trip, answers) {
     addEventListener() {},
   };
   const sent = [];
-  const fetch = async (_, request) => {
+  const fetch = async (path, request) => {
+    assert.match(path, /^\/cells\/west\/v1\//);
     if (request?.body) sent.push(JSON.parse(request.body));
     const answer = await answers.shift();
     return { ok: typeof answer === 'object', status: answer, json: async () => answer };
@@ -74,7 +75,7 @@ function open(page, trip, answers) {
     document,
     fetch,
     window: { addEventListener() {} },
-    location: { pathname: '/o/key' },
+    location: { pathname: '/cells/west/o/key' },
     navigator: { userAgent: '' },
     crypto,
     Date: class extends Date {

@@ -88,7 +88,7 @@ impl Projection {
         let side = (max[0] - min[0]) * self.scale + 0.6;
         let TileId { zoom, x, y } = tile;
         format!(
-            "<image href=\"/map/{zoom}/{x}/{y}.svg\" x=\"{left:.1}\" y=\"{top:.1}\" width=\"{side:.1}\" height=\"{side:.1}\"/>"
+            "<image href=\"../map/{zoom}/{x}/{y}.svg\" x=\"{left:.1}\" y=\"{top:.1}\" width=\"{side:.1}\" height=\"{side:.1}\"/>"
         )
     }
 }

@@ -112,7 +112,7 @@ fn a_page_shows_the_receipt_in_the_readers_language() {
         "Tip: 2.00 USD",
         "Total and tip: 1,035.53 USD",
         "Refunded: 5.00 USD",
-        "href=\"/receipts/abc\"",
+        "href=\"../receipts/abc\"",
         "<polyline class=\"way\"",
     ] {
         assert!(english.contains(text), "{text} is not in {english}");
@@ -351,7 +351,7 @@ fn a_route_lies_on_the_map_if_the_city_has_one() {
         ..addresses()
     };
     let page = render(&receipt(), &on_map, &built_in("en"));
-    assert!(page.contains("href=\"/map/14/2620/6332.svg\""), "{page}");
+    assert!(page.contains("href=\"../map/14/2620/6332.svg\""), "{page}");
     assert!(!page.contains("class=\"grid\""), "{page}");
     let bare = render(&receipt(), &addresses(), &built_in("en"));
     assert!(bare.contains("class=\"grid\"") && !bare.contains("<image"));

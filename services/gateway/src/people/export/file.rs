@@ -31,7 +31,7 @@ pub struct ExportFile {
 struct Content {
     /// When the export was made.
     exported_at: Timestamp,
-    /// The parts, one for each kind of data.
+    /// The parts, one for each kind of data and each cell.
     parts: Vec<ContentOfPart>,
 }
 
@@ -46,6 +46,10 @@ struct ContentOfPart {
     /// An explanation for the person.
     #[schemars(example = &"Your trips with their routes, times and prices, the newest first.")]
     about: String,
+    /// The cell that has the entries. It is left out for what is common to all cells, and in an
+    /// installation without cells.
+    #[schemars(example = &"west", skip_serializing_if = "Option::is_none")]
+    cell: Option<String>,
     /// The entries. They have the same fields as in the answers of the other routes.
     data: Vec<Map<String, Value>>,
 }
@@ -92,11 +96,13 @@ impl ExportFile {
 }
 
 fn text_of(part: Part, is_first: bool) -> impl Stream<Item = Result<String, Problem>> + Send {
+    let cell = |name| format!("\n      \"cell\": {},", Value::String(name));
     let begin = format!(
-        "{}\n    {{\n      \"name\": {},\n      \"about\": {},\n      \"data\": [",
+        "{}\n    {{\n      \"name\": {},\n      \"about\": {},{}\n      \"data\": [",
         if is_first { "" } else { "," },
         Value::from(part.name),
         Value::from(part.about),
+        part.cell.map(cell).unwrap_or_default(),
     );
     let first = part.first;
     let pages = stream::once(async { Ok(first) }).chain(part.rest);

@@ -99,7 +99,7 @@ async fn pay(
     OwnOrigin(origin): OwnOrigin,
     language: Language,
 ) -> NextPage {
-    let path = format!("/invoices/{page_key}");
+    let path = gateway.cells.path(&format!("/invoices/{page_key}"));
     let request = PayInvoiceRequest {
         request_id: Uuid::now_v7().to_string(),
         page_key,

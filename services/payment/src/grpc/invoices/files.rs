@@ -53,7 +53,8 @@ pub async fn write(
 }
 
 fn page(invoice: &IssuedInvoice, document: &Document) -> GetInvoiceFileResponse {
-    let path = page_path(invoice);
+    // The links are relative, so that they keep the prefix of the page's cell.
+    let path = format!("..{}", page_path(invoice));
     let download = |format: Format| Download {
         format,
         href: format!("{path}/file?format={}", format.as_str()),

@@ -1,6 +1,7 @@
 /** The receptions that order for guests on a page with a secret link. */
 import { useState } from 'preact/hooks';
 import { get, post, remove, type Schemas } from '../../../shared/src/api';
+import { inCell } from '../../../shared/src/cell';
 import { t } from '../language';
 import { Ask, textOf } from '../parts/ask';
 import { Waiting } from '../parts/layout';
@@ -37,7 +38,7 @@ export function Desks({ customer, city }: CustomerProps) {
         {added && (
           <div class="new-link">
             <p>{t(`Pass this link on to ${added.desk.title}. Whoever has it can order, and it is shown only now.`, `Geben Sie diesen Link an ${added.desk.title} weiter. Wer ihn hat, kann bestellen, und er wird nur jetzt gezeigt.`)}</p>
-            <SecretLink path={added.page_path} label={t('Link of the desk', 'Link des Empfangs')} />
+            <SecretLink path={inCell(added.page_path)} label={t('Link of the desk', 'Link des Empfangs')} />
           </div>
         )}
       </div>

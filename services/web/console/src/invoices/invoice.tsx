@@ -1,6 +1,7 @@
 /** One invoice or credit note: its files, its rides, and what was paid and credited. */
 import { useState } from 'preact/hooks';
 import { get, post, type Schemas } from '../../../shared/src/api';
+import { inCell } from '../../../shared/src/cell';
 import { clockTime, money } from '../../../shared/src/format';
 import { may } from '../fleets/me';
 import { t } from '../language';
@@ -44,7 +45,7 @@ export function InvoiceParts({ id, live, changed }: { id: string; live: LiveCity
       <Part title={invoice.number}>
         <Facts invoice={invoice} zone={zone} />
         <p class="actions">
-          <a class="button" href={invoice.url} target="_blank" rel="noopener noreferrer">
+          <a class="button" href={inCell(invoice.url)} target="_blank" rel="noopener noreferrer">
             {t('Customer’s page', 'Seite des Kunden')}
           </a>
           {FILES.map(([format, name]) => (

@@ -1,5 +1,6 @@
 /** The link with which everybody can follow a trip. */
 import { ApiError, post, remove } from '../../../shared/src/api';
+import { inCell } from '../../../shared/src/cell';
 import { say } from '../parts/notice';
 import { t } from '../language';
 import { problemText } from '../problems';
@@ -7,7 +8,7 @@ import { problemText } from '../problems';
 export function ShareTrip({ id }: { id: string }) {
   const copy = async () => {
     const { path } = await post('/v1/operator/trips/{id}/link', undefined, { id });
-    const url = location.origin + path;
+    const url = location.origin + inCell(path);
     await navigator.clipboard.writeText(url).then(
       () => say(t('The link to follow the trip is copied.', 'Der Link, um der Fahrt zu folgen, ist kopiert.'), { href: url, text: t('Open it', 'Öffnen') }),
       () => say(t('Here is the link to follow the trip:', 'Hier ist der Link, um der Fahrt zu folgen:'), { href: url, text: url }),

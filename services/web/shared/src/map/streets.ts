@@ -3,6 +3,7 @@
  * a font of the device, so nothing is loaded from elsewhere.
  */
 import type { ExpressionSpecification, LayerSpecification, SourceSpecification, SymbolLayerSpecification } from 'maplibre-gl';
+import { inCell } from '../cell';
 import type { Place } from '../cities';
 
 type SymbolLayout = NonNullable<SymbolLayerSpecification['layout']>;
@@ -15,7 +16,7 @@ const STATIONS = ['aerodrome', 'bus_station', 'ferry_terminal', 'halt', 'hospita
 export const MAP_FONT = ['Inter', 'system-ui', 'sans-serif'];
 
 /** The gateway's map of a city, for the sources of a style with the name `map`. */
-export const mapSource = (city: string): SourceSpecification => ({ type: 'vector', url: `pmtiles://${location.origin}/map.pmtiles?city=${city}` });
+export const mapSource = (city: string): SourceSpecification => ({ type: 'vector', url: `pmtiles://${location.origin}${inCell('/map.pmtiles')}?city=${city}` });
 
 export function lineThrough(places: readonly Place[]): GeoJSON.Feature {
   return { type: 'Feature', properties: {}, geometry: { type: 'LineString', coordinates: places.map(({ lat, lon }) => [lon, lat]) } };

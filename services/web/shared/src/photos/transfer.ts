@@ -1,5 +1,6 @@
 /** Sends and gets the files of photos. `api.ts` has only JSON, and `fetch` does not report the progress of an upload. */
 import { ApiError } from '../api';
+import { inCell } from '../cell';
 import { sessionEnded, token } from '../session';
 import type { Subject } from './subject';
 
@@ -39,7 +40,7 @@ export function getPhoto(path: string, id: string): Promise<Blob> {
 
 function opened(method: string, url: string): XMLHttpRequest {
   const request = new XMLHttpRequest();
-  request.open(method, url);
+  request.open(method, inCell(url));
   request.responseType = 'blob';
   request.setRequestHeader('x-hexcab', '1');
   if (token.value) request.setRequestHeader('authorization', `Bearer ${token.value}`);

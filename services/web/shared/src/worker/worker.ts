@@ -110,8 +110,9 @@ async function renew({ oldSubscription, newSubscription }: SubscriptionChange): 
   const subscription = newSubscription ?? (await self.registration.pushManager.subscribe({ userVisibleOnly: true, applicationServerKey }));
   const body = JSON.stringify({ title: deviceName(), web_push: addressOf(subscription) });
   const headers = { 'content-type': 'application/json', 'x-hexcab': '1' };
+  const cell = await caches.match(`${scope}cell`, { cacheName: 'hexcab-settings' });
   // The session is in a cookie.
-  await fetch('/v1/devices', { method: 'POST', headers, body });
+  await fetch(`${(await cell?.text()) ?? ''}/v1/devices`, { method: 'POST', headers, body });
 }
 
 self.addEventListener('notificationclick', (event) => {
