@@ -12,6 +12,7 @@ mod ledger;
 mod operator;
 mod overload;
 mod prices;
+mod recovered;
 mod service;
 mod setup;
 mod up;
@@ -43,6 +44,7 @@ pub use ledger::{LedgerArguments, LedgerCommand, ReconcileArguments, ReconcileCo
 pub use operator::{InviteArguments, OperatorArguments, OperatorCommand};
 pub use overload::OverloadArguments;
 pub use prices::PricesArguments;
+pub use recovered::RecoveredArguments;
 pub use service::ServiceArguments;
 pub use setup::SetupArguments;
 pub use up::{UpArguments, UpCommand};
@@ -124,6 +126,8 @@ pub enum Command {
     Backup(BackupArguments),
     /// Restore a backup into a new folder or server
     Restore(RestoreArguments),
+    /// Prepare the databases after pgBackRest or a provider has restored them to a point in time
+    Recovered(RecoveredArguments),
     /// Start only a private Postgres and print its URL
     Postgres(PostgresArguments),
     /// Run one service as this process; `hexcab up` starts all services of a city

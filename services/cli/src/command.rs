@@ -20,6 +20,7 @@ pub mod overload;
 mod payment;
 pub mod postgres;
 pub mod reconcile;
+pub mod recovered;
 pub mod restore;
 pub mod ride;
 pub mod service;
@@ -60,6 +61,7 @@ pub async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
         Command::Cluster(command) => cluster::run(command, Stop::listen()?).await,
         Command::Backup(arguments) => backup::run(arguments, Stop::listen()?).await,
         Command::Restore(arguments) => restore::run(arguments, Stop::listen()?).await,
+        Command::Recovered(arguments) => recovered::run(arguments).await,
         Command::Postgres(arguments) => postgres::run(arguments, Stop::listen()?).await,
         // Ctrl-C must not interrupt the doctor, because it cleans up its temporary Postgres at the
         // end.
