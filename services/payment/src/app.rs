@@ -34,6 +34,7 @@ use crate::{
         compensations::Compensations, credit::Credit, invoices::Invoices, receipts::Receipts,
     },
     invoices::{InvoiceWorker, directory::Directory},
+    months::LedgerMonths,
     plates::PlateReader,
     processor::{Processor, http::HttpProcessor},
     processor_balance::BalanceReader,
@@ -52,7 +53,8 @@ pub static MIGRATOR: sqlx::migrate::Migrator = sqlx::migrate!("./migrations");
 /// each of these needs up to four round trips to Postgres. Results of the processor are recorded
 /// between these transactions.
 const EVENTS_TOGETHER: usize = 64;
-/// Size of the connection pool that uses the table owner's role; only the relay uses it.
+/// Size of the connection pool that uses the table owner's role, for the relay and the ledger's
+/// months.
 const OWNER_CONNECTIONS: u32 = 3;
 
 /// Migrates the database as the owner of its tables: first the ledger (which creates the service's
@@ -106,7 +108,7 @@ pub fn build(config: Config, clock: Clock) -> BoxFuture<'static, anyhow::Result<
 
 async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     let debtor = config.payouts.debtor()?;
-    let cities = receipts::cities(&config.cities)?;
+    let cities = receipts::cities(&config.cities, &config.kafka.prefix)?;
     let rides = RideServices::new(&config, clock.clone())?;
     let riders = rider_names::connect(&config)?;
     let directory = Directory::connect(&config, cities.clone())?;
@@ -123,6 +125,12 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     if config.postgres.migrate_at_start {
         migrate(&owner).await?;
     }
+    let months = LedgerMonths {
+        owner: owner.clone(),
+        clock: clock.clone(),
+    };
+    // A month whose first entry is in the default partition cannot get its own.
+    months.prepare().await;
     // The service's role cannot update or delete ledger entries.
     let pg = Pg::connect_as(&config.postgres, "payment", hexcab_ledger::ROLE)
         .await
@@ -200,6 +208,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         tasks.spawn("postgres", watching);
     }
     tasks.spawn("backups", backups::report_age(pg.clone(), tasks.shutdown()));
+    tasks.spawn("months", months.run(tasks.shutdown()));
     if config.processor.balance_interval_s > 0 {
         let reader = BalanceReader {
             store: store.clone(),

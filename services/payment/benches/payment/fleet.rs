@@ -61,8 +61,9 @@ async fn measure(stack: &Stack, processor: &SlowProcessor) -> anyhow::Result<Str
     sleep(WARM_UP).await;
     let before = stack.server.used();
     let begun = Instant::now();
-    let rides = (0..).zip(arrivals());
-    let rides = rides.map(|(number, after)| publish(stack, number, begun + after));
+    let rides = (0..)
+        .zip(arrivals())
+        .map(|(number, after)| publish(stack, number, begun + after));
     let count = try_join_all(rides).await?.len();
     while ended_rides(&mut database).await? < count {
         sleep(POLL_INTERVAL).await;
