@@ -14,10 +14,13 @@ mod quotes;
 mod surge;
 pub mod upgrade;
 
+use std::sync::Arc;
+
 use hexcab_bus::ServiceDatabase;
 use hexcab_pg::{Pg, PgError, invalid_row};
 use hexcab_types::{Cell, RiderId, Timestamp};
 use sqlx::PgConnection;
+use tokio::sync::Mutex;
 use uuid::Uuid;
 
 pub use surge::{ComputedSurge, DemandCounts, RequestedTrip, SurgeRun};
@@ -30,12 +33,18 @@ pub static DATABASE: ServiceDatabase = ServiceDatabase {
 #[derive(Debug, Clone)]
 pub struct Store {
     pg: Pg,
+    /// All cities compute their surge at the same instant. Their transactions use the same pages of
+    /// small indexes, so Postgres would cancel most of them again and again.
+    surge_turn: Arc<Mutex<()>>,
 }
 
 impl Store {
     /// Creates the store of a database with the tables of [`DATABASE`].
-    pub const fn new(pg: Pg) -> Self {
-        Self { pg }
+    pub fn new(pg: Pg) -> Self {
+        Self {
+            pg,
+            surge_turn: Arc::default(),
+        }
     }
 }
 

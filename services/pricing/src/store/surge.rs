@@ -107,6 +107,7 @@ impl Store {
         events_of: impl Fn(&Snapshot, &DemandCounts) -> [Outgoing; 2] + Sync,
     ) -> Result<ComputedSurge, PgError> {
         let events_of = &events_of;
+        let _turn = self.surge_turn.lock().await;
         self.pg
             .serializable("pricing.surge_tick", |mut tx| async move {
                 let before = newest_snapshot_row(&mut tx, run.city).await?;

@@ -19,7 +19,7 @@ use hexcab_proto::{
     trip::v1::{Trip, TripEvent, trip_event::Event},
 };
 use hexcab_testkit::{TestDb, eventually};
-use hexcab_types::{BasisPoints, Cell, Timestamp};
+use hexcab_types::{BasisPoints, Cell, CityId, Timestamp};
 use parking_lot::Mutex;
 use prost::Message as _;
 use tonic::Code;
@@ -264,6 +264,34 @@ async fn surge_continues_when_the_length_of_its_interval_changes() {
         });
         assert_eq!(computed.await.unwrap().is_new, is_new, "second {second}");
     }
+}
+
+#[tokio::test]
+async fn the_surge_of_ten_cities_is_computed_without_a_conflict() {
+    let db = TestDb::copy_of("pricing", async |pg| DATABASE.migrate(&pg).await.unwrap()).await;
+    let store = Store::new(db.connect().await);
+    let rules = City::built_in("sf").unwrap().surge;
+    let attempts = Mutex::new(0);
+    let compute = async |number: i32| {
+        let city: CityId = format!("city_{number}").parse().unwrap();
+        let run = SurgeRun {
+            city: &city,
+            rules: &rules,
+            now: Timestamp::from_timestamp(1_212_192_000, 0).unwrap(),
+            id: Uuid::now_v7().into(),
+            supply: None,
+        };
+        let computed = store.compute_surge(run, |snapshot, observed| {
+            *attempts.lock() += 1;
+            [
+                events::surge_computed(&city, snapshot),
+                events::demand_observed(&city, snapshot.created_at, observed),
+            ]
+        });
+        assert!(computed.await.unwrap().is_new);
+    };
+    futures::future::join_all((0..10).map(compute)).await;
+    assert_eq!(*attempts.lock(), 10);
 }
 
 #[tokio::test]
