@@ -38,5 +38,9 @@ drain_nodes() {
     expect_replaced "$before"
 }
 
-# Prints each pod with the number of its restarts.
-restarts() { kubectl get pods --output json | jq -r '.items[] | "\(.metadata.name) \(.status.containerStatuses[0].restartCount)"'; }
+# Prints each pod of a service with the number of its restarts. Arguments: options of kubectl.
+restarts() {
+    kubectl get pods --output json "$@" | jq -r '.items[]
+        | select(.metadata.deletionTimestamp == null and .metadata.ownerReferences[0].kind == "ReplicaSet")
+        | "\(.metadata.name) \(.status.containerStatuses[0].restartCount)"'
+}

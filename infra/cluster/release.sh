@@ -1,9 +1,12 @@
 # shellcheck shell=bash disable=SC2154
-# Installs the chart in the test cluster, and writes the city.json with which commands find it. Needs cluster.sh, the
-# scripts of the stores, and the variable `hexcab`.
+# Installs the chart in the test cluster, and writes the city.json with which commands and scenarios find it. Needs cluster.sh,
+# the scripts of the stores, and the variable `hexcab`.
 
 SIGN_IN=$CONTROL:7900
 GATEWAY=city-gateway:8080
+# Browsers give positions and secure cookies only to HTTPS and to loopback, so scenarios reach these Services there.
+LOCAL_GATEWAY=http://127.0.0.1:8080
+LOCAL_SANDBOX=http://127.0.0.1:7080
 
 # Creates a claim for a folder that both nodes have.
 create_claim() {
@@ -43,13 +46,15 @@ write_values() {
     local database='HEXCAB_POSTGRES__ACQUIRE_TIMEOUT_MS: "10000", HEXCAB_POSTGRES__STATEMENT_TIMEOUT_MS: "10000"'
     cat >"$state/values.yaml" <<YAML
 keysSecret: hexcab-keys
-postgres: { address: "$POSTGRES", passwordSecret: { name: hexcab-postgres } }
+postgres: { address: "$(postgres_address default)", passwordSecret: { name: hexcab-postgres } }
 kafka: { brokers: "$BROKERS" }
 store: { nodes: "$CASSANDRA", replication: "{'class': 'SimpleStrategy', 'replication_factor': 1}" }
 cities: { claim: cities }
 recording: { claim: recording }
 # Simulated people read their codes at the sign-in endpoint. All of them have one address.
 signIn: { sender: log_and_webhook, url: "http://$SIGN_IN/v1/codes" }
+notification: { publicUrl: "$LOCAL_GATEWAY" }
+sandboxUrl: $LOCAL_SANDBOX
 # All pods must fit on one node of a small machine.
 defaults: { resources: { requests: { cpu: 10m } } }
 services:
@@ -60,11 +65,18 @@ YAML
 }
 
 write_city_file() {
-    jq --arg clock "$1" --arg gateway "http://$GATEWAY" \
-        --arg sign_in "http://$SIGN_IN" --arg postgres "postgres://hexcab:$PGPASSWORD@$POSTGRES/" --arg brokers "$BROKERS" \
+    jq --arg clock "$1" --arg gateway "$LOCAL_GATEWAY" --arg sandbox "$LOCAL_SANDBOX" --arg sign_in "http://$SIGN_IN" \
+        --arg postgres "postgres://hexcab:$PGPASSWORD@$(postgres_address default)/" --arg brokers "$BROKERS" \
         --arg token "$state/keys/service-token" '
         . + { $clock, $gateway, $sign_in, $postgres, $brokers, gateway_grpc: "http://city-gateway:7000", service_token_file: $token }
-        | .services |= with_entries(.value.grpc = "http://city-\(.key):7000")' "$infra/tools/kubernetes/city.json" >"$state/city.json"
+        | .services |= with_entries(.value.grpc = "http://city-\(.key):7000")
+        | .services.sandbox.grpc = $sandbox' "$infra/tools/kubernetes/city.json" >"$state/city.json"
+}
+
+# Arguments: install or upgrade, and more options.
+run_helm() {
+    inside helm "$1" city "$infra/helm" --values "$state/values.yaml" --timeout "${WAIT_S}s" "${@:2}" >>"$logs/helm.log" ||
+        die "helm cannot $1 the chart"
 }
 
 install_release() {
@@ -75,20 +87,31 @@ install_release() {
     write_values "$clock"
     write_city_file "$clock"
     start_process sign-in "$hexcab" cluster sign-in --listen "$SIGN_IN" --key "$state/keys/user-private.pem"
+    start_process local-gateway socat "TCP-LISTEN:${LOCAL_GATEWAY##*:},bind=127.0.0.1,fork,nodelay,backlog=128" "TCP:$GATEWAY,nodelay"
+    start_process local-sandbox socat "TCP-LISTEN:${LOCAL_SANDBOX##*:},bind=127.0.0.1,fork,nodelay" TCP:city-sandbox:7000,nodelay
     kubectl label namespace default pod-security.kubernetes.io/enforce=restricted >/dev/null
-    inside helm install city "$infra/helm" --values "$state/values.yaml" --timeout "${WAIT_S}s" >"$logs/helm.log" ||
-        die "helm cannot install the chart"
+    run_helm install
     wait_for_replicas
 }
 
-# The sandbox stands for the payment processor, and has one replica.
+# The names of the cells that the step `cells` has added.
+named_cells() { [ ! -e "$state/cells.json" ] || jq -r '.cells | keys[]' "$state/cells.json"; }
+
+# Prints the component of each pod that must run. The sandbox stands for the payment processor, and has one replica.
+expected_pods() {
+    local cell
+    printf '%s\n' {dispatch,gateway,identity,location,notification,payment,pricing,trip}{,} sandbox
+    for cell in $(named_cells); do
+        printf '%s\n' "$cell"-{dispatch,gateway,location,notification,payment,pricing,sandbox,trip}
+    done
+}
+
 has_all_replicas() {
-    local expected ready
-    expected=$(printf '%s\n' {dispatch,gateway,identity,location,notification,payment,pricing,trip}{,} sandbox | sort)
+    local ready
     ready=$(kubectl get pods --output json | jq -r '.items[]
         | select(.metadata.deletionTimestamp == null and any(.status.conditions[]?; .type == "Ready" and .status == "True"))
         | .metadata.labels["app.kubernetes.io/component"]' | sort)
-    diff <(echo "$expected") <(echo "$ready")
+    diff <(expected_pods | sort) <(echo "$ready")
 }
 
-wait_for_replicas() { eventually "every service has two ready replicas" has_all_replicas; }
+wait_for_replicas() { eventually "all replicas are ready" has_all_replicas; }

@@ -1,0 +1,63 @@
+# shellcheck shell=bash disable=SC2154
+# Grows the test cluster from one city to ten in three cells, and lets the PostgreSQL of one cell fail over. Needs the other scripts
+# of this folder.
+
+NORTH_CITIES=(north_{1..8})
+WEST_CITY=west_1
+
+# Creates a city with the data of San Francisco. Its time limits are long, because its only driver is a script. So are its
+# intervals, to save processor time.
+create_city() {
+    cp -a "$state/cities/sf" "$state/cities/$1"
+    rm "$state/cities/$1/forecast.json"
+    sed -i -e "s/^id = \"sf\"/id = \"$1\"/" -e "s/^name = \"San Francisco\"/name = \"$1\"/" \
+        -e 's/^\(quote_ttl_s\|offer_ttl_s\|request_ttl_s\) = .*/\1 = 3600/' -e 's/^max_position_age_s = .*/max_position_age_s = 180/' \
+        -e 's/^interval_s = .*/interval_s = 120/' -e 's/^window_ms = .*/window_ms = 10000/' "$state/cities/$1/city.toml"
+}
+
+# Arguments: the name of a new cell, and its cities. Fails if a pod of the other cells is restarted or replaced.
+add_cell() {
+    local cell=$1 before city
+    before=$(restarts)
+    start_postgres "$cell"
+    for city in "${@:2}"; do create_city "$city"; done
+    # One replica of each service and rare counts of the drivers save processor time.
+    jq --arg cell "$cell" --arg address "$(postgres_address "$cell")" '
+        .cities.list += [$ARGS.positional[] | { id: ., $cell }]
+        | .cells[$cell] = { postgres: { $address }, defaults: { replicas: 1 } }
+        | .cells[$cell].services.location.env.HEXCAB_SUPPLY_INTERVAL_MS = "120000"
+        ' --args "${@:2}" <"$state/cells.json" >"$state/cells.new"
+    mv "$state/cells.new" "$state/cells.json"
+    run_helm upgrade --values "$state/cells.json"
+    wait_for_replicas
+    diff <(echo "$before") <(restarts --selector "hexcab/cell!=$cell") >&2 || die "the cell $cell has restarted the pods above"
+}
+
+# Arguments: a cell, and cities of it. The traveller takes a ride in each, which that cell's payment must charge.
+expect_rides_in() {
+    local city trips=
+    for city in "${@:2}"; do trips+=${trips:+,}$(travel_in "$city"); done
+    CELL=$1 eventually "the rides in ${*:2} are paid" are_paid $(($# - 1)) "id = ANY('{$trips}')"
+}
+
+fail_over_west() {
+    stop_primary west
+    expect_rides_in north "${NORTH_CITIES[0]}"
+    expect_new_rides
+    promote_standby west
+    expect_rides_in west "$WEST_CITY"
+}
+
+grow_to_ten_cities() {
+    echo '{ "cities": { "list": [{ "id": "sf" }] } }' >"$state/cells.json"
+    add_cell north "${NORTH_CITIES[@]}"
+    step "adding the tenth city, in a cell of its own"
+    add_cell west "$WEST_CITY"
+    step "one rider takes a ride in each new city"
+    # shellcheck disable=SC2034
+    traveller=$(new_token rider)
+    expect_rides_in north "${NORTH_CITIES[@]}"
+    expect_rides_in west "$WEST_CITY"
+    step "failing over the PostgreSQL of the tenth city, while the others serve"
+    without_restarts fail_over_west
+}
