@@ -21,12 +21,10 @@ add_cell() {
     before=$(restarts)
     start_postgres "$cell"
     for city in "${@:2}"; do create_city "$city"; done
-    # One replica of each service and rare counts of the drivers save processor time.
+    # One replica of each service saves processor time.
     jq --arg cell "$cell" --arg address "$(postgres_address "$cell")" '
         .cities.list += [$ARGS.positional[] | { id: ., $cell }]
-        | .cells[$cell] = { postgres: { $address }, defaults: { replicas: 1 } }
-        | .cells[$cell].services.location.env.HEXCAB_SUPPLY_INTERVAL_MS = "120000"
-        ' --args "${@:2}" <"$state/cells.json" >"$state/cells.new"
+        | .cells[$cell] = { postgres: { $address }, defaults: { replicas: 1 } }' --args "${@:2}" <"$state/cells.json" >"$state/cells.new"
     mv "$state/cells.new" "$state/cells.json"
     run_helm upgrade --values "$state/cells.json"
     wait_for_replicas

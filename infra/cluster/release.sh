@@ -60,7 +60,9 @@ defaults: { resources: { requests: { cpu: 10m } } }
 services:
   identity: { env: { $database, HEXCAB_CODES__PER_ADDRESS_PER_HOUR: "10000" } }
 $(printf "  %s: { env: { $clock, $database } }\n" trip pricing payment notification)
-$(printf "  %s: { env: { $clock } }\n" location dispatch gateway)
+$(printf "  %s: { env: { $clock } }\n" dispatch gateway)
+  # Frequent counts of the drivers would keep Cassandra and Kafka busy.
+  location: { env: { $clock, HEXCAB_SUPPLY_INTERVAL_MS: "60000", HEXCAB_STORE__COUNT_REFRESH_MS: "10000" } }
 YAML
 }
 
