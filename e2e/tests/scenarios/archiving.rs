@@ -150,8 +150,11 @@ impl ArchivedServer {
     async fn lose_and_restore(self, time: &str) -> Self {
         self.postgres.stop().await;
         fs::remove_dir_all(self.machine.path("postgres/data")).unwrap();
+        let configuration = self.machine.path("pgbackrest.conf");
         let mut restore = self.machine.command("pgbackrest");
         restore
+            // pgBackRest copies only flags into `restore_command`, not environment variables.
+            .arg(format!("--config={}", configuration.display()))
             .args(["--stanza=hexcab", "--type=time", "--target-action=promote"])
             .arg(format!("--target={time}"))
             .arg("restore");
@@ -210,7 +213,7 @@ async fn prepare_databases(server: &ArchivedServer, time: &str) {
     assert_eq!(exit, 0, "{output}");
 }
 
-pub async fn restores_a_point_in_time_and_reconciliation_finds_the_lost_payment(_: Arc<City>) {
+pub async fn restores_a_point_in_time_and_finds_the_lost_payment(_: Arc<City>) {
     if which::which("pgbackrest").is_err() {
         return println!("skipped: pgBackRest is not installed (./dev setup)");
     }

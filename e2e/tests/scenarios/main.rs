@@ -179,7 +179,7 @@ fn all() -> Vec<Scenario> {
         OwnCity Metrics Embedded suggestions::are_followed_or_dismissed,
         OwnCity Metrics Embedded experiments::are_explained_logged_and_analysed,
         OwnCity Launcher Embedded backups::bring_back_a_city_whose_machine_was_lost,
-        OwnCity Launcher Embedded archiving::restores_a_point_in_time_and_reconciliation_finds_the_lost_payment,
+        OwnCity Launcher Embedded archiving::restores_a_point_in_time_and_finds_the_lost_payment,
         OwnCity Launcher Embedded cells::serve_a_travelling_rider_with_one_account,
         OwnCity Month Embedded month::of_a_clinic_a_hotel_and_a_school,
         City TwoReplicas Local crashes::of_each_replica_only_delay_rides,
