@@ -17,6 +17,7 @@ use std::{collections::BTreeMap, slice, sync::Arc, time::Duration};
 
 use anyhow::{Context as _, bail};
 use futures::{StreamExt as _, stream};
+use hexcab_bus::Prefix;
 use hexcab_chassis::{Clock, config::state_directory};
 use hexcab_cities::{City, CurrentRules};
 use hexcab_pg::leased::{Backoff, LeasedWork, Round, Runner};
@@ -48,18 +49,25 @@ const BACKOFF: Backoff = Backoff {
 /// The current rules of the cities whose receipts are issued.
 pub type Cities = BTreeMap<CityId, CurrentRules<City>>;
 
-/// Reads the cities whose receipts are issued, and follows their files.
+/// Reads the cities whose receipts are issued, and follows their files. In a cell with a name,
+/// that name is added to the prefix of their numbers, because each cell counts by itself.
 ///
 /// # Errors
 /// If a city cannot be read, or if two companies have the same prefix. Their numbers would have
 /// gaps.
-pub fn cities(folders_or_ids: &[String]) -> anyhow::Result<Cities> {
+pub fn cities(folders_or_ids: &[String], cell: &Prefix) -> anyhow::Result<Cities> {
     let companies = Arc::new(Companies::default());
     let read = folders_or_ids.iter().map(|name| {
         let companies = companies.clone();
         let folder_or_id = name.clone();
-        let rules = CurrentRules::load(name, state_directory(), move |city| {
+        let cell = cell.as_str().to_uppercase();
+        let rules = CurrentRules::load(name, state_directory(), move |mut city| {
             companies.check(&city, &folder_or_id)?;
+            if !cell.is_empty() {
+                // At the end, or a bank transfer that names this cell's invoice would also contain
+                // the number of one in the cell without a name.
+                city.company.receipt_prefix = format!("{}-{cell}", city.company().receipt_prefix);
+            }
             Ok(city)
         });
         let rules = rules?;
@@ -340,7 +348,7 @@ mod tests {
         let other = city_folder("other", &company.replace("\"Cabs\"", "\"Taxis\""));
         let read = |folders: &[&tempfile::TempDir]| {
             let folders = folders.iter().map(|dir| dir.path().display().to_string());
-            cities(&folders.collect::<Vec<_>>())
+            cities(&folders.collect::<Vec<_>>(), &Prefix::default())
         };
         assert_eq!(read(&[&one, &two]).unwrap().len(), 2);
         let error = read(&[&one, &other]).unwrap_err().to_string();
@@ -350,6 +358,17 @@ mod tests {
         );
     }
 
+    #[test]
+    fn a_company_has_a_series_in_each_cell() {
+        let folder = city_folder("one", "[company]\nreceipt_prefix = \"CABS\"\n");
+        let names = [folder.path().display().to_string()];
+        for (cell, expected) in [("", "CABS"), ("north-2", "CABS-NORTH-2")] {
+            let cities = cities(&names, &cell.parse().unwrap()).unwrap();
+            let city = cities.values().next().unwrap().get();
+            assert_eq!(city.company().receipt_prefix, expected);
+        }
+    }
+
     #[tokio::test(start_paused = true)]
     async fn a_company_with_several_cities_can_be_renamed_while_they_run() {
         let company = "[company]\nname = \"Cabs\"\nreceipt_prefix = \"CABS\"\n";
@@ -357,7 +376,7 @@ mod tests {
         let names = folders
             .each_ref()
             .map(|dir| dir.path().display().to_string());
-        let cities = cities(&names).unwrap();
+        let cities = cities(&names, &Prefix::default()).unwrap();
         for folder in &folders {
             let file = folder.path().join("city.toml");
             let text = std::fs::read_to_string(&file).unwrap();

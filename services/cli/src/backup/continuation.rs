@@ -65,6 +65,49 @@ pub async fn prepare(server: &Server, manifest: &Manifest) -> anyhow::Result<()>
     republish(server, manifest).await
 }
 
+/// Reads the accounts for a cell with a name, whose backup has none, from the server of identity.
+/// Returns none without its URL.
+///
+/// # Errors
+/// Fails when that server does not answer or has no table of accounts.
+pub async fn common_accounts(url: Option<&str>) -> anyhow::Result<Vec<String>> {
+    let Some(url) = url else {
+        return Ok(Vec::new());
+    };
+    let read = async {
+        let mut identity = Server::open(url).await?.connect("identity").await?;
+        let accounts = sqlx::query_scalar(ACCOUNTS).fetch_all(&mut identity).await;
+        anyhow::Ok(accounts?)
+    };
+    read.await.context(
+        "cannot read the accounts; --identity must be the server of the cell without a name",
+    )
+}
+
+/// Continues the numbers of messages of these accounts, too, after [`prepare`]. A rider can have
+/// come to a cell after its backup.
+///
+/// # Errors
+/// Fails when the database refuses the change.
+pub async fn add_accounts(server: &Server, accounts: &[String]) -> anyhow::Result<()> {
+    if accounts.is_empty() || !server.databases().await?.contains(&"notification") {
+        return Ok(());
+    }
+    let mut notification = server.connect("notification").await?;
+    if has_table(&mut notification, "restores").await? {
+        let last_seq: i64 = sqlx::query_scalar("SELECT max(last_seq) FROM restores")
+            .fetch_one(&mut notification)
+            .await?;
+        sqlx::query(ADD_LOGS)
+            .bind(last_seq)
+            .bind(accounts)
+            .execute(&mut notification)
+            .await
+            .context("cannot continue the numbers of messages")?;
+    }
+    Ok(notification.close().await?)
+}
+
 /// Receipts and invoices get new series, because the numbers after the backup may be on documents
 /// that riders and customers have.
 async fn begin_number_series(

@@ -59,6 +59,10 @@ pub struct RestoreArguments {
     /// With --postgres: write the keys and secrets into this empty folder
     #[arg(long, value_name = "DIR", requires = "postgres")]
     pub keys: Option<PathBuf>,
+    /// With --postgres, for a cell with a name: the server that has the common database identity.
+    /// It is only read
+    #[arg(long, value_name = "URL", requires = "postgres")]
+    pub identity: Option<String>,
     /// Replace the data that is there, when the new data is complete; the disk needs room for both.
     /// A fleet's server keeps the former data in another folder; with --postgres it is deleted
     #[arg(long, conflicts_with = "dir")]

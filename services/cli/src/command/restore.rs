@@ -9,7 +9,7 @@ use hexcab_stack::{stop::Stop, terminal};
 
 use crate::{
     backup::{
-        age, fleet_server,
+        age, continuation, fleet_server,
         manifest::{self, CityStart, Manifest},
         restore,
         server::Server,
@@ -60,7 +60,12 @@ pub async fn run(arguments: RestoreArguments, stop: Stop) -> anyhow::Result<Exit
             restore::check_keys(&backup, keys)?;
         }
         let server = Server::open(url).await?;
-        let work = restore::into_server(&backup, &manifest, &server, arguments.replace);
+        // Read first, so that a wrong URL is noticed before anything is replaced.
+        let accounts = continuation::common_accounts(arguments.identity.as_deref()).await?;
+        let work = async {
+            restore::into_server(&backup, &manifest, &server, arguments.replace).await?;
+            continuation::add_accounts(&server, &accounts).await
+        };
         stop.or("the backup was restored", work).await?;
         if let Some(keys) = &arguments.keys {
             restore::copy_keys(&backup, keys)?;

@@ -6,6 +6,7 @@ use std::{
 };
 
 use hexcab_cli::backup::{
+    continuation,
     manifest::Manifest,
     restore,
     server::Server,
@@ -221,5 +222,37 @@ async fn all_databases_are_copied_at_the_same_moment_and_restored() {
         .unwrap_err()
         .to_string();
     assert!(error.contains("is not empty"), "{error}");
+    a_cell_continues_the_messages_of_the_common_accounts(&restored, &server).await;
     restored.stop().await;
+}
+
+/// One server stands for both, that of the cell and that of identity.
+async fn a_cell_continues_the_messages_of_the_common_accounts(
+    database: &Database,
+    server: &Server,
+) {
+    let accounts = || continuation::common_accounts(Some(server.url()));
+    let refused = accounts().await.unwrap_err().to_string();
+    assert!(refused.contains("--identity"), "{refused}");
+    let identity = "CREATE TABLE accounts (role text, account_id text);
+        INSERT INTO accounts VALUES ('RIDER', '1')";
+    sqlx::raw_sql(identity)
+        .execute(&mut connect(database, "identity").await)
+        .await
+        .unwrap();
+    let mut notification = connect(database, "notification").await;
+    let tables = "CREATE TABLE logs (user_name text PRIMARY KEY, last_seq bigint);
+        CREATE TABLE restores (last_seq bigint);
+        INSERT INTO restores VALUES (100), (200)";
+    sqlx::raw_sql(tables)
+        .execute(&mut notification)
+        .await
+        .unwrap();
+    let accounts = accounts().await.unwrap();
+    continuation::add_accounts(server, &accounts).await.unwrap();
+    let logs: Vec<(String, i64)> = sqlx::query_as("SELECT user_name, last_seq FROM logs")
+        .fetch_all(&mut notification)
+        .await
+        .unwrap();
+    assert_eq!(logs, [("riders/1".to_owned(), 200)]);
 }

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use chrono_tz::America::Los_Angeles;
-use hexcab_bus::Incoming;
+use hexcab_bus::{Incoming, Prefix};
 use hexcab_chassis::{Clock, status};
 use hexcab_invoice::Party;
 use hexcab_payment::{
@@ -89,7 +89,7 @@ async fn two_months() -> (Rig, DriverId) {
     rig.finish_all_steps().await;
 
     let rides = Arc::new(KnownRides::with_driver(&by_card));
-    let served = cities(&["sf".to_owned()]).unwrap();
+    let served = cities(&["sf".to_owned()], &Prefix::default()).unwrap();
     let receipts = ReceiptIssuer::new(rig.store.clone(), rides.clone(), served);
     while receipts.issue_due().await.unwrap() > 0 {}
     let plates = PlateReader {
@@ -180,7 +180,7 @@ async fn lines(
 ) -> Result<Vec<String>, Status> {
     let mut config = Config::default();
     config.peers.identity.clear();
-    let served = cities(&["sf".to_owned()]).unwrap();
+    let served = cities(&["sf".to_owned()], &Prefix::default()).unwrap();
     let books = Books::new(rig.store.clone(), served, Clock::system(), &config).unwrap();
     let request = ExportBooksRequest {
         period: Some(BooksPeriod {

@@ -91,7 +91,10 @@ impl InvoiceRig {
         let rig = Rig::with_database(db, Sandbox::start().await, clock.clone()).await;
         let customers = Arc::new(KnownCustomers::default());
         let config = Config::default();
-        let directory = Directory::new(Some(customers.clone()), cities(&config.cities).unwrap());
+        let directory = Directory::new(
+            Some(customers.clone()),
+            cities(&config.cities, &config.kafka.prefix).unwrap(),
+        );
         let reminders = config.invoices.reminder_steps().unwrap();
         let store = rig.store.clone();
         Self {

@@ -6,6 +6,7 @@ use anyhow::bail;
 use async_trait::async_trait;
 use chrono_tz::America::Los_Angeles;
 use futures::future::join_all;
+use hexcab_bus::Prefix;
 use hexcab_chassis::{Clock, status};
 use hexcab_payment::{
     domain::receipt::{Company, Line, Place, PricedBy, QuotedFare, RideDriver, Route},
@@ -103,7 +104,7 @@ impl Rides for KnownRides {
 }
 
 fn issuer(rig: &Rig, rides: Arc<KnownRides>) -> ReceiptIssuer {
-    let cities = cities(&["sf".to_owned()]).unwrap();
+    let cities = cities(&["sf".to_owned()], &Prefix::default()).unwrap();
     ReceiptIssuer::new(rig.store.clone(), rides, cities)
 }
 
