@@ -266,8 +266,7 @@ async fn check_counts(clients: &[Client; 2], per_city: usize) -> anyhow::Result<
                 max_age_ms: SUPPLY_AGE_MS,
             };
             let answer = client.clone().count_cells(request).await?.into_inner();
-            let cells = answer.cells.iter();
-            let counted: i64 = cells.map(|cell| i64::from(cell.available)).sum();
+            let counted: i64 = answer.cells.iter().map(|it| i64::from(it.available)).sum();
             // A driver who changes the cell during the count can be missed or counted twice.
             ensure!(
                 usize::try_from(counted)?.abs_diff(available) <= available / 100,

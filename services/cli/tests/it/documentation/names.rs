@@ -30,10 +30,16 @@ const NOT_IN_A_SOURCE: &[&str] = &[
     "berlin.csv.gz",
     "bus_tables.kept_from",
     "compose.override.yaml",
+    "entries_2027_03",
     "features.sh",
     "hexcab_kafka",
+    "hexcab_location_NAME",
     "hexcab_scylla",
     "hexcab_trip_state",
+    "ledger.entries_2027_03",
+    "max_locks_per_transaction",
+    "messages_2027_03",
+    "messages_first",
     "otel.sdk.log.created",
     "payment.hold",
     "payment_declined",
@@ -45,6 +51,8 @@ const NOT_IN_A_SOURCE: &[&str] = &[
     "stripe.env",
     "tokens.refreshToken",
     "trip.startCode",
+    "trip_events_2027_03",
+    "trips_2027_03",
 ];
 
 /// All files of the repository, relative to its root.

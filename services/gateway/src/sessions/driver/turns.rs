@@ -22,7 +22,7 @@ pub fn one_per_turn<S: Stream + Unpin>(mut messages: S) -> impl Stream<Item = S:
                 context.waker().wake_by_ref();
                 Poll::Pending
             }
-            polled => {
+            polled @ (Poll::Ready(_) | Poll::Pending) => {
                 is_turn_used = polled.is_ready();
                 polled
             }
