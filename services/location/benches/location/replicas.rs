@@ -240,7 +240,11 @@ async fn probe(clients: &[Client; 2], step: u16) -> anyhow::Result<Duration> {
     let begun = Instant::now();
     let moved = ping(driver, point, DriverStatus::EnRoute);
     report(&clients[0], city.clone(), vec![moved]).await?;
-    let request = nearby(city, point, DriverStatus::EnRoute);
+    let request = FindNearbyRequest {
+        // With the default, a position that is more than 15 s late would never be found.
+        max_age_ms: i32::try_from(PROBE_TIMEOUT.as_millis())?,
+        ..nearby(city, point, DriverStatus::EnRoute)
+    };
     loop {
         let answer = clients[1].clone().find_nearby(request.clone()).await?;
         let found = answer.into_inner().drivers;
