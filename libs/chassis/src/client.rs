@@ -370,7 +370,8 @@ mod tests {
         });
         let (_reporter, health) = tonic_health::server::health_reporter();
         let server = Server::builder().add_service(health);
-        tokio::spawn(server.serve_with_incoming(incoming));
+        let mut serving = tokio::task::JoinSet::new();
+        serving.spawn(server.serve_with_incoming(incoming));
         let config = ClientConfig::default().with_timeout(TEST_TIMEOUT);
         let channel = pooled_channel(&endpoint, &config, 3).unwrap();
         for _ in 0..7 {

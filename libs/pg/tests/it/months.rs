@@ -115,6 +115,10 @@ async fn a_divided_table_keeps_its_rows_guards_rights_and_views() {
 async fn the_division_waits_for_a_transaction_and_lets_others_write_meanwhile() {
     let (db, pg) = notes().await;
     let other = db.connect().await;
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "it is another program's transaction"
+    )]
     let mut reader = other.pool().begin().await.unwrap();
     let read = "SET LOCAL idle_in_transaction_session_timeout = 0; SELECT FROM notes";
     sqlx::raw_sql(read).execute(&mut *reader).await.unwrap();
