@@ -11,7 +11,7 @@ const browser = {
   localStorage: storage,
   location: new URL('https://rides.example/ride/'),
   navigator: { languages: ['en'] },
-  sessionStorage: storage,
+  sessionStorage: { ...storage },
 };
 // Some versions of Node have a part of this themselves, which cannot be assigned.
 for (const [name, value] of Object.entries(browser)) Object.defineProperty(globalThis, name, { value, configurable: true });
