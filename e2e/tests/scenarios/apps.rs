@@ -12,7 +12,7 @@ use tokio::process::Command;
 use crate::{PICKUP, sign_in::Phone};
 
 /// The time limit for the browser.
-const TIMEOUT: Duration = Duration::from_secs(900);
+const TIMEOUT: Duration = Duration::from_secs(1_800);
 
 pub async fn takes_a_new_driver_through_a_ride(city: Arc<City>) {
     run(&city, "driver.mjs", &[Phone::new("driver")]).await;

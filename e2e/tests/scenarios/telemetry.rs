@@ -23,7 +23,7 @@ const SERVICES: [(&str, &str); 8] = [
 ];
 
 /// Metrics that are emitted only after an error, for rare events or with some settings.
-const RARE: [&str; 23] = [
+const RARE: [&str; 24] = [
     "hexcab.load.refused",
     "hexcab.backup.age",
     "hexcab.certificate.left",
@@ -42,6 +42,7 @@ const RARE: [&str; 23] = [
     "hexcab.notification.pushes",
     "hexcab.location.store.away",
     "hexcab.location.store.failures",
+    "hexcab.location.store.skipped_cells",
     "hexcab.outbox.held",
     "hexcab.reconciler.mismatches",
     "hexcab.reconciler.runs",
