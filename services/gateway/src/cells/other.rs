@@ -147,7 +147,10 @@ impl OtherCell {
             return Err(rate_limited(detail, RETRY));
         };
         Ok(RequestPermits {
-            _of_cell: self.requests.try_acquire().map_err(|_| self.unavailable())?,
+            _of_cell: self
+                .requests
+                .try_acquire()
+                .map_err(|_| self.unavailable())?,
             _of_address: of_address,
         })
     }
