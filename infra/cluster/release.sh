@@ -44,11 +44,13 @@ write_values() {
     local clock="HEXCAB_CLOCK: \"$1\""
     # On a busy machine, a debug build needs more than the usual second for TLS and the password of a new connection.
     local database='HEXCAB_POSTGRES__ACQUIRE_TIMEOUT_MS: "10000", HEXCAB_POSTGRES__STATEMENT_TIMEOUT_MS: "10000"'
+    # Frequent counts of the drivers would keep Kafka busy. With the fast clock, the usual delay between replicas would be 16 s.
+    local positions='HEXCAB_SUPPLY_INTERVAL_MS: "60000", HEXCAB_STORE__FLUSH_MS: "250", HEXCAB_STORE__REFRESH_MS: "250"'
     cat >"$state/values.yaml" <<YAML
 keysSecret: hexcab-keys
 postgres: { address: "$(postgres_address default)", passwordSecret: { name: hexcab-postgres } }
 kafka: { brokers: "$BROKERS" }
-store: { nodes: "$CASSANDRA", replication: "{'class': 'SimpleStrategy', 'replication_factor': 1}" }
+store: { nodes: "$CASSANDRA", layout: log, replication: "{'class': 'SimpleStrategy', 'replication_factor': 1}" }
 cities: { claim: cities }
 recording: { claim: recording }
 # Simulated people read their codes at the sign-in endpoint. All of them have one address.
@@ -61,8 +63,7 @@ services:
   identity: { env: { $database, HEXCAB_CODES__PER_ADDRESS_PER_HOUR: "10000" } }
 $(printf "  %s: { env: { $clock, $database } }\n" trip pricing payment notification)
 $(printf "  %s: { env: { $clock } }\n" dispatch gateway)
-  # Frequent counts of the drivers would keep Cassandra and Kafka busy.
-  location: { env: { $clock, HEXCAB_SUPPLY_INTERVAL_MS: "60000", HEXCAB_STORE__COUNT_REFRESH_MS: "10000" } }
+  location: { env: { $clock, $positions } }
 YAML
 }
 

@@ -27,6 +27,7 @@ kafka:
 store:
   nodes: "" # of ScyllaDB or Cassandra, host:port, several separated by commas; if empty, positions are in memory only
   replication: "{'class': 'NetworkTopologyStrategy', 'replication_factor': 3}"
+  layout: cells # or log, for more than 5,000 cars in a cell (docs/stores.md)
   user: "" # if empty, location connects without authentication
   passwordSecret: { name: "", key: password }
 

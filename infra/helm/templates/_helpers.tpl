@@ -100,6 +100,7 @@ capabilities: { drop: [ALL] }
 {{- with .root.Values.store -}}
 - { name: HEXCAB_STORE__NODES, value: {{ .nodes | quote }} }
 - { name: HEXCAB_STORE__REPLICATION, value: {{ .replication | quote }} }
+- { name: HEXCAB_STORE__LAYOUT, value: {{ default "cells" .layout | quote }} }
 {{- if .user }}
 - { name: HEXCAB_STORE__USER, value: {{ .user | quote }} }
 - name: HEXCAB_STORE__PASSWORD

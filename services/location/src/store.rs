@@ -1,10 +1,13 @@
 //! Saves positions to ScyllaDB or Apache Cassandra, so that replicas know each other's drivers and
 //! a restarted replica knows the positions from before.
 //!
-//! - [`cql`]: the tables and statements
 //! - [`connection`]: the session with the store, and whether the store works; [`tls`]: its
 //!   encryption
-//! - [`flush`]: writes new positions to the store every second
+//! - [`flush`]: saves new positions every second
+//!
+//! There are two [`Layout`]s. [`log`] is that of large fleets. The layout by cells consists of:
+//! - [`cql`]: the tables and statements
+//! - [`cell_writer`]: writes the rows
 //! - [`read_through`]: reads other replicas' positions for the cells that clients ask about;
 //!   [`coverage`] finds these cells
 //! - [`warmup`]: reads all positions once after the start
@@ -14,13 +17,15 @@
 //!   at most [`read_through::FIRST_READ_TIMEOUT`], and not at all while the store is unavailable.
 //! - Positions that are not saved yet are in the index, one for each driver, so no queue can grow
 //!   during an outage.
-//! - The position with the latest `recorded_ms` wins, in the index and in the store, where it is
-//!   the write's timestamp.
+//! - The position with the latest `recorded_ms` wins, in the index and in the rows of the store,
+//!   where it is the write's timestamp.
 
+mod cell_writer;
 mod connection;
 mod coverage;
 mod cql;
 mod flush;
+mod log;
 mod read_through;
 mod tls;
 mod warmup;
@@ -32,11 +37,14 @@ use hexcab_cities::City;
 use hexcab_types::{Cell, DriverId, FeatureSet, Point};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
+use uuid::Uuid;
 
 use self::{
+    cell_writer::CellWriter,
     connection::Connection,
     cql::Cql,
-    flush::Flusher,
+    flush::Flush,
+    log::{LogReader, LogWriter},
     read_through::{ReadThrough, RefreshIntervals},
     warmup::Warmup,
 };
@@ -45,7 +53,7 @@ pub use self::{
     tls::{TlsError, TlsMode},
 };
 use crate::domain::{
-    CityNumber, FeaturesNumber, FleetIndex, Position, PositionBatch, ProductNumber,
+    CityNumber, FORGET_AFTER_S, FeaturesNumber, FleetIndex, Position, PositionBatch, ProductNumber,
     index::ingest::Source,
 };
 
@@ -58,6 +66,16 @@ pub const HEALTH: &str = "hexcab.location.store";
 const CLOCK_AHEAD_MAX_MS: i64 = 15_000;
 /// Maximum number of r7 cells of a city whose drivers are counted across replicas: 25,000 km².
 const CITY_CELLS_MAX: usize = 5_000;
+
+/// How positions are arranged in the store. Replicas share positions only if theirs is the same.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Layout {
+    /// A row for each driver, by H3 cell. A replica reads the cells that clients ask about.
+    Cells,
+    /// A log for each replica, with many positions in a row. A replica reads all logs.
+    Log,
+}
 
 /// The cluster that stores positions, and how it is used.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -86,10 +104,13 @@ pub struct StoreConfig {
     /// Whether the service creates missing tables when it starts. Turn it off when several replicas
     /// start at the same time, and run `hexcab-location migrate` before them.
     pub make_tables: bool,
+    /// `cells`, or `log` for more than 5,000 drivers.
+    pub layout: Layout,
     /// Time between two writes to the store, in milliseconds of real time. A replica that is killed
     /// loses the positions of this time.
     pub flush_ms: u64,
-    /// How often cells are read while clients search in them, in milliseconds of real time.
+    /// How often logs are read, and cells while clients search in them, in milliseconds of real
+    /// time.
     pub refresh_ms: u64,
     /// How often cells are read while they are only counted, in milliseconds of real time.
     pub count_refresh_ms: u64,
@@ -113,6 +134,7 @@ impl Default for StoreConfig {
             tls_cert: None,
             tls_key: None,
             make_tables: true,
+            layout: Layout::Cells,
             flush_ms: 1_000,
             refresh_ms: 600,
             count_refresh_ms: 2_000,
@@ -148,6 +170,7 @@ pub async fn migrate(config: &StoreConfig) -> Result<(), StoreError> {
 /// Access to the store for the gRPC service and the supply count.
 pub struct Store {
     context: StoreContext,
+    layout: Layout,
     read_through: Option<Arc<ReadThrough>>,
 }
 
@@ -180,40 +203,24 @@ impl Store {
             clock,
             connection,
         };
-        let shutdown = tasks.shutdown();
         tasks.spawn(
             "store connection",
             connection::connect_until_shutdown(
                 context.connection.clone(),
                 config.clone(),
-                shutdown.clone(),
+                tasks.shutdown(),
             ),
         );
-        let flusher = Flusher::new(
-            context.clone(),
-            Duration::from_millis(config.flush_ms.max(1)),
-        );
-        tasks.spawn("store flush", flusher.run(shutdown.clone()));
-        tasks.spawn(
-            "store warmup",
-            Warmup::new(context.clone()).run(shutdown.clone()),
-        );
-        let read_through = config.read_through.then(|| {
-            let refresh = RefreshIntervals {
-                searched: Duration::from_millis(config.refresh_ms.max(1)),
-                counted: Duration::from_millis(config.count_refresh_ms.max(1)),
-            };
-            let read_through = ReadThrough::new(
-                context.clone(),
-                refresh,
-                cells_by_city(&context.index, cities),
-            );
-            let read_through = Arc::new(read_through);
-            tasks.spawn("store read", read_through.clone().run(shutdown));
-            read_through
-        });
+        let read_through = match config.layout {
+            Layout::Cells => start_cells(config, &context, cities, tasks),
+            Layout::Log => {
+                start_log(config, &context, tasks);
+                None
+            }
+        };
         Ok(Self {
             context,
+            layout: config.layout,
             read_through,
         })
     }
@@ -250,6 +257,9 @@ impl Store {
     /// Loads the newest position of a driver into the index, unless the index has a recent one.
     pub async fn refresh_driver(&self, driver: DriverId) {
         const FRESH_MS: i64 = 2_000;
+        if self.layout == Layout::Log {
+            return; // the index has all drivers of all replicas
+        }
         let now = self.context.clock.now();
         let position = self.context.index.newest_position(driver, now);
         if position.is_some_and(|(_, position)| position.age_ms(now) < FRESH_MS) {
@@ -264,6 +274,59 @@ impl Store {
             self.context.update_index([kept]);
         }
     }
+}
+
+/// Starts the tasks of [`Layout::Cells`].
+fn start_cells(
+    config: &StoreConfig,
+    context: &StoreContext,
+    cities: &[City],
+    tasks: &Tasks,
+) -> Option<Arc<ReadThrough>> {
+    start_flush(CellWriter::new(context.clone()), config, context, tasks);
+    let warmup = Warmup::new(context.clone());
+    tasks.spawn("store warmup", warmup.run(tasks.shutdown()));
+    config.read_through.then(|| {
+        let refresh = RefreshIntervals {
+            searched: Duration::from_millis(config.refresh_ms.max(1)),
+            counted: Duration::from_millis(config.count_refresh_ms.max(1)),
+        };
+        let cells = cells_by_city(&context.index, cities);
+        let read_through = Arc::new(ReadThrough::new(context.clone(), refresh, cells));
+        tasks.spawn("store read", read_through.clone().run(tasks.shutdown()));
+        read_through
+    })
+}
+
+/// Starts the tasks of [`Layout::Log`].
+fn start_log(config: &StoreConfig, context: &StoreContext, tasks: &Tasks) {
+    let own_log = Uuid::new_v4();
+    start_flush(
+        LogWriter::new(context.clone(), own_log),
+        config,
+        context,
+        tasks,
+    );
+    let every = Duration::from_millis(config.refresh_ms.max(1));
+    let reader = LogReader::new(context.clone(), own_log);
+    tasks.spawn(
+        "store read",
+        reader.run(every, config.read_through, tasks.shutdown()),
+    );
+}
+
+fn start_flush(
+    writer: impl Flush + Send + 'static,
+    config: &StoreConfig,
+    context: &StoreContext,
+    tasks: &Tasks,
+) {
+    let every = Duration::from_millis(config.flush_ms.max(1));
+    let connection = context.connection.clone();
+    tasks.spawn(
+        "store flush",
+        flush::run(writer, connection, every, tasks.shutdown()),
+    );
 }
 
 /// An area around a point.
@@ -333,6 +396,11 @@ fn cells_by_city(index: &FleetIndex, cities: &[City]) -> HashMap<CityNumber, Vec
 }
 
 impl StoreContext {
+    /// After a long outage, positions from before this time are too old for any reader.
+    fn oldest_useful_ms(&self) -> i64 {
+        self.clock.now().timestamp_millis() - FORGET_AFTER_S * 1_000
+    }
+
     /// Writes rows to the index. It skips rows of cities and products that this process does not
     /// serve, and rows that are dated too far in the future. Those remain when a simulated city is
     /// restarted at an earlier time; the drivers' new pings would all seem older and be ignored.
@@ -377,7 +445,6 @@ impl StoreContext {
 #[cfg(test)]
 mod tests {
     use hexcab_types::ProductId;
-    use uuid::Uuid;
 
     use super::*;
     use crate::domain::Status;

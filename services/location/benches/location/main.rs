@@ -61,6 +61,9 @@ pub struct Options {
     /// Write the tables to docs/benchmarks.md
     #[arg(long)]
     pub write: bool,
+    /// The layout of the store for --replicas
+    #[arg(long, default_value = "log", value_parser = ["cells", "log"], requires = "replicas")]
+    pub layout: String,
     #[command(flatten)]
     what: OtherMeasurement,
     /// Cargo adds this flag.

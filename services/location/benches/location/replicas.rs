@@ -69,6 +69,7 @@ pub async fn run(options: &Options, length: Duration) -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
     let settings = ServiceSettings {
         cities: write_cities(folder.path())?,
+        layout: Some(options.layout.clone()),
         ..ServiceSettings::at(node.addr())
     };
     // Replicas that create the tables at the same time can disagree about the schema.

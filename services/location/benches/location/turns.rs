@@ -60,6 +60,8 @@ pub struct Hexcab {
 pub struct ServiceSettings {
     /// The nodes of the store; empty for none.
     pub nodes: String,
+    /// The layout of the store; `None` for the default.
+    pub layout: Option<String>,
     /// The city's clock; `None` for the machine's clock.
     pub clock: Option<String>,
     /// The folders of the cities; empty for the built-in one.
@@ -92,14 +94,19 @@ impl Hexcab {
             .map(|clock| format!("clock = {clock:?}\n"));
         let cities =
             (!settings.cities.is_empty()).then(|| format!("cities = {:?}\n", settings.cities));
+        let layout = settings
+            .layout
+            .as_ref()
+            .map(|layout| format!("layout = {layout:?}\n"));
         std::fs::write(
             &config,
             format!(
-                "{}{}[server]\nlisten = \"127.0.0.1:{port}\"\n[kafka]\nbrokers = {:?}\n[store]\nnodes = {:?}\n",
+                "{}{}[server]\nlisten = \"127.0.0.1:{port}\"\n[kafka]\nbrokers = {:?}\n[store]\nnodes = {:?}\n{}",
                 clock.unwrap_or_default(),
                 cities.unwrap_or_default(),
                 broker.brokers(),
                 settings.nodes,
+                layout.unwrap_or_default(),
             ),
         )?;
         let args = ["--config".to_owned(), config.display().to_string()];

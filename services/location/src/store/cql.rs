@@ -1,4 +1,4 @@
-//! The tables and the statements that read and write them.
+//! The session, and the tables and statements of the layout by cells.
 //!
 //! `driver_by_cell` has a partition for each city, r7 cell and minute; `driver_last` has one for
 //! each driver. Rows are only inserted, always complete and with the same time to live. There are
@@ -28,6 +28,7 @@ use uuid::Uuid;
 
 use super::{
     StoreConfig, StoredPosition,
+    log::{self, cql::Logs},
     tls::{self, TlsError},
 };
 use crate::domain::{FeaturesNumber, Position, ProductNumber, Status};
@@ -55,7 +56,7 @@ const MINUTE_MS: i64 = 60_000;
 
 /// Rows expire after 180 seconds of real time, when the index has forgotten the driver, too.
 /// Tombstones are kept for a shorter time.
-const TABLE_OPTIONS: &str = "default_time_to_live = 180 AND gc_grace_seconds = 120 \
+pub const TABLE_OPTIONS: &str = "default_time_to_live = 180 AND gc_grace_seconds = 120 \
      AND compaction = {'class': 'TimeWindowCompactionStrategy', 'compaction_window_unit': 'MINUTES', 'compaction_window_size': 5}";
 /// Lets ScyllaDB drop expired rows as soon as it compacts them. By default it waits for a repair
 /// when there are several replicas, and the disk fills up. Waiting protects deletes, which this
@@ -91,6 +92,13 @@ pub enum StoreError {
     /// The response does not have the expected format.
     #[error("cannot read the store's response: {0}")]
     InvalidResponse(String),
+}
+
+impl StoreError {
+    #[expect(clippy::needless_pass_by_value, reason = "for `map_err`")]
+    pub(super) fn invalid_response(error: impl ToString) -> Self {
+        Self::InvalidResponse(error.to_string())
+    }
 }
 
 impl From<NewSessionError> for StoreError {
@@ -148,7 +156,8 @@ pub const fn oldest_minute(now_ms: i64) -> i64 {
 
 /// A session with prepared statements.
 pub struct Cql {
-    session: Session,
+    session: Arc<Session>,
+    pub logs: Logs,
     keep_by_cell: PreparedStatement,
     keep_last: PreparedStatement,
     by_cell: PreparedStatement,
@@ -188,10 +197,11 @@ impl Cql {
         }
         let session = builder.build().await?;
         if make_tables {
-            for statement in tables(config) {
+            let of_logs = log::cql::create_tables(&config.keyspace);
+            for statement in tables(config).into_iter().chain(of_logs) {
                 session.query_unpaged(statement, ()).await?;
             }
-            for table in TABLES {
+            for table in TABLES.into_iter().chain(log::cql::TABLES) {
                 let keyspace = &config.keyspace;
                 let statement = format!("ALTER TABLE {keyspace}.{table} WITH {DROP_EXPIRED}");
                 let altered = session.query_unpaged(statement, ()).await;
@@ -202,20 +212,14 @@ impl Cql {
                 }
             }
         }
-        Self::prepare(session, &config.keyspace).await
+        Self::prepare(Arc::new(session), &config.keyspace).await
     }
 
-    async fn prepare(session: Session, keyspace: &str) -> Result<Self, StoreError> {
+    async fn prepare(session: Arc<Session>, keyspace: &str) -> Result<Self, StoreError> {
         let keep = |table: &str, key: &str, marks: &str| {
             format!(
                 "INSERT INTO {keyspace}.{table} ({key}, {COLUMN_NAMES}) VALUES ({marks}, ?, ?, ?, ?, ?, ?, ?) USING TIMESTAMP ?"
             )
-        };
-        let prepare = async |cql: String, timeout: Duration| -> Result<_, StoreError> {
-            let mut statement = Statement::new(cql);
-            statement.set_is_idempotent(true);
-            statement.set_request_timeout(Some(timeout));
-            Ok(session.prepare(statement).await?)
         };
         let keep_by_cell = keep(
             "driver_by_cell",
@@ -232,14 +236,15 @@ impl Cql {
         let scan = format!(
             "SELECT driver, city, {COLUMN_NAMES} FROM {keyspace}.driver_last WHERE token(driver) >= ? AND token(driver) <= ?"
         );
-        let mut scan = prepare(scan, SCAN_TIMEOUT).await?;
+        let mut scan = prepare(&session, scan, SCAN_TIMEOUT).await?;
         scan.set_page_size(SCAN_PAGE);
         Ok(Self {
-            keep_by_cell: prepare(keep_by_cell, WRITE_TIMEOUT).await?,
-            keep_last: prepare(keep_last, WRITE_TIMEOUT).await?,
-            by_cell: prepare(by_cell, READ_TIMEOUT).await?,
-            last: prepare(last, READ_TIMEOUT).await?,
+            keep_by_cell: prepare(&session, keep_by_cell, WRITE_TIMEOUT).await?,
+            keep_last: prepare(&session, keep_last, WRITE_TIMEOUT).await?,
+            by_cell: prepare(&session, by_cell, READ_TIMEOUT).await?,
+            last: prepare(&session, last, READ_TIMEOUT).await?,
             scan,
+            logs: Logs::prepare(session.clone(), keyspace).await?,
             session,
         })
     }
@@ -320,6 +325,18 @@ impl Cql {
     }
 }
 
+/// Prepares a statement that may be sent twice.
+pub async fn prepare(
+    session: &Session,
+    cql: String,
+    timeout: Duration,
+) -> Result<PreparedStatement, StoreError> {
+    let mut statement = Statement::new(cql);
+    statement.set_is_idempotent(true);
+    statement.set_request_timeout(Some(timeout));
+    Ok(session.prepare(statement).await?)
+}
+
 /// Whether the store does not know an option. Cassandra does not have `tombstone_gc`.
 const fn is_syntax_error(error: &ExecutionError) -> bool {
     matches!(
@@ -369,19 +386,17 @@ fn rows(
     answer: scylla::response::query_result::QueryResult,
 ) -> Result<Vec<StoredPosition>, StoreError> {
     type Read = (Uuid, String, i32, i32, i64, i8, String, i16, bool);
-    let unexpected = |error: String| StoreError::InvalidResponse(error);
     let answer = answer
         .into_rows_result()
-        .map_err(|error| unexpected(error.to_string()))?;
+        .map_err(StoreError::invalid_response)?;
     let mut all = Vec::with_capacity(answer.rows_num());
     for row in answer
         .rows::<Read>()
-        .map_err(|error| unexpected(error.to_string()))?
+        .map_err(StoreError::invalid_response)?
     {
         let (driver, city, lat_e7, lon_e7, recorded_ms, status, offer, heading_deg, inaccurate) =
-            row.map_err(|error| unexpected(error.to_string()))?;
-        let point =
-            Point::from_e7(lat_e7, lon_e7).map_err(|error| unexpected(error.to_string()))?;
+            row.map_err(StoreError::invalid_response)?;
+        let point = Point::from_e7(lat_e7, lon_e7).map_err(StoreError::invalid_response)?;
         let (heading_deg, moving) = heading_from_column(heading_deg);
         all.push(StoredPosition {
             city,

@@ -1,6 +1,7 @@
 //! Replicas that share a real Cassandra. Without Cassandra these tests print a message to standard
 //! error and test nothing.
 
+mod log;
 mod outage;
 mod replica;
 mod replicas;
@@ -12,7 +13,7 @@ mod whole_city;
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use hexcab_location::store::StoreConfig;
+use hexcab_location::store::{Layout, StoreConfig};
 use hexcab_proto::{
     common::v1::LatLng,
     location::v1::{FindNearbyRequest, NearbyDriver, Ping},
@@ -37,6 +38,16 @@ async fn keyspace() -> Option<StoreConfig> {
         count_refresh_ms: 1_000,
         ..StoreConfig::default()
     })
+}
+
+/// Lets a test run with each layout, in a keyspace of its own.
+async fn for_each_layout(test: impl AsyncFn(StoreConfig)) {
+    for layout in [Layout::Cells, Layout::Log] {
+        if let Some(store) = keyspace().await {
+            eprintln!("layout: {layout:?}");
+            test(StoreConfig { layout, ..store }).await;
+        }
+    }
 }
 
 /// The drivers near a point, nearest first.

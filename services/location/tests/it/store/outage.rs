@@ -16,7 +16,7 @@ use tonic_health::pb::{
     HealthCheckRequest, health_check_response::ServingStatus, health_client::HealthClient,
 };
 
-use super::{found, keyspace, north, ping_at, replica::Replica, wait_for_store};
+use super::{for_each_layout, found, keyspace, north, ping_at, replica::Replica, wait_for_store};
 use crate::service::{CENTRE, Service, channel_to, start};
 
 /// Number of drivers who send pings during the outage.
@@ -79,9 +79,10 @@ fn all_at(drivers: &[NearbyDriver], place: LatLng) -> usize {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn pings_and_searches_work_during_an_outage_and_positions_are_saved_after_it() {
-    let Some(direct) = keyspace().await else {
-        return;
-    };
+    for_each_layout(work_through_an_outage).await;
+}
+
+async fn work_through_an_outage(direct: StoreConfig) {
     let (proxy, store) = behind_proxy(&direct).await;
     let clock = Clock::manual(start());
     let mut service = Service::with_store(store, clock.clone()).await;

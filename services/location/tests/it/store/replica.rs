@@ -31,6 +31,7 @@ impl Replica {
             format!("server.listen={addr}"),
             format!("store.nodes={}", store.nodes),
             format!("store.keyspace={}", store.keyspace),
+            format!("store.layout={:?}", store.layout).to_lowercase(),
             format!("store.flush_ms={}", store.flush_ms),
             format!("store.refresh_ms={}", store.refresh_ms),
             format!("store.count_refresh_ms={}", store.count_refresh_ms),

@@ -8,7 +8,7 @@ use hexcab_proto::location::v1::{FindNearbyRequest, GetDriverPositionRequest, Ne
 use hexcab_testkit::{eventually, seeded};
 use rand::{RngExt as _, seq::SliceRandom as _};
 
-use super::{keyspace, north, ping_at};
+use super::{for_each_layout, north, ping_at};
 use crate::service::{CENTRE, Client, Service, around_centre, driver, start};
 
 pub async fn two_replicas(store: StoreConfig) -> (Service, Service) {
@@ -21,9 +21,10 @@ pub async fn two_replicas(store: StoreConfig) -> (Service, Service) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_replica_finds_a_driver_by_name() {
-    let Some(store) = keyspace().await else {
-        return;
-    };
+    for_each_layout(find_by_name).await;
+}
+
+async fn find_by_name(store: StoreConfig) {
     let (mut one, other) = two_replicas(store).await;
     super::wait_for_store(&other.endpoint).await;
     assert_eq!(one.report(vec![one.ping(7)]).await, (1, 0, 0));
@@ -54,11 +55,12 @@ async fn find_all(client: &Client) -> Vec<NearbyDriver> {
 /// order.
 #[tokio::test(flavor = "multi_thread")]
 async fn drivers_who_change_cells_and_replicas_are_found_exactly_once() {
+    for_each_layout(change_cells_and_replicas).await;
+}
+
+async fn change_cells_and_replicas(store: StoreConfig) {
     const DRIVERS: u128 = 50;
     const STEPS: i64 = 40;
-    let Some(store) = keyspace().await else {
-        return;
-    };
     let (_, mut chance) = seeded("drivers who cross cells");
     let (one, other) = two_replicas(store).await;
     super::wait_for_store(&other.endpoint).await;

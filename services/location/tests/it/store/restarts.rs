@@ -3,17 +3,18 @@
 
 use std::process::{Command, Stdio};
 
-use hexcab_location::store::StoreConfig;
+use hexcab_location::store::{Layout, StoreConfig};
 use hexcab_testkit::eventually;
 
 use super::{
-    keyspace,
+    for_each_layout, keyspace,
     replica::{Replica, count},
     tables::session,
     wait_for_store,
 };
 
-const DRIVERS: u128 = 1_000;
+/// More than fit into one chunk of a log.
+const DRIVERS: u128 = 1_100;
 
 async fn wait_for_all_drivers(replica: &Replica) {
     eventually(|| async { (count(&replica.client).await? == DRIVERS as i64).then_some(()) }).await;
@@ -35,15 +36,18 @@ async fn wait_for_newest_positions(store: &StoreConfig) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_drivers_of_a_killed_replica_are_known_to_others_and_after_its_restart() {
-    let Some(store) = keyspace().await else {
-        return;
-    };
+    for_each_layout(kill_and_restart).await;
+}
+
+async fn kill_and_restart(store: StoreConfig) {
     let mut killed = Replica::start(&store).await;
     wait_for_store(&killed.endpoint).await;
     let other = Replica::start(&store).await;
     killed.report_drivers(1..DRIVERS + 1).await;
     wait_for_all_drivers(&other).await;
-    wait_for_newest_positions(&store).await;
+    if store.layout == Layout::Cells {
+        wait_for_newest_positions(&store).await;
+    }
     killed.kill();
     // Without read-through, the replica knows only the positions that it loaded at its start.
     let successor = Replica::with_settings(&store, &["store.read_through=false"]).await;

@@ -47,7 +47,9 @@ async fn rows_expire_and_tombstones_are_dropped_earlier() {
         tables,
         [
             ("driver_by_cell".to_owned(), 180, 120),
-            ("driver_last".to_owned(), 180, 120)
+            ("driver_last".to_owned(), 180, 120),
+            ("position_chunks".to_owned(), 180, 120),
+            ("position_logs".to_owned(), 180, 120)
         ]
     );
 }
