@@ -250,13 +250,18 @@ async fn insert(
     run: &SurgeRun<'_>,
     snapshot: &Snapshot,
 ) -> Result<(), PgError> {
-    sqlx::query("INSERT INTO surge_snapshots (snapshot_id, city, slot, create_time, cells) VALUES ($1, $2, $3, $4, $5)")
+    // If another replica has just inserted this interval, ON CONFLICT makes that a serialization
+    // failure instead of a unique violation. The next attempt then finds its snapshot.
+    sqlx::query(
+        "INSERT INTO surge_snapshots (snapshot_id, city, slot, create_time, cells) VALUES ($1, $2, $3, $4, $5) \
+         ON CONFLICT (city, slot) DO NOTHING RETURNING snapshot_id",
+    )
         .bind(snapshot.id.uuid())
         .bind(run.city.as_str())
         .bind(run.slot(run.now))
         .bind(snapshot.created_at)
         .bind(Json(&snapshot.cells))
-        .execute(connection)
+        .fetch_one(connection)
         .await?;
     Ok(())
 }

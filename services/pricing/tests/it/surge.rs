@@ -295,6 +295,37 @@ async fn the_surge_of_ten_cities_is_computed_without_a_conflict() {
 }
 
 #[tokio::test]
+async fn two_replicas_that_compute_an_interval_at_once_get_the_same_snapshot() {
+    let db = TestDb::copy_of("pricing", async |pg| DATABASE.migrate(&pg).await.unwrap()).await;
+    let replicas = [
+        Store::new(db.connect().await),
+        Store::new(db.connect().await),
+    ];
+    let City { id, surge, .. } = City::built_in("sf").unwrap();
+    for minute in 0..20 {
+        let compute = async |store: &Store| {
+            let run = SurgeRun {
+                city: &id,
+                rules: &surge,
+                now: Timestamp::from_timestamp(1_212_192_000 + minute * 60, 0).unwrap(),
+                id: Uuid::now_v7().into(),
+                supply: None,
+            };
+            let computed = store.compute_surge(run, |snapshot, observed| {
+                [
+                    events::surge_computed(&id, snapshot),
+                    events::demand_observed(&id, snapshot.created_at, observed),
+                ]
+            });
+            computed.await.unwrap()
+        };
+        let (one, other) = tokio::join!(compute(&replicas[0]), compute(&replicas[1]));
+        assert_eq!(one.snapshot.id, other.snapshot.id);
+        assert_ne!(one.is_new, other.is_new);
+    }
+}
+
+#[tokio::test]
 async fn a_quote_that_nobody_has_booked_is_deleted_after_a_month() {
     let mut service = TestService::start().await;
     let booked = service.quote(quote_request()).await.unwrap();
