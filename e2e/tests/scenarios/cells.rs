@@ -1,5 +1,6 @@
-//! A rider travels to a city of another cell. The scenario starts two cities, and makes the second
-//! one the cell `west`: it uses the broker, the identity service and the keys of the first.
+//! A rider travels to a city of another cell, and an operator gets an SOS from there. The scenario
+//! starts two cities, and makes the second one the cell `west`: it uses the broker, the identity
+//! service and the keys of the first.
 
 use std::{path::Path, sync::Arc};
 
@@ -8,6 +9,7 @@ use serde_json::{Value, json};
 
 use crate::{
     DROPOFF, OfferedTrip, PICKUP,
+    browser::Browser,
     sign_in::{self, Phone},
 };
 
@@ -131,6 +133,12 @@ pub async fn serve_a_travelling_rider_with_one_account(_: Arc<City>) {
         (trip["trip"]["pickup"] == json!({"lat": 37.8, "lon": -122.4})).then_some(())
     })
     .await;
+
+    if let Some(browser) = Browser::find() {
+        browser
+            .run("cells.mjs", &[origin, sign_in, &operator])
+            .await;
+    }
 
     drop(ride);
     west.verify().await;

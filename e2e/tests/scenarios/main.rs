@@ -13,6 +13,7 @@ mod apps;
 mod archiving;
 mod backups;
 mod bookings;
+mod browser;
 mod cancellations;
 mod cards;
 mod cells;

@@ -10,6 +10,7 @@ import { isStranger } from '../../shared/src/visit';
 import { t } from './language';
 import { problemText } from './problems';
 import { AlertBanner } from './alerts/banner';
+import { followOtherCells } from './alerts/other-cells';
 import { useCityUnit } from './city-unit';
 import { Header } from './header';
 import { loadAll } from './lazy';
@@ -60,6 +61,7 @@ effect(() => {
   live.value = city && new LiveCity(city);
 });
 effect(() => live.value?.watch());
+effect(() => followOtherCells(cities.value ?? []));
 /** The other pages are loaded when the first one has been shown for this time. */
 const LOAD_ALL_MS = 4_000;
 effect(() => {

@@ -6,6 +6,7 @@ import { signOut } from '../../shared/src/api';
 import { clockTime } from '../../shared/src/format';
 import { isDark, switchTheme } from '../../shared/src/theme';
 import { alerts } from './alerts/feed';
+import { alertsOfOtherCells } from './alerts/other-cells';
 import { shownNow } from './clock';
 import { Find } from './find';
 import { fleetTitle } from './fleets/me';
@@ -107,7 +108,7 @@ function badgesOf(page: string, city: LiveCity): Badge[] {
       return badge(waiting.length, waiting.reduce((level, trip) => Math.max(level, needsAttention(trip, now).level), 0), QUEUE_TEXTS.riders);
     }
     case '/alerts':
-      return badge(alerts.value.length, 2, QUEUE_TEXTS.alerts);
+      return badge(alerts.value.length + alertsOfOtherCells.value.length, 2, QUEUE_TEXTS.alerts);
     case '/drivers':
       return [...badge(pending?.applications, 0, QUEUE_TEXTS.applications), ...badge(pending?.expiring_papers, 1, QUEUE_TEXTS.papers)];
     case '/objections':

@@ -18,6 +18,8 @@ interface Options {
   id?: string;
   query?: Record<string, string | undefined>;
   signal?: AbortSignal;
+  /** The cell that answers, instead of the page's. */
+  cell?: string;
 }
 
 /**
@@ -161,15 +163,15 @@ async function call<T>(method: string, path: string, options: Options, body?: un
   const response = await send(method, path, options, body).catch((error: ApiError) => {
     const isCellDown = error.status === 0 || error.status > 500 || error.reason === 'CELL_UNKNOWN';
     if (!isCellDown || !COMMON.test(path) || inCell(path) === path) throw error;
-    return send(method, path, { ...options, isForAnyCell: true }, body);
+    return send(method, path, { ...options, cell: '' }, body);
   });
   return (response.status === 204 ? undefined : await response.json()) as T;
 }
 
 /** Sends a request. The response is a success; everything else is an error. */
-async function send(method: string, path: string, options: Options & { isFile?: boolean; isForAnyCell?: boolean }, body?: unknown): Promise<Response> {
+async function send(method: string, path: string, options: Options & { isFile?: boolean }, body?: unknown): Promise<Response> {
   const filled = path.replace('{id}', encodeURIComponent(options.id ?? ''));
-  const url = new URL(options.isForAnyCell ? filled : inCell(filled), location.origin);
+  const url = new URL(inCell(filled, options.cell), location.origin);
   for (const [name, value] of Object.entries(options.query ?? {})) {
     if (value) url.searchParams.set(name, value);
   }

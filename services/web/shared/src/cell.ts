@@ -17,11 +17,11 @@ interface CityInCell {
   cell?: string | null;
 }
 
-/** The path for this cell: of a call, or of a link that the gateway has made. */
-export const inCell = (path: string) => (cell ? `/cells/${cell}${path}` : path);
+/** The path for the page's cell or the named one: of a call, or of a link that the gateway has made. */
+export const inCell = (path: string, name = cell) => (name ? `/cells/${name}${path}` : path);
 
 /** While an installation gets its second cell, only some gateways name the first one. That must not load the page again and again. */
-const isInCell = (city: CityInCell) => (city.cell ? city.cell === cell : !cell || cell === DEFAULT);
+export const isInCell = (city: CityInCell) => (city.cell ? city.cell === cell : !cell || cell === DEFAULT);
 
 /** The city to show if nothing speaks for another one. */
 export function firstCity<City extends CityInCell>(all: readonly City[] | undefined): City | undefined {

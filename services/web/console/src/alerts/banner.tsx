@@ -9,6 +9,8 @@ import { lazy } from '../lazy';
 import type { LiveCity } from '../live/feed';
 import { say } from '../parts/notice';
 import { alerts } from './feed';
+import { OtherCellAlert } from './other-cell-alert';
+import { alertsOfOtherCells } from './other-cells';
 import { isMuted, startSiren, stopSiren } from './siren';
 import { isCalling, titleOf } from './title';
 import './alerts.css';
@@ -17,7 +19,9 @@ const OpenAlert = lazy(async () => (await import('./alert')).OpenAlert, true);
 
 export function AlertBanner({ city }: { city: LiveCity }) {
   const calls = alerts.value.filter(isCalling);
-  const isCalled = calls.length > 0;
+  const otherCalls = alertsOfOtherCells.value.filter(({ alert }) => isCalling(alert));
+  const ids = [...calls, ...otherCalls.map(({ alert }) => alert)].map((alert) => alert.id);
+  const isCalled = ids.length > 0;
   const holder = useRef<HTMLElement>(null);
   useEffect(() => {
     if (!isCalled) return undefined;
@@ -35,7 +39,7 @@ export function AlertBanner({ city }: { city: LiveCity }) {
   useEffect(() => {
     document.body.classList.toggle('has-alerts', !isHidden);
   }, [isHidden]);
-  const key = isHidden ? '' : calls.map((alert) => alert.id).join();
+  const key = isHidden ? '' : ids.join();
   useEffect(() => {
     // In the top layer, it is above dialogs that were open before.
     const element = holder.current;
@@ -51,6 +55,9 @@ export function AlertBanner({ city }: { city: LiveCity }) {
         {calls.map((alert) => (
           <OpenAlert key={alert.id} alert={alert} city={city} isShort />
         ))}
+        {otherCalls.map(({ alert, cell }) => (
+          <OtherCellAlert key={alert.id} alert={alert} cell={cell} />
+        ))}
       </ul>
     </section>
   );
@@ -59,12 +66,13 @@ export function AlertBanner({ city }: { city: LiveCity }) {
 /** Names each new alert that does not have to interrupt the work. */
 function useNotices(): void {
   const known = useRef(new Set<string>());
-  const all = alerts.value;
+  const own = alerts.value;
+  const others = alertsOfOtherCells.value;
   useEffect(() => {
-    const added = all.filter((alert) => !known.current.has(alert.id) && alert.kind !== 'SOS');
+    const added = [...own, ...others.map(({ alert }) => alert)].filter((alert) => !known.current.has(alert.id) && alert.kind !== 'SOS');
     for (const alert of added) known.current.add(alert.id);
     if (added.length === 0 || path.peek() === '/alerts') return;
     const text = added.length === 1 ? `${titleOf(added[0]!)}.` : t(`${added.length} alerts are open.`, `${added.length} Alarme sind offen.`);
     say(text, { href: '/console/alerts', text: t('Open the alerts', 'Alarme öffnen') });
-  }, [all]);
+  }, [own, others]);
 }

@@ -9,6 +9,8 @@ import { addressWith, Nothing, Part, Split } from '../parts/layout';
 import { ListEnd, usePaged } from '../parts/paged';
 import { AlertFacts, OpenAlert } from './alert';
 import { alerts, isUncertain, type Alert } from './feed';
+import { OtherCellAlert } from './other-cell-alert';
+import { alertsOfOtherCells, namesOf, otherCells } from './other-cells';
 import { titleOf } from './title';
 
 /** Number of alerts whose phone numbers are asked for. A trip's page has those of the others. */
@@ -16,13 +18,16 @@ const PHONES_MAX = 20;
 
 export function AlertsPage({ city }: { city: LiveCity }) {
   const open = alerts.value;
+  const others = alertsOfOtherCells.value;
+  const silent = otherCells.value.filter((cell) => cell.isUncertain).map(namesOf).join(', ');
   return (
     <main class="page">
       <div class="page-head">
         <h1>{t('Alerts', 'Alarme')}</h1>
       </div>
       {isUncertain.value && <p role="alert">{t('New alerts may be missing, because a service does not answer.', 'Neue Alarme können fehlen, weil ein Dienst nicht antwortet.')}</p>}
-      {open.length === 0 && (
+      {silent && <p role="alert">{t(`New alerts from ${silent} may be missing, because a service does not answer.`, `Neue Alarme aus ${silent} können fehlen, weil ein Dienst nicht antwortet.`)}</p>}
+      {open.length + others.length === 0 && (
         <Nothing title={t('No alert is open', 'Kein Alarm ist offen')}>
           <p>{t('Calls for help and rides that look wrong appear here, and on every page.', 'Hilferufe und auffällige Fahrten erscheinen hier und auf jeder Seite.')}</p>
         </Nothing>
@@ -30,6 +35,9 @@ export function AlertsPage({ city }: { city: LiveCity }) {
       <ul class="alert-list">
         {open.map((alert, place) => (
           <OpenAlert key={alert.id} alert={alert} city={city} hasPhones={place < PHONES_MAX} />
+        ))}
+        {others.map(({ alert, cell }) => (
+          <OtherCellAlert key={alert.id} alert={alert} cell={cell} />
         ))}
       </ul>
       <h2 class="next-part">{t('Closed', 'Geschlossen')}</h2>
