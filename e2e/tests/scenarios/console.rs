@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use hexcab_e2e::City;
+use hexcab_e2e::{City, Requirement};
 
 use crate::{accepted_trip, browser::Browser};
 
@@ -21,6 +21,10 @@ pub async fn shows_drivers_and_explains_a_trip(city: Arc<City>) {
     browser.run("live.mjs", &arguments).await;
     ride.finish(&city).await;
     ride.driver.go_offline(&city).await;
+    let mut arguments = arguments.to_vec();
+    if Requirement::Spans.missing().is_some() {
+        arguments.push("--without-traces");
+    }
     browser.run("console.mjs", &arguments).await;
     browser.run("replay.mjs", &[]).await;
 }

@@ -1,5 +1,5 @@
 // Does an operator's work in the console of a running city on a phone, and checks every page for accessibility:
-//   node services/web/tests/console.mjs GATEWAY TOKEN TRIP
+//   node services/web/tests/console.mjs GATEWAY TOKEN TRIP [--without-traces]
 // TRIP has ended, in a city that is recorded. The test of the scenarios calls this (e2e/tests/scenarios/console.rs).
 import assert from 'node:assert/strict';
 import { checkAccessibility, watch } from './checks.mjs';
@@ -16,7 +16,7 @@ import { findEndedTrips } from './trips.mjs';
 
 const [gateway, token, trip] = process.argv.slice(2);
 const { browser, page, problems, check } = await start(gateway, token, 'narrow');
-await lookAtPast(page, check, gateway, trip);
+await lookAtPast(page, check, { gateway, trip, hasTraces: !process.argv.includes('--without-traces') });
 // The shortcuts do not work while a field has the focus, such as the one for the time of the replay.
 await openPage(page, 'Trips');
 await page.getByRole('heading', { name: 'Trips', exact: true }).waitFor();

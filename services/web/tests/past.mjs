@@ -4,7 +4,7 @@ import { until } from './page.mjs';
 /** How much of the trip is watched until its end, in seconds. */
 const REST_S = 60;
 
-export async function lookAtPast(page, check, gateway, trip) {
+export async function lookAtPast(page, check, { gateway, trip, hasTraces }) {
   /** The part of the address that says which time is shown. */
   const time = (name = 'time') => Date.parse(new URL(page.url()).searchParams.get(name));
 
@@ -13,9 +13,10 @@ export async function lookAtPast(page, check, gateway, trip) {
   await page.getByRole('row', { name: /^Base fare/ }).waitFor();
   await page.getByText('To the rider').first().waitFor();
   await page.getByRole('button', { name: 'Show what each service did' }).click();
-  const steps = page.locator('summary', { hasText: 'POST /v1/quotes' });
-  await steps.click();
-  await page.getByRole('cell', { name: 'pricing', exact: true }).first().waitFor();
+  if (hasTraces) {
+    await page.locator('summary', { hasText: 'POST /v1/quotes' }).click();
+    await page.getByRole('cell', { name: 'pricing', exact: true }).first().waitFor();
+  } else await page.getByText('set traces.jaeger').waitFor();
   await check('past trip');
 
   await page.getByRole('link', { name: 'Replay this trip' }).click();
