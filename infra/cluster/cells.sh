@@ -9,26 +9,40 @@ WEST_CITY=west_1
 # intervals, to save processor time.
 create_city() {
     cp -a "$state/cities/sf" "$state/cities/$1"
-    rm "$state/cities/$1/forecast.json"
+    rm -rf "$state/cities/$1/"{forecast.json,history}
     sed -i -e "s/^id = \"sf\"/id = \"$1\"/" -e "s/^name = \"San Francisco\"/name = \"$1\"/" \
         -e 's/^\(quote_ttl_s\|offer_ttl_s\|request_ttl_s\) = .*/\1 = 3600/' -e 's/^max_position_age_s = .*/max_position_age_s = 180/' \
         -e 's/^interval_s = .*/interval_s = 120/' -e 's/^window_ms = .*/window_ms = 10000/' "$state/cities/$1/city.toml"
 }
 
-# Arguments: the name of a new cell, and its cities. Fails if a pod of the other cells is restarted or replaced.
-add_cell() {
-    local cell=$1 before city
-    before=$(restarts)
-    start_postgres "$cell"
-    for city in "${@:2}"; do create_city "$city"; done
-    # One replica of each service saves processor time.
-    jq --arg cell "$cell" --arg address "$(postgres_address "$cell")" '
-        .cities.list += [$ARGS.positional[] | { id: ., $cell }]
-        | .cells[$cell] = { postgres: { $address }, defaults: { replicas: 1 } }' --args "${@:2}" <"$state/cells.json" >"$state/cells.new"
+# Arguments: a filter of jq for the values, and its options.
+change_values() {
+    jq "$@" <"$state/cells.json" >"$state/cells.new"
     mv "$state/cells.new" "$state/cells.json"
+}
+
+# Arguments: a cell, and its new cities. Fails if a pod of the other cells is restarted or replaced.
+add_cities() {
+    local cell=$1 before city
+    before=$(restarts --selector "hexcab/cell!=$cell")
+    for city in "${@:2}"; do create_city "$city"; done
+    # shellcheck disable=SC2016
+    change_values '.cities.list += [$ARGS.positional[] | { id: ., $cell }]' --arg cell "$cell" --args "${@:2}"
     run_helm upgrade --values "$state/cells.json"
+    kubectl rollout status deployment --selector "hexcab/cell=$cell" --timeout "${WAIT_S}s" >/dev/null
     wait_for_replicas
     diff <(echo "$before") <(restarts --selector "hexcab/cell!=$cell") >&2 || die "the cell $cell has restarted the pods above"
+}
+
+# Arguments: the name of a new cell, the layout of its positions, and its cities.
+add_cell() {
+    local cell=$1 layout=$2
+    start_postgres "$cell"
+    # One replica of each service saves processor time.
+    # shellcheck disable=SC2016
+    change_values '.cells[$cell] = { postgres: { $address }, store: { $layout }, defaults: { replicas: 1 } }' \
+        --arg cell "$cell" --arg address "$(postgres_address "$cell")" --arg layout "$layout"
+    add_cities "$cell" "${@:3}"
 }
 
 # Arguments: a cell, and cities of it. The traveller takes a ride in each, which that cell's payment must charge.
@@ -48,14 +62,16 @@ fail_over_west() {
 
 grow_to_ten_cities() {
     echo '{ "cities": { "list": [{ "id": "sf" }] } }' >"$state/cells.json"
-    add_cell north "${NORTH_CITIES[@]}"
-    step "adding the tenth city, in a cell of its own"
-    add_cell west "$WEST_CITY"
+    add_cell north log "${NORTH_CITIES[@]:1}"
+    step "adding a city in a cell of its own"
+    add_cell west cells "$WEST_CITY"
+    step "adding the tenth city to a cell that is running"
+    add_cities north "${NORTH_CITIES[0]}"
     step "one rider takes a ride in each new city"
     # shellcheck disable=SC2034
     traveller=$(new_token rider)
     expect_rides_in north "${NORTH_CITIES[@]}"
     expect_rides_in west "$WEST_CITY"
-    step "failing over the PostgreSQL of the tenth city, while the others serve"
+    step "failing over the PostgreSQL of one city, while the others serve"
     without_restarts fail_over_west
 }

@@ -28,7 +28,8 @@ create_volumes() {
     # With the fast clock the usual 15 s to answer an offer would be 1.5 s.
     sed -i 's/^offer_ttl_s = 15$/offer_ttl_s = 60/' "$state/cities/sf/city.toml"
     grep -qx 'offer_ttl_s = 60' "$state/cities/sf/city.toml" || die "the rules of San Francisco have no line offer_ttl_s = 15"
-    chmod -R a+rX "$state/cities"
+    # The gateway's user must be able to change prices.
+    chown -R 65532 "$state/cities"
     install -d -o 65532 "$state/recording"
     create_claim cities
     create_claim recording
@@ -44,7 +45,7 @@ write_values() {
     local clock="HEXCAB_CLOCK: \"$1\""
     # On a busy machine, a debug build needs more than the usual second for TLS and the password of a new connection.
     local database='HEXCAB_POSTGRES__ACQUIRE_TIMEOUT_MS: "10000", HEXCAB_POSTGRES__STATEMENT_TIMEOUT_MS: "10000"'
-    # Frequent counts of the drivers would keep Kafka busy. With the fast clock, the usual delay between replicas would be 16 s.
+    # Frequent counts of the drivers would keep the stores busy. With the fast clock, the usual delay between replicas would be 16 s.
     local positions='HEXCAB_SUPPLY_INTERVAL_MS: "60000", HEXCAB_STORE__FLUSH_MS: "250", HEXCAB_STORE__REFRESH_MS: "250"'
     cat >"$state/values.yaml" <<YAML
 keysSecret: hexcab-keys
@@ -63,7 +64,7 @@ services:
   identity: { env: { $database, HEXCAB_CODES__PER_ADDRESS_PER_HOUR: "10000" } }
 $(printf "  %s: { env: { $clock, $database } }\n" trip pricing payment notification)
 $(printf "  %s: { env: { $clock } }\n" dispatch gateway)
-  location: { env: { $clock, $positions } }
+  location: { env: { $clock, $positions, HEXCAB_STORE__COUNT_REFRESH_MS: "10000" } }
 YAML
 }
 
