@@ -3,6 +3,7 @@
 // TRIP has ended, in a city that is recorded. The test of the scenarios calls this (e2e/tests/scenarios/console.rs).
 import assert from 'node:assert/strict';
 import { checkAccessibility, watch } from './checks.mjs';
+import { City } from './city.mjs';
 import { bookOnAccount } from './customers.mjs';
 import { bookForCaller, bookForHotel, lookAfterFleet } from './dispatcher.mjs';
 import { openPage, start } from './page.mjs';
@@ -15,6 +16,10 @@ import { lookAsOwner } from './today.mjs';
 import { findEndedTrips } from './trips.mjs';
 
 const [gateway, token, trip] = process.argv.slice(2);
+// Another scenario can have left an SOS, whose card would cover the menu of a phone.
+const city = new City(gateway);
+const { alerts } = await city.call('/v1/operator/alerts', token);
+for (const { id } of alerts.filter((alert) => alert.kind === 'SOS' && !alert.taken_by)) await city.call(`/v1/operator/alerts/${id}/take`, token, {});
 const { browser, page, problems, check } = await start(gateway, token, 'narrow');
 await lookAtPast(page, check, { gateway, trip, hasTraces: !process.argv.includes('--without-traces') });
 // The shortcuts do not work while a field has the focus, such as the one for the time of the replay.
