@@ -368,6 +368,7 @@ services:
     <<: *service
     image: ${HEXCAB_IMAGE}/pricing:${HEXCAB_VERSION}
     build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-pricing } }
+    mem_limit: 512m # grows with the city's streets (docs/machine-sizes.md)
     environment:
       <<: [*log, *kafka, *peer, *city, *postgres]
       HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/pricing

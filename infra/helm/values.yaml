@@ -177,6 +177,7 @@ services:
       HEXCAB_CITIES: '{{ include "hexcab.cities" . }}'
       HEXCAB_QUOTE_PUBLIC_KEY_FILE: /keys/quote-public.pem
   pricing:
+    resources: { limits: { memory: 512Mi } } # grows with the cities' streets (docs/machine-sizes.md)
     database: pricing
     keys: [service-token, quote-private.pem]
     migrates: "true"
@@ -214,7 +215,7 @@ services:
   # Kafka's consumer group assigns each city to one replica. With one city the other replica is a standby, which forwards requests
   # about that city.
   dispatch:
-    resources: { limits: { memory: 1Gi } } # grows with the city's streets (docs/machine-sizes.md)
+    resources: { limits: { memory: 1Gi } } # grows with the cities' streets (docs/machine-sizes.md)
     headless: true # the Service's name resolves to the addresses of all replicas
     keys: [service-token]
     env:
@@ -298,7 +299,7 @@ services:
       HEXCAB_MAIL__FROM: "{{ .Values.mail.from }}"
   gateway:
     autoscale: { max: 8, cpu: 60 }
-    resources: { limits: { memory: 512Mi } } # grows with the open sessions (docs/machine-sizes.md)
+    resources: { limits: { memory: 768Mi } } # grows with the open sessions and the cities (docs/machine-sizes.md)
     keys: [service-token, user-public.pem]
     open: true # for users, who authenticate with their own tokens instead of the services' token
     volumes:
