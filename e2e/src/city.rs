@@ -53,6 +53,11 @@ pub struct City {
 }
 
 impl City {
+    /// Whether replicas of location may share the positions. A city that the tests start has one.
+    pub(crate) fn may_share_positions() -> bool {
+        environment::variable(environment::GATEWAY).is_some()
+    }
+
     /// Clients for all gateways. A cluster may have two.
     pub fn gateways(&self) -> Vec<Api> {
         let sign_in = self.file["sign_in"].as_str().expect("an address");

@@ -18,6 +18,8 @@ use crate::{Api, City, LatLon, Response, TEST_TIMEOUT, city::CityClock, eventual
 const PING_INTERVAL: Duration = Duration::from_secs(4);
 /// The pause before a lost connection is opened again.
 const RECONNECT_DELAY: Duration = Duration::from_millis(100);
+/// The time in which a position reaches the other replicas of location, with a reserve.
+const SHARING_DELAY: Duration = Duration::from_secs(3);
 
 /// A signed-in driver who stays online until this value is dropped.
 pub struct Driver {
@@ -193,6 +195,10 @@ pub async fn wait_until_no_drivers_near(city: &City, position: LatLon) {
         drivers.is_empty().then_some(())
     })
     .await;
+    // The map is that of one replica, and dispatch may ask another.
+    if City::may_share_positions() {
+        tokio::time::sleep(SHARING_DELAY).await;
+    }
 }
 
 fn find_offer<'a>(messages: &'a [Value], trip: &str, after: i64) -> Option<&'a Value> {
