@@ -16,8 +16,9 @@
 //!   goes to the dead-letter topic. A single violation can come from a race, but a repeated one
 //!   does not go away by waiting.
 //!
-//! A consumer that makes no progress although a broker is available ends with an error
-//! (`watchdog`).
+//! When a broker comes back without its data, the consumer reads the new log from its beginning
+//! (`origins`). A consumer that makes no progress although a broker is available ends with an
+//! error (`watchdog`).
 
 mod batch;
 mod broker_health;
@@ -25,6 +26,7 @@ mod client;
 mod depth;
 mod handling;
 mod lag;
+mod origins;
 mod paused;
 mod positions;
 mod refused;
@@ -52,6 +54,7 @@ use crate::{BusConfig, Incoming, Producer, config::Backoff, event};
 use batch::{Batch, RecordResult};
 use broker_health::BrokerHealth;
 use client::{Change, Client, Partition};
+use origins::Origins;
 use paused::PausedPartitions;
 use positions::Positions;
 pub(crate) use refused::has_database_error;
@@ -116,6 +119,7 @@ pub struct Consumer {
 struct State {
     paused: PausedPartitions,
     positions: Positions,
+    origins: Origins,
     broker_health: BrokerHealth,
     /// Set only for a consumer without a group.
     tail: Option<Tail>,
@@ -240,6 +244,7 @@ impl Consumer {
         let mut state = State {
             paused: PausedPartitions::new(&self.name, self.backoff()),
             positions: Positions::default(),
+            origins: Origins::default(),
             broker_health: BrokerHealth::new(self.component.clone()),
             tail: None,
             watchdog: watchdog.clone(),
@@ -262,7 +267,7 @@ impl Consumer {
                 () = state.broker_health.recovered() => self.on_broker_answer(client, &mut state, &shutdown).await?,
                 record = client.recv() => match record {
                     Ok(record) => {
-                        let records = self.take_ready(client, record, &mut state)?;
+                        let (records, error) = self.take_ready(client, record);
                         // A rebalance that arrived together with the records must be applied before
                         // them.
                         while let Some(change) = changed.recv().now_or_never().flatten() {
@@ -272,6 +277,9 @@ impl Consumer {
                             return Ok(());
                         }
                         self.on_records(client, &producer, records, &mut state).await?;
+                        if let Some(error) = error {
+                            self.on_error(client, error, &mut state)?;
+                        }
                     }
                     Err(error) => self.on_error(client, error, &mut state)?,
                 },
@@ -303,6 +311,7 @@ impl Consumer {
             Change::Assigned(partitions) => {
                 tracing::info!(consumer = self.name, ?partitions, "partitions assigned");
                 state.positions.forget(&partitions);
+                state.origins.assigned(&partitions, &client.cluster_id());
                 state.paused.assigned(client, &partitions);
                 let partitions = self.without_prefix(&partitions);
                 let mut wait = self.backoff().after(None);
@@ -321,6 +330,7 @@ impl Consumer {
             Change::Revoked(partitions) => {
                 tracing::info!(consumer = self.name, ?partitions, "partitions revoked");
                 state.positions.forget(&partitions);
+                state.origins.revoked(&partitions);
                 state.paused.revoked(&partitions);
                 lag::forget(&self.name, &partitions);
                 let partitions = self.without_prefix(&partitions);
@@ -331,25 +341,21 @@ impl Consumer {
     }
 
     /// Returns this record and those that the client has already fetched, up to the limit for one
-    /// step.
+    /// step, and the error that follows them.
     fn take_ready<'c>(
         &self,
         client: &'c Client,
         first: BorrowedMessage<'c>,
-        state: &mut State,
-    ) -> anyhow::Result<Vec<BorrowedMessage<'c>>> {
+    ) -> (Vec<BorrowedMessage<'c>>, Option<KafkaError>) {
         let mut records = vec![first];
         while records.len() < self.max_concurrent.max(self.max_together) {
             match client.recv().now_or_never() {
                 Some(Ok(record)) => records.push(record),
-                Some(Err(error)) => {
-                    self.on_error(client, error, state)?;
-                    break;
-                }
+                Some(Err(error)) => return (records, Some(error)),
                 None => break,
             }
         }
-        Ok(records)
+        (records, None)
     }
 
     async fn on_records(
@@ -367,6 +373,12 @@ impl Consumer {
         let mut batch = Batch::new();
         for record in records {
             let partition = (record.topic().to_owned(), record.partition());
+            if state
+                .origins
+                .has_changed(&partition, || client.cluster_id())
+            {
+                self.start_over(client, &partition, state).await?;
+            }
             // Skip a record that was fetched before the pause took effect: the seek delivers it
             // again.
             if !state.paused.is_paused(&partition) {
@@ -385,6 +397,28 @@ impl Consumer {
             self.store_result(client, &partition, &record, outcome, state)
                 .await?;
         }
+        Ok(())
+    }
+
+    /// Moves back to the beginning of a partition whose offset belongs to the log of another
+    /// cluster.
+    async fn start_over(
+        &self,
+        client: &Client,
+        partition: &Partition,
+        state: &mut State,
+    ) -> anyhow::Result<()> {
+        let (topic, number) = partition;
+        tracing::warn!(
+            consumer = self.name,
+            topic,
+            partition = number,
+            "a different Kafka cluster answers; reading the partition from the beginning"
+        );
+        state.positions.forget(std::slice::from_ref(partition));
+        state.paused.forget(partition);
+        // If the log begins later, the client continues there.
+        state.paused.pause(client, partition, 0, false).await?;
         Ok(())
     }
 
@@ -448,6 +482,7 @@ impl Consumer {
     }
 
     fn on_broker_loss(&self, client: &Client, state: &mut State) -> anyhow::Result<()> {
+        state.origins.on_broker_loss();
         if !state.broker_health.mark_down(client) {
             return Ok(());
         }

@@ -5,13 +5,13 @@ use std::{ops::Deref, sync::Arc, time::Duration};
 
 use rdkafka::{
     ClientConfig, ClientContext, Statistics, TopicPartitionList,
-    consumer::{BaseConsumer, ConsumerContext, Rebalance, StreamConsumer},
+    consumer::{BaseConsumer, Consumer as _, ConsumerContext, Rebalance, StreamConsumer},
     error::KafkaError,
 };
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
-use super::{lag, watchdog::Watchdog};
+use super::{lag, origins::ClusterId, watchdog::Watchdog};
 
 /// Longest wait for the client to leave its group at shutdown.
 const CLOSE_WAIT: Duration = Duration::from_secs(3);
@@ -91,6 +91,11 @@ impl Client {
             consumer: Some(config.create_with_context(context)?),
             closed: CancellationToken::new(),
         })))
+    }
+
+    /// The cluster that answered last; none before the first answer.
+    pub fn cluster_id(&self) -> ClusterId {
+        self.client().fetch_cluster_id(Duration::ZERO)
     }
 
     /// Closes the client and waits up to 3 s for it.

@@ -24,6 +24,7 @@ use tokio_util::sync::CancellationToken;
 use super::{
     Consumer, State,
     client::{self, Change, Client, Partition, Rebalances},
+    origins::ClusterId,
     positions::Positions,
 };
 
@@ -38,8 +39,8 @@ pub enum Edge {
 }
 
 pub struct Tail {
-    /// The cluster that the offsets belong to; none if the broker does not report it.
-    cluster: Option<String>,
+    /// The cluster that the offsets belong to.
+    cluster: ClusterId,
     /// The next offset of each partition at the latest assignment.
     offsets: TopicPartitionList,
     is_assigned: bool,
@@ -129,7 +130,7 @@ impl Consumer {
         shutdown: &CancellationToken,
     ) -> anyhow::Result<()> {
         if let Some(tail) = &mut state.tail {
-            if tail.cluster != cluster(client) {
+            if tail.cluster != client.cluster_id() {
                 tracing::warn!(
                     consumer = self.name,
                     "a different Kafka cluster answers; reading its topics from the beginning"
@@ -145,16 +146,7 @@ impl Consumer {
     }
 }
 
-/// The identifier of the cluster that answered last. Blocks only before the first answer.
-fn cluster(client: &StreamConsumer<Rebalances>) -> Option<String> {
-    client.client().fetch_cluster_id(CLIENT_WAIT)
-}
-
-fn find_offsets(
-    client: &StreamConsumer<Rebalances>,
-    topics: &[String],
-    edge: Edge,
-) -> Result<Tail, KafkaError> {
+fn find_offsets(client: &Client, topics: &[String], edge: Edge) -> Result<Tail, KafkaError> {
     let mut partitions = Vec::new();
     for topic in topics {
         let metadata = client.fetch_metadata(Some(topic), CLIENT_WAIT)?;
@@ -171,7 +163,7 @@ fn find_offsets(
     }
     // Ask for the cluster before the offsets. If the cluster changes in between, the next
     // comparison notices it.
-    let cluster = cluster(client);
+    let cluster = client.cluster_id();
     let mut offsets = TopicPartitionList::new();
     for (topic, number) in partitions {
         // Ask even for the beginning: the client remembers the first offset of the previous

@@ -137,4 +137,6 @@ async fn wait_until_created(
 }
 
 #[cfg(test)]
+mod order_tests;
+#[cfg(test)]
 mod tests;
