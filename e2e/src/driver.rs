@@ -52,6 +52,16 @@ impl Driver {
 
     /// A driver with this token and ID, who is online and available at this position.
     pub fn with_token(city: &City, position: LatLon, token: String, id: String) -> Self {
+        Self::connect(city, &city.id, position, token, id)
+    }
+
+    /// Signs in a new driver in another city of the same services.
+    pub async fn in_city(city: &City, city_id: &str, position: LatLon) -> Self {
+        let (token, id) = city.api.sign_in("driver").await;
+        Self::connect(city, city_id, position, token, id)
+    }
+
+    fn connect(city: &City, city_id: &str, position: LatLon, token: String, id: String) -> Self {
         let app = Arc::new(DriverApp {
             position: Mutex::new(position),
             status: Mutex::new("available"),
@@ -61,9 +71,8 @@ impl Driver {
             has_changed: Notify::new(),
         });
         let url = format!(
-            "{}/v1/driver/ws?city={}&access_token={token}",
+            "{}/v1/driver/ws?city={city_id}&access_token={token}",
             city.api.gateway().replacen("http", "ws", 1),
-            city.id
         );
         #[expect(clippy::disallowed_methods, reason = "a test's own task")]
         let task = tokio::spawn(stay_connected(url, app.clone(), city.clock.clone()));

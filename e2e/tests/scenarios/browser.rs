@@ -1,4 +1,4 @@
-//! Runs the scripts of `services/web/tests` that open the console in a browser.
+//! Runs the scripts of `services/web/tests` that open a web app in a browser.
 
 use std::{
     path::{Path, PathBuf},
@@ -7,25 +7,35 @@ use std::{
 
 use tokio::process::Command;
 
-/// For each script. Together they must end before the token of the operator.
-const TIMEOUT: Duration = Duration::from_secs(900);
+/// For each script of the console. Together they must end before the token of the operator.
+const CONSOLE_TIMEOUT: Duration = Duration::from_secs(900);
+const APPS_TIMEOUT: Duration = Duration::from_secs(1_800);
 
 pub struct Browser {
     web: PathBuf,
+    timeout: Duration,
 }
 
 impl Browser {
-    /// Prints a message and returns none if Chromium or the built console is missing.
-    pub fn find() -> Option<Self> {
+    pub fn for_console() -> Option<Self> {
+        Self::find(&["console"], CONSOLE_TIMEOUT)
+    }
+
+    pub fn for_apps() -> Option<Self> {
+        Self::find(&["drive", "ride"], APPS_TIMEOUT)
+    }
+
+    /// Prints a message and returns none if Chromium or one of these built apps is missing.
+    fn find(apps: &[&str], timeout: Duration) -> Option<Self> {
         let web = Path::new(env!("CARGO_MANIFEST_DIR")).join("../services/web");
         let is_installed = which::which("chromium").is_ok() && web.join("node_modules").exists();
-        if !is_installed || !web.join("dist/console").exists() {
+        if !is_installed || !apps.iter().all(|app| web.join("dist").join(app).exists()) {
             eprintln!(
-                "skipped: the console: ./dev setup installs a browser, and ./dev web builds it"
+                "skipped: {apps:?}: ./dev setup installs a browser, and ./dev web builds the apps"
             );
             return None;
         }
-        Some(Self { web })
+        Some(Self { web, timeout })
     }
 
     /// Panics with the output of the script if it fails.
@@ -35,7 +45,7 @@ impl Browser {
             .args(arguments)
             .kill_on_drop(true)
             .output();
-        let output = tokio::time::timeout(TIMEOUT, node)
+        let output = tokio::time::timeout(self.timeout, node)
             .await
             .expect("the browser took too long")
             .expect("run node");

@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// The services of a cell. Identity belongs to none.
-const SERVICES: [&str; 7] = [
+pub const SERVICES: [&str; 7] = [
     "trip",
     "pricing",
     "location",
@@ -25,21 +25,31 @@ const SERVICES: [&str; 7] = [
 ];
 const DIRECTORY: &str = "cells.json";
 
-/// Starts the rules of San Francisco under this id, in the folder of this name.
-async fn start(scratch: &Path, id: &str, mut settings: Vec<String>) -> City {
+/// Writes the rules of San Francisco under this id, and returns their folder.
+pub fn write_city(scratch: &Path, id: &str) -> String {
     let folder = scratch.join(format!("rules-{id}"));
     san_francisco(&folder, &[("id = \"sf\"", &format!("id = \"{id}\""))]);
     // Dispatch refuses the forecast of a city with another id.
     std::fs::remove_file(folder.join("forecast.json")).unwrap();
-    let rules = folder.display().to_string();
-    let directory = scratch.join(DIRECTORY);
-    settings.push(format!("gateway.cell.directory={}", directory.display()));
-    settings.push("gateway.cell.interval_ms=500".to_owned());
+    folder.display().to_string()
+}
+
+/// Starts such a city in the folder that is named by its id.
+pub async fn start_city(scratch: &Path, id: &str, mut settings: Vec<String>) -> City {
+    let rules = write_city(scratch, id);
     settings.extend(embedded_settings());
     let mut arguments = vec!["--stack", "embedded", "--no-fsync", "--city", &rules];
     arguments.extend(["--speed", "4", "--from", "2008-05-30T17:00"]);
     arguments.extend(settings.iter().flat_map(|setting| ["--set", setting]));
     City::start_in(&scratch.join(id), &binary("hexcab"), &arguments).await
+}
+
+/// Starts a city whose gateway follows the directory of cells.
+async fn start(scratch: &Path, id: &str, mut settings: Vec<String>) -> City {
+    let directory = scratch.join(DIRECTORY);
+    settings.push(format!("gateway.cell.directory={}", directory.display()));
+    settings.push("gateway.cell.interval_ms=500".to_owned());
+    start_city(scratch, id, settings).await
 }
 
 async fn start_west(scratch: &Path, home: &City) -> City {
@@ -114,14 +124,8 @@ pub async fn serve_a_travelling_rider_with_one_account(_: Arc<City>) {
         offer,
     };
     ride.finish(&west).await;
-    let OfferedTrip { rider, trip, .. } = &ride;
-    let number = eventually("the receipt is issued", || async {
-        let path = format!("/v1/trips/{trip}/receipt");
-        let receipt = rider.api.get(&rider.token, &path).await.body;
-        receipt["number"].as_str().map(str::to_owned)
-    })
-    .await;
-    assert_eq!(number, "SF-WEST-2008-000001");
+    assert_eq!(ride.receipt_number().await, "SF-WEST-2008-000001");
+    let trip = &ride.trip;
 
     let response = home.api.get(&at_home.token, "/v1/account/export").await;
     let export = response.ok().to_string();
@@ -134,7 +138,7 @@ pub async fn serve_a_travelling_rider_with_one_account(_: Arc<City>) {
     })
     .await;
 
-    if let Some(browser) = Browser::find() {
+    if let Some(browser) = Browser::for_console() {
         browser
             .run("cells.mjs", &[origin, sign_in, &operator])
             .await;

@@ -11,7 +11,7 @@ use hexcab_e2e::{City, Requirement};
 use crate::{accepted_trip, browser::Browser};
 
 pub async fn shows_drivers_and_explains_a_trip(city: Arc<City>) {
-    let Some(browser) = Browser::find() else {
+    let Some(browser) = Browser::for_console() else {
         return;
     };
     let ride = accepted_trip(&city).await;

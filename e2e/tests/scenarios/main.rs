@@ -17,6 +17,7 @@ mod browser;
 mod cancellations;
 mod cards;
 mod cells;
+mod city_list;
 mod clients;
 mod console;
 mod crashes;
@@ -182,6 +183,7 @@ fn all() -> Vec<Scenario> {
         OwnCity Launcher Embedded backups::bring_back_a_city_whose_machine_was_lost,
         OwnCity Launcher Embedded archiving::restores_a_point_in_time_and_finds_the_lost_payment,
         OwnCity Launcher Embedded cells::serve_a_travelling_rider_with_one_account,
+        OwnCity Launcher Embedded city_list::adds_a_city_without_a_restart,
         OwnCity Month Embedded month::of_a_clinic_a_hotel_and_a_school,
         City TwoReplicas Local crashes::of_each_replica_only_delay_rides,
         City Processes Both stores::a_crash_of_the_broker_only_delays_a_ride,
@@ -358,6 +360,17 @@ async fn accepted_trip(city: &City) -> OfferedTrip {
 }
 
 impl OfferedTrip {
+    /// Waits for the receipt of a paid trip.
+    async fn receipt_number(&self) -> String {
+        let rider = &self.rider;
+        let path = format!("/v1/trips/{}/receipt", self.trip);
+        hexcab_e2e::eventually("the receipt is issued", || async {
+            let receipt = rider.api.get(&rider.token, &path).await.body;
+            receipt["number"].as_str().map(str::to_owned)
+        })
+        .await
+    }
+
     /// Completes an accepted trip and waits for its payment. Returns the trip as it was on the way
     /// to the pickup.
     async fn finish(&self, city: &City) -> Value {

@@ -13,6 +13,7 @@ use std::{collections::BTreeSet, fmt, path::PathBuf, sync::Arc, time::Duration};
 
 use anyhow::{Context as _, anyhow, bail};
 use arc_swap::{ArcSwap, ArcSwapOption};
+use hexcab_chassis::{Readiness, Tasks};
 use hexcab_telemetry::metrics::{Gauge, KeyValue};
 use hexcab_types::ProductId;
 use tokio_util::sync::CancellationToken;
@@ -29,7 +30,7 @@ pub use rules_file::{RULES_DIRECTORY, RulesFile};
 /// its cities.
 pub const RULES_HEALTH: &str = "hexcab.rules";
 /// The pause between two reads of the file.
-const READ_EVERY: Duration = Duration::from_secs(2);
+pub(crate) const READ_EVERY: Duration = Duration::from_secs(2);
 /// What to do after a change that services cannot make while they run. In this order no service
 /// gets a ride of a vehicle class that it does not know.
 const RESTART: &str = "write the old value, or restart location, dispatch, trip, payment, notification, pricing and the gateway, \
@@ -38,8 +39,13 @@ const RESTART: &str = "write the old value, or restart location, dispatch, trip,
 static REFUSED: Gauge = Gauge::new(
     "hexcab.rules.refused",
     "{file}",
-    "1 while a service refuses the changed city.toml and keeps the rules before it, by city",
+    "1 while a service refuses the changed city.toml and keeps the rules before it, by city; under the name city_list while it refuses a new city",
 );
+
+pub(crate) fn report_refused(city: &str, is_refused: bool) {
+    let city = KeyValue::new("hexcab.city", city.to_owned());
+    REFUSED.set(if is_refused { 1.0 } else { 0.0 }, &[city]);
+}
 
 /// What a service needs of a city's rules, from the newest valid `city.toml`. Clones share it.
 pub struct CurrentRules<T>(Arc<Shared<T>>);
@@ -141,6 +147,16 @@ impl<T> CurrentRules<T> {
 }
 
 impl<T: Send + Sync + 'static> CurrentRules<T> {
+    /// Follows the file in a task. `rules_in_use` is not ready while the present file is refused.
+    pub fn follow_in(&self, tasks: &Tasks, rules_in_use: &Readiness) {
+        let Some(source) = &self.0.source else {
+            return;
+        };
+        let in_use = rules_in_use.component(source.start.id.as_str());
+        let report = move |is_used| in_use.set(is_used);
+        tasks.spawn("rules", self.clone().follow(report, tasks.shutdown()));
+    }
+
     /// Follows the file until shutdown. `report` learns whether the service uses the present file,
     /// at the start and after each change.
     pub async fn follow(
@@ -151,9 +167,8 @@ impl<T: Send + Sync + 'static> CurrentRules<T> {
         let Some(source) = &self.0.source else {
             return Ok(());
         };
-        let city = [KeyValue::new("hexcab.city", source.start.id.to_string())];
         let report = move |is_used: bool| {
-            REFUSED.set(if is_used { 0.0 } else { 1.0 }, &city);
+            report_refused(source.start.id.as_str(), !is_used);
             report(is_used);
         };
         report(self.refused().is_none());

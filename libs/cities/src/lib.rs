@@ -6,6 +6,8 @@
 //! - [`city::tariffs`]: prices that depend on time, place and needs
 //! - [`fare`]: the price of a ride
 //! - [`current`]: the rules in a running service, which follow the file
+//! - [`list`]: the cities of a running service, to which new ones are added; [`per_city`]: what it
+//!   has for each
 //! - [`profile`]: [`Profile`] with the statistics of an average week, from which random rides can
 //!   be drawn
 //! - [`replay`]: the recorded rides and shifts of a data folder, one at a time
@@ -24,8 +26,10 @@ pub mod current;
 pub mod fare;
 pub mod folder;
 pub mod forecast;
+pub mod list;
 pub mod map;
 pub mod messages;
+pub mod per_city;
 pub mod profile;
 pub mod replay;
 
@@ -44,6 +48,8 @@ pub use city::{
 pub use current::{CurrentRules, RULES_HEALTH};
 pub use folder::BUILT_IN;
 pub use forecast::{Forecast, ForecastError, Rates, Zone};
+pub use list::{AddCity, CityList};
+pub use per_city::PerCity;
 pub use profile::{Profile, ProfileError, Supply};
 
 /// Returns the best available source of driving times: the street graph if the data folder has one,

@@ -7,7 +7,7 @@
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
-use hexcab_cities::{City, CurrentRules, QueueRules};
+use hexcab_cities::{City, CurrentRules, PerCity, QueueRules};
 use hexcab_road::RoadTimes;
 use hexcab_types::{CityId, DecisionId, DriverId, Timestamp, TripId};
 use parking_lot::Mutex;
@@ -27,6 +27,8 @@ use crate::{
 /// If a looked-up trip has changed and no event arrived for this long, events may have been lost;
 /// real time.
 const EVENT_SILENCE: Duration = Duration::from_secs(1);
+
+pub type Cities = PerCity<Arc<CityState>>;
 
 /// The rules of a city, and the policies that they choose.
 pub struct CityRules {

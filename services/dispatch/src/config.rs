@@ -21,6 +21,9 @@ pub struct Config {
     pub clock: ClockConfig,
     /// Cities to dispatch: names of built-in cities, or folders.
     pub cities: Vec<String>,
+    /// A file with a JSON array of more cities, each the id of a built-in one or a folder. A city
+    /// that is added to the file is served without a restart.
+    pub city_list: Option<PathBuf>,
     /// A policy that replaces the policies and experiments of all cities, such as `swaps+flow`,
     /// `batched` or `nearest`. Without `+flow`, idle drivers get no suggestions where to wait.
     pub policy: Option<String>,
@@ -71,6 +74,7 @@ impl Default for Config {
             telemetry: TelemetryConfig::default(),
             clock: ClockConfig::default(),
             cities: vec!["sf".to_owned()],
+            city_list: None,
             policy: None,
             data: None,
             forecast: None,

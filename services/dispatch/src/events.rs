@@ -2,12 +2,16 @@
 //! revoked.
 //!
 //! A process owns a city if it has the partition with the city's events. All members of the
-//! consumer group must have the same list of cities. Otherwise a city would have no owner when its
-//! partition goes to a process that does not know it. The partition of a city is determined when
-//! partitions are assigned, so dispatch must be restarted after partitions were added to the topic
-//! (ADR 4).
+//! consumer group must get the same list of cities. A city has no owner while its partition belongs
+//! to a process that does not know it. The partition of a city is determined when the city is added
+//! and when partitions are assigned, so dispatch must be restarted after partitions were added to
+//! the topic (ADR 4).
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeSet, HashMap},
+    sync::Arc,
+    time::Duration,
+};
 
 use async_trait::async_trait;
 use futures::{StreamExt as _, stream::FuturesUnordered};
@@ -15,12 +19,17 @@ use hexcab_bus::{Failure, Handler, Incoming, Outgoing, Producer, topic};
 use hexcab_chassis::{Clock, Component};
 use hexcab_cities::City;
 use hexcab_proto::trip::v1::{Trip, TripEvent};
-use parking_lot::Mutex;
+use hexcab_types::CityId;
 use prost::Message as _;
-use tokio::sync::mpsc;
+use tokio::sync::{Mutex, mpsc};
 use tokio_util::sync::CancellationToken;
 
-use crate::{city_state::CityState, domain::Decision, peers::Trips, resync, wire};
+use crate::{
+    city_state::{Cities, CityState},
+    domain::Decision,
+    peers::Trips,
+    resync, wire,
+};
 
 /// Maximum number of concurrent publish calls.
 const PUBLISHED_AT_ONCE: usize = 100;
@@ -28,21 +37,35 @@ const PUBLISHED_AT_ONCE: usize = 100;
 const FLUSH: Duration = Duration::from_secs(2);
 
 pub struct TripEvents {
-    cities: Vec<Arc<CityState>>,
+    cities: Cities,
     trips: Trips,
     clock: Clock,
     /// Determines the partition of a city's events.
     bus: Producer,
-    /// The partition of each city, in the order of the cities; empty before the first assignment.
-    city_partitions: Mutex<Vec<i32>>,
+    /// It is locked while Kafka is asked, so that a new city and a rebalance do not miss each other.
+    partitions: Mutex<Partitions>,
     trips_loaded: Component,
+}
+
+#[derive(Default)]
+struct Partitions {
+    assigned: BTreeSet<i32>,
+    /// The partition with the events of each city; complete while any partition is assigned.
+    of_cities: HashMap<CityId, i32>,
+}
+
+impl Partitions {
+    fn is_among(&self, city: &CityId, partitions: &[(String, i32)]) -> bool {
+        let own = self.of_cities.get(city);
+        partitions.iter().any(|(_, number)| Some(number) == own)
+    }
 }
 
 impl TripEvents {
     /// Creates the consumer. `trips_loaded` is ready when the active trips of all owned cities were
     /// loaded.
     pub fn new(
-        cities: Vec<Arc<CityState>>,
+        cities: Cities,
         trips: Trips,
         clock: Clock,
         bus: Producer,
@@ -53,24 +76,48 @@ impl TripEvents {
             trips,
             clock,
             bus,
-            city_partitions: Mutex::default(),
+            partitions: Mutex::default(),
             trips_loaded,
         }
     }
 
-    fn cities_in<'a>(
-        &'a self,
-        partitions: &'a [(String, i32)],
-    ) -> impl Iterator<Item = &'a CityState> {
-        let city_partitions = self.city_partitions.lock().clone();
-        let cities = self.cities.iter().zip(city_partitions);
-        cities
-            .filter(|(_, city_partition)| {
-                partitions
-                    .iter()
-                    .any(|(_, number)| number == city_partition)
-            })
-            .map(|(state, _)| state.as_ref())
+    /// Adds a city, and takes it over if this process has its partition. The resync loop then loads
+    /// its active trips.
+    ///
+    /// # Errors
+    /// If Kafka does not name the partition. The city is not added then.
+    pub async fn add_city(&self, state: Arc<CityState>) -> anyhow::Result<()> {
+        let mut partitions = self.partitions.lock().await;
+        if !partitions.assigned.is_empty() {
+            let number = self.partition_of(&state).await?;
+            partitions.of_cities.insert(state.id.clone(), number);
+            if partitions.assigned.contains(&number) {
+                state.take_over();
+            }
+        }
+        self.cities.add(state.id.clone(), state);
+        Ok(())
+    }
+
+    /// Takes over the cities of these partitions.
+    async fn take_over(&self, assigned: &[(String, i32)]) -> anyhow::Result<()> {
+        let mut partitions = self.partitions.lock().await;
+        for state in self.cities.values() {
+            let number = self.partition_of(state).await?;
+            partitions.of_cities.insert(state.id.clone(), number);
+        }
+        let numbers = assigned.iter().map(|(_, number)| *number);
+        partitions.assigned.extend(numbers);
+        for state in self.cities.values() {
+            if partitions.is_among(&state.id, assigned) {
+                state.take_over();
+            }
+        }
+        Ok(())
+    }
+
+    async fn partition_of(&self, state: &CityState) -> anyhow::Result<i32> {
+        self.bus.partition_of(topic::TRIP, state.id.as_str()).await
     }
 }
 
@@ -84,11 +131,7 @@ impl Handler for TripEvents {
             ));
         };
         // The partition also has the events of cities that other processes dispatch.
-        let Some(state) = self
-            .cities
-            .iter()
-            .find(|state| state.id.as_str() == after.city)
-        else {
+        let Some(state) = self.cities.get(&after.city) else {
             return Ok(());
         };
         let update =
@@ -98,18 +141,9 @@ impl Handler for TripEvents {
     }
 
     async fn assigned(&self, partitions: &[(String, i32)]) -> Result<(), Failure> {
-        let mut city_partitions = Vec::new();
-        for state in &self.cities {
-            let city_partition = self
-                .bus
-                .partition_of(topic::TRIP, state.id.as_str())
-                .await
-                .map_err(Failure::Dependency)?;
-            city_partitions.push(city_partition);
-        }
-        *self.city_partitions.lock() = city_partitions;
-        self.cities_in(partitions).for_each(CityState::take_over);
-        for state in &self.cities {
+        let taken = self.take_over(partitions).await;
+        taken.map_err(Failure::Dependency)?;
+        for state in self.cities.values() {
             // If the trip service is unavailable, events are consumed anyway, and the resync loop
             // tries again.
             if let Err(error) = resync::compare(state, &self.trips, &self.clock).await {
@@ -120,8 +154,16 @@ impl Handler for TripEvents {
         Ok(())
     }
 
-    async fn revoked(&self, partitions: &[(String, i32)]) {
-        self.cities_in(partitions).for_each(CityState::give_up);
+    async fn revoked(&self, revoked: &[(String, i32)]) {
+        let mut partitions = self.partitions.lock().await;
+        for (_, number) in revoked {
+            partitions.assigned.remove(number);
+        }
+        for state in self.cities.values() {
+            if partitions.is_among(&state.id, revoked) {
+                state.give_up();
+            }
+        }
     }
 }
 

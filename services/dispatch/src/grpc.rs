@@ -15,7 +15,7 @@ use hexcab_proto::{
 use tonic::{Request, Response, Status};
 
 use crate::{
-    city_state::CityState,
+    city_state::{Cities, CityState},
     domain::{self, Decision, explanation::explain},
     replicas::{Client, Replicas},
     status::Refusal,
@@ -24,13 +24,13 @@ use crate::{
 
 /// The gRPC service of dispatch.
 pub struct Dispatch {
-    cities: Vec<Arc<CityState>>,
+    cities: Cities,
     clock: Clock,
     replicas: Replicas,
 }
 
 impl Dispatch {
-    pub fn new(cities: Vec<Arc<CityState>>, clock: Clock, replicas: Replicas) -> Self {
+    pub fn new(cities: Cities, clock: Clock, replicas: Replicas) -> Self {
         Self {
             cities,
             clock,
@@ -42,7 +42,7 @@ impl Dispatch {
         &self,
         find: impl Fn(&CityState) -> Option<Arc<Decision>>,
     ) -> Option<pb::ExplainOfferResponse> {
-        self.cities.iter().find_map(|state| {
+        self.cities.values().find_map(|state| {
             let made = find(state)?;
             Some(pb::ExplainOfferResponse {
                 decision: Some(wire::decision(&state.rules().city, &made)),
@@ -72,8 +72,7 @@ impl Dispatch {
         }
         let state = self
             .cities
-            .iter()
-            .find(|state| state.id.as_str() == city)
+            .get(city)
             .ok_or_else(|| Refusal::CityUnknown(city.to_owned()))?;
         let now = state
             .snapshot()

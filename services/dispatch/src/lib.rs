@@ -4,7 +4,8 @@
 //! The modules, in reading order:
 //! - [`config`]: the settings; [`app`]: how the parts are connected at start
 //! - [`domain`]: the active trips of a city, plans and decisions; no I/O and no clock
-//! - [`city_state`]: the state of one city, shared by the modules below
+//! - [`city_state`]: the state of one city, shared by the modules below; `city_adder`: loads a city
+//!   and starts its loops, with the `policies` of its rules
 //! - [`events`]: trip events update the state; Kafka partitions decide which process owns a city
 //! - [`dispatcher`]: the loop that runs a [`window`]: search drivers, plan, make offers
 //! - [`reposition`]: suggests to idle drivers where to wait
@@ -24,6 +25,7 @@
 //! not at all.
 
 pub mod app;
+mod city_adder;
 pub mod city_state;
 pub mod config;
 pub mod dispatcher;
@@ -31,6 +33,7 @@ pub mod domain;
 pub mod events;
 pub mod grpc;
 pub mod peers;
+mod policies;
 pub mod queue_loop;
 pub mod replicas;
 pub mod reposition;

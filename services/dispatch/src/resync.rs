@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
 use crate::{
-    city_state::CityState,
+    city_state::{Cities, CityState},
     peers::{CallResults, Trips},
     wire,
 };
@@ -37,7 +37,7 @@ pub struct Resync {
     pub longest: Duration,
     /// Readiness component. It is ready when the active trips of all owned cities were loaded.
     pub trips_loaded: Component,
-    pub cities: Vec<Arc<CityState>>,
+    pub cities: Cities,
 }
 
 impl Resync {
@@ -90,9 +90,9 @@ async fn wait_for_next(state: &CityState, failed: bool, usual: Duration) {
 }
 
 /// Sets the readiness when the active trips of all owned cities were loaded.
-pub fn update_readiness(cities: &[Arc<CityState>], trips_loaded: &Component) {
+pub fn update_readiness(cities: &Cities, trips_loaded: &Component) {
     if cities
-        .iter()
+        .values()
         .all(|state| !state.is_owned() || state.is_rebuilt())
     {
         trips_loaded.set(true);

@@ -12,11 +12,8 @@ use hexcab_chassis::{
     App, Clock, GrpcServer, Readiness, Service, Tasks, load::LoadLimit, token::keys::PublicKey,
 };
 use hexcab_cities::RULES_HEALTH;
-use hexcab_proto::{
-    gateway::v1::driver_app_service_server::DriverAppServiceServer, location::v1::RejectedPing,
-};
+use hexcab_proto::gateway::v1::driver_app_service_server::DriverAppServiceServer;
 use hexcab_telemetry::metrics::{Gauge, KeyValue};
-use hexcab_types::DriverId;
 use tokio::{net::TcpListener, sync::Notify};
 use tokio_util::sync::CancellationToken;
 
@@ -28,6 +25,7 @@ use crate::{
     },
     cells::Cells,
     cities::ShownCities,
+    city_adder::serve_cities,
     console::{
         dry_run::DryRuns,
         live::{Follower, LiveMaps},
@@ -56,7 +54,6 @@ use crate::{
         snapshot::Snapshots,
         trip_cache::TripCache,
     },
-    views::message::{DriverMessage, ErrorView},
 };
 
 static SESSIONS: Gauge = Gauge::new(
@@ -88,6 +85,7 @@ pub async fn build(config: Config, clock: Clock) -> anyhow::Result<(App, SocketA
     let rules_in_use = Readiness::new();
     let kafka = readiness.component("kafka");
     let gateway = Arc::new(connect(config, clock, readiness.clone(), tasks.clone())?);
+    serve_cities(&gateway, &rules_in_use).await?;
     let config = &gateway.config;
     let listener = hexcab_chassis::listen(config.http.listen, config.server.share_port)
         .with_context(|| format!("http.listen {}", config.http.listen))?;
@@ -102,7 +100,7 @@ pub async fn build(config: Config, clock: Clock) -> anyhow::Result<(App, SocketA
         DriverAppServiceServer::new(DriverApp(gateway.clone()))
             .max_decoding_message_size(config.session.message_max_bytes),
     )
-    .extra_health(RULES_HEALTH, rules_in_use.clone())
+    .extra_health(RULES_HEALTH, rules_in_use)
     .bind()
     .await?;
 
@@ -161,33 +159,8 @@ pub async fn build(config: Config, clock: Clock) -> anyhow::Result<(App, SocketA
     tasks.spawn("cells", follow_cells(gateway.clone(), shutdown.clone()));
     let recordings = config.recording.dir.clone();
     tasks.spawn("disk", disk::report_free(recordings, shutdown.clone()));
-    let certificates = certificates::report_ends(config.certificates.clone(), shutdown.clone());
+    let certificates = certificates::report_ends(config.certificates.clone(), shutdown);
     tasks.spawn("certificates", certificates);
-    for city in gateway.shown_cities.iter() {
-        let in_use = rules_in_use.component(&city.id());
-        let rules = city.current_rules().clone();
-        let follow = rules.follow(move |is_used| in_use.set(is_used), shutdown.clone());
-        tasks.spawn("rules", follow);
-    }
-    for city in gateway.shown_cities.iter().cloned() {
-        tasks.spawn(
-            "live-map",
-            gateway.live.clone().follow_city(city, shutdown.clone()),
-        );
-    }
-    for city in gateway.shown_cities.iter().cloned() {
-        tasks.spawn(
-            "recording",
-            gateway.recorder.clone().record_city(city, shutdown.clone()),
-        );
-    }
-    for queue in gateway.pings.all() {
-        let location = gateway.peers.ping_streams();
-        tasks.spawn(
-            "pings",
-            queue.forward(location, refused_pings(gateway.clone()), shutdown.clone()),
-        );
-    }
     Ok((App::new(server, tasks), http_addr))
 }
 
@@ -201,7 +174,7 @@ fn connect(
     let public_key = PublicKey::from_pem(config.auth.public_key.expose()).context(
         "auth.public_key (or auth.public_key_file) must be an Ed25519 public key in PEM",
     )?;
-    let cities = ShownCities::load(&config, &clock)?;
+    let cities = ShownCities::new(&config.cities);
     let peers = Arc::new(Peers::new(&config)?);
     let limits = Arc::new(RateLimits::new(&config.rate));
     let expected = Duration::from_millis(config.http.expected_ms);
@@ -212,7 +185,7 @@ fn connect(
     let messages = Arc::new(MessageFeed::default());
     let trip_cache = Arc::new(TripCache::new(config.rides_remembered));
     let positions = Arc::new(Positions::default());
-    let pings = Arc::new(PingQueues::new(&config.cities, &config.pings));
+    let pings = Arc::new(PingQueues::default());
     let shifts = Arc::new(Shifts::new(
         drivers.clone(),
         peers.clone(),
@@ -306,7 +279,7 @@ fn connect(
         traces: Traces::new(&config.traces)?,
         alerts: Arc::default(),
         web: WebApps::load(config.web.dir.as_deref())?,
-        street_map: Arc::new(StreetMap::new(config.web.map.as_deref(), &cities)),
+        street_map: Arc::new(StreetMap::new(config.web.map.as_deref())),
         cells: Cells::load(&config)?,
         config,
         clock,
@@ -366,17 +339,4 @@ async fn remove_idle_buckets(
     shutdown: CancellationToken,
 ) -> anyhow::Result<()> {
     gateway.limits.remove_idle_buckets(shutdown).await
-}
-
-/// Sends a ping's rejection by location to all sessions of its driver.
-fn refused_pings(gateway: Arc<Gateway>) -> impl Fn(DriverId, RejectedPing) + Send + Sync {
-    move |driver, refused| {
-        let error = ErrorView {
-            reason: refused.reason,
-            detail: refused.detail,
-        };
-        for session in gateway.drivers.get(driver) {
-            session.send(DriverMessage::Error(error.clone()));
-        }
-    }
 }

@@ -6,21 +6,17 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-use anyhow::Context as _;
 use hexcab_basemap::MapFile;
 use hexcab_chassis::{Clock, config::state_directory};
 use hexcab_cities::{
-    BUILT_IN, City, CurrentRules, Profile, current::RulesFile, messages::ReceiptLanguages,
+    City, CurrentRules, PerCity, Profile, current::RulesFile, messages::ReceiptLanguages,
 };
 use hexcab_places::Places;
 use hexcab_road::{CellTable, RoadTimes as _};
 use hexcab_types::{Cell, Point, Timestamp};
 use http::StatusCode;
 
-use crate::{
-    api::{problem::Problem, text::Label},
-    config::Config,
-};
+use crate::api::{problem::Problem, text::Label};
 
 /// The H3 resolution at which location watches a city. It is the coarsest one that it accepts: a
 /// cell has 36 km².
@@ -73,41 +69,43 @@ pub fn receipt_languages<'a>(cities: &'a ShownCities, id: &str) -> &'a ReceiptLa
 /// The cities whose folders this gateway has. Clones share the data.
 #[derive(Debug, Clone)]
 pub struct ShownCities {
-    shown: Arc<[ShownCity]>,
-    /// The ids of all cities that the gateway serves, for errors.
-    served: Arc<str>,
+    shown: PerCity<ShownCity>,
+    /// All cities that the gateway serves, with or without their folders.
+    served: PerCity<()>,
 }
 
 impl ShownCities {
-    /// Reads the cities in the settings. Without settings, these are the built-in ones that the
-    /// gateway serves.
-    ///
-    /// # Errors
-    /// Fails when the folder of a city cannot be read.
-    pub fn load(config: &Config, clock: &Clock) -> anyhow::Result<Self> {
-        let cities = if config.web.cities.is_empty() {
-            &config.cities
-        } else {
-            &config.web.cities
-        };
-        let shown = cities
-            .iter()
-            .filter(|city| !config.web.cities.is_empty() || BUILT_IN.contains(&city.as_str()))
-            .map(|city| ShownCity::load(city, clock).with_context(|| format!("web.cities: {city}")))
-            .collect::<anyhow::Result<_>>()?;
-        Ok(Self {
-            shown,
-            served: config.cities.join(", ").into(),
-        })
+    /// The cities with these ids are served. None is shown yet.
+    pub fn new(served: &[String]) -> Self {
+        Self {
+            shown: PerCity::default(),
+            served: served.iter().map(|id| (id, ())).collect(),
+        }
+    }
+
+    pub fn show(&self, city: ShownCity) {
+        self.shown.add(city.id(), city);
+    }
+
+    pub fn serve(&self, id: &str) {
+        self.served.add(id, ());
+    }
+
+    pub fn is_served(&self, id: &str) -> bool {
+        self.served.contains(id)
+    }
+
+    pub fn served_ids(&self) -> Vec<&str> {
+        self.served.ids().collect()
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &ShownCity> + Clone {
-        self.shown.iter()
+        self.shown.values()
     }
 
     /// `None` also for a city that the gateway serves without having its folder.
     pub fn get(&self, id: &str) -> Option<&ShownCity> {
-        self.iter().find(|city| city.0.id == id)
+        self.shown.get(id)
     }
 
     /// The country of national phone numbers: that of this city, or else the one in which all
@@ -124,7 +122,7 @@ impl ShownCities {
 
     /// The error 400 CITY_UNKNOWN.
     pub fn unknown(&self, city: &str) -> Problem {
-        let known = &self.served;
+        let known = self.served_ids().join(", ");
         // The detail becomes a gRPC header, so a long name must not be repeated in it.
         let detail = match Label::try_from(city.to_owned()) {
             Ok(city) => format!(
@@ -147,7 +145,9 @@ impl ShownCities {
 }
 
 impl ShownCity {
-    fn load(folder_or_id: &str, clock: &Clock) -> anyhow::Result<Self> {
+    /// # Errors
+    /// Fails when the rules of the city cannot be read.
+    pub fn load(folder_or_id: &str, clock: &Clock) -> anyhow::Result<Self> {
         let clock = clock.clone();
         let rules = CurrentRules::load(folder_or_id, state_directory(), move |city| {
             Ok(ShownRules {
@@ -196,6 +196,10 @@ impl ShownCity {
 
     pub fn id(&self) -> String {
         self.0.id.clone()
+    }
+
+    pub fn folder_or_id(&self) -> &str {
+        &self.0.folder_or_id
     }
 
     pub fn receipt_languages(&self) -> &ReceiptLanguages {

@@ -56,6 +56,9 @@ pub struct Config {
     pub clock: ClockConfig,
     /// Ids of the cities that this gateway serves.
     pub cities: Vec<String>,
+    /// A file with a JSON array of more cities, each the id of a built-in one or a folder. A city
+    /// that is added to the file is served without a restart.
+    pub city_list: Option<PathBuf>,
     /// The cell of these cities, and where the other cells are.
     pub cell: CellConfig,
     /// Maximum number of trips in the cache. The gateway asks the trip service for others.
@@ -87,6 +90,7 @@ impl Default for Config {
             telemetry: TelemetryConfig::default(),
             clock: ClockConfig::default(),
             cities: vec!["sf".to_owned()],
+            city_list: None,
             cell: CellConfig::default(),
             rides_remembered: 20_000,
             takes_cards: true,

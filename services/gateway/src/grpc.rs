@@ -124,9 +124,9 @@ impl DriverApp {
             .get(CITY)
             .and_then(|city| city.to_str().ok())
             .map(str::to_owned);
-        match (given, self.0.config.cities.as_slice()) {
+        match (given, self.0.shown_cities.served_ids().as_slice()) {
             (Some(city), _) => Ok(city),
-            (None, [only]) => Ok(only.clone()),
+            (None, [only]) => Ok((*only).to_owned()),
             (None, _) => Err(Problem::field(
                 CITY,
                 "is required in the metadata of the call",

@@ -19,7 +19,7 @@
 //! - [`views`]: the JSON objects of the API
 //! - [`cells`]: the other cells of the installation, with their cities
 //! - [`callers`]: who calls, what they may do, and how often
-//! - [`cities`]: the rules and places of the cities
+//! - [`cities`]: the rules and places of the cities; `city_adder`: begins to serve one
 //! - [`peers`]: clients for the other services, with the only retries between an app and a service
 //! - [`api`]: errors, and checks on text, ids and quotes
 //! - [`config`]: the settings
@@ -38,6 +38,7 @@ pub mod app;
 pub mod callers;
 pub mod cells;
 pub mod cities;
+mod city_adder;
 pub mod config;
 pub mod console;
 pub mod events;

@@ -6,9 +6,8 @@ use anyhow::Context as _;
 use futures::future::BoxFuture;
 use hexcab_bus::Producer;
 use hexcab_chassis::{App, Clock, GrpcServer, Readiness, Service, Tasks, config::state_directory};
-use hexcab_cities::{City, CurrentRules};
+use hexcab_cities::{AddCity, City, CityList, CurrentRules, RULES_HEALTH};
 use hexcab_proto::FILE_DESCRIPTOR_SET;
-use hexcab_types::ProductId;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
@@ -16,7 +15,7 @@ use crate::{
     domain::{FleetIndex, features::UsedNumbers, index::SHARDS},
     events::SupplyReporter,
     grpc::{Locations, server::location_service_server::LocationServiceServer},
-    store::{self, Store},
+    store::{self, CityCells, Store},
 };
 
 /// Time between two removals of silent drivers, by the city's clock. Queries ignore silent drivers
@@ -58,9 +57,19 @@ pub fn build(config: Config, clock: Clock) -> BoxFuture<'static, anyhow::Result<
 }
 
 async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
-    let cities = read_cities(&config.cities)?;
-    let index = Arc::new(FleetIndex::new(cities.iter().map(products_of)));
+    let index = Arc::new(FleetIndex::new([]));
     let tasks = Tasks::new();
+    let has_store = !config.store.nodes.is_empty();
+    let city_cells = has_store.then(CityCells::default);
+    let rules_in_use = Readiness::new();
+    let adder = CityAdder {
+        index: index.clone(),
+        city_cells: city_cells.clone(),
+    };
+    // Before the store starts, which skips the positions in unknown cities.
+    CityList::new(&config.cities, config.city_list.as_deref())
+        .serve(adder, &tasks, &rules_in_use)
+        .await?;
     let shutdown = tasks.shutdown();
     let mut service = Locations::new(index.clone(), clock.clone(), shutdown.clone());
     let mut server = GrpcServer::new(
@@ -68,13 +77,14 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         &config.server,
         Readiness::new(),
         FILE_DESCRIPTOR_SET,
-    );
+    )
+    .extra_health(RULES_HEALTH, rules_in_use);
     let mut shared_store = None;
-    if !config.store.nodes.is_empty() {
+    if let Some(cities) = city_cells {
         let health = Readiness::new();
         let index = index.clone();
         let clock = clock.clone();
-        let store = Store::start(&config.store, index, clock, &cities, &tasks, &health)?;
+        let store = Store::start(&config.store, index, clock, cities, &tasks, &health)?;
         let store = shared_store.insert(Arc::new(store));
         service = service.with_store(store.clone());
         server = server.extra_health(store::HEALTH, health);
@@ -102,19 +112,27 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     Ok(App::new(server, tasks))
 }
 
-fn read_cities(names: &[String]) -> anyhow::Result<Vec<City>> {
-    let read = names.iter().map(|name| {
-        let rules = CurrentRules::load(name, state_directory(), Ok);
-        Ok(City::clone(
-            &rules.with_context(|| format!("city {name}"))?.get(),
-        ))
-    });
-    read.collect()
+struct CityAdder {
+    index: Arc<FleetIndex>,
+    /// Only a store needs them.
+    city_cells: Option<CityCells>,
 }
 
-fn products_of(city: &City) -> (String, Vec<ProductId>) {
-    let products = city.products.iter().map(|product| product.id.clone());
-    (city.id.to_string(), products.collect())
+impl AddCity for CityAdder {
+    type Loaded = Arc<City>;
+
+    fn load(&self, folder_or_id: &str) -> anyhow::Result<Arc<City>> {
+        Ok(CurrentRules::load(folder_or_id, state_directory(), Ok)?.get())
+    }
+
+    async fn start(&self, city: Arc<City>) -> anyhow::Result<()> {
+        let products = city.products.iter().map(|product| product.id.clone());
+        let number = self.index.add_city(city.id.to_string(), products.collect());
+        if let Some(city_cells) = &self.city_cells {
+            city_cells.add(number, &city);
+        }
+        Ok(())
+    }
 }
 
 async fn sweep(

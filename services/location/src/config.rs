@@ -1,6 +1,8 @@
 //! The settings. By default the service runs for San Francisco, on a free port and with the
 //! machine's clock.
 
+use std::path::PathBuf;
+
 use hexcab_bus::BusConfig;
 use hexcab_chassis::{ClockConfig, ServerConfig};
 use hexcab_telemetry::TelemetryConfig;
@@ -24,6 +26,9 @@ pub struct Config {
     pub clock: ClockConfig,
     /// The cities whose drivers this process accepts, as ids or folders.
     pub cities: Vec<String>,
+    /// A file with a JSON array of more cities, each the id of a built-in one or a folder. A city
+    /// that is added to the file is served without a restart.
+    pub city_list: Option<PathBuf>,
     /// Time between two supply counts in milliseconds of the city's clock; 0 turns them off.
     pub supply_interval_ms: u64,
     /// Maximum age of a driver's position to count as supply, in milliseconds of the city's clock.
@@ -39,6 +44,7 @@ impl Default for Config {
             telemetry: TelemetryConfig::default(),
             clock: ClockConfig::default(),
             cities: vec!["sf".to_owned()],
+            city_list: None,
             supply_interval_ms: 5_000,
             supply_max_age_ms: 15_000,
         }

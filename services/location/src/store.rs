@@ -9,7 +9,7 @@
 //! - [`cql`]: the tables and statements
 //! - [`cell_writer`]: writes the rows
 //! - [`read_through`]: reads other replicas' positions for the cells that clients ask about;
-//!   [`coverage`] finds these cells
+//!   [`coverage`] finds these cells, and [`city_cells`] has those of the cities
 //! - [`warmup`]: reads all positions once after the start
 //!
 //! Invariants:
@@ -21,6 +21,7 @@
 //!   where it is the write's timestamp.
 
 mod cell_writer;
+mod city_cells;
 mod connection;
 mod coverage;
 mod cql;
@@ -30,10 +31,9 @@ mod read_through;
 mod tls;
 mod warmup;
 
-use std::{borrow::Cow, collections::HashMap, path::PathBuf, sync::Arc, time::Duration};
+use std::{borrow::Cow, path::PathBuf, sync::Arc, time::Duration};
 
 use hexcab_chassis::{Clock, Readiness, Secret, Tasks};
-use hexcab_cities::City;
 use hexcab_types::{Cell, DriverId, FeatureSet, Point};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
@@ -49,6 +49,7 @@ use self::{
     warmup::Warmup,
 };
 pub use self::{
+    city_cells::CityCells,
     cql::StoreError,
     tls::{TlsError, TlsMode},
 };
@@ -64,8 +65,6 @@ pub const HEALTH: &str = "hexcab.location.store";
 /// How far the clock of another replica may be ahead, in milliseconds. Positions from further in
 /// the future are ignored.
 const CLOCK_AHEAD_MAX_MS: i64 = 15_000;
-/// Maximum number of r7 cells of a city whose drivers are counted across replicas: 25,000 km².
-const CITY_CELLS_MAX: usize = 5_000;
 
 /// How positions are arranged in the store. Replicas share positions only if theirs is the same.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -192,7 +191,7 @@ impl Store {
         config: &StoreConfig,
         index: Arc<FleetIndex>,
         clock: Clock,
-        cities: &[City],
+        cities: CityCells,
         tasks: &Tasks,
         health: &Readiness,
     ) -> Result<Self, TlsError> {
@@ -280,7 +279,7 @@ impl Store {
 fn start_cells(
     config: &StoreConfig,
     context: &StoreContext,
-    cities: &[City],
+    cities: CityCells,
     tasks: &Tasks,
 ) -> Option<Arc<ReadThrough>> {
     start_flush(CellWriter::new(context.clone()), config, context, tasks);
@@ -291,8 +290,7 @@ fn start_cells(
             searched: Duration::from_millis(config.refresh_ms.max(1)),
             counted: Duration::from_millis(config.count_refresh_ms.max(1)),
         };
-        let cells = cells_by_city(&context.index, cities);
-        let read_through = Arc::new(ReadThrough::new(context.clone(), refresh, cells));
+        let read_through = Arc::new(ReadThrough::new(context.clone(), refresh, cities));
         tasks.spawn("store read", read_through.clone().run(tasks.shutdown()));
         read_through
     })
@@ -375,24 +373,6 @@ fn read_offer(
     let names = features.split(',').filter(|name| !name.is_empty());
     let features = FeatureSet::parse(names).ok()?;
     Some((product, index.features().number(&features)))
-}
-
-/// The store's cells that cover the service area of each city.
-fn cells_by_city(index: &FleetIndex, cities: &[City]) -> HashMap<CityNumber, Vec<Cell>> {
-    let mut all = HashMap::new();
-    for city in cities {
-        let cells = coverage::of_area(&city.area);
-        if cells.len() > CITY_CELLS_MAX {
-            tracing::warn!(
-                city = %city.id,
-                cells = cells.len(),
-                "the city is too large to count drivers across replicas; counts contain only drivers known to this replica"
-            );
-        } else if let Some(number) = index.city(city.id.as_str()) {
-            all.insert(number, cells);
-        }
-    }
-    all
 }
 
 impl StoreContext {

@@ -10,10 +10,10 @@ pub mod contacts;
 pub mod not_reached;
 pub mod watcher;
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
-use hexcab_chassis::{Clock, config::state_directory};
-use hexcab_cities::{City, CurrentRules, SafetyRules};
+use hexcab_chassis::Clock;
+use hexcab_cities::{City, CurrentRules, PerCity, SafetyRules};
 use hexcab_pg::PgError;
 use hexcab_telemetry::metrics::{Counter, KeyValue};
 use tokio::sync::Notify;
@@ -38,7 +38,7 @@ pub struct Alerts {
     pub store: Store,
     /// The machine's time.
     pub clock: Clock,
-    pub rules: Arc<BTreeMap<String, CurrentRules<City>>>,
+    pub rules: PerCity<CurrentRules<City>>,
     /// Wakes the sender of messages to contacts.
     pub contacts: Arc<Notify>,
     /// Wakes the sender of webhooks.
@@ -101,7 +101,7 @@ pub struct Reach {
 
 impl Reach {
     /// Tells the operators if nobody gets a message about an SOS.
-    fn check(self, rules: &SafetyRules) {
+    pub fn check(self, rules: &SafetyRules) {
         if !rules.phones.is_empty() && !self.has_sms {
             tracing::error!(
                 "nobody in safety.phones gets a message about an SOS, because sms.kind is not set"
@@ -113,22 +113,4 @@ impl Reach {
             );
         }
     }
-}
-
-/// The rules of the configured cities, which follow their files.
-///
-/// # Errors
-/// If a city cannot be read.
-pub fn rules(
-    cities: &[String],
-    reach: Reach,
-) -> anyhow::Result<BTreeMap<String, CurrentRules<City>>> {
-    let resolve = |name: &String| {
-        let rules = CurrentRules::load(name, state_directory(), move |city| {
-            reach.check(&city.safety);
-            Ok(city)
-        })?;
-        Ok((rules.get().id.to_string(), rules))
-    };
-    cities.iter().map(resolve).collect()
 }

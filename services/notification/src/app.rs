@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use futures::future::BoxFuture;
 use hexcab_bus::{Consumer, topic};
 use hexcab_chassis::{App, Clock, GrpcServer, Readiness, Service, Tasks};
-use hexcab_cities::RULES_HEALTH;
+use hexcab_cities::{CityList, PerCity, RULES_HEALTH};
 use hexcab_proto::{
     FILE_DESCRIPTOR_SET,
     notification::v1::{
@@ -22,10 +22,9 @@ use tokio::sync::Notify;
 
 use crate::{
     Config,
-    alerts::{
-        self, Alerts, Reach, contacts::AlertSender, not_reached::NotReached, watcher::RideWatcher,
-    },
+    alerts::{Alerts, Reach, contacts::AlertSender, not_reached::NotReached, watcher::RideWatcher},
     calls::Calls,
+    city_adder::CityAdder,
     cleanup::Cleanup,
     consumer::{CONSUMER, EVENTS_TOGETHER, TripEvents},
     grpc::{
@@ -82,6 +81,23 @@ async fn assemble(config: Config, city: Clock, clock: Clock) -> anyhow::Result<A
     let outgoing = Outgoing::new(&config.requests)?;
     let senders = Senders::new(&config.push, &keys, outgoing.clone(), &clock)?;
     let notices = Notices::new(&config, &clock)?;
+    let tasks = Tasks::new();
+    let rules = PerCity::default();
+    let rules_in_use = Readiness::new();
+    let adder = CityAdder {
+        rules: rules.clone(),
+        texts: notices.texts.clone(),
+        reach: Reach {
+            has_sms: notices.text_sender.is_some(),
+            has_mail: notices.any_mailer.is_some(),
+        },
+        tasks: tasks.clone(),
+        rules_in_use: rules_in_use.clone(),
+    };
+    CityList::new(&config.cities, config.city_list.as_deref())
+        .serve(adder, &tasks, &rules_in_use)
+        .await?;
+    notices.texts.check_default_language()?;
     let pg = schema::connect(&config.postgres)
         .await
         .context("cannot use the database in postgres.url")?;
@@ -90,7 +106,6 @@ async fn assemble(config: Config, city: Clock, clock: Clock) -> anyhow::Result<A
     store.prepare_months(clock.now()).await;
 
     let readiness = Readiness::new();
-    let tasks = Tasks::new();
     let shutdown = tasks.shutdown();
     let pushes = Arc::new(Notify::new());
     let deliveries = Arc::new(Notify::new());
@@ -98,15 +113,10 @@ async fn assemble(config: Config, city: Clock, clock: Clock) -> anyhow::Result<A
     let emails = Arc::new(Notify::new());
     let invoices = Arc::new(Notify::new());
     let wake_ups = WakeUps::default();
-    let reach = Reach {
-        has_sms: notices.text_sender.is_some(),
-        has_mail: notices.any_mailer.is_some(),
-    };
-    let rules_in_use = Readiness::new();
     let alerts = Alerts {
         store: store.clone(),
         clock: clock.clone(),
-        rules: Arc::new(alerts::rules(&config.cities, reach)?),
+        rules,
         contacts: Arc::new(Notify::new()),
         deliveries: deliveries.clone(),
     };
@@ -164,17 +174,10 @@ async fn assemble(config: Config, city: Clock, clock: Clock) -> anyhow::Result<A
         alerts: alerts.clone(),
         city: city.clone(),
     }))
-    .extra_health(RULES_HEALTH, rules_in_use.clone())
+    .extra_health(RULES_HEALTH, rules_in_use)
     .bind()
     .await?;
 
-    for (id, rules) in alerts.rules.iter() {
-        let in_use = rules_in_use.component(id);
-        let follow = rules
-            .clone()
-            .follow(move |is_used| in_use.set(is_used), shutdown.clone());
-        tasks.spawn("rules", follow);
-    }
     spawn_alerts(&config, &tasks, &notices, alerts, &city)?;
     if let Some(links) = peers::links(&config)? {
         let drivers = store.text_drivers().clone();

@@ -1,6 +1,6 @@
 //! The configuration of notification. Only the secret has no default.
 
-use std::time::Duration;
+use std::{path::PathBuf, time::Duration};
 
 use hexcab_bus::BusConfig;
 use hexcab_chassis::{ClockConfig, Secret, ServerConfig};
@@ -44,6 +44,9 @@ pub struct Config {
     /// The cities whose texts are used: names of built-in cities, or folders. Events of other
     /// cities have the built-in texts.
     pub cities: Vec<String>,
+    /// A file with a JSON array of more cities, each the id of a built-in one or a folder. A city
+    /// that is added to the file is served without a restart.
+    pub city_list: Option<PathBuf>,
     /// The language of users who have chosen none, such as `de`. If it is empty, it is German in
     /// a city in Austria, Germany or Liechtenstein, and English elsewhere.
     pub language: String,
@@ -75,6 +78,7 @@ impl Default for Config {
             calls: VoiceConfig::default(),
             mail: MailConfig::default(),
             cities: Vec::new(),
+            city_list: None,
             language: String::new(),
             public_url: String::new(),
             peers: PeersConfig::default(),

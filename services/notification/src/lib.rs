@@ -3,7 +3,7 @@
 //!
 //! Suggested reading order:
 //! - [`config`]: the settings; [`keys`]: the keys that follow from the service's secret
-//! - [`app`]: starts the service and connects its parts
+//! - [`app`]: starts the service and connects its parts; `city_adder`: loads a city
 //! - [`domain`]: messages, alerts and addresses, without I/O
 //! - [`events`]: which messages and webhook events follow from a trip event; [`consumer`]: records
 //!   them
@@ -30,6 +30,7 @@
 pub mod alerts;
 pub mod app;
 pub mod calls;
+mod city_adder;
 pub mod cleanup;
 pub mod config;
 pub mod consumer;

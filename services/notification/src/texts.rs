@@ -3,17 +3,17 @@
 //!
 //! A city uses the texts of the built-in city for everything that its own files leave out. A file
 //! in another language must have every text, so that no message mixes two languages. All files are
-//! checked when the service starts.
+//! checked when the city is loaded.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::{Context as _, anyhow, ensure};
-use hexcab_chassis::config::state_directory;
+use anyhow::{anyhow, ensure};
 use hexcab_cities::{
-    BUILT_IN, CurrentRules,
+    BUILT_IN, City, PerCity,
     messages::{MessageFile, message_files},
 };
 use hexcab_sender::template::{check, placeholders};
+use hexcab_types::CityId;
 use toml::de::{DeTable, DeValue};
 
 use crate::domain::text::{TextSlot, is_extra, slots};
@@ -40,7 +40,7 @@ impl Language {
 type Languages = BTreeMap<String, Language>;
 
 #[derive(Debug, Clone)]
-struct CityTexts {
+pub struct CityTexts {
     languages: Languages,
     /// The language of users who have chosen none.
     default: String,
@@ -48,52 +48,68 @@ struct CityTexts {
 
 #[derive(Debug, Clone)]
 pub struct Texts {
-    cities: BTreeMap<String, CityTexts>,
+    cities: PerCity<CityTexts>,
+    /// The default language in the settings.
+    configured: Option<String>,
     built_in: CityTexts,
 }
 
 impl Texts {
-    /// Reads the texts of these cities: names of built-in ones, or folders. `default` is the
-    /// language of users who have chosen none. If it is empty, the country of each city decides.
+    /// Reads the built-in texts. `default` is the language of users who have chosen none. If it is
+    /// empty, the country of each city decides.
     ///
     /// # Errors
-    /// If a city cannot be read, or one of its files has a mistake. The error names the file and
-    /// the line.
-    pub fn read(cities: &[String], default: &str) -> anyhow::Result<Self> {
+    /// If a built-in file has a mistake.
+    pub fn new(default: &str) -> anyhow::Result<Self> {
         let configured = Some(default).filter(|language| !language.is_empty());
-        let mut built_in = Languages::new();
+        let mut languages = Languages::new();
         for file in message_files(BUILT_IN[0])? {
-            add(&mut built_in, &file)?;
+            add(&mut languages, &file)?;
         }
-        let mut all = BTreeMap::new();
-        for city in cities {
-            let rules = CurrentRules::load(city, state_directory(), Ok)
-                .with_context(|| format!("cities: {city}"))?
-                .get();
-            let id = &rules.id;
-            let default = configured.unwrap_or(rules.language()).to_owned();
-            let mut languages = built_in.clone();
-            for file in message_files(city)? {
-                add(&mut languages, &file)?;
-            }
-            ensure!(
-                languages.contains_key(&default),
-                "language {default:?}: the city {id} has no file messages/{default}.toml"
-            );
-            all.insert(id.to_string(), CityTexts { languages, default });
-        }
-        let default = configured.unwrap_or(ENGLISH);
-        ensure!(
-            !all.is_empty() || built_in.contains_key(default),
-            "language {default:?}: there are no texts in this language"
-        );
         Ok(Self {
-            cities: all,
+            cities: PerCity::default(),
+            configured: configured.map(str::to_owned),
             built_in: CityTexts {
-                languages: built_in,
-                default: default.to_owned(),
+                languages,
+                default: configured.unwrap_or(ENGLISH).to_owned(),
             },
         })
+    }
+
+    /// Reads the texts in the folder of a city.
+    ///
+    /// # Errors
+    /// If one of its files has a mistake. The error names the file and the line.
+    pub fn read_city(&self, folder_or_id: &str, city: &City) -> anyhow::Result<CityTexts> {
+        let default = self.configured.as_deref().unwrap_or(city.language());
+        let mut languages = self.built_in.languages.clone();
+        for file in message_files(folder_or_id)? {
+            add(&mut languages, &file)?;
+        }
+        ensure!(
+            languages.contains_key(default),
+            "language {default:?}: the city {} has no file messages/{default}.toml",
+            city.id
+        );
+        Ok(CityTexts {
+            languages,
+            default: default.to_owned(),
+        })
+    }
+
+    pub fn add_city(&self, id: &CityId, texts: CityTexts) {
+        self.cities.add(id, texts);
+    }
+
+    /// # Errors
+    /// If no texts are in the default language.
+    pub fn check_default_language(&self) -> anyhow::Result<()> {
+        let default = &self.built_in.default;
+        ensure!(
+            self.languages().contains(default.as_str()),
+            "language {default:?}: there are no texts in this language"
+        );
+        Ok(())
     }
 
     /// The languages that users can choose.
@@ -218,6 +234,14 @@ fn unknown(name: &str, slots: &[TextSlot]) -> String {
 mod tests {
     use super::*;
 
+    fn read_folder(folder: &tempfile::TempDir, default: &str) -> anyhow::Result<Texts> {
+        let folder = folder.path().display().to_string();
+        let city = City::load(&folder)?;
+        let texts = Texts::new(default)?;
+        texts.add_city(&city.id, texts.read_city(&folder, &city)?);
+        Ok(texts)
+    }
+
     /// Writes a city with these texts, and reads them.
     fn read(files: &[(&str, &str)], default: &str) -> anyhow::Result<Texts> {
         let folder = tempfile::tempdir()?;
@@ -229,7 +253,7 @@ mod tests {
             let file = format!("messages/{language}.toml");
             std::fs::write(folder.path().join(file), text)?;
         }
-        Texts::read(&[folder.path().display().to_string()], default)
+        read_folder(&folder, default)
     }
 
     #[test]
@@ -268,7 +292,7 @@ mod tests {
             let folder = tempfile::tempdir().unwrap();
             let city = sf.replacen("country = \"US\"", &format!("country = {country:?}"), 1);
             std::fs::write(folder.path().join("city.toml"), city).unwrap();
-            let texts = Texts::read(&[folder.path().display().to_string()], configured).unwrap();
+            let texts = read_folder(&folder, configured).unwrap();
             let text = texts.language("sf", chosen).text("receipt.total");
             assert_eq!(text, expected, "{country} {configured:?} {chosen:?}");
         }

@@ -7,7 +7,7 @@ use anyhow::Context as _;
 use futures::future::BoxFuture;
 use hexcab_bus::{Consumer, Relay, topic};
 use hexcab_chassis::{App, Clock, GrpcServer, Readiness, Service, Tasks};
-use hexcab_cities::RULES_HEALTH;
+use hexcab_cities::{CityList, RULES_HEALTH};
 use hexcab_pg::{Pg, PgConfig};
 use hexcab_proto::{
     FILE_DESCRIPTOR_SET,
@@ -27,6 +27,7 @@ use tokio::sync::Notify;
 use crate::{
     backups,
     checkout::Checkout,
+    cities::{Cities, CityAdder, RulesReader},
     config::Config,
     consumer::TripListener,
     grpc::{
@@ -38,7 +39,7 @@ use crate::{
     plates::PlateReader,
     processor::{Processor, http::HttpProcessor},
     processor_balance::BalanceReader,
-    receipts::{self, ReceiptIssuer, rides::RideServices},
+    receipts::{ReceiptIssuer, rides::RideServices},
     reconciler::{Reconciler, grpc::Reconciliations},
     rider_names::{self, RiderNameReader},
     store::{CONSUMER, Store},
@@ -108,7 +109,18 @@ pub fn build(config: Config, clock: Clock) -> BoxFuture<'static, anyhow::Result<
 
 async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     let debtor = config.payouts.debtor()?;
-    let cities = receipts::cities(&config.cities, &config.kafka.prefix)?;
+    let tasks = Tasks::new();
+    let cities = Cities::default();
+    let rules_in_use = Readiness::new();
+    let adder = CityAdder {
+        cities: cities.clone(),
+        reader: RulesReader::new(&config.kafka.prefix),
+        tasks: tasks.clone(),
+        rules_in_use: rules_in_use.clone(),
+    };
+    CityList::new(&config.cities, config.city_list.as_deref())
+        .serve(adder, &tasks, &rules_in_use)
+        .await?;
     let rides = RideServices::new(&config, clock.clone())?;
     let riders = rider_names::connect(&config)?;
     let directory = Directory::connect(&config, cities.clone())?;
@@ -149,15 +161,6 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         clock,
     );
     let readiness = Readiness::new();
-    let tasks = Tasks::new();
-    let rules_in_use = Readiness::new();
-    for (id, rules) in &cities {
-        let in_use = rules_in_use.component(id.as_str());
-        let follow = rules
-            .clone()
-            .follow(move |is_used| in_use.set(is_used), tasks.shutdown());
-        tasks.spawn("rules", follow);
-    }
     let server = GrpcServer::new(
         "payment",
         &config.server,

@@ -1,6 +1,6 @@
 //! The settings of the payment service.
 
-use std::{net::SocketAddr, time::Duration};
+use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
 use hexcab_bus::BusConfig;
 use hexcab_chassis::{ClockConfig, Secret, ServerConfig};
@@ -48,6 +48,9 @@ pub struct Config {
     /// The cities whose receipts this process issues: built-in ids or folders. Their `city.toml`
     /// has the company. All other work is the same for every city and does not need this.
     pub cities: Vec<String>,
+    /// A file with a JSON array of more cities, each the id of a built-in one or a folder. A city
+    /// that is added to the file is served without a restart.
+    pub city_list: Option<PathBuf>,
     /// Endpoints of the services that know what a receipt shows.
     pub peers: PeersConfig,
     /// The service token for these services, sent as `authorization: Bearer …`.
@@ -91,6 +94,7 @@ impl Default for Config {
             payouts: PayoutsConfig::default(),
             invoices: InvoicesConfig::default(),
             cities: vec!["sf".to_owned()],
+            city_list: None,
             peers: PeersConfig::default(),
             peers_token: None,
             workers: 128,

@@ -11,8 +11,8 @@ use hexcab_proto::erased::ErasedPerson;
 use tokio::sync::Notify;
 
 use crate::{
+    cities::Cities,
     events,
-    receipts::Cities,
     store::{Store, StoreError},
 };
 
@@ -25,11 +25,11 @@ pub struct TripListener {
 
 impl TripListener {
     /// Creates a handler that stores work in `store` and notifies the workers through `wake`.
-    pub const fn new(store: Store, wake: Arc<Notify>) -> Self {
+    pub fn new(store: Store, wake: Arc<Notify>) -> Self {
         Self {
             store,
             wake,
-            cities: Cities::new(),
+            cities: Cities::default(),
         }
     }
 
@@ -41,8 +41,8 @@ impl TripListener {
     }
 
     fn has_taxed_fees(&self, city: &str) -> bool {
-        let rules = self.cities.iter().find(|(id, _)| id.as_str() == city);
-        rules.is_some_and(|(_, rules)| rules.get().company().taxed_fees)
+        let rules = self.cities.get(city);
+        rules.is_some_and(|rules| rules.get().company().taxed_fees)
     }
 }
 

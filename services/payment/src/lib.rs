@@ -3,7 +3,8 @@
 //!
 //! Suggested reading order:
 //!
-//! - [`config`]: the settings; [`app`]: creates and connects all components
+//! - [`config`]: the settings; [`app`]: creates and connects all components; [`cities`]: the rules
+//!   and companies of the cities
 //! - [`domain`]: the states of a payment intent and the rules for refunds, tips and payouts;
 //!   [`journal`]: the ledger transfers of each event. Both do no I/O.
 //! - [`events`]: converts trip events to the domain's types and domain events to outbox messages;
@@ -26,6 +27,7 @@
 pub mod app;
 pub mod backups;
 pub mod checkout;
+pub mod cities;
 pub mod config;
 pub mod consumer;
 pub mod crash;

@@ -13,20 +13,19 @@
 //! Invariant: no other service is called while a number is given, so a slow service delays receipts
 //! but never a payment.
 
-use std::{collections::BTreeMap, slice, sync::Arc, time::Duration};
+use std::{slice, sync::Arc, time::Duration};
 
-use anyhow::{Context as _, bail};
+use anyhow::Context as _;
 use futures::{StreamExt as _, stream};
-use hexcab_bus::Prefix;
-use hexcab_chassis::{Clock, config::state_directory};
+use hexcab_chassis::Clock;
 use hexcab_cities::{City, CurrentRules};
 use hexcab_pg::leased::{Backoff, LeasedWork, Round, Runner};
 use hexcab_types::{BasisPoints, CityId, Money, Timestamp};
-use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use self::rides::{Ride, Rides};
 use crate::{
+    cities::Cities,
     domain::receipt::{Company, Document, RideSummary, charge_lines},
     store::{DueReceipt, NewReceipt, Store, StoreError},
 };
@@ -46,74 +45,12 @@ const BACKOFF: Backoff = Backoff {
     max: Duration::from_secs(60),
 };
 
-/// The current rules of the cities whose receipts are issued.
-pub type Cities = BTreeMap<CityId, CurrentRules<City>>;
-
-/// Reads the cities whose receipts are issued, and follows their files. In a cell with a name,
-/// that name is added to the prefix of their numbers, because each cell counts by itself.
-///
-/// # Errors
-/// If a city cannot be read, or if two companies have the same prefix. Their numbers would have
-/// gaps.
-pub fn cities(folders_or_ids: &[String], cell: &Prefix) -> anyhow::Result<Cities> {
-    let companies = Arc::new(Companies::default());
-    let read = folders_or_ids.iter().map(|name| {
-        let companies = companies.clone();
-        let folder_or_id = name.clone();
-        let cell = cell.as_str().to_uppercase();
-        let rules = CurrentRules::load(name, state_directory(), move |mut city| {
-            companies.check(&city, &folder_or_id)?;
-            if !cell.is_empty() {
-                // At the end, or a bank transfer that names this cell's invoice would also contain
-                // the number of one in the cell without a name.
-                city.company.receipt_prefix = format!("{}-{cell}", city.company().receipt_prefix);
-            }
-            Ok(city)
-        });
-        let rules = rules?;
-        Ok((rules.get().id.clone(), rules))
-    });
-    read.collect()
-}
-
-/// The companies of the cities, each with the folder or id of its city.
-#[derive(Default)]
-struct Companies(Mutex<BTreeMap<CityId, (hexcab_cities::Company, String)>>);
-
-impl Companies {
-    /// Adds or replaces the company of a city, unless it shares its prefix with another company.
-    fn check(&self, city: &City, folder_or_id: &str) -> anyhow::Result<()> {
-        let company = city.company();
-        let mut all = self.0.lock();
-        let is_other = |known: &hexcab_cities::Company| {
-            company.receipt_prefix == known.receipt_prefix
-                && (&company.name, &company.tax_id) != (&known.name, &known.tax_id)
-        };
-        for (id, (known, folder_or_id)) in all.iter().filter(|(id, _)| **id != city.id) {
-            // When a company is renamed, the files of all its cities change, but they are read one
-            // after the other.
-            let has_changed =
-                || City::load(folder_or_id).is_ok_and(|newest| !is_other(&newest.company()));
-            if is_other(known) && !has_changed() {
-                bail!(
-                    "the cities {id} and {} have different companies, but the same company.receipt_prefix {:?}; change one of \
-                     them in city.toml",
-                    city.id,
-                    company.receipt_prefix
-                );
-            }
-        }
-        all.insert(city.id.clone(), (company, folder_or_id.to_owned()));
-        Ok(())
-    }
-}
-
 /// Issues receipts and credit notes.
 #[derive(Clone)]
 pub struct ReceiptIssuer {
     store: Store,
     rides: Arc<dyn Rides>,
-    cities: Arc<Cities>,
+    cities: Cities,
 }
 
 impl ReceiptIssuer {
@@ -121,7 +58,7 @@ impl ReceiptIssuer {
         Self {
             store,
             rides,
-            cities: Arc::new(cities),
+            cities,
         }
     }
 
@@ -235,7 +172,7 @@ impl ReceiptIssuer {
     }
 
     fn city(&self, id: &CityId) -> anyhow::Result<Arc<City>> {
-        self.cities.get(id).map(CurrentRules::get).with_context(|| {
+        self.cities.get(id.as_str()).map(CurrentRules::get).with_context(|| {
             format!(
                 "the city {id} is not in the setting `cities` of payment, so its company is unknown"
             )
@@ -324,74 +261,4 @@ fn document(due: &DueReceipt, ride: &Ride, city: &City) -> anyhow::Result<Docume
             priced_by: ending.is_driven().then_some(ride.priced_by),
         },
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use futures::future::join_all;
-
-    use super::*;
-
-    fn city_folder(id: &str, company: &str) -> tempfile::TempDir {
-        let dir = tempfile::tempdir().unwrap();
-        let sf = include_str!("../../../infra/cities/sf/city.toml");
-        let text = sf.replacen("id = \"sf\"", &format!("id = \"{id}\""), 1);
-        std::fs::write(dir.path().join("city.toml"), format!("{text}\n{company}")).unwrap();
-        dir
-    }
-
-    #[test]
-    fn cities_with_one_prefix_must_have_one_company() {
-        let company = "[company]\nname = \"Cabs\"\nreceipt_prefix = \"CABS\"\n";
-        let one = city_folder("one", company);
-        let two = city_folder("two", company);
-        let other = city_folder("other", &company.replace("\"Cabs\"", "\"Taxis\""));
-        let read = |folders: &[&tempfile::TempDir]| {
-            let folders = folders.iter().map(|dir| dir.path().display().to_string());
-            cities(&folders.collect::<Vec<_>>(), &Prefix::default())
-        };
-        assert_eq!(read(&[&one, &two]).unwrap().len(), 2);
-        let error = read(&[&one, &other]).unwrap_err().to_string();
-        assert!(
-            error.contains("one and other") && error.contains("\"CABS\""),
-            "{error}"
-        );
-    }
-
-    #[test]
-    fn a_company_has_a_series_in_each_cell() {
-        let folder = city_folder("one", "[company]\nreceipt_prefix = \"CABS\"\n");
-        let names = [folder.path().display().to_string()];
-        for (cell, expected) in [("", "CABS"), ("north-2", "CABS-NORTH-2")] {
-            let cities = cities(&names, &cell.parse().unwrap()).unwrap();
-            let city = cities.values().next().unwrap().get();
-            assert_eq!(city.company().receipt_prefix, expected);
-        }
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_company_with_several_cities_can_be_renamed_while_they_run() {
-        let company = "[company]\nname = \"Cabs\"\nreceipt_prefix = \"CABS\"\n";
-        let folders = ["one", "two"].map(|id| city_folder(id, company));
-        let names = folders
-            .each_ref()
-            .map(|dir| dir.path().display().to_string());
-        let cities = cities(&names, &Prefix::default()).unwrap();
-        for folder in &folders {
-            let file = folder.path().join("city.toml");
-            let text = std::fs::read_to_string(&file).unwrap();
-            std::fs::write(&file, text.replace("\"Cabs\"", "\"Better Cabs\"")).unwrap();
-        }
-        let follow = |rules: &CurrentRules<City>| {
-            let rules = rules.clone();
-            rules.follow(|_is_used| (), CancellationToken::new())
-        };
-        let following = join_all(cities.values().map(follow));
-        let ended = tokio::time::timeout(Duration::from_secs(60), following).await;
-        assert!(ended.is_err(), "the files are followed until shutdown");
-        for rules in cities.values() {
-            assert_eq!(rules.refused(), None);
-            assert_eq!(rules.get().company().name, "Better Cabs");
-        }
-    }
 }

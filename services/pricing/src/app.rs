@@ -1,27 +1,23 @@
 //! Starts the pricing service and connects its parts: cities, store, gRPC server and background
 //! tasks.
 
-use std::{collections::HashMap, sync::Arc};
-
 use anyhow::{Context as _, ensure};
 use futures::future::BoxFuture;
 use hexcab_bus::{Consumer, Relay, topic};
-use hexcab_chassis::{
-    App, Clock, GrpcServer, Readiness, Service, Tasks, config::state_directory, token::Signer,
-};
-use hexcab_cities::{CurrentRules, RULES_HEALTH, load_road_times};
+use hexcab_chassis::{App, Clock, GrpcServer, Readiness, Service, Tasks, token::Signer};
+use hexcab_cities::{CityList, RULES_HEALTH};
 use hexcab_proto::{
     FILE_DESCRIPTOR_SET, pricing::v1::pricing_service_server::PricingServiceServer,
 };
 
 use crate::{
     Config,
-    city_state::{Cities, CityRules, CityState},
+    city_adder::CityAdder,
+    city_state::Cities,
     events,
     grpc::PricingApi,
     quote_service::QuoteService,
     store::{Store, upgrade},
-    surge_task::SurgeTask,
 };
 
 /// The process of this service: `hexcab service pricing` or `hexcab-pricing`.
@@ -60,15 +56,26 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         .await
         .context("cannot use the database in postgres.url")?;
     let store = Store::new(pg.clone());
-    let rules = rules(&config.cities)?;
-    let cities = cities(&config, &rules, &store, &clock).await?;
+    let tasks = Tasks::new();
+    let cities = Cities::default();
+    let rules_in_use = Readiness::new();
+    let adder = CityAdder {
+        cities: cities.clone(),
+        data: config.data.clone(),
+        store: store.clone(),
+        clock: clock.clone(),
+        tasks: tasks.clone(),
+        rules_in_use: rules_in_use.clone(),
+    };
+    CityList::new(&config.cities, config.city_list.as_deref())
+        .serve(adder, &tasks, &rules_in_use)
+        .await?;
 
     let readiness = Readiness::new();
-    let rules_in_use = Readiness::new();
     let quote_service = QuoteService {
         cities: cities.clone(),
         store: store.clone(),
-        clock: clock.clone(),
+        clock,
         signer,
     };
     let server = GrpcServer::new(
@@ -78,11 +85,10 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         FILE_DESCRIPTOR_SET,
     )
     .add(PricingServiceServer::new(PricingApi::new(quote_service)))
-    .extra_health(RULES_HEALTH, rules_in_use.clone())
+    .extra_health(RULES_HEALTH, rules_in_use)
     .bind()
     .await?;
 
-    let tasks = Tasks::new();
     let kafka = &config.kafka;
     let shutdown = tasks.shutdown();
     let (trips, supply) = events::handlers(&cities, &store);
@@ -107,62 +113,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     tasks.spawn("relay", Relay::new(pg.clone(), kafka).run(shutdown.clone()));
     tasks.spawn(
         "postgres",
-        pg.watch(readiness.component("postgres"), shutdown.clone()),
+        pg.watch(readiness.component("postgres"), shutdown),
     );
-    for (name, rules) in config.cities.iter().zip(rules) {
-        let in_use = rules_in_use.component(name);
-        let follow = rules.follow(move |is_used| in_use.set(is_used), shutdown.clone());
-        tasks.spawn("rules", follow);
-    }
-    for city in cities.keys().cloned() {
-        let surging = SurgeTask {
-            cities: cities.clone(),
-            city,
-            store: store.clone(),
-            clock: clock.clone(),
-        };
-        tasks.spawn("surge", surging.run(shutdown.clone()));
-    }
     Ok(App::new(server, tasks))
-}
-
-/// The rules of these cities, which follow their files.
-fn rules(cities: &[String]) -> anyhow::Result<Vec<CurrentRules<CityRules>>> {
-    cities
-        .iter()
-        .map(|name| {
-            CurrentRules::load(name, state_directory(), |city| Ok(CityRules::new(city)))
-                .with_context(|| format!("cannot load city {name} (setting `cities`)"))
-        })
-        .collect()
-}
-
-/// Loads the roads of the cities, stores their fares, and reads the surge that the previous process
-/// stored.
-async fn cities(
-    config: &Config,
-    rules: &[CurrentRules<CityRules>],
-    store: &Store,
-    clock: &Clock,
-) -> anyhow::Result<Cities> {
-    let mut cities = HashMap::new();
-    for (name, rules) in config.cities.iter().zip(rules) {
-        let roads = load_road_times(name, config.data.as_deref())
-            .context("cannot load the driving times (settings `cities` and `data`)")?;
-        let city_state = CityState::new(rules.clone(), roads, name);
-        city_state
-            .rules()
-            .fare_version(store, clock.now())
-            .await
-            .with_context(|| format!("cannot store the fares of city {name}"))?;
-        if let Some(snapshot) = store
-            .newest_snapshot(&city_state.id)
-            .await
-            .with_context(|| format!("cannot read the stored surge of city {name}"))?
-        {
-            city_state.update_surge(snapshot);
-        }
-        cities.insert(city_state.id.clone(), city_state);
-    }
-    Ok(Arc::new(cities))
 }

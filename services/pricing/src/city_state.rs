@@ -4,10 +4,10 @@
 //! Invariants: an older snapshot or supply count never replaces a newer one. Stale values are not
 //! used. A quote is calculated with one version of the rules.
 
-use std::{collections::HashMap, sync::Arc};
+use std::sync::Arc;
 
 use arc_swap::ArcSwapOption;
-use hexcab_cities::{City, CurrentRules};
+use hexcab_cities::{City, CurrentRules, PerCity};
 use hexcab_pg::PgError;
 use hexcab_road::RoadTimes;
 use hexcab_types::{BasisPoints, Cell, CityId, SnapshotId, Timestamp};
@@ -19,7 +19,7 @@ use crate::{
     streets::Streets,
 };
 
-pub type Cities = Arc<HashMap<CityId, CityState>>;
+pub type Cities = PerCity<CityState>;
 
 /// The number of available drivers at one moment.
 #[derive(Debug, Clone, PartialEq, Eq)]

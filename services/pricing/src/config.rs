@@ -24,6 +24,9 @@ pub struct Config {
     pub clock: ClockConfig,
     /// The cities that this process prices: built-in ids or folders.
     pub cities: Vec<String>,
+    /// A file with a JSON array of more cities, each the id of a built-in one or a folder. A city
+    /// that is added to the file is served without a restart.
+    pub city_list: Option<PathBuf>,
     /// A data folder. If it has a street graph, drive times come from it; they are more accurate
     /// than the city's profile.
     pub data: Option<PathBuf>,
@@ -41,6 +44,7 @@ impl Default for Config {
             telemetry: TelemetryConfig::default(),
             clock: ClockConfig::default(),
             cities: vec!["sf".to_owned()],
+            city_list: None,
             data: None,
             quote_private_key: Secret::default(),
         }

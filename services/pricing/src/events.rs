@@ -57,7 +57,7 @@ impl Handler for TripHandler {
             return Ok(());
         }
         let request = RequestedTrip::read(trip_event).map_err(invalid_event)?;
-        if !self.cities.contains_key(&request.city) {
+        if !self.cities.contains(request.city.as_str()) {
             return Ok(()); // another process prices this city
         }
         let counted = self
@@ -131,7 +131,7 @@ impl Handler for SupplyHandler {
     async fn handle(&self, event: &Incoming) -> Result<(), Failure> {
         let counted: SupplyCounted = decode(event)?;
         let city: CityId = parsed(&counted.city, "city").map_err(invalid_event)?;
-        let Some(city_state) = self.cities.get(&city) else {
+        let Some(city_state) = self.cities.get(city.as_str()) else {
             return Ok(());
         };
         let counted_at = timestamp(counted.occur_time, "occur_time").map_err(invalid_event)?;

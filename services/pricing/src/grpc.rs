@@ -42,7 +42,7 @@ impl PricingApi {
 
     fn city_state(&self, city: &str) -> Result<&CityState, Status> {
         let city: CityId = parsed(city, "city")?;
-        let found = self.quote_service.cities.get(&city);
+        let found = self.quote_service.cities.get(city.as_str());
         found.ok_or_else(|| refused(&Refusal::CityUnknown(city)))
     }
 }

@@ -6,6 +6,7 @@
 //! - [`app`]: starts the service and connects its parts
 //! - [`grpc`]: the gRPC API
 //! - [`domain`]: the rules for fares, quotes and surge, without I/O
+//! - `city_adder`: loads a city and starts its tasks
 //! - [`city_state`]: what this process knows about a city: rules, roads, newest surge and newest
 //!   supply
 //! - [`quote_service`]: creates and returns signed quotes
@@ -18,6 +19,7 @@
 //! Pricing takes no payments and does not know whether a quote was used; the trip service does.
 
 pub mod app;
+mod city_adder;
 pub mod city_state;
 pub mod config;
 pub mod domain;

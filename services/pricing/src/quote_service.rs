@@ -125,7 +125,7 @@ impl QuoteService {
     /// Moves a place of the ride that no car can reach to the nearest street. The trip then has
     /// this point, so dispatch, the driver's map and the check of the arrival use it, too.
     fn at_meeting_points(&self, mut request: QuoteRequest) -> QuoteRequest {
-        let Some(city_state) = self.cities.get(&request.city) else {
+        let Some(city_state) = self.cities.get(request.city.as_str()) else {
             return request;
         };
         let rules = city_state.rules();
@@ -150,7 +150,7 @@ impl QuoteService {
 
     fn city_state(&self, request: &QuoteRequest) -> Result<&CityState, Refusal> {
         self.cities
-            .get(&request.city)
+            .get(request.city.as_str())
             .ok_or_else(|| Refusal::CityUnknown(request.city.clone()))
     }
 
@@ -236,7 +236,7 @@ impl QuoteService {
     /// Signs a quote. EdDSA is deterministic, so the same quote always gets the same token, as long
     /// as the city's rule about debts stays the same.
     fn sign(&self, quote: Quote) -> Result<SignedQuote, QuoteError> {
-        let city_state = self.cities.get(&quote.request.city);
+        let city_state = self.cities.get(quote.request.city.as_str());
         let claims = QuoteClaims {
             debts_first: city_state.is_some_and(|state| state.rules().city.trip.debts_first),
             ..quote.claims()

@@ -40,7 +40,7 @@ pub struct SurgeTask {
 impl SurgeTask {
     /// Computes surge once per interval until `shutdown`.
     pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        let Some(city_state) = self.cities.get(&self.city) else {
+        let Some(city_state) = self.cities.get(self.city.as_str()) else {
             return Ok(());
         };
         let mut last_s = self.clock.now().timestamp();

@@ -7,7 +7,7 @@ use anyhow::Context as _;
 use futures::future::BoxFuture;
 use hexcab_bus::{Consumer, Relay, ServiceDatabase, topic};
 use hexcab_chassis::{App, Clock, GrpcServer, Readiness, Service, Tasks, token::Verifier};
-use hexcab_cities::RULES_HEALTH;
+use hexcab_cities::{CityList, RULES_HEALTH};
 use hexcab_proto::trip::v1::{
     block_service_server::BlockServiceServer, booking_service_server::BookingServiceServer,
     handover_service_server::HandoverServiceServer, link_service_server::LinkServiceServer,
@@ -17,7 +17,7 @@ use hexcab_proto::trip::v1::{
 };
 
 use crate::{
-    city_rules::CityRules,
+    city_rules::{CityAdder, CityRules},
     config::Config,
     events::{self, PaymentEvents},
     grpc::{
@@ -63,16 +63,25 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     let quotes = Verifier::from_pem(&config.quote_public_key).context(
         "quote_public_key is not a PEM Ed25519 public key; set it, or quote_public_key_file, to pricing's key",
     )?;
-    let rules = CityRules::load(&config.cities)?;
+    let tasks = Tasks::new();
+    let rules = CityRules::default();
+    let rules_in_use = Readiness::new();
+    let adder = CityAdder {
+        rules: rules.clone(),
+        tasks: tasks.clone(),
+        rules_in_use: rules_in_use.clone(),
+    };
+    CityList::new(&config.cities, config.city_list.as_deref())
+        .serve(adder, &tasks, &rules_in_use)
+        .await?;
     let pg = DATABASE
         .connect(&config.postgres)
         .await
         .context("cannot use the database in postgres.url")?;
 
-    let trips = TripStore::new(pg.clone(), clock.clone(), rules.clone(), events::encode)
+    let trips = TripStore::new(pg.clone(), clock.clone(), rules, events::encode)
         .with_cache_size(config.trips_remembered);
     let readiness = Readiness::new();
-    let rules_in_use = Readiness::new();
     let server = GrpcServer::new(
         "trip",
         &config.server,
@@ -99,16 +108,10 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     )))
     .add(LinkServiceServer::new(LinkApi::new(trips.clone())))
     .add(HandoverServiceServer::new(HandoverApi::new(trips.clone())))
-    .extra_health(RULES_HEALTH, rules_in_use.clone())
+    .extra_health(RULES_HEALTH, rules_in_use)
     .bind()
     .await?;
 
-    let tasks = Tasks::new();
-    for (name, rules) in config.cities.iter().zip(rules.all()) {
-        let in_use = rules_in_use.component(name);
-        let follow = rules.follow(move |is_used| in_use.set(is_used), tasks.shutdown());
-        tasks.spawn("rules", follow);
-    }
     let payment = Consumer::new(
         &config.kafka,
         "trip",

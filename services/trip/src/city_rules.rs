@@ -3,12 +3,10 @@
 //! A trip keeps the price and the fees of its quote. Other rules, such as the length of an offer,
 //! apply as they are when a command is executed.
 
-use std::sync::Arc;
-
 use anyhow::Context as _;
 use chrono::TimeDelta;
-use hexcab_chassis::config::state_directory;
-use hexcab_cities::{City, CurrentRules, FarePolicy};
+use hexcab_chassis::{Readiness, Tasks, config::state_directory};
+use hexcab_cities::{AddCity, City, CurrentRules, FarePolicy, PerCity};
 use hexcab_types::{CityId, ProductId, Timestamp};
 
 use crate::domain::{ExchangeRules, ExtraRule, ProductRules, Rules, StartCodeRule, Trip, exchange};
@@ -38,31 +36,51 @@ struct CityTerms {
 }
 
 /// The rules of all cities. Clones share them.
-#[derive(Debug, Clone)]
-pub struct CityRules(Arc<[CurrentRules<TripRules>]>);
+#[derive(Debug, Clone, Default)]
+pub struct CityRules(PerCity<CurrentRules<TripRules>>);
+
+/// Adds cities to the rules, and follows their files.
+pub struct CityAdder {
+    pub rules: CityRules,
+    pub tasks: Tasks,
+    pub rules_in_use: Readiness,
+}
+
+impl AddCity for CityAdder {
+    type Loaded = (CityId, CurrentRules<TripRules>);
+
+    fn load(&self, folder_or_id: &str) -> anyhow::Result<Self::Loaded> {
+        load(folder_or_id)
+    }
+
+    async fn start(&self, (id, rules): Self::Loaded) -> anyhow::Result<()> {
+        rules.follow_in(&self.tasks, &self.rules_in_use);
+        self.rules.0.add(id, rules);
+        Ok(())
+    }
+}
+
+fn load(folder_or_id: &str) -> anyhow::Result<(CityId, CurrentRules<TripRules>)> {
+    let derive = |city| Ok(TripRules::new(&city));
+    let rules = CurrentRules::load(folder_or_id, state_directory(), derive)?;
+    let terms = rules.get().city.clone();
+    Ok((terms.context("the city has no product")?.id, rules))
+}
 
 impl CityRules {
-    /// Loads the rules of these cities. A city is the name of a built-in one, or a folder.
+    /// Loads the rules of these cities once. A city is the name of a built-in one, or a folder.
     ///
     /// # Errors
     /// Fails when a city cannot be read.
     pub fn load(cities: &[String]) -> anyhow::Result<Self> {
-        let rules = cities.iter().map(|name| {
-            CurrentRules::load(name, state_directory(), |city| Ok(TripRules::new(&city)))
-                .with_context(|| format!("setting cities: cannot load {name}"))
-        });
+        let rules = cities.iter().map(|name| load(name));
         Ok(Self(rules.collect::<anyhow::Result<_>>()?))
-    }
-
-    /// The rules of each city, to follow its file.
-    pub fn all(&self) -> impl Iterator<Item = CurrentRules<TripRules>> {
-        self.0.iter().cloned()
     }
 
     /// The rules of a product at this time, or `None` if this service does not serve it.
     pub fn get(&self, city: &CityId, product: &ProductId, now: Timestamp) -> Option<Rules> {
         self.0
-            .iter()
+            .values()
             .find_map(|rules| rules.get().products.get(city, product, now).cloned())
     }
 
@@ -82,11 +100,7 @@ impl CityRules {
     }
 
     fn terms(&self, city: &CityId) -> Option<CityTerms> {
-        self.0.iter().find_map(|rules| {
-            let rules = rules.get();
-            let terms = rules.city.as_ref();
-            terms.filter(|terms| terms.id == *city).cloned()
-        })
+        self.0.get(city.as_str())?.get().city.clone()
     }
 }
 
@@ -97,7 +111,7 @@ impl From<ProductRules> for CityRules {
             products,
             city: None,
         };
-        Self([rules.into()].into())
+        Self(PerCity::from_iter([("", rules.into())]))
     }
 }
 

@@ -29,6 +29,9 @@ pub struct Config {
     pub clock: ClockConfig,
     /// The cities that this service serves. Each is the name of a built-in one, or a folder.
     pub cities: Vec<String>,
+    /// A file with a JSON array of more cities, each the id of a built-in one or a folder. A city
+    /// that is added to the file is served without a restart.
+    pub city_list: Option<PathBuf>,
     /// A folder with third-party data. This service does not use it; the setting exists so that all
     /// services accept the same configuration.
     pub data: Option<PathBuf>,
@@ -47,6 +50,7 @@ impl Default for Config {
             trips_remembered: CACHED_TRIPS,
             clock: ClockConfig::default(),
             cities: vec!["sf".to_owned()],
+            city_list: None,
             data: None,
             quote_public_key: String::new(),
         }

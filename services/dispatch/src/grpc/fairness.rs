@@ -51,8 +51,7 @@ impl Dispatch {
         }
         let state = self
             .cities
-            .iter()
-            .find(|state| state.id.as_str() == city)
+            .get(city)
             .ok_or_else(|| Refusal::CityUnknown(city.to_owned()))?;
         if !state.is_owned() {
             return Err(Refusal::CityNotOwned(city.to_owned()));

@@ -39,7 +39,7 @@ impl Dispatch {
         asked: &str,
         find: impl Fn(&Repositioning) -> Option<SuggestionRecord>,
     ) -> Result<pb::ExplainSuggestionResponse, Refusal> {
-        let found = self.cities.iter().find_map(|state| {
+        let found = self.cities.values().find_map(|state| {
             let record = find(state.repositioning.as_ref().ok()?)?;
             Some(pb::ExplainSuggestionResponse {
                 suggestion: Some(wire::made(&state.id, &record.made)),
@@ -55,7 +55,7 @@ impl Dispatch {
         let driver: DriverId = name(&answer.driver, "driver")?;
         let request = parsed(&answer.request_id, "request_id")?;
         let now = self.clock.now();
-        for state in &self.cities {
+        for state in self.cities.values() {
             let Ok(on) = &state.repositioning else {
                 continue;
             };

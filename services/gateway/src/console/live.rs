@@ -16,10 +16,11 @@ mod fleets;
 mod follow;
 pub mod picture;
 
-use std::{collections::HashMap, sync::Arc};
+use std::sync::Arc;
 
 use anyhow::Context as _;
 use hexcab_chassis::Tasks;
+use hexcab_cities::PerCity;
 use hexcab_proto::trip::v1::{Trip, TripEvent};
 use hexcab_types::TripId;
 use parking_lot::Mutex;
@@ -41,10 +42,10 @@ pub type Viewer = Arc<Session<SharedLiveMessage>>;
 /// The live maps by the id of their city.
 pub struct LiveMaps {
     /// For operators who watch a city.
-    watched: HashMap<String, LiveMap>,
+    watched: PerCity<LiveMap>,
     /// For the recording ([`crate::console::recording`]). It needs fewer positions, and nobody has
     /// to watch.
-    recorded: HashMap<String, LiveMap>,
+    recorded: PerCity<LiveMap>,
     of_fleets: FleetMaps,
     follower: Follower,
     cities: ShownCities,
@@ -70,15 +71,19 @@ struct State {
 
 impl LiveMaps {
     pub fn new(cities: ShownCities, follower: Follower, tasks: Tasks) -> Self {
-        let maps = || cities.iter().map(|city| (city.id(), LiveMap::default()));
         Self {
-            watched: maps().collect(),
-            recorded: maps().collect(),
+            watched: PerCity::default(),
+            recorded: PerCity::default(),
             of_fleets: FleetMaps::default(),
             follower,
             cities,
             tasks,
         }
+    }
+
+    pub fn add_city(&self, id: &str) {
+        self.watched.add(id, LiveMap::default());
+        self.recorded.add(id, LiveMap::default());
     }
 
     /// Shows a city to an operator until the session ends. The first message has everything that is

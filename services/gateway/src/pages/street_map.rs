@@ -11,10 +11,11 @@ use std::{path::Path, sync::Arc};
 
 use bytes::Bytes;
 use hexcab_basemap::{MapFile, TileId};
+use hexcab_cities::PerCity;
 use moka::sync::Cache;
 use tokio::sync::Semaphore;
 
-use crate::cities::ShownCities;
+use crate::cities::ShownCity;
 
 /// Maximum number of images in the cache. One has some 20 kB.
 const CACHED_MAX: u64 = 500;
@@ -24,34 +25,35 @@ const DRAWN_AT_ONCE: usize = 2;
 
 /// The maps of the cities.
 pub struct StreetMap {
-    /// Each with the id of its city, or without one if it is the map of all.
-    maps: Vec<(Option<String>, MapFile)>,
+    /// The map of all cities. Without it, each city has its own.
+    common: Option<MapFile>,
+    own: PerCity<MapFile>,
     images: Cache<TileId, Bytes>,
     drawing: Arc<Semaphore>,
 }
 
 impl StreetMap {
-    /// Without a `common` map, each city has its own.
-    pub fn new(common: Option<&Path>, cities: &ShownCities) -> Self {
-        let maps = match common {
-            Some(path) => vec![(None, MapFile::Disk(path.to_owned()))],
-            None => cities
-                .iter()
-                .filter_map(|city| Some((Some(city.id()), city.map()?)))
-                .collect(),
-        };
+    pub fn new(common: Option<&Path>) -> Self {
         Self {
-            maps,
+            common: common.map(|path| MapFile::Disk(path.to_owned())),
+            own: PerCity::default(),
             images: Cache::new(CACHED_MAX),
             drawing: Arc::new(Semaphore::new(DRAWN_AT_ONCE)),
         }
     }
 
+    pub fn add_city(&self, city: &ShownCity) {
+        if self.common.is_none()
+            && let Some(file) = city.map()
+        {
+            self.own.add(city.id(), file);
+        }
+    }
+
     /// The map of a city, or the first one.
     pub fn file(&self, city: Option<&str>) -> Option<&MapFile> {
-        let shows = |own: &Option<String>| own.as_deref().zip(city).is_none_or(|(a, b)| a == b);
-        let found = self.maps.iter().find(|(own, _)| shows(own));
-        found.map(|(_, file)| file)
+        let own = || city.map_or_else(|| self.own.values().next(), |id| self.own.get(id));
+        self.common.as_ref().or_else(own)
     }
 
     /// The image of a tile. None if the map does not have it.
@@ -81,7 +83,7 @@ impl StreetMap {
     }
 
     fn draw(&self, id: TileId) -> anyhow::Result<Option<Bytes>> {
-        for (_, file) in &self.maps {
+        for file in self.common.iter().chain(self.own.values()) {
             // The file is opened for every image, so the gateway also starts without it.
             if let Some(tile) = file.open()?.tile(id)? {
                 return Ok(Some(drawing::draw(&tile::select(&tile), id.zoom).into()));

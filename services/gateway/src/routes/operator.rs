@@ -282,13 +282,8 @@ pub async fn decision(
 
 /// `GET /v1/operator/status`. It responds even when other services are unavailable.
 pub async fn status(State(gateway): Shared, Operator(_): Operator) -> Json<StatusView> {
-    let cities = futures::future::join_all(
-        gateway
-            .config
-            .cities
-            .iter()
-            .map(|city| city_status(&gateway, city)),
-    );
+    let ids = gateway.shown_cities.served_ids();
+    let cities = futures::future::join_all(ids.into_iter().map(|id| city_status(&gateway, id)));
     let (peers, cities) = tokio::join!(gateway.peers.health(), cities);
     let peers = peers.into_iter().map(|(name, health)| PeerView {
         name,

@@ -68,7 +68,7 @@ pub async fn way(
     Query(query): Query<WayQuery>,
 ) -> Result<Json<WayView>, Problem> {
     let city = query.city.as_str();
-    if !gateway.config.cities.iter().any(|served| served == city) {
+    if !gateway.shown_cities.is_served(city) {
         return Err(gateway.shown_cities.unknown(city));
     }
     let from = point(&query.from, "from")?.into();

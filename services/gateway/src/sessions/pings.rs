@@ -8,7 +8,7 @@
 //! validates the positions. Its rejections are sent to the driver's sessions.
 
 use std::{
-    collections::{BTreeMap, HashMap, VecDeque},
+    collections::{HashMap, VecDeque},
     sync::{
         Arc,
         atomic::{AtomicU64, Ordering},
@@ -17,6 +17,7 @@ use std::{
 };
 
 use anyhow::{Context as _, bail};
+use hexcab_cities::PerCity;
 use hexcab_proto::location::v1::{
     FeatureSet, Ping, RejectedPing, StreamPingsRequest, StreamPingsResponse,
 };
@@ -37,18 +38,15 @@ const BATCH_LIMIT: usize = 1_000;
 const REOPEN_FIRST: Duration = Duration::from_millis(50);
 const REOPEN_LONGEST: Duration = Duration::from_secs(2);
 
-#[derive(Debug)]
-pub struct PingQueues(BTreeMap<String, Arc<PingQueue>>);
+#[derive(Debug, Default)]
+pub struct PingQueues(PerCity<Arc<PingQueue>>);
 
 impl PingQueues {
-    /// Creates an empty queue per city.
-    pub fn new(cities: &[String], config: &PingConfig) -> Self {
-        Self(
-            cities
-                .iter()
-                .map(|city| (city.clone(), Arc::new(PingQueue::new(city, config))))
-                .collect(),
-        )
+    /// Creates the empty queue of a city.
+    pub fn add_city(&self, city: &str, config: &PingConfig) -> Arc<PingQueue> {
+        let queue = Arc::new(PingQueue::new(city, config));
+        self.0.add(city, queue.clone());
+        queue
     }
 
     /// The queue of a city, if this gateway serves it.
@@ -62,10 +60,6 @@ impl PingQueues {
     /// 400 CITY_UNKNOWN.
     pub fn queue(&self, cities: &ShownCities, city: &str) -> Result<Arc<PingQueue>, Problem> {
         self.get(city).ok_or_else(|| cities.unknown(city))
-    }
-
-    pub fn all(&self) -> impl Iterator<Item = Arc<PingQueue>> {
-        self.0.values().cloned()
     }
 
     pub fn dropped(&self) -> u64 {

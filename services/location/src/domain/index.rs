@@ -82,7 +82,7 @@ pub struct CityNumber(u16);
 
 /// The newest position of every driver.
 pub struct FleetIndex {
-    cities: Vec<IndexedCity>,
+    cities: boxcar::Vec<IndexedCity>,
     records: Records,
     shards: Vec<Mutex<Shard>>,
     /// Number of records that shards have reserved so far.
@@ -103,26 +103,28 @@ struct Shard {
 
 impl FleetIndex {
     /// An empty index for these cities, each with its id and products.
-    ///
-    /// # Panics
-    /// When there are more than 65,536 cities.
     pub fn new(cities: impl IntoIterator<Item = (String, Vec<ProductId>)>) -> Self {
-        let cities: Vec<IndexedCity> = cities
-            .into_iter()
-            .map(|(id, products)| IndexedCity::new(id, products))
-            .collect();
-        assert!(
-            cities.len() <= 1 << 16,
-            "the index supports at most 65,536 cities"
-        );
-        Self {
-            cities,
+        let index = Self {
+            cities: boxcar::Vec::new(),
             records: Records::new(),
             shards: (0..SHARDS).map(|_| Mutex::default()).collect(),
             allocated: AtomicU32::new(0),
             cell_cache: CellCache::default(),
             features: KnownFeatures::default(),
+        };
+        for (id, products) in cities {
+            index.add_city(id, products);
         }
+        index
+    }
+
+    /// Adds a city without drivers. Readers and writers of other cities do not wait for this.
+    ///
+    /// # Panics
+    /// When there are more than 65,536 cities.
+    pub fn add_city(&self, id: String, products: Vec<ProductId>) -> CityNumber {
+        let number = self.cities.push(IndexedCity::new(id, products));
+        CityNumber(u16::try_from(number).expect("the index supports at most 65,536 cities"))
     }
 
     pub fn city(&self, id: &str) -> Option<CityNumber> {
@@ -132,9 +134,10 @@ impl FleetIndex {
     }
 
     pub fn cities(&self) -> impl Iterator<Item = (CityNumber, &str)> {
-        (0..)
-            .map(CityNumber)
-            .zip(self.cities.iter().map(|city| city.id.as_str()))
+        (0..=u16::MAX).map_while(|number| {
+            let city = self.cities.get(number.into())?;
+            Some((CityNumber(number), city.id.as_str()))
+        })
     }
 
     pub fn products(&self, city: CityNumber) -> &[ProductId] {
@@ -211,7 +214,9 @@ impl FleetIndex {
 
     /// Frees the memory of map areas without drivers.
     pub fn drop_empty_blocks(&self) {
-        self.cities.iter().for_each(IndexedCity::drop_empty_blocks);
+        for (_, city) in &self.cities {
+            city.drop_empty_blocks();
+        }
     }
 
     /// Calls `visit` with the newest position of each driver of one shard who changed since the

@@ -28,7 +28,7 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    Circle, StoreContext, StoreError, StoredPosition,
+    Circle, CityCells, StoreContext, StoreError, StoredPosition,
     coverage::CoverageCache,
     cql::{Cql, Partition, minute_of, oldest_minute},
 };
@@ -71,10 +71,7 @@ pub struct ReadThrough {
     context: StoreContext,
     intervals: RefreshIntervals,
     started: Instant,
-    /// The store's cells that cover each city, sorted.
-    cities: HashMap<CityNumber, Vec<Cell>>,
-    /// With this number of active cells, only cells of `cities` are added.
-    cells_max: usize,
+    cities: CityCells,
     /// The time of the last warning about `cells_max`, in milliseconds since `started`.
     warned_ms: AtomicI64,
     cells: RwLock<HashMap<Key, Arc<ActiveCell>>>,
@@ -146,16 +143,11 @@ impl ActiveCell {
 }
 
 impl ReadThrough {
-    pub fn new(
-        context: StoreContext,
-        intervals: RefreshIntervals,
-        cities: HashMap<CityNumber, Vec<Cell>>,
-    ) -> Self {
+    pub fn new(context: StoreContext, intervals: RefreshIntervals, cities: CityCells) -> Self {
         Self {
             context,
             intervals,
             started: Instant::now(),
-            cells_max: SPARE_CELLS + cities.values().map(Vec::len).sum::<usize>(),
             warned_ms: AtomicI64::new(NEVER_MS),
             cities,
             cells: RwLock::default(),
@@ -187,8 +179,8 @@ impl ReadThrough {
     /// the store works.
     pub async fn refresh_city(&self, city: CityNumber) {
         let mut unread = Vec::new();
-        if let Some(cells) = self.cities.get(&city) {
-            self.mark(Interest::Count, city, cells, &mut unread);
+        if let Some(cells) = self.cities.get(city) {
+            self.mark(Interest::Count, city, &cells, &mut unread);
         }
         self.wait(unread).await;
     }
@@ -238,7 +230,7 @@ impl ReadThrough {
 
     fn add(&self, key: Key) -> Option<Arc<ActiveCell>> {
         let mut cells = self.cells.write();
-        if cells.len() >= self.cells_max && !self.is_in_city(key) {
+        if cells.len() >= self.cells_max() && !self.is_in_city(key) {
             return None;
         }
         // Another query may have added the cell since `mark` looked for it.
@@ -248,9 +240,14 @@ impl ReadThrough {
         Some(cell_state.clone())
     }
 
+    /// With this number of active cells, only cells of the cities are added.
+    fn cells_max(&self) -> usize {
+        SPARE_CELLS + self.cities.count()
+    }
+
     fn is_in_city(&self, (city, cell): Key) -> bool {
         self.cities
-            .get(&city)
+            .get(city)
             .is_some_and(|cells| cells.binary_search(&cell).is_ok())
     }
 
@@ -260,7 +257,7 @@ impl ReadThrough {
             self.warned_ms.store(now_ms, Ordering::Relaxed);
             tracing::warn!(
                 city = self.context.index.city_id(city),
-                cells_max = self.cells_max,
+                cells_max = self.cells_max(),
                 "clients ask about too many H3 cells outside of the cities, so drivers of other replicas are missing there; check the area in city.toml"
             );
         }
@@ -421,7 +418,9 @@ mod tests {
         };
         let own = cells(37.76, -122.44);
         assert!(own.len() > SPARE_CELLS);
-        let reader = ReadThrough::new(context, intervals, [(city, own.clone())].into());
+        let cities = CityCells::default();
+        cities.insert(city, own.clone());
+        let reader = ReadThrough::new(context, intervals, cities);
         let has_warned = || reader.warned_ms.load(Ordering::Relaxed) != NEVER_MS;
         reader.refresh_cells(city, &cells(48.0, 11.0)).await;
         assert!(!has_warned());

@@ -79,7 +79,7 @@ impl RideWatcher {
         let mut rides: HashMap<String, HashMap<TripId, Watched>> = HashMap::new();
         loop {
             for (city, rules) in self.alerts.rules.iter() {
-                let watched = rides.entry(city.clone()).or_default();
+                let watched = rides.entry(city.to_owned()).or_default();
                 let rules = rules.get();
                 let look = self.look(city, &rules.safety, watched);
                 match shutdown.run_until_cancelled(look).await {

@@ -1,10 +1,10 @@
 //! The gRPC API with which the rider and the driver of a trip reach each other. Each request reads
 //! the trip, so a driver who has lost it cannot reach its rider any more.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use hexcab_chassis::Clock;
-use hexcab_cities::{City, CurrentRules};
+use hexcab_cities::{City, CurrentRules, PerCity};
 use hexcab_proto::{
     convert::{EnumText as _, name, page, parsed, to_timestamp},
     notification::v1::{self as pb, conversation_service_server::ConversationService},
@@ -35,7 +35,7 @@ pub struct ConversationApi {
     pub clock: Clock,
     /// The city's time.
     pub city: Clock,
-    pub rules: Arc<BTreeMap<String, CurrentRules<City>>>,
+    pub rules: PerCity<CurrentRules<City>>,
     /// Without the trip service, no trip is found.
     pub trips: Option<Trips>,
     /// Without identity, nobody can call.

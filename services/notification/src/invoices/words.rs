@@ -95,7 +95,7 @@ mod tests {
     #[test]
     fn each_kind_has_its_words_in_the_language_of_the_customer() {
         use InvoiceKind::{CreditNote, Invoice as Plain};
-        let texts = Texts::read(&[], "").unwrap();
+        let texts = Texts::new("").unwrap();
         for (kind, reminder, language, iban, subject, part) in [
             (Plain, 0, "en", "", "Invoice N-1 from <Cabs>", "120.50 EUR"),
             (

@@ -38,12 +38,12 @@ pub struct Notices {
 }
 
 impl Notices {
-    /// Reads the configuration and the texts.
+    /// Reads the configuration and the built-in texts.
     ///
     /// # Errors
     /// If a setting or a text is invalid.
     pub fn new(config: &Config, clock: &Clock) -> anyhow::Result<Self> {
-        let texts = Arc::new(Texts::read(&config.cities, &config.language).context("texts")?);
+        let texts = Arc::new(Texts::new(&config.language).context("texts")?);
         let mailer = Mailer::new(&config.mail)?.map(Arc::new);
         let mail_timeout = Duration::from_millis(config.mail.timeout_ms);
         let sender = text::sender(&config.sms, PURPOSE, clock, mailer.clone())?;

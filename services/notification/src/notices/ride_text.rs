@@ -156,7 +156,7 @@ mod tests {
     }
 
     fn words(notice: &Notice, facts: &RideFacts, language: &str) -> String {
-        let texts = Texts::read(&[], "en").unwrap();
+        let texts = Texts::new("en").unwrap();
         for_rider(notice, facts, texts.language("", language))
     }
 

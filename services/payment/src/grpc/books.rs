@@ -23,6 +23,7 @@ use hexcab_types::{CityId, DriverId};
 use tonic::{Code, Request, Response, Status};
 
 use crate::{
+    cities::Cities,
     config::Config,
     domain::books::{
         InvalidPeriod, Period,
@@ -31,7 +32,6 @@ use crate::{
         reports::{Sales, Takings},
         table,
     },
-    receipts::Cities,
     status::DOMAIN,
     store::{Store, books::BooksError},
 };
@@ -79,10 +79,14 @@ impl Books {
         let first_day = day(&given.first_day, "period.first_day")?;
         let last_day = day(&given.last_day, "period.last_day")?;
         let period = Period::new(first_day, last_day)?;
-        let city = self.cities.get(&id).map(CurrentRules::get).ok_or_else(|| {
-            let message = format!("city {id} is not served; GET /v1/cities lists the cities");
-            status::error(Code::NotFound, "CITY_UNKNOWN", DOMAIN, message)
-        })?;
+        let city = self
+            .cities
+            .get(id.as_str())
+            .map(CurrentRules::get)
+            .ok_or_else(|| {
+                let message = format!("city {id} is not served; GET /v1/cities lists the cities");
+                status::error(Code::NotFound, "CITY_UNKNOWN", DOMAIN, message)
+            })?;
         Ok((city, period))
     }
 

@@ -10,16 +10,16 @@ use hexcab_invoice::{BankAccount, Party};
 use hexcab_proto::identity::v1::{
     self as identity, Customer, GetCustomerRequest, customer_service_client::CustomerServiceClient,
 };
-use hexcab_types::{CityId, id::CustomerId};
+use hexcab_types::id::CustomerId;
 use tonic::{Code, Status};
 
 use crate::{
+    cities::Cities,
     config::Config,
     domain::invoice::{
         draft::{BilledCustomer, Issuer, Parties},
         period::InvoicePeriod,
     },
-    receipts::Cities,
 };
 
 #[async_trait]
@@ -52,15 +52,12 @@ pub enum DirectoryError {
 #[derive(Clone)]
 pub struct Directory {
     customers: Option<Arc<dyn Customers>>,
-    cities: Arc<Cities>,
+    cities: Cities,
 }
 
 impl Directory {
     pub fn new(customers: Option<Arc<dyn Customers>>, cities: Cities) -> Self {
-        Self {
-            customers,
-            cities: Arc::new(cities),
-        }
+        Self { customers, cities }
     }
 
     /// Uses the identity service in `peers`, if there is one.
@@ -90,9 +87,9 @@ impl Directory {
                 DirectoryError::Identity(status)
             }
         })?;
-        let city: Option<CityId> = customer.city.parse().ok();
-        let rules = city
-            .and_then(|city| self.cities.get(&city))
+        let rules = self
+            .cities
+            .get(&customer.city)
             .ok_or_else(|| DirectoryError::UnknownCity(customer.city.clone()))?;
         Ok(Parties {
             issuer: issuer(&rules.get()),

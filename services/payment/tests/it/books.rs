@@ -7,6 +7,7 @@ use hexcab_bus::{Incoming, Prefix};
 use hexcab_chassis::{Clock, status};
 use hexcab_invoice::Party;
 use hexcab_payment::{
+    cities,
     config::Config,
     domain::invoice::{
         credit::CreditScope,
@@ -17,7 +18,7 @@ use hexcab_payment::{
     },
     grpc::books::Books,
     plates::PlateReader,
-    receipts::{ReceiptIssuer, cities},
+    receipts::ReceiptIssuer,
     store::invoices::NewCreditNote,
 };
 use hexcab_proto::{
@@ -89,7 +90,7 @@ async fn two_months() -> (Rig, DriverId) {
     rig.finish_all_steps().await;
 
     let rides = Arc::new(KnownRides::with_driver(&by_card));
-    let served = cities(&["sf".to_owned()], &Prefix::default()).unwrap();
+    let served = cities::load(&["sf".to_owned()], &Prefix::default()).unwrap();
     let receipts = ReceiptIssuer::new(rig.store.clone(), rides.clone(), served);
     while receipts.issue_due().await.unwrap() > 0 {}
     let plates = PlateReader {
@@ -180,7 +181,7 @@ async fn lines(
 ) -> Result<Vec<String>, Status> {
     let mut config = Config::default();
     config.peers.identity.clear();
-    let served = cities(&["sf".to_owned()], &Prefix::default()).unwrap();
+    let served = cities::load(&["sf".to_owned()], &Prefix::default()).unwrap();
     let books = Books::new(rig.store.clone(), served, Clock::system(), &config).unwrap();
     let request = ExportBooksRequest {
         period: Some(BooksPeriod {

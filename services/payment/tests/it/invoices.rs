@@ -9,13 +9,13 @@ use async_trait::async_trait;
 use hexcab_bus::Incoming;
 use hexcab_chassis::{Clock, ManualClock, status};
 use hexcab_payment::{
+    cities,
     config::Config,
     grpc::invoices::Invoices,
     invoices::{
         InvoiceWorker,
         directory::{Customers, Directory},
     },
-    receipts::cities,
     store::Store,
 };
 use hexcab_pg::PgConfig;
@@ -93,7 +93,7 @@ impl InvoiceRig {
         let config = Config::default();
         let directory = Directory::new(
             Some(customers.clone()),
-            cities(&config.cities, &config.kafka.prefix).unwrap(),
+            cities::load(&config.cities, &config.kafka.prefix).unwrap(),
         );
         let reminders = config.invoices.reminder_steps().unwrap();
         let store = rig.store.clone();

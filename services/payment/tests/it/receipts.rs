@@ -9,10 +9,11 @@ use futures::future::join_all;
 use hexcab_bus::Prefix;
 use hexcab_chassis::{Clock, status};
 use hexcab_payment::{
+    cities,
     domain::receipt::{Company, Line, Place, PricedBy, QuotedFare, RideDriver, Route},
     grpc::receipts::Receipts,
     receipts::{
-        ReceiptIssuer, cities,
+        ReceiptIssuer,
         rides::{Ride as RideFacts, Rides},
     },
     store::{DueReceipt, NewReceipt, ReceiptKey},
@@ -104,7 +105,7 @@ impl Rides for KnownRides {
 }
 
 fn issuer(rig: &Rig, rides: Arc<KnownRides>) -> ReceiptIssuer {
-    let cities = cities(&["sf".to_owned()], &Prefix::default()).unwrap();
+    let cities = cities::load(&["sf".to_owned()], &Prefix::default()).unwrap();
     ReceiptIssuer::new(rig.store.clone(), rides, cities)
 }
 

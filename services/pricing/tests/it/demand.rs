@@ -46,7 +46,7 @@ async fn handler(db: &TestDb) -> TripHandler {
     let roads =
         hexcab_cities::road_times(&hexcab_cities::Profile::built_in("sf").unwrap(), None).unwrap();
     let state = CityState::new(CityRules::new(city).into(), roads, "sf");
-    let cities = Cities::new([(state.id.clone(), state)].into());
+    let cities = Cities::from_iter([(state.id.clone(), state)]);
     TripHandler { cities, store }
 }
 

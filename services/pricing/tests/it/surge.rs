@@ -162,12 +162,12 @@ async fn surge_continues_if_a_process_starts_shortly_before_the_next_computation
             });
         }
         let task = SurgeTask {
-            cities: Cities::new([(city.clone(), state)].into()),
+            cities: Cities::from_iter([(city.clone(), state)]),
             city: city.clone(),
             store: store.clone(),
             clock: clock.clone(),
         };
-        let state = &task.cities[&city];
+        let state = task.cities.get(city.as_str()).unwrap();
         task.compute(state, clock.now()).await.unwrap();
         multipliers.push(state.surge(cell, clock.now()).0);
         manual_clock.advance(INTERVAL);

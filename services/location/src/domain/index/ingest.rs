@@ -350,12 +350,12 @@ impl<'a> CityWriter<'a> {
     /// The block at a point. It is created when it does not exist.
     fn get(&mut self, grid_point: GridPoint) -> &tiles::Block {
         let key = grid_point.tile().block();
-        let city = self.index.indexed_city(self.city);
         while self
             .blocks
             .as_ref()
             .is_none_or(|blocks| blocks.get(key).is_none())
         {
+            let city = self.index.indexed_city(self.city);
             // Release the read lock first. Another thread may drop the new block while it is still
             // empty, so try again.
             if self.blocks.take().is_some() {

@@ -1,0 +1,127 @@
+//! Begins to dispatch a city: loads its rules, streets and forecast, and starts its loops. They are
+//! idle while another process owns the city.
+
+use std::sync::{Arc, OnceLock};
+
+use anyhow::Context as _;
+use hexcab_bus::Outgoing;
+use hexcab_chassis::{Clock, Readiness, Tasks, config::state_directory};
+use hexcab_cities::{AddCity, City, CurrentRules, Forecast};
+use hexcab_road::RoadTimes;
+use tokio::sync::mpsc;
+
+use crate::{
+    city_state::{CityRules, CityState},
+    config::Config,
+    dispatcher::Dispatcher,
+    domain::DecisionLog,
+    events::TripEvents,
+    peers::{Location, Trips, location_streams},
+    policies::{named_policy, policies},
+    queue_loop::QueueLoop,
+    reposition::{Repositioning, reposition_loop::RepositionLoop},
+    resync::Resync,
+    window::WindowRunner,
+};
+
+pub struct CityAdder {
+    pub config: Config,
+    pub clock: Clock,
+    pub trips: Trips,
+    pub location: Location,
+    pub events: Arc<TripEvents>,
+    pub windows: WindowRunner,
+    pub resync: Resync,
+    pub decisions: mpsc::Sender<Outgoing>,
+    pub tasks: Tasks,
+    pub rules_in_use: Readiness,
+}
+
+pub struct CityFiles {
+    rules: CurrentRules<CityRules>,
+    road: Arc<dyn RoadTimes>,
+    forecast: Option<Forecast>,
+}
+
+impl AddCity for CityAdder {
+    type Loaded = CityFiles;
+
+    fn load(&self, folder_or_id: &str) -> anyhow::Result<CityFiles> {
+        let config = &self.config;
+        let rules = rules(config, folder_or_id)?;
+        let forecast = forecast(config, folder_or_id, &rules.get().city)?;
+        let road = hexcab_cities::load_road_times(folder_or_id, config.data.as_deref())
+            .context("cannot load the driving times (settings `cities` and `data`)")?;
+        Ok(CityFiles {
+            rules,
+            road,
+            forecast,
+        })
+    }
+
+    async fn start(&self, files: CityFiles) -> anyhow::Result<()> {
+        let config = &self.config;
+        let location_watch = location_streams(config)?;
+        let state = Arc::new(CityState::new(
+            files.rules.clone(),
+            files.road.clone(),
+            Repositioning::new(&files.rules.get().city, files.forecast),
+            DecisionLog::new(config.decisions_kept, config.decisions_kept_bytes),
+        ));
+        self.events.add_city(state.clone()).await?;
+        // This only prepares a faster lookup. It needs no shutdown, and the service can start
+        // without it, so it runs in a thread of its own.
+        std::thread::spawn(move || files.road.prepare());
+
+        let tasks = &self.tasks;
+        let clock = &self.clock;
+        let dispatcher = Dispatcher::new(state.clone(), clock.clone(), self.windows.clone());
+        let reposition_loop = RepositionLoop::new(
+            state.clone(),
+            clock.clone(),
+            location_watch,
+            self.decisions.clone(),
+        );
+        let queue_loop = QueueLoop::new(
+            state.clone(),
+            clock.clone(),
+            self.trips.clone(),
+            self.location.clone(),
+        );
+        files.rules.follow_in(tasks, &self.rules_in_use);
+        tasks.spawn("queues", queue_loop.run(tasks.shutdown()));
+        tasks.spawn("mover", reposition_loop.run(tasks.shutdown()));
+        tasks.spawn("dispatcher", dispatcher.run(tasks.shutdown()));
+        tasks.spawn("resync", self.resync.clone().run(state, tasks.shutdown()));
+        Ok(())
+    }
+}
+
+fn rules(config: &Config, folder_or_id: &str) -> anyhow::Result<CurrentRules<CityRules>> {
+    let named = named_policy(config)?;
+    let reposition = OnceLock::new();
+    let derive = move |mut city: City| {
+        if named.as_ref().is_some_and(|it| it.reposition.is_none()) {
+            city.reposition = None;
+        }
+        // Open suggestions depend on these rules.
+        let at_start = reposition.get_or_init(|| city.reposition.clone());
+        if *at_start != city.reposition {
+            tracing::warn!(city = %city.id, "the changed rules in [reposition] take effect when dispatch starts again");
+        }
+        let policies = policies(named.as_ref(), &city)
+            .with_context(|| format!("cannot create the dispatch policy of city {}", city.id))?;
+        Ok(CityRules { city, policies })
+    };
+    CurrentRules::load(folder_or_id, state_directory(), derive)
+}
+
+/// The forecast in the settings, or else the one in the city's folder.
+fn forecast(config: &Config, name: &str, city: &City) -> anyhow::Result<Option<Forecast>> {
+    match &config.forecast {
+        Some(file) => Ok(Some(
+            Forecast::read(file, city).context("cannot read the forecast (setting `forecast`)")?,
+        )),
+        None => Ok(Forecast::load(name, city)?),
+    }
+}
