@@ -2,8 +2,10 @@
 # Grows the test cluster from one city to ten in three cells, and lets the PostgreSQL of one cell fail over. Needs the other scripts
 # of this folder.
 
-NORTH_CITIES=(north_{1..8})
+NORTH_CITIES=(north_{1..7})
 WEST_CITY=west_1
+# It joins San Francisco in the first cell, which has two replicas of everything and riders.
+TENTH_CITY=bay
 
 # Creates a city with the data of San Francisco. Its time limits are long, because its only driver is a script. So are its
 # intervals, to save processor time.
@@ -21,28 +23,47 @@ change_values() {
     mv "$state/cells.new" "$state/cells.json"
 }
 
-# Arguments: a cell, and its new cities. Fails if a pod of the other cells is restarted or replaced.
+# Arguments: a cell, and its new cities.
 add_cities() {
-    local cell=$1 before city
-    before=$(restarts --selector "hexcab/cell!=$cell")
+    local cell=$1 city
     for city in "${@:2}"; do create_city "$city"; done
     # shellcheck disable=SC2016
     change_values '.cities.list += [$ARGS.positional[] | { id: ., $cell }]' --arg cell "$cell" --args "${@:2}"
     run_helm upgrade --values "$state/cells.json"
-    kubectl rollout status deployment --selector "hexcab/cell=$cell" --timeout "${WAIT_S}s" >/dev/null
-    wait_for_replicas
-    diff <(echo "$before") <(restarts --selector "hexcab/cell!=$cell") >&2 || die "the cell $cell has restarted the pods above"
 }
 
-# Arguments: the name of a new cell, the layout of its positions, and its cities.
+# Whether both replicas of the seven services of the first cell have logged that they serve this new city.
+is_served_everywhere() {
+    local logged
+    logged=$(kubectl logs --selector '!hexcab/cell' --tail -1 | grep "a new city is served" | grep -c "/cities/$1\"")
+    [ "$logged" = 14 ]
+}
+
+add_tenth_city() {
+    add_cities default "$TENTH_CITY"
+    eventually "every replica serves the city $TENTH_CITY" is_served_everywhere "$TENTH_CITY"
+}
+
+expect_refused_typing_error() {
+    jq '.cities.list += [{ id: "no_folder" }]' <"$state/cells.json" >"$state/wrong.json"
+    ! (run_helm upgrade --values "$state/wrong.json") 2>"$logs/refused-upgrade.log" || die "Helm has added a city without a folder"
+    grep -q /cities/no_folder "$logs"/{helm,refused-upgrade}.log || die "Helm does not name the city without a folder"
+    kubectl delete job city-check-cities --cascade=foreground >/dev/null
+}
+
+# Arguments: the name of a new cell, the layout of its positions, and its cities. Fails if a pod of the other cells is restarted or
+# replaced.
 add_cell() {
-    local cell=$1 layout=$2
+    local cell=$1 layout=$2 before
+    before=$(restarts)
     start_postgres "$cell"
     # One replica of each service saves processor time.
     # shellcheck disable=SC2016
     change_values '.cells[$cell] = { postgres: { $address }, store: { $layout }, defaults: { replicas: 1 } }' \
         --arg cell "$cell" --arg address "$(postgres_address "$cell")" --arg layout "$layout"
     add_cities "$cell" "${@:3}"
+    wait_for_replicas
+    diff <(echo "$before") <(restarts --selector "hexcab/cell!=$cell") >&2 || die "the cell $cell has restarted the pods above"
 }
 
 # Arguments: a cell, and cities of it. The traveller takes a ride in each, which that cell's payment must charge.
@@ -62,16 +83,18 @@ fail_over_west() {
 
 grow_to_ten_cities() {
     echo '{ "cities": { "list": [{ "id": "sf" }] } }' >"$state/cells.json"
-    add_cell north log "${NORTH_CITIES[@]:1}"
+    expect_refused_typing_error
+    add_cell north log "${NORTH_CITIES[@]}"
     step "adding a city in a cell of its own"
     add_cell west cells "$WEST_CITY"
-    step "adding the tenth city to a cell that is running"
-    add_cities north "${NORTH_CITIES[0]}"
+    step "adding the tenth city to the cell in which riders are on their way"
+    without_restarts add_tenth_city
     step "one rider takes a ride in each new city"
     # shellcheck disable=SC2034
     traveller=$(new_token rider)
     expect_rides_in north "${NORTH_CITIES[@]}"
     expect_rides_in west "$WEST_CITY"
+    expect_rides_in default "$TENTH_CITY"
     step "failing over the PostgreSQL of one city, while the others serve"
     without_restarts fail_over_west
 }

@@ -119,6 +119,7 @@ cities:
   # A PersistentVolumeClaim with the folder of each city (docs/cities.md), named by its id; if empty, the city is a built-in one.
   claim: ""
   # Several cities (docs/kubernetes.md). Those with the same cell share services and databases. At least one has no cell.
+  # A city that is added at the end restarts no pod.
   #   - { id: sf }
   #   - { id: berlin, cell: europe }
   list: []
@@ -166,7 +167,7 @@ services:
     store: true
     migrates: "{{ not (empty .Values.store.nodes) }}"
     env:
-      HEXCAB_CITIES: '{{ include "hexcab.cities" . }}'
+      HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
       HEXCAB_STORE__MAKE_TABLES: "false"
   trip:
     autoscale: { max: 6, cpu: 70 }
@@ -174,7 +175,7 @@ services:
     keys: [service-token, quote-public.pem]
     migrates: "true"
     env:
-      HEXCAB_CITIES: '{{ include "hexcab.cities" . }}'
+      HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
       HEXCAB_QUOTE_PUBLIC_KEY_FILE: /keys/quote-public.pem
   pricing:
     resources: { limits: { memory: 512Mi } } # grows with the cities' streets (docs/machine-sizes.md)
@@ -182,7 +183,7 @@ services:
     keys: [service-token, quote-private.pem]
     migrates: "true"
     env:
-      HEXCAB_CITIES: '{{ include "hexcab.cities" . }}'
+      HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
       HEXCAB_QUOTE_PRIVATE_KEY_FILE: /keys/quote-private.pem
   payment:
     database: payment
@@ -199,7 +200,7 @@ services:
       HEXCAB_WEBHOOK__LISTEN: 0.0.0.0:7001
       HEXCAB_WEBHOOK__SECRETS_FILE: /keys/webhook-secret
       # For receipts and invoices.
-      HEXCAB_CITIES: '{{ include "hexcab.cities" . }}'
+      HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
       HEXCAB_PEERS__TRIP: 'http://{{ include "hexcab.name" . }}-trip:7000'
       HEXCAB_PEERS__PRICING: 'http://{{ include "hexcab.name" . }}-pricing:7000'
       HEXCAB_PEERS__LOCATION: 'http://{{ include "hexcab.name" . }}-location:7000'
@@ -219,7 +220,7 @@ services:
     headless: true # the Service's name resolves to the addresses of all replicas
     keys: [service-token]
     env:
-      HEXCAB_CITIES: '{{ include "hexcab.cities" . }}'
+      HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
       HEXCAB_PEERS__TRIP: 'http://{{ include "hexcab.name" . }}-trip:7000'
       HEXCAB_PEERS__LOCATION: 'http://{{ include "hexcab.name" . }}-location:7000'
       HEXCAB_PEERS__DISPATCH: 'http://{{ include "hexcab.name" . }}-dispatch:7000'
@@ -273,7 +274,7 @@ services:
     env:
       HEXCAB_SECRET_FILE: /keys/notification-secret
       HEXCAB_PUSH__CONTACT: '{{ .Values.notification.contact }}'
-      HEXCAB_CITIES: '{{ include "hexcab.cities" . }}'
+      HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
       HEXCAB_LANGUAGE: "{{ .Values.notification.language }}"
       HEXCAB_PUBLIC_URL: '{{ with .Values.notification.publicUrl }}{{ if $.Cell.name }}{{ trimSuffix "/" . }}/cells/{{ $.Cell.name }}{{ else }}{{ . }}{{ end }}{{ end }}'
       HEXCAB_PEERS__IDENTITY: '{{ if .Values.signIn.sender }}http://{{ include "hexcab.release" . }}-identity:7000{{ end }}'
@@ -317,12 +318,12 @@ services:
     # An init container copies the program `hexcab` to /tmp.
     program: "{{ .Values.dryRun.claim }}"
     env:
-      HEXCAB_CITIES: '{{ toJson .Cell.cities }}'
+      HEXCAB_CITIES: '["{{ first .Cell.cities }}"]'
       HEXCAB_CELL__NAME: "{{ .Cell.name }}"
       HEXCAB_CELL__DIRECTORY: /cells/cells.json
       # A Service chooses a replica for each connection, not for each call.
       HEXCAB_PEERS_CONNECTIONS: "8"
-      HEXCAB_WEB__CITIES: '{{ include "hexcab.cities" . }}'
+      HEXCAB_WEB__CITIES: '["{{ include "hexcab.city" . }}"]'
       HEXCAB_HTTP__LISTEN: 0.0.0.0:8080
       # For this time after SIGTERM each answer closes its connection, so that clients reconnect to other replicas.
       HEXCAB_HTTP__LEAVE_MS: "5000"

@@ -83,7 +83,7 @@ payments of the account with its own. */}}
 {{- toJson $cities }}
 {{- end }}
 
-{{/* The first of them. The values that `helm upgrade --reuse-values` keeps from a chart without cells use this. */}}
+{{/* The first of them. Pods name only this one, so they do not change when a city is added. */}}
 {{- define "hexcab.city" -}}
 {{ include "hexcab.cities" . | fromJsonArray | first }}
 {{- end }}

@@ -11,6 +11,10 @@
 {{- if .Values.sandbox }}
 {{- $_ := set $jobs "sandbox-migrate" (dict "image" "sandbox" "args" (list "migrate") "database" "sandbox") }}
 {{- end }}
+{{- if .Values.cities.list }}
+{{- /* No pod restarts for a new city, so without this Helm would report success for one that services refuse. */}}
+{{- $_ := set $jobs "check-cities" (dict "image" "cli" "args" (concat (list "city" "check") (include "hexcab.cities" $root | fromJsonArray)) "claim" .Values.cities.claim) }}
+{{- end }}
 {{- range $job, $it := $jobs }}
 {{- $labels := include "hexcab.labels" (dict "root" $root "service" $job) }}
 ---
@@ -48,17 +52,23 @@ spec:
             {{- include "hexcab.kafka" (dict "root" $root) | nindent 12 }}
             {{- else if $it.database }}
             {{- include "hexcab.database" (dict "root" $root "database" $it.database) | nindent 12 }}
-            {{- else }}
+            {{- else if $it.store }}
             {{- include "hexcab.store" (dict "root" $root) | nindent 12 }}
             {{- end }}
-          {{- if $root.Values.certificatesSecret }}
           volumeMounts:
+            {{- if $root.Values.certificatesSecret }}
             - { name: certificates, mountPath: /certificates, readOnly: true }
-          {{- end }}
+            {{- end }}
+            {{- if $it.claim }}
+            - { name: cities, mountPath: /cities, readOnly: true }
+            {{- end }}
           resources: {{- toYaml $root.Values.defaults.resources | nindent 12 }}
-      {{- with $root.Values.certificatesSecret }}
       volumes:
+        {{- with $root.Values.certificatesSecret }}
         - { name: certificates, secret: { secretName: {{ . }}, defaultMode: 0440 } }
-      {{- end }}
+        {{- end }}
+        {{- with $it.claim }}
+        - { name: cities, persistentVolumeClaim: { claimName: {{ . }} } }
+        {{- end }}
 {{- end }}
 {{- end }}

@@ -26,7 +26,8 @@
 {{- $_ := set $volumes $path (dict "claim" . "name" (trimPrefix "/" $path) "env" $volume.env) }}
 {{- end }}
 {{- end }}
-{{- if and $root.Values.cities.claim (hasKey (default dict $it.env) "HEXCAB_CITIES") }}
+{{- $hasCities := hasKey (default dict $it.env) "HEXCAB_CITIES" }}
+{{- if and $root.Values.cities.claim $hasCities }}
 {{- /* Only the gateway writes there, when an operator saves prices in the console. */}}
 {{- $_ := set $volumes "/cities" (dict "claim" $root.Values.cities.claim "name" "cities" "env" dict "readOnly" (ne $service "gateway")) }}
 {{- end }}
@@ -115,6 +116,9 @@ spec:
             {{- if $it.store }}
             {{- include "hexcab.store" (dict "root" $root) | nindent 12 }}
             {{- end }}
+            {{- if $hasCities }}
+            - { name: HEXCAB_CITY_LIST, value: /city-list/cities.json }
+            {{- end }}
             {{- range $key, $value := $it.env }}
             - { name: {{ $key }}, value: {{ tpl $value $root | quote }} }
             {{- end }}
@@ -128,6 +132,9 @@ spec:
             - { name: state, mountPath: /state }
             {{- range $path, $volume := $volumes }}
             - { name: {{ $volume.name }}, mountPath: {{ $path }}{{ if $volume.readOnly }}, readOnly: true{{ end }} }
+            {{- end }}
+            {{- if $hasCities }}
+            - { name: city-list, mountPath: /city-list, readOnly: true }
             {{- end }}
             {{- if $it.open }}
             - { name: cells, mountPath: /cells, readOnly: true }
@@ -153,6 +160,9 @@ spec:
         - { name: state, emptyDir: { sizeLimit: 10Mi } }
         {{- range $volumes }}
         - { name: {{ .name }}, persistentVolumeClaim: { claimName: {{ .claim }} } }
+        {{- end }}
+        {{- if $hasCities }}
+        - { name: city-list, configMap: { name: {{ include "hexcab.name" $root }}-city-list } }
         {{- end }}
         {{- if $it.open }}
         - { name: cells, configMap: { name: {{ include "hexcab.release" $root }}-cells } }

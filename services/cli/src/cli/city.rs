@@ -45,9 +45,9 @@ pub enum CityCommand {
 /// Arguments of `hexcab city check`.
 #[derive(Debug, Args)]
 pub struct CheckArguments {
-    /// File with the rules of a city, or a folder with a city.toml
-    #[arg(value_name = "FILE")]
-    pub file: String,
+    /// Files with the rules of cities, or folders with a city.toml
+    #[arg(value_name = "FILE", required = true)]
+    pub files: Vec<String>,
 }
 
 /// Arguments of `hexcab city places`.

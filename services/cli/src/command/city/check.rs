@@ -1,27 +1,36 @@
 //! `hexcab city check`: checks the rules of a city, for example before they replace those of a
 //! running one.
 
-use std::{path::Path, process::ExitCode};
+use std::{collections::HashMap, path::Path, process::ExitCode};
 
 use anyhow::{Context as _, bail};
 use hexcab_cities::{BUILT_IN, City, city::CITY_FILE};
 
 use crate::cli::CheckArguments;
 
-/// Says that the file is valid.
+/// Says that the files are valid.
 ///
 /// # Errors
-/// Fails when it cannot be read, or has a mistake. The error names the line and the right form.
+/// Fails when one cannot be read, or has a mistake. The error names the line and the right form.
+/// Also fails when two files have the same id.
 pub fn run(arguments: &CheckArguments) -> anyhow::Result<ExitCode> {
-    let city = rules_in(&arguments.file)?;
-    let products: Vec<&str> = city.products.iter().map(|product| &*product.name).collect();
-    println!(
-        "{} is valid: {} with {} and {} tariffs",
-        arguments.file,
-        city.name,
-        products.join(", "),
-        city.tariffs.len()
-    );
+    let mut file_of = HashMap::new();
+    for file in &arguments.files {
+        let city = rules_in(file)?;
+        if let Some(other) = file_of.insert(city.id.clone(), file) {
+            bail!(
+                "{other} and {file} have the same id {}; change `id` in one of them",
+                city.id
+            );
+        }
+        let products: Vec<&str> = city.products.iter().map(|product| &*product.name).collect();
+        println!(
+            "{file} is valid: {} with {} and {} tariffs",
+            city.name,
+            products.join(", "),
+            city.tariffs.len()
+        );
+    }
     Ok(ExitCode::SUCCESS)
 }
 
@@ -60,6 +69,20 @@ mod tests {
         std::fs::write(&file, rules).unwrap();
         assert_eq!(rules_in(file.to_str().unwrap()).unwrap().id.as_str(), "sf");
         assert_eq!(rules_in("sf").unwrap().id.as_str(), "sf");
+    }
+
+    #[test]
+    fn a_copied_city_needs_another_id() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join(CITY_FILE);
+        let rules = City::built_in("sf").unwrap().to_toml().unwrap();
+        let files = vec!["sf".to_owned(), file.display().to_string()];
+        let arguments = CheckArguments { files };
+        std::fs::write(&file, &rules).unwrap();
+        let error = run(&arguments).unwrap_err().to_string();
+        assert!(error.contains("have the same id sf"), "{error}");
+        std::fs::write(&file, rules.replacen("id = \"sf\"", "id = \"bay\"", 1)).unwrap();
+        run(&arguments).unwrap();
     }
 
     #[test]
