@@ -5,8 +5,9 @@ use std::sync::{Arc, OnceLock};
 
 use anyhow::Context as _;
 use hexcab_bus::Outgoing;
-use hexcab_chassis::{Clock, Readiness, Tasks, config::state_directory};
+use hexcab_chassis::{Clock, Readiness, Tasks, client::Channel, config::state_directory};
 use hexcab_cities::{AddCity, City, CurrentRules, Forecast};
+use hexcab_proto::location::v1::location_service_client::LocationServiceClient;
 use hexcab_road::RoadTimes;
 use tokio::sync::mpsc;
 
@@ -16,7 +17,7 @@ use crate::{
     dispatcher::Dispatcher,
     domain::DecisionLog,
     events::TripEvents,
-    peers::{Location, Trips, location_streams},
+    peers::{Location, Trips},
     policies::{named_policy, policies},
     queue_loop::QueueLoop,
     reposition::{Repositioning, reposition_loop::RepositionLoop},
@@ -29,6 +30,7 @@ pub struct CityAdder {
     pub clock: Clock,
     pub trips: Trips,
     pub location: Location,
+    pub location_streams: LocationServiceClient<Channel>,
     pub events: Arc<TripEvents>,
     pub windows: WindowRunner,
     pub resync: Resync,
@@ -61,7 +63,6 @@ impl AddCity for CityAdder {
 
     async fn start(&self, files: CityFiles) -> anyhow::Result<()> {
         let config = &self.config;
-        let location_watch = location_streams(config)?;
         let state = Arc::new(CityState::new(
             files.rules.clone(),
             files.road.clone(),
@@ -79,7 +80,7 @@ impl AddCity for CityAdder {
         let reposition_loop = RepositionLoop::new(
             state.clone(),
             clock.clone(),
-            location_watch,
+            self.location_streams.clone(),
             self.decisions.clone(),
         );
         let queue_loop = QueueLoop::new(

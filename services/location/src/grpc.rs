@@ -25,7 +25,7 @@ use hexcab_proto::{
     convert::{FieldError, name, to_timestamp},
     location::v1 as pb,
 };
-use hexcab_types::{DriverId, Timestamp};
+use hexcab_types::{DriverId, ProductId, Timestamp};
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
@@ -146,10 +146,11 @@ impl Locations {
         let sets = parse::feature_sets(&self.index, sets.map(|set| set.iter().copied()))?;
         let now = self.clock.now();
         buffers.clear();
+        let products = self.index.products(city);
         let mut number = 0;
         pings
             .for_each(|ping| {
-                self.add_ping(city, &sets, number, &ping, buffers);
+                Self::add_ping(products, &sets, number, &ping, buffers);
                 number += 1;
             })
             .map_err(malformed)?;
@@ -164,14 +165,13 @@ impl Locations {
     }
 
     fn add_ping(
-        &self,
-        city: CityNumber,
+        products: &[ProductId],
         feature_sets: &[FeaturesNumber],
         number: u32,
         ping: &Ping<'_>,
         buffers: &mut BatchBuffers,
     ) {
-        match ping.validate(self.index.products(city), feature_sets) {
+        match ping.validate(products, feature_sets) {
             Ok(position) => buffers.batch.push(number, position),
             Err(rejection) => buffers.reject(number, &rejection),
         }
@@ -259,8 +259,9 @@ impl LocationService for Locations {
         let sets = parse::feature_sets(&self.index, sets)?;
         let now = self.clock.now();
         let mut buffers = BatchBuffers::default();
+        let products = self.index.products(city);
         for (number, ping) in (0..).zip(&pings) {
-            self.add_ping(city, &sets, number, &parse::ping(ping), &mut buffers);
+            Self::add_ping(products, &sets, number, &parse::ping(ping), &mut buffers);
         }
         let BatchOutcome {
             accepted, stale, ..
