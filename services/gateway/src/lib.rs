@@ -4,6 +4,7 @@
 //! A module imports only from those below it in this list. `tests/it/layers.rs` checks that.
 //!
 //! - [`app`]: connects the parts, and starts and stops them
+//! - [`city_adder`]: begins to serve a city, at the start or later
 //! - [`server`]: HTTP connections, and the middleware of every request
 //! - [`routes`]: the REST routes and their handlers; begin here to follow a request
 //! - [`grpc`]: a driver's session over gRPC
@@ -19,7 +20,7 @@
 //! - [`views`]: the JSON objects of the API
 //! - [`cells`]: the other cells of the installation, with their cities
 //! - [`callers`]: who calls, what they may do, and how often
-//! - [`cities`]: the rules and places of the cities; `city_adder`: begins to serve one
+//! - [`cities`]: the rules and places of the cities
 //! - [`peers`]: clients for the other services, with the only retries between an app and a service
 //! - [`api`]: errors, and checks on text, ids and quotes
 //! - [`config`]: the settings
