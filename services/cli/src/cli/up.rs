@@ -19,7 +19,7 @@ pub struct UpCommand {
     #[command(flatten)]
     pub up: UpArguments,
     /// Run a real fleet, which phones reach through a proxy at this address, such as
-    /// https://taxi.example
+    /// `https://taxi.example`
     #[arg(long, value_name = "URL", requires = "dir")]
     pub public_url: Option<PublicUrl>,
     /// Remove a saved option, such as policy, or a saved setting, such as gateway.peers_timeout_ms.
