@@ -44,10 +44,13 @@ add_tenth_city() {
     eventually "every replica serves the city $TENTH_CITY" is_served_everywhere "$TENTH_CITY"
 }
 
-expect_refused_typing_error() {
-    jq '.cities.list += [{ id: "no_folder" }]' <"$state/cells.json" >"$state/wrong.json"
-    ! (run_helm upgrade --values "$state/wrong.json") 2>"$logs/refused-upgrade.log" || die "Helm has added a city without a folder"
-    grep -q /cities/no_folder "$logs"/{helm,refused-upgrade}.log || die "Helm does not name the city without a folder"
+# Dispatch refuses the forecast of another city, so with this city in its list no new pod of it would start.
+expect_refused_city() {
+    create_city copied
+    cp -a "$state/cities/sf/forecast.json" "$state/cities/copied"
+    jq '.cities.list += [{ id: "copied" }]' <"$state/cells.json" >"$state/wrong.json"
+    ! (run_helm upgrade --values "$state/wrong.json") 2>"$logs/refused-upgrade.log" || die "Helm has added a city that dispatch refuses"
+    grep -q /cities/copied/forecast.json "$logs"/{helm,refused-upgrade}.log || die "Helm does not name the wrong file"
     kubectl delete job city-check-cities --cascade=foreground >/dev/null
 }
 
@@ -83,7 +86,7 @@ fail_over_west() {
 
 grow_to_ten_cities() {
     echo '{ "cities": { "list": [{ "id": "sf" }] } }' >"$state/cells.json"
-    expect_refused_typing_error
+    expect_refused_city
     add_cell north log "${NORTH_CITIES[@]}"
     step "adding a city in a cell of its own"
     add_cell west cells "$WEST_CITY"

@@ -13,7 +13,10 @@
 {{- end }}
 {{- if .Values.cities.list }}
 {{- /* No pod restarts for a new city, so without this Helm would report success for one that services refuse. */}}
-{{- $_ := set $jobs "check-cities" (dict "image" "cli" "args" (concat (list "city" "check") (include "hexcab.cities" $root | fromJsonArray)) "claim" .Values.cities.claim) }}
+{{- $check := list "city" "check" "--all-files" "--named-by-id" (print "--language=" (default "" .Values.notification.language)) }}
+{{- $check = concat $check (include "hexcab.cities" $root | fromJsonArray) }}
+{{- /* It reads the same streets as dispatch. */}}
+{{- $_ := set $jobs "check-cities" (dict "image" "cli" "args" $check "claim" .Values.cities.claim "resources" .Values.services.dispatch.resources) }}
 {{- end }}
 {{- range $job, $it := $jobs }}
 {{- $labels := include "hexcab.labels" (dict "root" $root "service" $job) }}
@@ -62,7 +65,7 @@ spec:
             {{- if $it.claim }}
             - { name: cities, mountPath: /cities, readOnly: true }
             {{- end }}
-          resources: {{- toYaml $root.Values.defaults.resources | nindent 12 }}
+          resources: {{- toYaml (mergeOverwrite (deepCopy $root.Values.defaults.resources) (default dict $it.resources)) | nindent 12 }}
       volumes:
         {{- with $root.Values.certificatesSecret }}
         - { name: certificates, secret: { secretName: {{ . }}, defaultMode: 0440 } }

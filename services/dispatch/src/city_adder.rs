@@ -39,26 +39,34 @@ pub struct CityAdder {
     pub rules_in_use: Readiness,
 }
 
+/// What dispatch reads from the folder of a city.
 pub struct CityFiles {
     rules: CurrentRules<CityRules>,
     road: Arc<dyn RoadTimes>,
     forecast: Option<Forecast>,
 }
 
-impl AddCity for CityAdder {
-    type Loaded = CityFiles;
-
-    fn load(&self, folder_or_id: &str) -> anyhow::Result<CityFiles> {
-        let config = &self.config;
+impl CityFiles {
+    /// # Errors
+    /// Fails if the rules, the forecast or the driving times cannot be read.
+    pub fn read(config: &Config, folder_or_id: &str) -> anyhow::Result<Self> {
         let rules = rules(config, folder_or_id)?;
         let forecast = forecast(config, folder_or_id, &rules.get().city)?;
         let road = hexcab_cities::load_road_times(folder_or_id, config.data.as_deref())
             .context("cannot load the driving times (settings `cities` and `data`)")?;
-        Ok(CityFiles {
+        Ok(Self {
             rules,
             road,
             forecast,
         })
+    }
+}
+
+impl AddCity for CityAdder {
+    type Loaded = CityFiles;
+
+    fn load(&self, folder_or_id: &str) -> anyhow::Result<CityFiles> {
+        CityFiles::read(&self.config, folder_or_id)
     }
 
     async fn start(&self, files: CityFiles) -> anyhow::Result<()> {

@@ -41,3 +41,5 @@ pub mod resync;
 pub mod status;
 pub mod window;
 pub mod wire;
+
+pub use city_adder::CityFiles;

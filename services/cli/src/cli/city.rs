@@ -43,11 +43,21 @@ pub enum CityCommand {
 }
 
 /// Arguments of `hexcab city check`.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub struct CheckArguments {
     /// Files with the rules of cities, or folders with a city.toml
     #[arg(value_name = "FILE", required = true)]
     pub files: Vec<String>,
+    /// Also read the streets, forecast and texts in each folder, as the services do when they
+    /// start. Use it with all cities of a cell before you add one
+    #[arg(long)]
+    pub all_files: bool,
+    /// The setting `language` of notification, in which every city must have texts
+    #[arg(long, value_name = "CODE", requires = "all_files")]
+    pub language: Option<String>,
+    /// Require that each folder has the name of its city's id, as the Helm chart does
+    #[arg(long, requires = "all_files")]
+    pub named_by_id: bool,
 }
 
 /// Arguments of `hexcab city places`.

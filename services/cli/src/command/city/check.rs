@@ -1,6 +1,8 @@
 //! `hexcab city check`: checks the rules of a city, for example before they replace those of a
 //! running one.
 
+mod folders;
+
 use std::{collections::HashMap, path::Path, process::ExitCode};
 
 use anyhow::{Context as _, bail};
@@ -15,6 +17,7 @@ use crate::cli::CheckArguments;
 /// Also fails when two files have the same id.
 pub fn run(arguments: &CheckArguments) -> anyhow::Result<ExitCode> {
     let mut file_of = HashMap::new();
+    let mut cities = Vec::new();
     for file in &arguments.files {
         let city = rules_in(file)?;
         if let Some(other) = file_of.insert(city.id.clone(), file) {
@@ -23,6 +26,12 @@ pub fn run(arguments: &CheckArguments) -> anyhow::Result<ExitCode> {
                 city.id
             );
         }
+        cities.push((file.as_str(), city));
+    }
+    if arguments.all_files {
+        folders::check(&cities, arguments)?;
+    }
+    for (file, city) in cities {
         let products: Vec<&str> = city.products.iter().map(|product| &*product.name).collect();
         println!(
             "{file} is valid: {} with {} and {} tariffs",
@@ -77,7 +86,10 @@ mod tests {
         let file = folder.path().join(CITY_FILE);
         let rules = City::built_in("sf").unwrap().to_toml().unwrap();
         let files = vec!["sf".to_owned(), file.display().to_string()];
-        let arguments = CheckArguments { files };
+        let arguments = CheckArguments {
+            files,
+            ..CheckArguments::default()
+        };
         std::fs::write(&file, &rules).unwrap();
         let error = run(&arguments).unwrap_err().to_string();
         assert!(error.contains("have the same id sf"), "{error}");
