@@ -1,6 +1,13 @@
 # shellcheck shell=bash disable=SC2154
 # Makes container images without Docker, and loads them on every node of the test cluster. Needs cluster.sh.
 
+# shellcheck source=../images/images.sh
+. "$infra/images/images.sh"
+
+# shellcheck disable=SC2034
+PRESENT_TAG=$(sed -n 's/^HEXCAB_VERSION=//p' "$infra/.env")
+EARLIER_TAG=earlier
+
 # Loads images that share one layer. Arguments: the folder with its files, the entrypoint as a JSON array, and pairs of
 # IMAGE=BINARY, where BINARY is the program that /service stands for.
 load_images() {
@@ -31,20 +38,33 @@ load_pause_image() {
     load_images "$state/pause" '["/busybox", "sleep", "infinity"]' hexcab/pause:1=
 }
 
-# The images of hexcab, with the files of a release's images and the libraries that the binary $1 is linked to.
-load_service_images() {
-    local context=$state/context version library pair images=()
-    # shellcheck source=../images/images.sh
-    . "$infra/images/images.sh"
-    version=$(sed -n 's/^HEXCAB_VERSION=//p' "$infra/.env")
+# Arguments: a binary, and pairs as for `load_images`. The images have the files of a release's images, and the libraries that the
+# binary is linked to.
+load_program_images() {
+    local context=$state/context library
     strip -o "$state/stripped" "$1"
     prepare_context "$context" "$state/stripped" "$infra/../LICENSE"
     for library in $(ldd "$1" | grep -o '/[^ ]*'); do
         cp -L --parents "$library" "$context/out/root"
     done
-    for pair in "${HEXCAB_IMAGES[@]}"; do
-        images+=("hexcab/${pair%:*}:$version=${pair#*:}")
-    done
-    load_images "$context/out/root" '["/service"]' "${images[@]}"
+    load_images "$context/out/root" '["/service"]' "${@:2}"
     rm -r "$context" "$state/stripped"
+}
+
+# Arguments: the program hexcab, and the tag of its images.
+load_service_images() {
+    local pair images=()
+    for pair in "${HEXCAB_IMAGES[@]}"; do
+        images+=("hexcab/${pair%:*}:$2=${pair#*:}")
+    done
+    load_program_images "$1" "${images[@]}"
+}
+
+# Argument: the folder with the binaries of an earlier release. 7129c272 has one for each service.
+load_earlier_images() {
+    local pair
+    [ -x "$1/hexcab-trip" ] || { load_service_images "$1/hexcab" "$EARLIER_TAG"; return; }
+    for pair in "${HEXCAB_IMAGES[@]}"; do
+        load_program_images "$1/${pair#*:}" "hexcab/${pair%:*}:$EARLIER_TAG="
+    done
 }

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # Installs the chart in the test cluster, and writes the city.json with which commands and scenarios find it. Needs cluster.sh,
-# the scripts of the stores, and the variable `hexcab`.
+# the scripts of the stores, and the variables `hexcab` and `earlier`.
 
 SIGN_IN=$CONTROL:7900
 GATEWAY=city-gateway:8080
@@ -24,7 +24,7 @@ YAML
 }
 
 create_volumes() {
-    cp -r "$infra/cities" "$state/cities"
+    cp -r "${earlier:-$infra/..}/infra/cities" "$state/cities"
     # With the fast clock the usual 15 s to answer an offer would be 1.5 s.
     sed -i 's/^offer_ttl_s = 15$/offer_ttl_s = 60/' "$state/cities/sf/city.toml"
     grep -qx 'offer_ttl_s = 60' "$state/cities/sf/city.toml" || die "the rules of San Francisco have no line offer_ttl_s = 15"
@@ -47,11 +47,14 @@ write_values() {
     local database='HEXCAB_POSTGRES__ACQUIRE_TIMEOUT_MS: "10000", HEXCAB_POSTGRES__STATEMENT_TIMEOUT_MS: "10000"'
     # Frequent counts of the drivers would keep the stores busy. With the fast clock, the usual delay between replicas would be 16 s.
     local positions='HEXCAB_SUPPLY_INTERVAL_MS: "60000", HEXCAB_STORE__FLUSH_MS: "250", HEXCAB_STORE__REFRESH_MS: "250"'
+    local layout=log
+    # An upgrade keeps the layout of the earlier release.
+    [ -z "$earlier" ] || layout=cells
     cat >"$state/values.yaml" <<YAML
 keysSecret: hexcab-keys
 postgres: { address: "$(postgres_address default)", passwordSecret: { name: hexcab-postgres } }
 kafka: { brokers: "$BROKERS" }
-store: { nodes: "$CASSANDRA", layout: log, replication: "{'class': 'SimpleStrategy', 'replication_factor': 1}" }
+store: { nodes: "$CASSANDRA", layout: $layout, replication: "{'class': 'SimpleStrategy', 'replication_factor': 1}" }
 cities: { claim: cities }
 recording: { claim: recording }
 # Simulated people read their codes at the sign-in endpoint. All of them have one address.
@@ -77,9 +80,9 @@ write_city_file() {
         | .services.sandbox.grpc = $sandbox' "$infra/tools/kubernetes/city.json" >"$state/city.json"
 }
 
-# Arguments: install or upgrade, and more options.
+# Arguments: install or upgrade, and more options. $CHART replaces the chart of this checkout.
 run_helm() {
-    inside helm "$1" city "$infra/helm" --values "$state/values.yaml" --timeout "${WAIT_S}s" "${@:2}" >>"$logs/helm.log" ||
+    inside helm "$1" city "${CHART:-$infra/helm}" --values "$state/values.yaml" --timeout "${WAIT_S}s" "${@:2}" >>"$logs/helm.log" ||
         die "helm cannot $1 the chart"
 }
 
@@ -94,7 +97,11 @@ install_release() {
     start_process local-gateway socat "TCP-LISTEN:${LOCAL_GATEWAY##*:},bind=127.0.0.1,fork,nodelay,backlog=128" "TCP:$GATEWAY,nodelay"
     start_process local-sandbox socat "TCP-LISTEN:${LOCAL_SANDBOX##*:},bind=127.0.0.1,fork,nodelay" TCP:city-sandbox:7000,nodelay
     kubectl label namespace default pod-security.kubernetes.io/enforce=restricted >/dev/null
-    run_helm install
+    if [ -n "$earlier" ]; then
+        CHART=$earlier/infra/helm run_helm install --set "image.tag=$EARLIER_TAG"
+    else
+        run_helm install
+    fi
     wait_for_replicas
 }
 

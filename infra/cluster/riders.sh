@@ -7,10 +7,12 @@ RIDES_AFTER_FAULT=3
 disturbed_rides=()
 
 start_riders() {
-    local seed
+    local seed simulator=("$hexcab" simulate)
+    # Apps are upgraded later than the services.
+    [ ! -x "$earlier/target/debug/hexcab-simulator" ] || simulator=("$earlier/target/debug/hexcab-simulator")
     # In a kept cluster, the same seed would bring back the people of the last run.
     seed=$(sql trip <<<"SELECT 7 + count(*) FROM trips")
-    start_process simulator "$hexcab" simulate --gateway "http://$GATEWAY" --sign-in "http://$SIGN_IN" --seed "$seed" \
+    start_process simulator "${simulator[@]}" --gateway "http://$GATEWAY" --sign-in "http://$SIGN_IN" --seed "$seed" \
         --clock "$(jq -r .clock "$state/city.json")" --for 24h --drivers 20 --demand-scale 0.08 --report "$logs/simulator.json"
 }
 

@@ -27,7 +27,8 @@ use anyhow::bail;
 use crate::{process::Failed, workspace::Workspace};
 
 const USAGE: &str = "usage: cargo xtask test | chaos | guards | upgrade-test | month | bench | \
-                     build-hexcab | build-scenarios | package-docs (`./dev help` lists the options)";
+                     build-hexcab | build-scenarios | build-release COMMIT | package-docs \
+                     (`./dev help` lists the options)";
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -62,6 +63,11 @@ fn run(arguments: &[&str]) -> anyhow::Result<()> {
         "build-scenarios" => {
             let scenarios = compile::scenarios(&workspace)?;
             Ok(writeln!(std::io::stdout(), "{}", scenarios.display())?)
+        }
+        "build-release" => {
+            let [commit] = options else { bail!(USAGE) };
+            let binaries = upgrade::release(&workspace, commit)?;
+            Ok(writeln!(std::io::stdout(), "{}", binaries.display())?)
         }
         _ => bail!(USAGE),
     }

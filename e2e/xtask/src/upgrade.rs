@@ -30,16 +30,21 @@ const PROFILE: [&str; 6] = [
 ];
 
 pub fn run(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()> {
-    let old_release = match environment::variable(OLD_RELEASE) {
-        Some(folder) => folder.into(),
-        None => build_release(workspace, commit.unwrap_or(FIRST_RELEASE))?,
-    };
+    let old_release = release(workspace, commit.unwrap_or(FIRST_RELEASE))?;
     let mut scenarios = environment::command(compile::scenarios(workspace)?);
     scenarios
         .arg("upgrades::")
         .env(OLD_RELEASE, old_release)
         .env("HEXCAB_STACK", "embedded");
     process::exec(&mut scenarios)
+}
+
+/// The folder `target/debug` in a built checkout of an older release.
+pub fn release(workspace: &Workspace, commit: &str) -> anyhow::Result<PathBuf> {
+    match environment::variable(OLD_RELEASE) {
+        Some(folder) => Ok(folder.into()),
+        None => build_release(workspace, commit),
+    }
 }
 
 /// Builds the binaries of a commit, unless that was done before, and returns their folder.
