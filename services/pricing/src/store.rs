@@ -33,8 +33,8 @@ pub static DATABASE: ServiceDatabase = ServiceDatabase {
 #[derive(Debug, Clone)]
 pub struct Store {
     pg: Pg,
-    /// All cities compute their surge at the same instant. Their transactions use the same pages of
-    /// small indexes, so Postgres would cancel most of them again and again.
+    /// All cities compute their surge at the same instant. They wait here, because waiting for the
+    /// lock in Postgres would take all connections of the pool.
     surge_turn: Arc<Mutex<()>>,
 }
 

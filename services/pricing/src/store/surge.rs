@@ -110,6 +110,7 @@ impl Store {
         let _turn = self.surge_turn.lock().await;
         self.pg
             .serializable("pricing.surge_tick", |mut tx| async move {
+                wait_for_other_replicas(&mut tx).await?;
                 let before = newest_snapshot_row(&mut tx, run.city).await?;
                 // The stored number does not count here, because it depends on the length that the
                 // interval had at that time.
@@ -139,6 +140,20 @@ impl Store {
             })
             .await
     }
+}
+
+/// Must come before the first query, which fixes what the transaction can see. It then sees the
+/// result of the replica before it, and does not conflict with it. An advisory lock would not do
+/// that, because it is taken by a query.
+async fn wait_for_other_replicas(connection: &mut PgConnection) -> Result<(), PgError> {
+    // A large city can take longer than `lock_timeout`. `statement_timeout` still limits the wait.
+    for statement in [
+        "SET LOCAL lock_timeout = 0",
+        "LOCK TABLE surge_turn IN EXCLUSIVE MODE",
+    ] {
+        sqlx::query(statement).execute(&mut *connection).await?;
+    }
+    Ok(())
 }
 
 /// Computes the new snapshot. Without a fresh supply count the multiplier of every cell is 1. If
@@ -250,8 +265,8 @@ async fn insert(
     run: &SurgeRun<'_>,
     snapshot: &Snapshot,
 ) -> Result<(), PgError> {
-    // If another replica has just inserted this interval, ON CONFLICT makes that a serialization
-    // failure instead of a unique violation. The next attempt then finds its snapshot.
+    // During an upgrade, a replica that takes no lock can have just inserted this interval. ON
+    // CONFLICT makes that a serialization failure, so the next attempt finds its snapshot.
     sqlx::query(
         "INSERT INTO surge_snapshots (snapshot_id, city, slot, create_time, cells) VALUES ($1, $2, $3, $4, $5) \
          ON CONFLICT (city, slot) DO NOTHING RETURNING snapshot_id",

@@ -295,12 +295,15 @@ async fn the_surge_of_ten_cities_is_computed_without_a_conflict() {
 }
 
 #[tokio::test]
-async fn two_replicas_that_compute_an_interval_at_once_get_the_same_snapshot() {
+async fn only_one_of_two_replicas_computes_an_interval_and_both_get_its_snapshot() {
     let db = TestDb::copy_of("pricing", async |pg| DATABASE.migrate(&pg).await.unwrap()).await;
-    let replicas = [
-        Store::new(db.connect().await),
-        Store::new(db.connect().await),
-    ];
+    let pg = db.connect().await;
+    // A sequence also counts the attempts that were rolled back.
+    sqlx::query("ALTER TABLE surge_snapshots ADD attempt serial")
+        .execute(pg.pool())
+        .await
+        .unwrap();
+    let replicas = [Store::new(pg.clone()), Store::new(db.connect().await)];
     let City { id, surge, .. } = City::built_in("sf").unwrap();
     for minute in 0..20 {
         let compute = async |store: &Store| {
@@ -323,6 +326,11 @@ async fn two_replicas_that_compute_an_interval_at_once_get_the_same_snapshot() {
         assert_eq!(one.snapshot.id, other.snapshot.id);
         assert_ne!(one.is_new, other.is_new);
     }
+    let attempts: i64 = sqlx::query_scalar("SELECT last_value FROM surge_snapshots_attempt_seq")
+        .fetch_one(pg.pool())
+        .await
+        .unwrap();
+    assert_eq!(attempts, 20);
 }
 
 #[tokio::test]
