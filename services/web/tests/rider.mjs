@@ -97,14 +97,20 @@ await page.locator('.booked').getByRole('link').first().click();
 await button('Cancel the trip').click();
 await page.getByText('This costs nothing.').waitFor();
 await tap(button('Cancel, my plans have changed'), page.getByText('You have cancelled the trip'));
-await page.goto(`${gateway}/ride/`);
 
 // The ride.
 const driver = await openDriverApp(browser, { gateway, problems, at: pickup });
 await driver.signIn(driversPhone, () => city.newCode(driversPhone, driversCode));
 await driver.goOnline();
-await button(/^Work /).click();
-await page.getByRole('radio', { name: /Standard 4 seats · \d+\smin/ }).waitFor();
+// With the fast clock of a test city, a position is too old just before the next one arrives. The app asks for cars at twice that
+// interval, so all its requests can fall into these gaps. A page that is opened again asks at other moments.
+const freeCar = page.getByRole('radio', { name: /Standard 4 seats · \d+\smin/ });
+for (let tries = 1; ; tries++) {
+  await page.goto(`${gateway}/ride/`);
+  await button(/^Work /).click();
+  if (await freeCar.waitFor({ timeout: 20_000 + tries * 1_000 }).then(() => true, () => false)) break;
+  assert.ok(tries < 8, 'the app shows no free car');
+}
 await button('Options').click();
 await page.getByRole('textbox', { name: 'Note to the driver' }).fill('At the back entrance');
 await button('Stops and entrances').click();
