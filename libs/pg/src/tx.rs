@@ -4,14 +4,8 @@
 //!
 //! The body of a transaction may run several times, so it must have no effects outside of the
 //! transaction.
-//!
-//! When COMMIT fails, or its caller stops waiting for it, sqlx sends a ROLLBACK before the
-//! connection is used again. The transaction has ended by then, so Postgres logs "there is no
-//! transaction in progress". This warning is frequent when many transactions conflict, and it hides
-//! nothing: Postgres has answered or will answer the COMMIT first, and no statement can come
-//! between the two.
 
-mod begin;
+mod control;
 
 use std::{
     future::Future,
@@ -22,8 +16,6 @@ use std::{
 use parking_lot::Mutex;
 use sqlx::{PgConnection, Postgres, Transaction};
 use tracing::Instrument as _;
-
-use begin::begin;
 
 use crate::{
     Pg, PgError, PgFailure,
@@ -137,7 +129,7 @@ impl Pg {
     {
         // If this future is dropped, the transaction is rolled back before its connection is used
         // again.
-        let transaction = match begin(self.pool()).await {
+        let transaction = match control::begin(self.pool()).await {
             Ok(transaction) => transaction,
             Err(error) => return AttemptResult::Failed(E::from(PgError::Sql(error))),
         };
@@ -151,13 +143,13 @@ impl Pg {
             return AttemptResult::Failed(E::from(PgError::Sql(sqlx::Error::WorkerCrashed)));
         };
         match result {
-            Ok(value) => match transaction.commit().await {
+            Ok(value) => match control::commit(transaction).await {
                 Ok(()) => AttemptResult::Done(value),
                 Err(error) => commit_failed(name, error, is_idempotent),
             },
             Err(error) => {
                 // If the rollback fails, the connection is lost, and the server rolls back.
-                let _ = transaction.rollback().await;
+                let _ = control::rollback(transaction).await;
                 if error.pg().is_some_and(PgError::is_serialization) {
                     AttemptResult::Retry(error)
                 } else {

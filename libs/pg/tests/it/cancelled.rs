@@ -4,7 +4,11 @@ use std::sync::atomic::AtomicU32;
 
 use hexcab_pg::{Pg, PgConfig, PgError};
 use hexcab_proxy::Mode;
-use hexcab_testkit::eventually;
+use hexcab_testkit::{Log, eventually};
+use tracing::{
+    Dispatch, Level,
+    dispatcher::{self, DefaultGuard},
+};
 
 use crate::{add, counter, proxied, value};
 
@@ -37,10 +41,11 @@ async fn a_cancelled_begin_leaves_no_open_transaction_in_the_pool() {
     assert_eq!(value(&direct).await, 7, "the update must be committed");
 }
 
-/// Postgres warns that there is no transaction in progress, because sqlx sends a ROLLBACK after
-/// each COMMIT without an answer.
-#[tokio::test(flavor = "multi_thread")]
-async fn a_failed_or_cancelled_commit_does_not_undo_the_next_transaction() {
+/// sqlx would send a ROLLBACK after each, and Postgres would warn that there is no transaction.
+#[tokio::test]
+async fn a_failed_or_cancelled_commit_causes_no_warning_and_does_not_undo_the_next_transaction() {
+    let log = Log::default();
+    let _capturing = capture_warnings(&log).await;
     let (db, direct) = counter().await;
     let (proxy, config) = proxied(&db).await;
     let config = PgConfig {
@@ -80,6 +85,24 @@ async fn a_failed_or_cancelled_commit_does_not_undo_the_next_transaction() {
     proxy.set(Mode::Pass);
     assert_eq!(add(&pg, 1, &runs).await.unwrap(), 11);
     assert_eq!(value(&direct).await, 11);
+    assert_eq!(stray_rollbacks(&log), 0);
+
+    // The log shows such a warning if there is one.
+    sqlx::raw_sql("ROLLBACK").execute(pg.pool()).await.unwrap();
+    assert_eq!(stray_rollbacks(&log), 1);
+}
+
+/// Captures the warnings of all tasks of this thread. The pool cleans a connection in its own task.
+async fn capture_warnings(log: &Log) -> DefaultGuard {
+    let current = async { dispatcher::get_default(Dispatch::clone) };
+    dispatcher::set_default(&log.capture(Level::WARN, current).await)
+}
+
+fn stray_rollbacks(log: &Log) -> usize {
+    log.lines()
+        .iter()
+        .filter(|line| line.contains("there is no transaction in progress"))
+        .count()
 }
 
 /// This happens to a service that stands still for some seconds. Its caller must be told to retry.
