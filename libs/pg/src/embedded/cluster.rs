@@ -29,13 +29,16 @@ const LEFTOVER_POLL: Duration = Duration::from_millis(10);
 const LOG_TAIL_LINES: usize = 12;
 
 /// Settings of a small server, because many of them run on one machine.
-const SETTINGS: [&str; 14] = [
+const SETTINGS: [&str; 15] = [
     "listen_addresses=127.0.0.1",
     "unix_socket_directories=",
     "max_connections=120",
     "shared_buffers=32MB",
     "huge_pages=off",
     "jit=off",
+    // Otherwise each connection loads the library from the disk, where an update of the package
+    // can have put one that does not fit the running server. The migrations need no other library.
+    "shared_preload_libraries=plpgsql",
     "max_pred_locks_per_transaction=256",
     "max_parallel_workers_per_gather=0",
     "wal_level=minimal",

@@ -52,6 +52,18 @@ async fn a_server_keeps_its_data_over_a_restart() {
     until_no_process_uses(dir.path()).await;
 }
 
+/// A connection that has a library from its start does not read the file, which an update replaces.
+#[tokio::test]
+async fn a_new_connection_has_plpgsql_before_its_first_function_call() {
+    let dir = tempfile::tempdir().unwrap();
+    let postgres = started(dir.path()).await;
+    postgres.create_database("trip").await.unwrap();
+    // The library defines its settings when it is loaded.
+    let settings = "SELECT count(*)::int FROM pg_settings WHERE name = 'plpgsql.check_asserts'";
+    assert_eq!(number(&postgres, settings).await, 1);
+    postgres.stop().await;
+}
+
 #[tokio::test]
 async fn a_server_requires_the_password_and_is_not_root() {
     let dir = tempfile::tempdir().unwrap();
