@@ -8,6 +8,7 @@
 mod config;
 pub mod pace;
 pub(crate) mod skew;
+mod steady;
 
 use std::{sync::Arc, time::Duration};
 
@@ -17,6 +18,7 @@ use tokio::sync::watch;
 
 pub use config::ClockConfig;
 use pace::PaceReader;
+use steady::Steady;
 
 /// Longest sleep before the clock is read again, because it can be changed while a task sleeps.
 const MAX_SLEEP: Duration = Duration::from_secs(1);
@@ -62,12 +64,36 @@ pub struct Clock(Kind);
 enum Kind {
     Running(Segment),
     Paced(Arc<PaceReader>),
+    Steady(Arc<Steady>),
     Manual(Arc<watch::Sender<Timestamp>>),
 }
 
 impl Clock {
     pub fn system() -> Self {
         ClockConfig::default().clock()
+    }
+
+    /// A clock that starts at the machine's time and is not affected when the machine's clock is
+    /// set. Only [`Clock::synchronize`] sets it.
+    pub fn steady() -> Self {
+        Self(Kind::Steady(Arc::new(Steady::new(Self::system().now()))))
+    }
+
+    /// Sets a steady clock to the time that `read` gets from another clock. Other kinds of clocks
+    /// do not run `read`.
+    ///
+    /// # Errors
+    /// The error of `read`. The clock then keeps running as it is.
+    pub async fn synchronize<E>(
+        &self,
+        read: impl Future<Output = Result<Timestamp, E>>,
+    ) -> Result<(), E> {
+        if let Kind::Steady(steady) = &self.0 {
+            let asked = steady.now();
+            let reference = read.await?;
+            steady.shift(steady::correction(reference, asked..=steady.now()));
+        }
+        Ok(())
     }
 
     /// A clock for tests, which changes only through its [`ManualClock`].
@@ -93,6 +119,7 @@ impl Clock {
                 let machine = machine_now();
                 pace.segment(machine).at(machine) + skew::now() + skew::forward()
             }
+            Kind::Steady(steady) => steady.now(),
             Kind::Manual(sender) => *sender.borrow(),
         }
     }
@@ -102,7 +129,7 @@ impl Clock {
         match &self.0 {
             Kind::Running(segment) => segment.speed,
             Kind::Paced(pace) => pace.segment(machine_now()).speed,
-            Kind::Manual(_) => 1.0,
+            Kind::Steady(_) | Kind::Manual(_) => 1.0,
         }
     }
 
@@ -133,7 +160,7 @@ impl Clock {
     pub async fn pause(&self, began: Timestamp, end: Timestamp) {
         let is_over = |now: &Timestamp| !(began..end).contains(now);
         let max_sleep = match &self.0 {
-            Kind::Running(_) => MAX_SLEEP,
+            Kind::Running(_) | Kind::Steady(_) => MAX_SLEEP,
             // A change of the speed is announced this much earlier, so no sleep misses one.
             Kind::Paced(_) => pace::ANNOUNCED_BEFORE,
             Kind::Manual(sender) => {

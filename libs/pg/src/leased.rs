@@ -78,7 +78,8 @@ pub struct Runner {
     pub pause_min: Duration,
     /// The longest pause. It limits how late the rows that another replica adds are found.
     pub poll_interval: Duration,
-    /// The machine's time.
+    /// The machine's time. If [`Round::now`] reaches a table, this clock must follow the database
+    /// (see [`crate::Pg::synchronize`]).
     pub clock: Clock,
     /// Signals that there are new rows.
     pub wake: Arc<Notify>,

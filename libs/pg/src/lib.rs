@@ -6,6 +6,7 @@
 //! - [`Pg::migrate`] creates a service's tables; [`Pg::connect_service`] can wait until they exist.
 //! - [`requests`] stores requests with their answers, so that a repeated request gets the same one.
 //! - [`leased`] runs work that waits in a table, and says when to repeat what failed.
+//! - [`Pg::synchronize`] sets a clock to the database's time, by which such work is due.
 //! - [`months`] partitions a table by month while it is in use.
 //! - [`named!`] gives names to the parameters of a statement.
 //! - [`push_page`] completes the query of a list.
@@ -13,6 +14,7 @@
 //! - [`embedded`] runs a private Postgres server, for the local city and for tests.
 
 mod breaker;
+mod clock;
 pub mod embedded;
 mod error;
 mod heartbeat;

@@ -63,7 +63,9 @@ pub const SERVICE: Service<Config> = Service {
 /// # Errors
 /// Returns an error when a key is invalid, or when the database or the port is not available.
 pub fn build(config: Config, city: Clock) -> BoxFuture<'static, anyhow::Result<App>> {
-    build_with_clock(config, city, Clock::system())
+    // This clock decides when pushes, messages and deliveries are due. It follows the database, so
+    // work that one replica has stored is not delayed or lost because its machine's clock is wrong.
+    build_with_clock(config, city, Clock::steady())
 }
 
 /// Builds the service as [`build`] does, with another clock for the machine's time.
@@ -101,6 +103,9 @@ async fn assemble(config: Config, city: Clock, clock: Clock) -> anyhow::Result<A
     let pg = schema::connect(&config.postgres)
         .await
         .context("cannot use the database in postgres.url")?;
+    pg.synchronize(&clock)
+        .await
+        .context("cannot read the clock of the database in postgres.url")?;
     let store = Store::new(pg.clone()).with_channels(notices.channels());
     // A month whose first message is in the default partition cannot get its own.
     store.prepare_months(clock.now()).await;
@@ -234,6 +239,10 @@ async fn assemble(config: Config, city: Clock, clock: Clock) -> anyhow::Result<A
         tasks.spawn("invoices", sender.run(tasks.shutdown()));
     }
     notices.spawn(&tasks, &not_reached, texts, emails);
+    let following = pg
+        .clone()
+        .keep_synchronized(clock.clone(), shutdown.clone());
+    tasks.spawn("clock", following);
     let cleanup = Cleanup {
         store,
         pg: pg.clone(),

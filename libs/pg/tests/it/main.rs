@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod cancelled;
+mod clock;
 mod failover;
 mod months;
 mod requests;
