@@ -74,6 +74,10 @@ pub struct QuoteClaims {
     /// The rate of `tax`. It is set with `customer`, whose invoice names it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tax_rate: Option<BasisPoints>,
+    /// Whether a fee for a late cancellation or a no-show includes tax. `None` in tokens that were
+    /// signed without it; the city's rules at the end of the trip then apply.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub taxed_fees: Option<bool>,
 }
 
 /// What a price depends on besides the two ends of the ride.

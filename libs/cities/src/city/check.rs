@@ -277,6 +277,14 @@ fn trip(trip: &TripRules) -> CheckResult {
     )?;
     within("trip.no_show_after_s", trip.no_show_after_s, 1, DAY_S)?;
     within("trip.cash_step_minor", trip.cash_step_minor, 1, 100_000)?;
+    for (field, limit) in [
+        ("trip.rider_open_max", trip.rider_open_max),
+        ("trip.rider_booked_max", trip.rider_booked_max),
+        ("trip.office_open_max", trip.office_open_max),
+        ("trip.office_booked_max", trip.office_booked_max),
+    ] {
+        within(field, limit, 1, 100_000)?;
+    }
     within("trip.stall_min_s", trip.stall_min_s, 1, DAY_S)
 }
 

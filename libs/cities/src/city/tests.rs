@@ -140,6 +140,11 @@ fn the_error_for_an_invalid_rule_names_its_field() {
         ),
         ("stall_min_s = 900", "stall_min_s = 0", "trip.stall_min_s"),
         (
+            "stall_min_s = 900",
+            "rider_open_max = 0",
+            "trip.rider_open_max",
+        ),
+        (
             "time_zone = \"America/Los_Angeles\"",
             "time_zone = \"Mars/Olympus\"",
             "time_zone",

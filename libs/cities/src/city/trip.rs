@@ -46,6 +46,19 @@ pub struct TripRules {
     /// Whether the driver of an order by phone sees the passenger's number, or else the caller's.
     #[serde(default)]
     pub show_caller_number: bool,
+    /// How many trips one rider can have at the same time: under way, or booked for about that
+    /// time.
+    #[serde(default = "rider_open_max")]
+    pub rider_open_max: u32,
+    /// How many trips one rider can have booked ahead.
+    #[serde(default = "rider_booked_max")]
+    pub rider_booked_max: u32,
+    /// Replaces `rider_open_max` for orders of operators and desks, unless it is lower.
+    #[serde(default = "office_open_max")]
+    pub office_open_max: u32,
+    /// Replaces `rider_booked_max` for orders of operators and desks, unless it is lower.
+    #[serde(default = "office_booked_max")]
+    pub office_booked_max: u32,
 }
 
 /// Which rides begin with a code that the rider tells the driver.
@@ -65,6 +78,24 @@ const fn cash_step_minor() -> u32 {
 
 const fn street_rides() -> bool {
     true
+}
+
+const fn rider_open_max() -> u32 {
+    20
+}
+
+/// Two series of the greatest length, and some single rides.
+const fn rider_booked_max() -> u32 {
+    500
+}
+
+const fn office_open_max() -> u32 {
+    200
+}
+
+/// Half a year of return trips, three times a week, for over a hundred patients of a clinic.
+const fn office_booked_max() -> u32 {
+    20_000
 }
 
 /// 15 minutes.
