@@ -103,11 +103,9 @@ impl CityState {
         }
     }
 
-    /// Stores a snapshot, unless a newer one is known.
+    /// Replaces the snapshot. After the clock was set back, the new one has an earlier time.
     pub fn update_surge(&self, snapshot: Snapshot) {
-        let snapshot = Some(Arc::new(snapshot));
-        self.surge
-            .rcu(|known| newest_of(known, &snapshot, |snapshot| snapshot.created_at));
+        self.surge.store(Some(Arc::new(snapshot)));
     }
 
     /// Stores a supply count, unless a newer one is known.

@@ -43,18 +43,17 @@ impl SurgeTask {
         let Some(city_state) = self.cities.get(self.city.as_str()) else {
             return Ok(());
         };
-        let mut last_s = self.clock.now().timestamp();
+        let mut last = self.clock.now();
         loop {
             // If a computation takes longer than its interval, the next one starts at once, for the
             // interval that has begun. A changed length of the interval applies from the next one.
             let interval_s = i64::from(city_state.rules().city.surge.interval_s);
-            let next_s = (last_s.div_euclid(interval_s) + 1) * interval_s;
+            let next_s = (last.timestamp().div_euclid(interval_s) + 1) * interval_s;
             let begins = Timestamp::from_timestamp(next_s, 0).unwrap_or(Timestamp::MAX_UTC);
             let computation = async {
-                self.clock.sleep_until(begins).await;
-                let now = self.clock.now();
-                last_s = now.timestamp();
-                self.compute(city_state, now).await
+                self.clock.pause(last, begins).await;
+                last = self.clock.now();
+                self.compute(city_state, last).await
             };
             match shutdown.run_until_cancelled(computation).await {
                 None => return Ok(()),

@@ -54,6 +54,12 @@ impl SurgeRun<'_> {
     fn slot(&self, at: Timestamp) -> i64 {
         at.timestamp().div_euclid(self.rules.interval_s.into())
     }
+
+    /// Another replica can have begun the next interval. A snapshot after this time is from a clock
+    /// that was ahead, and surge would stand still until then if it counted as the newest.
+    fn horizon(&self) -> Timestamp {
+        self.now + chrono::TimeDelta::seconds(2 * i64::from(self.rules.interval_s))
+    }
 }
 
 /// The number of quotes and of trip requests per cell since the previous demand event.
@@ -95,7 +101,7 @@ impl Store {
 
     pub async fn newest_snapshot(&self, city: &CityId) -> Result<Option<Snapshot>, PgError> {
         let mut connection = self.pg.pool().acquire().await?;
-        newest_snapshot_row(&mut connection, city).await
+        newest_snapshot_row(&mut connection, city, None).await
     }
 
     /// Computes the snapshot of an interval. Stores it in one transaction with the events that
@@ -111,7 +117,7 @@ impl Store {
         self.pg
             .serializable("pricing.surge_tick", |mut tx| async move {
                 wait_for_other_replicas(&mut tx).await?;
-                let before = newest_snapshot_row(&mut tx, run.city).await?;
+                let before = newest_snapshot_row(&mut tx, run.city, Some(run.horizon())).await?;
                 // The stored number does not count here, because it depends on the length that the
                 // interval had at that time.
                 if let Some(snapshot) = before.clone()
@@ -245,12 +251,15 @@ async fn mark_demand_published(
 async fn newest_snapshot_row(
     connection: &mut PgConnection,
     city: &CityId,
+    until: Option<Timestamp>,
 ) -> Result<Option<Snapshot>, PgError> {
     type Row = (Uuid, Timestamp, Json<Vec<CellSurge>>);
     let row: Option<Row> = sqlx::query_as(
-        "SELECT snapshot_id, create_time, cells FROM surge_snapshots WHERE city = $1 ORDER BY create_time DESC LIMIT 1",
+        "SELECT snapshot_id, create_time, cells FROM surge_snapshots \
+         WHERE city = $1 AND create_time <= coalesce($2::timestamptz, 'infinity') ORDER BY create_time DESC LIMIT 1",
     )
     .bind(city.as_str())
+    .bind(until)
     .fetch_optional(connection)
     .await?;
     Ok(row.map(|(id, created_at, Json(cells))| Snapshot {

@@ -130,6 +130,20 @@ async fn surge_continues_after_a_restart() {
     assert!(service.quote(quote_request()).await.unwrap().surge_bp > 10_000);
 }
 
+#[tokio::test]
+async fn surge_continues_after_a_clock_that_was_ahead_is_corrected() {
+    let mut service = TestService::start().await;
+    next_surge(&mut service).await;
+    let correct = service.clock.now() + INTERVAL;
+    service.manual_clock.advance(20 * INTERVAL);
+    current_surge(&mut service).await;
+
+    service.manual_clock.set(correct);
+    let corrected = current_surge(&mut service).await;
+    assert_eq!(corrected.create_time, Some(to_timestamp(correct)));
+    next_surge(&mut service).await;
+}
+
 /// The first supply count arrives up to five seconds after the start.
 #[tokio::test]
 async fn surge_continues_if_a_process_starts_shortly_before_the_next_computation() {
