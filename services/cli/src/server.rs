@@ -2,7 +2,8 @@
 //!
 //! [`Layout`] names all paths. [`Account`] is the user that owns the city's folders. [`units`] has
 //! the units of systemd, and [`by_hand`] the commands for a machine without it. [`caddy`] configures
-//! the proxy for a [`Domain`]. [`town`] fills the folder with the rules and the map.
+//! the proxy for a [`Domain`]. [`town`] fills the folder with the rules and the map. [`postgres`]
+//! keeps the package that the data needs.
 //!
 //! Invariants: a file is replaced atomically, and is on the disk afterwards. Nothing here deletes
 //! data of a city. Text from the user gets into units and Caddy's files only as a [`Domain`] or a
@@ -14,6 +15,7 @@ pub mod caddy;
 mod domain;
 pub mod files;
 mod layout;
+pub mod postgres;
 pub mod programs;
 pub mod town;
 pub mod units;

@@ -7,6 +7,7 @@ mod address;
 mod city;
 mod finding;
 mod machine;
+mod postgres;
 mod storage;
 
 use std::process::ExitCode;

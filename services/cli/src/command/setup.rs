@@ -26,7 +26,7 @@ use hexcab_stack::terminal;
 use super::exit_code;
 use crate::{
     cli::SetupArguments,
-    server::{Account, Layout, is_root},
+    server::{Account, Layout, is_root, postgres},
 };
 use dialogue::Dialogue;
 use plan::Plan;
@@ -51,6 +51,7 @@ pub async fn run(arguments: SetupArguments) -> anyhow::Result<ExitCode> {
     }
     let account = Account::create(&layout)?;
     let changes = install::write_files(&layout, &plan, account, Clock::system().now())?;
+    postgres::keep_package(&layout);
     let city = start::city(&layout, &plan, changes)?;
     let proxy = start::proxy(&layout, &plan).await;
     account.give(&layout.own_proxy())?;

@@ -12,7 +12,8 @@ use crate::{
     backup::manifest,
     cli::UpgradeArguments,
     server::{
-        Account, BACKUP_TIMER, Layout, SERVICE, USER, by_hand, is_root, systemctl, units::Program,
+        Account, BACKUP_TIMER, Layout, SERVICE, USER, by_hand, is_root, postgres, systemctl,
+        units::Program,
     },
     supervision::{self, THIS_PROGRAM, documentation, unit_property},
 };
@@ -37,6 +38,7 @@ pub async fn run(arguments: UpgradeArguments) -> anyhow::Result<ExitCode> {
         ));
         return Ok(ExitCode::SUCCESS);
     }
+    postgres::keep_package(&layout);
     let new = supervision::version(program.path()).await;
     let running = CityFile::find(Some(&layout.data())).ok();
     match &running {

@@ -8,7 +8,7 @@ use hexcab_stack::{
     options_file::{OPTIONS_FILE, OptionsFile},
 };
 
-use super::{finding::Finding, machine};
+use super::{finding::Finding, machine, postgres};
 use crate::{
     backup::age,
     command::city::check::rules_in,
@@ -30,6 +30,7 @@ pub async fn check(layout: &Layout, options: &anyhow::Result<Option<OptionsFile>
         Ok((_, city)) => {
             findings.extend(services(layout, &city).await);
             findings.push(version(layout, &city).await);
+            findings.extend(postgres::check(layout, &city.postgres).await);
         }
         Err(_) => findings.push(not_running(layout)),
     }

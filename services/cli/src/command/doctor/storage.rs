@@ -18,7 +18,9 @@ use super::{
 };
 use crate::{
     backup::{age, fleet_server::REPLACED, manifest},
-    server::{Account, BACKUP_SERVICE, BACKUP_TIMER, Layout, SERVICE, USER},
+    server::{
+        Account, BACKUP_SERVICE, BACKUP_TIMER, Layout, SERVICE, USER, postgres::data_version,
+    },
     supervision::{documentation, unit_property},
 };
 
@@ -44,13 +46,11 @@ pub fn check(layout: &Layout) -> Vec<Finding> {
             Err(error) => Finding::note("disk", format!("{error:#}")),
         });
     }
-    let of_data = fs::read_to_string(layout.data().join("postgres/made")).ok();
     let installed: Vec<u32> = Binaries::installed()
         .iter()
         .filter_map(|binaries| binaries.major.parse().ok())
         .collect();
-    let of_data = of_data.and_then(|major| major.trim().parse().ok());
-    findings.push(postgres(of_data, &installed));
+    findings.push(postgres(data_version(layout), &installed));
     findings
 }
 
