@@ -115,6 +115,15 @@ impl TestService {
         self.messages = NotificationServiceClient::new(channel);
     }
 
+    /// Restarts the service on a machine whose clock is ahead by this much.
+    pub async fn restart_ahead(&mut self, by: Duration) {
+        let clock = Clock::steady();
+        let ahead = async { Ok::<_, Status>(Clock::system().now() + by) };
+        clock.synchronize(ahead).await.unwrap();
+        self.clock = clock;
+        self.restart().await;
+    }
+
     pub fn pass(&self, seconds: u64) {
         self.manual_clock.advance(Duration::from_secs(seconds));
     }

@@ -300,3 +300,24 @@ async fn a_replaced_secret_signs_for_one_more_day() {
     let second = service.receiver.request(2).await;
     assert!(is_signed(&second, &new) && !is_signed(&second, &old));
 }
+
+#[tokio::test]
+async fn a_replica_whose_clock_is_ahead_schedules_by_the_clock_of_the_database() {
+    let mut service = TestService::start().await;
+    let request = new_webhook(&format!("{}/hook", service.receiver.url));
+    create(&service, request).await.unwrap();
+    service.restart_ahead(Duration::from_secs(86_400)).await;
+
+    service.receiver.answer(429, Some(3_600), Value::Null);
+    let completed = Event::Completed(TripCompleted {});
+    service.publish(&Ride::new().accepted(), completed).await;
+    service.receiver.request(1).await;
+    let pg = service.db.connect().await;
+    let on_time = "SELECT greatest(create_time, attempt_time, next_attempt_time) \
+                   < now() + interval '2 hours' FROM deliveries";
+    let is_on_time: bool = sqlx::query_scalar(on_time)
+        .fetch_one(pg.pool())
+        .await
+        .unwrap();
+    assert!(is_on_time);
+}
