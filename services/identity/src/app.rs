@@ -173,7 +173,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     let privacy = Privacy {
         store: store.clone(),
         clock: clock.clone(),
-        hash_key,
+        hash_key: hash_key.clone(),
     };
     let server = GrpcServer::new(
         "identity",
@@ -222,6 +222,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     .add(RiderServiceServer::new(RiderApi {
         store: store.clone(),
         clock: clock.clone(),
+        hash_key,
     }))
     .add(ShiftServiceServer::new(ShiftApi {
         store: store.clone(),

@@ -26,6 +26,7 @@ pub mod photo;
 pub mod position_key;
 pub mod privacy;
 pub mod recovery_code;
+pub mod rider_id;
 pub mod search;
 pub mod session;
 pub mod signing_key;

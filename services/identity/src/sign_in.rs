@@ -13,10 +13,12 @@ use uuid::Uuid;
 
 use crate::{
     domain::{
+        account::Role,
         code::{CODE_TTL, CODES, Code},
         hash_key::HashKey,
         installation::Installation,
         limits::{CodeLimits, LimitReached, Scope},
+        rider_id,
         session::Session,
     },
     sender::{CodeMessage, Sender},
@@ -131,9 +133,14 @@ impl SignIn {
     /// # Errors
     /// Returns an error when the code is wrong or the database is not available.
     pub async fn sign_in(&self, attempt: Attempt) -> Result<Session, Failure> {
+        let new_account = if attempt.owner.role == Role::Rider {
+            rider_id::from_random(rand::random()).uuid()
+        } else {
+            Uuid::now_v7()
+        };
         let sign_in = NewSignIn {
             attempt,
-            new_account: Uuid::now_v7(),
+            new_account,
             new_session: Uuid::now_v7().into(),
             at: self.clock.now(),
         };

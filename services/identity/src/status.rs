@@ -52,7 +52,9 @@ pub enum Failure {
     /// The refresh token belongs to no open session.
     #[error("the session has ended; sign in again")]
     SessionEnded,
-    #[error("the id of the new rider belongs to another account; use a new one")]
+    #[error(
+        "the id of the new rider belongs to another account or to a desk; use the one from FindRider"
+    )]
     RiderIdUsed,
     /// There is no open session with this id.
     #[error("the session does not exist or has ended")]

@@ -43,6 +43,8 @@ pub enum Purpose {
     CodeVerifier,
     /// The key in the link of a customer's desk.
     DeskKey,
+    /// The id of a rider whose phone number has no account.
+    NewRider,
 }
 
 /// The secret is missing or too short.
@@ -111,6 +113,7 @@ impl HashKey {
             Purpose::CodeVerifier => 13,
             Purpose::Installation => 14,
             Purpose::DeskKey => 15,
+            Purpose::NewRider => 16,
         };
         let mut hmac = self.0.clone();
         hmac.update(&[purpose]);

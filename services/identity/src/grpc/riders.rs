@@ -10,6 +10,7 @@ use hexcab_types::{RequestId, RiderId};
 use tonic::{Request, Response, Status};
 
 use crate::{
+    domain::hash_key::HashKey,
     status::{Failure, phone_invalid},
     store::{Store, riders::Rider},
 };
@@ -24,6 +25,7 @@ pub struct RiderApi {
     pub store: Store,
     /// The machine's time.
     pub clock: Clock,
+    pub hash_key: HashKey,
 }
 
 #[tonic::async_trait]
@@ -34,7 +36,15 @@ impl RiderService for RiderApi {
     ) -> Result<Response<pb::FindRiderResponse>, Status> {
         let phone: Phone = request.get_ref().phone.parse().map_err(phone_invalid)?;
         let rider = self.store.rider(&phone).await.map_err(Failure::from)?;
+        // This runs for known numbers too, so that the response time does not tell them apart.
+        let new = self.store.new_rider_id(&phone, &self.hash_key).await;
+        let new = new.map_err(Failure::from)?;
         Ok(Response::new(pb::FindRiderResponse {
+            new_rider: if rider.is_none() {
+                new.name()
+            } else {
+                String::new()
+            },
             rider: rider.map(|rider| to_proto(Some(&phone), rider)),
             phone: phone.to_string(),
         }))

@@ -7,7 +7,7 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{Store, accounts, codes::PhoneOwner, invalid_row};
-use crate::domain::account::Role;
+use crate::domain::{account::Role, hash_key::HashKey, rider_id};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rider {
@@ -22,6 +22,25 @@ impl Store {
     pub async fn rider(&self, phone: &Phone) -> Result<Option<Rider>, PgError> {
         let mut connection = self.pg.pool().acquire().await?;
         find(&mut connection, phone).await
+    }
+
+    /// The id that a new account with this phone number gets: the first one of
+    /// [`rider_id::for_phone`] that is unused.
+    pub async fn new_rider_id(&self, phone: &Phone, key: &HashKey) -> Result<RiderId, PgError> {
+        let mut connection = self.pg.pool().acquire().await?;
+        let id_times: Option<(Timestamp, Timestamp)> =
+            sqlx::query_as("SELECT first_time, last_time FROM rider_id_times")
+                .fetch_optional(&mut *connection)
+                .await?;
+        let id_times = id_times.map(|(first, last)| first..=last);
+        let mut generation = 0;
+        loop {
+            let id = rider_id::for_phone(key, phone, generation, id_times.as_ref());
+            if !is_used(&mut connection, id).await? {
+                return Ok(id);
+            }
+            generation += 1;
+        }
     }
 
     /// The riders with these ids, and their phone numbers, if they have one. Leaves out unknown
@@ -61,7 +80,7 @@ impl Store {
     }
 
     /// Returns the rider with this phone number. If there is none, creates the account with the id
-    /// `new`. Returns none if another account has this id, or had it before it was erased.
+    /// `new`. Returns none if this id is used.
     pub async fn add_rider(
         &self,
         phone: &Phone,
@@ -72,14 +91,7 @@ impl Store {
         self.pg
             .idempotent("identity.add_rider", |mut tx| async move {
                 if find(&mut tx, phone).await?.is_none() {
-                    // The trips of an erased account still have its id.
-                    let is_used = "SELECT EXISTS (SELECT FROM accounts WHERE account_id = $1) \
-                                   OR EXISTS (SELECT FROM erasures WHERE account_id = $1)";
-                    let is_used: bool = sqlx::query_scalar(is_used)
-                        .bind(new.uuid())
-                        .fetch_one(&mut *tx)
-                        .await?;
-                    if is_used {
+                    if is_used(&mut tx, new).await? {
                         return Ok(None);
                     }
                     let owner = PhoneOwner {
@@ -100,6 +112,20 @@ impl Store {
             })
             .await
     }
+}
+
+/// Whether trips can have this id as their rider: it belongs to an account, an erased account or a
+/// desk.
+async fn is_used(connection: &mut PgConnection, id: RiderId) -> Result<bool, PgError> {
+    let is_used = sqlx::query_scalar(
+        "SELECT EXISTS (SELECT FROM accounts WHERE account_id = $1) \
+         OR EXISTS (SELECT FROM erasures WHERE account_id = $1) \
+         OR EXISTS (SELECT FROM customer_desks WHERE desk_id = $1)",
+    )
+    .bind(id.uuid())
+    .fetch_one(connection)
+    .await?;
+    Ok(is_used)
 }
 
 async fn find(connection: &mut PgConnection, phone: &Phone) -> Result<Option<Rider>, PgError> {

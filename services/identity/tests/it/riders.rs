@@ -1,15 +1,21 @@
 //! Operators find and create riders who order by phone.
 
+use std::collections::BTreeSet;
+
 use hexcab_proto::identity::v1::{
-    AddRiderRequest, EraseAccountRequest, ExportAccountRequest, FindRiderRequest, GetRidersRequest,
-    RenameRiderRequest, Rider, SignInRequest, privacy_service_client::PrivacyServiceClient,
+    AddRiderRequest, CreateDeskRequest, Desk, EraseAccountRequest, ExportAccountRequest,
+    FindRiderRequest, GetRidersRequest, RenameRiderRequest, Rider, SignInRequest,
+    orderer_service_client::OrdererServiceClient, privacy_service_client::PrivacyServiceClient,
     rider_service_client::RiderServiceClient,
 };
 use hexcab_types::{OperatorId, RiderId};
 use tonic::Code;
 use uuid::Uuid;
 
-use crate::test_service::{PHONE, TestService, code_request_of, refusal, sign_in_request};
+use crate::{
+    customers::clinic,
+    test_service::{PHONE, TestService, code_request_of, refusal, sign_in_request},
+};
 
 fn add_request(phone: &str, full_name: &str) -> AddRiderRequest {
     AddRiderRequest {
@@ -106,6 +112,100 @@ async fn a_caller_gets_one_account_and_can_sign_in_to_it() {
     privacy.erase_account(erase).await.unwrap();
     assert!(listed().await.is_empty());
     assert_eq!(refusal(client.add_rider(first).await), used);
+}
+
+#[tokio::test]
+async fn no_account_gets_the_id_of_a_desk() {
+    let service = TestService::start().await;
+    let id = Uuid::new_v4().to_string();
+    let customer = service.save_customer(&id, clinic("Clinic")).await.unwrap();
+    let request = CreateDeskRequest {
+        request_id: Uuid::new_v4().to_string(),
+        customer: customer.name,
+        desk: Some(Desk {
+            title: "Reception".into(),
+            ..Desk::default()
+        }),
+    };
+    let mut orderers = OrdererServiceClient::new(service.channel.clone());
+    let desk = orderers
+        .create_desk(request)
+        .await
+        .unwrap()
+        .into_inner()
+        .desk
+        .unwrap();
+    let (_, desk_id) = desk.name.rsplit_once('/').unwrap();
+    let request = AddRiderRequest {
+        new_rider: format!("riders/{desk_id}"),
+        ..add_request(PHONE, "")
+    };
+    let mut riders = RiderServiceClient::new(service.channel.clone());
+    assert_eq!(refusal(riders.add_rider(request).await).0, "RIDER_ID_USED");
+}
+
+async fn new_rider(service: &TestService, phone: &str) -> String {
+    let phone = phone.to_owned();
+    let mut riders = RiderServiceClient::new(service.channel.clone());
+    let found = riders.find_rider(FindRiderRequest { phone }).await;
+    found.unwrap().into_inner().new_rider
+}
+
+fn version(rider: &str) -> usize {
+    RiderId::from_name(rider).unwrap().uuid().get_version_num()
+}
+
+#[tokio::test]
+async fn a_number_without_an_account_keeps_one_id_in_the_form_of_other_riders() {
+    let mut service = TestService::start().await;
+    let first = new_rider(&service, PHONE).await;
+    assert_eq!(new_rider(&service, "+1 (415) 555-0100").await, first);
+    assert_ne!(new_rider(&service, "+14155550101").await, first);
+    let signed_up = service.sign_in("+14155550101").await.account;
+    assert_eq!([version(&first), version(&signed_up)], [8, 8]);
+
+    let mut riders = RiderServiceClient::new(service.channel.clone());
+    let add = |new_rider: &str| AddRiderRequest {
+        new_rider: new_rider.to_owned(),
+        ..add_request(PHONE, "")
+    };
+    riders.add_rider(add(&first)).await.unwrap();
+    assert_eq!(new_rider(&service, PHONE).await, "");
+
+    let erase = EraseAccountRequest {
+        request_id: Uuid::new_v4().to_string(),
+        account: first.clone(),
+        operator: OperatorId::from(Uuid::new_v4()).name(),
+        ..EraseAccountRequest::default()
+    };
+    let mut privacy = PrivacyServiceClient::new(service.channel.clone());
+    privacy.erase_account(erase).await.unwrap();
+    let second = new_rider(&service, PHONE).await;
+    assert_ne!(second, first);
+    let added = riders.add_rider(add(&second)).await.unwrap().into_inner();
+    assert_eq!(added.rider.unwrap().name, second);
+}
+
+#[tokio::test]
+async fn unknown_numbers_imitate_the_ids_of_riders_from_before_the_migration() {
+    let service = TestService::start().await;
+    let pg = service.db.connect().await;
+    sqlx::query("INSERT INTO accounts VALUES ($1, 'RIDER', '+14155550099', now())")
+        .bind(Uuid::now_v7())
+        .execute(pg.pool())
+        .await
+        .unwrap();
+    let migration = concat!(
+        "DROP TABLE rider_id_times;\n",
+        include_str!("../../migrations/0325_rider_id_times.sql")
+    );
+    sqlx::raw_sql(migration).execute(pg.pool()).await.unwrap();
+    let mut versions = BTreeSet::new();
+    for number in 100..150 {
+        let rider = new_rider(&service, &format!("+14155550{number}")).await;
+        versions.insert(version(&rider));
+    }
+    assert_eq!(versions, BTreeSet::from([7, 8]));
 }
 
 const DAY_S: u64 = 24 * 3_600;
