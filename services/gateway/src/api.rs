@@ -7,7 +7,6 @@
 //! - [`billing`]: the customer who pays for an order
 //! - [`path_parameter`]: the id in the path, which checks and handlers share
 //! - [`scheme`]: whether a client has used HTTPS
-//! - [`quote_token`]: what a quote says about a ride
 //! - [`operation`]: how arguments and results describe themselves for the API reference
 
 pub mod billing;
@@ -18,6 +17,5 @@ pub mod order;
 pub mod path_parameter;
 pub mod phone;
 pub mod problem;
-pub mod quote_token;
 pub mod scheme;
 pub mod text;

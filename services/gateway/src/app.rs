@@ -21,7 +21,7 @@ use crate::{
     Config,
     callers::{
         api_keys::ApiKeys, audit::AuditLog, browser::BrowserSessions, limits::RateLimits,
-        position_keys::PositionKeys, user_keys::UserKeys,
+        position_keys::PositionKeys, quote_token::QuoteVerifier, user_keys::UserKeys,
     },
     cells::Cells,
     cities::ShownCities,
@@ -141,6 +141,11 @@ pub async fn build(config: Config, clock: Clock) -> anyhow::Result<(App, SocketA
             .clone()
             .follow(gateway.peers.clone(), interval, shutdown.clone()),
     );
+    let quote_verifier = gateway.quote_verifier.clone();
+    tasks.spawn(
+        "quote-key",
+        quote_verifier.follow(interval, shutdown.clone()),
+    );
     tasks.spawn(
         "alerts",
         gateway
@@ -256,6 +261,7 @@ fn connect(
         api_keys: ApiKeys::new(Duration::from_millis(config.auth.api_key_cache_ms)),
         browsers: BrowserSessions::new(Duration::from_millis(config.auth.session_cache_ms)),
         position_keys: PositionKeys::default(),
+        quote_verifier: Arc::new(QuoteVerifier::new(peers.clone())),
         limits,
         audit: Arc::new(AuditLog::new(peers.clone())),
         riders,

@@ -4,6 +4,7 @@
 //! - [`browser`], [`api_keys`], [`position_keys`]: browsers, other programs, and apps that only
 //!   report positions
 //! - [`access`]: who may call what; [`fleet_access`]: the same for partner fleets
+//! - [`quote_token`]: the signed quotes that they order with
 //! - [`limits`]: rate limits; [`request_ids`]: idempotency keys per user
 //! - [`audit`]: the record of what operators do
 
@@ -15,5 +16,6 @@ pub mod browser;
 pub mod fleet_access;
 pub mod limits;
 pub mod position_keys;
+pub mod quote_token;
 pub mod request_ids;
 pub mod user_keys;

@@ -9,7 +9,7 @@ use hexcab_types::OperatorId;
 use crate::{
     callers::{
         api_keys::ApiKeys, audit::AuditLog, browser::BrowserSessions, limits::RateLimits,
-        position_keys::PositionKeys, user_keys::UserKeys,
+        position_keys::PositionKeys, quote_token::QuoteVerifier, user_keys::UserKeys,
     },
     cells::Cells,
     cities::ShownCities,
@@ -54,6 +54,7 @@ pub struct Gateway {
     pub api_keys: ApiKeys,
     pub browsers: BrowserSessions,
     pub position_keys: PositionKeys,
+    pub quote_verifier: Arc<QuoteVerifier>,
     pub limits: Arc<RateLimits>,
     pub audit: Arc<AuditLog>,
 

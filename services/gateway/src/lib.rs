@@ -22,7 +22,7 @@
 //! - [`callers`]: who calls, what they may do, and how often
 //! - [`cities`]: the rules and places of the cities
 //! - [`peers`]: clients for the other services, with the only retries between an app and a service
-//! - [`api`]: errors, and checks on text, ids and quotes
+//! - [`api`]: errors, and checks on text and ids
 //! - [`config`]: the settings
 //!
 //! **Invariant:** the gateway stores nothing that other services or users depend on, only

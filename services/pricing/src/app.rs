@@ -4,7 +4,10 @@
 use anyhow::{Context as _, ensure};
 use futures::future::BoxFuture;
 use hexcab_bus::{Consumer, Relay, topic};
-use hexcab_chassis::{App, Clock, GrpcServer, Readiness, Service, Tasks, token::Signer};
+use hexcab_chassis::{
+    App, Clock, GrpcServer, Readiness, Service, Tasks,
+    token::{Signer, keys::KeyPair},
+};
 use hexcab_cities::{CityList, RULES_HEALTH};
 use hexcab_proto::{
     FILE_DESCRIPTOR_SET, pricing::v1::pricing_service_server::PricingServiceServer,
@@ -50,8 +53,11 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         !config.quote_private_key.is_empty(),
         "quote_private_key_file is not set; it must name the PEM file of the Ed25519 key that signs quotes"
     );
-    let signer =
-        Signer::from_pem(config.quote_private_key.expose()).context("quote_private_key")?;
+    let private_key = config.quote_private_key.expose();
+    // The signer of a `KeyPair` adds the key's id, so a quote would get another token from replicas
+    // of other releases.
+    let signer = Signer::from_pem(private_key).context("quote_private_key")?;
+    let key_pair = KeyPair::from_pem(private_key).context("quote_private_key")?;
     let pg = upgrade::connect(&config.postgres)
         .await
         .context("cannot use the database in postgres.url")?;
@@ -77,6 +83,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         store: store.clone(),
         clock,
         signer,
+        public_key: key_pair.public_key,
     };
     let server = GrpcServer::new(
         "pricing",

@@ -154,6 +154,14 @@ impl PricingService for PricingApi {
         }))
     }
 
+    async fn get_quote_key(
+        &self,
+        _: Request<pb::GetQuoteKeyRequest>,
+    ) -> Result<Response<pb::GetQuoteKeyResponse>, Status> {
+        let public_key = self.quote_service.public_key.to_vec();
+        Ok(Response::new(pb::GetQuoteKeyResponse { public_key }))
+    }
+
     async fn get_surge(
         &self,
         request: Request<pb::GetSurgeRequest>,

@@ -55,6 +55,8 @@ pub struct QuoteService {
     /// The clock of the city.
     pub clock: Clock,
     pub signer: Signer,
+    /// The Ed25519 key that verifies the tokens of `signer`.
+    pub public_key: [u8; 32],
 }
 
 impl QuoteService {

@@ -14,6 +14,7 @@ use hexcab_proto::{
     location::v1::{
         GetDriverPositionRequest, GetDriverPositionResponse, GetDriverPositionsRequest,
     },
+    pricing::v1::GetQuoteKeyRequest,
     trip::v1::{
         GetDriverRatingRequest, GetDriverRatingResponse, GetTripRatingRequest, GetTripRequest,
         ListBookingsRequest, ListBookingsResponse, ListTripsRequest, ListTripsResponse, State,
@@ -197,6 +198,17 @@ impl Peers {
             .explain_suggestion(request)
             .await?;
         Ok(response.into_inner())
+    }
+
+    /// Gets the public key that verifies quotes. There is no retry, because the gateway asks again
+    /// after a few seconds.
+    ///
+    /// # Errors
+    /// The error of pricing. UNIMPLEMENTED if its release does not publish the key.
+    pub async fn quote_key(&self) -> Result<Vec<u8>, Status> {
+        let mut pricing = self.pricing.client.clone();
+        let response = pricing.get_quote_key(GetQuoteKeyRequest {}).await?;
+        Ok(response.into_inner().public_key)
     }
 
     /// Gets a trip.

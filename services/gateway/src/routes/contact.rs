@@ -22,7 +22,7 @@ use crate::{
     },
     call,
     callers::{
-        access::{Access, Scope},
+        access::{Access, Scope, Scopes},
         audit::ActionDetails,
         auth::User,
         fleet_access::{self, FleetRule},
@@ -50,7 +50,10 @@ pub fn routes() -> Vec<Route> {
     vec![
         get("/v1/operator/riders/{id}", READS, show, "Get the phone number and the name of a rider")
             .for_fleets(FleetRule::Caller)
-            .details("So that an operator can call the rider of a trip. A partner fleet gets the name of a caller after their first ride with it.")
+            .details(
+                "So that an operator can call the rider of a trip. The phone number needs a role with `trips:write`. A partner fleet gets the \
+                 name and `created_at` of a caller after their first ride with it.",
+            )
             .calls(&["RiderService/GetRiders"])
             .fails(NO_CONTACT),
         put("/v1/operator/riders/{id}/name", CHANGES_RIDERS, rename, "Change the name of a rider")
@@ -74,7 +77,7 @@ pub fn routes() -> Vec<Route> {
 /// How operators reach a rider.
 #[derive(Serialize, JsonSchema)]
 pub struct RiderContact {
-    /// The phone number; empty if it belongs to another person now.
+    /// The phone number; empty if it belongs to another person now, or if your role may not read it.
     #[schemars(example = &"+14155550100")]
     phone: String,
     /// The name, if an operator wrote one.
@@ -98,6 +101,7 @@ impl From<Rider> for RiderContact {
 pub async fn show(
     State(gateway): Shared,
     Operator(_): Operator,
+    LoggedIn(login): LoggedIn,
     OfFleet(fleet): OfFleet,
     RiderInPath(rider): RiderInPath,
 ) -> Result<Json<RiderContact>, Problem> {
@@ -116,6 +120,11 @@ pub async fn show(
         && !fleet_access::is_rider_of_fleet(&gateway.peers, fleet, rider).await?
     {
         known.full_name.clear();
+        // It would show whether the account existed before the fleet's booking.
+        known.create_time = None;
+    }
+    if !Scopes::of_role(login.operator_role).contains(Scope::TripsWrite) {
+        known.phone.clear();
     }
     Ok(Json(known.into()))
 }

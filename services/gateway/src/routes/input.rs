@@ -26,11 +26,11 @@ use crate::{
         operation::{Describe, Operation},
         path_parameter::PathParameter,
         problem::Problem,
-        quote_token::QuoteToken,
     },
     callers::{
         auth::{Authentication, Login, User},
         browser::Cookie,
+        quote_token::{QuoteToken, VerifiedQuote},
         request_ids::{self, idempotency_key},
     },
     gateway::Gateway,
@@ -349,29 +349,29 @@ pub trait HasQuote: DeserializeOwned + Clone + Send + Sync + 'static {
 /// A JSON body with a quote, on a route that declares it with
 /// [`Route::continues_quote`](super::route::Route::continues_quote).
 ///
-/// The quote names the trace of the ride, and a span gets its parent when it begins. So this body
-/// is parsed before the handler's span exists, and waits in the request.
+/// The quote names the trace of the ride, and a span gets its parent when it begins. So the
+/// middleware parses this body and verifies its quote before the handler's span exists, and both
+/// results wait in the request.
 #[derive(Clone)]
-pub struct Quoted<T>(pub T);
+pub struct Quoted<T>(pub T, pub VerifiedQuote);
 
 impl<T: HasQuote> Quoted<T> {
-    /// Parses a body and adds the result to the request. Returns the trace context of the quote.
-    pub fn parse(body: Result<Bytes, Problem>, extensions: &mut Extensions) -> Option<String> {
-        let parsed = body.and_then(|bytes| read_json(&bytes)).map(Self);
-        let context = parsed
-            .as_ref()
-            .ok()
-            .and_then(|body| body.0.quote().trace_context());
+    /// Parses a body and adds the result to the request. Returns the token to verify.
+    pub fn parse(body: Result<Bytes, Problem>, extensions: &mut Extensions) -> Option<QuoteToken> {
+        let parsed: Result<T, Problem> = body.and_then(|bytes| read_json(&bytes));
+        let token = parsed.as_ref().ok().map(|body| body.quote().clone());
         extensions.insert(parsed);
-        context
+        token
     }
 }
 
 impl<T: HasQuote> FromRequestParts<Arc<Gateway>> for Quoted<T> {
     type Rejection = Problem;
     async fn from_request_parts(parts: &mut Parts, _: &Arc<Gateway>) -> Result<Self, Problem> {
-        let parsed: Option<Result<Self, Problem>> = parts.extensions.remove();
-        parsed.ok_or_else(Problem::internal)?
+        let parsed: Option<Result<T, Problem>> = parts.extensions.remove();
+        let body = parsed.ok_or_else(Problem::internal)??;
+        let verified: Option<Result<VerifiedQuote, Problem>> = parts.extensions.remove();
+        Ok(Self(body, verified.ok_or_else(Problem::internal)??))
     }
 }
 

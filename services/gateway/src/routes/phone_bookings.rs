@@ -3,16 +3,17 @@
 //!
 //! A trip belongs to the rider with the caller's phone number. Their account is created with the
 //! first order, not with the first price, so that nobody who only asks leaves data. Until then the
-//! price is for an id that no account has, and the order creates the account with this id.
+//! price is for the id that identity derives from the number, and the order creates the account
+//! with this id.
 
 use axum::extract::State;
 use hexcab_proto::{
     convert::to_timestamp,
-    identity::v1::AddRiderRequest,
+    identity::v1::{AddRiderRequest, FindRiderResponse},
     payment::v1::ListCardsRequest,
-    trip::v1::{CreateTripRequest, PaymentMethod},
+    trip::v1::{CreateTripRequest, ListTripsRequest, PaymentMethod},
 };
-use hexcab_types::{CardId, RiderId, Timestamp, id::FleetId};
+use hexcab_types::{CardId, RequestId, RiderId, Timestamp, id::FleetId};
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -36,7 +37,6 @@ use crate::{
         billing::BillingBody,
         order::{PassengerBody, PlaceBody},
         problem::Problem,
-        quote_token::QuoteToken,
         text::{EnumName, FreeText, Label, optional_enum_value},
     },
     call,
@@ -44,6 +44,7 @@ use crate::{
         access::{Access, Scope},
         audit::ActionDetails,
         fleet_access::{self, FleetRule},
+        quote_token::{QuoteToken, VerifiedQuote},
     },
     gateway::Gateway,
     views::{
@@ -71,6 +72,7 @@ pub fn routes() -> Vec<Route> {
                  their card. A caller can have any number of trips at once. Only the house can book with `billing`.",
             )
             .calls(&[
+                "RiderService/FindRider",
                 "RiderService/AddRider",
                 "TripService/CreateTrip",
                 "PaymentMethodService/CheckTripPayment",
@@ -136,12 +138,7 @@ pub async fn quote(
 ) -> Result<Created<QuoteView>, Problem> {
     let id = key.or_generate();
     let phone = caller_phone(&gateway, &body.phone, Some(body.city.as_str()))?;
-    let found = find_rider(&gateway, phone).await?.rider;
-    let rider = match found {
-        Some(rider) => RiderId::from_name(&rider.name).map_err(|_| Problem::internal())?,
-        // A repeated request must name the same rider, so a new one has the id of the request.
-        None => RiderId::from(id.uuid()),
-    };
+    let rider = rider_to_quote(&gateway, phone, id).await?;
     let ride = QuoteRequest {
         city: body.city,
         product: body.product,
@@ -158,6 +155,35 @@ pub async fn quote(
     let payer = payer_of_quotes(&gateway.peers, by, body.billing).await?;
     let quote = create_quote(&gateway, rider, id, ride, fleet.as_ref(), payer.as_ref()).await?;
     Ok(Created(quote))
+}
+
+/// The rider for whom the price of a caller is made, whether they have an account or not.
+///
+/// # Errors
+/// The error of the identity service.
+pub async fn rider_to_quote(
+    gateway: &Gateway,
+    phone: String,
+    request: RequestId,
+) -> Result<RiderId, Problem> {
+    let found = find_rider(gateway, phone).await?;
+    // A retry must name the same rider.
+    Ok(rider_id(&found)?.unwrap_or_else(|| request.uuid().into()))
+}
+
+/// The id that a number's account has or will get. `None` for a number without an account, if the
+/// release of identity does not derive ids.
+fn rider_id(found: &FindRiderResponse) -> Result<Option<RiderId>, Problem> {
+    let name = found
+        .rider
+        .as_ref()
+        .map_or(&found.new_rider, |rider| &rider.name);
+    if name.is_empty() {
+        return Ok(None);
+    }
+    RiderId::from_name(name)
+        .map(Some)
+        .map_err(|_| Problem::internal())
 }
 
 /// A trip that a caller orders.
@@ -224,12 +250,12 @@ pub async fn book(
     OfFleet(fleet): OfFleet,
     key: RequiredKey,
     details: ActionDetails,
-    Quoted(body): Quoted<PhoneOrder>,
+    Quoted(body, quote): Quoted<PhoneOrder>,
 ) -> Result<Created<OperatorTripView>, Problem> {
     let request_id = key.id()?.to_string();
-    let quote = &body.quote_token;
+    let quote = &quote;
     let caller = PhoneRider {
-        phone: caller_phone(&gateway, &body.phone, quote.claims.city.as_deref())?,
+        phone: caller_phone(&gateway, &body.phone, Some(quote.claims().city.as_str()))?,
         name: body.name,
     };
     let order = OrderDetails {
@@ -247,7 +273,7 @@ pub async fn book(
     let cities = &gateway.shown_cities;
     let mut card = body.card;
 
-    let pickup_at = body.pickup_at.or(quote.claims.pickup_at);
+    let pickup_at = body.pickup_at.or(quote.claims().pickup_at);
     if let Some(fleet) = &fleet
         && method == PaymentMethod::Card
         && is_card_of_stranger(&gateway, fleet, rider, pickup_at).await?
@@ -261,7 +287,7 @@ pub async fn book(
     let request = CreateTripRequest {
         request_id,
         rider: rider.name(),
-        quote_token: body.quote_token.text,
+        quote_token: quote.token().to_owned(),
         pickup_time: body.pickup_at.map(to_timestamp),
         payment_method: method.into(),
         card: card.map(CardId::name).unwrap_or_default(),
@@ -313,23 +339,34 @@ pub struct PhoneRider {
 pub async fn rider_of(
     gateway: &Gateway,
     caller: &PhoneRider,
-    quote: &QuoteToken,
+    quote: &VerifiedQuote,
     fleet: Option<&FleetId>,
     request_id: &str,
 ) -> Result<RiderId, Problem> {
-    let quoted_rider = quote.claims.rider.ok_or_else(|| {
-        let problem = "is no quote; send the token from POST /v1/operator/quotes";
-        Problem::field("quote_token", problem)
-    })?;
+    let quoted_rider = quote.claims().rider;
     // A fleet books only trips for its own cars.
-    let needs = fleet_access::needs(fleet);
-    if !needs.iter().all(|need| quote.claims.needs.contains(need)) {
+    let quoted_needs = quote.claims().needs.names();
+    if !fleet_access::needs(fleet)
+        .iter()
+        .all(|need| quoted_needs.contains(need))
+    {
         return Err(not_your_quote());
     }
+    // A valid signature is not enough. Operators also get quotes for existing trips, whose rider
+    // may have no account, and whoever gets an account with that id can read all of their trips.
+    let found = find_rider(gateway, caller.phone.clone()).await?;
+    let is_for_caller = match rider_id(&found)? {
+        Some(rider) => rider == quoted_rider,
+        None => !has_trips(gateway, quoted_rider).await?,
+    };
+    if !is_for_caller {
+        return Err(not_your_quote());
+    }
+    let known = found.rider.map(|_| quoted_rider);
     let request = AddRiderRequest {
         request_id: request_id.to_owned(),
         phone: caller.phone.clone(),
-        full_name: new_name(gateway, caller, fleet).await?,
+        full_name: new_name(gateway, caller, known, fleet).await?,
         new_rider: quoted_rider.name(),
     };
     let riders = &gateway.peers.identity()?.riders;
@@ -345,6 +382,15 @@ pub async fn rider_of(
     Err(not_your_quote())
 }
 
+async fn has_trips(gateway: &Gateway, rider: RiderId) -> Result<bool, Problem> {
+    let request = ListTripsRequest {
+        rider: rider.name(),
+        page_size: 1,
+        ..ListTripsRequest::default()
+    };
+    Ok(!gateway.peers.list_trips(request).await?.trips.is_empty())
+}
+
 fn not_your_quote() -> Problem {
     let detail = "the quote was made for another phone number or fleet; get the price again";
     Problem::new(StatusCode::FORBIDDEN, "NOT_YOUR_QUOTE", detail)
@@ -355,16 +401,13 @@ fn not_your_quote() -> Problem {
 async fn new_name(
     gateway: &Gateway,
     caller: &PhoneRider,
+    known: Option<RiderId>,
     fleet: Option<&FleetId>,
 ) -> Result<String, Problem> {
     let name = String::from(caller.name.clone());
-    let Some(fleet) = fleet.filter(|_| !name.is_empty()) else {
+    let Some((fleet, known)) = fleet.zip(known).filter(|_| !name.is_empty()) else {
         return Ok(name);
     };
-    let Some(known) = find_rider(gateway, caller.phone.clone()).await?.rider else {
-        return Ok(name);
-    };
-    let known = RiderId::from_name(&known.name).map_err(|_| Problem::internal())?;
     let is_own = fleet_access::is_rider_of_fleet(&gateway.peers, fleet, known).await?;
     Ok(if is_own { name } else { String::new() })
 }

@@ -56,6 +56,7 @@ use crate::{
         auth::Authentication,
         browser,
         fleet_access::{self, FleetRule},
+        quote_token::QuoteToken,
     },
     gateway::Gateway,
 };
@@ -94,7 +95,7 @@ pub struct Route {
 #[derive(Clone, Copy)]
 pub enum RideStep {
     /// It requests a trip. The function is [`Quoted::parse`] for its body.
-    Request(fn(Result<Bytes, Problem>, &mut Extensions) -> Option<String>),
+    Request(fn(Result<Bytes, Problem>, &mut Extensions) -> Option<QuoteToken>),
     /// It changes the trip in its path.
     Command,
 }

@@ -22,7 +22,8 @@ use super::{
     input::{Body, IdempotencyKey, Operator, Rider},
     on_account::{DESTINATION_REQUIRED, IN_OTHER_CITY, OrderedBy, payer_of_quotes},
     output::Created,
-    phone_callers::{caller_phone, find_rider},
+    phone_bookings::rider_to_quote,
+    phone_callers::caller_phone,
     quote_request::{QuoteRequest, create_quote},
     route::{Route, post},
     series::plan::{PlannedRide, SeriesPlan},
@@ -267,11 +268,7 @@ pub async fn quote_for_caller(
 ) -> Result<Created<PricedSeries>, Problem> {
     let id = key.or_generate();
     let phone = caller_phone(&gateway, &body.phone, Some(body.series.city.as_str()))?;
-    let rider = match find_rider(&gateway, phone).await?.rider {
-        Some(rider) => RiderId::from_name(&rider.name).map_err(|_| Problem::internal())?,
-        // The caller has no account yet. The order creates one with this id, as for a single ride.
-        None => RiderId::from(id.uuid()),
-    };
+    let rider = rider_to_quote(&gateway, phone, id).await?;
     priced(&gateway, rider, OrderedBy::Operator(None), id, body.series)
         .await
         .map(Created)

@@ -410,9 +410,11 @@ async fn find_ride(
         RideStep::Request(parse) => {
             let sent = std::mem::take(request.body_mut());
             let body = read_body(sent, gateway.config.http.max_body_bytes).await;
-            let traceparent = parse(body, request.extensions_mut())?;
+            let token = parse(body, request.extensions_mut())?;
+            let verified = gateway.quote_verifier.verify(&token).await;
+            request.extensions_mut().insert(verified.clone());
             Some(Ride {
-                traceparent,
+                traceparent: verified.ok()?.trace_context()?,
                 trip: None,
             })
         }

@@ -12,7 +12,7 @@ use uuid::Uuid;
 
 use crate::{
     harness::{Harness, HttpResponse, User, driver, id, read, rider, trip},
-    peers::{ACCOUNT, FakeServer, GrpcResult, Peers, refuse},
+    peers::{ACCOUNT, FakeServer, GrpcResult, Peers, refuse, signed_quote},
 };
 
 fn found(peers: &Peers, name: &str) -> Result<Trip, tonic::Status> {
@@ -176,7 +176,8 @@ async fn a_series_is_priced_for_the_time_of_each_ride_and_booked_once() {
     assert_eq!(times, expected);
     assert_eq!(priced.body["total"]["amount_minor"], 2_000);
 
-    let ride = |at: &str| json!({"quote_token": "signed", "pickup_at": at});
+    let ride =
+        |at: &str| json!({"quote_token": signed_quote(&json!({"pickup_at": at})), "pickup_at": at});
     let order = json!({"rides": expected.map(ride), "payment_method": "cash"});
     let refused = refuse(Code::FailedPrecondition, "QUOTE_EXPIRED");
     harness.peers.fail_next("create_trip", refused);

@@ -1,6 +1,5 @@
 //! Tests of the routes for riders' cards and debts.
 
-use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hexcab_proto::{
     payment::v1::{
         self as payment, debt_service_server::DebtService,
@@ -14,7 +13,7 @@ use uuid::Uuid;
 
 use crate::{
     harness::{Harness, id, rider, trip, usd},
-    peers::{FakeServer, GrpcResult, refuse},
+    peers::{FakeServer, GrpcResult, refuse, signed_quote},
 };
 
 const CARD: &str = "cards/7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e6f";
@@ -253,11 +252,9 @@ async fn a_refused_request_about_cards_has_a_reason() {
     me.post("/v1/debts/pay", body).await.refused(409, "NO_DEBT");
 }
 
-/// A quote of a city, in which debts may have to be paid first. The fakes do not check its
-/// signature.
+/// A quote of a city, in which debts may have to be paid first.
 fn quote(id: Uuid, debts_first: bool) -> String {
-    let claims = json!({"quote": id, "debts_first": debts_first}).to_string();
-    format!("e30.{}.c2ln", URL_SAFE_NO_PAD.encode(claims))
+    signed_quote(&json!({"quote": id, "debts_first": debts_first}))
 }
 
 #[tokio::test]

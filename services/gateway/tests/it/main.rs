@@ -46,6 +46,7 @@ mod phone_bookings;
 mod photos;
 mod pickup_price;
 mod places;
+mod quote_tokens;
 mod ratings;
 mod receipts;
 mod reference;

@@ -1,7 +1,6 @@
 //! Tests of what an order says besides two points: who rides, the chosen places and stops, and who
 //! may see them.
 
-use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hexcab_proto::trip::v1::{Passenger, Place, State, Stop, Trip};
 use hexcab_types::Point;
 use serde_json::{Value, json};
@@ -11,19 +10,19 @@ use crate::{
     bookings::with_key,
     fleets::{ACME, of_acme},
     harness::{Harness, PICKUP, driver, id, offered, read, rider, then, trip},
-    peers::ACCOUNT,
+    peers::{ACCOUNT, signed_quote},
 };
 
 fn operator() -> String {
     format!("operators/{}", Uuid::new_v4())
 }
 
-/// A quote in San Francisco for [`ACCOUNT`], with two stops. The gateway does not check its
-/// signature.
+/// A quote in San Francisco for [`ACCOUNT`], with two stops.
 fn quote(pickup_lat: f64) -> String {
     let pickup = Point::from_degrees(pickup_lat, -122.41).unwrap();
-    let claims = json!({"rider": id(ACCOUNT), "city": "sf", "pickup": pickup, "stops": [{}, {}]});
-    format!("e30.{}.e30", URL_SAFE_NO_PAD.encode(claims.to_string()))
+    let stop = json!({"point": pickup, "wait_s": 0});
+    let claims = json!({"rider": id(ACCOUNT), "pickup": pickup, "stops": [stop, stop]});
+    signed_quote(&claims)
 }
 
 fn for_patient(trip: Trip) -> Trip {

@@ -78,6 +78,7 @@ use tonic::{Code, Request, Response, Status};
 pub use self::{
     customer::{CUSTOMER, DESK, DESK_KEY, MEMBER_EMAIL, VOUCHER_CODE},
     identity::{ACCOUNT, SESSION},
+    pricing::{QuoteKey, signed_quote, signed_quote_with},
 };
 use crate::access::{Owners, Ownership};
 
@@ -100,6 +101,9 @@ pub struct Peers {
     pub payments: Mutex<Vec<Intent>>,
     /// The quotes for customers by name.
     pub quotes: Mutex<HashMap<String, Quote>>,
+    pub quote_key: Mutex<QuoteKey>,
+    /// The ids that identity derives for numbers without an account. Other numbers get none.
+    pub new_riders: Mutex<HashMap<String, String>>,
     /// The e-mail address of every user, and whether they have confirmed it.
     pub email: Mutex<Option<(String, bool)>>,
     /// The riders without a debt.

@@ -1,6 +1,5 @@
 //! Tests of the work of a dispatcher: trips for callers, drivers for trips, and messages.
 
-use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hexcab_proto::{
     convert::to_timestamp,
     identity::v1::{self as pb, rider_service_server::RiderService},
@@ -13,9 +12,10 @@ use tonic::{Code, Request, Response};
 use uuid::Uuid;
 
 use crate::{
+    bookings::with_key,
     fleets::{of_acme, trip_of_acme},
     harness::{Harness, PICKUP, driver, evening, id, offered, rider, then, trip},
-    peers::{ACCOUNT, FakeServer, GrpcResult, refuse},
+    peers::{ACCOUNT, FakeServer, GrpcResult, refuse, signed_quote},
 };
 
 /// This number has the account [`ACCOUNT`], and all others have none.
@@ -26,7 +26,7 @@ fn known_rider() -> pb::Rider {
         name: ACCOUNT.to_owned(),
         phone: KNOWN.to_owned(),
         full_name: "Ana Silva".to_owned(),
-        create_time: None,
+        create_time: Some(to_timestamp(evening())),
     }
 }
 
@@ -38,7 +38,12 @@ impl RiderService for FakeServer {
     ) -> GrpcResult<pb::FindRiderResponse> {
         let phone = self.0.record("find_rider", request)?.phone;
         let rider = (phone == KNOWN).then(known_rider);
-        Ok(Response::new(pb::FindRiderResponse { rider, phone }))
+        let new_rider = self.0.new_riders.lock().get(&phone).cloned();
+        Ok(Response::new(pb::FindRiderResponse {
+            rider,
+            phone,
+            new_rider: new_rider.unwrap_or_default(),
+        }))
     }
 
     async fn add_rider(
@@ -89,10 +94,10 @@ fn operator() -> String {
     format!("operators/{}", Uuid::new_v4())
 }
 
-/// A quote for this rider. The gateway does not check its signature.
+/// A quote for this rider.
 fn quote(rider: &str) -> String {
     let claims = json!({"rider": id(rider), "quote": Uuid::new_v4()});
-    format!("e30.{}.e30", URL_SAFE_NO_PAD.encode(claims.to_string()))
+    signed_quote(&claims)
 }
 
 #[tokio::test]
@@ -195,8 +200,45 @@ async fn an_operator_books_a_trip_for_a_caller() {
     let mut without_quote = order(KNOWN, ACCOUNT);
     without_quote["quote_token"] = json!("x");
     let refused = book(without_quote).await;
-    refused.refused(400, "FIELD_INVALID");
+    refused.refused(400, "QUOTE_FORGED");
     assert_eq!(harness.peers.calls("create_trip").len(), 1);
+}
+
+#[tokio::test]
+async fn a_new_account_gets_only_the_id_that_identity_derives_for_its_number() {
+    let harness = Harness::open().await;
+    let operator = harness.user(&operator());
+    let phone = "+14155550101";
+    let derived = rider();
+    harness
+        .peers
+        .new_riders
+        .lock()
+        .insert(phone.to_owned(), derived.clone());
+    let book = async |token: Value| {
+        let order = json!({"phone": phone, "quote_token": token, "payment_method": "cash"});
+        with_key(&operator, "/v1/operator/trips", order).await
+    };
+    let refused = book(json!(quote(&rider()))).await;
+    refused.refused(403, "NOT_YOUR_QUOTE");
+    assert!(harness.peers.calls("add_rider").is_empty());
+
+    let place = json!({"lat": 37.77, "lon": -122.41});
+    let ride = json!({"phone": phone, "city": "sf", "pickup": place, "dropoff": place});
+    let priced = operator.post("/v1/operator/quotes", ride).await;
+    let booked = book(priced.body["token"].clone()).await;
+    assert_eq!(booked.body["rider"], id(&derived), "{booked:?}");
+}
+
+#[tokio::test]
+async fn without_a_derived_id_no_account_is_created_for_a_rider_who_has_trips() {
+    let harness = Harness::open().await;
+    let of_desk = trip(State::Completed, 6);
+    harness.peers.put(&of_desk);
+    let order = json!({"phone": "+14155550101", "quote_token": quote(&of_desk.rider)});
+    let refused = with_key(&harness.user(&operator()), "/v1/operator/trips", order).await;
+    refused.refused(403, "NOT_YOUR_QUOTE");
+    assert!(harness.peers.calls("add_rider").is_empty());
 }
 
 #[tokio::test]
@@ -204,7 +246,7 @@ async fn a_fleet_charges_only_cards_of_riders_who_have_requested_its_rides() {
     let harness = Harness::with(|config| config.peers.payment = config.peers.trip.clone()).await;
     let me = harness.user(&of_acme());
     let claims = json!({"rider": id(ACCOUNT), "quote": Uuid::new_v4(), "needs": ["fleet:acme"]});
-    let quote = format!("e30.{}.e30", URL_SAFE_NO_PAD.encode(claims.to_string()));
+    let quote = signed_quote(&claims);
     let card = Uuid::new_v4();
     // Returns how the trip is paid, and whether it is with this card.
     let book = async || {
@@ -250,7 +292,7 @@ async fn a_card_that_a_rider_adds_later_does_not_pay_what_a_fleet_has_booked_ahe
     let book = async |quoted_for: Option<Timestamp>, pickup_at: Option<Timestamp>| {
         let claims =
             json!({"rider": id(ACCOUNT), "needs": ["fleet:acme"], "pickup_at": quoted_for});
-        let quote = format!("e30.{}.e30", URL_SAFE_NO_PAD.encode(claims.to_string()));
+        let quote = signed_quote(&claims);
         let key = Uuid::new_v4().to_string();
         let order = json!({"phone": KNOWN, "quote_token": quote, "pickup_at": pickup_at});
         let headers = [("idempotency-key", &key[..])];
@@ -261,6 +303,18 @@ async fn a_card_that_a_rider_adds_later_does_not_pay_what_a_fleet_has_booked_ahe
     assert_eq!(book(None, None).await, "CARD");
     assert_eq!(book(None, later).await, "CASH");
     assert_eq!(book(later, None).await, "CASH");
+}
+
+#[tokio::test]
+async fn only_roles_that_book_rides_read_the_number_of_a_rider() {
+    let harness = Harness::open().await;
+    let path = format!("/v1/operator/riders/{}", id(ACCOUNT));
+    for (role, phone) in [("dispatcher", KNOWN), ("accountant", ""), ("viewer", "")] {
+        let me = harness.user(&format!("roles/{role}/{}", operator()));
+        let contact = me.get(&path).await.body;
+        assert_eq!(contact["phone"], phone, "{role}");
+        assert_eq!(contact["name"], "Ana Silva", "{role}");
+    }
 }
 
 #[tokio::test]
@@ -335,6 +389,10 @@ async fn a_fleet_learns_and_changes_nothing_about_a_rider_by_booking_for_their_n
             .await;
         let contact = me.get(&path).await;
         assert_eq!(contact.body["phone"], KNOWN);
+        assert_eq!(
+            contact.body["created_at"].is_null(),
+            contact.body["name"].is_null()
+        );
         let list = me.get("/v1/operator/trips").await;
         let names = json!([
             caller.body["name"],

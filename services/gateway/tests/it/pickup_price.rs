@@ -1,19 +1,12 @@
 //! A ride that is booked ahead with a quote for now does not cost less than at its pickup time.
 
-use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::harness::{Harness, rider};
-
-/// A quote of 5.00. The fakes do not check its signature.
-fn quote(others: &Value) -> String {
-    let mut claims = json!({"quote": Uuid::now_v7(), "price": {"minor": 500, "currency": "USD"}});
-    for (name, value) in others.as_object().unwrap() {
-        claims[name] = value.clone();
-    }
-    format!("e30.{}.c2ln", URL_SAFE_NO_PAD.encode(claims.to_string()))
-}
+use crate::{
+    harness::{Harness, rider},
+    peers::signed_quote,
+};
 
 #[tokio::test]
 async fn a_night_ride_is_not_booked_for_the_price_of_the_day() {
@@ -23,7 +16,7 @@ async fn a_night_ride_is_not_booked_for_the_price_of_the_day() {
     let book = async |claims: Value, pickup_at: Option<&str>| {
         let me = harness.user(&rider());
         let key = Uuid::now_v7().to_string();
-        let body = json!({"quote_token": quote(&claims), "pickup_at": pickup_at});
+        let body = json!({"quote_token": signed_quote(&claims), "pickup_at": pickup_at});
         me.post_with("/v1/trips", &[("idempotency-key", &key)], body)
             .await
     };
@@ -35,11 +28,13 @@ async fn a_night_ride_is_not_booked_for_the_price_of_the_day() {
     let detail = refused.body["detail"].as_str().unwrap();
     assert!(detail.contains("6.50 USD"), "{detail}");
 
+    let usd = json!({"minor": 900, "currency": "USD"});
+    let meter = json!({"hold": usd, "limit": usd, "tax": 0});
     // The same price or a price of this time, a taximeter, and a ride for now.
     for (claims, pickup_at) in [
         (json!({}), Some(noon)),
         (json!({"pickup_at": night}), Some(night)),
-        (json!({"meter": {"limit": 1}}), Some(night)),
+        (json!({"meter": meter}), Some(night)),
         (json!({}), None),
     ] {
         let booked = book(claims, pickup_at).await;

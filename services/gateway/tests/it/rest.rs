@@ -20,7 +20,7 @@ use crate::{
         Harness, HttpResponse, PICKUP, RIDE_TRACE, TEST_TIMEOUT, driver, id, offered, ping, read,
         rider, then, trip,
     },
-    peers::refuse,
+    peers::{refuse, signed_quote},
 };
 
 fn point() -> serde_json::Value {
@@ -70,7 +70,7 @@ async fn idempotency_keys_are_unique_per_user_and_may_have_quotes() {
     let quoted = format!("\"{key}\"");
     for (user, key) in [(&me, &key), (&me, &quoted), (&other, &key)] {
         let headers = [("idempotency-key", key.as_str())];
-        let body = json!({"quote_token": "x"});
+        let body = json!({"quote_token": signed_quote(&json!({}))});
         let made = user.post_with("/v1/trips", &headers, body).await;
         assert_eq!(made.status, 201, "{made:?}");
     }
@@ -87,14 +87,21 @@ async fn a_request_for_a_trip_needs_an_idempotency_key() {
     let harness = Harness::open().await;
     let me = harness.user(&rider());
     let answer = me
-        .post("/v1/trips", json!({"quote_token": "x"}))
+        .post(
+            "/v1/trips",
+            json!({"quote_token": signed_quote(&json!({}))}),
+        )
         .await
         .refused(400, "FIELD_INVALID");
     assert_eq!(answer.body["field"], "Idempotency-Key");
     let bad = [("idempotency-key", "seven")];
-    me.post_with("/v1/trips", &bad, json!({"quote_token": "x"}))
-        .await
-        .refused(400, "FIELD_INVALID");
+    me.post_with(
+        "/v1/trips",
+        &bad,
+        json!({"quote_token": signed_quote(&json!({}))}),
+    )
+    .await
+    .refused(400, "FIELD_INVALID");
     assert!(harness.peers.calls("create_trip").is_empty());
 }
 
@@ -104,7 +111,13 @@ async fn a_call_to_an_unavailable_service_is_retried_with_the_same_request_id() 
     let me = harness.user(&rider());
     let key = Uuid::new_v4().to_string();
     let headers = [("idempotency-key", key.as_str())];
-    let ask = || me.post_with("/v1/trips", &headers, json!({"quote_token": "x"}));
+    let ask = || {
+        me.post_with(
+            "/v1/trips",
+            &headers,
+            json!({"quote_token": signed_quote(&json!({}))}),
+        )
+    };
     for _ in 0..2 {
         harness
             .peers
@@ -654,7 +667,7 @@ async fn a_rider_can_book_ahead_and_pay_in_cash() {
         me.post_with("/v1/trips", &headers, body).await
     };
     let booked = ask(json!({
-        "quote_token": "x",
+        "quote_token": signed_quote(&json!({})),
         "pickup_at": "2008-05-30T20:00:00Z",
         "payment_method": "CASH",
     }))

@@ -1,6 +1,5 @@
 //! Tests that all steps of a ride are in one trace, as the other services see it.
 
-use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hexcab_proto::trip::v1::{OfferMade, trip_event::Event};
 use hexcab_telemetry::trace_id;
 use hexcab_testkit::eventually;
@@ -9,7 +8,7 @@ use uuid::Uuid;
 
 use crate::{
     harness::{Harness, RIDE, RIDE_TRACE, driver, event, id, offered, rider, spans_with, trip},
-    peers::Call,
+    peers::{Call, signed_quote},
 };
 
 /// The trace context that an app sends.
@@ -44,8 +43,7 @@ async fn a_quote_starts_a_new_trace() {
 #[tokio::test]
 async fn a_trip_continues_the_trace_of_its_quote() {
     let harness = Harness::open().await;
-    let claims = URL_SAFE_NO_PAD.encode(json!({"traceparent": RIDE, "price": 7}).to_string());
-    let body = json!({"quote_token": format!("e30.{claims}.c2ln")});
+    let body = json!({"quote_token": signed_quote(&json!({"traceparent": RIDE}))});
     let key = Uuid::new_v4().to_string();
     let headers = [("traceparent", APP), ("idempotency-key", key.as_str())];
     let answer = harness

@@ -3,11 +3,14 @@
 use std::time::Duration;
 
 use hexcab_bus::topic;
+use hexcab_chassis::token::keys::PublicKey;
 use hexcab_cities::City;
 use hexcab_proto::{
     convert::timestamp,
     identity::v1::{AccountErased, IdentityEvent, identity_event},
-    pricing::v1::{CreateQuoteRequest, GetQuoteRequest, ListQuotesRequest, Quote},
+    pricing::v1::{
+        CreateQuoteRequest, GetQuoteKeyRequest, GetQuoteRequest, ListQuotesRequest, Quote,
+    },
 };
 use hexcab_testkit::eventually;
 use hexcab_types::{QUOTE_TOKEN_TYPE, QuoteClaims};
@@ -27,6 +30,19 @@ async fn a_city_without_recorded_rides_and_streets_has_prices() {
     );
     assert!(quote.trip_duration_s > 600 && quote.price.unwrap().amount_minor > 0);
     assert_eq!(quote.surge_bp, 10_000);
+}
+
+#[tokio::test]
+async fn the_published_key_verifies_a_token() {
+    let mut service = TestService::start().await;
+    let quote = service.quote(quote_request()).await.unwrap();
+    let published = service.client.get_quote_key(GetQuoteKeyRequest {}).await;
+    let key = PublicKey::from_bytes(&published.unwrap().into_inner().public_key).unwrap();
+    let claims: QuoteClaims = key
+        .verifier()
+        .verify(QUOTE_TOKEN_TYPE, &quote.token)
+        .unwrap();
+    assert_eq!(claims.quote.name(), quote.name);
 }
 
 #[tokio::test]

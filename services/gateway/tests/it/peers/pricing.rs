@@ -1,12 +1,73 @@
 //! The fake of pricing, with fixed prices.
 
-use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use hexcab_proto::pricing::v1::{self as pricing, pricing_service_server::PricingService};
-use serde_json::json;
-use tonic::{Request, Response};
+use hexcab_chassis::token::keys::KeyPair;
+use hexcab_proto::{
+    common::v1::LatLng,
+    convert::{point, timestamp},
+    pricing::v1::{self as pricing, pricing_service_server::PricingService},
+};
+use hexcab_types::{QUOTE_TOKEN_TYPE, QuoteClaims};
+use serde_json::{Value, json};
+use tonic::{Request, Response, Status};
 use uuid::Uuid;
 
 use super::{FakeServer, GrpcResult};
+use crate::harness::{PICKUP, evening, id};
+
+/// What the fake answers when it is asked for its key.
+#[derive(Debug, Clone, Copy, Default)]
+pub enum QuoteKey {
+    #[default]
+    First,
+    Second,
+    /// The release of pricing has no such method.
+    Unpublished,
+    Unavailable,
+}
+
+impl QuoteKey {
+    fn pair(self) -> KeyPair {
+        KeyPair::from_secret(&[self as u8; 32]).unwrap()
+    }
+}
+
+/// The token of a quote for 5.00 USD in San Francisco. `claims` replace the defaults.
+pub fn signed_quote(claims: &Value) -> String {
+    signed_quote_with(QuoteKey::First, claims)
+}
+
+pub fn signed_quote_with(key: QuoteKey, claims: &Value) -> String {
+    let usd = |minor: i64| json!({"minor": minor, "currency": "USD"});
+    let place = point(Some(PICKUP), "pickup").unwrap();
+    let mut all = json!({
+        "quote": Uuid::new_v4(), "rider": Uuid::new_v4(), "city": "sf", "product": "standard",
+        "pickup": place, "dropoff": place, "duration_s": 600, "distance_m": 3_000,
+        "price": usd(500), "driver_pay": usd(400), "tax": usd(0), "cancellation_fee": usd(0),
+        "expires_at": evening() + chrono::TimeDelta::minutes(2),
+    });
+    for (name, value) in claims.as_object().unwrap() {
+        all[name] = value.clone();
+    }
+    let all: QuoteClaims = serde_json::from_value(all).unwrap();
+    key.pair().signer.sign(QUOTE_TOKEN_TYPE, &all).unwrap()
+}
+
+fn sign(quote: &pricing::Quote, replaces: &str) -> String {
+    let place = |place: Option<LatLng>| point(place.or(Some(PICKUP)), "place").unwrap();
+    let optional_id = |name: &str| name.split_once('/').map(|(_, id)| id.to_owned());
+    let stops: Vec<Value> = quote
+        .stops
+        .iter()
+        .map(|stop| json!({"point": place(stop.point), "wait_s": stop.wait_s}))
+        .collect();
+    signed_quote(&json!({
+        "quote": id(&quote.name), "rider": id(&quote.rider), "city": quote.city,
+        "pickup": place(quote.pickup), "dropoff": place(quote.dropoff), "stops": stops,
+        "has_no_destination": quote.has_no_destination, "needs": quote.needs,
+        "pickup_at": timestamp(quote.pickup_time, "pickup_time").ok(),
+        "customer": optional_id(&quote.customer), "replaces": optional_id(replaces),
+    }))
+}
 
 #[tonic::async_trait]
 impl PricingService for FakeServer {
@@ -27,7 +88,9 @@ impl PricingService for FakeServer {
             passenger_count: request.passenger_count,
             luggage_count: request.luggage_count,
             surge_bp: 10_000,
-            token: "signed".to_owned(),
+            needs: request.needs,
+            pickup_time: request.pickup_time,
+            customer: request.customer,
             lines: vec![pricing::FareLine {
                 label: "base".to_owned(),
                 amount: Some(crate::harness::usd(500)),
@@ -35,15 +98,12 @@ impl PricingService for FakeServer {
             price: Some(crate::harness::usd(500)),
             ..pricing::Quote::default()
         };
-        // The gateway reads the quote of an order on account again.
-        if !request.customer.is_empty() {
-            let id = Uuid::new_v4();
-            let rider = crate::harness::id(&quote.rider);
-            let claims = json!({"quote": id, "rider": rider, "city": quote.city}).to_string();
-            quote.name = format!("quotes/{id}");
-            quote.token = format!("e30.{}.e30", URL_SAFE_NO_PAD.encode(claims));
-            quote.customer = request.customer;
-            quote.pickup_time = request.pickup_time;
+        let is_on_account = !quote.customer.is_empty();
+        if is_on_account {
+            quote.name = format!("quotes/{}", Uuid::new_v4());
+        }
+        quote.token = sign(&quote, &request.replaces);
+        if is_on_account {
             self.0
                 .quotes
                 .lock()
@@ -118,6 +178,21 @@ impl PricingService for FakeServer {
     ) -> GrpcResult<pricing::ListQuotesResponse> {
         self.0.record("list_quotes", request)?;
         Ok(Response::new(pricing::ListQuotesResponse::default()))
+    }
+
+    // The gateway asks in the background, so this call is not recorded.
+    async fn get_quote_key(
+        &self,
+        _: Request<pricing::GetQuoteKeyRequest>,
+    ) -> GrpcResult<pricing::GetQuoteKeyResponse> {
+        let key = *self.0.quote_key.lock();
+        match key {
+            QuoteKey::First | QuoteKey::Second => Ok(Response::new(pricing::GetQuoteKeyResponse {
+                public_key: key.pair().public_key.to_vec(),
+            })),
+            QuoteKey::Unpublished => Err(Status::unimplemented("")),
+            QuoteKey::Unavailable => Err(Status::unavailable("away")),
+        }
     }
 
     async fn get_surge(

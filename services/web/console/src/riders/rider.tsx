@@ -94,7 +94,7 @@ export function RiderDetails({ id, city }: Props) {
 }
 
 function PhoneLink({ contact }: Contact) {
-  if (!contact) return null;
+  if (!contact || !may('trips:write')) return null;
   return contact.phone ? <a href={`tel:${contact.phone}`}>{contact.phone}</a> : <span class="badge">{t('No phone number', 'Keine Telefonnummer')}</span>;
 }
 
