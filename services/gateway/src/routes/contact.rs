@@ -22,7 +22,7 @@ use crate::{
     },
     call,
     callers::{
-        access::{Access, Scope, Scopes},
+        access::{Access, Scope},
         audit::ActionDetails,
         auth::User,
         fleet_access::{self, FleetRule},
@@ -123,7 +123,7 @@ pub async fn show(
         // It would show whether the account existed before the fleet's booking.
         known.create_time = None;
     }
-    if !Scopes::of_role(login.operator_role).contains(Scope::TripsWrite) {
+    if !login.may_read_rider_details() {
         known.phone.clear();
     }
     Ok(Json(known.into()))

@@ -62,5 +62,6 @@ mod traccar;
 mod tracing_rules;
 mod trip_details;
 mod trip_search;
+mod waiting;
 mod web_api;
 mod work;

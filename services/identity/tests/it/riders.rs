@@ -17,6 +17,11 @@ use crate::{
     test_service::{PHONE, TestService, code_request_of, refusal, sign_in_request},
 };
 
+const MIGRATE_AGAIN: &str = concat!(
+    "DROP TABLE rider_id_times;\n",
+    include_str!("../../migrations/0325_rider_id_times.sql")
+);
+
 fn add_request(phone: &str, full_name: &str) -> AddRiderRequest {
     AddRiderRequest {
         request_id: Uuid::new_v4().to_string(),
@@ -195,17 +200,45 @@ async fn unknown_numbers_imitate_the_ids_of_riders_from_before_the_migration() {
         .execute(pg.pool())
         .await
         .unwrap();
-    let migration = concat!(
-        "DROP TABLE rider_id_times;\n",
-        include_str!("../../migrations/0325_rider_id_times.sql")
-    );
-    sqlx::raw_sql(migration).execute(pg.pool()).await.unwrap();
+    sqlx::raw_sql(MIGRATE_AGAIN)
+        .execute(pg.pool())
+        .await
+        .unwrap();
     let mut versions = BTreeSet::new();
     for number in 100..150 {
         let rider = new_rider(&service, &format!("+14155550{number}")).await;
         versions.insert(version(&rider));
     }
     assert_eq!(versions, BTreeSet::from([7, 8]));
+}
+
+#[tokio::test]
+async fn the_query_in_the_upgrade_notes_finds_accounts_with_the_id_of_another_rider() {
+    let service = TestService::start().await;
+    let pg = service.db.connect().await;
+    // The ids of version 7 are from 2026-01-01. The accounts are a sign-up, an order by phone, a
+    // removed desk, and a rider of another sign-in service.
+    let before = "INSERT INTO accounts VALUES \
+        ('019b76da-a800-7000-8000-000000000001', 'RIDER', '+14155550101', '2026-01-01Z'), \
+        ('019b76da-a800-8000-8000-000000000002', 'RIDER', '+14155550102', '2026-01-02Z'), \
+        ('019b76da-a800-7000-8000-000000000003', 'RIDER', '+14155550103', '2026-01-02Z'), \
+        ('019b76da-a800-4000-8000-000000000004', 'RIDER', '+14155550104', '2026-01-02Z')";
+    let derived = "INSERT INTO accounts VALUES \
+        ('019b76da-a800-7000-8000-000000000005', 'RIDER', '+14155550105', '2026-02-01Z')";
+    for sql in [before, MIGRATE_AGAIN, derived] {
+        sqlx::raw_sql(sql).execute(pg.pool()).await.unwrap();
+    }
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/upgrades.md");
+    let page = std::fs::read_to_string(path).unwrap();
+    let start = page.find("SELECT a.account_id, a.phone").unwrap();
+    let (query, _) = page[start..].split_once(';').unwrap();
+    let found: Vec<(Uuid, String)> = sqlx::query_as(sqlx::AssertSqlSafe(query.to_owned()))
+        .fetch_all(pg.pool())
+        .await
+        .unwrap();
+    let mut phones: Vec<String> = found.into_iter().map(|(_, phone)| phone).collect();
+    phones.sort();
+    assert_eq!(phones, ["+14155550103", "+14155550104"]);
 }
 
 const DAY_S: u64 = 24 * 3_600;
