@@ -52,6 +52,26 @@ fn main() -> anyhow::Result<()> {
     for file in WITH_FAKES {
         std::fs::copy(with_defaults.join(file), out.join(file))?;
     }
+    accept_gzip(&out)
+}
+
+/// Makes every generated server accept gzip. tonic has no option for that, only a method of each
+/// server type, which is easy to forget for a new service.
+fn accept_gzip(out: &Path) -> anyhow::Result<()> {
+    const NONE: &str = "accept_compression_encodings: Default::default()";
+    const GZIP: &str = "accept_compression_encodings: crate::accepted_encodings()";
+    for entry in std::fs::read_dir(out)? {
+        let path = entry?.path();
+        if path.extension().is_some_and(|ext| ext == "rs") {
+            let code = std::fs::read_to_string(&path)?.replace(NONE, GZIP);
+            anyhow::ensure!(
+                code.matches(GZIP).count() == code.matches("pub fn from_arc(").count(),
+                "tonic generates other servers than `accept_gzip` expects; compare it with {}",
+                path.display()
+            );
+            std::fs::write(&path, code)?;
+        }
+    }
     Ok(())
 }
 

@@ -1,24 +1,28 @@
 //! The gRPC server of every service, with health checks (whole server and per service), reflection
 //! (v1 and v1alpha), and the [`middleware`] for all calls.
 
+mod acceptor;
 mod callers;
 mod middleware;
 
+pub use acceptor::accept;
 pub(crate) use middleware::code_name;
 
 use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
 use anyhow::Context as _;
-use futures::{Stream, TryStreamExt as _, future::BoxFuture};
+use futures::{Stream, StreamExt as _, future::BoxFuture};
 use serde::{Deserialize, Serialize};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio_util::sync::CancellationToken;
 use tonic::{
     body::Body,
+    codec::CompressionEncoding,
     server::NamedService,
     service::{Routes, RoutesBuilder},
 };
 use tonic_health::ServingStatus;
+use tonic_reflection::pb::{v1, v1alpha};
 use tower::Service;
 
 use crate::{Readiness, Secret};
@@ -30,6 +34,13 @@ const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Length of the kernel's queue of connections that are not accepted yet.
 const BACKLOG: u32 = 1024;
+
+/// The services that every port has.
+const STANDARD_SERVICES: [&str; 3] = [
+    tonic_health::pb::health_server::SERVICE_NAME,
+    v1::server_reflection_server::SERVICE_NAME,
+    v1alpha::server_reflection_server::SERVICE_NAME,
+];
 
 /// The address and the limits of a server.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -153,26 +164,21 @@ impl GrpcServer {
         let (reporter, health) = tonic_health::server::health_reporter();
         // In the health protocol, the empty name stands for the whole server.
         let mut names: Vec<&'static str> = vec![""];
-        names.append(&mut self.names);
+        names.extend(&self.names);
         set_health(&reporter, &names, ServingStatus::NotServing).await;
-        let reflect = || {
-            tonic_reflection::server::Builder::configure()
-                .register_encoded_file_descriptor_set(self.descriptors)
-                .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
-                // With these descriptors grpcurl can print ErrorInfo.
-                .register_encoded_file_descriptor_set(tonic_types::pb::FILE_DESCRIPTOR_SET)
-        };
-        self.routes.add_service(health);
-        self.routes.add_service(
-            reflect()
-                .build_v1()
-                .context("cannot set up reflection v1")?,
-        );
-        self.routes.add_service(
-            reflect()
-                .build_v1alpha()
-                .context("cannot set up reflection v1alpha")?,
-        );
+        let reflection_v1 = self
+            .reflection()
+            .build_v1()
+            .context("cannot set up reflection v1")?;
+        let reflection_v1alpha = self
+            .reflection()
+            .build_v1alpha()
+            .context("cannot set up reflection v1alpha")?;
+        // The servers of `hexcab_proto` accept gzip by default.
+        self.routes
+            .add_service(health.accept_compressed(CompressionEncoding::Gzip))
+            .add_service(reflection_v1.accept_compressed(CompressionEncoding::Gzip))
+            .add_service(reflection_v1alpha.accept_compressed(CompressionEncoding::Gzip));
         let open =
             callers::open_to_users(self.descriptors).context("cannot read the descriptors")?;
         let middleware =
@@ -190,6 +196,22 @@ impl GrpcServer {
             max_connection_age_s: self.config.max_connection_age_s,
             ready_file: self.config.ready_file,
         })
+    }
+
+    /// Reflection that lists only the services of this port. The descriptors have those of all
+    /// ports.
+    fn reflection(&self) -> tonic_reflection::server::Builder<'static> {
+        let builder = tonic_reflection::server::Builder::configure()
+            .register_encoded_file_descriptor_set(self.descriptors)
+            .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
+            .register_encoded_file_descriptor_set(v1::FILE_DESCRIPTOR_SET)
+            .register_encoded_file_descriptor_set(v1alpha::FILE_DESCRIPTOR_SET)
+            // With these descriptors grpcurl can print ErrorInfo.
+            .register_encoded_file_descriptor_set(tonic_types::pb::FILE_DESCRIPTOR_SET);
+        self.names
+            .iter()
+            .chain(&STANDARD_SERVICES)
+            .fold(builder, |builder, name| builder.with_service_name(*name))
     }
 }
 
@@ -274,14 +296,11 @@ fn accept_until(
     let accepted = futures::stream::unfold((listener, stop), async |(listener, stop)| {
         tokio::select! {
             biased;
-            accepted = listener.accept() => Some((accepted, (listener, stop))),
+            (connection, _) = accept(&listener) => Some((connection, (listener, stop))),
             () = stop.cancelled() => None,
         }
     });
-    accepted.and_then(async |(connection, _)| {
-        connection.set_nodelay(true)?;
-        Ok(connection)
-    })
+    accepted.map(|connection| connection.set_nodelay(true).map(|()| connection))
 }
 
 /// Writes the process id to the file when the process becomes ready for the first time.
@@ -333,8 +352,6 @@ async fn set_health(
 #[cfg(test)]
 mod tests {
     use std::net::Ipv4Addr;
-
-    use futures::StreamExt as _;
 
     use super::*;
 

@@ -27,5 +27,12 @@ macro_rules! packages {
 
 packages! { common trip location dispatch pricing payment identity notification gateway }
 
+/// The encodings of requests that every generated server accepts (`accept_gzip` in build.rs).
+fn accepted_encodings() -> tonic::codec::EnabledCompressionEncodings {
+    let mut encodings = tonic::codec::EnabledCompressionEncodings::default();
+    encodings.enable(tonic::codec::CompressionEncoding::Gzip);
+    encodings
+}
+
 /// The descriptors of every package with their comments, for gRPC reflection and docs/api.
 pub const FILE_DESCRIPTOR_SET: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/hexcab.bin"));
