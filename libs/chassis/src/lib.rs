@@ -8,6 +8,7 @@
 //!   [`status`] creates gRPC errors with a reason.
 //! - [`retry`] repeats calls, within a budget.
 //! - [`load`] limits the work in progress; [`Priority`] says what is refused first.
+//! - [`open_files`] raises and reports the limit of open files; [`accept`] stays within it.
 //! - [`crash`] has the points at which a chaos run can kill the process.
 //! - [`token`] signs and verifies the tokens of users and quotes.
 //!
@@ -19,6 +20,7 @@ pub mod config;
 pub mod crash;
 pub mod deadline;
 pub mod load;
+pub mod open_files;
 mod priority;
 mod readiness;
 pub mod retry;
@@ -33,6 +35,6 @@ pub use clock::{Clock, ClockConfig, ManualClock, pace::PaceSetter};
 pub use priority::Priority;
 pub use readiness::{Component, Readiness};
 pub use secret::Secret;
-pub use server::{BoundServer, GrpcServer, ServerConfig, listen};
+pub use server::{BoundServer, GrpcServer, ServerConfig, accept, listen};
 pub use service::{App, Service, shutdown_signal};
 pub use tasks::Tasks;

@@ -11,6 +11,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     BoundServer, Clock, Tasks,
     config::{self, Job},
+    open_files,
 };
 
 /// Time limit for calls in progress at shutdown.
@@ -44,6 +45,8 @@ impl<C: Default + Serialize + DeserializeOwned> Service<C> {
         let Some((job, config)) = config::from_args::<C>(command, arguments)? else {
             return Ok(());
         };
+        // systemd and container runtimes start a process with a soft limit as low as 1,024.
+        open_files::raise_soft_limit(open_files::SERVICE_MAX);
         let (telemetry, clock) = (self.common)(&config);
         let telemetry = hexcab_telemetry::init(self.name, &telemetry)?;
         let ended = match (job, self.migrate) {

@@ -7,13 +7,14 @@
 //! Invariants:
 //! - A service has all rules of a file, or none of them. A refused file changes nothing, also if
 //!   the service restarts.
+//! - A lack of file descriptors says nothing about the file. It is read again later.
 //! - What services agree on when they start, such as the currency, does not change while they run.
 
 use std::{collections::BTreeSet, fmt, path::PathBuf, sync::Arc, time::Duration};
 
 use anyhow::{Context as _, anyhow, bail};
 use arc_swap::{ArcSwap, ArcSwapOption};
-use hexcab_chassis::{Readiness, Tasks};
+use hexcab_chassis::{Readiness, Tasks, open_files};
 use hexcab_telemetry::metrics::{Gauge, KeyValue};
 use hexcab_types::ProductId;
 use tokio_util::sync::CancellationToken;
@@ -65,9 +66,6 @@ struct Source<T> {
     start_text: String,
     copy: Option<AcceptedCopy>,
 }
-
-/// The text of the file, or why it cannot be read.
-type Reading = Result<String, String>;
 
 impl<T> CurrentRules<T> {
     /// Reads the built-in city with this id, or else the city in this folder. `derive` returns what
@@ -183,7 +181,10 @@ impl<T: Send + Sync + 'static> CurrentRules<T> {
             .await
             .is_some()
         {
-            let reading = source.read().await;
+            let reading = match source.read().await {
+                Err(error) if open_files::report_if_exhausted(&error) => continue,
+                text => text.map_err(|error| format!("{error:#}")),
+            };
             // While somebody writes the file, a part of it can look like a complete one. So it
             // counts when it stays the same.
             let is_complete = reading == last;
@@ -195,8 +196,7 @@ impl<T: Send + Sync + 'static> CurrentRules<T> {
             if !is_complete || (is_handled && refused_before.is_none()) {
                 continue;
             }
-            handled.clone_from(&reading);
-            let result = match reading {
+            let result = match reading.clone() {
                 // The rules in use can have a share that looks like percent. The question about it
                 // stays until somebody answers it.
                 Ok(text) if text == used => {
@@ -205,6 +205,10 @@ impl<T: Send + Sync + 'static> CurrentRules<T> {
                 Ok(text) => self.replace(text.clone()).await.map(|()| used = text),
                 Err(problem) => Err(anyhow!(problem)),
             };
+            if result.as_ref().is_err_and(open_files::report_if_exhausted) {
+                continue;
+            }
+            handled = reading;
             let refused = result
                 .as_ref()
                 .err()
@@ -212,7 +216,7 @@ impl<T: Send + Sync + 'static> CurrentRules<T> {
             if is_handled && refused == refused_before {
                 continue;
             }
-            source.log(&result);
+            source.log(&result, handled.is_ok());
             report(result.is_ok());
             self.0.refused.store(refused);
         }
@@ -239,23 +243,23 @@ impl<T: Send + Sync + 'static> CurrentRules<T> {
 }
 
 impl<T> Source<T> {
-    async fn read(&self) -> Reading {
+    async fn read(&self) -> anyhow::Result<String> {
         let file = self.file.clone();
-        let text = tokio::task::spawn_blocking(move || file.text())
-            .await
-            .map_err(anyhow::Error::from);
-        text.and_then(|text| Ok(text?))
-            .map_err(|error| format!("{error:#}"))
+        Ok(tokio::task::spawn_blocking(move || file.text()).await??)
     }
 
-    fn log(&self, result: &anyhow::Result<()>) {
+    fn log(&self, result: &anyhow::Result<()>, was_read: bool) {
         let city = &self.start.id;
         let file = self.file.name();
         match result {
             Ok(()) => tracing::info!(%city, file, "the rules of the changed file are in effect"),
             Err(error) => {
                 let error = format!("{error:#}");
-                tracing::error!(%city, error, "a changed city.toml is refused, and the rules before it stay in effect");
+                if was_read {
+                    tracing::error!(%city, error, "a changed city.toml is refused, and the rules before it stay in effect");
+                } else {
+                    tracing::error!(%city, error, "cannot read city.toml; retrying, and the present rules stay in effect");
+                }
             }
         }
     }

@@ -16,7 +16,7 @@ use std::{
 };
 
 use anyhow::{Context as _, bail};
-use hexcab_chassis::{Component, Readiness, Tasks};
+use hexcab_chassis::{Component, Readiness, Tasks, open_files};
 use hexcab_types::CityId;
 use tokio::{task::spawn_blocking, time::Instant};
 use tokio_util::sync::CancellationToken;
@@ -150,7 +150,10 @@ impl<S: AddCity> Served<S> {
             let mut retry_at = None;
             loop {
                 tokio::time::sleep(READ_EVERY).await;
-                let names = read(&file).await.map_err(|error| format!("{error:#}"));
+                let names = match read(&file).await {
+                    Err(error) if open_files::report_if_exhausted(&error) => continue,
+                    names => names.map_err(|error| format!("{error:#}")),
+                };
                 let is_retry_due = retry_at.is_some_and(|at| Instant::now() >= at);
                 if handled.as_ref() == Some(&names) && !is_retry_due {
                     continue;
@@ -158,7 +161,7 @@ impl<S: AddCity> Served<S> {
                 let has_all = match &names {
                     Ok(names) => self.add_new(names).await,
                     Err(error) => {
-                        tracing::error!(error, "the list of cities is refused");
+                        tracing::error!(error, "cannot read the list of cities; retrying");
                         false
                     }
                 };
@@ -178,6 +181,7 @@ impl<S: AddCity> Served<S> {
             match self.add(name).await {
                 Ok(true) => tracing::info!(city = name, "a new city is served"),
                 Ok(false) => {}
+                Err(error) if open_files::report_if_exhausted(&error) => has_all = false,
                 Err(error) => {
                     let error = format!("{error:#}");
                     tracing::error!(error, "a new city is refused; the others are still served");

@@ -145,12 +145,7 @@ impl Proxy {
 
 async fn accept(listener: TcpListener, shared: Arc<Shared>, tasks: &Tasks) {
     loop {
-        // The process has no free file descriptor, or the client has already disconnected. Try the
-        // next connection.
-        let Ok((client, _)) = listener.accept().await else {
-            tokio::task::yield_now().await;
-            continue;
-        };
+        let (client, _) = hexcab_chassis::accept(&listener).await;
         if *shared.mode.borrow() == Mode::Refuse {
             continue;
         }

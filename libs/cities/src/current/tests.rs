@@ -10,6 +10,9 @@ use crate::city::CITY_FILE;
 const SF: &str = include_str!("../../../../infra/cities/sf/city.toml");
 
 const PERMIT: &str = "permit";
+/// While the folder has this file, the service has no free file descriptor.
+const EXHAUSTED: &str = "exhausted";
+const EMFILE: i32 = 24;
 
 /// Follows a file that each test writes. Time passes only while nothing else happens, so no test
 /// waits.
@@ -31,8 +34,13 @@ impl Following {
 
     fn start_in(folder: Arc<tempfile::TempDir>) -> Self {
         let permit = folder.path().join(PERMIT);
+        let exhausted = folder.path().join(EXHAUSTED);
         let state = Some(folder.path().join("state"));
         let rules = CurrentRules::load(&folder.path().display().to_string(), state, move |city| {
+            ensure!(
+                !exhausted.exists(),
+                std::io::Error::from_raw_os_error(EMFILE)
+            );
             let base = city.products[0].fare.base_minor;
             ensure!(
                 base != 666 || permit.exists(),
@@ -136,6 +144,19 @@ async fn a_refused_file_takes_effect_when_the_cause_in_another_file_is_gone() {
     assert_eq!(following.later().await, (666, String::new()));
     let reports: Vec<bool> = following.reports.try_iter().collect();
     assert_eq!(reports, [true, false, true]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_lack_of_file_descriptors_delays_a_change_and_refuses_nothing() {
+    let following = Following::start();
+    let exhausted = following.folder.path().join(EXHAUSTED);
+    std::fs::write(&exhausted, "").unwrap();
+    let dearer = with("base_minor = 220", "base_minor = 300");
+    assert_eq!(following.save(&dearer).await, (220, String::new()));
+    std::fs::remove_file(exhausted).unwrap();
+    assert_eq!(following.later().await, (300, String::new()));
+    let reports: Vec<bool> = following.reports.try_iter().collect();
+    assert_eq!(reports, [true, true]);
 }
 
 #[tokio::test(start_paused = true)]

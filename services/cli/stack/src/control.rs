@@ -90,7 +90,7 @@ pub async fn serve(port: u16, running: Arc<Running>, tasks: &Tasks) -> anyhow::R
     let stop = tasks.shutdown();
     let router = running.access.guard(router(running.clone()));
     tasks.spawn("control", async move {
-        axum::serve(listener, router)
+        axum::serve(hexcab_chassis::http_listener!(listener), router)
             .with_graceful_shutdown(stop.cancelled_owned())
             .await
             .context("cannot serve the control endpoint")

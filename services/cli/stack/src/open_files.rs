@@ -1,7 +1,7 @@
 //! The limit of open files of a process. The gateway needs one for each rider and driver, because
 //! each has a connection.
 
-use nix::sys::resource::{Resource, getrlimit, setrlimit};
+use nix::sys::resource::{Resource, getrlimit};
 
 /// Enough for large evenings. A higher limit slows down programs that keep a table of all possible
 /// files.
@@ -10,15 +10,7 @@ const MAX_USEFUL: u64 = 65_536;
 /// Raises the soft limit of this process as far as allowed and useful. Processes that it starts
 /// later inherit the limit.
 pub fn raise_soft_limit() {
-    let Ok((soft, hard)) = getrlimit(Resource::RLIMIT_NOFILE) else {
-        return;
-    };
-    let wanted = hard.min(MAX_USEFUL);
-    if wanted > soft {
-        // A city also runs with the old limit. `hexcab doctor` says how many files a large evening
-        // needs.
-        let _result = setrlimit(Resource::RLIMIT_NOFILE, wanted, hard);
-    }
+    hexcab_chassis::open_files::raise_soft_limit(MAX_USEFUL);
 }
 
 /// Returns the hard limit, or `None` when the system does not report it.
@@ -29,6 +21,8 @@ pub fn hard_limit() -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
+    use nix::sys::resource::setrlimit;
+
     use super::*;
 
     const OWN_PROCESS: &str = "HEXCAB_TEST_OPEN_FILES";

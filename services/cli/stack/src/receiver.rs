@@ -96,15 +96,16 @@ impl Receiver {
         let metrics = MetricsServiceServer::new(receiver.metrics.clone())
             .max_decoding_message_size(MAX_MESSAGE_BYTES);
         let stop = tasks.shutdown();
+        let incoming = futures::stream::unfold(listener, |listener| async move {
+            let (connection, _) = hexcab_chassis::accept(&listener).await;
+            Some((connection.set_nodelay(true).map(|()| connection), listener))
+        });
         tasks.spawn("receiver", async move {
             tonic::transport::Server::builder()
                 .add_service(spans)
                 .add_service(lines)
                 .add_service(metrics)
-                .serve_with_incoming_shutdown(
-                    tonic::transport::server::TcpIncoming::from(listener).with_nodelay(Some(true)),
-                    stop.cancelled_owned(),
-                )
+                .serve_with_incoming_shutdown(incoming, stop.cancelled_owned())
                 .await
                 .context("cannot receive spans, metrics and log lines")
         });

@@ -145,10 +145,13 @@ pub async fn serve(
         .with_context(|| format!("cannot listen on {address}"))?;
     let stop = tasks.shutdown();
     tasks.spawn("sign-in", async move {
-        axum::serve(listener, router(issuer, city))
-            .with_graceful_shutdown(stop.cancelled_owned())
-            .await
-            .context("cannot serve the sign-in endpoint")
+        axum::serve(
+            hexcab_chassis::http_listener!(listener),
+            router(issuer, city),
+        )
+        .with_graceful_shutdown(stop.cancelled_owned())
+        .await
+        .context("cannot serve the sign-in endpoint")
     });
     Ok(())
 }

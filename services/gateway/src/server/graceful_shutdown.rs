@@ -148,12 +148,12 @@ struct Acceptor {
 
 impl Acceptor {
     /// The next connection, or `None` when the server is closing and the kernel has no more.
-    async fn next(&mut self) -> Option<(TcpStream, SocketAddr)> {
+    async fn next(&self) -> Option<(TcpStream, SocketAddr)> {
         tokio::select! {
             // Connections that the kernel has accepted come first. Closing the listener would reset
             // them.
             biased;
-            accepted = Listener::accept(&mut self.listener) => Some(accepted),
+            accepted = hexcab_chassis::accept(&self.listener) => Some(accepted),
             () = self.closing.cancelled() => None,
         }
     }

@@ -78,9 +78,9 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         tasks: tasks.clone(),
         changed: wake,
     };
-    let routes = router(Arc::new(sandbox));
+    let routes = router(Arc::new(sandbox)).layer(axum::Extension(config.account));
     Ok(App::with_server(NAME, addr, tasks, |stop| async move {
-        axum::serve(listener, routes)
+        axum::serve(hexcab_chassis::http_listener!(listener), routes)
             .with_graceful_shutdown(stop.cancelled_owned())
             .await
             .context("cannot serve HTTP")

@@ -146,7 +146,7 @@ impl WebhookServer {
         let router = Router::new()
             .route("/webhooks", post(receive))
             .with_state(self.shared);
-        axum::serve(self.listener, router)
+        axum::serve(hexcab_chassis::http_listener!(self.listener), router)
             .with_graceful_shutdown(shutdown.cancelled_owned())
             .await
             .context("cannot serve webhooks")

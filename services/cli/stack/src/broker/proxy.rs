@@ -140,12 +140,7 @@ async fn watchdog(close_all: Arc<Mutex<CancellationToken>>) {
 
 async fn accept_connections(listener: TcpListener, state: ProxyState, connections: &Tasks) {
     loop {
-        // The limit of open files is reached, or the client has disconnected. The next connection
-        // may succeed.
-        let Ok((client, _)) = listener.accept().await else {
-            tokio::task::yield_now().await;
-            continue;
-        };
+        let (client, _) = hexcab_chassis::accept(&listener).await;
         let state = state.clone();
         let closed = connections.shutdown();
         let close = state.close_all.lock().clone();
