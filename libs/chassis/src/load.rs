@@ -6,11 +6,15 @@
 //! multiplicative decrease, as in TCP). The least important work may use only a part of the limit,
 //! so it is refused first. Rides in progress are refused only at the fixed maximum.
 //!
+//! A call that waits for an event, such as a long poll, is no work: see [`waiting`]. Neither is an
+//! open stream, because a call ends here when its response begins.
+//!
 //! Without such a limit, a server that gets a little too much work does almost none: it answers
 //! every call after its caller has stopped waiting (Bronson et al., "Metastable Failures in
 //! Distributed Systems", HotOS 2021).
 
 use std::{
+    cell::Cell,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -45,6 +49,13 @@ const DECREASE: f64 = 0.8;
 const INCREASE: f64 = 1.1;
 /// How long a server counts as overloaded after calls were late.
 const OVERLOADED_FOR: Duration = Duration::from_secs(5);
+/// The most calls that wait at the same time in one server. Each needs only memory.
+const WAITING_MAX: usize = 10_000;
+
+tokio::task_local! {
+    /// The permit of the current call. It is taken out while the call waits.
+    static PERMIT: Cell<Option<LoadPermit>>;
+}
 
 /// The part of the limit that work of this priority may use.
 const fn share(priority: Priority) -> f64 {
@@ -69,6 +80,8 @@ pub struct LoadLimit {
 #[derive(Debug)]
 struct State {
     in_progress: usize,
+    /// Calls in [`waiting`]. They are not in progress.
+    waiting: usize,
     limit: f64,
     adjusted_at: Instant,
     /// Calls that ended after the last adjustment.
@@ -85,7 +98,8 @@ struct State {
 #[derive(Debug)]
 pub struct LoadPermit {
     limit: Arc<LoadLimit>,
-    began: Instant,
+    /// `None` once the call has waited: its duration then says nothing about the load.
+    began: Option<Instant>,
 }
 
 /// The server has too much work.
@@ -107,6 +121,7 @@ impl LoadLimit {
             expected,
             state: Mutex::new(State {
                 in_progress: 0,
+                waiting: 0,
                 limit: max as f64,
                 adjusted_at: Instant::now(),
                 done: 0,
@@ -131,7 +146,7 @@ impl LoadLimit {
         state.peak = state.peak.max(state.in_progress);
         Ok(LoadPermit {
             limit: Arc::clone(self),
-            began: Instant::now(),
+            began: Some(Instant::now()),
         })
     }
 
@@ -159,9 +174,10 @@ impl LoadLimit {
         state.in_progress < self.max && (state.in_progress as f64) < allowed
     }
 
-    fn end(&self, took: Duration) {
+    fn end(&self, took: Option<Duration>) {
         let mut state = self.state.lock();
         state.in_progress -= 1;
+        let Some(took) = took else { return };
         state.done += 1;
         state.late += usize::from(took > self.expected);
         let interval = if state.done < CALLS_MIN {
@@ -206,9 +222,59 @@ impl State {
     }
 }
 
+impl LoadPermit {
+    /// Holds the permit until the work ends, except while the work is [`waiting`].
+    pub fn scope<F: Future>(self, work: F) -> impl Future<Output = F::Output> {
+        PERMIT.scope(Cell::new(Some(self)), work)
+    }
+}
+
 impl Drop for LoadPermit {
     fn drop(&mut self) {
-        self.limit.end(self.began.elapsed());
+        self.limit.end(self.began.map(|began| began.elapsed()));
+    }
+}
+
+/// Waits for an event without counting as load: the current call leaves its capacity to others, and
+/// is never late. The caller limits the time. Do not use this for calls to a database or another
+/// service, because their latency is the sign of overload.
+///
+/// # Errors
+/// When too many calls are waiting already.
+pub async fn waiting<F: Future>(event: F) -> Result<F::Output, Busy> {
+    let permit = PERMIT.try_with(Cell::take).ok().flatten();
+    let _wait = permit.map(Wait::begin).transpose()?;
+    Ok(event.await)
+}
+
+/// A call that waits. It is in progress again when this value is dropped.
+struct Wait(Arc<LoadLimit>);
+
+impl Wait {
+    fn begin(mut permit: LoadPermit) -> Result<Self, Busy> {
+        permit.began = None;
+        let mut state = permit.limit.state.lock();
+        if state.waiting >= WAITING_MAX {
+            return Err(refuse(Priority::current()));
+        }
+        state.waiting += 1;
+        Ok(Self(Arc::clone(&permit.limit)))
+    }
+}
+
+impl Drop for Wait {
+    fn drop(&mut self) {
+        let mut state = self.0.state.lock();
+        state.waiting -= 1;
+        // The call was admitted before its wait, so it continues even above the limit.
+        state.in_progress += 1;
+        drop(state);
+        let permit = LoadPermit {
+            limit: Arc::clone(&self.0),
+            began: None,
+        };
+        // If the call has ended, the permit is dropped with the closure.
+        let _ended = PERMIT.try_with(|current| current.set(Some(permit)));
     }
 }
 
@@ -233,6 +299,7 @@ mod tests {
     fn after(limit: f64, peak: usize, done: usize, late: usize) -> State {
         State {
             in_progress: 0,
+            waiting: 0,
             limit,
             adjusted_at: Instant::now(),
             done,
@@ -277,6 +344,43 @@ mod tests {
         };
         assert_eq!(Priority::ALL.map(begun), [100, 20, 15, 10]);
         assert_eq!(server.state.lock().in_progress, 0);
+    }
+
+    /// The calls in progress, those that wait, and those whose duration was measured.
+    fn counts(server: &LoadLimit) -> [usize; 3] {
+        let state = server.state.lock();
+        [state.in_progress, state.waiting, state.done]
+    }
+
+    #[tokio::test]
+    async fn a_call_uses_no_capacity_while_it_waits_and_is_never_late() {
+        let server = LoadLimit::new("grpc", 1, Duration::ZERO);
+        let call = server.begin(Priority::Ride).unwrap().scope(async {
+            let outer = waiting(async {
+                waiting(async {}).await.unwrap();
+                counts(&server)
+            });
+            assert_eq!(outer.await, Ok([0, 1, 0]));
+            assert_eq!(counts(&server), [1, 0, 0]);
+        });
+        call.await;
+        assert_eq!(counts(&server), [0, 0, 0]);
+    }
+
+    #[tokio::test]
+    async fn waiting_calls_have_their_own_limit_until_they_are_cancelled() {
+        let server = LoadLimit::new("grpc", 1, EXPECTED);
+        let mut calls = Vec::new();
+        for number in 0..=WAITING_MAX {
+            let permit = server.begin(Priority::Information).unwrap();
+            let mut call = Box::pin(permit.scope(waiting(std::future::pending::<()>())));
+            let is_refused = futures::poll!(&mut call).is_ready();
+            assert_eq!(is_refused, number == WAITING_MAX);
+            calls.push(call);
+        }
+        assert_eq!(counts(&server), [0, WAITING_MAX, 0]);
+        drop(calls);
+        assert_eq!(counts(&server), [0, 0, 0]);
     }
 
     #[test]

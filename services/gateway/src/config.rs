@@ -140,13 +140,14 @@ pub struct HttpConfig {
     /// Maximum size of a request body, bytes.
     pub max_body_bytes: usize,
     /// Maximum number of requests in progress. More are refused with 503 OVERLOADED. A request
-    /// counts once its body has arrived.
+    /// counts once its body has arrived, and not while it waits for an event.
     pub max_concurrent: usize,
     /// Milliseconds within which most requests should be answered. When more than a tenth take
     /// longer, the platform has too much work, and the least important requests are refused with
     /// 503 OVERLOADED.
     pub expected_ms: u64,
     /// Maximum number of concurrent requests of one user. More are refused with 429 RATE_LIMITED.
+    /// Long polls are counted apart, and a user may have eight times as many.
     pub max_per_user: usize,
     /// Maximum number of connections from one address. More are refused with 429 RATE_LIMITED. 0
     /// means no limit.

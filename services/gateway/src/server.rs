@@ -7,6 +7,7 @@
 //! - [`request_middleware`]: authentication, limits, tracing and deadlines
 //! - `priority`: which requests are refused first; `run_to_end`: completes requests whose client
 //!   has left
+//! - [`long_polls`]: which requests wait for an event
 //! - [`cors`]: which web apps may call; `strict_transport`: HTTPS only
 //! - `missing`: no 404 for pages that expect it
 
@@ -14,6 +15,7 @@ mod connection;
 pub mod cors;
 mod forwarding;
 pub mod graceful_shutdown;
+pub mod long_polls;
 mod missing;
 mod priority;
 pub mod request_middleware;

@@ -134,7 +134,7 @@ impl CallPolicy {
             return refused.into_http();
         }
         let priority = self.priority(&request);
-        let _permit = match self.load.begin(priority) {
+        let permit = match self.load.begin(priority) {
             Ok(permit) => permit,
             Err(busy) => {
                 let message = "this service is very busy; retry later";
@@ -148,7 +148,7 @@ impl CallPolicy {
             .headers()
             .get("grpc-timeout")
             .and_then(|value| deadline::parse_grpc_timeout(value.to_str().ok()?));
-        let handled = self.within_deadline(time_left, inner, request);
+        let handled = permit.scope(self.within_deadline(time_left, inner, request));
         let response = priority.scope(handled).instrument(span.clone()).await;
         let response = self.with_error_info(response);
         let code = code_of(&response);
@@ -391,5 +391,22 @@ mod tests {
         assert_eq!(status.code(), Code::ResourceExhausted);
         assert_eq!(status::reason(&status).as_deref(), Some("OVERLOADED"));
         assert!(status::retry_after(&status).is_some());
+    }
+
+    #[tokio::test]
+    async fn a_call_that_waits_leaves_room_for_others() {
+        let config = ServerConfig {
+            max_concurrent_calls: 1,
+            ..ServerConfig::default()
+        };
+        let layer = MiddlewareLayer::new("test", &config, Vec::new(), BTreeSet::new());
+        let mut server = layer.layer(tower::service_fn(async |_: Request<Body>| {
+            let response = std::future::pending::<Result<Response<Body>, Infallible>>();
+            crate::load::waiting(response).await.unwrap()
+        }));
+        let mut calls = [(); 3].map(|()| server.call(Request::new(Body::empty())));
+        for call in &mut calls {
+            assert!(futures::poll!(call).is_pending());
+        }
     }
 }

@@ -28,6 +28,9 @@ use crate::{api::problem::Problem, config::RateConfig};
 /// How often full buckets are removed from memory.
 const CLEANUP_INTERVAL: Duration = Duration::from_secs(60);
 
+/// A limit of concurrent requests is this many times higher for requests that wait.
+pub const WAITING_FACTOR: usize = 8;
+
 /// The runtime's clock, which tests can pause.
 #[derive(Debug, Clone, Copy)]
 struct RuntimeClock;

@@ -31,7 +31,7 @@ use super::{
 };
 use crate::{
     api::problem::Problem,
-    callers::limits::{ConcurrencyLimit, Permit, network, rate_limited},
+    callers::limits::{ConcurrencyLimit, Permit, WAITING_FACTOR, network, rate_limited},
     config::{Config, PeersConfig},
     peers::Peers,
 };
@@ -65,10 +65,26 @@ pub struct OtherCell {
     entry: Entry,
     key: HeaderValue,
     client: Client<HttpConnector, Body>,
-    requests: Semaphore,
-    requests_per_address: Arc<ConcurrencyLimit<IpAddr>>,
+    requests: RequestLimit,
+    /// Long polls and uploads.
+    waiting_requests: RequestLimit,
     cities: Mutex<Arc<CityLists>>,
     is_down: AtomicBool,
+}
+
+struct RequestLimit {
+    all: Semaphore,
+    per_address: Arc<ConcurrencyLimit<IpAddr>>,
+}
+
+impl RequestLimit {
+    fn new(max: usize) -> Self {
+        let max = max.clamp(1, Semaphore::MAX_PERMITS);
+        Self {
+            all: Semaphore::new(max),
+            per_address: ConcurrencyLimit::new(max.div_ceil(ADDRESS_SHARE)),
+        }
+    }
 }
 
 /// The permits that a request for another cell holds until its response begins.
@@ -88,14 +104,14 @@ impl OtherCell {
             .pool_timer(TokioTimer::new())
             .pool_idle_timeout(IDLE)
             .build(connector);
-        let max = config.http.max_concurrent.clamp(1, Semaphore::MAX_PERMITS);
+        let max = config.http.max_concurrent;
         Self {
             name: entry.name.as_str().to_owned(),
             entry,
             key,
             client,
-            requests: Semaphore::new(max),
-            requests_per_address: ConcurrencyLimit::new(max.div_ceil(ADDRESS_SHARE)),
+            requests: RequestLimit::new(max),
+            waiting_requests: RequestLimit::new(max.saturating_mul(WAITING_FACTOR)),
             cities: Mutex::default(),
             is_down: AtomicBool::new(false),
         }
@@ -142,15 +158,28 @@ impl OtherCell {
     /// # Errors
     /// 429 RATE_LIMITED or 503 CELL_UNAVAILABLE.
     pub fn admit(&self, client: IpAddr) -> Result<RequestPermits<'_>, Problem> {
-        let Some(of_address) = self.requests_per_address.acquire(network(client)) else {
+        self.acquire(&self.requests, client)
+    }
+
+    /// Like [`Self::admit`], for a long poll or an upload. These leave the room to other requests.
+    ///
+    /// # Errors
+    /// As [`Self::admit`].
+    pub fn admit_waiting(&self, client: IpAddr) -> Result<RequestPermits<'_>, Problem> {
+        self.acquire(&self.waiting_requests, client)
+    }
+
+    fn acquire<'a>(
+        &self,
+        limit: &'a RequestLimit,
+        client: IpAddr,
+    ) -> Result<RequestPermits<'a>, Problem> {
+        let Some(of_address) = limit.per_address.acquire(network(client)) else {
             let detail = "this address has too many requests in progress; wait for their answers";
             return Err(rate_limited(detail, RETRY));
         };
         Ok(RequestPermits {
-            _of_cell: self
-                .requests
-                .try_acquire()
-                .map_err(|_| self.unavailable())?,
+            _of_cell: limit.all.try_acquire().map_err(|_| self.unavailable())?,
             _of_address: of_address,
         })
     }

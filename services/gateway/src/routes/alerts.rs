@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use axum::{Json, extract::State};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use hexcab_chassis::load;
 use hexcab_proto::{
     convert::EnumText as _,
     notification::v1::{
@@ -18,14 +19,14 @@ use uuid::Uuid;
 
 use super::{
     Shared,
-    input::{AlertInPath, Body, Caller, IdempotencyKey, OfFleet, Operator, Query},
+    input::{AlertInPath, Body, Caller, IdempotencyKey, LoggedIn, OfFleet, Operator, Query},
     messages::NOT_CONFIGURED,
     output::Created,
     route::{Route, get, post},
 };
 use crate::{
     api::{
-        problem::Problem,
+        problem::{Problem, overloaded},
         text::{EnumName, Label, non_empty},
     },
     call,
@@ -223,7 +224,7 @@ pub struct AlertView {
     /// `rider` or `driver`, who calls for help; null for other alerts.
     #[schemars(example = &"rider")]
     from: Option<&'static str>,
-    /// Their phone number, if it is known.
+    /// Their phone number, if it is known. Operators without `trips:write` do not get it.
     #[schemars(example = &"+14155550100")]
     phone: Option<String>,
     /// The rider of the trip.
@@ -309,6 +310,7 @@ async fn shown(gateway: &Gateway, open: &OpenAlert) -> AlertView {
 pub async fn open(
     State(gateway): Shared,
     Operator(_): Operator,
+    LoggedIn(caller): LoggedIn,
     OfFleet(fleet): OfFleet,
     Query(query): Query<OpenQuery>,
 ) -> Result<Json<OpenAlertsView>, Problem> {
@@ -316,14 +318,17 @@ pub async fn open(
         .after
         .map(|text| u64::from_str_radix(&text, 16))
         .and_then(Result::ok);
-    let open = gateway.alerts.changed_since(after, WAIT).await;
+    let changed = gateway.alerts.changed_since(after, WAIT);
+    let open = load::waiting(changed).await.map_err(overloaded)?;
     let alerts = open.alerts.iter().map(async |alert| {
         let is_visible = match &fleet {
             Some(fleet) => alerts::is_of_fleet(&gateway.peers, fleet, &alert.alert).await?,
             None => true,
         };
         Ok::<_, Problem>(if is_visible {
-            Some(shown(&gateway, alert).await)
+            let mut view = shown(&gateway, alert).await;
+            view.phone = view.phone.filter(|_| caller.may_read_rider_details());
+            Some(view)
         } else {
             None
         })

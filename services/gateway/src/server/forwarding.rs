@@ -23,6 +23,7 @@ use http::{
 
 use super::{
     cors,
+    long_polls::is_long_poll,
     request_middleware::{address, refuse},
 };
 use crate::{
@@ -99,7 +100,11 @@ async fn forward(
     }
     let config = &gateway.config.http;
     let client = address(request.headers(), request.extensions(), config.proxies);
-    let _permits = cell.admit(client)?;
+    let _permits = if is_waiting(config, &request) {
+        cell.admit_waiting(client)?
+    } else {
+        cell.admit(client)?
+    };
 
     let app = is_websocket(request.headers()).then(|| hyper::upgrade::on(&mut request));
     // HTTP/2 has the host in the address, which is replaced.
@@ -144,11 +149,20 @@ fn remove_connection_headers(headers: &mut HeaderMap) {
     }
 }
 
+/// Whether the request spends its time waiting for an event or for its own body.
+fn is_waiting(config: &HttpConfig, request: &Request) -> bool {
+    is_upload(config, request)
+        || split(request.uri()).is_some_and(|(_, rest)| is_long_poll(rest.path()))
+}
+
+fn is_upload(config: &HttpConfig, request: &Request) -> bool {
+    let size = request.body().size_hint().upper();
+    size.is_none_or(|bytes| bytes > config.max_body_bytes as u64)
+}
+
 /// The time that the other gateway may need to receive and to handle a request.
 fn time_limit(config: &HttpConfig, request: &Request) -> Duration {
-    let size = request.body().size_hint().upper();
-    let is_upload = size.is_none_or(|bytes| bytes > config.max_body_bytes as u64);
-    let body = if is_upload {
+    let body = if is_upload(config, request) {
         Upload::TIME_MAX
     } else {
         Duration::from_millis(config.body_ms)
@@ -159,6 +173,20 @@ fn time_limit(config: &HttpConfig, request: &Request) -> Duration {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn long_polls_and_uploads_count_as_waiting() {
+        let config = HttpConfig::default();
+        for (uri, body_bytes, expected) in [
+            ("/cells/west/v1/operator/alerts?after=1", 0, true),
+            ("/cells/west/v1/driver/photos", 1 << 20, true),
+            ("/cells/west/v1/quotes", 100, false),
+        ] {
+            let body = axum::body::Body::from(vec![0_u8; body_bytes]);
+            let request = http::Request::builder().uri(uri).body(body).unwrap();
+            assert_eq!(is_waiting(&config, &request), expected, "{uri}");
+        }
+    }
 
     #[test]
     fn the_prefix_names_the_cell() {

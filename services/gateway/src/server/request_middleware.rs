@@ -5,7 +5,8 @@
 //! - While the platform has too much work, the least important requests ([`super::priority`]) are
 //!   refused before anything is done for them.
 //! - A request uses capacity only once its body has arrived, so that clients with slow networks do
-//!   not block others.
+//!   not block others. It uses none while it waits for an event ([`super::long_polls`]), or while
+//!   the body of its response is sent.
 //! - Every user has their own limits, and so has every address without a valid token.
 //! - The caller is authenticated once, here, before anything is done for them. The trace of a ride
 //!   is looked up only for a user with a valid token who is within their rate limit.
@@ -35,7 +36,10 @@ use http::{Extensions, HeaderMap, HeaderValue, Method, StatusCode};
 use tokio::time::{Instant, timeout, timeout_at};
 use tracing::{Instrument as _, Span};
 
-use super::{cors, graceful_shutdown::PeerConnection, priority, run_to_end::run_to_end};
+use super::{
+    cors, graceful_shutdown::PeerConnection, long_polls::is_long_poll, priority,
+    run_to_end::run_to_end,
+};
 use crate::{
     api::{
         path_parameter::PathParameter,
@@ -49,7 +53,7 @@ use crate::{
         auth::{self, Authentication, Login, User},
         browser,
         fleet_access::trip_of_fleet,
-        limits::{ConcurrencyLimit, Permit, forwarded_address, rate_limited},
+        limits::{ConcurrencyLimit, Permit, WAITING_FACTOR, forwarded_address, rate_limited},
         position_keys,
     },
     gateway::Gateway,
@@ -75,6 +79,7 @@ pub struct MiddlewareState {
     gateway: Arc<Gateway>,
     load: Arc<LoadLimit>,
     users: Arc<ConcurrencyLimit<User>>,
+    long_polls: Arc<ConcurrencyLimit<User>>,
     uploads: Arc<ConcurrencyLimit<User>>,
     routes: Arc<HashMap<(Method, &'static str), Declared>>,
 }
@@ -98,7 +103,7 @@ impl MiddlewareState {
     pub fn new(gateway: Arc<Gateway>, routes: &[Route]) -> Self {
         let config = &gateway.config.http;
         let load = gateway.load.clone();
-        let users = ConcurrencyLimit::new(config.max_per_user.max(1));
+        let per_user = config.max_per_user.max(1);
         let declared = routes.iter().map(|route| {
             let declared = Declared {
                 access: route.access,
@@ -110,7 +115,8 @@ impl MiddlewareState {
         Self {
             gateway,
             load,
-            users,
+            users: ConcurrencyLimit::new(per_user),
+            long_polls: ConcurrencyLimit::new(per_user.saturating_mul(WAITING_FACTOR)),
             uploads: ConcurrencyLimit::new(Upload::PER_USER_MAX),
             routes: Arc::new(declared.collect()),
         }
@@ -233,31 +239,29 @@ async fn process(
     let is_allowed = access.is_some_and(|access| access.check(&authentication).is_ok());
     let is_upload = is_allowed && declared.is_some_and(|declared| declared.takes_upload);
     let admitted = admit(state, &mut request, login, needs_token, is_upload).await;
-    let (_permits, refused) = match admitted {
-        Ok(permits) => (Some(permits), None),
-        Err(problem) => (None, Some(problem)),
-    };
     let time_limit = Duration::from_millis(state.gateway.config.http.deadline_ms);
     // The deadline begins after the body has arrived. The body has its own limit, `http.body_ms`.
     let late = Instant::now() + time_limit;
     let step = declared.and_then(|declared| declared.ride_step);
     // The trace would reveal to others that the trip exists.
-    let ride = match login.zip(step).filter(|_| refused.is_none() && is_allowed) {
+    let ride = match login.zip(step).filter(|_| admitted.is_ok() && is_allowed) {
         Some((login, step)) => {
             let ride = find_ride(gateway, step, &mut request, login);
             timeout_at(late, deadline::scope(time_limit, ride)).await
         }
         None => Ok(None),
     };
-    let refused = refused.or_else(|| ride.is_err().then(deadline_exceeded));
+    let is_late = ride.is_err();
     // A span gets its parent when it begins, so it cannot exist before the ride is known.
     let span = span(&request, route, ride.ok().flatten().as_ref());
     if let Some(login) = login {
         span.record("hexcab.user", login.user.to_string());
     }
-    if let Some(problem) = refused {
-        return refuse(&span, problem);
-    }
+    let (_share, capacity) = match admitted {
+        Ok(_) if is_late => return refuse(&span, deadline_exceeded()),
+        Ok(permits) => permits,
+        Err(problem) => return refuse(&span, problem),
+    };
     let mut recording = Recording::new(login, &mut request, client, &span);
     request
         .extensions_mut()
@@ -265,7 +269,8 @@ async fn process(
     if let Some(recording) = &mut recording {
         recording.begin(&gateway.audit).await;
     }
-    let response = handle(late, request, next).instrument(span.clone()).await;
+    let handled = capacity.scope(handle(late, request, next));
+    let response = handled.instrument(span.clone()).await;
     let response = finish(&span, response);
     if let Some(mut recording) = recording {
         recording.set_result(&response);
@@ -298,7 +303,12 @@ async fn admit(
         return Ok((None, state.capacity()?));
     };
     limits.count(login.user)?;
-    let Some(share) = state.users.acquire(login.user) else {
+    let shares = if is_long_poll(request.uri().path()) {
+        &state.long_polls
+    } else {
+        &state.users
+    };
+    let Some(share) = shares.acquire(login.user) else {
         let detail = "this user has too many requests in progress; wait for their answers";
         return Err(rate_limited(detail, RETRY));
     };

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use hexcab_chassis::{Tasks, deadline, status};
+use hexcab_chassis::{Tasks, deadline, load, status};
 use hexcab_proto::{
     convert::{self, FieldError},
     payment::v1::{
@@ -86,7 +86,9 @@ impl ReconciliationService for Reconciliations {
                 run
             }
         };
-        let reconciliation = Some(self.wait_for_end(run).await?.into());
+        let ended = load::waiting(self.wait_for_end(run.clone())).await;
+        // Without room to wait, the response has the running comparison, as at the deadline.
+        let reconciliation = Some(ended.unwrap_or(Ok(run))?.into());
         Ok(Response::new(RunReconciliationResponse { reconciliation }))
     }
 
