@@ -42,7 +42,8 @@ pub fn routes() -> Vec<Route> {
     const CANCEL: &str = "Before the search for a driver begins, this is free. `failed` has the trips that could not be cancelled.";
     const MOVE: &str = "To this time of day, by the clocks of the city, and to another date if the request has one. Each trip gets the price of \
          its new time. A driver who has promised it is asked again, or loses it if they have another ride then. `failed` has the trips \
-         that could not be moved; they stay as they are. A trip can be moved until a driver has accepted it; a search that has begun ends.";
+         that could not be moved; they stay as they are. A trip can be moved until a driver has accepted it; a search that has begun ends. \
+         A rider who moves a ride on account must keep to the customer's rules and credit limit.";
     const PRICES: &str = "`trips` has the price of each trip, and `failed` has those that cannot be moved to this time. Nothing changes.";
     vec![
         get(

@@ -6,7 +6,7 @@ use hexcab_proto::{
     common::v1::LatLng,
     convert::EnumText as _,
     pricing::v1::CreateQuoteRequest,
-    trip::v1::{ChangeDestinationRequest, State as TripState, Trip as TripProto},
+    trip::v1::{State as TripState, Trip as TripProto},
 };
 use hexcab_types::{DriverId, Point, RequestId, TripId};
 use http::StatusCode;
@@ -15,7 +15,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Shared,
-    input::{Body, Caller, IdempotencyKey, Operator, Trip},
+    input::{Body, Caller, IdempotencyKey, OfFleet, Operator, Trip},
+    on_account::change::CHANGE_NEEDS_OPERATOR,
+    order::change::{Change, ChangedBy, change_trip},
     output::Created,
     route::{Route, get, post},
 };
@@ -31,7 +33,6 @@ use crate::{
         fleet_access::FleetRule,
     },
     gateway::Gateway,
-    peers::required_trip,
     sessions::{
         driver::driven,
         trip_state::{is_driven, is_terminal},
@@ -59,7 +60,14 @@ pub fn routes() -> Vec<Route> {
         (StatusCode::CONFLICT, "TRIP_CANCELLED"),
         (StatusCode::CONFLICT, "TRIP_EXPIRED"),
     ];
-    const CHANGE: &str = "This is possible from the acceptance to the end of the ride. The trip gets the price of the quote.";
+    const CHANGE: &str = "This is possible from the acceptance to the end of the ride. The trip gets the price of the quote. \
+                          A ride on account must keep to the customer's rules and limits, unless an operator of the host fleet changes it.";
+    const CHANGE_CALLS: &[&str] = &[
+        "TripService/GetTrip",
+        "CustomerService/AuthorizeOrder",
+        "CreditService/ReserveCredit",
+        "TripService/ChangeDestination",
+    ];
     vec![
         post("/v1/trips/{id}/destination/quote", OWN, quote_own, "Get the price of an own trip with another destination")
             .details(QUOTE)
@@ -67,7 +75,8 @@ pub fn routes() -> Vec<Route> {
             .fails(NOT_DRIVEN),
         post("/v1/trips/{id}/destination", OWN, change_own, "Set or change the destination of an own trip")
             .details(CHANGE)
-            .calls(&["TripService/GetTrip", "TripService/ChangeDestination"]),
+            .calls(CHANGE_CALLS)
+            .fails(&[CHANGE_NEEDS_OPERATOR]),
         get("/v1/trips/{id}/driven-price", OWN, driven_price, "Get the price of the way that was driven")
             .details("For a ride in progress with `meter.is_by_way`. It is without the fee for waiting at the pickup, and without extras.")
             .calls(&["TripService/GetTrip", "PricingService/GetDrivenPrice"])
@@ -86,7 +95,8 @@ pub fn routes() -> Vec<Route> {
         post("/v1/operator/trips/{id}/destination", WRITE, change, "Set or change the destination of a trip")
             .for_fleets(FleetRule::OwnTrip)
             .details(CHANGE)
-            .calls(&["TripService/ChangeDestination"]),
+            .calls(CHANGE_CALLS)
+            .fails(&[CHANGE_NEEDS_OPERATOR]),
     ]
 }
 
@@ -181,12 +191,12 @@ pub async fn change_own(
 ) -> Result<Json<TripView>, Problem> {
     let before = own_trip(&gateway, user, id).await?;
     let is_rider = matches!(user, User::Rider(_));
-    let by = if is_rider {
-        before.rider
-    } else {
-        before.driver
+    let by = match user {
+        User::Rider(rider) => ChangedBy::Rider(rider),
+        User::Driver(driver) => ChangedBy::Driver(driver),
+        User::Operator(_) => return Err(Problem::no_such_trip()),
     };
-    let trip = change_destination(&gateway, id, by, key, body).await?;
+    let trip = change_destination(&gateway, before, by, key, body).await?;
     Ok(Json(if is_rider {
         TripView::for_rider(&trip)
     } else {
@@ -198,33 +208,28 @@ pub async fn change_own(
 pub async fn change(
     State(gateway): Shared,
     Operator(operator): Operator,
+    OfFleet(fleet): OfFleet,
     Trip(id): Trip,
     key: IdempotencyKey,
     Body(body): Body<DestinationRequest>,
 ) -> Result<Json<OperatorTripView>, Problem> {
-    let trip = change_destination(&gateway, id, operator.name(), key, body).await?;
+    let before = gateway.peers.get_trip(id).await?;
+    let by = ChangedBy::operator(operator, fleet.as_ref());
+    let trip = change_destination(&gateway, before, by, key, body).await?;
     Ok(Json(OperatorTripView::from(&trip)))
 }
 
 async fn change_destination(
     gateway: &Gateway,
-    id: TripId,
-    by: String,
+    trip: TripProto,
+    by: ChangedBy,
     key: IdempotencyKey,
     body: DestinationRequest,
 ) -> Result<TripProto, Problem> {
-    let request = ChangeDestinationRequest {
-        name: id.name(),
-        request_id: key.or_generate().to_string(),
-        by,
-        quote_token: body.quote_token,
-        dropoff_place: chosen_place(body.dropoff_place),
-    };
-    required_trip(
-        call!(gateway.peers.trip, change_destination(request))
-            .await?
-            .trip,
-    )
+    let token = body.quote_token.into();
+    let quote = gateway.quote_verifier.verify(&token).await?;
+    let change = Change::Destination(quote, chosen_place(body.dropoff_place));
+    change_trip(gateway, trip, by, key.or_generate(), change).await
 }
 
 /// What the way of a ride costs up to this moment.

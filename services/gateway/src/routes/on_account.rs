@@ -2,40 +2,35 @@
 //!
 //! Identity says who pays, at which prices, and whether the order keeps to the customer's rules.
 //! Payment then reserves the price against the credit limit ([`credit`]), and only then the trip is
-//! created.
+//! created or changed. [`check::check_order`] does both, for new orders and for their [`change`].
 //!
-//! Invariant: an order without an answer of both is refused. Nothing is checked later, so nobody is
-//! refused at the door.
+//! Invariant: an order or a change without an answer of both is refused. The ride itself is not
+//! checked, so nobody is refused at the door.
 
+pub mod change;
+pub mod check;
 pub mod credit;
 
 use hexcab_proto::{
     common::v1::BillingField,
-    identity::v1::{
-        AuthorizeOrderRequest, AuthorizeOrderResponse, FindPayerRequest, Orderer, Payer,
-    },
-    pricing::v1::{GetQuoteRequest, Quote},
-    trip::v1::{PaymentMethod, Trip},
+    identity::v1::{FindPayerRequest, Orderer, Payer},
+    trip::v1::PaymentMethod,
 };
 use hexcab_types::{
-    CardId, RiderId, Timestamp,
+    CardId, RiderId,
     id::{CustomerId, FleetId},
 };
 use http::StatusCode;
 
-use super::city_rules::shown_city;
 use crate::{
     api::{
         billing::{BillingBody, BillingFieldBody},
         problem::Problem,
-        quote_token::QuoteToken,
         text::Line,
     },
     call,
-    gateway::Gateway,
     peers::Peers,
     people::memberships::confirmed_email,
-    views::instant,
 };
 
 /// The reason also for a rider who is no member.
@@ -57,24 +52,6 @@ pub struct AccountOrder {
     orderer: Orderer,
     cost_centre: String,
     fields: Vec<BillingField>,
-}
-
-/// A ride whose order is checked.
-#[derive(Debug, Clone, Copy)]
-pub struct OrderedRide<'a> {
-    /// `riders/{rider}`
-    pub rider: &'a str,
-    pub quote: &'a QuoteToken,
-    /// The pickup time, if the order names one.
-    pub pickup_at: Option<Timestamp>,
-    pub is_for_other_passenger: bool,
-}
-
-/// A ride that keeps to the rules of its customer.
-#[derive(Debug)]
-pub struct AuthorizedRide {
-    quote: Quote,
-    limits: AuthorizeOrderResponse,
 }
 
 /// How an order is paid. The default is by card.
@@ -207,126 +184,6 @@ impl AccountOrder {
             billing.cost_centre,
             billing.fields,
         )))
-    }
-
-    /// Checks a ride against the rules of the customer.
-    ///
-    /// # Errors
-    /// The rule that it breaks, or the error of a service.
-    pub async fn authorize(
-        &self,
-        gateway: &Gateway,
-        ride: OrderedRide<'_>,
-    ) -> Result<AuthorizedRide, Problem> {
-        let quote = stored_quote(&gateway.peers, ride).await?;
-        let zone = shown_city(gateway, &quote.city)?.rules().time_zone;
-        let pickup_at = ride.pickup_at.or(instant(quote.pickup_time));
-        let local = pickup_at
-            .unwrap_or_else(|| gateway.clock.now())
-            .with_timezone(&zone);
-        let request = AuthorizeOrderRequest {
-            orderer: Some(self.orderer.clone()),
-            city: quote.city.clone(),
-            local_pickup_time: local.format("%Y-%m-%dT%H:%M").to_string(),
-            pickup: quote.pickup,
-            dropoff: quote.dropoff.filter(|_| !quote.has_no_destination),
-            amount_minor: quote.price.as_ref().map_or(0, |price| price.amount_minor),
-            is_for_other_passenger: ride.is_for_other_passenger,
-            cost_centre: self.cost_centre.clone(),
-            fields: self.fields.clone(),
-        };
-        let limits = call!(
-            gateway.peers.identity()?.customers,
-            authorize_order(request)
-        )
-        .await?;
-        let authorized = AuthorizedRide { quote, limits };
-        authorized.check_quote()?;
-        Ok(authorized)
-    }
-}
-
-impl AuthorizedRide {
-    fn check_quote(&self) -> Result<(), Problem> {
-        let payer = self.limits.payer.as_ref().ok_or_else(Problem::internal)?;
-        if self.quote.customer != payer.customer {
-            let detail = "the quote is for another payer; send the same `billing` with the quote and with the order";
-            return Err(Problem {
-                field: Some("quote_token".to_owned()),
-                ..Problem::new(StatusCode::BAD_REQUEST, "QUOTE_FOR_ANOTHER_PAYER", detail)
-            });
-        }
-        // The quote of an open order has the lowest price of any ride, which fits every limit.
-        let has_limit = payer.max_ride_minor > 0 || self.limits.voucher_budget_minor > 0;
-        if self.quote.has_no_destination && has_limit {
-            let (status, reason) = DESTINATION_REQUIRED;
-            let detail = "this account pays rides only up to a limit, so the price must be known; name a destination";
-            return Err(Problem::new(status, reason, detail));
-        }
-        Ok(())
-    }
-}
-
-/// The quote as pricing has it. The gateway does not verify tokens, and a changed price must not
-/// reach the limits.
-async fn stored_quote(peers: &Peers, ride: OrderedRide<'_>) -> Result<Quote, Problem> {
-    let no_quote = || Problem::field("quote_token", "is no quote; send the `token` of one");
-    let request = GetQuoteRequest {
-        name: ride.quote.claims.quote.ok_or_else(no_quote)?.name(),
-    };
-    let quote = match call!(peers.pricing, get_quote(request)).await {
-        Ok(found) => found.quote.ok_or_else(Problem::internal)?,
-        Err(problem) if problem.reason == "QUOTE_UNKNOWN" => return Err(no_quote()),
-        Err(problem) => return Err(problem),
-    };
-    if quote.rider != ride.rider {
-        let detail = "the quote was made for somebody else; get the price again";
-        return Err(Problem::new(
-            StatusCode::FORBIDDEN,
-            "NOT_YOUR_QUOTE",
-            detail,
-        ));
-    }
-    Ok(quote)
-}
-
-/// Checks that a rider may move their booked trip to the time of this quote. Otherwise they could
-/// book within the customer's hours and limits, and then move the trip out of them.
-///
-/// # Errors
-/// The rule that the moved trip would break, or 409 MOVE_NEEDS_OPERATOR if the rider is no member.
-pub async fn check_move(
-    gateway: &Gateway,
-    rider: RiderId,
-    trip: &Trip,
-    quote: &QuoteToken,
-) -> Result<(), Problem> {
-    let Some(billing) = trip.billing.clone() else {
-        return Ok(());
-    };
-    let needs_operator = || {
-        let detail = "only the office can move this ride on account; call it, or cancel the ride and order another one";
-        Problem::new(StatusCode::CONFLICT, "MOVE_NEEDS_OPERATOR", detail)
-    };
-    // The trip does not have the voucher's code, without which identity checks no voucher.
-    if !billing.voucher.is_empty() {
-        return Err(needs_operator());
-    }
-    let order = AccountOrder {
-        orderer: member(&gateway.peers, rider, billing.customer).await?,
-        cost_centre: billing.cost_centre,
-        fields: billing.fields,
-    };
-    let ride = OrderedRide {
-        rider: &trip.rider,
-        quote,
-        pickup_at: None,
-        is_for_other_passenger: trip.passenger.is_some(),
-    };
-    match order.authorize(gateway, ride).await {
-        Ok(_) => Ok(()),
-        Err(problem) if problem.reason == CUSTOMER_NOT_FOUND => Err(needs_operator()),
-        Err(problem) => Err(problem),
     }
 }
 

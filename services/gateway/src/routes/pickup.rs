@@ -2,10 +2,8 @@
 //! comes, and that the ride may begin without the code.
 
 use axum::{Json, extract::State};
-use hexcab_proto::trip::v1::{
-    CallTripRequest, ForceStartTripRequest, KeepDriverRequest, Trip as TripProto,
-};
-use hexcab_types::{DriverId, TripId};
+use hexcab_proto::trip::v1::{ForceStartTripRequest, KeepDriverRequest};
+use hexcab_types::DriverId;
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -13,8 +11,10 @@ use uuid::Uuid;
 
 use super::{
     Shared,
-    input::{Body, IdempotencyKey, Operator, Rider, Trip},
+    input::{Body, IdempotencyKey, OfFleet, Operator, Rider, Trip},
+    on_account::DESTINATION_REQUIRED,
     operator::OperatorNote,
+    order::change::{CALL_TOO_LATE, Change, ChangedBy, change_trip},
     route::{Route, post},
 };
 use crate::{
@@ -32,15 +32,24 @@ use crate::{
 pub fn routes() -> Vec<Route> {
     const WRITE: Access = Access::Operator(Scope::TripsWrite);
     const READY: &str = "The search for a driver begins at once, at the booked price. A trip with `waits_for_call` begins only so. This is \
-         possible from 12 hours before the pickup time.";
+         possible from 12 hours before the pickup time. A ride on account must keep to the customer's rules at the present time, \
+         unless an operator of the host fleet calls. A rider is refused if the ride costs more now and the booked time is more than 30 \
+         minutes away, or 3 hours with `waits_for_call`.";
+    const READY_CALLS: &[&str] = &[
+        "TripService/GetTrip",
+        "CustomerService/AuthorizeOrder",
+        "BookingService/CallTrip",
+    ];
     vec![
         post("/v1/trips/{id}/ready", Access::Rider, ready_own, "Begin an own booked trip, because the passenger is ready")
             .details(READY)
-            .calls(&["BookingService/CallTrip"]),
+            .calls(READY_CALLS)
+            .fails(&[CALL_TOO_LATE, DESTINATION_REQUIRED]),
         post("/v1/operator/trips/{id}/ready", WRITE, ready, "Begin a booked trip, because the passenger is ready")
             .for_fleets(FleetRule::OwnTrip)
             .details(READY)
-            .calls(&["BookingService/CallTrip"]),
+            .calls(READY_CALLS)
+            .fails(&[DESTINATION_REQUIRED]),
         post("/v1/operator/trips/{id}/keep", WRITE, keep, "Keep the car that a caller was told")
             .for_fleets(FleetRule::OwnTrip)
             .details("No exchange takes the trip from this driver afterwards. Send it before you read the plate to the caller.")
@@ -59,7 +68,12 @@ pub async fn ready_own(
     Trip(id): Trip,
     key: IdempotencyKey,
 ) -> Result<Json<TripView>, Problem> {
-    let trip = call_trip(&gateway, id, key, rider.name()).await?;
+    let booked = gateway.peers.get_trip(id).await?;
+    if booked.rider != rider.name() {
+        return Err(Problem::no_such_trip());
+    }
+    let by = ChangedBy::Rider(rider);
+    let trip = change_trip(&gateway, booked, by, key.or_generate(), Change::Ready).await?;
     Ok(Json(TripView::for_rider(&trip)))
 }
 
@@ -67,26 +81,14 @@ pub async fn ready_own(
 pub async fn ready(
     State(gateway): Shared,
     Operator(operator): Operator,
+    OfFleet(fleet): OfFleet,
     Trip(id): Trip,
     key: IdempotencyKey,
 ) -> Result<Json<OperatorTripView>, Problem> {
-    let trip = call_trip(&gateway, id, key, operator.name()).await?;
+    let booked = gateway.peers.get_trip(id).await?;
+    let by = ChangedBy::operator(operator, fleet.as_ref());
+    let trip = change_trip(&gateway, booked, by, key.or_generate(), Change::Ready).await?;
     Ok(Json(OperatorTripView::from(&trip)))
-}
-
-async fn call_trip(
-    gateway: &Gateway,
-    id: TripId,
-    key: IdempotencyKey,
-    by: String,
-) -> Result<TripProto, Problem> {
-    let request = CallTripRequest {
-        name: id.name(),
-        request_id: key.or_generate().to_string(),
-        by,
-    };
-    let called = call!(gateway.peers.bookings, call_trip(request)).await?;
-    required_trip(called.trip)
 }
 
 /// The car that the operator sees.

@@ -36,7 +36,6 @@ use crate::{
         billing::BillingBody,
         order::{PassengerBody, PlaceBody},
         problem::Problem,
-        quote_token::QuoteToken,
         text::{EnumName, FreeText, non_empty, optional_enum_value},
     },
     call,
@@ -44,6 +43,7 @@ use crate::{
         access::{Access, Objects},
         auth::User,
         fleet_access::FleetRule,
+        quote_token::QuoteToken,
     },
     gateway::Gateway,
     peers::required_trip,
@@ -182,25 +182,24 @@ pub async fn request(
     State(gateway): Shared,
     Rider(rider): Rider,
     key: RequiredKey,
-    Quoted(body): Quoted<TripRequest>,
+    Quoted(body, quote): Quoted<TripRequest>,
 ) -> Result<Created<TripView>, Problem> {
     let request_id = key.id()?.to_string();
     let method = on_account::payment_method(body.payment_method, body.card, body.billing.as_ref())?;
-    let quote = &body.quote_token;
     let order = OrderDetails {
         passenger: body.passenger,
         pickup_place: body.pickup_place,
         dropoff_place: body.dropoff_place,
         stop_places: body.stop_places,
     }
-    .request(&gateway.shown_cities, quote)?;
+    .request(&gateway.shown_cities, &quote)?;
     let account = AccountOrder::read(&gateway.peers, OrderedBy::Rider(rider), body.billing).await?;
-    pickup_price::check(&gateway.peers, quote, body.pickup_at).await?;
-    trip_payment::check(&gateway, rider, method, body.card, quote).await?;
+    pickup_price::check(&gateway.peers, &quote, body.pickup_at).await?;
+    trip_payment::check(&gateway, rider, method, body.card, &quote).await?;
     let request = CreateTripRequest {
         request_id,
         rider: rider.name(),
-        quote_token: body.quote_token.text,
+        quote_token: quote.token().to_owned(),
         pickup_time: body.pickup_at.map(to_timestamp),
         payment_method: method.into(),
         card: body.card.map(CardId::name).unwrap_or_default(),

@@ -20,9 +20,7 @@ use hexcab_types::{CardId, Money, QuoteId, RiderId};
 use http::StatusCode;
 
 use crate::{
-    api::{problem::Problem, quote_token::QuoteToken},
-    call,
-    gateway::Gateway,
+    api::problem::Problem, call, callers::quote_token::VerifiedQuote, gateway::Gateway,
     peers::Peers,
 };
 
@@ -61,13 +59,13 @@ pub async fn check(
     rider: RiderId,
     method: PaymentMethod,
     card: Option<CardId>,
-    quote: &QuoteToken,
+    quote: &VerifiedQuote,
 ) -> Result<(), Problem> {
     if method == PaymentMethod::Card {
         check_cards_taken(gateway)?;
     }
     let peers = &gateway.peers;
-    let debts_first = quote.claims.debts_first;
+    let debts_first = quote.claims().debts_first;
     if method != PaymentMethod::Card || (card.is_none() && !debts_first) {
         return Ok(());
     }
@@ -90,10 +88,10 @@ pub async fn check(
         },
     };
     // A repeated request gets the answer of the first one, also if the card was removed since.
-    match quote.claims.quote {
-        Some(quote) if was_requested(peers, rider, quote).await? => Ok(()),
-        Some(_) | None => Err(problem),
+    if was_requested(peers, rider, quote.claims().quote).await? {
+        return Ok(());
     }
+    Err(problem)
 }
 
 fn debts_open(debts: Vec<hexcab_proto::common::v1::Money>) -> Problem {

@@ -1,10 +1,10 @@
 //! Orders that a customer pays by invoice: of members, with vouchers, and by phone.
 
+mod changes;
 mod desks;
 mod people;
 mod series;
 
-use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hexcab_proto::{
     common::v1::Billing,
     convert::to_timestamp,
@@ -19,7 +19,7 @@ use crate::{
     bookings::with_key,
     fleets::of_acme,
     harness::{Harness, HttpResponse, User, id, rider, trip},
-    peers::{ACCOUNT, CUSTOMER, MEMBER_EMAIL, VOUCHER_CODE, refuse},
+    peers::{ACCOUNT, CUSTOMER, MEMBER_EMAIL, VOUCHER_CODE, refuse, signed_quote},
 };
 
 const PHONE: &str = "+14155550100";
@@ -65,11 +65,8 @@ async fn a_member_orders_at_the_customers_prices_after_both_checks() {
     let quote = quote(&me, &of_clinic()).await;
     assert_last_call(&harness, "create_quote", &[CUSTOMER, "discount_bp: 1250"]);
 
-    // The price in the token is not verified here, so it must not count.
-    let claims = json!({"quote": quote["id"], "price": {"minor": 1, "currency": "USD"}});
-    let token = format!("e30.{}.e30", URL_SAFE_NO_PAD.encode(claims.to_string()));
     harness.peers.forget_calls();
-    let made = order(&me, &json!({"token": token}), &of_clinic()).await;
+    let made = order(&me, &quote, &of_clinic()).await;
     assert_eq!(made.body["payment_method"], "ACCOUNT", "{made:?}");
     assert_eq!(made.body["billing"]["fields"], of_clinic()["fields"]);
     let calls = harness.peers.all_calls();
@@ -197,16 +194,8 @@ async fn a_refused_order_has_no_trip_and_keeps_no_credit() {
     order(&harness.user(&rider()), &priced, &voucher)
         .await
         .refused(403, "NOT_YOUR_QUOTE");
-    let name = format!("quotes/{}", priced["id"].as_str().unwrap());
-    harness
-        .peers
-        .quotes
-        .lock()
-        .get_mut(&name)
-        .unwrap()
-        .customer
-        .clear();
-    order(&me, &priced, &of_clinic())
+    let private = json!({"token": signed_quote(&json!({"rider": id(ACCOUNT)}))});
+    order(&me, &private, &of_clinic())
         .await
         .refused(400, "QUOTE_FOR_ANOTHER_PAYER");
     assert!(harness.peers.calls("reserve_credit").is_empty());

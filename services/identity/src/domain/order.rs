@@ -152,13 +152,21 @@ impl Payer {
     /// # Errors
     /// The first rule that the order breaks.
     pub fn authorize(&self, order: &Order) -> Result<InvoiceDetails, OrderRefused> {
-        self.check_open()?;
-        self.check_voucher(order.pickup_at.date())?;
-        self.check_ride(order)?;
+        self.check_rules(order)?;
         Ok(InvoiceDetails {
             cost_centre: self.cost_centre(&order.details.cost_centre)?,
             fields: self.field_values(&order.details.fields)?,
         })
+    }
+
+    /// Checks all of an order but its details for the invoice, which a change leaves as they are.
+    ///
+    /// # Errors
+    /// The first rule that the order breaks.
+    pub fn check_rules(&self, order: &Order) -> Result<(), OrderRefused> {
+        self.check_open()?;
+        self.check_voucher(order.pickup_at.date())?;
+        self.check_ride(order)
     }
 
     fn limits(&self) -> Option<&OrdererLimits> {

@@ -10,7 +10,10 @@ use hexcab_proto::{
     convert::{FieldError, name, optional_name, page, parsed, point, request_key, required},
     identity::v1::{self as pb, customer_service_server::CustomerService},
 };
-use hexcab_types::{Billing, BillingField, Email, id::CustomerId};
+use hexcab_types::{
+    Billing, BillingField, Email,
+    id::{CustomerId, DeskId},
+};
 use tonic::{Request, Response, Status};
 
 use self::read::{AMOUNTS, FIELDS_MAX, LABEL_MAX, LINE_MAX};
@@ -51,6 +54,14 @@ impl CustomerApi {
                 .filter(|(id, _)| is_named(id))
                 .ok_or(CustomerFailure::DeskNotFound)?;
             (id, Orderer::Desk(desk))
+        } else if let Some(wanted) = optional_name::<DeskId>(&orderer.desk, "desk")? {
+            let id = required(named, "customer")?;
+            let desks = self.store.desks(id).await?;
+            let desk = desks.into_iter().find(|desk| desk.id == wanted);
+            (
+                id,
+                Orderer::Desk(desk.ok_or(CustomerFailure::DeskNotFound)?),
+            )
         } else if !orderer.voucher_code.is_empty() {
             let code = orderer
                 .voucher_code
@@ -60,6 +71,11 @@ impl CustomerApi {
             let (id, voucher) = found
                 .filter(|(id, _)| is_named(id))
                 .ok_or(CustomerFailure::VoucherNotFound)?;
+            (id, Orderer::Voucher(voucher))
+        } else if let Some(wanted) = optional_name(&orderer.voucher, "voucher")? {
+            let id = required(named, "customer")?;
+            let found = self.store.active_voucher(id, wanted).await?;
+            let voucher = found.ok_or(CustomerFailure::VoucherNotFound)?;
             (id, Orderer::Voucher(voucher))
         } else if orderer.is_operator {
             (required(named, "customer")?, Orderer::Operator)
@@ -214,7 +230,12 @@ impl CustomerService for CustomerApi {
         let request = request.get_ref();
         let order = order(request)?;
         let payer = self.payer(request.orderer.as_ref()).await?;
-        let details = payer.authorize(&order)?;
+        let details = if request.is_change {
+            payer.check_rules(&order)?;
+            InvoiceDetails::default()
+        } else {
+            payer.authorize(&order)?
+        };
         let voucher = payer.voucher();
         Ok(Response::new(pb::AuthorizeOrderResponse {
             billing: Some(billing(&payer, details)),

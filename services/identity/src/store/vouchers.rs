@@ -135,6 +135,24 @@ impl Store {
             .transpose()
     }
 
+    /// The voucher of a customer with this id, unless it has ended.
+    pub async fn active_voucher(
+        &self,
+        customer: CustomerId,
+        voucher: VoucherId,
+    ) -> Result<Option<Voucher>, PgError> {
+        let row: Option<VoucherRow> = sqlx::query_as(concat!(
+            "SELECT ",
+            columns!(),
+            " FROM vouchers WHERE voucher_id = $1 AND customer_id = $2 AND end_time IS NULL"
+        ))
+        .bind(voucher.uuid())
+        .bind(customer.uuid())
+        .fetch_optional(self.pg.pool())
+        .await?;
+        row.map(TryInto::try_into).transpose()
+    }
+
     pub async fn end_voucher(
         &self,
         customer: CustomerId,

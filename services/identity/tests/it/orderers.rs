@@ -67,6 +67,26 @@ impl Scene {
             .into_inner())
     }
 
+    /// Checks the change of a ride. It names neither a cost centre nor the required field.
+    async fn change(
+        &self,
+        orderer: &Orderer,
+        time: &str,
+        amount_minor: i64,
+    ) -> Result<AuthorizeOrderResponse, Status> {
+        let request = pb::AuthorizeOrderRequest {
+            orderer: Some(orderer.clone()),
+            city: "sf".into(),
+            local_pickup_time: time.into(),
+            pickup: Some(CLINIC),
+            amount_minor,
+            is_change: true,
+            ..pb::AuthorizeOrderRequest::default()
+        };
+        let response = self.service.customers().authorize_order(request).await?;
+        Ok(response.into_inner())
+    }
+
     async fn cost_centre(&self, orderer: &Orderer) -> String {
         self.order(orderer)
             .await
@@ -309,6 +329,14 @@ async fn a_desk_orders_with_its_key_until_it_is_removed() {
     };
     assert_eq!(refusal(scene.order(&for_other).await).0, "DESK_NOT_FOUND");
 
+    let of_trip = Orderer {
+        customer: billing.customer,
+        desk: billing.desk,
+        ..Orderer::default()
+    };
+    let changed = scene.change(&of_trip, "2026-05-29T08:30", 2_000).await;
+    assert_eq!(changed.unwrap().payer.unwrap().desk.as_ref(), Some(&desk));
+
     let remove = pb::RemoveDeskRequest {
         request_id: new_id(),
         customer: scene.customer.name.clone(),
@@ -317,6 +345,64 @@ async fn a_desk_orders_with_its_key_until_it_is_removed() {
     scene.client().remove_desk(remove).await.unwrap();
     assert_eq!(refusal(create().await).0, "DESK_NOT_FOUND");
     assert_eq!(refusal(scene.order(&orderer).await).0, "DESK_NOT_FOUND");
+    assert_eq!(refusal(scene.order(&of_trip).await).0, "DESK_NOT_FOUND");
+}
+
+#[tokio::test]
+async fn a_changed_ride_keeps_to_the_limits_of_the_voucher_that_its_trip_names() {
+    const IN_TIME: &str = "2026-05-29T08:30";
+    let scene = Scene::start().await;
+    let party = Voucher {
+        title: "Party".into(),
+        cost_centre: "B".into(),
+        budget_minor: 50_000,
+        max_ride_minor: 2_000,
+        first_date: "2026-05-29".into(),
+        ..Voucher::default()
+    };
+    let voucher = scene.create_voucher(&new_id(), party).await.unwrap().name;
+    let guest = Orderer {
+        customer: scene.customer.name.clone(),
+        voucher: voucher.clone(),
+        ..Orderer::default()
+    };
+    let limits = scene.change(&guest, IN_TIME, 2_000).await.unwrap();
+    assert_eq!(limits.voucher_budget_minor, 50_000);
+    assert_eq!(limits.billing.unwrap().voucher, voucher);
+    let of_other = Orderer {
+        customer: scene.other.clone(),
+        ..guest.clone()
+    };
+    for (orderer, time, amount_minor, reason) in [
+        (&guest, IN_TIME, 2_001, "ORDER_OVER_LIMIT"),
+        (&guest, "2026-05-28T08:30", 2_000, "VOUCHER_NOT_VALID"),
+        (&of_other, IN_TIME, 2_000, "VOUCHER_NOT_FOUND"),
+    ] {
+        let changed = scene.change(orderer, time, amount_minor).await;
+        assert_eq!(refusal(changed).0, reason);
+    }
+
+    let end = pb::EndVoucherRequest {
+        request_id: new_id(),
+        customer: scene.customer.name.clone(),
+        voucher,
+    };
+    scene.client().end_voucher(end).await.unwrap();
+    let changed = scene.change(&guest, IN_TIME, 2_000).await;
+    assert_eq!(refusal(changed).0, "VOUCHER_NOT_FOUND");
+}
+
+#[tokio::test]
+async fn a_change_needs_no_details_for_the_invoice() {
+    let scene = Scene::start().await;
+    let office = Orderer {
+        customer: scene.customer.name.clone(),
+        is_operator: true,
+        ..Orderer::default()
+    };
+    assert_eq!(refusal(scene.order(&office).await).0, "COST_CENTRE_INVALID");
+    let changed = scene.change(&office, "2026-05-29T08:30", 2_000).await;
+    assert_eq!(changed.unwrap().credit_limit_minor, Some(90_000));
 }
 
 #[tokio::test]

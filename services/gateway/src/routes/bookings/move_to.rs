@@ -13,9 +13,9 @@ use hexcab_proto::{
     convert::to_timestamp,
     identity::v1::{Customer, GetCustomerRequest},
     pricing::v1::{CreateQuoteRequest, Quote, Stop},
-    trip::v1::{MoveTripRequest, Trip as TripProto},
+    trip::v1::Trip as TripProto,
 };
-use hexcab_types::{OperatorId, RequestId, RiderId, Timestamp, TripId};
+use hexcab_types::{RequestId, RiderId, Timestamp, TripId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -26,12 +26,11 @@ use crate::{
     call,
     callers::request_ids,
     gateway::Gateway,
-    peers::required_trip,
     routes::{
         Shared,
         city_rules::shown_city,
-        input::{Body, IdempotencyKey, Operator, RequiredKey, Rider},
-        on_account,
+        input::{Body, IdempotencyKey, OfFleet, Operator, RequiredKey, Rider},
+        order::change::{Change, ChangedBy, change_trip, preview},
         series::plan::local_time,
     },
     views::{
@@ -116,8 +115,9 @@ async fn price_all(
         let trip = movable(gateway, id, owner).await?;
         let pickup_at = new_time(gateway, &trip, body.date, time)?;
         let quote = quote(gateway, &trip, request_ids::part(key, id), pickup_at).await?;
-        if let Some(rider) = owner {
-            on_account::check_move(gateway, rider, &trip, &quote.token.clone().into()).await?;
+        if owner.is_some() {
+            let change = time_change(gateway, quote.token.clone()).await?;
+            preview(gateway, &trip, &change).await?;
         }
         Ok(MovePrice {
             trip: resource_id(&trip.name),
@@ -137,7 +137,14 @@ pub async fn move_own(
     key: RequiredKey,
     Body(body): Body<MoveBody>,
 ) -> Result<Json<ChangedBookings<TripView>>, Problem> {
-    let moved = move_all(&gateway, key.id()?, Some(rider), None, body).await?;
+    let moved = move_all(
+        &gateway,
+        key.id()?,
+        Some(rider),
+        ChangedBy::Rider(rider),
+        body,
+    )
+    .await?;
     Ok(Json(moved.with(TripView::for_rider)))
 }
 
@@ -145,10 +152,12 @@ pub async fn move_own(
 pub async fn move_to(
     State(gateway): Shared,
     Operator(operator): Operator,
+    OfFleet(fleet): OfFleet,
     key: RequiredKey,
     Body(body): Body<MoveBody>,
 ) -> Result<Json<ChangedBookings<OperatorTripView>>, Problem> {
-    let moved = move_all(&gateway, key.id()?, None, Some(operator), body).await?;
+    let by = ChangedBy::operator(operator, fleet.as_ref());
+    let moved = move_all(&gateway, key.id()?, None, by, body).await?;
     Ok(Json(moved.with(|trip| OperatorTripView::from(trip))))
 }
 
@@ -156,7 +165,7 @@ async fn move_all(
     gateway: &Gateway,
     key: RequestId,
     owner: Option<RiderId>,
-    operator: Option<OperatorId>,
+    by: ChangedBy,
     body: MoveBody,
 ) -> Result<ChangedBookings<TripProto>, Problem> {
     let time = body.time()?;
@@ -179,20 +188,15 @@ async fn move_all(
                     .token
             }
         };
-        if let Some(rider) = owner {
-            on_account::check_move(gateway, rider, &trip, &quote_token.clone().into()).await?;
-        }
-        let request = MoveTripRequest {
-            name: trip.name,
-            request_id: key.to_string(),
-            quote_token,
-            operator: operator.map(OperatorId::name).unwrap_or_default(),
-        };
-        let bookings = &gateway.peers.bookings;
-        let moved = call!(bookings, move_trip(request));
-        required_trip(moved.await?.trip)
+        let change = time_change(gateway, quote_token).await?;
+        change_trip(gateway, trip, by, key, change).await
     });
     changed.await
+}
+
+async fn time_change(gateway: &Gateway, quote_token: String) -> Result<Change, Problem> {
+    let quote = gateway.quote_verifier.verify(&quote_token.into()).await?;
+    Ok(Change::Time(quote))
 }
 
 impl MoveBody {

@@ -18,10 +18,10 @@ use crate::{
         billing::BillingFieldBody,
         order::{PassengerBody, PlaceBody},
         problem::Problem,
-        quote_token::QuoteToken,
         text::{FreeText, Line},
     },
     call,
+    callers::quote_token::QuoteToken,
     gateway::Gateway,
     peers::{RIDER_STATES, required_trip},
     routes::{
@@ -80,17 +80,18 @@ pub async fn book(
     Body(body): Body<DeskOrder>,
 ) -> Result<Created<TripView>, Problem> {
     let desk = Desk::find(&gateway, key).await?;
+    let quote = gateway.quote_verifier.verify(&body.quote_token).await?;
     let order = OrderDetails {
         passenger: Some(body.passenger),
         pickup_place: body.pickup_place,
         dropoff_place: body.dropoff_place,
         stop_places: body.stop_places,
     }
-    .request(&gateway.shown_cities, &body.quote_token)?;
+    .request(&gateway.shown_cities, &quote)?;
     let request = CreateTripRequest {
         request_id: desk.request_id(id).to_string(),
         rider: desk.rider.name(),
-        quote_token: body.quote_token.text,
+        quote_token: quote.token().to_owned(),
         payment_method: PaymentMethod::Account.into(),
         note: body.note.into(),
         ..order

@@ -7,11 +7,10 @@
 use axum::extract::State;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use hexcab_proto::{
-    common::v1::Billing,
     convert::to_timestamp,
-    trip::v1::{BookTripsRequest, CreateTripRequest, PaymentMethod, Place, Trip as TripProto},
+    trip::v1::{CreateTripRequest, PaymentMethod, Place, Trip as TripProto},
 };
-use hexcab_types::{CardId, RequestId, SeriesId, Timestamp, TripId};
+use hexcab_types::{CardId, RequestId, SeriesId, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -22,20 +21,19 @@ use crate::{
         billing::BillingBody,
         order::{PassengerBody, PlaceBody},
         problem::Problem,
-        quote_token::QuoteToken,
         text::{EnumName, FreeText, Label, optional_enum_value},
     },
-    call,
-    callers::{audit::ActionDetails, request_ids},
+    callers::{
+        audit::ActionDetails,
+        quote_token::{QuoteToken, VerifiedQuote},
+        request_ids,
+    },
     gateway::Gateway,
     routes::{
         Shared,
         input::{Body, Operator, RequiredKey, Rider},
-        on_account::{
-            self, AccountOrder, OrderedBy,
-            credit::{self, Reservation},
-        },
-        order::OrderDetails,
+        on_account::{self, AccountOrder, OrderedBy},
+        order::{OrderDetails, book_trips},
         output::Created,
         phone_bookings::{PhoneRider, for_operator, rider_of},
         phone_callers::caller_phone,
@@ -131,14 +129,23 @@ pub async fn book(
     key: RequiredKey,
     Body(body): Body<SeriesOrder>,
 ) -> Result<Created<BookedSeries<TripView>>, Problem> {
-    let first = first_quote(&body)?;
+    let quotes = verified_quotes(&gateway, &body).await?;
+    let first = first_quote(&quotes)?;
     let method = body.payment_method()?;
     let there = CreateTripRequest {
         rider: rider.name(),
         ..body.way_there(&gateway, first, method)?
     };
     trip_payment::check(&gateway, rider, method, body.card, first).await?;
-    let booked = booked(&gateway, key.id()?, OrderedBy::Rider(rider), body, there).await?;
+    let booked = booked(
+        &gateway,
+        key.id()?,
+        OrderedBy::Rider(rider),
+        body,
+        &quotes,
+        there,
+    )
+    .await?;
     Ok(Created(booked.with(TripView::for_rider)))
 }
 
@@ -165,10 +172,11 @@ pub async fn book_for_caller(
     details: ActionDetails,
     Body(body): Body<PhoneSeriesOrder>,
 ) -> Result<Created<BookedSeries<OperatorTripView>>, Problem> {
-    let first = first_quote(&body.series)?;
+    let quotes = verified_quotes(&gateway, &body.series).await?;
+    let first = first_quote(&quotes)?;
     let id = key.id()?;
     let caller = PhoneRider {
-        phone: caller_phone(&gateway, &body.phone, first.claims.city.as_deref())?,
+        phone: caller_phone(&gateway, &body.phone, Some(first.claims().city.as_str()))?,
         name: body.name,
     };
     let card = body.series.card;
@@ -179,7 +187,15 @@ pub async fn book_for_caller(
     there.booked_by = operator.name();
     let checked = trip_payment::check(&gateway, rider, method, card, first).await;
     checked.map_err(for_operator)?;
-    let booked = booked(&gateway, id, OrderedBy::Operator(None), body.series, there).await?;
+    let booked = booked(
+        &gateway,
+        id,
+        OrderedBy::Operator(None),
+        body.series,
+        &quotes,
+        there,
+    )
+    .await?;
     details.set_object(SeriesId::from(id.uuid()).name());
     Ok(Created(booked.with(OperatorTripView::with_phone)))
 }
@@ -193,7 +209,7 @@ impl SeriesOrder {
     fn way_there(
         &self,
         gateway: &Gateway,
-        quote: &QuoteToken,
+        quote: &VerifiedQuote,
         method: PaymentMethod,
     ) -> Result<CreateTripRequest, Problem> {
         let details = OrderDetails {
@@ -226,16 +242,26 @@ fn way_back(there: &CreateTripRequest, stops: usize, waits_for_call: bool) -> Cr
     }
 }
 
-fn first_quote(order: &SeriesOrder) -> Result<&QuoteToken, Problem> {
+/// The quotes of the rides, in their order.
+async fn verified_quotes(
+    gateway: &Gateway,
+    order: &SeriesOrder,
+) -> Result<Vec<VerifiedQuote>, Problem> {
     if order.rides.len() > RIDES_MAX {
         let problem = format!("has more than {RIDES_MAX} entries; book them in two series");
         return Err(Problem::field("rides", problem));
     }
-    let first = order
-        .rides
+    let mut quotes = Vec::new();
+    for ride in &order.rides {
+        quotes.push(gateway.quote_verifier.verify(&ride.quote_token).await?);
+    }
+    Ok(quotes)
+}
+
+fn first_quote(quotes: &[VerifiedQuote]) -> Result<&VerifiedQuote, Problem> {
+    quotes
         .first()
-        .ok_or_else(|| Problem::field("rides", "is empty"))?;
-    Ok(&first.quote_token)
+        .ok_or_else(|| Problem::field("rides", "is empty"))
 }
 
 /// Books the rides, all or none of them, except for those that the trip service or the rules of a
@@ -249,144 +275,64 @@ async fn booked(
     id: RequestId,
     by: OrderedBy<'_>,
     order: SeriesOrder,
+    quotes: &[VerifiedQuote],
     there: CreateTripRequest,
 ) -> Result<BookedSeries<TripProto>, Problem> {
-    check_prices(gateway, &order.rides).await?;
-    let first_pickup = first_quote(&order)?.claims.pickup;
+    check_prices(gateway, &order.rides, quotes).await?;
+    let first_pickup = first_quote(quotes)?.claims().pickup;
     let account = AccountOrder::read(&gateway.peers, by, order.billing).await?;
-    let rides = order.rides.into_iter().enumerate();
-    let requests = rides.map(|(number, ride)| {
-        let claims = &ride.quote_token.claims;
+    let mut requests = Vec::new();
+    for (number, (ride, quote)) in order.rides.iter().zip(quotes).enumerate() {
+        let claims = quote.claims();
         let way = if ride.is_back.unwrap_or(claims.pickup != first_pickup) {
-            way_back(&there, claims.stops.len(), order.back_waits_for_call)
+            way_back(
+                &there,
+                claims.journey.stops.len(),
+                order.back_waits_for_call,
+            )
         } else {
             there.clone()
         };
-        let request = CreateTripRequest {
+        requests.push(CreateTripRequest {
             request_id: request_ids::part(id, number).to_string(),
-            quote_token: ride.quote_token.text,
+            quote_token: quote.token().to_owned(),
             pickup_time: Some(to_timestamp(ride.pickup_at)),
             series: SeriesId::from(id.uuid()).name(),
             ..way
-        };
-        Booking {
-            pickup_at: ride.pickup_at,
-            request,
-        }
-    });
+        });
+    }
+    let results = book_trips(gateway, requests, account.as_ref()).await?;
     let mut series = BookedSeries {
         series: id.to_string(),
         trips: Vec::new(),
         failed: Vec::new(),
     };
-    let mut bookings: Vec<Booking> = requests.collect();
-    let mut reservation = Reservation::default();
-    if let Some(account) = &account {
-        let checked = credit::reserve(gateway, account, &trip_requests(&bookings)).await?;
-        bookings = billed(bookings, checked.rides, &mut series.failed)?;
-        reservation = checked.reservation;
+    for (ride, result) in order.rides.iter().zip(results) {
+        match result.trip {
+            Some(trip) => series.trips.push(trip),
+            None => series.failed.push(FailedRide {
+                pickup_at: ride.pickup_at,
+                reason: result.reason,
+                detail: result.detail,
+            }),
+        }
     }
-    book_trips(gateway, bookings, reservation, &mut series).await?;
     series.failed.sort_by_key(|ride| ride.pickup_at);
     Ok(series)
 }
 
-/// A ride for the trip service.
-struct Booking {
-    pickup_at: Timestamp,
-    request: CreateTripRequest,
-}
-
-fn trip_requests(bookings: &[Booking]) -> Vec<CreateTripRequest> {
-    bookings.iter().map(|ride| ride.request.clone()).collect()
-}
-
-/// The rides that the customer pays for. The others are added to `failed`.
-///
-/// # Errors
-/// The first refusal, if no ride is left.
-fn billed(
-    bookings: Vec<Booking>,
-    results: Vec<Result<Billing, Problem>>,
-    failed: &mut Vec<FailedRide>,
-) -> Result<Vec<Booking>, Problem> {
-    if let Some(Err(first)) = results.first()
-        && results.iter().all(Result::is_err)
-    {
-        return Err(first.clone());
-    }
-    let mut paid = Vec::new();
-    for (mut booking, result) in bookings.into_iter().zip(results) {
-        match result {
-            Ok(billing) => {
-                booking.request.billing = Some(billing);
-                paid.push(booking);
-            }
-            Err(problem) => failed.push(FailedRide {
-                pickup_at: booking.pickup_at,
-                reason: problem.reason,
-                detail: problem.detail,
-            }),
-        }
-    }
-    Ok(paid)
-}
-
-/// Creates the trips, adds the result for each ride to the series, and releases the credit of the
-/// rides that the trip service refuses.
-async fn book_trips(
-    gateway: &Gateway,
-    bookings: Vec<Booking>,
-    mut reservation: Reservation,
-    series: &mut BookedSeries<TripProto>,
-) -> Result<(), Problem> {
-    let peers = &gateway.peers;
-    let request = BookTripsRequest {
-        trips: trip_requests(&bookings),
-    };
-    let results = match call!(peers.bookings, book_trips(request)).await {
-        Ok(booked) => booked.trips,
-        Err(problem) => {
-            if credit::has_no_trip(&problem) {
-                reservation.release(peers).await;
-            }
-            return Err(problem);
-        }
-    };
-    let is_reused = results
-        .iter()
-        .any(|result| result.reason == credit::REQUEST_ID_REUSED);
-    for (booking, result) in bookings.into_iter().zip(results) {
-        if let Some(trip) = result.trip {
-            if let Ok(id) = TripId::from_name(&trip.name) {
-                gateway.trip_cache.observe(id, &trip);
-            }
-            reservation.keep(&trip.quote);
-            series.trips.push(trip);
-            continue;
-        }
-        series.failed.push(FailedRide {
-            pickup_at: booking.pickup_at,
-            reason: result.reason,
-            detail: result.detail,
-        });
-    }
-    if !is_reused {
-        reservation.release(peers).await;
-    }
-    Ok(())
-}
-
 /// Checks that no ride costs more at its pickup time than in its quote.
-async fn check_prices(gateway: &Gateway, rides: &[RideToBook]) -> Result<(), Problem> {
-    let quotes: Vec<_> = rides
+async fn check_prices(
+    gateway: &Gateway,
+    rides: &[RideToBook],
+    quotes: &[VerifiedQuote],
+) -> Result<(), Problem> {
+    let checks: Vec<_> = rides
         .iter()
-        .map(|ride| (ride.quote_token.clone(), ride.pickup_at))
+        .zip(quotes)
+        .map(|(ride, quote)| pickup_price::check(&gateway.peers, quote, Some(ride.pickup_at)))
         .collect();
-    stream::iter(quotes)
-        .map(|(quote, pickup_at)| async move {
-            pickup_price::check(&gateway.peers, &quote, Some(pickup_at)).await
-        })
+    stream::iter(checks)
         .buffered(AT_ONCE)
         .try_collect::<Vec<()>>()
         .await?;

@@ -9,11 +9,7 @@ use hexcab_proto::{convert::to_timestamp, pricing::v1::GetPriceAtRequest};
 use hexcab_types::{Money, Timestamp};
 use http::StatusCode;
 
-use crate::{
-    api::{problem::Problem, quote_token::QuoteToken},
-    call,
-    peers::Peers,
-};
+use crate::{api::problem::Problem, call, callers::quote_token::VerifiedQuote, peers::Peers};
 
 /// Checks that the ride does not cost more at its pickup time than in the quote. If pricing does
 /// not answer, the price of the quote counts. Trip decides about quotes and times that are invalid.
@@ -22,18 +18,18 @@ use crate::{
 /// PICKUP_TIME_NOT_QUOTED.
 pub async fn check(
     peers: &Peers,
-    quote: &QuoteToken,
+    quote: &VerifiedQuote,
     pickup_at: Option<Timestamp>,
 ) -> Result<(), Problem> {
-    let claims = &quote.claims;
+    let claims = quote.claims();
     if claims.pickup_at.is_some() || claims.meter.is_some() {
         return Ok(());
     }
-    let (Some(id), Some(quoted), Some(pickup_at)) = (claims.quote, claims.price, pickup_at) else {
+    let Some(pickup_at) = pickup_at else {
         return Ok(());
     };
     let request = GetPriceAtRequest {
-        quote: id.name(),
+        quote: claims.quote.name(),
         pickup_time: Some(to_timestamp(pickup_at)),
     };
     let pricing = &peers.pricing;
@@ -45,10 +41,10 @@ pub async fn check(
             return Ok(());
         }
     };
-    if price.amount_minor <= quoted.minor {
+    if price.amount_minor <= claims.price.minor {
         return Ok(());
     }
-    let price = Money::new(price.amount_minor, quoted.currency);
+    let price = Money::new(price.amount_minor, claims.price.currency);
     let detail = format!(
         "the quote is for a ride now; at this pickup time it costs {price}. Request a quote with `pickup_at`, and book with its token"
     );

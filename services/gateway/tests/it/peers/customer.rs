@@ -58,7 +58,9 @@ fn payer(orderer: &pb::Orderer) -> Result<pb::Payer, Status> {
             ..pb::Desk::default()
         });
         (orderer.desk_key == DESK_KEY, "DESK_NOT_FOUND")
-    } else if orderer.voucher_code.is_empty() {
+    } else if !orderer.desk.is_empty() {
+        (orderer.desk == DESK, "DESK_NOT_FOUND")
+    } else if orderer.voucher_code.is_empty() && orderer.voucher.is_empty() {
         let may_order = orderer.is_operator || is_member(&orderer.rider, &orderer.confirmed_email);
         (
             may_order && orderer.customer == CUSTOMER,
@@ -66,7 +68,8 @@ fn payer(orderer: &pb::Orderer) -> Result<pb::Payer, Status> {
         )
     } else {
         "Gala".clone_into(&mut payer.voucher_title);
-        (orderer.voucher_code == VOUCHER_CODE, "VOUCHER_NOT_FOUND")
+        let is_known = orderer.voucher_code == VOUCHER_CODE || orderer.voucher == VOUCHER;
+        (is_known, "VOUCHER_NOT_FOUND")
     };
     is_known
         .then_some(payer)

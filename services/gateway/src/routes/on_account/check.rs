@@ -1,0 +1,200 @@
+//! The one check of rides on account: the customer's rules, and then the credit limit and the
+//! limits of a voucher. It takes a ride as it would be after an order or after a change.
+
+use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _, stream};
+use hexcab_proto::{
+    common::v1::{Billing, LatLng, Money},
+    identity::v1::{AuthorizeOrderRequest, AuthorizeOrderResponse},
+    trip::v1::Trip,
+};
+use hexcab_types::{Timestamp, id::CustomerId};
+use http::StatusCode;
+
+use super::{
+    AccountOrder, DESTINATION_REQUIRED,
+    credit::{self, Reservation, decided},
+};
+use crate::{
+    api::problem::Problem, call, callers::quote_token::VerifiedQuote, gateway::Gateway,
+    routes::city_rules::shown_city,
+};
+
+/// How many rides of a series are checked at the same time.
+const AT_ONCE: usize = 8;
+
+/// A ride as it would be after an order or a change.
+#[derive(Debug, Clone)]
+pub struct OrderedRide {
+    /// `quotes/{quote}`
+    pub(super) quote: String,
+    /// `customers/{customer}` whose prices the quote has; empty for the city's prices.
+    customer: String,
+    city: String,
+    pickup_at: Timestamp,
+    pickup: Option<LatLng>,
+    /// `None` for an open order.
+    dropoff: Option<LatLng>,
+    pub(super) price: Money,
+    /// The price before a change, which already counts against the limits. `None` for a new order.
+    pub(super) former_price_minor: Option<i64>,
+    is_for_other_passenger: bool,
+}
+
+impl OrderedRide {
+    /// The ride of a new order.
+    pub fn new(quote: &VerifiedQuote, pickup_at: Timestamp, is_for_other_passenger: bool) -> Self {
+        let claims = quote.claims();
+        Self {
+            quote: claims.quote.name(),
+            customer: claims.customer.map(CustomerId::name).unwrap_or_default(),
+            city: claims.city.as_str().to_owned(),
+            pickup_at,
+            pickup: Some(claims.pickup.into()),
+            dropoff: (!claims.journey.has_no_destination).then(|| claims.dropoff.into()),
+            price: claims.price.into(),
+            former_price_minor: None,
+            is_for_other_passenger,
+        }
+    }
+
+    /// The ride of a trip after a change. Without a quote, only its pickup time changes.
+    pub fn changed(trip: &Trip, quote: Option<&VerifiedQuote>, pickup_at: Timestamp) -> Self {
+        let fare = trip.fare.clone().unwrap_or_default();
+        let former_price_minor = Some(fare.amount_minor);
+        let is_for_other_passenger = trip.passenger.is_some();
+        match quote {
+            Some(quote) => Self {
+                former_price_minor,
+                ..Self::new(quote, pickup_at, is_for_other_passenger)
+            },
+            None => Self {
+                quote: trip.quote.clone(),
+                customer: trip.billing.clone().unwrap_or_default().customer,
+                city: trip.city.clone(),
+                pickup_at,
+                pickup: trip.pickup,
+                dropoff: trip.dropoff.filter(|_| !trip.has_no_destination),
+                price: fare,
+                former_price_minor,
+                is_for_other_passenger,
+            },
+        }
+    }
+
+    /// What the ride adds to the customer's balance. `None` for a change that costs no more, which
+    /// is possible even if the balance is over the limit.
+    pub(super) fn added_minor(&self) -> Option<i64> {
+        let price_minor = self.price.amount_minor;
+        match self.former_price_minor {
+            Some(former) => (price_minor > former).then_some(price_minor - former),
+            None => Some(price_minor),
+        }
+    }
+}
+
+/// An order after the checks of identity and payment.
+#[derive(Debug)]
+pub struct CheckedOrder {
+    /// For each ride, to whom it is billed or why it is refused.
+    pub rides: Vec<Result<Billing, Problem>>,
+    pub reservation: Reservation,
+}
+
+/// Checks each ride against the customer's rules. What those that pass add to the balance is
+/// reserved together, so a limit refuses all of them or none.
+///
+/// # Errors
+/// If a service is not available. Then the request can be retried.
+pub async fn check_order(
+    gateway: &Gateway,
+    order: &AccountOrder,
+    request_id: &str,
+    rides: &[OrderedRide],
+) -> Result<CheckedOrder, Problem> {
+    let checks: Vec<_> = rides
+        .iter()
+        .map(|ride| check_rules(gateway, order, ride).map(decided))
+        .collect();
+    let authorized: Vec<Result<AuthorizeOrderResponse, Problem>> =
+        stream::iter(checks).buffered(AT_ONCE).try_collect().await?;
+    let allowed: Vec<&OrderedRide> = rides
+        .iter()
+        .zip(&authorized)
+        .filter_map(|(ride, limits)| limits.is_ok().then_some(ride))
+        .collect();
+    let reserved = match authorized.iter().find_map(|limits| limits.as_ref().ok()) {
+        Some(limits) => {
+            decided(credit::reserve(&gateway.peers, request_id, limits, &allowed).await)?
+        }
+        None => Ok(Reservation::default()),
+    };
+    let billed = authorized.into_iter().map(|limits| {
+        let billing = limits?.billing.ok_or_else(Problem::internal)?;
+        reserved.as_ref().map(|_| billing).map_err(Problem::clone)
+    });
+    Ok(CheckedOrder {
+        rides: billed.collect(),
+        reservation: reserved.unwrap_or_default(),
+    })
+}
+
+/// Checks a ride against the rules of the customer, and returns the limits for payment.
+pub(super) async fn check_rules(
+    gateway: &Gateway,
+    order: &AccountOrder,
+    ride: &OrderedRide,
+) -> Result<AuthorizeOrderResponse, Problem> {
+    let zone = shown_city(gateway, &ride.city)?.rules().time_zone;
+    let local = ride.pickup_at.with_timezone(&zone);
+    let request = AuthorizeOrderRequest {
+        orderer: Some(order.orderer.clone()),
+        city: ride.city.clone(),
+        local_pickup_time: local.format("%Y-%m-%dT%H:%M").to_string(),
+        pickup: ride.pickup,
+        dropoff: ride.dropoff,
+        amount_minor: ride.price.amount_minor,
+        is_for_other_passenger: ride.is_for_other_passenger,
+        cost_centre: order.cost_centre.clone(),
+        fields: order.fields.clone(),
+        is_change: ride.former_price_minor.is_some(),
+    };
+    let customers = &gateway.peers.identity()?.customers;
+    let limits = call!(customers, authorize_order(request)).await?;
+    check_quote(ride, &limits)?;
+    Ok(limits)
+}
+
+fn check_quote(ride: &OrderedRide, limits: &AuthorizeOrderResponse) -> Result<(), Problem> {
+    let payer = limits.payer.as_ref().ok_or_else(Problem::internal)?;
+    if ride.customer != payer.customer {
+        let detail = "the quote is for another payer; send the same `billing` with the quote and with the order";
+        return Err(Problem {
+            field: Some("quote_token".to_owned()),
+            ..Problem::new(StatusCode::BAD_REQUEST, "QUOTE_FOR_ANOTHER_PAYER", detail)
+        });
+    }
+    // The quote of an open order has the lowest price of any ride, which fits every limit.
+    let has_limit = payer.max_ride_minor > 0 || limits.voucher_budget_minor > 0;
+    if ride.dropoff.is_none() && has_limit {
+        let (status, reason) = DESTINATION_REQUIRED;
+        let detail = "this account pays rides only up to a limit, so the price must be known; name a destination";
+        return Err(Problem::new(status, reason, detail));
+    }
+    Ok(())
+}
+
+/// Checks that a quote was made for this rider, before its price is reserved.
+///
+/// # Errors
+/// 403 NOT_YOUR_QUOTE.
+pub fn check_rider(quote: &VerifiedQuote, rider: &str) -> Result<(), Problem> {
+    if quote.claims().rider.name() == rider {
+        return Ok(());
+    }
+    let detail = "the quote was made for somebody else; get the price again";
+    Err(Problem::new(
+        StatusCode::FORBIDDEN,
+        "NOT_YOUR_QUOTE",
+        detail,
+    ))
+}
