@@ -97,7 +97,16 @@ pub async fn include_the_waiting_fee(city: Arc<City>) {
     assert!(minor(&trip["waiting_fee"]) > 0, "{trip}");
     assert_eq!(ride.charge_minor, fare + minor(&trip["waiting_fee"]));
     let intent = wait_for_payment(&city, &ride.trip, IntentState::Captured).await;
-    assert_eq!(intent.captured.unwrap().amount_minor, ride.charge_minor);
+    // An ordinary account at the processor cannot increase a hold.
+    assert_eq!(intent.captured.unwrap().amount_minor, fare);
+    let path = format!("/v1/trips/{}/payment", ride.trip);
+    let rest = eventually("the waiting fee is charged", || async {
+        let payment = city.api.get(&ride.rider.token, &path).await.ok();
+        let rest = payment["charges"][0].clone();
+        (rest["state"] == "DONE").then_some(rest)
+    })
+    .await;
+    assert_eq!(rest["amount"], trip["waiting_fee"]);
     ride.driver.go_offline(&city).await;
 }
 

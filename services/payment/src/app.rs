@@ -147,7 +147,8 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     let pg = Pg::connect_as(&config.postgres, "payment", hexcab_ledger::ROLE)
         .await
         .context("cannot connect to Postgres as the service's role")?;
-    let client = Arc::new(HttpProcessor::new(&config.processor)?);
+    let currency = cities.values().next().map(|city| city.get().currency);
+    let client = Arc::new(HttpProcessor::new(&config.processor)?.with_setup_currency(currency));
     let processor: Arc<dyn Processor> = client.clone();
     let store = Store::new(pg.clone(), clock.clone(), config.rules());
     let books = Books::new(store.clone(), cities.clone(), clock.clone(), &config)?;

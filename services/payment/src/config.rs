@@ -116,6 +116,7 @@ impl Config {
         Rules {
             lease: Duration::from_secs(self.lease_s.into()).max(answered),
             waiting_reserve_minor: self.waiting_reserve_minor,
+            incremental_authorization: self.processor.incremental_authorization,
             tip: TipRules {
                 within: Duration::from_secs(u64::from(self.tip_within_days) * 86_400),
                 at_most: self.tip_max_bp,
@@ -178,6 +179,10 @@ pub struct ProcessorConfig {
     /// How often the processor's fees and its payouts to the bank are posted to the ledger, in
     /// seconds of real time. 0 posts nothing, for those who enter them with SQL.
     pub balance_interval_s: u32,
+    /// Whether a waiting fee or a new destination increases the hold. Otherwise the amount above
+    /// the hold is charged separately. Stripe rejects every hold if this is set and the account
+    /// does not have incremental authorization.
+    pub incremental_authorization: bool,
 }
 
 impl Default for ProcessorConfig {
@@ -192,6 +197,7 @@ impl Default for ProcessorConfig {
             requests_per_s: 0,
             confirm_within_s: 300,
             balance_interval_s: 3_600,
+            incremental_authorization: false,
         }
     }
 }

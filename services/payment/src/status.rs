@@ -1,6 +1,8 @@
 //! Converts the service's errors to [`tonic::Status`], each with a reason in the error domain
 //! `payment.hexcab`.
 
+use std::time::Duration;
+
 use hexcab_chassis::status;
 use hexcab_ledger::LedgerError;
 use hexcab_stripe::card;
@@ -18,6 +20,8 @@ use crate::{
 
 /// The `domain` field of `ErrorInfo`.
 pub const DOMAIN: &str = "payment.hexcab";
+/// The delay before a retry for a trip whose first event may not have been consumed yet.
+const RETRY_WITHOUT_INTENT: Duration = Duration::from_secs(1);
 
 impl From<StoreError> for Status {
     fn from(error: StoreError) -> Self {
@@ -44,6 +48,14 @@ impl From<StoreError> for Status {
 impl From<RequestError> for Status {
     fn from(error: RequestError) -> Self {
         let message = error.to_string();
+        let retry_after = match &error {
+            RequestError::Refused(refused) => refused.retry_after(),
+            RequestError::NoIntent => Some(RETRY_WITHOUT_INTENT),
+            RequestError::NoPayout
+            | RequestError::NoDebtPayment
+            | RequestError::NoCard
+            | RequestError::Store(_) => None,
+        };
         let (code, reason) = match error {
             RequestError::Store(error) => return error.into(),
             RequestError::Refused(refused) => {
@@ -59,7 +71,11 @@ impl From<RequestError> for Status {
             RequestError::NoDebtPayment => (Code::NotFound, "DEBT_PAYMENT_NOT_FOUND"),
             RequestError::NoCard => (Code::NotFound, "CARD_NOT_FOUND"),
         };
-        status::error(code, reason, DOMAIN, message)
+        let error = status::error(code, reason, DOMAIN, message);
+        match retry_after {
+            Some(after) => status::with_retry(&error, after),
+            None => error,
+        }
     }
 }
 

@@ -174,8 +174,8 @@ impl PgFailure for StoreError {
 /// Why a request of a rider or an operator failed.
 #[derive(Debug, thiserror::Error)]
 pub enum RequestError {
-    /// The rules forbid it. The refusal is stored, so a repeated request is refused in the same
-    /// way.
+    /// The rules forbid it. A repeated request is refused in the same way if
+    /// [`RequestRefusal::is_stored`].
     #[error(transparent)]
     Refused(#[from] RequestRefusal),
     /// The trip has no payment intent, or its event has not been consumed yet.

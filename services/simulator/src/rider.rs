@@ -230,9 +230,8 @@ impl Rider {
         });
         let path = format!("/v1/trips/{}/tip", tracker.trip());
         let body = json!({ "amount": amount });
+        let key = self.key();
         for _ in 0..TIP_ATTEMPTS_MAX {
-            // The platform repeats a refusal for the same key, so each attempt needs a new one.
-            let key = self.key();
             let given = self
                 .client
                 .call_with_retries::<serde_json::Value>(

@@ -115,8 +115,14 @@ pub async fn run(
     );
     let speed = city.clock.clock().speed();
     let data = city.data.clone();
+    // The user's own settings come last, so that they take precedence.
+    let mut settings = HOLD_INCREASES
+        .map(|setting| setting.parse().expect("these settings are valid"))
+        .to_vec();
+    settings.extend(city.settings.iter().cloned());
     let city = Options {
         faults: true,
+        settings,
         ..city
     };
     let stack = Stack::start(city, &stop).await?;
@@ -159,6 +165,12 @@ fn targets(stack: &Stack) -> Targets {
 const EVENTFUL_RIDES: [&str; 12] = [
     "--late-rate", "0.25", "--tip-rate", "0.4", "--cancel-rate", "0.1",
     "--accept-rate", "0.8", "--decline-rate", "0.1", "--ignore-rate", "0.1",
+];
+
+/// Settings with which payment increases holds, so that the crash points of this step are reached.
+const HOLD_INCREASES: [&str; 2] = [
+    "payment.processor.incremental_authorization=true",
+    "sandbox.account.incremental_authorization=true",
 ];
 
 /// The faults that the payment processor's sandbox can simulate.

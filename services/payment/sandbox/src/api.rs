@@ -11,7 +11,7 @@
 use std::{collections::HashSet, sync::Arc};
 
 use axum::{
-    Router,
+    Extension, Router,
     body::Bytes,
     extract::{FromRequest, Path, Request, State, rejection::BytesRejection},
     http::StatusCode,
@@ -24,13 +24,14 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
 
 use super::{
+    config::AccountConfig,
     faults::{ActiveFault, Faults, Kind},
     operation::{
         self, Metadata, Operation,
         fields::{self as field, invalid},
     },
     pages,
-    response::{ApiResponse, ErrorType},
+    response::{ApiResponse, ErrorType, INVALID_PARAMETER},
     store::{Action, KeyedRequest, Store},
 };
 
@@ -99,8 +100,17 @@ pub fn router(sandbox: Arc<Sandbox>) -> Router {
         .with_state(sandbox)
 }
 
-async fn create(request: ChangeRequest) -> ApiResponse {
-    let operation = Operation::create(&request.fields);
+async fn create(
+    Extension(account): Extension<AccountConfig>,
+    request: ChangeRequest,
+) -> ApiResponse {
+    let mut operation = Operation::create(&request.fields);
+    if let Ok(operation) = &mut operation
+        && !operation::is_eligible(account, &request.fields)
+    {
+        // Stripe creates the payment before it checks the account, and keeps it.
+        operation.refuse(INVALID_PARAMETER);
+    }
     request.carry_out(operation).await
 }
 

@@ -30,6 +30,8 @@ pub struct Config {
     /// The URL at which riders' browsers reach this process, where they enter cards. The default is
     /// `http://` with the address of `listen`.
     pub pages_url: Option<String>,
+    /// The features of the simulated account.
+    pub account: AccountConfig,
 }
 
 impl Default for Config {
@@ -43,8 +45,17 @@ impl Default for Config {
             seed: 0,
             webhooks: WebhookConfig::default(),
             pages_url: None,
+            account: AccountConfig::default(),
         }
     }
+}
+
+/// Features that Stripe enables only on request. The default is an ordinary account.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct AccountConfig {
+    /// Whether a hold may ask for incremental authorization.
+    pub incremental_authorization: bool,
 }
 
 /// The endpoint that receives webhooks for all events.

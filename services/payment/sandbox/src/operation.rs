@@ -9,7 +9,7 @@ use hexcab_stripe::card;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::{amount, response::ApiResponse, test_card};
+use super::{amount, config::AccountConfig, response::ApiResponse, test_card};
 
 pub mod checkout;
 pub mod fields;
@@ -338,6 +338,23 @@ impl Operation {
             failure: None,
         }))
     }
+}
+
+/// Whether the account has all card features that a new payment asks for.
+pub fn is_eligible(account: AccountConfig, fields: &Fields) -> bool {
+    let features = [
+        (
+            "incremental_authorization",
+            account.incremental_authorization,
+        ),
+        ("extended_authorization", false),
+        ("multicapture", false),
+        ("overcapture", false),
+    ];
+    features.into_iter().all(|(feature, is_enabled)| {
+        let name = format!("payment_method_options[card][request_{feature}]");
+        is_enabled || field(fields, &name) != Some("if_available")
+    })
 }
 
 /// A hash of the request, to recognise another request with the same idempotency key.

@@ -10,6 +10,9 @@ use serde_json::{Value, json};
 /// The response header that marks a repeated response to an earlier request.
 const REPLAYED: HeaderName = HeaderName::from_static("idempotent-replayed");
 
+/// The error code for a payment that asks for a feature which the account does not have.
+pub const INVALID_PARAMETER: &str = "payment_intent_invalid_parameter";
+
 /// A response, as stored for an idempotency key.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ApiResponse {
@@ -56,12 +59,13 @@ impl ApiResponse {
         }
     }
 
-    /// Status 402: the card was refused. `payment` is the payment's current state.
+    /// Status 402 if the card was refused, or 400 for [`INVALID_PARAMETER`]. `payment` is the
+    /// payment's current state.
     pub fn declined(code: &str, payment: Value) -> Self {
         let mut error = decline(code);
         error["payment_intent"] = payment;
         Self {
-            status: 402,
+            status: if code == INVALID_PARAMETER { 400 } else { 402 },
             body: json!({ "error": error }),
             replayed: false,
         }
@@ -88,8 +92,15 @@ impl ApiResponse {
     }
 }
 
-/// Stripe's error object for a refused card.
+/// Stripe's error object for a refused payment.
 pub fn decline(code: &str) -> Value {
+    if code == INVALID_PARAMETER {
+        return json!({
+            "type": ErrorType::InvalidRequest.as_str(),
+            "code": code,
+            "message": "The account is not eligible for a requested card feature.",
+        });
+    }
     let must_confirm = code == card::AUTHENTICATION_REQUIRED;
     json!({
         "type": "card_error",

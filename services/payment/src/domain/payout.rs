@@ -142,6 +142,11 @@ pub enum PayoutRefusal {
         "drivers are owed money, but none of them has an account that this batch can pay; store their accounts, or create the batch without accounts"
     )]
     NoPayableAccount,
+    /// No driver can be paid now, but at least one after the waiting period of their new account.
+    #[error(
+        "drivers are owed money, but their accounts have just been changed; try again after payouts.changed_account_wait_h"
+    )]
+    AccountsChanged,
 }
 
 /// What decides whether a batch can pay an account.

@@ -137,7 +137,7 @@ pub enum RefundRefusal {
     /// The rider's bank has taken a payment back and not decided the dispute yet.
     #[error("the payment is disputed; wait until the dispute is closed")]
     Disputed,
-    /// The processor has not answered the charge for the remainder yet.
+    /// The processor has not answered the capture or the charge for the remainder yet.
     #[error("the trip's charge is not complete yet; try again later")]
     Unsettled,
 }
@@ -162,6 +162,12 @@ pub fn parts(
 ) -> Result<Vec<RefundPart>, RefundRefusal> {
     if intent.method == Method::Account {
         return Err(RefundRefusal::OnAccount);
+    }
+    if matches!(
+        intent.state,
+        State::RequiresHold | State::Held(_) | State::Unknown(_)
+    ) {
+        return Err(RefundRefusal::Unsettled);
     }
     let (State::Captured { hold, taken }, Some(ending)) = (&intent.state, &intent.ending) else {
         return Err(RefundRefusal::NothingTaken);

@@ -1,9 +1,17 @@
 //! The refusals of refund, tip, payout and driver payment requests, with the reason codes that
-//! clients receive. The code is also stored as the answer to the request.
+//! clients receive. The code is also stored as the answer to the request, unless the same request
+//! can succeed later.
+
+use std::time::Duration;
 
 use super::{
     driver_payment::MoreThanOwed, payout::PayoutRefusal, refund::RefundRefusal, tip::TipRefusal,
 };
+
+/// The delay before a retry that waits for an event, the processor or another clock.
+const RETRY_SOON: Duration = Duration::from_secs(1);
+/// The delay before a retry that waits for a bank, or for a waiting period of hours.
+const RETRY_LATER: Duration = Duration::from_secs(3_600);
 
 /// Why a request of a rider or an operator is refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -30,6 +38,7 @@ pub enum RefusalKind {
 }
 
 impl RequestRefusal {
+    /// The refusals that a stored answer can contain.
     pub const ALL: [Self; 21] = [
         Self::Refund(RefundRefusal::OnAccount),
         Self::Refund(RefundRefusal::NothingTaken),
@@ -64,7 +73,8 @@ impl RequestRefusal {
             Self::Refund(RefundRefusal::Disputed) => "DISPUTED",
             Self::Refund(RefundRefusal::Unsettled) => "UNSETTLED",
             Self::Tip(TipRefusal::NotYourTrip) => "NOT_YOUR_TRIP",
-            Self::Tip(TipRefusal::NotDriven) => "NOT_DRIVEN",
+            Self::Tip(TipRefusal::NotDriven | TipRefusal::Unsettled) => "NOT_DRIVEN",
+            Self::Tip(TipRefusal::NoCard) => "NO_CARD",
             Self::Tip(TipRefusal::RiderOwes) => "RIDER_OWES",
             Self::Tip(TipRefusal::AlreadyTipped) => "ALREADY_TIPPED",
             Self::Tip(TipRefusal::TooLate) => "TIP_TOO_LATE",
@@ -75,13 +85,33 @@ impl RequestRefusal {
             Self::Payout(PayoutRefusal::Closed) => "PAYOUT_CLOSED",
             Self::Payout(PayoutRefusal::NoSuchLine) => "NO_SUCH_LINE",
             Self::Payout(PayoutRefusal::Minimum) => "MINIMUM_INVALID",
-            Self::Payout(PayoutRefusal::NoPayableAccount) => "NO_PAYABLE_ACCOUNT",
+            Self::Payout(PayoutRefusal::NoPayableAccount | PayoutRefusal::AccountsChanged) => {
+                "NO_PAYABLE_ACCOUNT"
+            }
             Self::DriverPayment(MoreThanOwed) => "MORE_THAN_OWED",
         }
     }
 
     pub fn from_reason(word: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|one| one.reason() == word)
+    }
+
+    /// When to send the same request again, if waiting can end the refusal.
+    pub const fn retry_after(self) -> Option<Duration> {
+        match self {
+            Self::Refund(RefundRefusal::Unsettled)
+            | Self::Tip(TipRefusal::Unsettled)
+            | Self::Payout(PayoutRefusal::AsOfInFuture) => Some(RETRY_SOON),
+            Self::Refund(RefundRefusal::Disputed)
+            | Self::Payout(PayoutRefusal::AccountsChanged) => Some(RETRY_LATER),
+            Self::Refund(_) | Self::Tip(_) | Self::Payout(_) | Self::DriverPayment(_) => None,
+        }
+    }
+
+    /// Whether the refusal is the final answer to its request id. A missing card is not, because
+    /// the processor's report of a new card can arrive after the tip.
+    pub const fn is_stored(self) -> bool {
+        self.retry_after().is_none() && !matches!(self, Self::Tip(TipRefusal::NoCard))
     }
 
     /// What the caller can do about this refusal.
@@ -103,6 +133,8 @@ impl RequestRefusal {
             )
             | Self::Tip(
                 TipRefusal::NotDriven
+                | TipRefusal::Unsettled
+                | TipRefusal::NoCard
                 | TipRefusal::RiderOwes
                 | TipRefusal::AlreadyTipped
                 | TipRefusal::TooLate
@@ -111,7 +143,8 @@ impl RequestRefusal {
             | Self::Payout(
                 PayoutRefusal::NothingToPayOut
                 | PayoutRefusal::Closed
-                | PayoutRefusal::NoPayableAccount,
+                | PayoutRefusal::NoPayableAccount
+                | PayoutRefusal::AccountsChanged,
             )
             | Self::DriverPayment(MoreThanOwed) => RefusalKind::State,
         }

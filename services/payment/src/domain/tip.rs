@@ -4,7 +4,7 @@
 //! The rule (docs/money.md): a trip has one tip. The rider can give it until a time limit after the
 //! trip's end. It is at least the minimum charge of cards and at most a multiple of the trip's
 //! charge. A tip that the processor refused does not count. Riders who owe money for the trip
-//! cannot tip, because their card was refused before.
+//! cannot tip, because their card was refused before. A tip needs a card, which the store checks.
 
 use std::time::Duration;
 
@@ -26,8 +26,13 @@ pub enum TipRefusal {
     #[error("the trip belongs to another rider")]
     NotYourTrip,
     /// The trip has no completed ride.
-    #[error("the rider was not driven on this trip, or the ride has not ended")]
+    #[error("the rider was not driven on this trip")]
     NotDriven,
+    /// The event that ends the trip has not been consumed, or the capture has no result yet.
+    #[error("the ride has not ended, or its payment is not complete yet; try again in a moment")]
+    Unsettled,
+    #[error("the rider has no card that could pay the tip; add one first")]
+    NoCard,
     /// The processor refused the trip's charge.
     #[error("the rider still owes money for this trip")]
     RiderOwes,
@@ -59,6 +64,9 @@ pub fn tip(
     if intent.rider != rider {
         return Err(TipRefusal::NotYourTrip);
     }
+    if intent.ending.is_none() {
+        return Err(TipRefusal::Unsettled);
+    }
     let driven = intent.ending.filter(Ending::is_driven);
     let (Some(ending), Some(pay)) = (driven, driven.and_then(|ending| ending.charge.driver)) else {
         return Err(TipRefusal::NotDriven);
@@ -70,12 +78,12 @@ pub fn tip(
         | State::CaptureFailed { .. }
         | State::Declined { .. }
         | State::Owed { .. } => return Err(TipRefusal::RiderOwes),
+        State::Voided { .. } => return Err(TipRefusal::NotDriven),
         State::RequiresHold
         | State::Held(_)
-        | State::Voided { .. }
         | State::Unknown(_)
         | State::AwaitsPaymentInCar
-        | State::AwaitsBilling => return Err(TipRefusal::NotDriven),
+        | State::AwaitsBilling => return Err(TipRefusal::Unsettled),
     }
     let is_tip = |additional_charge: &&AdditionalCharge| {
         matches!(additional_charge.kind, AdditionalChargeKind::Tip { .. })
@@ -191,8 +199,15 @@ mod tests {
     }
 
     #[test]
+    fn a_tip_must_wait_for_the_end_of_the_ride_and_its_capture() {
+        let mut intent = held();
+        assert_eq!(ask(&intent, &[], 50), Err(TipRefusal::Unsettled));
+        intent.ending = Some(ending(2_000));
+        assert_eq!(ask(&intent, &[], 50), Err(TipRefusal::Unsettled));
+    }
+
+    #[test]
     fn riders_without_a_ride_or_with_a_debt_cannot_tip() {
-        assert_eq!(ask(&held(), &[], 1), Err(TipRefusal::NotDriven));
         let mut fee = captured();
         fee.ending = Some(Ending {
             kind: EndingKind::Cancelled,

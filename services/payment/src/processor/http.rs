@@ -21,6 +21,7 @@ use anyhow::{Context as _, bail};
 use hexcab_chassis::Secret;
 use hexcab_pg::leased::Backoff;
 use hexcab_telemetry::metrics::{Counter, KeyValue};
+use hexcab_types::Currency;
 use reqwest::{Client, Method, Response, StatusCode, Url, redirect};
 use serde::de::DeserializeOwned;
 use tracing::{Instrument as _, Span, field::Empty};
@@ -72,6 +73,10 @@ pub struct HttpProcessor {
     rate_limit: RateLimit,
     /// What pays for riders without their own card; `None` if they cannot pay by card.
     shared_method: Option<SharedMethod>,
+    incremental_authorization: bool,
+    /// The currency of the pages on which riders enter a card. It only selects the payment methods
+    /// that a page offers: a saved card can be charged in any currency.
+    setup_currency: Currency,
 }
 
 #[derive(Debug)]
@@ -130,7 +135,16 @@ impl HttpProcessor {
                 payment_method: config.payment_method.clone(),
                 customer: config.customer.clone(),
             }),
+            incremental_authorization: config.incremental_authorization,
+            setup_currency: Currency::Usd,
         })
+    }
+
+    /// Sets the currency of the pages on which riders enter a card. Without one it is USD.
+    #[must_use]
+    pub fn with_setup_currency(mut self, currency: Option<Currency>) -> Self {
+        self.setup_currency = currency.unwrap_or(self.setup_currency);
+        self
     }
 
     async fn send<T: DeserializeOwned>(&self, call: ApiRequest<'_>) -> Result<T, Failure> {

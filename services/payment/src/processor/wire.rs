@@ -19,6 +19,9 @@ use crate::domain::{
     balance_change::{BalanceChange, Cause},
 };
 
+/// The error code for a payment that asks for a feature which the account does not have.
+pub const INVALID_PARAMETER: &str = "payment_intent_invalid_parameter";
+
 type Metadata = HashMap<String, String>;
 
 #[derive(Debug, Deserialize)]
@@ -148,7 +151,7 @@ pub struct List<W> {
 pub trait Listed<T> {
     /// The object's id, from which the next page begins.
     fn id(&self) -> &str;
-    /// Converts the object; `None` if its currency is unknown.
+    /// Converts the object; `None` if its currency is unknown, or if it is of no concern.
     fn item(self) -> Option<T>;
 }
 
@@ -186,6 +189,14 @@ impl ApiError {
 }
 
 impl PaymentIntent {
+    /// Whether a request that Stripe rejected as invalid has left this payment behind. It has the
+    /// status of a declined payment, but no bank was asked.
+    fn is_from_rejected_request(&self) -> bool {
+        let error = self.last_payment_error.as_ref();
+        self.status == "requires_payment_method"
+            && error.is_none_or(|error| error.code.as_deref() == Some(INVALID_PARAMETER))
+    }
+
     fn confirm_url(&self) -> Option<&String> {
         self.next_action
             .as_ref()?
@@ -389,12 +400,15 @@ impl From<Expandable<Id>> for ProcessorId {
 }
 
 macro_rules! listed {
-    ($wire:ty, $item:ty) => {
+    ($wire:ty, $item:ty $(, except $is_skipped:path)?) => {
         impl Listed<$item> for $wire {
             fn id(&self) -> &str {
                 &self.id
             }
             fn item(self) -> Option<$item> {
+                $(if $is_skipped(&self) {
+                    return None;
+                })?
                 let id = self.id.clone();
                 match self.try_into() {
                     Ok(item) => Some(item),
@@ -408,7 +422,7 @@ macro_rules! listed {
         }
     };
 }
-listed!(PaymentIntent, Payment);
+listed!(PaymentIntent, Payment, except PaymentIntent::is_from_rejected_request);
 listed!(Refund, RefundOf);
 listed!(Dispute, DisputeOf);
 listed!(BalanceTransaction, BalanceChange);

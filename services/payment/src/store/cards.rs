@@ -12,7 +12,7 @@ use uuid::Uuid;
 use super::{RequestError, Store, StoreError, requests};
 use crate::{
     domain::{
-        Step, StepKind,
+        Intent, Method, Step, StepKind,
         card::{Card, ChargedCard},
     },
     processor::checkout::EnteredCard,
@@ -284,6 +284,24 @@ pub(super) async fn choose_default(
     .execute(conn)
     .await?;
     Ok(())
+}
+
+/// Whether something pays a tip for this trip: a card of the rider, or the payment method in the
+/// configuration if that has paid the trip, too.
+pub(super) async fn can_pay_tip(
+    conn: &mut PgConnection,
+    intent: &Intent,
+) -> Result<bool, StoreError> {
+    let can_pay = sqlx::query_scalar(
+        "SELECT ($2 AND i.card IS NULL) OR EXISTS (
+             SELECT FROM cards c WHERE c.rider = i.rider AND c.removed_at IS NULL AND (c.id = i.card OR c.is_default))
+         FROM intents i WHERE i.id = $1",
+    )
+    .bind(intent.id.uuid())
+    .bind(intent.method == Method::Card)
+    .fetch_one(conn)
+    .await?;
+    Ok(can_pay)
 }
 
 /// Returns the card that a step is charged to; `None` for the payment method in the configuration.

@@ -24,8 +24,8 @@ use crate::{
     domain::{
         RequestRefusal,
         payout::{
-            AccountRule, Batch, BatchSummary, Line, LineState, PayableRules, PayoutRefusal, lines,
-            total,
+            AccountRule, Batch, BatchSummary, LeftOutReason, Line, LineState, PayableRules,
+            PayoutRefusal, lines, total,
         },
     },
     events::outgoing::{self, PayoutEvent},
@@ -252,6 +252,12 @@ fn batch(
     if batch.lines.is_empty() {
         return Err(if batch.left_out.is_empty() {
             PayoutRefusal::NothingToPayOut.into()
+        } else if batch
+            .left_out
+            .iter()
+            .any(|left| left.reason == LeftOutReason::AccountChanged)
+        {
+            PayoutRefusal::AccountsChanged.into()
         } else {
             PayoutRefusal::NoPayableAccount.into()
         });

@@ -41,6 +41,8 @@ pub struct Rules {
     pub lease: Duration,
     /// How much more than the fare is put on hold, in minor units.
     pub waiting_reserve_minor: u32,
+    /// Whether the account at the processor can increase a hold.
+    pub incremental_authorization: bool,
     pub tip: TipRules,
     /// How long a rider can confirm a hold for their bank, in real time.
     pub confirm_within: Duration,

@@ -7,7 +7,7 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{
-    RequestError, Store, StoreError,
+    RequestError, Store, StoreError, cards,
     charges_and_refunds::{self, IntentDetails},
     intents,
     postgres::submit,
@@ -18,7 +18,7 @@ use crate::{
     domain::{
         AdditionalCharge, AdditionalChargeKind, AnswerState, Intent, Refund, Step, StepKind,
         refund::{self, PaymentHistory, RefundPart, RefundTerms},
-        tip,
+        tip::{self, TipRefusal},
     },
     journal,
 };
@@ -27,7 +27,7 @@ impl Store {
     /// Starts a refund of a trip. A repeated request returns the refunds of the first one.
     ///
     /// # Errors
-    /// See [`RequestError`]. Refusals are stored as the answer to the request.
+    /// See [`RequestError`]. Final refusals are stored as the answer to the request.
     pub async fn refund(
         &self,
         key: &RequestKey,
@@ -79,7 +79,7 @@ impl Store {
     /// Starts the charge for a tip. A repeated request returns the tip of the first one.
     ///
     /// # Errors
-    /// See [`RequestError`]. Refusals are stored as the answer to the request.
+    /// See [`RequestError`]. Final refusals are stored as the answer to the request.
     pub async fn tip(
         &self,
         key: &RequestKey,
@@ -117,6 +117,9 @@ impl Store {
                     Ok(driver) => driver,
                     Err(refusal) => return requests::refuse(&mut tx, key, refusal).await,
                 };
+                if !cards::can_pay_tip(&mut tx, &intent).await? {
+                    return requests::refuse(&mut tx, key, TipRefusal::NoCard).await;
+                }
                 let tip = AdditionalCharge {
                     id,
                     kind: AdditionalChargeKind::Tip { driver },

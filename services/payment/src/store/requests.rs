@@ -34,12 +34,17 @@ pub async fn store_created(
     Ok(())
 }
 
+/// Stores a refusal as the answer. If the same request can succeed later, the refusal is the outer
+/// error instead, which rolls back the claim.
 pub async fn refuse<T>(
     conn: &mut PgConnection,
     key: &RequestKey,
     refusal: impl Into<RequestRefusal>,
 ) -> Result<Result<T, RequestRefusal>, RequestError> {
     let refusal = refusal.into();
+    if !refusal.is_stored() {
+        return Err(refusal.into());
+    }
     hexcab_pg::requests::store_refusal(conn, key, refusal.reason()).await?;
     Ok(Err(refusal))
 }

@@ -49,7 +49,6 @@ impl Store {
     ) -> Result<(), StoreError> {
         let now = self.clock.now();
         let current_trace = &hexcab_telemetry::current_traceparent();
-        let reserve_minor = self.rules.waiting_reserve_minor;
         let begun = self
             .in_turn("payment.note", |mut tx| async move {
                 let mut new = record_new(&mut tx, updates).await?;
@@ -63,11 +62,12 @@ impl Store {
                     match update {
                         TripUpdate::Payment(notice, commissions, account_ride) => {
                             let trace = current_trace.as_deref().or(event.traceparent.as_deref());
-                            let notice = &notice.with_waiting_reserve(reserve_minor);
+                            let notice =
+                                &notice.with_waiting_reserve(self.rules.waiting_reserve_minor);
                             let before = known.remove(&notice.trip);
-                            let (after, steps) =
-                                apply_notice(&mut tx, before, notice, commissions, trace, now)
-                                    .await?;
+                            let (after, steps) = self
+                                .apply_notice(&mut tx, before, notice, commissions, trace, now)
+                                .await?;
                             if let Some(ride) = account_ride {
                                 save_account_ride(&mut tx, ride, notice, after.as_ref()).await?;
                             }
@@ -91,6 +91,61 @@ impl Store {
             crash::point(Step::Hold(step).kind(), crash::CrashPoint::Noted);
         }
         Ok(())
+    }
+
+    /// Stores what a trip event requires: the intent, its pending transfers and its steps. Returns
+    /// the intent after that, and the steps.
+    async fn apply_notice(
+        &self,
+        conn: &mut PgConnection,
+        known: Option<Intent>,
+        notice: &TripNotice,
+        commissions: &[Commission],
+        traceparent: Option<&str>,
+        now: Timestamp,
+    ) -> Result<(Option<Intent>, Vec<HoldStep>), StoreError> {
+        let mut required = settlement::required_steps(known.as_ref(), notice)?;
+        if !self.rules.incremental_authorization {
+            // What exceeds the hold is charged as the remainder when the trip ends.
+            required
+                .steps
+                .retain(|step| !matches!(step, HoldStep::IncrementAuthorization { .. }));
+        }
+        warn_about_second_ending(known.as_ref(), notice);
+        let mut intent = match (known, required.open) {
+            (Some(intent), _) => intent,
+            (None, Some(amount)) => open(conn, notice, amount, now).await?,
+            (None, None) => return Ok((None, Vec::new())),
+        };
+        if let Some(ending) = required.ending {
+            intent.method = required.other_method.unwrap_or(intent.method);
+            intents::save_ending(conn, &intent, &ending, notice.event).await?;
+            let price = ending.charge.price();
+            let owed = journal::commissions::commissions(notice.trip, price, commissions, now)?;
+            for group in owed.chunks(GROUP_MAX) {
+                submit(conn, group).await?;
+            }
+            intent.ending = Some(ending);
+            intent.trip_event = Some(notice.event);
+        }
+        for step in &required.steps {
+            let added = work::add(conn, intent.id, &Step::Hold(*step), traceparent).await?;
+            // An intent has one increase. If it exists already, its amount and its pending transfer
+            // stay.
+            if let HoldStep::IncrementAuthorization { to } = step
+                && added
+            {
+                intent.increment = to.minus(intent.amount)?;
+                intents::save_increment(conn, intent.id, intent.increment, notice.event).await?;
+                intent.trip_event = Some(notice.event);
+                submit(conn, &journal::increment_authorization(&intent, now)).await?;
+            }
+        }
+        if let Some(command) = required.command {
+            let event = decide(&intent, command)?;
+            intent = apply_event(conn, intent, &event, now).await?;
+        }
+        Ok((Some(intent), required.steps))
     }
 }
 
@@ -126,54 +181,6 @@ async fn known_intents(
         .into_iter()
         .map(|intent| (intent.trip, intent))
         .collect())
-}
-
-/// Stores what a trip event requires: the intent, its pending transfers and its steps. Returns the
-/// intent after that, and the steps.
-async fn apply_notice(
-    conn: &mut PgConnection,
-    known: Option<Intent>,
-    notice: &TripNotice,
-    commissions: &[Commission],
-    traceparent: Option<&str>,
-    now: Timestamp,
-) -> Result<(Option<Intent>, Vec<HoldStep>), StoreError> {
-    let required = settlement::required_steps(known.as_ref(), notice)?;
-    warn_about_second_ending(known.as_ref(), notice);
-    let mut intent = match (known, required.open) {
-        (Some(intent), _) => intent,
-        (None, Some(amount)) => open(conn, notice, amount, now).await?,
-        (None, None) => return Ok((None, Vec::new())),
-    };
-    if let Some(ending) = required.ending {
-        intent.method = required.other_method.unwrap_or(intent.method);
-        intents::save_ending(conn, &intent, &ending, notice.event).await?;
-        let price = ending.charge.price();
-        let owed = journal::commissions::commissions(notice.trip, price, commissions, now)?;
-        for group in owed.chunks(GROUP_MAX) {
-            submit(conn, group).await?;
-        }
-        intent.ending = Some(ending);
-        intent.trip_event = Some(notice.event);
-    }
-    for step in &required.steps {
-        let added = work::add(conn, intent.id, &Step::Hold(*step), traceparent).await?;
-        // An intent has one increase. If it exists already, its amount and its pending transfer
-        // stay.
-        if let HoldStep::IncrementAuthorization { to } = step
-            && added
-        {
-            intent.increment = to.minus(intent.amount)?;
-            intents::save_increment(conn, intent.id, intent.increment, notice.event).await?;
-            intent.trip_event = Some(notice.event);
-            submit(conn, &journal::increment_authorization(&intent, now)).await?;
-        }
-    }
-    if let Some(command) = required.command {
-        let event = decide(&intent, command)?;
-        intent = apply_event(conn, intent, &event, now).await?;
-    }
-    Ok((Some(intent), required.steps))
 }
 
 /// The row gets the ending of the intent, because that is the one in the ledger.

@@ -176,6 +176,7 @@ async fn the_customer_owes_fares_and_fees_and_the_driver_is_paid_as_for_a_card()
     let refund = rig.store.refund(&request_key(), driven.trip, &terms).await;
     let on_account = RequestRefusal::Refund(RefundRefusal::OnAccount);
     assert!(matches!(refund, Err(RequestError::Refused(refusal)) if refusal == on_account));
+    rig.add_card(driven.rider, crate::cards::VISA).await;
     let key = request_key();
     let amount = Money::new(300, Currency::Usd);
     let tip = rig.store.tip(&key, driven.trip, driven.rider, amount).await;

@@ -116,23 +116,38 @@ async fn repeating_a_refund_request_refunds_once() {
 }
 
 #[tokio::test]
-async fn repeating_a_refused_request_is_refused_again() {
+async fn a_refund_before_the_capture_can_be_retried_with_the_same_key() {
     let rig = Rig::start().await;
     let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
-    rig.run_due_steps().await;
     let key = request_key();
     let terms = refund_terms(None, false);
-    let is_nothing_taken = refused(RefundRefusal::NothingTaken);
-    assert!(is_nothing_taken(
-        &rig.store.refund(&key, ride.trip, &terms).await.unwrap_err()
-    ));
-    rig.deliver(&ride.completed(2_000)).await;
-    rig.run_due_steps().await;
-    let again = rig.store.refund(&key, ride.trip, &terms).await;
+    for event in [ride.requested(), ride.completed(2_000)] {
+        rig.deliver(&event).await;
+        let early = rig.store.refund(&key, ride.trip, &terms).await;
+        assert!(refused(RefundRefusal::Unsettled)(&early.unwrap_err()));
+        rig.run_due_steps().await;
+    }
+    let refunds = rig.store.refund(&key, ride.trip, &terms).await.unwrap();
+    assert_eq!(refunds[0].amount.minor, 2_000);
+}
+
+#[tokio::test]
+async fn repeating_a_refused_request_is_refused_again() {
+    let rig = Rig::start().await;
+    let ride = rig.completed_ride(2_000).await;
+    let key = request_key();
+    let too_much = refund_terms(Some(2_001), false);
+    let first = rig.store.refund(&key, ride.trip, &too_much).await;
+    assert!(refused(RefundRefusal::MoreThanTaken)(&first.unwrap_err()));
+    let all = refund_terms(None, false);
+    rig.store
+        .refund(&request_key(), ride.trip, &all)
+        .await
+        .unwrap();
+    let again = rig.store.refund(&key, ride.trip, &too_much).await;
     assert!(
-        is_nothing_taken(&again.unwrap_err()),
-        "the first answer is repeated, although a refund is possible by then"
+        refused(RefundRefusal::MoreThanTaken)(&again.unwrap_err()),
+        "the first answer is repeated, although nothing is left by then"
     );
 }
 

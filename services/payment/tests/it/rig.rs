@@ -278,9 +278,20 @@ impl Sandbox {
         Self::client_of(RunningSandbox::with_webhooks(Some(url)).await)
     }
 
+    /// The account does not have incremental authorization; the client asks for it or not.
+    pub async fn with_ordinary_account(incremental_authorization: bool) -> Self {
+        let running = RunningSandbox::with_ordinary_account().await;
+        Self::client_with(running, incremental_authorization)
+    }
+
     fn client_of(running: RunningSandbox) -> Self {
+        Self::client_with(running, true)
+    }
+
+    fn client_with(running: RunningSandbox, incremental_authorization: bool) -> Self {
         let config = ProcessorConfig {
             url: running.url(),
+            incremental_authorization,
             timeout_ms: TIMEOUT_MS,
             ..ProcessorConfig::default()
         };
@@ -331,6 +342,7 @@ impl Rig {
     pub async fn with_database(db: TestDb, sandbox: Sandbox, clock: Clock) -> Self {
         let rules = Rules {
             lease: LEASE,
+            incremental_authorization: true,
             ..Config::default().rules()
         };
         let pg = Pg::connect(&with_long_timeouts(&db), "test").await.unwrap();

@@ -73,6 +73,7 @@ async fn fees_tips_and_refunds_of_a_ride_at_the_terminal_are_as_with_cash() {
     let refusal = format!("{:?}", refund.unwrap_err());
     assert!(refusal.contains("NothingTaken"), "{refusal}");
 
+    rig.add_card(driven.rider, crate::cards::VISA).await;
     let key = request_key();
     let tip = rig.store.tip(&key, driven.trip, driven.rider, usd(300));
     tip.await.unwrap();

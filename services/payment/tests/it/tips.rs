@@ -1,13 +1,18 @@
 //! Tips: a separate charge after the ride. The driver gets all of it.
 
+use std::time::Duration;
+
+use hexcab_chassis::status;
 use hexcab_payment::{
     domain::{AnswerState, FinalAnswer, RequestRefusal, State, StepKind, tip::TipRefusal},
     store::RequestError,
 };
 use hexcab_types::{Currency, Money};
 use serde_json::json;
+use tonic::{Code, Status};
 
 use crate::{
+    cards::VISA,
     confirmations::MUST_CONFIRM,
     rig::{Ride, Rig, request_key, submit},
 };
@@ -61,20 +66,67 @@ async fn a_tip_is_a_separate_charge_for_the_driver() {
 }
 
 #[tokio::test]
-async fn a_cash_ride_can_be_tipped_by_card() {
+async fn a_cash_ride_can_be_tipped_only_with_a_card() {
     let rig = Rig::start().await;
     let ride = Ride::new();
     for event in [ride.requested(), ride.completed(2_000)] {
         rig.deliver(&Ride::in_cash(&event)).await;
     }
+    let key = request_key();
+    let without_card = rig.store.tip(&key, ride.trip, ride.rider, TIP).await;
+    assert_eq!(refused(without_card), TipRefusal::NoCard);
+    assert_eq!(rig.balances(&ride).await["driver"], (-600, 0));
+    rig.add_card(ride.rider, VISA).await;
     rig.store
-        .tip(&request_key(), ride.trip, ride.rider, TIP)
+        .tip(&key, ride.trip, ride.rider, TIP)
         .await
         .unwrap();
     rig.run_due_steps().await;
     assert_eq!(rig.balances(&ride).await["driver"], (-400, 0));
     assert_eq!(rig.intent(&ride).await.state, State::PaidInCar);
     rig.assert_settled().await;
+}
+
+#[tokio::test]
+async fn a_rider_who_has_removed_their_only_card_cannot_tip() {
+    let rig = Rig::start().await;
+    let ride = Ride::new();
+    let card = rig.add_card(ride.rider, VISA).await.remove(0);
+    rig.deliver(&ride.requested()).await;
+    rig.deliver(&ride.completed(2_000)).await;
+    rig.run_due_steps().await;
+    rig.store
+        .remove_card(&request_key(), ride.rider, card.id)
+        .await
+        .unwrap();
+    let tip = rig
+        .store
+        .tip(&request_key(), ride.trip, ride.rider, TIP)
+        .await;
+    assert_eq!(refused(tip), TipRefusal::NoCard);
+}
+
+#[tokio::test]
+async fn an_early_tip_can_be_retried_with_the_same_key() {
+    let rig = Rig::start().await;
+    let ride = Ride::new();
+    let key = request_key();
+    let tip = async || rig.store.tip(&key, ride.trip, ride.rider, TIP).await;
+    let assert_retryable = async |code: Code, reason: &str| {
+        let error = Status::from(tip().await.unwrap_err());
+        assert_eq!(error.code(), code);
+        assert_eq!(status::reason(&error).as_deref(), Some(reason));
+        assert_eq!(status::retry_after(&error), Some(Duration::from_secs(1)));
+    };
+    assert_retryable(Code::NotFound, "INTENT_NOT_FOUND").await;
+    for event in [ride.requested(), ride.completed(2_000)] {
+        rig.deliver(&event).await;
+        assert_retryable(Code::FailedPrecondition, "NOT_DRIVEN").await;
+        rig.run_due_steps().await;
+    }
+    tip().await.unwrap();
+    rig.run_due_steps().await;
+    assert_eq!(rig.balances(&ride).await["driver"], (1_600, 0));
 }
 
 #[tokio::test]
@@ -186,7 +238,7 @@ async fn a_tip_with_a_lost_answer_is_charged_once() {
 }
 
 #[tokio::test]
-async fn invalid_tips_are_refused_and_stay_refused() {
+async fn invalid_tips_are_refused() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
     let open = Ride::new();
@@ -202,14 +254,8 @@ async fn invalid_tips_are_refused_and_stay_refused() {
     };
     assert_eq!(tip(&ride, open.rider, 200).await, TipRefusal::NotYourTrip);
     assert_eq!(tip(&ride, ride.rider, 4_001).await, TipRefusal::TooLarge);
+    rig.deliver(&open.cancelled(0)).await;
     assert_eq!(tip(&open, open.rider, 200).await, TipRefusal::NotDriven);
-    let key = request_key();
-    let first = rig.store.tip(&key, open.trip, open.rider, TIP).await;
-    assert_eq!(refused(first), TipRefusal::NotDriven);
-    rig.deliver(&open.completed(2_000)).await;
-    rig.run_due_steps().await;
-    let again = rig.store.tip(&key, open.trip, open.rider, TIP).await;
-    assert_eq!(refused(again), TipRefusal::NotDriven);
     // Pretend that one trip ended 30 days ago.
     sqlx::query("ALTER TABLE intents DISABLE TRIGGER USER")
         .execute(rig.pg.pool())

@@ -1,16 +1,18 @@
 //! Waiting fees. The hold is incremented when the ride starts. What exceeds the hold at the end is
 //! charged separately, or the rider owes it.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
+use hexcab_chassis::Clock;
 use hexcab_payment::{
-    config::Config,
+    config::{Config, ProcessorConfig},
     domain::{Method, State, StepKind, Unanswered},
+    processor::http::HttpProcessor,
 };
 use hexcab_proto::payment::v1::payment_event::Event;
 use serde_json::json;
 
-use crate::rig::{Ride, Rig, usd};
+use crate::rig::{Ride, Rig, Sandbox, usd};
 
 fn balances<const N: usize>(all: [(&str, (i64, i64)); N]) -> BTreeMap<String, (i64, i64)> {
     all.into_iter()
@@ -297,4 +299,60 @@ async fn a_waiting_fee_within_the_reserve_needs_no_increment_and_no_second_payme
     assert_eq!(rig.sandbox.payments(&ride).await, [captured_payment(2_040)]);
     assert_eq!(rig.published_kinds(&ride).await, ["HoldPlaced", "Captured"]);
     rig.assert_settled().await;
+}
+
+#[tokio::test]
+async fn by_default_an_ordinary_account_holds_the_fare_and_charges_the_fee_separately() {
+    let config = Config::default();
+    let sandbox = Sandbox::with_ordinary_account(config.processor.incremental_authorization).await;
+    let mut rig = Rig::start_with(sandbox, Clock::system()).await;
+    rig.use_config(&config);
+    let ride = Ride::new();
+    for event in [
+        ride.requested(),
+        ride.started(300),
+        ride.completed_with(2_300, 1_640),
+    ] {
+        rig.deliver(&event).await;
+        rig.run_due_steps().await;
+    }
+    assert_eq!(
+        rig.sandbox.payments(&ride).await,
+        [captured_payment(2_000), captured_payment(300)]
+    );
+    assert_eq!(
+        rig.published_kinds(&ride).await,
+        ["HoldPlaced", "Captured", "RestCharged"]
+    );
+    rig.assert_settled().await;
+}
+
+#[tokio::test]
+async fn a_hold_that_asks_for_a_missing_feature_is_not_declined_and_waits_for_the_repair() {
+    let sandbox = Sandbox::with_ordinary_account(true).await;
+    let rig = Rig::start_with(sandbox, Clock::system()).await;
+    let ride = Ride::new();
+    rig.deliver(&ride.requested()).await;
+    for _ in 0..2 {
+        assert!(rig.worker().work_once().await.unwrap());
+        assert_eq!(rig.intent(&ride).await.state, State::RequiresHold);
+        rig.skip_retry_delays().await;
+    }
+    let error: String = sqlx::query_scalar("SELECT last_error FROM work")
+        .fetch_one(rig.pg.pool())
+        .await
+        .unwrap();
+    assert!(
+        error.contains("processor.incremental_authorization"),
+        "{error}"
+    );
+
+    let repaired = HttpProcessor::new(&ProcessorConfig {
+        url: rig.sandbox.url(),
+        ..ProcessorConfig::default()
+    });
+    let worker = rig.worker_with(Arc::new(repaired.unwrap()));
+    assert!(worker.work_once().await.unwrap());
+    assert!(matches!(rig.intent(&ride).await.state, State::Held(_)));
+    assert_eq!(rig.reconcile().await.open, 0);
 }

@@ -37,7 +37,10 @@ impl Operation {
     /// Returns status 400 with the name of the invalid field.
     pub fn create_session(fields: &Fields) -> Result<Self, ApiResponse> {
         let price = match field(fields, "mode") {
-            Some("setup") => None,
+            Some("setup") => {
+                check_setup_currency(fields)?;
+                None
+            }
             Some("payment") => Some(price(fields)?),
             Some(_) | None => return Err(invalid("mode", "must be setup or payment")),
         };
@@ -51,6 +54,23 @@ impl Operation {
             price,
             metadata: metadata(fields),
         }))
+    }
+}
+
+/// Stripe needs a currency to choose the payment methods, unless the request lists them.
+fn check_setup_currency(fields: &Fields) -> Result<(), ApiResponse> {
+    let has_types = fields
+        .iter()
+        .any(|(name, _)| name.starts_with("payment_method_types["));
+    match field(fields, "currency") {
+        None if !has_types => Err(invalid(
+            "currency",
+            "is required in setup mode without payment_method_types",
+        )),
+        Some(code) if amount::currency(&code.to_ascii_lowercase()).is_none() => {
+            Err(invalid("currency", "must be a three-letter ISO code"))
+        }
+        None | Some(_) => Ok(()),
     }
 }
 
@@ -114,10 +134,24 @@ mod tests {
         let price = new.price.unwrap();
         assert_eq!((price.amount, price.currency.as_str()), (500, "usd"));
         assert_eq!(new.metadata["rider"], "r1");
-        let Ok(Operation::CreateSession(new)) = parse(&[("mode", "setup")]) else {
+        let Ok(Operation::CreateSession(new)) = parse(&[("mode", "setup"), ("currency", "usd")])
+        else {
             panic!("the request is valid");
         };
         assert_eq!(new.price, None);
+    }
+
+    #[test]
+    fn a_page_for_a_card_needs_a_currency_or_payment_method_types() {
+        let setup = ("mode", "setup");
+        assert!(parse(&[setup, ("payment_method_types[]", "card")]).is_ok());
+        for more in [
+            ("allowed_payment_method_types[]", "card"),
+            ("currency", "dollar"),
+        ] {
+            let refused = parse(&[setup, more]).unwrap_err();
+            assert!(refused.body.to_string().contains("currency"), "{refused:?}");
+        }
     }
 
     #[test]

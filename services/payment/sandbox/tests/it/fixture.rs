@@ -3,7 +3,11 @@
 use std::net::SocketAddr;
 
 use hexcab_chassis::{Clock, Secret, Tasks};
-use hexcab_payment_sandbox::{Config, build, config::WebhookConfig, migrate};
+use hexcab_payment_sandbox::{
+    Config, build,
+    config::{AccountConfig, WebhookConfig},
+    migrate,
+};
 use hexcab_pg::{Pg, PgConfig};
 use hexcab_testkit::{TestDb, within_timeout};
 use serde_json::Value;
@@ -87,11 +91,25 @@ impl RunningSandbox {
         Self::with_webhooks(None).await
     }
 
+    /// The account has incremental authorization.
     pub async fn with_webhooks(url: Option<String>) -> Self {
+        let account = AccountConfig {
+            incremental_authorization: true,
+        };
+        Self::with_account(account, url).await
+    }
+
+    /// The account has none of the features that Stripe enables only on request.
+    pub async fn with_ordinary_account() -> Self {
+        Self::with_account(AccountConfig::default(), None).await
+    }
+
+    async fn with_account(account: AccountConfig, url: Option<String>) -> Self {
         let db = TestDb::copy_of("sandbox", async |pg| migrate(&pg).await.unwrap()).await;
         let config = Config {
             postgres: with_long_timeouts(&db),
             latency_ms: 0,
+            account,
             webhooks: WebhookConfig {
                 url,
                 secret: Secret::new(WEBHOOK_SECRET),

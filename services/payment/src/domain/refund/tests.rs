@@ -220,8 +220,8 @@ fn a_refund_needs_a_payment_that_is_not_refunded_yet() {
         refunds: &[],
         disputes: &[],
     };
-    let nothing = parts(&held(), before, &ask(None, false));
-    assert_eq!(nothing, Err(RefundRefusal::NothingTaken));
+    let early = parts(&held(), before, &ask(None, false));
+    assert_eq!(early, Err(RefundRefusal::Unsettled));
     let (captured, _) = taken(2_000, 0);
     let all = [Refund {
         amount: usd(2_000),

@@ -218,19 +218,26 @@ impl HttpProcessor {
 #[async_trait]
 impl Processor for HttpProcessor {
     async fn hold(&self, key: &str, request: &PaymentRequest) -> Result<Payment, Failure> {
-        let kind = vec![
-            ("capture_method", "manual".to_owned()),
-            (
-                "payment_method_options[card][request_incremental_authorization]",
-                "if_available".to_owned(),
-            ),
-        ];
+        let mut kind = vec![("capture_method", "manual".to_owned())];
+        // `if_available` tolerates a card without the feature, but not an account without it.
+        if self.incremental_authorization {
+            let name = "payment_method_options[card][request_incremental_authorization]";
+            kind.push((name, "if_available".to_owned()));
+        }
         let held = self.create(key, request, kind).await;
         match (held, &request.card) {
             (Err(Failure::ConfirmationRequired { payment }), Some(card)) => {
                 // The request has other parameters, so it needs its own idempotency key.
                 self.ask_rider(&format!("{key}.confirm"), &payment, card)
                     .await
+            }
+            (Err(Failure::Rejected(why)), _)
+                if self.incremental_authorization && why.contains(wire::INVALID_PARAMETER) =>
+            {
+                Err(Failure::Rejected(format!(
+                    "{why}; unless the account has incremental authorization, set \
+                     processor.incremental_authorization to false"
+                )))
             }
             (held, _) => held,
         }

@@ -55,7 +55,11 @@ impl HttpProcessor {
         ];
         fields.extend(request.customer.clone().map(|id| ("customer", id)));
         match request.price {
-            None => fields.push(("mode", "setup".to_owned())),
+            // Stripe requires the currency unless the request has `payment_method_types`.
+            None => fields.extend([
+                ("mode", "setup".to_owned()),
+                ("currency", self.setup_currency.code().to_ascii_lowercase()),
+            ]),
             Some(price) => fields.extend([
                 ("mode", "payment".to_owned()),
                 ("line_items[0][quantity]", "1".to_owned()),

@@ -96,6 +96,32 @@ async fn a_card_without_incremental_authorization_returns_an_error() {
 }
 
 #[tokio::test]
+async fn an_ordinary_account_cannot_ask_for_additional_card_features() {
+    let sandbox = RunningSandbox::with_ordinary_account().await;
+    for feature in [
+        "incremental_authorization",
+        "extended_authorization",
+        "multicapture",
+        "overcapture",
+    ] {
+        let name = format!("payment_method_options[card][request_{feature}]");
+        let (status, body) = answer(hold(&sandbox, feature, &[(&name, "if_available")])).await;
+        assert_eq!(status, 400, "{feature}");
+        assert_eq!(body["error"]["type"], "invalid_request_error");
+        assert_eq!(body["error"]["code"], "payment_intent_invalid_parameter");
+        assert_eq!(
+            body["error"]["payment_intent"]["status"],
+            "requires_payment_method"
+        );
+        let key = format!("no-{feature}");
+        assert_eq!(
+            answer(hold(&sandbox, &key, &[(&name, "never")])).await.0,
+            200
+        );
+    }
+}
+
+#[tokio::test]
 async fn a_charge_captures_the_money_immediately() {
     let sandbox = RunningSandbox::start().await;
     let mut form = HOLD.to_vec();

@@ -47,7 +47,7 @@ async fn page(sandbox: &RunningSandbox, more: &[(&str, &str)]) -> (String, Value
 
 /// Adds a card with this number. Returns the customer and the card.
 async fn saved(sandbox: &RunningSandbox, number: &str) -> (String, Value) {
-    let (customer, page) = page(sandbox, &[("mode", "setup")]).await;
+    let (customer, page) = page(sandbox, &[("mode", "setup"), ("currency", "usd")]).await;
     let shown = submit(page["url"].as_str().unwrap(), &[("card", number)]).await;
     assert_eq!(shown.status, 303, "{shown:?}");
     let id = page["id"].as_str().unwrap();
@@ -60,7 +60,7 @@ async fn saved(sandbox: &RunningSandbox, number: &str) -> (String, Value) {
 #[tokio::test]
 async fn a_customer_enters_a_card_once() {
     let sandbox = RunningSandbox::start().await;
-    let (customer, page) = page(&sandbox, &[("mode", "setup")]).await;
+    let (customer, page) = page(&sandbox, &[("mode", "setup"), ("currency", "usd")]).await;
     let url = page["url"].as_str().unwrap();
     let first = Client::new().get(url).send().await.unwrap();
     let policy = first.headers()["content-security-policy"].to_str().unwrap();
@@ -133,7 +133,7 @@ async fn a_customer_can_pay_with_another_card_after_a_declined_one() {
 #[tokio::test]
 async fn a_closed_page_cannot_be_used() {
     let sandbox = RunningSandbox::start().await;
-    let (_, page) = page(&sandbox, &[("mode", "setup")]).await;
+    let (_, page) = page(&sandbox, &[("mode", "setup"), ("currency", "usd")]).await;
     let path = format!("checkout/sessions/{}/expire", page["id"].as_str().unwrap());
     assert_eq!(create(&sandbox, &path, &[]).await["status"], "expired");
     let url = page["url"].as_str().unwrap();
