@@ -247,6 +247,33 @@ mod tests {
         }
     }
 
+    /// Owners copy these figures into their privacy notices.
+    #[test]
+    fn privacy_md_states_how_long_events_are_kept() {
+        /// Kafka's default of `segment.ms`. It deletes only whole segments.
+        const SEGMENT_DAYS: u64 = 7;
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/privacy.md");
+        let page = std::fs::read_to_string(page).unwrap();
+        let days = |ms: &str| ms.parse::<u64>().unwrap() / 86_400_000;
+        let events = days(EVENTS_KEPT_MS);
+        let letters = days(DEAD_LETTERS_KEPT_MS);
+        let outbox = u64::from(BusConfig::default().outbox_keep_hours / 24);
+        for (kept, delay, setting) in [
+            (outbox, 1, "`kafka.outbox_keep_hours`"),
+            (events, SEGMENT_DAYS, "`retention.ms` of each topic"),
+            (letters, SEGMENT_DAYS, "`retention.ms` of `<topic>.dlq`"),
+        ] {
+            let row = format!("| {kept} days | {} days | {setting} |", kept + delay);
+            assert!(page.contains(&row), "docs/privacy.md needs: {row}");
+        }
+        let summary = format!(
+            "up to {} days, dead letters up to {}",
+            events + SEGMENT_DAYS,
+            letters + SEGMENT_DAYS
+        );
+        assert!(page.contains(&summary), "docs/privacy.md needs: {summary}");
+    }
+
     #[test]
     fn a_cell_has_its_own_topics_and_the_one_of_identity() {
         let new = NewTopics {
