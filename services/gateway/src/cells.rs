@@ -14,6 +14,7 @@ use std::{sync::Arc, time::Duration};
 use anyhow::Context as _;
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use futures::future::join_all;
+use hexcab_chassis::open_files;
 use http::{HeaderMap, HeaderValue};
 use parking_lot::RwLock;
 use sha2::{Digest as _, Sha256};
@@ -36,6 +37,7 @@ pub struct Cells {
 }
 
 /// The clients for the services of one cell.
+#[derive(Clone)]
 pub struct CellPeers {
     /// See [`Cells::name`].
     pub name: Option<String>,
@@ -139,6 +141,7 @@ impl Cells {
             loop {
                 match directory::parse(path, tokio::fs::read(path).await) {
                     Ok(entries) => self.replace(entries, config),
+                    Err(error) if open_files::report_if_exhausted(&error) => {}
                     Err(error) => tracing::warn!(
                         error = format!("{error:#}"),
                         "the directory of cells is refused; the last valid one stays in use"

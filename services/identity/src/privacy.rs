@@ -12,7 +12,7 @@ use crate::{
     status::Failure,
     store::{
         Store,
-        privacy::{ErasedBy, PhoneRecords},
+        privacy::{ErasedAccount, ErasedBy, PhoneRecords},
     },
 };
 
@@ -88,11 +88,11 @@ impl Privacy {
     pub async fn erase_own(
         &self,
         request: RequestId,
-        account: AccountId,
+        account: impl Into<ErasedAccount>,
         code: &Code,
     ) -> Result<Timestamp, Failure> {
         let by = ErasedBy::Owner(code, &self.hash_key);
-        self.erase(request, account, by).await
+        self.erase(request, account.into(), by).await
     }
 
     /// Erases an account for a person who has asked an operator. An account that does not exist is
@@ -103,10 +103,11 @@ impl Privacy {
     pub async fn erase_for(
         &self,
         request: RequestId,
-        account: AccountId,
+        account: impl Into<ErasedAccount>,
         operator: OperatorId,
     ) -> Result<Timestamp, Failure> {
-        if self.store.has_other_role(account).await? {
+        let account = account.into();
+        if self.store.has_other_role(account.id).await? {
             return Err(Failure::OtherRole);
         }
         let by = ErasedBy::Operator(operator);
@@ -116,12 +117,13 @@ impl Privacy {
     async fn erase(
         &self,
         request: RequestId,
-        account: AccountId,
+        account: ErasedAccount,
         by: ErasedBy<'_>,
     ) -> Result<Timestamp, Failure> {
+        let name = account.id.name();
         let erased = self.store.erase(request, account, by, self.clock.now());
         let erased_at = erased.await?.ok_or(Failure::CodeWrong)?;
-        tracing::info!(account = account.name(), "an account was erased");
+        tracing::info!(account = name, "an account was erased");
         Ok(erased_at)
     }
 }

@@ -94,7 +94,7 @@ pub async fn start(
         let of_cell = of_cell(&cell.peers, clock, person).into_iter();
         parts.extend(of_cell.map(|part| part.in_cell(cell)));
     }
-    parts.extend(of_identity(peers, person));
+    parts.extend(of_identity(peers, cells, person));
     let first = parts.iter_mut().map(|part| part.rest.try_next());
     let first = try_join_all(first).await?;
     for (part, first) in parts.iter_mut().zip(first) {
@@ -140,12 +140,12 @@ fn of_cell(peers: &Arc<Peers>, clock: &Clock, person: User) -> Vec<Part> {
 }
 
 /// The part that is common to all cells and has its own call.
-fn of_identity(peers: &Arc<Peers>, person: User) -> Option<Part> {
+fn of_identity(peers: &Arc<Peers>, cells: &[CellPeers], person: User) -> Option<Part> {
     match person {
         User::Rider(id) => Some(Part::new(
             "memberships",
             "The companies and institutions that let you order rides on their account. They get the invoices for these rides.",
-            rider::memberships(peers.clone(), id),
+            rider::memberships(peers.clone(), cells.to_vec(), id),
         )),
         User::Driver(id) => Some(Part::new(
             "work",

@@ -8,7 +8,7 @@ use hexcab_proto::{
 use hexcab_types::RiderId;
 use uuid::Uuid;
 
-use crate::{api::problem::Problem, call, peers::Peers};
+use crate::{api::problem::Problem, call, cells::CellPeers, peers::Peers};
 
 /// The e-mail address that the rider has confirmed; empty if there is none.
 ///
@@ -45,20 +45,45 @@ pub async fn list(
         .memberships)
 }
 
-/// The memberships that identity cannot find when it erases the rider, because they can be those of
-/// an e-mail address.
+/// The e-mail addresses that the rider has confirmed. Each cell has its own preferences.
 ///
 /// # Errors
-/// The error of a service.
-pub async fn to_erase(peers: &Peers, rider: RiderId) -> Result<Vec<Membership>, Problem> {
-    let email = confirmed_email(peers, rider).await?;
-    if email.is_empty() {
-        return Ok(Vec::new());
+/// The error of a cell's notification service.
+pub async fn confirmed_emails(cells: &[CellPeers], rider: RiderId) -> Result<Vec<String>, Problem> {
+    let mut emails = Vec::new();
+    for cell in cells {
+        let email = confirmed_email(&cell.peers, rider)
+            .await
+            .map_err(|problem| cell.named_in(problem))?;
+        if !email.is_empty() && !emails.contains(&email) {
+            emails.push(email);
+        }
     }
-    list(peers, rider, email).await
+    Ok(emails)
 }
 
-/// Removes the members of a rider who has been erased.
+/// The memberships of the rider's phone number and of all these addresses, each once.
+///
+/// # Errors
+/// The error of the identity service.
+pub async fn list_all(
+    peers: &Peers,
+    rider: RiderId,
+    confirmed_emails: &[String],
+) -> Result<Vec<Membership>, Problem> {
+    let mut all = list(peers, rider, String::new()).await?;
+    for email in confirmed_emails {
+        for membership in list(peers, rider, email.clone()).await? {
+            if !all.contains(&membership) {
+                all.push(membership);
+            }
+        }
+    }
+    Ok(all)
+}
+
+/// Removes the members of a rider who has been erased. This is needed only during an upgrade,
+/// while identity ignores the addresses in the erasure.
 ///
 /// # Errors
 /// The error of the identity service.

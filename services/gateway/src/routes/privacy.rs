@@ -155,7 +155,7 @@ pub async fn erase_own(
         request_id: key.or_generate().to_string(),
         account: user.to_string(),
         code: body.code.into(),
-        operator: String::new(),
+        ..EraseAccountRequest::default()
     };
     erase(&gateway, user, request).await
 }
@@ -189,8 +189,8 @@ async fn erase_for(
     let request = EraseAccountRequest {
         request_id: id.to_string(),
         account: person.to_string(),
-        code: String::new(),
         operator: operator.name(),
+        ..EraseAccountRequest::default()
     };
     erase(gateway, person, request).await
 }
@@ -201,17 +201,27 @@ async fn erase(
     request: EraseAccountRequest,
 ) -> Result<Json<Erasure>, Problem> {
     let privacy = &gateway.peers.identity()?.privacy;
-    for cell in gateway.cells.all_peers(&gateway.peers, &gateway.config)? {
+    let cells = gateway.cells.all_peers(&gateway.peers, &gateway.config)?;
+    for cell in &cells {
         let checked = erasure::check(&cell.peers, &gateway.clock, person).await;
         checked.map_err(|problem| cell.named_in(problem))?;
     }
-    let members = match person {
-        User::Rider(rider) => memberships::to_erase(&gateway.peers, rider).await?,
+    let emails = match person {
+        User::Rider(rider) => memberships::confirmed_emails(&cells, rider).await?,
         User::Driver(_) | User::Operator(_) => Vec::new(),
     };
+    let request = EraseAccountRequest {
+        confirmed_emails: emails.clone(),
+        ..request
+    };
     let erased = call!(privacy, erase_account(request)).await?;
-    // Only now, because a wrong code must not end a membership.
-    memberships::erase(&gateway.peers, members).await?;
+    if let User::Rider(rider) = person
+        && !erased.email_members_erased
+        && !emails.is_empty()
+    {
+        let members = memberships::list_all(&gateway.peers, rider, &emails).await?;
+        memberships::erase(&gateway.peers, members).await?;
+    }
     Ok(Json(Erasure {
         erased_at: instant(erased.erase_time),
     }))

@@ -11,7 +11,10 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 
-use crate::harness::{Harness, HttpResponse, User, driver, id, offered, rider, then};
+use crate::{
+    harness::{Harness, HttpResponse, User, driver, id, offered, rider, then},
+    peers::MEMBER_EMAIL,
+};
 
 /// The cell without a name, and the cell `west`.
 struct TwoCells {
@@ -63,6 +66,7 @@ impl TwoCells {
         json!({
             "name": name, "gateway": gateway, "trip": services, "pricing": services,
             "location": services, "dispatch": services, "payment": services,
+            "notification": services,
         })
     }
 
@@ -216,4 +220,33 @@ async fn export_and_erasure_cover_all_cells() {
     let detail = refused.await.refused(409, "TRIP_OPEN").body["detail"].to_string();
     assert!(detail.contains("in the cell west"), "{detail}");
     assert!(cells.front.peers.calls("erase_account").is_empty());
+}
+
+#[tokio::test]
+async fn an_address_that_is_confirmed_in_another_cell_is_exported_and_erased() {
+    let cells = TwoCells::open(|_| {}).await;
+    *cells.front.peers.email.lock() = Some(("other@example.org".to_owned(), true));
+    *cells.west.peers.email.lock() = Some((MEMBER_EMAIL.to_owned(), true));
+    let name = rider();
+    let me = cells.front.user(&name);
+    let export = me.get("/v1/account/export").await.body;
+    let parts = export["parts"].as_array().unwrap();
+    let part = parts
+        .iter()
+        .find(|part| part["name"] == "memberships")
+        .unwrap();
+    assert_eq!(part["data"].as_array().unwrap().len(), 1, "{part}");
+    assert_eq!(part["data"][0]["contact"], MEMBER_EMAIL);
+
+    for cell in [&cells.front, &cells.west] {
+        cell.peers.debtless.lock().insert(name.clone());
+    }
+    let erased = me
+        .post("/v1/account/erase", json!({"code": "123456"}))
+        .await;
+    assert_eq!(erased.status, 200, "{erased:?}");
+    let call = cells.front.peers.calls("erase_account").remove(0);
+    for email in ["other@example.org", MEMBER_EMAIL] {
+        assert!(call.body.contains(email), "{call:?}");
+    }
 }

@@ -13,6 +13,7 @@ use crate::{
     domain::{account::AccountId, vehicle_use::VehicleUse},
     privacy::Privacy,
     status::phone_invalid,
+    store::privacy::ErasedAccount,
 };
 
 /// Implements the gRPC service `PrivacyService`.
@@ -78,7 +79,14 @@ impl PrivacyService for PrivacyApi {
     ) -> Result<Response<pb::EraseAccountResponse>, Status> {
         let request = request.get_ref();
         let id: RequestId = parsed(&request.request_id, "request_id")?;
-        let account = person(&request.account)?;
+        let account = ErasedAccount {
+            id: person(&request.account)?,
+            confirmed_emails: request
+                .confirmed_emails
+                .iter()
+                .map(|email| parsed(email, "confirmed_emails"))
+                .collect::<Result<_, _>>()?,
+        };
         let erased_at = match optional_name(&request.operator, "operator")? {
             Some(operator) => self.privacy.erase_for(id, account, operator).await?,
             None => {
@@ -88,6 +96,7 @@ impl PrivacyService for PrivacyApi {
         };
         Ok(Response::new(pb::EraseAccountResponse {
             erase_time: Some(to_timestamp(erased_at)),
+            email_members_erased: true,
         }))
     }
 }

@@ -187,3 +187,16 @@ async fn upsert(
 /// the number could order at the customers' cost.
 pub(super) const DELETE_OF_ACCOUNT: &str = "DELETE FROM customer_members \
      WHERE contact = (SELECT phone FROM accounts WHERE account_id = $1 AND role = 'RIDER' AND fleet_phone_time IS NULL)";
+
+/// Deletes the members with these addresses, of all customers.
+pub(super) async fn delete_by_email(
+    connection: &mut PgConnection,
+    emails: &[Email],
+) -> Result<(), PgError> {
+    let contacts: Vec<&str> = emails.iter().map(Email::as_str).collect();
+    sqlx::query("DELETE FROM customer_members WHERE contact = ANY ($1)")
+        .bind(contacts)
+        .execute(connection)
+        .await?;
+    Ok(())
+}

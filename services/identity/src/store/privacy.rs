@@ -6,7 +6,7 @@ use hexcab_bus::outbox;
 use hexcab_pg::{PgError, Tx};
 use hexcab_phone::Phone;
 use hexcab_proto::identity::v1::{AccountErased, identity_event::Event};
-use hexcab_types::{DriverId, OperatorId, RequestId, Timestamp};
+use hexcab_types::{DriverId, Email, OperatorId, RequestId, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
@@ -40,6 +40,23 @@ pub struct PhoneRecords {
     /// When and from which network codes were requested for the phone, the newest first. Codes of
     /// an earlier owner of the number are not in the list.
     pub codes: Vec<(Timestamp, Option<String>)>,
+}
+
+/// An account to erase, with what only other services know about it.
+#[derive(Debug, Clone)]
+pub struct ErasedAccount {
+    pub id: AccountId,
+    /// Customers can list a rider as a member by these addresses.
+    pub confirmed_emails: Vec<Email>,
+}
+
+impl From<AccountId> for ErasedAccount {
+    fn from(id: AccountId) -> Self {
+        Self {
+            id,
+            confirmed_emails: Vec::new(),
+        }
+    }
 }
 
 /// Who wants to erase an account.
@@ -169,10 +186,13 @@ impl Store {
     pub async fn erase(
         &self,
         request: RequestId,
-        account: AccountId,
+        account: impl Into<ErasedAccount>,
         by: ErasedBy<'_>,
         now: Timestamp,
     ) -> Result<Option<Timestamp>, PgError> {
+        let erased = account.into();
+        let account = erased.id;
+        let emails = erased.confirmed_emails.as_slice();
         let erase = |mut tx: Tx| async move {
             if let Some(erased_at) = erased_by_request(&mut tx, account, request).await? {
                 return Ok(Some(erased_at));
@@ -187,6 +207,7 @@ impl Store {
                 ErasedBy::Operator(operator) => Some(operator.uuid()),
             };
             delete_account(&mut tx, account).await?;
+            members::delete_by_email(&mut tx, emails).await?;
             sqlx::query(
                 "INSERT INTO erasures (account_id, role, request_id, operator_id, erase_time, repeat_time) \
                  VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT (account_id) DO UPDATE SET (request_id, operator_id, \

@@ -196,8 +196,8 @@ async fn keys_are_exported_and_erased_with_the_account() {
     let erase = EraseAccountRequest {
         request_id: Uuid::new_v4().to_string(),
         account: ana,
-        code: String::new(),
         operator: OPERATOR.to_owned(),
+        ..EraseAccountRequest::default()
     };
     privacy.erase_account(erase).await.unwrap();
     assert_eq!(refusal(keys.find(&secret).await), key_invalid());

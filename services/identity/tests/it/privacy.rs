@@ -4,13 +4,15 @@ use hexcab_chassis::client::Channel;
 use hexcab_identity::store::Store;
 use hexcab_proto::identity::v1::{
     EraseAccountRequest, EraseAccountResponse, ExportAccountRequest, ExportAccountResponse,
-    FindAccountsRequest, Role, privacy_service_client::PrivacyServiceClient,
+    FindAccountsRequest, ListMembersRequest, Member, Role, SaveMembersRequest,
+    orderer_service_client::OrdererServiceClient, privacy_service_client::PrivacyServiceClient,
 };
 use tonic::{Code, Status};
 use uuid::Uuid;
 
 use crate::{
-    drivers::{Fleet, application},
+    customers::clinic,
+    drivers::{Fleet, application, new_id},
     test_service::{PHONE, TestService, code_request, code_wrong, refusal, session_ended, wrong},
 };
 
@@ -88,7 +90,7 @@ async fn a_driver_exports_and_erases_their_account_and_signs_up_again() {
         request_id: Uuid::new_v4().to_string(),
         account: account.clone(),
         code: code.to_owned(),
-        operator: String::new(),
+        ..EraseAccountRequest::default()
     };
     let refused = erase(&mut client, with_code(wrong(&code))).await;
     assert_eq!(refusal(refused), code_wrong());
@@ -132,8 +134,8 @@ async fn an_operator_erases_a_rider_and_the_event_is_repeated() {
     let request = EraseAccountRequest {
         request_id: Uuid::new_v4().to_string(),
         account: rider.account.clone(),
-        code: String::new(),
         operator: OPERATOR.to_owned(),
+        ..EraseAccountRequest::default()
     };
     erase(&mut client, request).await.unwrap();
     let token = rider.tokens.unwrap().refresh_token;
@@ -161,8 +163,8 @@ async fn the_id_of_a_driver_erases_nobody_as_a_rider() {
     let request = EraseAccountRequest {
         request_id: Uuid::new_v4().to_string(),
         account: driver.replace("drivers/", "riders/"),
-        code: String::new(),
         operator: OPERATOR.to_owned(),
+        ..EraseAccountRequest::default()
     };
     let invalid = ("FIELD_INVALID".to_owned(), Code::InvalidArgument);
     assert_eq!(refusal(erase(&mut client, request).await), invalid);
@@ -196,4 +198,69 @@ async fn a_person_can_start_three_exports_a_day_and_an_operator_more() {
     export(&mut client, by_operator).await.unwrap();
     service.pass(24 * 3_600);
     export(&mut client, export_request(&rider)).await.unwrap();
+}
+
+#[tokio::test]
+async fn an_erasure_deletes_the_members_with_the_confirmed_addresses_of_the_rider() {
+    let mut service = TestService::start().await;
+    let rider = service.sign_in(PHONE).await.account;
+    let customer = service
+        .save_customer(&new_id(), clinic("Bay"))
+        .await
+        .unwrap();
+    let member = |contact: &str| Member {
+        contact: contact.to_owned(),
+        ..Member::default()
+    };
+    let contacts = [
+        PHONE,
+        "ana@example.com",
+        "Ana@Example.org",
+        "ben@example.com",
+    ];
+    let save = SaveMembersRequest {
+        request_id: new_id(),
+        customer: customer.name.clone(),
+        members: contacts.map(member).into(),
+    };
+    let mut orderers = OrdererServiceClient::new(service.channel.clone());
+    orderers.save_members(save).await.unwrap();
+    let mut members = async || {
+        let request = ListMembersRequest {
+            customer: customer.name.clone(),
+            ..ListMembersRequest::default()
+        };
+        orderers
+            .list_members(request)
+            .await
+            .unwrap()
+            .into_inner()
+            .members
+    };
+
+    let mut client = Client::new(service.channel.clone());
+    let with_wrong_code = EraseAccountRequest {
+        request_id: new_id(),
+        account: rider,
+        code: "000000".to_owned(),
+        confirmed_emails: vec![contacts[1].to_owned(), contacts[2].to_owned()],
+        ..EraseAccountRequest::default()
+    };
+    let refused = erase(&mut client, with_wrong_code.clone()).await;
+    assert_eq!(refusal(refused), code_wrong());
+    assert_eq!(members().await.len(), contacts.len());
+
+    let by_operator = EraseAccountRequest {
+        request_id: new_id(),
+        operator: OPERATOR.to_owned(),
+        ..with_wrong_code
+    };
+    assert!(
+        erase(&mut client, by_operator)
+            .await
+            .unwrap()
+            .email_members_erased
+    );
+    let left = members().await;
+    assert_eq!((left.len(), &*left[0].contact), (1, "ben@example.com"));
 }

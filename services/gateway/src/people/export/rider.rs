@@ -18,8 +18,9 @@ use super::pages::{PAGE, Pages, once, paged, values};
 use crate::{
     api::text::non_empty,
     call,
+    cells::CellPeers,
     peers::Peers,
-    people::memberships::{confirmed_email, list},
+    people::memberships::{confirmed_emails, list_all},
     views::{
         MoneyView, card::CardView, debt::DebtPaymentView, instant, money::IntentView,
         quote::QuoteView, receipt::ReceiptView, resource_id,
@@ -37,7 +38,7 @@ pub(super) fn cards(peers: Arc<Peers>, rider: RiderId) -> Pages {
     })
 }
 
-pub(super) fn memberships(peers: Arc<Peers>, rider: RiderId) -> Pages {
+pub(super) fn memberships(peers: Arc<Peers>, cells: Vec<CellPeers>, rider: RiderId) -> Pages {
     let exported = |membership: Membership| {
         let member = membership.member.unwrap_or_default();
         json!({
@@ -50,8 +51,8 @@ pub(super) fn memberships(peers: Arc<Peers>, rider: RiderId) -> Pages {
         })
     };
     once(async move {
-        let email = confirmed_email(&peers, rider).await?;
-        let listed = list(&peers, rider, email).await?;
+        let emails = confirmed_emails(&cells, rider).await?;
+        let listed = list_all(&peers, rider, &emails).await?;
         Ok(listed.into_iter().map(exported).collect())
     })
 }
