@@ -427,6 +427,7 @@ fn notification_to_proto(message: MessageView) -> Message {
         epoch: message.epoch.unwrap_or_default(),
         reason: message.reason.unwrap_or_default(),
         text: message.text.unwrap_or_default(),
+        fleet_title: message.fleet_name.unwrap_or_default(),
         amount: message.amount.map(money),
         create_time: message.at.map(convert::to_timestamp),
         expire_time: message.expires_at.map(convert::to_timestamp),

@@ -12,6 +12,7 @@ use super::{
     Shared,
     input::{Body, DriverInPath, IdempotencyKey, OfFleet, Operator, RiderInPath},
     output::Created,
+    partner_fleets,
     route::{Route, post},
 };
 use crate::{
@@ -32,7 +33,8 @@ const ERRORS: &[(StatusCode, &str)] = &[
 
 pub fn routes() -> Vec<Route> {
     const WRITE: Access = Access::Operator(Scope::TripsWrite);
-    const DETAILS: &str = "It is a message in the log of the user, as those about their trips. A push notification says only that there is one.";
+    const DETAILS: &str = "It is a message in the log of the user, as those about their trips. A push notification says only that there is one. \
+        A message of a partner fleet has its name as the sender.";
     vec![
         post(
             "/v1/operator/drivers/{id}/messages",
@@ -79,7 +81,14 @@ pub async fn to_driver(
     Body(body): Body<MessageBody>,
 ) -> Result<Created<MessageView>, Problem> {
     check_trip(&gateway, fleet.as_ref(), &body).await?;
-    send(&gateway, driver.name(), key.or_generate(), body).await
+    send(
+        &gateway,
+        fleet.as_ref(),
+        driver.name(),
+        key.or_generate(),
+        body,
+    )
+    .await
 }
 
 /// `POST /v1/operator/riders/{id}/messages`
@@ -92,7 +101,14 @@ pub async fn to_rider(
     Body(body): Body<MessageBody>,
 ) -> Result<Created<MessageView>, Problem> {
     check_trip(&gateway, fleet.as_ref(), &body).await?;
-    send(&gateway, rider.name(), key.or_generate(), body).await
+    send(
+        &gateway,
+        fleet.as_ref(),
+        rider.name(),
+        key.or_generate(),
+        body,
+    )
+    .await
 }
 
 /// Refuses a message of a partner fleet about a trip that it may not see.
@@ -111,8 +127,21 @@ async fn check_trip(
     Ok(())
 }
 
+/// The name under which a partner fleet writes; empty for the house.
+async fn fleet_title(gateway: &Gateway, fleet: Option<&FleetId>) -> Result<String, Problem> {
+    let Some(fleet) = fleet else {
+        return Ok(String::new());
+    };
+    let known = partner_fleets::all(gateway)
+        .await?
+        .into_iter()
+        .find(|known| known.name == fleet.name());
+    Ok(known.map_or_else(|| fleet.to_string(), |known| known.title))
+}
+
 async fn send(
     gateway: &Gateway,
+    fleet: Option<&FleetId>,
     user: String,
     id: RequestId,
     body: MessageBody,
@@ -122,6 +151,7 @@ async fn send(
         user,
         text: body.text,
         trip: body.trip.map(TripId::name).unwrap_or_default(),
+        fleet_title: fleet_title(gateway, fleet).await?,
     };
     let messages = &gateway.peers.notification()?.messages;
     let message = call!(messages, send_message(request))

@@ -40,6 +40,11 @@ pub struct MessageView {
     /// What an operator or the other side of the trip wrote, as plain text; otherwise null.
     #[schemars(example = &"Please call the office.")]
     pub text: Option<String>,
+    /// The name of the partner fleet whose operator wrote an `OPERATOR_MESSAGE`. Show it as the
+    /// sender. It is missing if the office of the house wrote, and in other kinds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(example = &"Acme Taxi")]
+    pub fleet_name: Option<String>,
     /// When it happened, by the city's clock.
     pub at: Option<Timestamp>,
     /// When the message becomes useless, by the city's clock; null if it does not.
@@ -56,6 +61,7 @@ impl From<&Message> for MessageView {
             reason: non_empty(message.reason.clone()),
             amount: message.amount.clone().map(Into::into),
             text: non_empty(message.text.clone()),
+            fleet_name: non_empty(message.fleet_title.clone()),
             at: instant(message.create_time),
             expires_at: instant(message.expire_time),
         }

@@ -72,6 +72,7 @@ impl NotificationService for FakeServer {
             kind: MessageKind::OperatorMessage.into(),
             trip: request.trip,
             text: request.text,
+            fleet_title: request.fleet_title,
             ..Message::default()
         };
         Ok(Response::new(pb::SendMessageResponse {

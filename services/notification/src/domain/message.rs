@@ -184,6 +184,8 @@ pub struct Message {
     pub reason: String,
     /// What an operator or the other side wrote, or an empty text.
     pub text: String,
+    /// The name of the partner fleet whose operator wrote `text`, or an empty text.
+    pub fleet_title: String,
     /// What the rider pays or the driver gets.
     pub amount: Option<Money>,
     /// When it happened, by the city's clock.

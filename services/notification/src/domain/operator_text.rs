@@ -5,6 +5,8 @@ use hexcab_proto::convert::FieldError;
 
 /// Maximum length in characters. Drivers read it on the road.
 const MAX: usize = 500;
+/// Maximum length of a fleet's name in characters, as in identity.
+const FLEET_TITLE_MAX: usize = 100;
 
 /// Checks the text.
 ///
@@ -23,6 +25,18 @@ pub fn operator_text(text: &str) -> Result<String, FieldError> {
         return problem("contains control characters".to_owned());
     }
     Ok(text.to_owned())
+}
+
+/// Checks the name of the sender's partner fleet, which is empty for the house.
+///
+/// # Errors
+/// If it is too long, or contains control characters.
+pub fn fleet_title(title: &str) -> Result<String, FieldError> {
+    if title.chars().count() > FLEET_TITLE_MAX || title.contains(char::is_control) {
+        let problem = format!("must be one line of at most {FLEET_TITLE_MAX} characters");
+        return Err(FieldError::new("fleet_title", problem));
+    }
+    Ok(title.to_owned())
 }
 
 #[cfg(test)]

@@ -17,7 +17,7 @@ use crate::{
     alerts::not_reached::NotReached,
     domain::{
         message::{Kind, Message},
-        operator_text::operator_text,
+        operator_text::{fleet_title, operator_text},
         user::User,
     },
     status::Failure,
@@ -112,6 +112,7 @@ impl NotificationService for MessageApi {
             request: parsed(&request.request_id, "request_id")?,
             user: name(&request.user, "user")?,
             text: operator_text(&request.text)?,
+            fleet_title: fleet_title(&request.fleet_title)?,
             trip: optional_name(&request.trip, "trip")?,
             at: self.city.now(),
         };
@@ -160,6 +161,7 @@ pub fn message_to_proto(message: Message) -> pb::Message {
         epoch: message.offer_number,
         reason: message.reason,
         text: message.text,
+        fleet_title: message.fleet_title,
         amount: message.amount.map(Into::into),
         create_time: Some(to_timestamp(message.created_at)),
         expire_time: message.expires_at.map(to_timestamp),

@@ -28,6 +28,7 @@ struct MessageRow {
     offer_number: i32,
     reason: String,
     text: String,
+    fleet_title: String,
     amount_minor: Option<i64>,
     currency: Option<String>,
     create_time: Timestamp,
@@ -50,6 +51,7 @@ impl TryFrom<MessageRow> for Message {
             offer_number: row.offer_number,
             reason: row.reason,
             text: row.text,
+            fleet_title: row.fleet_title,
             amount: row.amount_minor.zip(row.currency).map(money).transpose()?,
             created_at: row.create_time,
             expires_at: row.expire_time,
@@ -72,7 +74,7 @@ impl Store {
         let rows: Vec<MessageRow> = sqlx::query_as(
             "SELECT user_name, m.* FROM unnest($1::text[], $2::bigint[]) AS u (user_name, since) \
              JOIN logs l USING (user_name) CROSS JOIN LATERAL (\
-             SELECT seq, kind, trip_id, offer_number, reason, amount_minor, currency, create_time, expire_time, \
+             SELECT seq, kind, trip_id, offer_number, reason, amount_minor, currency, create_time, expire_time, fleet_title, \
              CASE WHEN kind = 'LINE_WRITTEN' THEN coalesce((SELECT w.text FROM lines w \
              WHERE w.log_id = messages.log_id AND w.seq = messages.seq), '') ELSE text END AS text \
              FROM messages WHERE log_id = l.log_id AND seq > u.since ORDER BY seq LIMIT $3) m \

@@ -21,6 +21,8 @@ pub struct OperatorMessage {
     pub request: RequestId,
     pub user: User,
     pub text: String,
+    /// The name of the operator's partner fleet; empty for the house.
+    pub fleet_title: String,
     /// The trip that it is about, if any.
     pub trip: Option<TripId>,
     /// The city's time.
@@ -34,8 +36,8 @@ WITH log AS (
     ON CONFLICT ON CONSTRAINT logs_one_per_user DO UPDATE SET last_seq = logs.last_seq + 1
     RETURNING log_id, user_name, last_seq
 ), message AS (
-    INSERT INTO messages (log_id, seq, kind, trip_id, offer_number, reason, create_time, write_time, text)
-    SELECT log_id, last_seq, $kind, $trip, 0, '', $at, $now, $text FROM log
+    INSERT INTO messages (log_id, seq, kind, trip_id, offer_number, reason, create_time, write_time, text, fleet_title)
+    SELECT log_id, last_seq, $kind, $trip, 0, '', $at, $now, $text, $fleet_title FROM log
 ), request AS (
     INSERT INTO operator_messages (request_id, seq, create_time, write_time) SELECT $request, last_seq, $at, $now FROM log
 ), push AS (
@@ -70,6 +72,7 @@ impl Store {
                     at = new.at,
                     now,
                     text = &new.text,
+                    fleet_title = &new.fleet_title,
                     request = new.request.uuid(),
                     seen_after = now - SEEN_WITHIN,
                     unacknowledged_at = now + ACKNOWLEDGE_WITHIN,
@@ -123,6 +126,7 @@ fn message(new: &OperatorMessage, seq: i64, at: Timestamp) -> Message {
         reason: String::new(),
         amount: None,
         text: new.text.clone(),
+        fleet_title: new.fleet_title.clone(),
         created_at: at,
         expires_at: None,
     }

@@ -25,6 +25,7 @@ async fn a_message_is_in_the_log_between_those_about_trips_and_is_written_once()
         user: ride.driver.clone(),
         text: format!(" {text} "),
         trip: ride.trip.clone(),
+        ..SendMessageRequest::default()
     };
     let sent = send(&service, &request).await.unwrap();
     assert_eq!((sent.seq, sent.kind()), (2, MessageKind::OperatorMessage));
@@ -53,4 +54,30 @@ async fn a_message_is_in_the_log_between_those_about_trips_and_is_written_once()
     };
     let refused = refusal(send(&service, &empty).await);
     assert_eq!(refused, ("FIELD_INVALID".to_owned(), Code::InvalidArgument));
+}
+
+#[tokio::test]
+async fn a_message_of_a_partner_fleet_names_the_fleet() {
+    let service = TestService::start().await;
+    let ride = Ride::new();
+    let from = |fleet_title: &str| SendMessageRequest {
+        request_id: request_id(),
+        user: ride.driver.clone(),
+        text: "Please call us.".to_owned(),
+        fleet_title: fleet_title.to_owned(),
+        ..SendMessageRequest::default()
+    };
+    let of_fleet = send(&service, &from("Acme Taxi")).await.unwrap();
+    let of_house = send(&service, &from("")).await.unwrap();
+    assert_eq!(of_fleet.fleet_title, "Acme Taxi");
+    assert_eq!(of_house.fleet_title, "");
+    assert_eq!(
+        service.wait_for(&ride.driver, 2).await,
+        [of_fleet, of_house]
+    );
+
+    for invalid in ["Acme\nTaxi", &"a".repeat(101)] {
+        let refused = refusal(send(&service, &from(invalid)).await);
+        assert_eq!(refused, ("FIELD_INVALID".to_owned(), Code::InvalidArgument));
+    }
 }

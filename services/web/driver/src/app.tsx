@@ -7,6 +7,7 @@ import { enter, firstCity } from '../../shared/src/cell';
 import { cities, isWithin, type City } from '../../shared/src/cities';
 import { lazyPage } from '../../shared/src/lazy';
 import { useModal } from '../../shared/src/modal';
+import { senderHeading } from '../../shared/src/operator-message';
 import { usePageFocus } from '../../shared/src/page-focus';
 import { PhoneSignIn } from '../../shared/src/phone-sign-in';
 import { session } from '../../shared/src/session';
@@ -37,7 +38,6 @@ const t = texts(
     bookings: 'Booked rides',
     missed: 'Rides that others got',
     settings: 'Settings',
-    message: 'Message from the office',
     read: 'I have read it',
     lost: 'No connection. No request can reach you.',
     lostOnTrip: 'No connection. What you tap is sent as soon as it is back.',
@@ -53,7 +53,6 @@ const t = texts(
     bookings: 'Vorbestellungen',
     missed: 'Fahrten der anderen',
     settings: 'Einstellungen',
-    message: 'Nachricht der Zentrale',
     read: 'Gelesen',
     lost: 'Keine Verbindung. Kein Auftrag kann Sie erreichen.',
     lostOnTrip: 'Keine Verbindung. Was Sie antippen, wird gesendet, sobald sie wieder da ist.',
@@ -139,7 +138,7 @@ function OfficeMessage({ shift: work, message }: { shift: Shift; message: Messag
   const close = () => work.closeMessage(message);
   return (
     <dialog class="confirm" ref={dialog} aria-labelledby="office" onClose={close}>
-      <h1 id="office">{t().message}</h1>
+      <h1 id="office">{senderHeading(message)}</h1>
       <p class="text">{message.text}</p>
       <button class="main step" onClick={close}>
         {t().read}

@@ -9,6 +9,7 @@ import { remember, remembered } from '../../shared/src/account';
 import { get, post, put, type Schemas } from '../../shared/src/api';
 import type { City } from '../../shared/src/cities';
 import { Connection } from '../../shared/src/connection';
+import { isFromOperator } from '../../shared/src/operator-message';
 import { persistently } from '../../shared/src/persistent';
 import { noteMessage } from '../../shared/src/trip-news';
 import { staysAwake } from './awake';
@@ -308,7 +309,7 @@ export class Shift {
     if (message.kind === 'RIDE_COMPLETED' && message.trip) this.pay.value = { trip: message.trip, amount: message.amount };
     if (message.kind === 'DESTINATION_CHANGED') this.redirected.value = message.trip ?? undefined;
     noteMessage(message);
-    if (message.text && message.kind !== 'LINE_WRITTEN') this.keepMessages([...this.messages.value, message]);
+    if (isFromOperator(message)) this.keepMessages([...this.messages.value, message]);
     // Nobody sees a hidden page. Without this answer, the phone shows a notification.
     if (!document.hidden) this.connection.send({ type: 'acknowledge', seq: message.seq });
   }

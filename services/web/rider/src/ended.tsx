@@ -18,6 +18,7 @@ import { Switcher } from './switcher';
 import { t } from './texts';
 
 export const Block = lazy(async () => (await import('../../shared/src/block')).Block);
+const Conversation = lazy(async () => (await import('../../shared/src/conversation')).Conversation);
 
 export function EndedTrip({ city, trip }: { city: City; trip: Trip }) {
   const { pickup, stops, dropoff, billing } = trip;
@@ -61,6 +62,7 @@ export function EndedTrip({ city, trip }: { city: City; trip: Trip }) {
           <Included trip={trip} />
           <Rating trip={trip} />
           <Tip trip={trip} />
+          <Conversation trip={trip.id} me="rider" name={trip.driver_profile?.first_name} />
         </>
       ) : (
         <p>{hasFee ? t().cancelledFee(amount(fee)) : whatNow(trip)}</p>

@@ -1,5 +1,6 @@
 /** What the rider should know on every screen: another car, and messages of the operators. */
 import { minutes } from '../../shared/src/local';
+import { senderHeading } from '../../shared/src/operator-message';
 import { officeMessages, positions, running, type Trip } from './rides';
 import { t } from './texts';
 
@@ -10,7 +11,7 @@ export function Notices() {
       {running.value.map((trip) => trip.car_changed && trip.state !== 'IN_PROGRESS' && <CarChanged key={trip.id} trip={trip} />)}
       {message && (
         <div class="notice office" role="status">
-          <strong>{t().office}</strong>
+          <strong>{senderHeading(message)}</strong>
           <p>{message.text}</p>
           <button
             onClick={() => {

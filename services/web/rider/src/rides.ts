@@ -4,6 +4,7 @@ import { remember, remembered } from '../../shared/src/account';
 import { get, post, type Schemas } from '../../shared/src/api';
 import { cities, cityNow, type City } from '../../shared/src/cities';
 import { Connection } from '../../shared/src/connection';
+import { isFromOperator } from '../../shared/src/operator-message';
 import { persistently } from '../../shared/src/persistent';
 import { withDefaults } from '../../shared/src/trip-defaults';
 import { noteMessage } from '../../shared/src/trip-news';
@@ -145,7 +146,7 @@ async function listen(): Promise<void> {
   connection.send({ type: 'listen', since });
 }
 
-function receive(message: Incoming): void {
+export function receive(message: Incoming): void {
   if (message.type === 'trip') apply(message.trip);
   else if (message.type === 'driver_position') setPosition(message.trip, message);
   else if (message.type === 'notification') {
@@ -153,7 +154,7 @@ function receive(message: Incoming): void {
     noteMessage(message);
     // A message that nobody has seen comes again after a new connection.
     const isKnown = officeMessages.value.some((one) => one.seq === message.seq);
-    if (message.text && !isKnown) officeMessages.value = [...officeMessages.value, message];
+    if (isFromOperator(message) && !isKnown) officeMessages.value = [...officeMessages.value, message];
     acknowledge();
   }
 }

@@ -14,7 +14,6 @@ export const t = texts(
     menu: 'Menu',
     more: 'Show more',
     offline: 'No connection. The app continues as soon as it is back.',
-    office: 'Message from the office',
     read: 'I have read it',
 
     orderRide: 'Order a ride',
@@ -200,7 +199,6 @@ export const t = texts(
     menu: 'Menü',
     more: 'Mehr anzeigen',
     offline: 'Keine Verbindung. Die App macht weiter, sobald sie wieder da ist.',
-    office: 'Nachricht der Zentrale',
     read: 'Gelesen',
 
     orderRide: 'Fahrt bestellen',

@@ -239,6 +239,7 @@ async fn notify(gateway: &Gateway, id: ObjectionId, decided: &Objection) {
         user: decided.user.clone(),
         text: decided.answer.clone(),
         trip: decided.trip.clone(),
+        fleet_title: String::new(),
     };
     let messages = &notification.messages;
     let sent = call!(messages, send_message(request));

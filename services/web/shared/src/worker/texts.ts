@@ -16,7 +16,8 @@ export const notificationTexts: Record<Language, Texts> = {
     CONFIRMATION_REQUIRED: ['Please confirm your payment', 'Your bank asks for it. The link is in the app.'],
     REFUNDED: ['You got money back', 'Open the app for details.'],
     REFUND_RETURNED: ['Your bank returned a refund', 'You have not got the money. We will refund it in another way.'],
-    OPERATOR_MESSAGE: ['Message from the office', 'Open the app to read it.'],
+    // A notification does not say whether the office or a partner fleet wrote.
+    OPERATOR_MESSAGE: ['New message', 'Open the app to read it.'],
     OFFER_MADE: ['New request', 'Open the app to accept it.'],
     OFFER_WITHDRAWN: ['The request was withdrawn', 'You need not do anything.'],
     TRIP_ASSIGNED: ['You have a new trip', 'Open the app for details.'],
@@ -39,7 +40,7 @@ export const notificationTexts: Record<Language, Texts> = {
     CONFIRMATION_REQUIRED: ['Bitte bestätigen Sie Ihre Zahlung', 'Ihre Bank verlangt es. Der Link steht in der App.'],
     REFUNDED: ['Sie haben Geld zurückbekommen', 'Einzelheiten stehen in der App.'],
     REFUND_RETURNED: ['Ihre Bank hat eine Erstattung zurückgeschickt', 'Sie haben das Geld nicht bekommen. Wir erstatten es auf einem anderen Weg.'],
-    OPERATOR_MESSAGE: ['Nachricht der Zentrale', 'Sie steht in der App.'],
+    OPERATOR_MESSAGE: ['Neue Nachricht', 'Sie steht in der App.'],
     OFFER_MADE: ['Neuer Auftrag', 'Öffnen Sie die App, um ihn anzunehmen.'],
     OFFER_WITHDRAWN: ['Der Auftrag wurde zurückgezogen', 'Sie müssen nichts tun.'],
     TRIP_ASSIGNED: ['Sie haben einen neuen Auftrag', 'Einzelheiten stehen in der App.'],
