@@ -47,7 +47,8 @@ async function order() {
 const trip = await order();
 const dialog = page.getByRole('dialog', { name: 'New request' });
 await dialog.waitFor();
-for (const text of ['City Hall', 'Polk Street door', '3 passengers', 'Pharmacy']) await dialog.getByText(text).waitFor();
+for (const text of ['City Hall', '3 passengers', 'Pharmacy']) await dialog.getByText(text).waitFor();
+assert.equal(await dialog.getByText('Polk Street door').count(), 0, 'the entrance is shown after the acceptance');
 await app.checkAccessibility('a request');
 
 // A request that the rider takes back stops ringing.

@@ -122,6 +122,9 @@ pub enum Access {
     Operator(Scope),
     /// Operators who signed in and whose role has this scope, for all objects. API keys may not.
     OperatorWith(Scope),
+    /// Operators whose role has one scope, and API keys with another one. It is for personal data
+    /// that programs read with the scope that the role `VIEWER` has, too.
+    OperatorOrKey { role: Scope, key: Scope },
     /// Operators who signed in, whatever their role is.
     OperatorInAnyRole,
     /// Administrators who signed in, for all objects. API keys may not, so that no key can create a
@@ -144,12 +147,15 @@ impl Access {
             | (Self::PositionKey, Role::Tracker) => Some(Objects::Own),
             (
                 Self::Operator(_)
+                | Self::OperatorOrKey { .. }
                 | Self::OperatorWith(_)
                 | Self::OperatorInAnyRole
                 | Self::OperatorInPerson,
                 Role::Operator,
             )
-            | (Self::Operator(_), Role::Integration) => Some(Objects::Any),
+            | (Self::Operator(_) | Self::OperatorOrKey { .. }, Role::Integration) => {
+                Some(Objects::Any)
+            }
             (
                 Self::Users(_)
                 | Self::UsersAndKeys(_)
@@ -157,6 +163,7 @@ impl Access {
                 | Self::Driver
                 | Self::RiderOrDriver
                 | Self::Operator(_)
+                | Self::OperatorOrKey { .. }
                 | Self::OperatorWith(_)
                 | Self::OperatorInAnyRole
                 | Self::OperatorInPerson,
@@ -166,7 +173,7 @@ impl Access {
             | (Self::Rider, Role::Driver | Role::Operator | Role::Integration)
             | (Self::Driver, Role::Rider | Role::Operator | Role::Integration)
             | (Self::RiderOrDriver, Role::Operator | Role::Integration)
-            | (Self::Operator(_), Role::Rider | Role::Driver)
+            | (Self::Operator(_) | Self::OperatorOrKey { .. }, Role::Rider | Role::Driver)
             | (
                 Self::OperatorWith(_) | Self::OperatorInAnyRole | Self::OperatorInPerson,
                 Role::Rider | Role::Driver | Role::Integration,
@@ -185,7 +192,9 @@ impl Access {
     /// The scope that an API key needs.
     pub const fn scope(self) -> Option<Scope> {
         match self {
-            Self::Operator(scope) | Self::UsersAndKeys(scope) => Some(scope),
+            Self::Operator(scope)
+            | Self::UsersAndKeys(scope)
+            | Self::OperatorOrKey { key: scope, .. } => Some(scope),
             Self::Everybody
             | Self::Users(_)
             | Self::Rider
@@ -201,7 +210,9 @@ impl Access {
     /// The scope that the role of an operator needs.
     pub const fn scope_of_role(self) -> Option<Scope> {
         match self {
-            Self::Operator(scope) | Self::OperatorWith(scope) => Some(scope),
+            Self::Operator(scope)
+            | Self::OperatorWith(scope)
+            | Self::OperatorOrKey { role: scope, .. } => Some(scope),
             Self::Everybody
             | Self::Users(_)
             | Self::UsersAndKeys(_)
@@ -273,7 +284,7 @@ impl Access {
             Self::Driver => "driver",
             Self::RiderOrDriver => "rider or driver",
             Self::PositionKey => "app with a position key",
-            Self::Operator(_) => "operator",
+            Self::Operator(_) | Self::OperatorOrKey { .. } => "operator",
             Self::OperatorWith(_) | Self::OperatorInAnyRole => "operator who signed in",
             Self::OperatorInPerson => "administrator who signed in",
         }
@@ -281,6 +292,13 @@ impl Access {
 }
 
 impl Login {
+    /// Whether the caller may read riders' phone numbers and a trip's fields, such as a patient's
+    /// number, on a route that has them. A person needs `trips:write`. For an API key, the scope of
+    /// the route decides.
+    pub fn may_read_rider_details(&self) -> bool {
+        self.scopes.is_some() || Scopes::of_role(self.operator_role).contains(Scope::TripsWrite)
+    }
+
     pub const fn role(&self) -> Role {
         match (self.user, self.scopes) {
             (User::Rider(_), _) => Role::Rider,

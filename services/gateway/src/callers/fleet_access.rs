@@ -10,10 +10,11 @@
 //! drivers belong to it by identity.
 
 use hexcab_proto::{
+    convert::timestamp,
     identity::v1::GetDriverRequest,
     trip::v1::{ListTripsRequest, State, Trip},
 };
-use hexcab_types::{DriverId, RiderId, TripId, id::FleetId, text_enum};
+use hexcab_types::{DriverId, RiderId, Timestamp, TripId, id::FleetId, text_enum};
 use http::{Extensions, StatusCode};
 
 use crate::{
@@ -181,6 +182,41 @@ pub async fn is_driver_of_fleet(
         Err(problem) if problem.reason == "DRIVER_NOT_FOUND" => Ok(false),
         Err(problem) => Err(problem),
     }
+}
+
+/// The start of the period from `from` in which a fleet may see a driver's earnings: not before
+/// their first ride for it. Returns `None` if they have had none.
+pub async fn start_of_earnings(
+    peers: &Peers,
+    fleet: &FleetId,
+    driver: DriverId,
+    from: Option<Timestamp>,
+) -> Result<Option<Timestamp>, Problem> {
+    let mut first = None;
+    let mut page_token = String::new();
+    loop {
+        let request = ListTripsRequest {
+            driver: driver.name(),
+            fleet: fleet.name(),
+            page_size: TRIPS_SEARCHED,
+            page_token,
+            ..ListTripsRequest::default()
+        };
+        let page = peers.list_trips(request).await?;
+        first = page.trips.iter().filter_map(taken_at).chain(first).min();
+        if first.is_some() && first <= from {
+            return Ok(from);
+        }
+        page_token = page.next_page_token;
+        if page_token.is_empty() {
+            return Ok(first);
+        }
+    }
+}
+
+/// When the driver got a trip. A ride from the street begins without an acceptance.
+fn taken_at(trip: &Trip) -> Option<Timestamp> {
+    timestamp(trip.accept_time.or(trip.start_time), "").ok()
 }
 
 /// What the trips that a fleet may see say about a rider.

@@ -20,7 +20,7 @@ use hexcab_proto::{
     notification::v1::{Alert, AlertKind, ListAlertsRequest, RaiseSosRequest},
 };
 use hexcab_types::{
-    DriverId, Timestamp,
+    DriverId, Timestamp, TripId,
     id::{AlertId, FleetId},
 };
 use http::StatusCode;
@@ -391,7 +391,13 @@ async fn list_open(peers: &Peers, kind: AlertKind, max: usize) -> Result<Vec<Ale
     }
 }
 
+/// Whether a partner fleet may see an alert. One about a trip stays with the fleets of that trip
+/// when its driver moves, because it has the rider's position and phone number.
 pub async fn is_of_fleet(peers: &Peers, fleet: &FleetId, alert: &Alert) -> Result<bool, Problem> {
+    if let Ok(trip) = TripId::from_name(&alert.trip) {
+        let seen = fleet_access::trip_of_fleet(peers, fleet, trip).await?;
+        return Ok(seen.is_some());
+    }
     match DriverId::from_name(&alert.driver) {
         Ok(driver) => fleet_access::is_driver_of_fleet(peers, fleet, driver).await,
         Err(_) => Ok(false),

@@ -19,7 +19,7 @@ use uuid::Uuid;
 
 use super::{
     Shared,
-    input::{Body, OfFleet, Operator, Query},
+    input::{Body, LoggedIn, OfFleet, Operator, Query},
     route::{Route, get, post},
     sign_in::NOT_CONFIGURED,
 };
@@ -48,6 +48,8 @@ const CHECKS_AT_ONCE: usize = 8;
 const IDS_MAX: usize = 100;
 /// How many digits of a phone number tell riders without a name apart.
 const PHONE_END_DIGITS: usize = 4;
+/// So many last digits of a number show that an operator knows it already.
+const KNOWN_PHONE_DIGITS: usize = 7;
 
 pub fn routes() -> Vec<Route> {
     const READS: Access = Access::OperatorWith(Scope::TripsRead);
@@ -56,7 +58,8 @@ pub fn routes() -> Vec<Route> {
             .for_fleets(FleetRule::Limited)
             .details(
                 "By a part of the name, the beginning or the end of the phone number, or a part of a plate. Case, accents, spaces and \
-                 dashes do not matter. A partner fleet finds its drivers, and the riders of its rides among the first 50 matches.",
+                 dashes do not matter. A partner fleet finds its drivers, and the riders of its rides among the first 50 matches. \
+                 Without the scope `trips:write`, riders have no `phone`, and a search by number needs its last seven digits.",
             )
             .calls(&["DirectoryService/SearchAccounts"])
             .fails(NOT_CONFIGURED),
@@ -133,6 +136,7 @@ impl From<AccountMatch> for FoundAccount {
 pub async fn search(
     State(gateway): Shared,
     Operator(_): Operator,
+    LoggedIn(caller): LoggedIn,
     OfFleet(fleet): OfFleet,
     Body(body): Body<AccountSearchBody>,
 ) -> Result<Json<FoundAccounts>, Problem> {
@@ -146,21 +150,35 @@ pub async fn search(
         None => MATCHES_MAX,
     };
     let request = SearchAccountsRequest {
-        text,
+        text: text.clone(),
         country: gateway.shown_cities.country(city).unwrap_or_default(),
         fleet: fleet_access::name(fleet.as_ref()),
         limit: limit.into(),
     };
     let directory = &gateway.peers.identity()?.directory;
     let found = call!(directory, search_accounts(request)).await?;
-    let riders = match &fleet {
+    let mut riders = match &fleet {
         Some(fleet) => matches_of_fleet(&gateway.peers, fleet, found.riders).await?,
         None => found.riders,
     };
+    if !caller.may_read_rider_details() {
+        hide_phones(&mut riders, &text);
+    }
     Ok(Json(FoundAccounts {
         riders: first_matches(riders),
         drivers: first_matches(found.drivers),
     }))
+}
+
+/// Also removes matches by a part of a number, with which it could be guessed digit by digit.
+fn hide_phones(riders: &mut Vec<AccountMatch>, text: &str) {
+    let digits: String = text.chars().filter(char::is_ascii_digit).collect();
+    let digits = digits.trim_start_matches('0');
+    riders.retain_mut(|found| {
+        let phone = std::mem::take(&mut found.account.get_or_insert_default().phone);
+        found.field() != MatchedField::Phone
+            || (digits.len() >= KNOWN_PHONE_DIGITS && phone.ends_with(digits))
+    });
 }
 
 fn first_matches(matches: Vec<AccountMatch>) -> Vec<FoundAccount> {

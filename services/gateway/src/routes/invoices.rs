@@ -3,11 +3,13 @@
 //!
 //! - [`balance`]: what a customer owes and has ordered
 //! - [`bank`]: statements of the bank; [`card`]: payments by card
+//! - [`correction`]: replacing an invoice
 //! - [`files`]: the files of an invoice, and its page for the customer
 
 mod balance;
 mod bank;
 mod card;
+mod correction;
 mod files;
 
 use std::num::NonZeroU32;
@@ -28,7 +30,7 @@ use uuid::Uuid;
 
 use super::{
     Shared,
-    input::{Body, CustomerInPath, InvoiceInPath, Operator, Query, RequiredKey},
+    input::{Body, CustomerInPath, InvoiceInPath, LoggedIn, Operator, Query, RequiredKey},
     output::Created,
     route::{Route, get, post},
 };
@@ -38,7 +40,10 @@ use crate::{
         text::{EnumName, Label, Line, non_empty, optional_enum_value},
     },
     call,
-    callers::access::{Access, Scope},
+    callers::{
+        access::{Access, Scope},
+        auth::Login,
+    },
     views::{
         invoice::{InvoiceSummary, InvoiceView},
         money::AmountParam,
@@ -47,6 +52,11 @@ use crate::{
 
 const READ: Access = Access::Operator(Scope::PaymentsRead);
 const WRITE: Access = Access::Operator(Scope::PaymentsWrite);
+/// The document itself has the customer's fields, such as patients' numbers.
+const DOCUMENTS: Access = Access::OperatorOrKey {
+    role: Scope::PaymentsWrite,
+    key: Scope::PaymentsRead,
+};
 
 pub fn routes() -> Vec<Route> {
     let own = [
@@ -102,6 +112,7 @@ pub fn routes() -> Vec<Route> {
         .calls(&["InvoiceService/RecordInvoicePayment"]),
     ];
     own.into_iter()
+        .chain(correction::routes())
         .chain(files::routes())
         .chain(card::routes())
         .chain(bank::routes())
@@ -111,6 +122,16 @@ pub fn routes() -> Vec<Route> {
 
 fn view(invoice: Option<Invoice>) -> Result<InvoiceView, Problem> {
     invoice.map(Into::into).ok_or_else(Problem::internal)
+}
+
+/// Removes the links to the documents, unless the caller may read them.
+fn hide_links(invoice: &mut Invoice, caller: &Login) {
+    if DOCUMENTS.check(&Ok(caller.clone())).is_err() {
+        invoice.page_path.clear();
+        for credit_note in &mut invoice.credit_notes {
+            credit_note.page_path.clear();
+        }
+    }
 }
 
 /// `POST /v1/operator/customers/{id}/invoices`
@@ -160,6 +181,7 @@ struct Invoices {
 async fn list(
     State(gateway): Shared,
     Operator(_): Operator,
+    LoggedIn(caller): LoggedIn,
     Query(query): Query<InvoicesQuery>,
 ) -> Result<Json<Invoices>, Problem> {
     let request = ListInvoicesRequest {
@@ -169,7 +191,10 @@ async fn list(
         page_size: 0,
         page_token: query.page_token,
     };
-    let page = call!(gateway.peers.invoices, list_invoices(request)).await?;
+    let mut page = call!(gateway.peers.invoices, list_invoices(request)).await?;
+    for invoice in &mut page.invoices {
+        hide_links(invoice, &caller);
+    }
     Ok(Json(Invoices {
         invoices: page.invoices.into_iter().map(Into::into).collect(),
         next_page_token: non_empty(page.next_page_token),
@@ -180,13 +205,17 @@ async fn list(
 async fn invoice(
     State(gateway): Shared,
     Operator(_): Operator,
+    LoggedIn(caller): LoggedIn,
     InvoiceInPath(invoice): InvoiceInPath,
 ) -> Result<Json<InvoiceView>, Problem> {
     let request = GetInvoiceRequest {
         name: invoice.name(),
         page_key: String::new(),
     };
-    let response = call!(gateway.peers.invoices, get_invoice(request)).await?;
+    let mut response = call!(gateway.peers.invoices, get_invoice(request)).await?;
+    if let Some(invoice) = &mut response.invoice {
+        hide_links(invoice, &caller);
+    }
     view(response.invoice).map(Json)
 }
 
@@ -293,4 +322,41 @@ async fn record_payment(
     };
     let response = call!(gateway.peers.invoices, record_invoice_payment(request)).await?;
     view(response.invoice).map(Json)
+}
+
+#[cfg(test)]
+mod tests {
+    use hexcab_types::{OperatorId, OperatorRole};
+    use tokio::time::Instant;
+
+    use super::*;
+    use crate::callers::auth::User;
+
+    #[test]
+    fn a_viewer_gets_no_link_to_an_invoice_or_its_credit_notes() {
+        let document = || Invoice {
+            page_path: "/invoices/key".to_owned(),
+            ..Invoice::default()
+        };
+        for (operator_role, expected) in [
+            (OperatorRole::Accountant, "/invoices/key"),
+            (OperatorRole::Viewer, ""),
+        ] {
+            let caller = Login {
+                user: User::Operator(OperatorId::from(Uuid::nil())),
+                fleet: None,
+                operator_role,
+                scopes: None,
+                session: None,
+                until: Instant::now(),
+            };
+            let mut invoice = Invoice {
+                credit_notes: vec![document()],
+                ..document()
+            };
+            hide_links(&mut invoice, &caller);
+            assert_eq!(invoice.page_path, expected);
+            assert_eq!(invoice.credit_notes[0].page_path, expected);
+        }
+    }
 }

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Shared,
-    input::{Body, Driver, DriverInPath, Operator, Query, RequiredKey, Rider, Trip},
+    input::{Body, Driver, DriverInPath, OfFleet, Operator, Query, RequiredKey, Rider, Trip},
     output::Created,
     route::{Route, get, post},
 };
@@ -27,7 +27,7 @@ use crate::{
     call,
     callers::{
         access::{Access, Scope},
-        fleet_access::FleetRule,
+        fleet_access::{self, FleetRule},
     },
     gateway::Gateway,
     views::money::{AmountParam, BalanceView, ChargeView, IntentView, RefundView, StatementView},
@@ -66,7 +66,8 @@ pub fn routes() -> Vec<Route> {
             "Get the earnings and payouts of a driver",
         )
             .for_fleets(FleetRule::Driver)
-        .details("One statement per currency. A negative `closing` balance is what the driver owes the platform.")
+        .details("One statement per currency. A negative `closing` balance is what the driver owes the platform. \
+                  For a partner fleet, it begins no earlier than the driver's first ride for that fleet.")
         .calls(&["PaymentService/GetDriverStatement"]),
         get(
             "/v1/operator/trips/{id}/payment",
@@ -197,9 +198,21 @@ pub async fn statement(
 pub async fn statement_of_driver(
     State(gateway): Shared,
     Operator(_): Operator,
+    OfFleet(fleet): OfFleet,
     DriverInPath(driver): DriverInPath,
-    Query(query): Query<Period>,
+    Query(mut query): Query<Period>,
 ) -> Result<Json<Statements>, Problem> {
+    if let Some(fleet) = &fleet {
+        let start = fleet_access::start_of_earnings(&gateway.peers, fleet, driver, query.from);
+        // An earlier end would reveal the balances from before that ride.
+        query.from = start
+            .await?
+            .filter(|start| query.to.is_none_or(|to| *start < to));
+        if query.from.is_none() {
+            let statements = Vec::new();
+            return Ok(Json(Statements { statements }));
+        }
+    }
     statements(&gateway, driver, query).await
 }
 

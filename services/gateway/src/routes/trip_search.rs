@@ -20,6 +20,7 @@ use super::{
     input::{Body, LoggedIn, OfFleet, Operator},
     rider::{Page, states},
     route::{Route, post},
+    today::has_scope,
 };
 use crate::{
     api::{
@@ -53,7 +54,8 @@ pub fn routes() -> Vec<Route> {
             .fails(UNKNOWN),
         post("/v1/operator/trip-totals", READ, totals, "Count trips and add up their charges")
             .for_fleets(FleetRule::Limited)
-            .details("It takes the fields of the search, and ignores `page_size`. One request reads 500,000 trips at most.")
+            .details("It takes the fields of the search, and ignores `page_size`. One request reads 500,000 trips at most. \
+                      The charges need the scope `payments:read`.")
             .calls(&["TripSearchService/SumTrips"])
             .fails(UNKNOWN),
     ]
@@ -183,33 +185,34 @@ struct TripTotalView {
     /// Their number.
     #[schemars(example = 412)]
     count: i64,
-    /// The sum of their charges, before refunds and without tips.
-    charge: MoneyView,
+    /// The sum of their charges, before refunds and without tips; null without the scope
+    /// `payments:read`.
+    charge: Option<MoneyView>,
 }
 
-fn add(totals: &mut Vec<TripTotalView>, more: TripTotal) {
-    let state = more.state().text();
-    let count = more.count;
-    let charge = MoneyView::from(more.charge.unwrap_or_default());
+fn add(totals: &mut Vec<TripTotal>, more: TripTotal) {
     let same = totals
         .iter_mut()
-        .find(|total| total.state == state && total.charge.currency == charge.currency);
+        .find(|total| total.state == more.state && currency(total) == currency(&more));
     if let Some(total) = same {
-        total.count += count;
-        total.charge.amount_minor += charge.amount_minor;
+        total.count += more.count;
+        if let (Some(sum), Some(charge)) = (&mut total.charge, more.charge) {
+            sum.amount_minor += charge.amount_minor;
+        }
     } else {
-        totals.push(TripTotalView {
-            state,
-            count,
-            charge,
-        });
+        totals.push(more);
     }
+}
+
+fn currency(total: &TripTotal) -> Option<&str> {
+    Some(&total.charge.as_ref()?.currency_code)
 }
 
 /// `POST /v1/operator/trip-totals`
 pub async fn totals(
     State(gateway): Shared,
     Operator(_): Operator,
+    LoggedIn(caller): LoggedIn,
     OfFleet(fleet): OfFleet,
     Body(body): Body<TripSearchBody>,
 ) -> Result<Json<TripTotals>, Problem> {
@@ -230,8 +233,14 @@ pub async fn totals(
             break;
         }
     }
+    let has_charges = has_scope(&caller, Scope::PaymentsRead);
+    let totals = totals.into_iter().map(|total| TripTotalView {
+        state: total.state().text(),
+        count: total.count,
+        charge: has_charges.then(|| total.charge.unwrap_or_default().into()),
+    });
     Ok(Json(TripTotals {
-        totals,
+        totals: totals.collect(),
         next_page_token: non_empty(page_token),
     }))
 }

@@ -158,7 +158,7 @@ impl From<Trip> for HandedRideView {
         Self {
             trip: resource_id(&trip.name),
             dropoff: destination(&trip),
-            order: OrderView::without_notes(&trip),
+            order: OrderView::for_offer(&trip),
             city: trip.city,
             product: trip.product,
             state,

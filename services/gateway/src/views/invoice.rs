@@ -52,7 +52,14 @@ pub struct InvoiceSummary {
     corrects: Option<String>,
     /// Of a credit note: why it was issued.
     reason: Option<String>,
-    /// The path of its page. Whoever has it can read the document without signing in.
+    /// The id of the invoice whose correction issued this one.
+    #[schemars(with = "Option<Uuid>")]
+    replaces: Option<String>,
+    /// The id of the invoice that the correction of this one issued.
+    #[schemars(with = "Option<Uuid>")]
+    replaced_by: Option<String>,
+    /// The path of its page. Whoever has it can read the document without signing in. It is empty
+    /// for an operator whose role lacks `payments:write`.
     #[schemars(example = &"/invoices/5c0f1e9a7b3d4a6f8e2c1b0a9d8e7f60")]
     url: String,
 }
@@ -75,6 +82,8 @@ impl From<pb::Invoice> for InvoiceSummary {
             reminders: invoice.reminder_count,
             corrects: optional_resource_id(&invoice.corrects),
             reason: non_empty(invoice.reason),
+            replaces: optional_resource_id(&invoice.replaces),
+            replaced_by: optional_resource_id(&invoice.replaced_by),
             url: invoice.page_path,
         }
     }

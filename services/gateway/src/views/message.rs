@@ -122,7 +122,7 @@ impl OfferView {
             expires_at: instant(offer.expire_time),
             pickup: trip.pickup.map(Into::into),
             dropoff: destination(trip),
-            order: OrderView::without_notes(trip),
+            order: OrderView::for_offer(trip),
             is_estimate: trip.meter.is_some(),
             pickup_eta_s: offer.pickup_eta_s,
             duration_s: trip.trip_duration_s,

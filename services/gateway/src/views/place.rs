@@ -17,7 +17,7 @@ pub struct PlaceView {
     /// The street and the house number.
     #[schemars(example = &"1001 Potrero Avenue")]
     pub address: Option<String>,
-    /// Which entrance.
+    /// Which entrance. It is null for drivers who do not have the trip.
     #[schemars(example = &"Dialysis, gate 2")]
     pub entrance: Option<String>,
     /// What the driver should know there. It is null for drivers who do not have the trip.
@@ -127,14 +127,26 @@ impl OrderView {
         }
     }
 
-    /// The order for offers, and for everybody else who does not have the trip.
+    /// The order for the live map.
     pub fn without_notes(trip: &Trip) -> Self {
-        let mut order = Self::with_notes(trip);
-        let stops = order.stops.iter_mut().map(|stop| &mut stop.place);
-        for place in stops.chain([&mut order.pickup_place, &mut order.dropoff_place]) {
-            *place = place.take().map(PlaceView::without_note);
+        Self::with_notes(trip).map_places(PlaceView::without_note)
+    }
+
+    /// The order for drivers and fleets who do not have the trip. An entrance such as "Dialysis,
+    /// gate 2" can reveal an illness.
+    pub fn for_offer(trip: &Trip) -> Self {
+        Self::without_notes(trip).map_places(|place| PlaceView {
+            entrance: None,
+            ..place
+        })
+    }
+
+    fn map_places(mut self, change: fn(PlaceView) -> PlaceView) -> Self {
+        let stops = self.stops.iter_mut().map(|stop| &mut stop.place);
+        for place in stops.chain([&mut self.pickup_place, &mut self.dropoff_place]) {
+            *place = place.take().map(change);
         }
-        order
+        self
     }
 }
 
@@ -144,8 +156,8 @@ pub struct PassengerView {
     /// Their name.
     #[schemars(example = &"Maria Gruber")]
     pub name: String,
-    /// Their phone number, if the order has one. The rider and signed-in operators of the house see
-    /// it. Drivers call with `POST /v1/trips/{id}/call`.
+    /// Their phone number, if the order has one. The rider sees it, and so do signed-in operators
+    /// of the house with `trips:write`. Drivers call with `POST /v1/trips/{id}/call`.
     #[schemars(example = &"+14155550101")]
     pub phone: Option<String>,
 }

@@ -306,7 +306,7 @@ impl TripView {
             epoch: trip.epoch,
             pickup: trip.pickup.map(Into::into),
             dropoff: destination(trip),
-            order: OrderView::without_notes(trip),
+            order: OrderView::for_offer(trip),
             passenger: None,
             passenger_name: None,
             needs_code: !trip.starts_without_code,
@@ -424,14 +424,20 @@ impl OperatorTripView {
     }
 
     /// The trip for this caller. Partner fleets and API keys get no phone number, and partner fleets
-    /// no customer.
+    /// no customer. Operators without `trips:write` get neither the number nor the customer's fields.
     pub fn for_caller(trip: &Trip, caller: &Login) -> Self {
         if caller.fleet.is_some() {
             Self::from(trip)
         } else if caller.scopes.is_some() {
             Self::with_billing(trip)
-        } else {
+        } else if caller.may_read_rider_details() {
             Self::with_phone(trip)
+        } else {
+            let mut view = Self::with_billing(trip);
+            if let Some(billing) = &mut view.trip.billing {
+                billing.fields.clear();
+            }
+            view
         }
     }
 }

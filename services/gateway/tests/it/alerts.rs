@@ -3,16 +3,18 @@
 use std::time::Duration;
 
 use hexcab_proto::{
+    identity::v1::Driver,
     notification::v1::{self as notification, AlertKind, alert_service_server::AlertService},
     trip::v1::{State, Trip},
 };
-use serde_json::json;
+use serde_json::{Value, json};
 use tonic::{Code, Request, Response, Status};
 use uuid::Uuid;
 
 use crate::{
+    fleets::{ACME, of_acme, trip_of_acme},
     harness::{Harness, driver, evening, id, trip},
-    peers::{FakeServer, GrpcResult, refuse},
+    peers::{ACCOUNT, FakeServer, GrpcResult, refuse},
 };
 
 impl FakeServer {
@@ -223,4 +225,74 @@ async fn an_sos_that_cannot_be_stored_shows_when_it_was_raised() {
     let alert = &open.body["alerts"][0];
     assert_eq!(alert["id"], answer.body["id"], "{open:?}");
     assert_eq!(alert["created_at"], json!(evening()));
+}
+
+fn sos(trip: &str, driver: &str) -> notification::Alert {
+    notification::Alert {
+        name: format!("alerts/{}", Uuid::new_v4()),
+        kind: AlertKind::Sos.into(),
+        trip: trip.to_owned(),
+        driver: driver.to_owned(),
+        ..notification::Alert::default()
+    }
+}
+
+#[tokio::test]
+async fn an_alert_about_a_trip_stays_with_its_fleet_when_the_driver_moves() {
+    let harness = Harness::open().await;
+    let joined = Driver {
+        name: driver(),
+        fleet: ACME.to_owned(),
+        ..Driver::default()
+    };
+    let of_house = trip(State::Completed, 6);
+    let own = trip_of_acme(State::Completed);
+    harness.peers.put(&of_house);
+    harness.peers.put(&own);
+    let before_joining = sos(&of_house.name, &joined.name);
+    let before_leaving = sos(&own.name, &driver());
+    let without_trip = sos("", &joined.name);
+    let expected = [id(&without_trip.name), id(&before_leaving.name)].map(|id| json!(id));
+    harness
+        .peers
+        .drivers
+        .lock()
+        .insert(joined.name.clone(), joined);
+    harness
+        .peers
+        .alerts
+        .lock()
+        .extend([before_joining, before_leaving, without_trip]);
+
+    let open = harness
+        .user(&of_acme())
+        .get("/v1/operator/alerts")
+        .await
+        .body;
+    let seen: Vec<Value> = open["alerts"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|alert| alert["id"].clone())
+        .collect();
+    assert_eq!(seen, expected);
+}
+
+#[tokio::test]
+async fn only_operators_who_can_help_get_the_phone_number_of_an_sos() {
+    let harness = Harness::open().await;
+    harness.peers.alerts.lock().push(notification::Alert {
+        user: ACCOUNT.to_owned(),
+        ..sos("", "")
+    });
+    for (role, has_phone) in [("dispatcher", true), ("viewer", false)] {
+        let operator = format!("roles/{role}/operators/{}", Uuid::new_v4());
+        let open = harness
+            .user(&operator)
+            .get("/v1/operator/alerts")
+            .await
+            .body;
+        assert_eq!(open["alerts"][0]["from"], "rider");
+        assert_eq!(open["alerts"][0]["phone"].is_string(), has_phone, "{role}");
+    }
 }

@@ -144,3 +144,20 @@ async fn the_names_of_a_list_need_one_call() {
         operator.get(&path).await.refused(400, "FIELD_INVALID");
     }
 }
+
+#[tokio::test]
+async fn a_viewer_neither_reads_nor_guesses_the_phone_number_of_a_rider() {
+    let harness = Harness::open().await;
+    for (role, text, count, has_phone) in [
+        ("dispatcher", "+1415555", 1, true),
+        ("viewer", "silva", 1, false),
+        ("viewer", "(415) 555-0100", 1, false),
+        ("viewer", "0100", 0, false),
+        ("viewer", "+1415555", 0, false),
+    ] {
+        let me = harness.user(&format!("roles/{role}/{}", operator()));
+        let riders = me.post(SEARCH, json!({"text": text})).await.body["riders"].take();
+        assert_eq!(riders.as_array().unwrap().len(), count, "{role} {text}");
+        assert_eq!(riders[0]["phone"].is_string(), has_phone, "{role} {text}");
+    }
+}

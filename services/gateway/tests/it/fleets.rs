@@ -3,6 +3,7 @@
 
 use hexcab_gateway::callers::{auth::User, request_ids::scoped_request_id};
 use hexcab_proto::{
+    convert::to_timestamp,
     identity::v1::{self as identity, fleet_service_server::FleetService},
     location::v1::{DriverStatus, WatchAreaResponse, WatchedDriver},
     payment::v1::{self as payment, commission_service_server::CommissionService},
@@ -17,7 +18,7 @@ use tonic::{Request, Response};
 use uuid::Uuid;
 
 use crate::{
-    harness::{Harness, PICKUP, driver, id, rider, trip, usd},
+    harness::{Harness, PICKUP, driver, evening, id, rider, trip, usd},
     peers::{FakeServer, GrpcResult, refuse},
 };
 
@@ -302,4 +303,72 @@ async fn the_live_map_of_a_fleet_has_its_own_cars_and_trips() {
     // Location selects the cars.
     let watched = eventually(async || harness.peers.calls("watch_area").pop()).await;
     assert!(watched.body.contains("fleet:acme"), "{watched:?}");
+}
+
+fn add_driver_of_acme(harness: &Harness) -> String {
+    let name = driver();
+    let driver = identity::Driver {
+        name: name.clone(),
+        fleet: ACME.to_owned(),
+        ..identity::Driver::default()
+    };
+    harness.peers.drivers.lock().insert(name.clone(), driver);
+    name
+}
+
+#[tokio::test]
+async fn a_message_of_a_fleet_has_its_name_and_one_of_the_house_has_none() {
+    let harness = Harness::open().await;
+    let path = format!(
+        "/v1/operator/drivers/{}/messages",
+        id(&add_driver_of_acme(&harness))
+    );
+    let of_house = format!("operators/{}", Uuid::new_v4());
+    for (operator, name) in [(of_acme(), json!("A company")), (of_house, json!(null))] {
+        let sent = harness
+            .user(&operator)
+            .post(&path, json!({"text": "Please call."}))
+            .await;
+        assert_eq!(
+            (sent.status, &sent.body["fleet_name"]),
+            (201, &name),
+            "{sent:?}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_fleet_sees_the_earnings_of_a_driver_only_from_their_first_ride_for_it() {
+    let harness = crate::access::open().await;
+    let driver = add_driver_of_acme(&harness);
+    let me = harness.user(&of_acme());
+    let requests = async |query: &str| {
+        harness.peers.forget_calls();
+        let path = format!("/v1/operator/drivers/{}/statement{query}", id(&driver));
+        assert_eq!(me.get(&path).await.status, 200);
+        harness.peers.calls("get_driver_statement")
+    };
+    let day = chrono::TimeDelta::days(1);
+    let add_ride = |ride: Trip, accepted| {
+        harness.peers.put(&Trip {
+            driver: driver.clone(),
+            accept_time: Some(to_timestamp(accepted)),
+            ..ride
+        });
+    };
+    add_ride(trip(State::Completed, 6), evening() - day);
+    assert!(requests("").await.is_empty());
+
+    add_ride(trip_of_acme(State::Completed), evening());
+    add_ride(trip_of_acme(State::Completed), evening() + day + day);
+    for (query, start) in [
+        ("", evening()),
+        ("?from=2008-05-01T00:00:00Z", evening()),
+        ("?from=2008-05-31T17:00:00Z", evening() + day),
+    ] {
+        let call = requests(query).await.remove(0);
+        let seconds = format!("seconds: {}", start.timestamp());
+        assert!(call.body.contains(&seconds), "{query}: {call:?}");
+    }
+    assert!(requests("?to=2008-05-30T16:00:00Z").await.is_empty());
 }

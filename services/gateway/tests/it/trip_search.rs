@@ -110,6 +110,17 @@ async fn totals_add_up_a_limited_number_of_pages() {
 }
 
 #[tokio::test]
+async fn the_sum_of_charges_needs_the_same_scope_as_the_revenue() {
+    let harness = Harness::open().await;
+    for (role, charge) in [("dispatcher", json!(null)), ("viewer", json!(5_000))] {
+        let me = harness.user(&format!("roles/{role}/{}", operator()));
+        let all = me.post(TOTALS, json!({})).await.body;
+        assert_eq!(all["totals"][0]["count"], 4, "{role}");
+        assert_eq!(all["totals"][0]["charge"]["amount_minor"], charge, "{role}");
+    }
+}
+
+#[tokio::test]
 async fn the_nearest_driver_has_what_the_caller_needs() {
     let harness = Harness::open().await;
     let me = harness.user(&operator());

@@ -46,9 +46,13 @@ pub fn routes() -> Vec<Route> {
     const DESKS: &str = "/v1/operator/customers/{id}/desks";
     // The link of a desk books rides, which the API key that would create it need not be allowed to.
     const IN_PERSON: Access = Access::OperatorWith(Scope::PaymentsWrite);
+    const CONTACTS: Access = Access::OperatorOrKey {
+        role: Scope::PaymentsWrite,
+        key: Scope::PaymentsRead,
+    };
     vec![
-        get(MEMBERS, READ, list_members, "List the members of a customer")
-            .details("The newest first, 100 per page.")
+        get(MEMBERS, CONTACTS, list_members, "List the members of a customer")
+            .details("The newest first, 100 per page. The role of an operator needs `payments:write`, because it has phone numbers.")
             .calls(&["OrdererService/ListMembers"])
             .fails(NOT_CONFIGURED),
         post(MEMBERS, WRITE, save_members, "Add members to a customer, or change their limits")

@@ -18,7 +18,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sha2::{Digest as _, Sha256};
 
-use super::READ;
+use super::DOCUMENTS;
 use crate::{
     api::{
         operation::{Describe, Operation},
@@ -45,10 +45,11 @@ pub fn routes() -> Vec<Route> {
     vec![
         get(
             "/v1/operator/invoices/{id}/file",
-            READ,
+            DOCUMENTS,
             for_operator,
             "Get an invoice or a credit note as a file",
         )
+        .details("The role of an operator needs `payments:write`, because the file can have patients' numbers.")
         .calls(&["InvoiceService/GetInvoiceFile"]),
         get(
             "/invoices/{key}",

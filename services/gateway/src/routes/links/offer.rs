@@ -38,7 +38,7 @@ use crate::{
         cost::{CostParam, extras},
         instant,
         money::AmountParam,
-        place::{OrderView, destination, place_label},
+        place::{OrderView, PlaceView, destination, place_label},
         trip::{chosen_needs, note_to_driver},
     },
 };
@@ -186,9 +186,9 @@ async fn offered(gateway: &Gateway, trip: &TripProto) -> OfferLinkView {
         state: trip.state().text(),
         answer_within_s: offer.and_then(|offer| left_s(offer.expire_time)),
         pickup: trip.pickup.map(Into::into),
-        pickup_address: place_label(trip.pickup_place.as_ref()).or(near_pickup),
+        pickup_address: label(seen.order.pickup_place.as_ref()).or(near_pickup),
         dropoff,
-        dropoff_address: dropoff.and(place_label(trip.dropoff_place.as_ref()).or(near_dropoff)),
+        dropoff_address: dropoff.and(label(seen.order.dropoff_place.as_ref()).or(near_dropoff)),
         order: seen.order,
         passenger_name: seen.passenger_name,
         needs_code: seen.needs_code,
@@ -212,6 +212,11 @@ async fn offered(gateway: &Gateway, trip: &TripProto) -> OfferLinkView {
         note: note_to_driver(trip),
         no_show_in_s: no_show.and_then(|at| left_s(Some(at))),
     }
+}
+
+/// The label has only what the driver may see of the place.
+fn label(place: Option<&PlaceView>) -> Option<String> {
+    place_label(Some(&place?.clone().into()))
 }
 
 /// The page is useful without the price, too.

@@ -61,6 +61,7 @@ fn missing_values_are_null_and_ids_have_no_collection() {
 fn for_patient() -> Trip {
     let place = Place {
         name: "Clinic".to_owned(),
+        entrance: "Dialysis".to_owned(),
         note: "ring twice".to_owned(),
         ..Place::default()
     };
@@ -118,6 +119,11 @@ fn names_notes_and_phone_numbers_reach_only_those_who_need_them() {
         let json = serde_json::to_string(&view).unwrap();
         let seen = ["Gruber", "ring twice", "7654321"].map(|secret| json.contains(secret));
         assert_eq!(seen, expected, "{who}");
+        assert_eq!(
+            json.contains("Dialysis"),
+            json.contains("ring twice"),
+            "{who}"
+        );
         assert_eq!(json.matches("Clinic").count(), 3, "{who}");
     }
 }

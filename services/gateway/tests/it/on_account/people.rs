@@ -2,7 +2,7 @@
 
 use hexcab_proto::{
     common::v1::{Billing, BillingField},
-    trip::v1::{PaymentMethod, State, Trip},
+    trip::v1::{Passenger, PaymentMethod, Place, State, Trip},
 };
 use serde_json::json;
 use tonic::Code;
@@ -52,6 +52,73 @@ async fn drivers_links_and_partner_fleets_do_not_learn_who_pays() {
         let json = answer.body.to_string();
         let seen = ["P-17", id(CUSTOMER)].map(|secret| json.contains(secret));
         assert_eq!(seen, [is_shown; 2], "{path}: {json}");
+    }
+}
+
+#[tokio::test]
+async fn a_viewer_reads_neither_phone_numbers_nor_the_fields_of_a_customer() {
+    let harness = open().await;
+    let ride = Trip {
+        passenger: Some(Passenger {
+            name: "Maria Gruber".to_owned(),
+            phone: "+436647654321".to_owned(),
+        }),
+        billing: Some(Billing {
+            customer: CUSTOMER.to_owned(),
+            fields: vec![BillingField {
+                label: "Patient".to_owned(),
+                value: "P-17".to_owned(),
+            }],
+            ..Billing::default()
+        }),
+        ..offered(&driver(), 2)
+    };
+    harness.peers.put(&ride);
+    let in_role = |role: &str| harness.user(&format!("roles/{role}/{}", operator()));
+    for (role, is_shown) in [
+        ("dispatcher", true),
+        ("accountant", false),
+        ("viewer", false),
+    ] {
+        let json = in_role(role)
+            .get("/v1/operator/trips")
+            .await
+            .body
+            .to_string();
+        let seen = ["7654321", "P-17", id(CUSTOMER)].map(|secret| json.contains(secret));
+        assert_eq!(seen, [is_shown, is_shown, true], "{role}: {json}");
+    }
+    for path in [
+        format!("/v1/operator/customers/{}/members", id(CUSTOMER)),
+        format!("/v1/operator/invoices/{}/file", id(CUSTOMER)),
+    ] {
+        in_role("viewer")
+            .get(&path)
+            .await
+            .refused(403, "WRONG_ROLE");
+        assert_ne!(in_role("accountant").get(&path).await.status, 403, "{path}");
+    }
+}
+
+#[tokio::test]
+async fn the_link_of_an_offer_has_the_entrance_only_after_the_acceptance() {
+    let harness = open().await;
+    let car = driver();
+    let offer = Trip {
+        pickup_place: Some(Place {
+            name: "Clinic".to_owned(),
+            entrance: "Dialysis".to_owned(),
+            ..Place::default()
+        }),
+        ..offered(&car, 2)
+    };
+    let accepted = then(&offer, State::EnRoute, &car);
+    for (trip, is_shown) in [(offer, false), (accepted, true)] {
+        harness.peers.put(&trip);
+        let url = harness.url(&format!("/v1/offer-links/offer-{}", id(&trip.name)));
+        let json = read(harness.client.get(url)).await.body.to_string();
+        assert!(json.contains("Clinic"), "{json}");
+        assert_eq!(json.contains("Dialysis"), is_shown, "{json}");
     }
 }
 

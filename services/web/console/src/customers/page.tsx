@@ -59,7 +59,7 @@ function Parts(props: CustomerProps) {
         </div>
         <div class="stack">
           <Invoices {...props} />
-          <Members {...props} />
+          {may('payments:write') && <Members {...props} />}
           <Desks {...props} />
           {may('payments:write') && <Vouchers {...props} />}
         </div>

@@ -109,7 +109,7 @@ function FoundRiders({ found, text, chosen }: { found: Typed<FoundAccounts>; tex
             {riders.map((rider) => (
               <RiderRow key={rider.id} id={rider.id} chosen={chosen} name={rider.name ?? unnamedRider(rider.phone)}>
                 <td>
-                  {rider.phone ? <Marked name={rider.phone} text={text} /> : t('No phone number', 'Keine Telefonnummer')} {earlierNumberNote(rider) && <span class="badge">{earlierNumberNote(rider)}</span>}
+                  {rider.phone ? <Marked name={rider.phone} text={text} /> : may('trips:write') && t('No phone number', 'Keine Telefonnummer')} {earlierNumberNote(rider) && <span class="badge">{earlierNumberNote(rider)}</span>}
                 </td>
               </RiderRow>
             ))}

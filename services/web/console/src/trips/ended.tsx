@@ -6,6 +6,7 @@ import type { Schemas } from '../../../shared/src/api';
 import { clockTime, money } from '../../../shared/src/format';
 import { ENDED_STATES, stateName, type TripState } from '../../../shared/src/trip-states';
 import { localText } from '../../../shared/src/zone';
+import { may } from '../fleets/me';
 import type { City, LiveCity } from '../live/feed';
 import { Nothing, Totals, Waiting } from '../parts/layout';
 import { StateChip } from '../parts/state-chip';
@@ -118,15 +119,16 @@ function countOf({ totals }: Sums, state?: TripState): number {
 /** A city that has changed its currency has trips in both. */
 function chargesOf({ totals }: Sums): string {
   const sums = new Map<string, number>();
-  for (const { charge } of totals) sums.set(charge.currency, (sums.get(charge.currency) ?? 0) + charge.amount_minor);
+  for (const { charge } of totals) if (charge) sums.set(charge.currency, (sums.get(charge.currency) ?? 0) + charge.amount_minor);
   return Array.from(sums, ([currency, sum]) => money({ currency, amount_minor: sum })).join(' + ');
 }
 
 function TripTotals({ sums, state }: { sums: Sums | undefined; state: TripState | undefined }) {
   const count = (one?: TripState) => sums && countOf(sums, one).toLocaleString(LOCALE);
+  const charged = [t('Charged', 'Berechnet'), sums && chargesOf(sums), t('before refunds', 'vor Erstattungen')] as const;
   return (
     <>
-      <Totals of={[...(state ? [state] : ENDED_STATES).map((one) => [stateName(one), count(one)] as const), [t('Charged', 'Berechnet'), sums && chargesOf(sums), t('before refunds', 'vor Erstattungen')]]} />
+      <Totals of={[...(state ? [state] : ENDED_STATES).map((one) => [stateName(one), count(one)] as const), ...(may('payments:read') ? [charged] : [])]} />
       {sums?.next_page_token && <p role="status">{t('These totals leave out the oldest trips. Choose a shorter period to count all.', 'Diesen Summen fehlen die ältesten Fahrten. Wählen Sie einen kürzeren Zeitraum, um alle zu zählen.')}</p>}
     </>
   );
