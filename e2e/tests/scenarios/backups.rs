@@ -51,6 +51,21 @@ async fn back_up(city: &City, folder: &str) {
     assert!(output.contains("6 databases"), "{output}");
 }
 
+/// A healthy evening logs no warning, but a busy machine causes warnings about time limits and
+/// retries. Errors, and the warnings of Postgres, do not depend on its speed.
+fn assert_healthy_logs(city: &City) {
+    for service in city.file["services"].as_object().expect("services").keys() {
+        let log = std::fs::read_to_string(city.dir.join(format!("logs/{service}.log"))).unwrap();
+        let lines: Vec<Value> = log.lines().flat_map(serde_json::from_str).collect();
+        assert!(!lines.is_empty(), "{service} has logged no JSON: {log}");
+        for line in lines {
+            let is_from_postgres = line["target"] == "sqlx::postgres::notice";
+            let is_fault = line["level"] == "ERROR" || line["level"] == "WARN" && is_from_postgres;
+            assert!(!is_fault, "{service}: {line}");
+        }
+    }
+}
+
 /// Restores the backup into a new folder, and starts the city with the command that this prints.
 async fn restore(backups: &str, folder: &Path) -> City {
     let dir = folder.display().to_string();
@@ -119,6 +134,7 @@ pub async fn bring_back_a_city_whose_machine_was_lost(_: Arc<City>) {
         (last.1 == "RIDE_STARTED").then_some(last.0)
     })
     .await;
+    assert_healthy_logs(&city);
     let driver_id = driver.id.clone();
     drop(driver);
     // The rules are on the lost machine, too.
