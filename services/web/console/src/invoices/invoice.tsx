@@ -12,6 +12,7 @@ import { saveAndTell } from '../parts/file';
 import { addressWith, Part, Waiting } from '../parts/layout';
 import { useLoaded } from '../parts/load';
 import { Row } from '../row';
+import { Correction, CorrectionLinks } from './correction';
 import { creditableMinor, CreditNote } from './credit-note';
 import { RecordPayment } from './payment';
 import { InvoiceState } from './state';
@@ -44,16 +45,18 @@ export function InvoiceParts({ id, live, changed }: { id: string; live: LiveCity
     <>
       <Part title={invoice.number}>
         <Facts invoice={invoice} zone={zone} />
-        <p class="actions">
-          <a class="button" href={inCell(invoice.url)} target="_blank" rel="noopener noreferrer">
-            {t('Customer’s page', 'Seite des Kunden')}
-          </a>
-          {FILES.map(([format, name]) => (
-            <button key={format} onClick={() => saveAndTell('/v1/operator/invoices/{id}/file', `${invoice.number}.${format}`, { id, query: { format } })}>
-              {name}
-            </button>
-          ))}
-        </p>
+        {may('payments:write') && (
+          <p class="actions">
+            <a class="button" href={inCell(invoice.url)} target="_blank" rel="noopener noreferrer">
+              {t('Customer’s page', 'Seite des Kunden')}
+            </a>
+            {FILES.map(([format, name]) => (
+              <button key={format} onClick={() => saveAndTell('/v1/operator/invoices/{id}/file', `${invoice.number}.${format}`, { id, query: { format } })}>
+                {name}
+              </button>
+            ))}
+          </p>
+        )}
         {may('payments:write') && <Actions invoice={invoice} live={live} changed={loadAll} />}
       </Part>
       <Movements invoice={invoice} zone={zone} />
@@ -90,6 +93,7 @@ function Facts({ invoice, zone }: { invoice: Invoice; zone: string }) {
           <b>{money(invoice.open)}</b>
         </Row>
       )}
+      <CorrectionLinks invoice={invoice} />
     </dl>
   );
 }
@@ -113,6 +117,7 @@ function Actions({ invoice, live, changed }: { invoice: Invoice; live: LiveCity;
       )}
       {isInvoice && invoice.rides.some((ride) => creditableMinor(ride) > 0) && <button onClick={() => setDialog('credit')}>{t('Credit note…', 'Gutschrift…')}</button>}
       {paidMinor > 0 && <button onClick={() => setDialog('back')}>{t('Record a repayment…', 'Rückzahlung erfassen…')}</button>}
+      <Correction invoice={invoice} changed={changed} />
       <button onClick={() => setDialog('send')}>{t('Send again…', 'Noch einmal senden…')}</button>
       {(dialog === 'pay' || dialog === 'back') && <RecordPayment invoice={invoice} isBack={dialog === 'back'} today={dayAt(live.now(), zone)} changed={changed} close={close} />}
       {dialog === 'credit' && <CreditNote invoice={invoice} zone={zone} changed={changed} close={close} />}
