@@ -170,13 +170,24 @@ pub async fn get_an_invoice_and_pay_it_by_transfer(city: Arc<City>) {
     let credited = office.read_again(&invoice).await;
     assert_eq!(minor(&credited["open"]), ride.charge_minor - 200);
 
-    // In the evening the date of UTC is in the future of San Francisco.
+    let mut moved = office.get(&customer).await;
+    moved["address"]["street"] = json!("2 Harbour St");
+    let request = city.api.request("PUT", &format!("/v1/operator/{customer}"));
+    let request = request.bearer_auth(&office.token).json(&moved);
+    city.api.send(request).await.ok();
+    let path = format!("invoices/{}/correct", id(&invoice));
+    let replacement = office.post(&path, json!({"reason": "moved"})).await;
+    assert_eq!(replacement["replaces"], invoice["id"]);
+    assert_eq!(replacement["open"], credited["open"]);
+
+    // The transfer names the replaced invoice. In the evening the date of UTC is in the future of
+    // San Francisco.
     let today = (city.clock().now() - TimeDelta::hours(8)).date_naive();
     let statement = bank_statement(&today.to_string(), &[credited]);
     office.import_statement(&statement).await;
     let again = office.import_statement(&statement).await;
     assert_eq!(again["entries"], json!([]), "each transfer counts once");
-    assert_eq!(minor(&office.read_again(&invoice).await["open"]), 0);
+    assert_eq!(minor(&office.read_again(&replacement).await["open"]), 0);
     let balance = office.get(&format!("{customer}/balance")).await;
     assert_eq!(minor(&balance["total"]), 0, "{balance}");
 

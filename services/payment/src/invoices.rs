@@ -118,7 +118,7 @@ impl InvoiceWorker {
     }
 
     async fn issue(&mut self, rides: UninvoicedRides) -> anyhow::Result<bool> {
-        // Asked again for each invoice, because an old address on it could not be changed.
+        // Asked again for each invoice, because an old address on it would need a correction.
         let parties = self.directory.parties(rides.customer).await?;
         let Some(selection) = self.due(&parties, rides) else {
             let attempt = (LastAttempt::NotDue(parties.into()), Instant::now());

@@ -96,9 +96,9 @@ async fn rides_are_invoiced(
 /// What each invoice and credit note says about each trip: `invoice`, `trip` and `minor`.
 macro_rules! documented_rides {
     () => {
-        "(SELECT i.id AS invoice, i.corrects, (line #>> '{item,ride,trip}')::uuid AS trip,
+        "(SELECT i.id AS invoice, i.corrects, i.replaces, (line #>> '{item,ride,trip}')::uuid AS trip,
                  sum((line #>> '{item,gross_minor}')::bigint) AS minor
-          FROM invoices i CROSS JOIN jsonb_array_elements(i.document -> 'lines') AS line GROUP BY 1, 2, 3)"
+          FROM invoices i CROSS JOIN jsonb_array_elements(i.document -> 'lines') AS line GROUP BY 1, 2, 3, 4)"
     };
 }
 
@@ -118,11 +118,11 @@ const CHECKS: &[SqlCheck] = &[
     },
     SqlCheck {
         name: "invoiced rides",
-        rule: "an invoiced ride is on exactly one invoice, which is its customer's and has its charge",
+        rule: "an invoiced ride is on exactly one invoice besides replacements, which is its customer's and has its charge",
         count_sql: "SELECT count(*) FROM account_rides WHERE invoice IS NOT NULL",
         violations_sql: concat!("SELECT coalesce(trip, invoice)::text AS id,
                      format('invoice %s charges %s for it, but should charge %s', invoice, coalesce(d.minor, 0), coalesce(r.charge_minor, 0)) AS detail
-              FROM (SELECT * FROM ", documented_rides!(), " AS documented WHERE corrects IS NULL) d
+              FROM (SELECT * FROM ", documented_rides!(), " AS documented WHERE corrects IS NULL AND replaces IS NULL) d
               FULL JOIN (SELECT * FROM account_rides WHERE invoice IS NOT NULL) r USING (invoice, trip)
               WHERE d.minor IS DISTINCT FROM r.charge_minor
               UNION ALL
@@ -141,8 +141,28 @@ const CHECKS: &[SqlCheck] = &[
               UNION ALL
               SELECT c.trip::text, format('has credit of %s on invoice %s, which charges %s for it', sum(c.amount_minor), n.corrects, coalesce(r.charge_minor, 0))
               FROM credited_rides c JOIN invoices n ON n.id = c.credit_note
-              LEFT JOIN account_rides r ON r.trip = c.trip AND r.invoice = n.corrects AND r.customer = n.customer
+              LEFT JOIN (SELECT invoice, trip, customer, charge_minor FROM account_rides
+                         UNION ALL
+                         SELECT d.invoice, d.trip, i.customer, d.minor FROM ", documented_rides!(), " d JOIN invoices i ON i.id = d.invoice
+                         WHERE d.replaces IS NOT NULL) r ON r.trip = c.trip AND r.invoice = n.corrects AND r.customer = n.customer
               GROUP BY c.trip, n.corrects, r.charge_minor HAVING sum(c.amount_minor) > coalesce(r.charge_minor, 0)"),
+    },
+    SqlCheck {
+        name: "replacements",
+        rule: "a replaced invoice is credited in full, and its replacement bills the same customer at most the same for each ride",
+        count_sql: "SELECT count(*) FROM invoices WHERE replaces IS NOT NULL",
+        violations_sql: concat!("WITH documented AS ", documented_rides!(), "
+              SELECT d.invoice::text AS id, format('charges %s for trip %s, but the replaced invoice charges %s', d.minor, d.trip, coalesce(was.minor, 0)) AS detail
+              FROM documented d LEFT JOIN documented was ON was.invoice = d.replaces AND was.trip = d.trip
+              WHERE d.replaces IS NOT NULL AND d.minor > coalesce(was.minor, 0)
+              UNION ALL
+              SELECT i.id::text, format('replaces invoice %s, which has a total of %s and credit of %s', was.id, was.total_minor, credited)
+              FROM invoices i JOIN invoices was ON was.id = i.replaces
+              CROSS JOIN LATERAL (SELECT coalesce(sum(total_minor), 0) AS credited FROM invoices WHERE corrects = was.id) AS notes
+              WHERE credited <> was.total_minor
+              UNION ALL
+              SELECT i.id::text, format('is for %s in %s, but replaces an invoice for %s in %s', i.customer, i.currency, was.customer, was.currency)
+              FROM invoices i JOIN invoices was ON was.id = i.replaces WHERE (i.customer, i.currency) <> (was.customer, was.currency)"),
     },
     SqlCheck {
         name: "invoice numbers",
@@ -197,12 +217,12 @@ const CHECKS: &[SqlCheck] = &[
     },
     SqlCheck {
         name: "invoice stories",
-        rule: "every account received the amount that follows from an invoice's rounding of tax, a credit note or a payment by transfer",
+        rule: "every account received the amount that follows from an invoice's rounding of tax, a credit note, a replacement or a payment by transfer",
         count_sql: "SELECT (SELECT count(*) FROM invoices) + (SELECT count(*) FROM invoice_payments)",
         // A payment by card is a payment of a debt in the ledger, which has a check of its own.
         violations_sql: "WITH rounding AS (
                   SELECT id, tax_minor - (SELECT coalesce(sum(tax_minor), 0) FROM account_rides WHERE invoice = i.id) AS minor
-                  FROM invoices i WHERE corrects IS NULL),
+                  FROM invoices i WHERE corrects IS NULL AND replaces IS NULL),
               by_bank AS (SELECT p.id, p.amount_minor, i.customer FROM invoice_payments p JOIN invoices i ON i.id = p.invoice WHERE p.method = 'bank'),
               due (id, account, minor) AS (
                   SELECT id, 'platform:tax', minor FROM rounding
@@ -210,6 +230,9 @@ const CHECKS: &[SqlCheck] = &[
                   UNION ALL SELECT id, 'customers/' || customer, total_minor FROM invoices WHERE corrects IS NOT NULL
                   UNION ALL SELECT id, 'platform:tax', -tax_minor FROM invoices WHERE corrects IS NOT NULL
                   UNION ALL SELECT id, 'platform:revenue', tax_minor - total_minor FROM invoices WHERE corrects IS NOT NULL
+                  UNION ALL SELECT id, 'customers/' || customer, -total_minor FROM invoices WHERE replaces IS NOT NULL
+                  UNION ALL SELECT id, 'platform:tax', tax_minor FROM invoices WHERE replaces IS NOT NULL
+                  UNION ALL SELECT id, 'platform:revenue', total_minor - tax_minor FROM invoices WHERE replaces IS NOT NULL
                   UNION ALL SELECT id, 'customers/' || customer, amount_minor FROM by_bank
                   UNION ALL SELECT id, 'bank', -amount_minor FROM by_bank),
               posted AS (

@@ -23,7 +23,9 @@ pub fn mail(
         |part| language.text(&format!("mail.{}.{part}", kind(request, invoice).as_str()));
     let is_german = request.language == "de";
     let total = amount(invoice.total.clone(), is_german);
-    let open = amount(invoice.open.clone(), is_german);
+    // The replacement of a paid invoice is paid, so its e-mail must not ask for a transfer.
+    let unpaid = invoice.open.clone().filter(|open| open.amount_minor > 0);
+    let open = amount(unpaid, is_german);
     let due_date = date(&invoice.due_date, is_german);
     let values = [
         ("number", &*invoice.number),
@@ -90,6 +92,26 @@ mod tests {
             currency_code: "EUR".into(),
             amount_minor,
         })
+    }
+
+    #[test]
+    fn an_invoice_asks_only_for_what_is_open() {
+        let texts = Texts::new("").unwrap();
+        let request = InvoiceMailRequested {
+            iban: "DE02".into(),
+            ..InvoiceMailRequested::default()
+        };
+        for (open, expected) in [(7_000, true), (0, false), (-7_000, false)] {
+            let invoice = Invoice {
+                number: "N-1".into(),
+                total: euros(12_050),
+                open: euros(open),
+                ..Invoice::default()
+            };
+            let text = mail(texts.language("", "en"), &request, &invoice, "").text;
+            assert_eq!(text.contains("IBAN"), expected, "{text}");
+            assert_eq!(text.contains("transfer 70.00 EUR"), expected, "{text}");
+        }
     }
 
     #[test]

@@ -1,4 +1,5 @@
-//! Reads the booked entries of a bank statement (ISO 20022 camt.053) or notification (camt.054).
+//! Reads the booked entries of an account report (ISO 20022 camt.052), a bank statement
+//! (camt.053) or a notification (camt.054).
 //!
 //! The crate `sepa` has readers, too. They refuse versions that banks deliver (camt.054.001.02,
 //! and the Swiss .04), and do not report reversals or structured references.
@@ -63,7 +64,7 @@ pub enum ReadError {
     #[error("the file is a ZIP archive; unpack it, and import the XML files in it")]
     Archive,
     #[error(
-        "the file is not a bank statement in the format camt.053 or camt.054; choose one of these in the bank's export"
+        "the file is not a bank statement in the format camt.052, camt.053 or camt.054; choose one of these in the bank's export"
     )]
     NotCamt,
     #[error("the file is damaged at byte {at_byte}: {problem}; download it from the bank again")]
@@ -123,6 +124,7 @@ pub fn read(file: &[u8]) -> Result<Vec<Entry>, ReadError> {
     let root = Element::parse(&decoded(file))?;
     let mut statements = root.all("Document/BkToCstmrStmt/Stmt");
     statements.extend(root.all("Document/BkToCstmrDbtCdtNtfctn/Ntfctn"));
+    statements.extend(root.all("Document/BkToCstmrAcctRpt/Rpt"));
     if statements.is_empty() {
         return Err(ReadError::NotCamt);
     }
@@ -131,6 +133,7 @@ pub fn read(file: &[u8]) -> Result<Vec<Entry>, ReadError> {
         &[
             "Document/BkToCstmrStmt/GrpHdr/CreDtTm",
             "Document/BkToCstmrDbtCdtNtfctn/GrpHdr/CreDtTm",
+            "Document/BkToCstmrAcctRpt/GrpHdr/CreDtTm",
         ],
     );
     let mut entries = Vec::new();

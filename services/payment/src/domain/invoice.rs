@@ -2,7 +2,7 @@
 //! files.
 //!
 //! - [`period`]: when rides are invoiced; [`draft`]: what their invoice says
-//! - [`credit`]: what a credit note gives back
+//! - [`credit`]: what a credit note gives back; [`correction`]: what a replacement bills again
 //! - [`payment`]: which payments an invoice accepts, and which invoices a transfer pays
 //! - [`reminder`]: when a customer is reminded
 
@@ -13,6 +13,7 @@ use hexcab_types::{
     id::{CustomerId, InvoiceId},
 };
 
+pub mod correction;
 pub mod credit;
 pub mod draft;
 pub mod payment;
@@ -44,6 +45,9 @@ pub struct IssuedInvoice {
     pub reminders: i16,
     /// The secret part of the page's address.
     pub page_key: String,
+    /// The invoice whose correction issued this one.
+    pub replaces: Option<InvoiceId>,
+    pub replaced_by: Option<InvoiceId>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -89,6 +93,10 @@ hexcab_types::text_enum! {
         MoreThanOpen = "MORE_THAN_OPEN",
         MoreThanPaid = "MORE_THAN_PAID",
         MoreThanBankEntry = "MORE_THAN_BANK_ENTRY",
+        Replaced = "INVOICE_REPLACED",
+        Credited = "INVOICE_CREDITED",
+        CreditNoteNotOfInvoice = "CREDIT_NOTE_NOT_OF_INVOICE",
+        NothingToCorrect = "NOTHING_TO_CORRECT",
     }
 }
 
@@ -115,6 +123,16 @@ impl InvoiceRefusal {
             Self::MoreThanPaid => "at most what was paid for this invoice can be taken back",
             Self::MoreThanBankEntry => {
                 "the amount is more than what is left of the transfer, or than what it has paid of this invoice"
+            }
+            Self::Replaced => "this invoice was already corrected; use the one that replaces it",
+            Self::Credited => {
+                "the invoice is credited in full; name the credit notes to bill again in `rebilled_credit_notes`"
+            }
+            Self::CreditNoteNotOfInvoice => {
+                "`rebilled_credit_notes` names a document that is no credit note of this invoice; remove it"
+            }
+            Self::NothingToCorrect => {
+                "the invoice has the current details of the customer and the company; change these first"
             }
         }
     }

@@ -166,6 +166,24 @@ impl InvoiceService for Invoices {
         }))
     }
 
+    async fn correct_invoice(
+        &self,
+        request: Request<proto::CorrectInvoiceRequest>,
+    ) -> Result<Response<proto::CorrectInvoiceResponse>, Status> {
+        let request = request.into_inner();
+        let key = request_key("CorrectInvoice", &request.request_id, &request)?;
+        let new = parse::correction(&request)?;
+        let invoice = self.find(&InvoiceKey::Id(new.invoice)).await?;
+        let parties = self.directory.parties(invoice.customer).await?;
+        let id = self
+            .store
+            .correct_invoice(&key, &new, &parties, &self.reminders)
+            .await?;
+        Ok(Response::new(proto::CorrectInvoiceResponse {
+            invoice: Some(self.details(&InvoiceKey::Id(id)).await?),
+        }))
+    }
+
     async fn import_bank_statement(
         &self,
         request: Request<proto::ImportBankStatementRequest>,

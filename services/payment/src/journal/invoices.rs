@@ -34,10 +34,28 @@ pub fn credited(note: &IssuedInvoice) -> Vec<Transfer> {
     transfers(note.id.uuid(), code, note.issued_at, &movements)
 }
 
+/// A replacement bills again what credit notes gave back. Drivers are not paid again.
+pub fn rebilled(invoice: &IssuedInvoice) -> Vec<Transfer> {
+    let net = Money::new(
+        invoice.total.minor - invoice.tax.minor,
+        invoice.tax.currency,
+    );
+    let parts = [(Account::Revenue, net), (Account::Tax, invoice.tax)];
+    let movements = parts.map(|(debit, amount)| Movement {
+        debit,
+        credit: Account::Customer(invoice.customer),
+        // The id of a transfer follows from its debit account, so this is a negative credit.
+        amount: Money::new(-amount.minor, amount.currency),
+    });
+    let code = TransferPurpose::Receivable;
+    transfers(invoice.id.uuid(), code, invoice.issued_at, &movements)
+}
+
 pub fn paid(payment: &InvoicePayment, customer: CustomerId) -> Vec<Transfer> {
     let movement = Movement {
         debit: match payment.method {
-            InvoicePaymentMethod::Bank => Account::Bank,
+            // A moved payment is a pair of transfers, which leaves the bank's balance unchanged.
+            InvoicePaymentMethod::Bank | InvoicePaymentMethod::Moved => Account::Bank,
             InvoicePaymentMethod::Card => Account::Processor,
         },
         credit: Account::Customer(customer),

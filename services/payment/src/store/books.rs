@@ -312,6 +312,8 @@ struct DocumentsRow {
     #[sqlx(flatten)]
     first: NumberRow,
     last_number: i64,
+    credited_invoice: Option<String>,
+    service_day: Option<NaiveDate>,
     #[sqlx(flatten)]
     debtor: DebtorRow,
     #[sqlx(flatten)]
@@ -325,6 +327,8 @@ impl DocumentsRow {
             kind: known(DocumentKind::parse, &self.kind)?,
             first_number: self.first.read(),
             last_number: number(&self.first.prefix, self.first.year, self.last_number),
+            credited_invoice: self.credited_invoice,
+            service_day: self.service_day,
             debtor: self.debtor.read_optional(),
             sum: self.sum.read(),
         })

@@ -2,6 +2,7 @@
 //! its transfers and writes the event for its e-mail. If it fails, no number is used.
 //!
 //! - [`issue`]: invoices; [`credit_notes`]: credit notes; [`numbers`]: their common series
+//! - [`corrections`]: a credit note and a new invoice that replace a wrong one
 //! - [`payments`]: payments by hand; [`bank_entries`]: transfers in statements of the bank
 //! - [`mails`]: reminders, and sending a document again
 //! - [`reads`]: what requests and lists read
@@ -15,6 +16,7 @@ use super::StoreError;
 use crate::domain::invoice::InvoiceRefusal;
 
 mod bank_entries;
+mod corrections;
 mod credit_notes;
 mod issue;
 mod mails;
@@ -22,6 +24,7 @@ mod numbers;
 pub(super) mod payments;
 mod reads;
 
+pub use corrections::NewCorrection;
 pub use credit_notes::NewCreditNote;
 pub use issue::UninvoicedRides;
 pub use reads::{InvoiceDetails, InvoiceFilter, InvoiceKey, InvoiceState};

@@ -173,12 +173,23 @@ async fn invoice_and_settle_a_part(
 }
 
 /// The lines of an English file, without the names of the columns and without the currency.
-async fn lines(
+pub async fn lines(
     rig: &Rig,
     city: &str,
     file: BooksFile,
     days: [&str; 2],
 ) -> Result<Vec<String>, Status> {
+    let text = export(rig, city, file, days).await?;
+    let line = |line: &str| line.strip_suffix(",USD").unwrap().to_owned();
+    Ok(text.lines().skip(1).map(line).collect())
+}
+
+pub async fn export(
+    rig: &Rig,
+    city: &str,
+    file: BooksFile,
+    days: [&str; 2],
+) -> Result<String, Status> {
     let mut config = Config::default();
     config.peers.identity.clear();
     let served = cities::load(&["sf".to_owned()], &Prefix::default()).unwrap();
@@ -193,9 +204,7 @@ async fn lines(
         language: "en".to_owned(),
     };
     let answer = books.export_books(Request::new(request)).await?;
-    let text = String::from_utf8(answer.into_inner().content).unwrap();
-    let line = |line: &str| line.strip_suffix(",USD").unwrap().to_owned();
-    Ok(text.lines().skip(1).map(line).collect())
+    Ok(String::from_utf8_lossy(&answer.into_inner().content).into_owned())
 }
 
 #[tokio::test]

@@ -1,5 +1,6 @@
 //! Invoices of customers: their periods, numbers, credit notes and reminders, and the ledger.
 
+mod corrections;
 mod crashes;
 mod payments;
 

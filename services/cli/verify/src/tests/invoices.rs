@@ -11,6 +11,8 @@ const INVOICE: &str = "00000000-0000-0000-0000-000000000081";
 const CREDIT_NOTE: &str = "00000000-0000-0000-0000-000000000082";
 const PAYMENT_ID: &str = "00000000-0000-0000-0000-000000000083";
 const BANK_ENTRY: &str = "00000000-0000-0000-0000-000000000084";
+const CANCELLATION: &str = "00000000-0000-0000-0000-000000000085";
+const REPLACEMENT: &str = "00000000-0000-0000-0000-000000000086";
 
 /// Makes the completed trip one on account, and inserts its intent, ride and transfers.
 pub async fn put_billed(databases: &mut Databases) {
@@ -182,6 +184,67 @@ async fn violations_in_invoices_are_found() {
     ];
     let mut city = billed_ride().await;
     invoice_ride(&mut city.databases.payment).await;
+    assert_eq!(failed(&mut city).await, Vec::<&str>::new());
+    for (check, sql) in violations {
+        expect_found(&mut city, |databases| &mut databases.payment, check, sql).await;
+    }
+}
+
+/// Cancels the 800 that are left of the invoice, and bills them on a replacement.
+async fn replace_invoice(payment: &mut PgConnection) {
+    let customer = format!("customers/{CUSTOMER}");
+    let mut cancellation = document(CANCELLATION, 3, 800, 40);
+    cancellation["corrects"] = json!(INVOICE);
+    row(payment, "invoices", cancellation).await;
+    let credited = json!({"credit_note": CANCELLATION, "trip": T, "amount_minor": 800});
+    row(payment, "credited_rides", credited).await;
+    let credit = [
+        posted(14, "platform:revenue", &customer, 760, "credit_note"),
+        posted(15, "platform:tax", &customer, 40, "credit_note"),
+    ];
+    transfers(payment, CANCELLATION, &credit).await;
+
+    let mut replacement = document(REPLACEMENT, 4, 800, 40);
+    replacement["replaces"] = json!(INVOICE);
+    replacement["due_on"] = json!("2008-06-30");
+    row(payment, "invoices", replacement).await;
+    let rebilled = [
+        posted(16, &customer, "platform:revenue", 760, "receivable"),
+        posted(17, &customer, "platform:tax", 40, "receivable"),
+    ];
+    transfers(payment, REPLACEMENT, &rebilled).await;
+    let balance = json!({"invoice": REPLACEMENT, "open_minor": 800});
+    row(payment, "invoice_balances", balance).await;
+    disable_triggers(payment).await;
+    let overpaid = "UPDATE invoice_balances SET open_minor = -500 WHERE open_minor = 300";
+    change(payment, overpaid).await;
+    change(payment, "UPDATE invoice_series SET last = 4").await;
+}
+
+#[tokio::test]
+async fn violations_in_replacements_are_found() {
+    let violations: &[(&str, &str)] = &[
+        (
+            "replacements",
+            "UPDATE invoices SET document = jsonb_set(document, '{lines,0,item,gross_minor}', '1001') WHERE number = 4",
+        ),
+        (
+            "replacements",
+            "UPDATE invoices SET total_minor = 799 WHERE number = 3",
+        ),
+        (
+            "replacements",
+            "UPDATE invoices SET customer = id WHERE number = 4",
+        ),
+        ("invoiced rides", "UPDATE invoices SET replaces = NULL"),
+        (
+            "invoice stories",
+            "DELETE FROM ledger.transfers WHERE code = 'receivable' AND credit = 'platform:tax'",
+        ),
+    ];
+    let mut city = billed_ride().await;
+    invoice_ride(&mut city.databases.payment).await;
+    replace_invoice(&mut city.databases.payment).await;
     assert_eq!(failed(&mut city).await, Vec::<&str>::new());
     for (check, sql) in violations {
         expect_found(&mut city, |databases| &mut databases.payment, check, sql).await;

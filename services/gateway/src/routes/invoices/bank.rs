@@ -28,8 +28,8 @@ pub fn routes() -> Vec<Route> {
             "Import a statement of the bank",
         )
         .details(
-            "The body is the XML file, camt.053 or camt.054, of at most 3 MB and 1,000 incoming transfers. A transfer pays the \
-             invoices whose numbers it names if it has exactly their open amount. Each transfer counts once, so files may overlap.",
+            "The body is the XML file, camt.052, camt.053 or camt.054, of at most 3 MB and 1,000 incoming transfers. A transfer \
+             pays the invoices whose numbers it names if it has exactly their open amount. Each transfer counts once, so files may overlap.",
         )
         .takes_upload()
         .calls(&["InvoiceService/ImportBankStatement"]),

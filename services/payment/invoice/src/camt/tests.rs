@@ -56,6 +56,23 @@ fn a_transfer_is_read_with_its_payer_and_text() {
 }
 
 #[test]
+fn an_account_report_has_the_booked_entries_and_the_keys_of_a_statement() {
+    let report = |entries: &str| {
+        let file = format!(
+            "<Document xmlns=\"urn:iso:std:iso:20022:tech:xsd:camt.052.001.08\"><BkToCstmrAcctRpt>\
+             <GrpHdr><CreDtTm>2027-04-13T09:00:00+02:00</CreDtTm></GrpHdr>\
+             <Rpt><Acct><Id><IBAN>{IBAN}</IBAN></Id></Acct>{entries}</Rpt></BkToCstmrAcctRpt></Document>"
+        );
+        read(file.as_bytes()).unwrap()
+    };
+    let booked = credit("5.00", &transaction("5.00", "EX-1"));
+    let pending = credit("7.00", "").replace("BOOK", "PDNG");
+    assert_eq!(report(&format!("{booked}{pending}")), entries(&booked));
+    let undated = booked.replace("<BookgDt><Dt>2027-04-12</Dt></BookgDt>", "");
+    assert_eq!(report(&undated)[0].booked_on.to_string(), "2027-04-13");
+}
+
+#[test]
 fn a_notification_of_version_2_has_the_key_of_the_same_payment_in_a_statement() {
     let notification = format!(
         "<c:Document xmlns:c=\"urn:iso:std:iso:20022:tech:xsd:camt.054.001.02\"><c:BkToCstmrDbtCdtNtfctn>\

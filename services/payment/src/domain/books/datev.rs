@@ -77,7 +77,14 @@ impl Batch<'_> {
     }
 
     fn line(&self, booking: &Booking) -> String {
-        let document = &booking.document;
+        // DATEV clears an open item only with bookings that have the same Belegfeld 1.
+        let (document, text) = match &booking.credited_invoice {
+            Some(invoice) => {
+                let text = format!("{} {}", booking.document, booking.text(Language::German));
+                (invoice, text)
+            }
+            None => (&booking.document, booking.text(Language::German)),
+        };
         let field = |column| match column {
             "Umsatz (ohne Soll/Haben-Kz)" => {
                 decimal(booking.amount_minor, self.currency).replace('.', ",")
@@ -93,12 +100,15 @@ impl Batch<'_> {
                 quoted(&document.chars().skip(excess).collect::<String>())
             }
             "Buchungstext" => {
-                let text = booking
-                    .text(Language::German)
-                    .replace(char::is_control, " ");
+                let text = text.replace(char::is_control, " ");
                 quoted(&text.chars().take(TEXT_MAX).collect::<String>())
             }
             "Festschreibung" => "0".to_owned(),
+            // DATEV requires the day for the VAT period together with the day of service.
+            "Leistungsdatum" | "Datum Zuord. Steuerperiode" => booking
+                .service_day
+                .map(|day| day.format("%d%m%Y").to_string())
+                .unwrap_or_default(),
             _ => String::new(),
         };
         Vec::from_iter(COLUMNS.lines().map(field)).join(";")

@@ -33,6 +33,10 @@ pub struct Booking {
     pub day: NaiveDate,
     /// The number of the invoice, or of the first receipt; empty if there is no document.
     pub document: String,
+    /// The number of the invoice of a credit note.
+    pub credited_invoice: Option<String>,
+    /// The day of the last ride of an invoice. Other bookings count on `day`.
+    pub service_day: Option<NaiveDate>,
     pub purpose: Words,
     /// What follows the purpose in the text: the customer's name, or the last receipt's number.
     pub detail: String,
@@ -51,6 +55,8 @@ pub struct Documents {
     pub kind: DocumentKind,
     pub first_number: String,
     pub last_number: String,
+    pub credited_invoice: Option<String>,
+    pub service_day: Option<NaiveDate>,
     pub debtor: Option<Debtor>,
     pub sum: Taxed,
 }
@@ -115,6 +121,8 @@ fn sale(documents: Documents) -> Booking {
     Booking {
         day: documents.day,
         document: documents.first_number,
+        credited_invoice: documents.credited_invoice,
+        service_day: documents.service_day,
         purpose: documents.kind.words(),
         detail,
         debit,
@@ -145,6 +153,8 @@ fn movement(transfers: Transfers) -> Option<Booking> {
     (debit != credit).then(|| Booking {
         day: transfers.day,
         document: transfers.invoice.clone(),
+        credited_invoice: None,
+        service_day: None,
         purpose: purpose(code),
         detail: name.unwrap_or_default(),
         debit,
@@ -184,6 +194,7 @@ fn purpose(code: &str) -> Words {
         "cash_commission" => ["Payments of drivers", "Einzahlungen von Fahrern"],
         "debt_payment" => ["Payments of debts", "Nachzahlungen"],
         "invoice_payment" => ["Payment", "Zahlung"],
+        "moved_payment" => ["Moved payment", "Umbuchung"],
         "refund" | "refund_reversal" => ["Refunds", "Erstattungen"],
         "chargeback" | "chargeback_reversal" => ["Chargebacks", "Rückbuchungen"],
         "processor_fee" | "dispute_fee" => ["Fees of the processor", "Gebühren Kartenzahlung"],

@@ -26,8 +26,8 @@ const RECEIVABLES: &str = "Accounts Receivable (A/R)";
 pub fn file(bookings: &[Booking], rules: &BooksRules, currency: Currency) -> Vec<u8> {
     let mut text = line(COLUMNS.map(str::to_owned), ",");
     for of_day in bookings.chunk_by(|one, next| one.day == next.day) {
-        // The numbers do not depend on the period, so QuickBooks notices a day that is imported
-        // twice.
+        // The numbers do not depend on the period, so QuickBooks can warn of a day that is
+        // imported twice. It does so only if its warning about duplicate numbers is on.
         for (number, booking) in (1..).zip(of_day) {
             let entry = format!("{}-{number}", booking.day.format("%Y%m%d"));
             let description = format!("{} {}", booking.document, booking.text(Language::English));

@@ -26,6 +26,8 @@ fn document(kind: DocumentKind, rate: u32, gross_minor: i64, tax_minor: i64) -> 
         kind,
         first_number: "B-INV-2026-000001".to_owned(),
         last_number: "B-INV-2026-000001".to_owned(),
+        credited_invoice: (kind == DocumentKind::CreditNote).then(|| "B-INV-2025-000009".into()),
+        service_day: (kind == DocumentKind::Invoice).then(|| day("2026-11-30")),
         debtor: Some(clinic()),
         sum: Taxed {
             rate: BasisPoints(rate),
@@ -169,7 +171,11 @@ fn datev_gets_gross_amounts_only_for_accounts_that_take_out_the_vat() {
     let invoice = r#"1070,00;"S";"EUR";;;;10001;8300;;0512;"B-INV-2026-000001";;;"Rechnung =Klinik ""Süd""; ?ód?""#;
     assert_eq!(
         lines[2],
-        format!("{invoice}{}0{}", ";".repeat(100), ";".repeat(11))
+        format!(
+            "{invoice}{}0;30112026;30112026{}",
+            ";".repeat(100),
+            ";".repeat(9)
+        )
     );
     assert!(lines[3].starts_with(r#"100,00;"S";"EUR";;;;8200;10001;"#));
     assert!(lines[4].starts_with(r#"3,25;"S";"EUR";;;;1770;10001;"#));
@@ -187,6 +193,19 @@ fn datev_gets_gross_amounts_only_for_accounts_that_take_out_the_vat() {
         "103,25;\"S\";\"EUR\";;;;4250;10001;",
     ] {
         assert!(file.contains(expected), "{expected}: {file}");
+    }
+}
+
+#[test]
+fn a_credit_note_clears_its_invoice_in_datev_and_counts_on_its_own_day() {
+    let file = datev(&BooksRules::default(), "2026-12-01", "2026-12-31").unwrap();
+    let lines: Vec<&str> = file.lines().skip(3).collect();
+    assert_eq!(lines.len(), 2);
+    for line in lines {
+        let numbers =
+            r#";0512;"B-INV-2025-000009";;;"B-INV-2026-000001 Rechnungskorrektur =Klinik"#;
+        assert!(line.contains(numbers), "{line}");
+        assert!(line.ends_with(";0;;;;;;;;;;;"), "{line}");
     }
 }
 

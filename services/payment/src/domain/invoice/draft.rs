@@ -8,7 +8,7 @@ use hexcab_invoice::{
     BankAccount, CostCentre, Document, DocumentError, Field, Header, Item, ItemKind, Kind,
     Language, Party, Period, Ride,
 };
-use hexcab_types::{BasisPoints, Money, Timestamp, TripId, id::CustomerId};
+use hexcab_types::{BasisPoints, Currency, Money, Timestamp, TripId, id::CustomerId};
 
 use super::period::InvoicePeriod;
 
@@ -97,6 +97,19 @@ impl Parties {
     ) -> Result<Document, DocumentError> {
         let currency = rides.first().ok_or(DocumentError::NoItems)?.charge.currency;
         let items: Vec<Item> = rides.iter().flat_map(|ride| self.items(ride)).collect();
+        self.document(items, currency, numbering)
+    }
+
+    /// The invoice with these items.
+    ///
+    /// # Errors
+    /// If there is no item, or their sum overflows.
+    pub fn document(
+        &self,
+        items: Vec<Item>,
+        currency: Currency,
+        numbering: Numbering,
+    ) -> Result<Document, DocumentError> {
         let customer = &self.customer;
         let header = Header {
             kind: Kind::Invoice {

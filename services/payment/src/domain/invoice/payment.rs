@@ -16,6 +16,7 @@ hexcab_types::text_enum! {
     pub enum InvoicePaymentMethod {
         Bank = "bank",
         Card = "card",
+        Moved = "moved",
     }
 }
 

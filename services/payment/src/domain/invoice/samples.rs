@@ -88,5 +88,7 @@ pub fn issued(open_minor: i64) -> IssuedInvoice {
         open: euros(open_minor),
         reminders: 0,
         page_key: String::new(),
+        replaces: None,
+        replaced_by: None,
     }
 }

@@ -6,7 +6,7 @@ use hexcab_proto::{
     convert::to_timestamp,
     payment::v1::{self as proto, payment_event::Event as Body},
 };
-use hexcab_types::{Money, Timestamp};
+use hexcab_types::{Money, Timestamp, id::InvoiceId};
 
 use super::outgoing;
 use crate::domain::invoice::{InvoiceKind, IssuedInvoice, draft::Parties};
@@ -79,6 +79,8 @@ pub fn summary(invoice: &IssuedInvoice, now: Timestamp) -> proto::Invoice {
         is_overdue: invoice.is_overdue(now),
         reminder_count: invoice.reminders.into(),
         page_path: page_path(invoice),
+        replaces: invoice.replaces.map(InvoiceId::name).unwrap_or_default(),
+        replaced_by: invoice.replaced_by.map(InvoiceId::name).unwrap_or_default(),
         ..proto::Invoice::default()
     };
     let negative = |money: Money| Some(Money::new(-money.minor, money.currency).into());

@@ -19,7 +19,7 @@ use crate::{
         credit::CreditScope,
         payment::{BankEntry, InvoicePayment, InvoicePaymentMethod, check_date, default_date},
     },
-    store::invoices::{InvoiceFilter, InvoiceKey, InvoiceState, NewCreditNote},
+    store::invoices::{InvoiceFilter, InvoiceKey, InvoiceState, NewCorrection, NewCreditNote},
 };
 
 /// The maximum length of a reason or a note, characters.
@@ -90,10 +90,7 @@ fn pay_date(text: &str, invoice: &IssuedInvoice, now: Timestamp) -> Result<Naive
 }
 
 pub fn credit_note(request: &CreateCreditNoteRequest) -> Result<NewCreditNote, FieldError> {
-    let reason = line(&request.reason, "reason")?;
-    if reason.is_empty() {
-        return Err(FieldError::new("reason", "is required"));
-    }
+    let reason = reason(&request.reason)?;
     let scope = match (request.whole_invoice, request.rides.is_empty()) {
         (true, true) => CreditScope::WholeInvoice,
         (false, false) => rides(&request.rides)?,
@@ -108,6 +105,28 @@ pub fn credit_note(request: &CreateCreditNoteRequest) -> Result<NewCreditNote, F
         reason,
         operator: name(&request.operator, "operator")?,
     })
+}
+
+pub fn correction(request: &proto::CorrectInvoiceRequest) -> Result<NewCorrection, FieldError> {
+    Ok(NewCorrection {
+        invoice: name(&request.invoice, "invoice")?,
+        rebilled: request
+            .rebilled_credit_notes
+            .iter()
+            .enumerate()
+            .map(|(index, note)| name(note, &format!("rebilled_credit_notes[{index}]")))
+            .collect::<Result<_, _>>()?,
+        reason: reason(&request.reason)?,
+        operator: name(&request.operator, "operator")?,
+    })
+}
+
+fn reason(text: &str) -> Result<String, FieldError> {
+    let reason = line(text, "reason")?;
+    if reason.is_empty() {
+        return Err(FieldError::new("reason", "is required"));
+    }
+    Ok(reason)
 }
 
 fn rides(rides: &[CreditedRide]) -> Result<CreditScope, FieldError> {

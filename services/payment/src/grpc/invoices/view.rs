@@ -55,7 +55,9 @@ fn rides(details: &InvoiceDetails) -> Vec<proto::InvoicedRide> {
 impl From<&InvoicePayment> for proto::InvoicePayment {
     fn from(payment: &InvoicePayment) -> Self {
         let method = match payment.method {
-            InvoicePaymentMethod::Bank => proto::InvoicePaymentMethod::Bank,
+            InvoicePaymentMethod::Bank | InvoicePaymentMethod::Moved => {
+                proto::InvoicePaymentMethod::Bank
+            }
             InvoicePaymentMethod::Card => proto::InvoicePaymentMethod::Card,
         };
         let bank_entry = payment.bank_entry.map(BankEntryId::name);

@@ -6,7 +6,7 @@
     WHERE t.currency = asked.currency AND t.at >= since AND t.at < until AND t.kind IN ('posted', 'post_pending')
         AND t.code <> 'invoice_payment'
     UNION ALL
-    SELECT p.paid_on, t.code::text, t.debit, t.credit, t.amount_minor, t.reference, p.id
+    SELECT p.paid_on, CASE WHEN p.is_moved THEN 'moved_payment' ELSE t.code::text END, t.debit, t.credit, t.amount_minor, t.reference, p.id
     FROM asked, invoice_payments p JOIN ledger.transfers t ON t.reference = p.id
     WHERE t.currency = asked.currency AND p.paid_on BETWEEN first_day AND last_day AND t.code = 'invoice_payment'
 ), sums AS (

@@ -1,8 +1,10 @@
--- Invoices are left out, because their rides count on their own days and with their vehicles.
+-- Invoices are left out, because their rides count on their own days and with their vehicles. A replacement counts, because
+-- it bills again what credit notes have subtracted.
 , parts AS (
     SELECT d.tax_bp, d.method, d.plate, d.is_ride, d.gross_minor, d.tax_minor
     FROM asked, document_parts d
-    WHERE d.city = asked.city AND d.currency = asked.currency AND d.issued_at >= since AND d.issued_at < until AND d.kind <> 'invoice'
+    WHERE d.city = asked.city AND d.currency = asked.currency AND d.issued_at >= since AND d.issued_at < until
+        AND (d.kind <> 'invoice' OR (d.prefix, d.year, d.number) IN (SELECT prefix, year, number FROM invoices WHERE replaces IS NOT NULL))
     UNION ALL
     SELECT part.tax_bp, 'ACCOUNT', r.plate, part.is_ride, part.gross_minor, part.tax_minor
     FROM asked, account_rides r, LATERAL (VALUES

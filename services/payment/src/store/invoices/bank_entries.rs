@@ -92,14 +92,18 @@ impl Store {
         let mut imported: Vec<BankEntry> = Vec::new();
         for entry in entries {
             // A reversal is money of ours that comes back, and repeats our own text.
-            let named = open
+            let mut named: Vec<InvoiceId> = open
                 .iter()
-                .filter(|(_, number)| !entry.is_reversal && entry.mentions(number));
+                .filter(|(_, number)| !entry.is_reversal && entry.mentions(number))
+                .map(|(id, _)| *id)
+                .collect();
+            // A payer can name both an invoice and the one that it replaces.
+            named.dedup();
             let new = &NewEntry {
                 // A repeated request so recognises its own rows.
                 id: TransferId::derive(request.uuid(), &entry.key).uuid().into(),
                 entry,
-                named: named.map(|(id, _)| *id).collect(),
+                named,
                 operator,
                 now: self.now(),
             };

@@ -49,7 +49,7 @@ impl Store {
     }
 }
 
-async fn issue(
+pub(super) async fn issue(
     conn: &mut PgConnection,
     new: &NewCreditNote,
     parties: &Parties,

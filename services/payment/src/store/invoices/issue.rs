@@ -210,7 +210,7 @@ async fn select_rides(
     Ok(rides)
 }
 
-async fn open_balance(
+pub(super) async fn open_balance(
     conn: &mut PgConnection,
     invoice: &IssuedInvoice,
     reminders: &ReminderSteps,

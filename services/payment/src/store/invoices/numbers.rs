@@ -58,25 +58,26 @@ impl<'a> CountedNumber<'a> {
         }
     }
 
-    /// Stores the document with this number. `corrects` is the invoice of a credit note.
+    /// Stores the document with this number. `earlier` is the invoice that a credit note corrects,
+    /// or that an invoice replaces.
     pub async fn insert(
         self,
         conn: &mut PgConnection,
         document: &Document,
-        corrects: Option<InvoiceId>,
+        earlier: Option<InvoiceId>,
         operator: Option<OperatorId>,
     ) -> Result<InvoiceId, StoreError> {
         let id = Uuid::now_v7();
-        let (due_on, reason) = match &document.header.kind {
-            Kind::Invoice { due_on } => (Some(*due_on), ""),
-            Kind::CreditNote { reason, .. } => (None, reason.as_str()),
+        let (due_on, reason, corrects, replaces) = match &document.header.kind {
+            Kind::Invoice { due_on } => (Some(*due_on), "", None, earlier),
+            Kind::CreditNote { reason, .. } => (None, reason.as_str(), earlier, None),
         };
         named!(
             query,
             "INSERT INTO invoices (id, corrects, customer, customer_name, city, time_zone, prefix, year, number, issued_at, due_on,
-                                   currency, total_minor, tax_minor, reason, operator, page_key, document)
+                                   currency, total_minor, tax_minor, reason, operator, page_key, document, replaces)
              VALUES ($id, $corrects, $customer, $customer_name, $city, $time_zone, $prefix, $year, $number, $issued_at, $due_on,
-                     $currency, $total_minor, $tax_minor, $reason, $operator, $page_key, $document)",
+                     $currency, $total_minor, $tax_minor, $reason, $operator, $page_key, $document, $replaces)",
             id = id,
             corrects = corrects.map(InvoiceId::uuid),
             customer = self.parties.customer.id.uuid(),
@@ -96,6 +97,7 @@ impl<'a> CountedNumber<'a> {
             // The key is the only secret in the address of the page, so it must not be guessable.
             page_key = hex::encode(rand::random::<[u8; 16]>()),
             document = Json(document),
+            replaces = replaces.map(InvoiceId::uuid),
         )
         .execute(conn)
         .await?;

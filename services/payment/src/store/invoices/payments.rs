@@ -11,7 +11,10 @@ use uuid::Uuid;
 
 use super::{InvoiceError, bank_entries, earlier_answer, reads, store_answer};
 use crate::{
-    domain::invoice::payment::{self, InvoicePayment, InvoicePaymentMethod},
+    domain::invoice::{
+        correction,
+        payment::{self, InvoicePayment, InvoicePaymentMethod},
+    },
     journal,
     store::{Store, StoreError, postgres::submit},
 };
@@ -74,7 +77,42 @@ pub async fn add_by_card(
         paid_on: payment::default_date(None, &invoice, now),
         created_at: now,
     };
-    add(conn, &payment).await
+    add(conn, &payment).await?;
+    // The page can have been opened before the invoice was corrected.
+    move_to_replacement(conn, invoice.id, None, now).await
+}
+
+/// Moves what was paid for an invoice to its newest replacement, if it has one.
+pub(super) async fn move_to_replacement(
+    conn: &mut PgConnection,
+    invoice: InvoiceId,
+    operator: Option<OperatorId>,
+    now: Timestamp,
+) -> Result<(), StoreError> {
+    let mut from = reads::stored(conn, invoice).await?;
+    while let Some(replacement) = from.replaced_by {
+        let to = reads::stored(conn, replacement).await?;
+        let paid = reads::payments(conn, &from).await?;
+        for (bank_entry, minor) in correction::paid_by_bank_entry(&paid) {
+            // The negative row is first, because an imported transfer cannot be assigned twice.
+            for (invoice, amount_minor) in [(from.id, -minor), (to.id, minor)] {
+                let payment = InvoicePayment {
+                    id: Uuid::now_v7(),
+                    invoice,
+                    amount: Money::new(amount_minor, to.total.currency),
+                    method: InvoicePaymentMethod::Moved,
+                    bank_entry,
+                    note: format!("Moved from {} to {}", from.number, to.number),
+                    operator,
+                    paid_on: payment::default_date(None, &to, now),
+                    created_at: now,
+                };
+                add(conn, &payment).await?;
+            }
+        }
+        from = to;
+    }
+    Ok(())
 }
 
 /// Records a payment and posts it. It refuses none, because the money has already moved.
@@ -82,14 +120,22 @@ pub(super) async fn add(
     conn: &mut PgConnection,
     payment: &InvoicePayment,
 ) -> Result<(), StoreError> {
+    // Earlier versions cannot read the method of a moved payment, so a flag marks it.
+    let is_moved = payment.method == InvoicePaymentMethod::Moved;
+    let method = if is_moved {
+        InvoicePaymentMethod::Bank
+    } else {
+        payment.method
+    };
     named!(
         query,
-        "INSERT INTO invoice_payments (id, invoice, amount_minor, method, bank_entry, note, operator, paid_on, created_at)
-         VALUES ($id, $invoice, $amount_minor, $method, $bank_entry, $note, $operator, $paid_on, $created_at)",
+        "INSERT INTO invoice_payments (id, invoice, amount_minor, method, is_moved, bank_entry, note, operator, paid_on, created_at)
+         VALUES ($id, $invoice, $amount_minor, $method, $is_moved, $bank_entry, $note, $operator, $paid_on, $created_at)",
         id = payment.id,
         invoice = payment.invoice.uuid(),
         amount_minor = payment.amount.minor,
-        method = payment.method.as_str(),
+        method = method.as_str(),
+        is_moved = is_moved,
         bank_entry = payment.bank_entry.map(BankEntryId::uuid),
         note = &payment.note,
         operator = payment.operator.map(OperatorId::uuid),

@@ -25,7 +25,8 @@ use crate::{
 
 const SELECT: &str = "
     SELECT i.id, i.corrects, i.customer, i.customer_name, i.city, i.time_zone, i.prefix, i.year, i.number, i.issued_at, i.due_on,
-           i.currency, i.total_minor, i.tax_minor, i.reason, i.page_key, b.open_minor, b.reminders
+           i.currency, i.total_minor, i.tax_minor, i.reason, i.page_key, b.open_minor, b.reminders,
+           i.replaces, (SELECT id FROM invoices WHERE replaces = i.id) AS replaced_by
     FROM invoices i LEFT JOIN invoice_balances b ON b.invoice = i.id WHERE true";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -81,6 +82,8 @@ struct Row {
     page_key: String,
     open_minor: Option<i64>,
     reminders: Option<i16>,
+    replaces: Option<Uuid>,
+    replaced_by: Option<Uuid>,
 }
 
 impl Row {
@@ -108,6 +111,8 @@ impl Row {
             open: Money::new(self.open_minor.unwrap_or_default(), currency),
             reminders: self.reminders.unwrap_or_default(),
             page_key: self.page_key,
+            replaces: self.replaces.map(Into::into),
+            replaced_by: self.replaced_by.map(Into::into),
         })
     }
 }
@@ -244,7 +249,7 @@ pub(super) async fn credited(
     Ok(amounts.collect())
 }
 
-async fn credit_notes(
+pub(super) async fn credit_notes(
     conn: &mut PgConnection,
     invoice: InvoiceId,
 ) -> Result<Vec<IssuedInvoice>, StoreError> {
@@ -260,8 +265,8 @@ pub(super) async fn payments(
     invoice: &IssuedInvoice,
 ) -> Result<Vec<InvoicePayment>, StoreError> {
     let rows: Vec<PaymentRow> = sqlx::query_as(
-        "SELECT id, amount_minor, method, bank_entry, note, operator, paid_on, created_at FROM invoice_payments
-         WHERE invoice = $1 ORDER BY created_at, id",
+        "SELECT id, amount_minor, CASE WHEN is_moved THEN 'moved' ELSE method END AS method, bank_entry, note, operator, paid_on, created_at
+         FROM invoice_payments WHERE invoice = $1 ORDER BY created_at, id",
     )
     .bind(invoice.id.uuid())
     .fetch_all(conn)
@@ -283,13 +288,18 @@ pub(super) async fn payments(
     rows.into_iter().map(payment).collect()
 }
 
-/// The invoices that customers still have to pay, with their numbers.
+/// The invoices that customers still have to pay, with their numbers. An invoice also has the
+/// numbers of those that it replaces, in adjacent rows.
 pub(super) async fn open_numbers(
     conn: &mut PgConnection,
 ) -> Result<Vec<(InvoiceId, String)>, StoreError> {
     let rows: Vec<(Uuid, String, i32, i64)> = sqlx::query_as(
-        "SELECT i.id, i.prefix, i.year, i.number FROM invoice_balances b JOIN invoices i ON i.id = b.invoice
-         WHERE b.open_minor > 0 ORDER BY i.issued_at, i.id",
+        "WITH RECURSIVE numbers AS (
+             SELECT i.id, i.issued_at, i.replaces, i.prefix, i.year, i.number
+             FROM invoice_balances b JOIN invoices i ON i.id = b.invoice WHERE b.open_minor > 0
+             UNION ALL
+             SELECT n.id, n.issued_at, r.replaces, r.prefix, r.year, r.number FROM numbers n JOIN invoices r ON r.id = n.replaces)
+         SELECT id, prefix, year, number FROM numbers ORDER BY issued_at, id",
     )
     .fetch_all(conn)
     .await?;

@@ -42,6 +42,8 @@ async fn invoices_never_change_and_what_is_open_follows_from_them() {
         (another("'year', 2009"), "invoice_in_its_year"),
         (another("'due_on', NULL"), "only_invoices_are_due"),
         (another("'tax_minor', total_minor + 1"), "invoice_amounts_fit"),
+        (copy("invoices", "number = 2", "'number', 3, 'page_key', 'x', 'replaces', corrects"), "only_invoices_replace"),
+        (format!("WITH first AS ({}) {}", another("'replaces', id"), another("'replaces', id, 'number', 4, 'page_key', 'y'")), "invoice_replaced_once"),
         (count("last + 1"), "invoice_series_without_gaps"),
         (count("last - 1"), "invoice_series_without_gaps"),
         (counted_note, "open_amount_agrees"),

@@ -53,7 +53,7 @@ impl InvoiceRig {
     }
 
     /// Returns what is open afterwards.
-    async fn pay(
+    pub(super) async fn pay(
         &self,
         invoice: &Invoice,
         amount_minor: i64,

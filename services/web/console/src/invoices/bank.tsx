@@ -38,7 +38,7 @@ export function ImportStatement({ changed, close }: { changed: () => void; close
     <Ask title={t('Import a bank statement', 'Kontoauszug importieren')} action={t('Import', 'Importieren')} submit={submit} close={close}>
       <p>{t('A transfer pays the invoices that it names, if it has their open amount. Each transfer counts once, so files may overlap.', 'Eine Überweisung bezahlt die Rechnungen, die sie nennt, wenn sie deren offenen Betrag hat. Jede Überweisung zählt einmal, Dateien dürfen sich also überschneiden.')}</p>
       <label>
-        {t('XML file (camt.053 or camt.054)', 'XML-Datei (camt.053 oder camt.054)')}
+        {t('XML file (camt.052, camt.053 or camt.054)', 'XML-Datei (camt.052, camt.053 oder camt.054)')}
         <input name="file" type="file" accept=".xml,application/xml,text/xml" required />
       </label>
     </Ask>

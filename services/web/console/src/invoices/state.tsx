@@ -4,9 +4,10 @@ import { t } from '../language';
 
 export type Invoice = Schemas['InvoiceSummary'];
 
-function stateOf({ kind, open, overdue, reminders }: Invoice): [look: string, text: string] {
+function stateOf({ kind, open, overdue, reminders, replaced_by: replacedBy }: Invoice): [look: string, text: string] {
   const left = open?.amount_minor ?? 0;
   if (kind === 'CREDIT_NOTE') return ['plain', t('Credit note', 'Gutschrift')];
+  if (left === 0 && replacedBy) return ['plain', t('Replaced', 'Ersetzt')];
   if (left === 0) return ['good', t('Settled', 'Ausgeglichen')];
   if (left < 0) return ['new', t('Overpaid', 'Überzahlt')];
   if (!overdue) return ['new', t('Open', 'Offen')];
