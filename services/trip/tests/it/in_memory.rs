@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use hexcab_trip::domain::{
-    Command, Event, Exchange, NewTrip, Refusal, RefusalKind, State, Trip,
+    Command, Event, Exchange, NewTrip, Refusal, State, Trip,
     booking::{self, SearchStart},
     deadline, decide, exchange, request,
 };
@@ -47,7 +47,7 @@ impl InMemoryStore {
         };
         let kept = match &answer {
             Ok(_) => true,
-            Err(refusal) => refusal.kind() != RefusalKind::Stale,
+            Err(refusal) => refusal.is_stored(),
         };
         if kept {
             self.answers.insert(id, answer.clone());

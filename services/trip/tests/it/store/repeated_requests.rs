@@ -102,6 +102,22 @@ async fn a_refusal_by_a_constraint_is_stored_for_repeated_requests() {
 }
 
 #[tokio::test]
+async fn a_command_that_came_too_early_can_be_retried_with_the_same_key() {
+    let store = Store::new().await;
+    let trip = store.offered(1).await;
+    let commands = [accept(driver(1), 1), arrive(driver(1))];
+    store.execute_all(trip.id, commands).await;
+    let same = key();
+    let report = async || store.trips.execute(same, trip.id, no_show(driver(1))).await;
+    let early = tonic::Status::from(report().await.unwrap_err());
+    let reason = hexcab_chassis::status::reason(&early);
+    assert_eq!(reason.as_deref(), Some("NO_SHOW_TOO_EARLY"));
+    assert!(hexcab_chassis::status::retry_after(&early).is_some());
+    store.advance(300);
+    assert_eq!(state_or_reason(&report().await), "CANCELLED");
+}
+
+#[tokio::test]
 async fn errors_are_not_stored_as_results() {
     let store = Store::new().await;
     let nowhere = TripId::from(Uuid::new_v4());
