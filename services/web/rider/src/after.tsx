@@ -2,17 +2,15 @@
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, get, post, type Schemas } from '../../shared/src/api';
 import { inCell } from '../../shared/src/cell';
-import { decimalsOf } from '../../shared/src/currency';
 import { amount } from '../../shared/src/local';
 import { problemText } from '../../shared/src/problems';
 import { endedWithin, type Trip } from './rides';
 import { t } from './texts';
+import { t as tipTexts, TipChoice } from './tip-choice';
 import { takesCards } from './wallet';
 
 /** For how many days after the ride a tip is possible, unless `tip_within_days` of payment is changed. */
 const TIP_DAYS = 30;
-/** Shares of the price that are offered as a tip. */
-const TIPS = [0.1, 0.15, 0.2];
 /** A receipt is issued some seconds after the payment. */
 const RECEIPT_EVERY_MS = 2_000;
 /** After so many questions, the app does not promise a receipt any more, and asks less often. */
@@ -70,13 +68,12 @@ export function Tip({ trip }: { trip: Trip }) {
   if (shown) {
     return (
       <p class="hint" role="status">
-        {t().tipped(amount(shown))}
+        {tip?.state === 'DONE' ? t().tipped(amount(shown)) : tipTexts().chargingTip(amount(shown))}
       </p>
     );
   }
   if (!takesCards.value || !endedWithin(TIP_DAYS, trip)) return null;
   if (!price || !payment) return <div class="tips" aria-hidden="true" />;
-  const unit = 10 ** decimalsOf(price.currency);
   const give = (value: Schemas['MoneyView']) => {
     setBusy(true);
     setProblem(undefined);
@@ -87,18 +84,10 @@ export function Tip({ trip }: { trip: Trip }) {
       )
       .finally(() => setBusy(false));
   };
-  // Whole amounts, at least one unit, and each one once.
-  const amounts = [...new Set(TIPS.map((share) => Math.max(1, Math.round((price.amount_minor * share) / unit)) * unit))];
   return (
     <section class="tips" aria-labelledby="tip">
       <h2 id="tip">{t().tip(trip.driver_profile?.first_name)}</h2>
-      <div class="buttons">
-        {amounts.map((amount_minor) => (
-          <button key={amount_minor} disabled={isBusy} onClick={() => give({ amount_minor, currency: price.currency })}>
-            {amount({ amount_minor, currency: price.currency })}
-          </button>
-        ))}
-      </div>
+      <TipChoice trip={trip.id} price={price} isBusy={isBusy} give={give} />
       {problem && <p role="alert">{problem}</p>}
       {given && !problem && <p role="alert">{t().declined}</p>}
     </section>

@@ -15,3 +15,11 @@ export function amountText(minor: number, currency: string, language: string): s
   const format = new Intl.NumberFormat(language, { style: 'currency', currency, minimumFractionDigits: decimals, maximumFractionDigits: decimals });
   return format.format(minor / 10 ** decimals);
 }
+
+/** `23,80` and `23.80` are 2380 cents. Nothing for a text that is no amount. */
+export function minorOf(text: string, currency: string): number | undefined {
+  const decimals = decimalsOf(currency);
+  const value = text.trim().replace(',', '.');
+  const isAmount = /^\d{1,7}(\.\d+)?$/.test(value) && (value.split('.')[1]?.length ?? 0) <= decimals;
+  return isAmount ? Math.round(Number(value) * 10 ** decimals) : undefined;
+}
