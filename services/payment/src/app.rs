@@ -41,6 +41,7 @@ use crate::{
     processor_balance::BalanceReader,
     receipts::{ReceiptIssuer, rides::RideServices},
     reconciler::{Reconciler, grpc::Reconciliations},
+    reservations,
     rider_names::{self, RiderNameReader},
     store::{CONSUMER, Store},
     webhook::{WebhookInbox, WebhookServer, WebhookWorker},
@@ -213,6 +214,8 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     }
     tasks.spawn("backups", backups::report_age(pg.clone(), tasks.shutdown()));
     tasks.spawn("months", months.run(tasks.shutdown()));
+    let cleaning = reservations::clean_up(owner.clone(), tasks.shutdown());
+    tasks.spawn("credit reservations", cleaning);
     if config.processor.balance_interval_s > 0 {
         let reader = BalanceReader {
             store: store.clone(),
