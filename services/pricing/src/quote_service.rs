@@ -236,11 +236,12 @@ impl QuoteService {
     }
 
     /// Signs a quote. EdDSA is deterministic, so the same quote always gets the same token, as long
-    /// as the city's rule about debts stays the same.
+    /// as the city's rules about debts and taxed fees stay the same.
     fn sign(&self, quote: Quote) -> Result<SignedQuote, QuoteError> {
         let city_state = self.cities.get(quote.request.city.as_str());
         let claims = QuoteClaims {
             debts_first: city_state.is_some_and(|state| state.rules().city.trip.debts_first),
+            taxed_fees: city_state.map(|state| state.rules().city.company().taxed_fees),
             ..quote.claims()
         };
         let token = self.signer.sign(QUOTE_TOKEN_TYPE, &claims)?;

@@ -77,7 +77,7 @@ pub fn routes() -> Vec<Route> {
 /// How operators reach a rider.
 #[derive(Serialize, JsonSchema)]
 pub struct RiderContact {
-    /// The phone number; empty if it belongs to another person now, or if your role may not read it.
+    /// The phone number; empty if it belongs to another person, or if your role may not read it.
     #[schemars(example = &"+14155550100")]
     phone: String,
     /// The name, if an operator wrote one.

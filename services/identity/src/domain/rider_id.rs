@@ -19,7 +19,7 @@ pub fn from_random(bytes: [u8; 16]) -> RiderId {
 /// The id for a phone number that has no account. It is always the same, like that of an account.
 ///
 /// `generation` counts the ids of this number that are used up. If the installation has riders with
-/// ids of version 7, `id_times` says when they were created, and half of the numbers get such an id.
+/// ids of version 7, `id_times` says when they were created, and half of the numbers get one.
 pub fn for_phone(
     key: &HashKey,
     phone: &Phone,
