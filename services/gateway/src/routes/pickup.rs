@@ -24,7 +24,6 @@ use crate::{
         access::{Access, Scope},
         fleet_access::FleetRule,
     },
-    gateway::Gateway,
     peers::required_trip,
     views::trip::{OperatorTripView, TripView},
 };
