@@ -9,7 +9,10 @@ use hexcab_chassis::{Readiness, Tasks, config::state_directory};
 use hexcab_cities::{AddCity, City, CurrentRules, FarePolicy, PerCity};
 use hexcab_types::{CityId, ProductId, Timestamp};
 
-use crate::domain::{ExchangeRules, ExtraRule, ProductRules, Rules, StartCodeRule, Trip, exchange};
+use crate::domain::{
+    ExchangeRules, ExtraRule, ProductRules, Rules, StartCodeRule, Trip, TripLimit, TripLimits,
+    exchange,
+};
 
 /// See [`Rules::idle_at_pickup`].
 const IDLE_AT_PICKUP: TimeDelta = TimeDelta::minutes(15);
@@ -163,7 +166,21 @@ fn product_rules(city: &City, fare: &FarePolicy) -> Rules {
             hexcab_cities::StartCodeRule::Never => StartCodeRule::Never,
         },
         street_rides: city.trip.street_rides,
+        limits: trip_limits(&city.trip),
         exchange: exchange_rules(city),
+    }
+}
+
+fn trip_limits(rules: &hexcab_cities::TripRules) -> TripLimits {
+    TripLimits {
+        rider: TripLimit {
+            open: rules.rider_open_max,
+            booked: rules.rider_booked_max,
+        },
+        office: TripLimit {
+            open: rules.office_open_max.max(rules.rider_open_max),
+            booked: rules.office_booked_max.max(rules.rider_booked_max),
+        },
     }
 }
 

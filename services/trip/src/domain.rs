@@ -13,6 +13,7 @@
 //! - [`call`] begins a booked trip when its passenger is ready, and [`street`] one without an order.
 //! - `destination` gives a trip another destination, and `settlement` computes what a ride costs.
 //! - `directions` says who rides, and what was chosen for the places.
+//! - [`trip_limit`] limits the trips of one rider.
 //! - [`handover`] gives a trip to the cars of another fleet.
 //! - [`link`] says until when people without an app can follow a trip or drive it.
 //! - [`objection`](mod@objection) says who can object to the price of a trip.
@@ -40,6 +41,7 @@ pub mod state;
 pub mod street;
 mod tax;
 pub mod trip;
+pub mod trip_limit;
 
 mod cancellation;
 mod destination;
@@ -80,6 +82,7 @@ pub use state::{
 };
 pub use tax::tax_in_fee;
 pub use trip::{Order, PaymentMethod, StartCode, Trip};
+pub use trip_limit::{TripLimit, TripLimits};
 
 /// An acceptance still counts for this long after the offer's deadline, so that a driver who
 /// answered in time does not lose the trip to network latency. The database has the same limit
@@ -128,6 +131,7 @@ pub struct Rules {
     pub start_code: StartCodeRule,
     /// Whether drivers can begin rides with somebody from the street or a rank.
     pub street_rides: bool,
+    pub limits: TripLimits,
     /// The rules for exchanges of trips between drivers.
     pub exchange: ExchangeRules,
 }

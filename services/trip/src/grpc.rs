@@ -9,6 +9,7 @@ mod parse;
 pub mod queues;
 pub mod ratings;
 pub mod report;
+mod trip_limit;
 pub mod trip_search;
 
 use hexcab_chassis::token::Verifier;
@@ -108,7 +109,9 @@ impl TripService for TripApi {
         request: Request<proto::CreateTripRequest>,
     ) -> Result<Response<proto::CreateTripResponse>, Status> {
         let (key, new) = parse::create_trip(request.into_inner(), &self.quotes)?;
-        let answered = self.trips.create(key, new).await?;
+        let limits = self.trips.trip_limits(&new.quote.city, &new.quote.product);
+        let created = self.trips.create(key, new).await;
+        let answered = created.map_err(|error| trip_limit::order_error(error, limits))?;
         Ok(Response::new(proto::CreateTripResponse {
             trip: answer(&answered)?,
         }))

@@ -1,5 +1,7 @@
 //! Converts errors to `tonic::Status` with a reason code.
 
+use std::time::Duration;
+
 use hexcab_chassis::status;
 use tonic::{Code, Status};
 
@@ -7,6 +9,8 @@ use crate::{domain::RefusalKind, store::ExecuteError};
 
 /// The `domain` of this service's errors in `ErrorInfo`.
 pub const DOMAIN: &str = "trip.hexcab";
+/// The delay in `RetryInfo` of a command that came too early. The trip has the exact time.
+const RETRY_EARLY_AFTER: Duration = Duration::from_secs(5);
 
 impl From<ExecuteError> for Status {
     fn from(error: ExecuteError) -> Self {
@@ -16,10 +20,15 @@ impl From<ExecuteError> for Status {
                 let code = match refusal.kind() {
                     RefusalKind::Malformed => Code::InvalidArgument,
                     RefusalKind::NotYours => Code::PermissionDenied,
-                    RefusalKind::State => Code::FailedPrecondition,
+                    RefusalKind::State | RefusalKind::Early => Code::FailedPrecondition,
                     RefusalKind::Stale => Code::Aborted,
                 };
-                status::error(code, refusal.reason(), DOMAIN, message)
+                let status = status::error(code, refusal.reason(), DOMAIN, message);
+                if refusal.kind() == RefusalKind::Early {
+                    status::with_retry(&status, RETRY_EARLY_AFTER)
+                } else {
+                    status
+                }
             }
             ExecuteError::NoSuchTrip => {
                 status::error(Code::NotFound, "TRIP_NOT_FOUND", DOMAIN, message)

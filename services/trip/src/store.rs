@@ -53,6 +53,7 @@ mod single_statement;
 mod start_codes;
 mod street;
 mod trip_cache;
+mod trip_limit;
 mod trip_search;
 
 use std::sync::Arc;

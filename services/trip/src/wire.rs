@@ -34,6 +34,7 @@ impl From<&Trip> for proto::Trip {
             pickup: Some(order.pickup.into()),
             dropoff: Some(order.dropoff.into()),
             tax_bp: details::billed_tax_bp(order),
+            taxed_fees: order.taxed_fees,
             billing: order.billing.as_ref().map(Into::into),
             passenger: order.passenger.as_ref().map(details::passenger),
             pickup_place: order.places.pickup.as_ref().map(details::place),

@@ -72,6 +72,7 @@ fn request(stack: &Stack) -> anyhow::Result<CreateTripRequest> {
         replaces: None,
         customer: None,
         tax_rate: None,
+        taxed_fees: None,
     };
     Ok(CreateTripRequest {
         request_id: Uuid::new_v4().to_string(),

@@ -13,7 +13,7 @@ use uuid::Uuid;
 use crate::service::domain::{
     ACCEPTANCE_GRACE, Acceptance, Arrival, Command, Event, Exchange, ExchangeRules, Exclusion,
     ExclusionReason, NewTrip, OfferRef, PaymentMethod, Places, Refusal, Ride, Rules, StartCode,
-    StartCodeRule, State, Takeover, Trip, decide, exchange, request,
+    StartCodeRule, State, Takeover, Trip, TripLimit, TripLimits, decide, exchange, request,
 };
 
 /// A mistake that the service could make.
@@ -76,6 +76,16 @@ pub fn rules() -> Rules {
         extras: Vec::new(),
         start_code: StartCodeRule::Always,
         street_rides: false,
+        limits: TripLimits {
+            rider: TripLimit {
+                open: 20,
+                booked: 500,
+            },
+            office: TripLimit {
+                open: 200,
+                booked: 20_000,
+            },
+        },
         exchange: ExchangeRules {
             enabled: true,
             allows_takeover: true,
@@ -387,6 +397,7 @@ fn new_trip(number: u128) -> NewTrip {
             replaces: None,
             customer: None,
             tax_rate: None,
+            taxed_fees: None,
         },
         pickup_time: None,
         waits_for_call: false,

@@ -56,6 +56,9 @@ pub fn move_to(
     if quote.rider != order.rider {
         return Err(Refusal::NotYourQuote);
     }
+    if quote.quote == order.quote {
+        return Err(Refusal::QuoteUsed);
+    }
     if now > quote.expires_at {
         return Err(Refusal::QuoteExpired);
     }
@@ -97,6 +100,7 @@ pub fn move_to(
         tax: quote.tax,
         tax_rate: quote.tax_rate,
         cancellation_fee: quote.cancellation_fee,
+        taxed_fees: quote.taxed_fees,
         duration_s: quote.duration_s,
         distance_m: quote.distance_m,
         pickup_time: Some(pickup_time),

@@ -2,7 +2,7 @@
 //! never renamed.
 //!
 //! A refusal carries no data. It is stored under the request id, and a repeated request gets the
-//! same answer (I6).
+//! same answer (I6), unless [`Refusal::is_stored`] is false.
 
 /// What the caller can do about a refusal. It determines the gRPC code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -13,6 +13,9 @@ pub enum RefusalKind {
     NotYours,
     /// The state of the trip does not allow the command: FAILED_PRECONDITION.
     State,
+    /// A time has not been reached yet: FAILED_PRECONDITION with `RetryInfo`. It is not stored
+    /// under the request id, so the same request succeeds later.
+    Early,
     /// The caller decided on an outdated version and can read the trip and retry: ABORTED. It is
     /// not stored under the request id.
     Stale,
@@ -58,6 +61,8 @@ refusals! {
     QuoteExpired       State     "QUOTE_EXPIRED"        "the quote has expired; request a new one"
     QuoteUsed          State     "QUOTE_USED"           "the quote was used for another trip; request a new one"
     RiderBusy          State     "RIDER_BUSY"           "the rider already has a trip for themselves; wait until it has ended, cancel it, or name another passenger"
+    TooManyOpenTrips   State     "TOO_MANY_OPEN_TRIPS"  "the rider has reached the city's limit of trips at the same time; wait until one has ended, cancel one, choose another time, or call the dispatch office"
+    TooManyBookedTrips State     "TOO_MANY_BOOKED_TRIPS" "the rider has reached the city's limit of trips that are booked ahead; cancel one, book later, or call the dispatch office"
     PickupTimePassed   State     "PICKUP_TIME_PASSED"   "the pickup time is in the past; choose a later one"
     ScheduleTooFar     State     "SCHEDULE_TOO_FAR"     "the pickup time is further ahead than the city or the hold on the card allows; choose an earlier one, or cancel the trip and book it again"
     PickupTimeNotQuoted Malformed "PICKUP_TIME_NOT_QUOTED" "the quote is for another pickup time; request a quote for this time"
@@ -67,9 +72,9 @@ refusals! {
     // Booked trips.
     TripScheduled      State     "TRIP_SCHEDULED"       "the trip is booked ahead, and the search for a driver has not begun; until then, a driver can promise it"
     NotScheduled       State     "NOT_SCHEDULED"        "the trip is not booked ahead, or the search for its driver has begun; it is offered to drivers nearby"
-    ScheduleNotDue     State     "SCHEDULE_NOT_DUE"     "it is too early to search for a driver"
-    CallTooEarly       State     "CALL_TOO_EARLY"       "the pickup time is more than 12 hours ahead; check the day, or move the trip"
-    ReminderNotDue     State     "REMINDER_NOT_DUE"     "it is too early to remind, or to end the promise"
+    ScheduleNotDue     Early     "SCHEDULE_NOT_DUE"     "it is too early to search for a driver"
+    CallTooEarly       Early     "CALL_TOO_EARLY"       "the pickup time is more than 12 hours ahead; check the day, or move the trip"
+    ReminderNotDue     Early     "REMINDER_NOT_DUE"     "it is too early to remind, or to end the promise"
     AlreadyPromised    State     "ALREADY_PROMISED"     "a driver has already promised the trip; choose another trip, or end that promise first"
     NotPromised        State     "NOT_PROMISED"         "the driver has not promised the trip, or the promise has ended; read the booked trips again"
     PromiseOverlaps    State     "PROMISE_OVERLAPS"     "the driver has another ride at this time, or too little time between the two; choose another trip or another driver"
@@ -85,14 +90,14 @@ refusals! {
     DriverExcluded     State     "DRIVER_EXCLUDED"      "the driver declined, missed or lost this trip, or cannot drive it; choose another driver"
     DriverBusy         State     "DRIVER_BUSY"          "the driver already has an offer or an active trip; wait until it has ended"
     SearchEnded        State     "SEARCH_ENDED"         "the search for a driver has ended; request the trip again"
-    SearchNotOver      State     "SEARCH_NOT_OVER"      "the search for a driver has not ended"
+    SearchNotOver      Early     "SEARCH_NOT_OVER"      "the search for a driver has not ended"
     // Answers to an offer.
     NoOpenOffer        State     "NO_OPEN_OFFER"        "the trip has no offer with this number; answer the newest offer"
     NotYourOffer       NotYours  "NOT_YOUR_OFFER"       "the offer was made to another driver"
     OfferExpired       State     "OFFER_EXPIRED"        "the deadline of the offer has passed; wait for the next offer"
     OfferDeclined      State     "OFFER_DECLINED"       "the driver has declined this offer; wait for the next one"
     OfferSuperseded    State     "OFFER_SUPERSEDED"     "a later offer has replaced this one; answer the later one"
-    OfferStillOpen     State     "OFFER_STILL_OPEN"     "the deadline of the offer has not passed"
+    OfferStillOpen     Early     "OFFER_STILL_OPEN"     "the deadline of the offer has not passed"
     OfferTaken         State     "OFFER_TAKEN"          "the driver has already accepted this offer"
     TripReleased       State     "TRIP_RELEASED"        "the driver gave this trip back"
     TripStalled        State     "TRIP_STALLED"         "the driver did not pick up the rider in time and lost the trip"
@@ -121,13 +126,23 @@ refusals! {
     ExtraTooHigh       Malformed "EXTRA_TOO_HIGH"       "an extra is higher than the city allows; check the amount"
     PaymentNotConfirmed Malformed "PAYMENT_NOT_CONFIRMED" "confirm how the passenger has paid: at the terminal, or in cash"
     NotPaidInCar       Malformed "NOT_PAID_IN_CAR"      "this trip is paid in the app or by invoice; do not take money in the car"
-    NoShowTooEarly     State     "NO_SHOW_TOO_EARLY"    "the driver has not waited long enough for a no-show; wait until the time in no_show_at"
+    NoShowTooEarly     Early     "NO_SHOW_TOO_EARLY"    "the driver has not waited long enough for a no-show; wait until the time in no_show_at"
     NoDriver           State     "NO_DRIVER"            "the trip has no driver; assign one first"
     AlreadyAssigned    State     "ALREADY_ASSIGNED"     "the driver already has this trip or its offer"
-    NotStalled         State     "NOT_STALLED"          "the deadline of this state has not passed"
+    NotStalled         Early     "NOT_STALLED"          "the deadline of this state has not passed"
     AmountOutOfRange   State     "AMOUNT_OUT_OF_RANGE"  "an amount is out of range; check the prices in city.toml"
     // Any command after the trip has ended.
     TripCompleted      State     "TRIP_COMPLETED"       "the trip is completed"
     TripCancelled      State     "TRIP_CANCELLED"       "the trip is cancelled"
     TripExpired        State     "TRIP_EXPIRED"         "the trip expired because no driver was found; request it again"
+}
+
+impl Refusal {
+    /// Whether the refusal is the final answer to its request id.
+    pub const fn is_stored(self) -> bool {
+        match self.kind() {
+            RefusalKind::Malformed | RefusalKind::NotYours | RefusalKind::State => true,
+            RefusalKind::Early | RefusalKind::Stale => false,
+        }
+    }
 }

@@ -109,6 +109,7 @@ pub fn request(new: NewTrip, rules: &Rules, now: Timestamp) -> Result<(Trip, Eve
         tax: quote.tax,
         tax_rate: quote.tax_rate,
         cancellation_fee: quote.cancellation_fee,
+        taxed_fees: quote.taxed_fees,
         duration_s: quote.duration_s,
         distance_m: quote.distance_m,
         start_code,

@@ -10,8 +10,8 @@ use hexcab_types::{
 };
 
 use super::{
-    Acceptance, Additions, Arrival, Event, Exclusion, ExclusionReason, Passenger, Places, Ride,
-    Rules, State, handover::Commission,
+    Acceptance, Additions, Arrival, Event, Exclusion, ExclusionReason, Passenger, Places, Refusal,
+    Ride, Rules, State, handover::Commission,
 };
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -70,6 +70,8 @@ pub struct Order {
     /// The rate of `tax`, if the trip is on account.
     pub tax_rate: Option<BasisPoints>,
     pub cancellation_fee: Money,
+    /// Whether the cancellation fee includes tax; `None` if the quote does not say.
+    pub taxed_fees: Option<bool>,
     /// The estimated driving time of the ride, in seconds.
     pub duration_s: i32,
     /// The estimated length of the ride, in metres.
@@ -140,6 +142,17 @@ impl Order {
     /// The customer who pays by invoice. Every quote of the trip must have their prices.
     pub fn customer(&self) -> Option<CustomerId> {
         self.billing.as_ref().map(|billing| billing.customer)
+    }
+
+    /// Refuses a change that the caller has checked against another quote of the trip.
+    ///
+    /// # Errors
+    /// `TRIP_CHANGED`.
+    pub fn ensure_quote_is(&self, checked: Option<QuoteId>) -> Result<(), Refusal> {
+        if checked.is_some_and(|quote| quote != self.quote) {
+            return Err(Refusal::TripChanged);
+        }
+        Ok(())
     }
 
     /// Whether the rider ordered the trip in the app, for now and for themselves. They can have one

@@ -1,15 +1,17 @@
 //! The gRPC service `hexcab.trip.v1.BookingService`: trips that are booked ahead, and the promises
 //! of drivers.
 
+use std::mem;
+
 use hexcab_chassis::token::Verifier;
 use hexcab_proto::{
     convert::{self, FieldError, name, optional_name, parsed, request_key, timestamp},
     trip::v1::{self as proto, booking_service_server::BookingService},
 };
-use hexcab_types::{CityId, RequestKey};
+use hexcab_types::{CityId, QuoteId, RequestKey};
 use tonic::{Request, Response, Status};
 
-use super::{answer, log_operator, parse};
+use super::{answer, log_operator, parse, trip_limit};
 use crate::{
     domain::{Actor, Command, Intervention, NewPromise, NewTime, NewTrip, PromiseEnd},
     store::{BookingFilter, ExecuteError, TripStore},
@@ -61,10 +63,14 @@ impl BookingService for BookingApi {
     ) -> Result<Response<proto::BookTripsResponse>, Status> {
         let new = self.new_trips(request.into_inner().trips)?;
         let results = self.trips.book_trips(&new).await?;
+        let limits = new.first().and_then(|(_, trip)| {
+            self.trips
+                .trip_limits(&trip.quote.city, &trip.quote.product)
+        });
         if let Some(Err(first)) = results.first()
             && results.iter().all(Result::is_err)
         {
-            return Err(ExecuteError::Refused(*first).into());
+            return Err(trip_limit::order_error((*first).into(), limits));
         }
         let trips = results.iter().map(|result| {
             Ok(match result {
@@ -75,7 +81,7 @@ impl BookingService for BookingApi {
                 Err(refusal) => proto::BookedTrip {
                     trip: None,
                     reason: refusal.reason().to_owned(),
-                    detail: refusal.to_string(),
+                    detail: trip_limit::message(*refusal, limits),
                 },
             })
         });
@@ -98,14 +104,18 @@ impl BookingService for BookingApi {
         &self,
         request: Request<proto::MoveTripRequest>,
     ) -> Result<Response<proto::MoveTripResponse>, Status> {
-        let request = request.into_inner();
+        let mut request = request.into_inner();
+        let checked_quote = take_checked_quote(&mut request.checked_quote)?;
         let key = request_key("MoveTrip", &request.request_id, &request)?;
         let new = NewTime {
             quote: parse::quote(&request.quote_token, &self.quotes)?,
             operator: optional_name(&request.operator, "operator")?,
         };
         let trip = parse::trip(&request.name)?;
-        let answered = self.trips.move_to(key, trip, new).await?;
+        let answered = match self.trips.move_checked(key, trip, new, checked_quote).await {
+            Ok(answered) => answered,
+            Err(error) => return Err(trip_limit::change_error(error, &self.trips, trip).await),
+        };
         Ok(Response::new(proto::MoveTripResponse {
             trip: answer(&answered)?,
         }))
@@ -115,14 +125,18 @@ impl BookingService for BookingApi {
         &self,
         request: Request<proto::CallTripRequest>,
     ) -> Result<Response<proto::CallTripResponse>, Status> {
-        let request = request.into_inner();
+        let mut request = request.into_inner();
+        let checked_quote = take_checked_quote(&mut request.checked_quote)?;
         let key = request_key("CallTrip", &request.request_id, &request)?;
         let trip = parse::trip(&request.name)?;
         let by = parse::actor(&request.by)?;
         if let Actor::Driver(_) = by {
             return Err(FieldError::new("by", "must be a rider or an operator").into());
         }
-        let answered = self.trips.call(key, trip, by).await?;
+        let answered = match self.trips.call_checked(key, trip, by, checked_quote).await {
+            Ok(answered) => answered,
+            Err(error) => return Err(trip_limit::change_error(error, &self.trips, trip).await),
+        };
         Ok(Response::new(proto::CallTripResponse {
             trip: answer(&answered)?,
         }))
@@ -179,6 +193,12 @@ impl BookingService for BookingApi {
             trip: answer(&answered)?,
         }))
     }
+}
+
+/// Removes the field from the request before its body is hashed. A retry after a successful move
+/// names the new quote, and must get the first result.
+fn take_checked_quote(field: &mut String) -> Result<Option<QuoteId>, FieldError> {
+    optional_name(&mem::take(field), "checked_quote")
 }
 
 /// The operator and their reason, if an operator sends the request.

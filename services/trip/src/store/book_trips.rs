@@ -1,4 +1,4 @@
-//! Creates several trips of a rider in one SERIALIZABLE transaction, such as the rides of a series.
+//! Creates several trips of a rider in one transaction, such as the rides of a series.
 //!
 //! A process can end while it books half a year of rides to the dialysis. Then either all of them
 //! are stored or none, and a repeated request gets the results of the first one. Each trip has a
@@ -12,9 +12,9 @@ use sqlx::{Connection as _, PgConnection};
 use super::{
     CommandResult, ExecuteError, guards,
     postgres::{NewTripDecision, TransactionResult, TripStore},
-    save,
+    save, trip_limit,
 };
-use crate::domain::{NewTrip, Refusal};
+use crate::domain::{NewTrip, Refusal, trip_limit::CountedTrip};
 
 /// What to do if the rider has an active trip.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -63,10 +63,19 @@ impl TripStore {
         new: &[(RequestKey, NewTrip)],
         if_busy: IfBusy,
     ) -> Result<Vec<TransactionResult>, ExecuteError> {
+        let Some((_, first)) = new.first() else {
+            return Ok(Vec::new());
+        };
         let created = self.pg.idempotent("trip.book_trips", |mut tx| async move {
+            let mut counted = trip_limit::begin_order(&mut tx, first.rider).await?;
             let mut results = Vec::with_capacity(new.len());
             for (key, new) in new {
-                let result = self.create_or_refuse(&mut tx, key, new, if_busy).await?;
+                let result = self
+                    .create_or_refuse(&mut tx, key, new, &counted, if_busy)
+                    .await?;
+                if let Ok((CommandResult::Executed(trip), _)) = &result {
+                    counted.push(CountedTrip::from(trip.as_ref()));
+                }
                 results.push(result);
             }
             Ok(results)
@@ -79,9 +88,10 @@ impl TripStore {
         conn: &mut PgConnection,
         key: &RequestKey,
         new: &NewTrip,
+        counted: &[CountedTrip],
         if_busy: IfBusy,
     ) -> Result<TransactionResult, ExecuteError> {
-        let (trip, event) = match self.claim_and_decide(conn, key, new).await? {
+        let (trip, event) = match self.claim_and_decide(conn, key, new, counted).await? {
             NewTripDecision::Create(trip, event) => (trip, event),
             NewTripDecision::Answered(result) => return Ok(result),
         };

@@ -4,7 +4,7 @@
 //! promises at the same moment cannot overlap.
 
 use hexcab_types::{
-    CityId, DriverId, Page, PageToken, RequestKey, RiderId, SeriesId, Timestamp, TripId,
+    CityId, DriverId, Page, PageToken, QuoteId, RequestKey, RiderId, SeriesId, Timestamp, TripId,
 };
 use sqlx::{PgConnection, Postgres, QueryBuilder};
 use tracing::field::Empty;
@@ -14,6 +14,7 @@ use super::{
     postgres::TripStore,
     requests,
     row::{TripRow, columns},
+    trip_limit,
 };
 use crate::domain::{Command, NewPromise, NewTime, PromiseEnd, Refusal, Trip, booking};
 
@@ -97,14 +98,29 @@ impl TripStore {
     ///
     /// # Errors
     /// See [`ExecuteError`]. A refusal is stored under the key.
-    #[tracing::instrument(name = "trip.move", skip_all, fields(hexcab.trip.id = %id, hexcab.trip.state = Empty))]
     pub async fn move_to(
         &self,
         key: RequestKey,
         id: TripId,
         new: NewTime,
     ) -> Result<CommandResult, ExecuteError> {
+        self.move_checked(key, id, new, None).await
+    }
+
+    /// Like [`Self::move_to`], if the trip still has the quote that the caller has checked.
+    ///
+    /// # Errors
+    /// See [`ExecuteError`]. `TRIP_CHANGED` is not stored under the key.
+    #[tracing::instrument(name = "trip.move", skip_all, fields(hexcab.trip.id = %id, hexcab.trip.state = Empty))]
+    pub async fn move_checked(
+        &self,
+        key: RequestKey,
+        id: TripId,
+        new: NewTime,
+        checked_quote: Option<QuoteId>,
+    ) -> Result<CommandResult, ExecuteError> {
         let key = &key;
+        let is_by_operator = new.operator.is_some();
         let command = &Command::Move(Box::new(new));
         let result = self.pg.idempotent("trip.move", |mut tx| async move {
             let now = self.clock.now();
@@ -114,6 +130,8 @@ impl TripStore {
                 return Ok(result.map(|result| (result, None)));
             }
             let trip = trip.ok_or(ExecuteError::NoSuchTrip)?;
+            trip.order.ensure_quote_is(checked_quote)?;
+            let counted = trip_limit::lock_and_count(&mut tx, trip.order.rider).await?;
             let driver = booking::promised_driver(&trip);
             let others = match driver {
                 Some(driver) => rides_of(&mut tx, driver).await?,
@@ -128,6 +146,8 @@ impl TripStore {
                 let released = [Command::EndPromise { driver, by }, command.clone()];
                 changes = self.decide_in_order(trip, &released, now);
             }
+            let changes = changes
+                .and_then(|changes| self.within_limit(changes, &counted, is_by_operator, now));
             self.execute_all(&mut tx, changes, key).await
         });
         self.finish_all(id, key, result.await).await

@@ -2,8 +2,9 @@
 //! transaction.
 //!
 //! A command takes one round trip if possible (see `single_statement`). Otherwise it takes four:
-//! BEGIN, claim and read, write, COMMIT. The rules are in the domain and in the constraints of the
-//! database.
+//! BEGIN, claim and read, write, COMMIT. An order that counts the rider's trips locks the rider
+//! instead of being SERIALIZABLE (see `trip_limit`). The rules are in the domain and in the
+//! constraints of the database.
 
 use std::sync::Arc;
 
@@ -20,11 +21,13 @@ use super::{
     save::{self, Change, RowLocation},
     start_codes,
     trip_cache::TripCache,
+    trip_limit,
 };
 use crate::domain::{
-    self, Command, Event, NewTrip, Refusal, RefusalKind, Rules, Trip,
+    self, Command, Event, NewTrip, Refusal, Rules, Trip,
     booking::{self, SearchStart},
     decide,
+    trip_limit::CountedTrip,
 };
 use crate::{city_rules::CityRules, text_offers::TextOffers};
 
@@ -110,7 +113,8 @@ impl TripStore {
         new: &NewTrip,
     ) -> Result<TransactionResult, ExecuteError> {
         let result = self.pg.idempotent("trip.create", |mut tx| async move {
-            match self.claim_and_decide(&mut tx, key, new).await? {
+            let counted = trip_limit::begin_order(&mut tx, new.rider).await?;
+            match self.claim_and_decide(&mut tx, key, new, &counted).await? {
                 NewTripDecision::Create(trip, event) => {
                     let change = self.change(&trip, &event, Some(key));
                     let location = save::insert(&mut tx, &change).await?;
@@ -128,6 +132,7 @@ impl TripStore {
         conn: &mut PgConnection,
         key: &RequestKey,
         new: &NewTrip,
+        counted: &[CountedTrip],
     ) -> Result<NewTripDecision, ExecuteError> {
         let now = self.clock.now();
         if !requests::claim(conn, key, now).await? {
@@ -136,7 +141,11 @@ impl TripStore {
         }
         let made = self
             .rules(&new.quote.city, &new.quote.product)
-            .and_then(|rules| domain::request(new.clone(), &rules, now));
+            .and_then(|rules| domain::request(new.clone(), &rules, now))
+            .and_then(|(trip, event)| {
+                self.check_limit(&trip, counted, false, now)?;
+                Ok((trip, event))
+            });
         Ok(match made {
             Ok((trip, event)) => NewTripDecision::Create(Arc::new(trip), Box::new(event)),
             Err(refusal) => {
@@ -148,8 +157,7 @@ impl TripStore {
     /// Executes a command.
     ///
     /// # Errors
-    /// See [`ExecuteError`]. A refusal is stored under the key, unless the caller can retry with a
-    /// newer version.
+    /// See [`ExecuteError`]. A refusal is stored under the key, unless the caller can retry it.
     #[tracing::instrument(name = "trip.execute", skip_all, fields(hexcab.trip.id = %id, hexcab.trip.state = Empty))]
     pub async fn execute(
         &self,
@@ -405,22 +413,19 @@ impl TripStore {
         }
     }
 
-    /// Stores a refusal as the result of the request, unless the caller can retry with a newer
-    /// version.
+    /// Stores a refusal as the result of the request, unless the caller can retry it.
     pub(super) async fn record_refusal(
         &self,
         conn: &mut PgConnection,
         key: &RequestKey,
         refusal: Refusal,
     ) -> Result<TransactionResult, ExecuteError> {
-        match refusal.kind() {
+        if !refusal.is_stored() {
             // The error rolls back the claim, so the caller can use the same key again.
-            RefusalKind::Stale => Err(ExecuteError::Refused(refusal)),
-            RefusalKind::Malformed | RefusalKind::NotYours | RefusalKind::State => {
-                requests::store_refusal(conn, key, refusal.reason()).await?;
-                Ok(Err(refusal))
-            }
+            return Err(ExecuteError::Refused(refusal));
         }
+        requests::store_refusal(conn, key, refusal.reason()).await?;
+        Ok(Err(refusal))
     }
 
     /// Turns the result of a transaction into the answer. If a constraint refused it, the

@@ -33,6 +33,10 @@ impl TripStore {
         let Ok((trip, event)) = requested else {
             return Ok(None);
         };
+        // Other trips need the count of the rider's trips.
+        if !trip.order.is_limited_to_one() {
+            return Ok(None);
+        }
         let change = self.change(&trip, &event, Some(key));
         let row = self
             .pg

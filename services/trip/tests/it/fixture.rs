@@ -6,7 +6,8 @@ use chrono::TimeDelta;
 use hexcab_trip::domain::{
     Actor, Assignment, Command, CurrentDriver, Event, Exchange, ExchangeLeg, ExchangeRules,
     ExtraRule, Intervention, NewDestination, NewOffer, NewTime, NewTrip, OfferRef, PaymentMethod,
-    Places, Refusal, Rules, Settlement, StartCode, StartCodeRule, Takeover, Trip, decide, request,
+    Places, Refusal, Rules, Settlement, StartCode, StartCodeRule, Takeover, Trip, TripLimit,
+    TripLimits, decide, request,
 };
 use hexcab_types::{
     BasisPoints, Billing, BillingField, CityId, Currency, DriverId, ExchangeId, FeatureSet,
@@ -47,6 +48,16 @@ pub fn rules() -> Rules {
         }],
         start_code: StartCodeRule::Always,
         street_rides: true,
+        limits: TripLimits {
+            rider: TripLimit {
+                open: 20,
+                booked: 500,
+            },
+            office: TripLimit {
+                open: 200,
+                booked: 20_000,
+            },
+        },
         exchange: ExchangeRules {
             enabled: true,
             allows_takeover: true,
@@ -146,6 +157,7 @@ pub fn quote(rider: RiderId) -> QuoteClaims {
         replaces: None,
         customer: None,
         tax_rate: None,
+        taxed_fees: None,
     }
 }
 

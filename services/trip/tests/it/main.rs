@@ -16,6 +16,7 @@
 //!   trips that begin with a call or later, open orders, and extras and payment in the car.
 //!   `phone_orders` tests them, and rides from the street, over gRPC.
 //! - `billing` tests trips that a customer pays by invoice.
+//! - `trip_limits` tests the limit of one rider's trips, and `used_quotes` the quotes of changes.
 //! - `trip_search` tests how operators find trips by words, ids and times, and their totals.
 //! - `fees` writes the table of fees in docs/fees.md.
 //! - `exchanges` tests exchanges in the domain and in the store.
@@ -76,5 +77,7 @@ mod special_trips;
 mod store;
 mod transitions;
 mod trip_client;
+mod trip_limits;
 mod trip_search;
+mod used_quotes;
 mod waiting_times;
