@@ -33,8 +33,8 @@ impl TripListener {
         }
     }
 
-    /// Uses the rules of these cities for the tax in fees. In other cities these fees include no
-    /// tax.
+    /// Uses the rules of these cities for the tax in fees, if a trip does not say whether they
+    /// include tax. In other cities such fees include none.
     #[must_use]
     pub fn with_cities(self, cities: Cities) -> Self {
         Self { cities, ..self }

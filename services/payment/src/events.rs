@@ -36,7 +36,7 @@ pub enum TripUpdate {
 }
 
 /// Decodes a trip event. Returns `None` if the event does not matter for payments. `has_taxed_fees`
-/// says of a city's id whether fees without a ride include tax.
+/// says of a city's id whether fees without a ride include tax, for trips that do not say.
 ///
 /// # Errors
 /// Returns [`Failure::Poison`] if the event is invalid.
@@ -143,7 +143,10 @@ fn notice(
         TripPhase::Ended { is_completed } => {
             let at = convert::timestamp(event.occur_time, "occur_time")?;
             let mut ending = ending(&after, fare, is_completed, at)?;
-            if !is_completed && has_taxed_fees(&after.city) {
+            let is_fee_taxed = after
+                .taxed_fees
+                .unwrap_or_else(|| has_taxed_fees(&after.city));
+            if !is_completed && is_fee_taxed {
                 ending.charge.tax = tax_in_fee(&after, ending.charge.amount)?;
             }
             TripProgress::Ended(ending)
@@ -292,5 +295,45 @@ fn or_zero(
         Ok(Money::zero(like.currency))
     } else {
         convert::money(money, field)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use uuid::Uuid;
+
+    use super::*;
+    use crate::domain::samples::usd;
+
+    #[test]
+    fn a_fee_is_taxed_as_its_trip_says_or_else_as_the_city_says() {
+        for (taxed_fees, is_taxed_in_city, expected_minor) in [
+            (Some(true), false, 50),
+            (Some(false), true, 0),
+            (None, true, 50),
+            (None, false, 0),
+        ] {
+            let id = Uuid::from_u128(1);
+            let event = trip::TripEvent {
+                occur_time: Some(convert::to_timestamp(Timestamp::UNIX_EPOCH)),
+                after: Some(trip::Trip {
+                    name: format!("trips/{id}"),
+                    rider: format!("riders/{id}"),
+                    payment_method: trip::PaymentMethod::Card.into(),
+                    fare: Some(usd(2_000).into()),
+                    tax: Some(usd(200).into()),
+                    charge: Some(usd(500).into()),
+                    taxed_fees,
+                    ..trip::Trip::default()
+                }),
+                event: Some(trip_event::Event::Cancelled(trip::TripCancelled::default())),
+                ..trip::TripEvent::default()
+            };
+            let notice = notice(event, id.into(), |_| is_taxed_in_city);
+            let TripProgress::Ended(ending) = notice.unwrap().unwrap().progress else {
+                panic!("a cancellation ends the trip");
+            };
+            assert_eq!(ending.charge.tax, usd(expected_minor), "{taxed_fees:?}");
+        }
     }
 }

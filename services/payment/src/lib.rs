@@ -21,6 +21,7 @@
 //! - [`reconciler`]: compares the processor's records with our intents and the ledger
 //! - [`processor_balance`]: posts the processor's fees and payouts
 //! - [`months`]: creates the monthly partitions of the ledger's entries
+//! - [`reservations`]: deletes expired credit reservations
 //! - [`backups`]: reports the age of the newest backup
 //! - [`crash`]: the points at which a chaos test can stop the process
 
@@ -42,6 +43,7 @@ pub mod processor;
 pub mod processor_balance;
 pub mod receipts;
 pub mod reconciler;
+pub mod reservations;
 pub mod rider_names;
 pub mod status;
 pub mod store;

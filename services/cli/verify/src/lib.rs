@@ -6,6 +6,7 @@
 //! - [`money`]: compares the money in trips, payment intents, the ledger and the payment processor.
 //! - [`receipts`]: checks the numbers of receipts.
 //! - [`invoices`]: compares the rides on account with their invoices and the ledger.
+//! - [`credit`]: compares the rides on account with credit limits and vouchers.
 //! - [`across`]: compares databases with each other, such as outboxes with inboxes.
 //! - [`messages`]: compares the messages to riders and drivers with the events of their trips.
 //! - [`trace_index`] stores the received spans; [`rides`] checks that each ride is one connected
@@ -17,6 +18,7 @@
 //! they count as missing. Nothing is repaired.
 
 pub mod across;
+mod credit;
 pub mod funnel;
 mod history;
 mod invoices;
@@ -251,6 +253,7 @@ pub async fn run_checks(
     }
     results.extend(receipts::run(&mut databases.payment, by).await?);
     results.extend(invoices::run(databases, now).await?);
+    results.extend(credit::run(&mut databases.payment).await?);
     results.extend(across::run(databases, by).await?);
     results.extend(messages::run(databases).await?);
     results.sort_by_key(|result| result.name);

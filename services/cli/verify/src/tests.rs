@@ -19,6 +19,7 @@ const RIDER: &str = "00000000-0000-0000-0000-00000000000a";
 const DRIVER: &str = "00000000-0000-0000-0000-00000000000d";
 const INTENT: &str = "00000000-0000-0000-0000-000000000011";
 
+mod credit;
 mod invoices;
 mod messages;
 mod money;

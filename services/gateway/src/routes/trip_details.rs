@@ -315,10 +315,13 @@ fn waiting(gateway: &Gateway, trip: &TripState) -> Option<WaitingView> {
     })
 }
 
-/// The tax in the fee of a trip that was not driven, if the city has such a tax.
+/// The tax in the fee of a trip that was not driven, if its quote or else the city has such a tax.
 fn tax_in_fee(gateway: &Gateway, trip: &TripState) -> Option<Money> {
-    let city = gateway.shown_cities.get(&trip.city)?;
-    if !city.rules().company().taxed_fees {
+    let is_taxed = trip.taxed_fees.or_else(|| {
+        let city = gateway.shown_cities.get(&trip.city)?;
+        Some(city.rules().company().taxed_fees)
+    })?;
+    if !is_taxed {
         return None;
     }
     let money = |amount: &Option<Money>| convert::money(amount.clone(), "amount").ok();

@@ -1,8 +1,8 @@
 //! Decides whether rides on account fit the customer's credit limit and the limits of their
 //! voucher.
 //!
-//! The limits are checked once, with the price of the quote. A ride that gets more expensive on the
-//! way can exceed them, because no passenger is refused at the door.
+//! The limits are checked with the price of the quote, and with the increase if a change makes a
+//! ride dearer. Waiting and tolls can exceed them, because no passenger is refused at the door.
 
 use hexcab_types::{
     Currency, Money, QuoteId, RequestId,
@@ -19,6 +19,8 @@ pub struct CreditRequest {
     pub rides: Vec<QuotedRide>,
     pub credit_limit: Option<Money>,
     pub voucher: Option<VoucherLimits>,
+    /// The trips exist. Each amount is the increase of a price, and no further use of the voucher.
+    pub is_change: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -91,7 +93,7 @@ impl CreditRequest {
         };
         let added = i32::try_from(self.rides.len()).unwrap_or(i32::MAX);
         let ride_count = used.ride_count.saturating_add(added);
-        if voucher.max_uses.is_some_and(|max| ride_count > max) {
+        if !self.is_change && voucher.max_uses.is_some_and(|max| ride_count > max) {
             return Err(CreditRefusal::VoucherUsedUp);
         }
         if self.exceeds(used.amount, voucher.budget) {
@@ -126,6 +128,7 @@ mod tests {
             rides: vec![ride(1, 1_200), ride(2, 800)],
             credit_limit: None,
             voucher: None,
+            is_change: false,
         }
     }
 

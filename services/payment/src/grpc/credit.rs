@@ -138,6 +138,7 @@ fn credit_request(request: proto::ReserveCreditRequest) -> Result<CreditRequest,
         rides,
         credit_limit: limit(request.credit_limit, currency, "credit_limit")?,
         voucher,
+        is_change: request.is_change,
     })
 }
 

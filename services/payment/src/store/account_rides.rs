@@ -29,10 +29,10 @@ pub async fn save(
         "INSERT INTO account_rides AS r (
              trip, customer, voucher, rider, city, product, currency, version, estimate_minor, cost_centre, fields, passenger_name,
              pickup, stops, dropoff, pickup_at, distance_m, tax_bp, ended_as, ended_at, charge_minor, tax_minor, extras_minor,
-             rounding_minor, driver, plate_until)
+             rounding_minor, driver, plate_until, first_quote)
          VALUES ($trip, $customer, $voucher, $rider, $city, $product, $currency, $version, $estimate_minor, $cost_centre, $fields,
                  $passenger_name, $pickup, $stops, $dropoff, $pickup_at, $distance_m, $tax_bp, $ended_as, $ended_at, $charge_minor,
-                 $tax_minor, $extras_minor, $rounding_minor, $driver, now() + $plate_lookup_ms * interval '1 millisecond')
+                 $tax_minor, $extras_minor, $rounding_minor, $driver, now() + $plate_lookup_ms * interval '1 millisecond', $quote)
          ON CONFLICT (trip) DO UPDATE
          SET (product, version, estimate_minor, cost_centre, fields, passenger_name, pickup, stops, dropoff, pickup_at, distance_m,
               tax_bp, ended_as, ended_at, charge_minor, tax_minor, extras_minor, rounding_minor, driver, plate_until)
@@ -42,6 +42,7 @@ pub async fn save(
               excluded.extras_minor, excluded.rounding_minor, excluded.driver, excluded.plate_until)
          WHERE r.ended_at IS NULL AND (excluded.ended_at IS NOT NULL OR excluded.version >= r.version)",
         trip = ride.trip.uuid(),
+        quote = ride.quote.uuid(),
         customer = ride.customer.uuid(),
         voucher = ride.voucher.map(VoucherId::uuid),
         rider = ride.rider.uuid(),

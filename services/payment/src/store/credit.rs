@@ -40,6 +40,7 @@ impl Store {
                 return Ok(Err(refusal));
             }
             reserve(&mut tx, request).await?;
+            record_limits(&mut tx, &added).await?;
             Ok(Ok(()))
         })
         .await
@@ -98,12 +99,14 @@ async fn without_counted_rides(
     let counted: Vec<Uuid> = sqlx::query_scalar(
         "SELECT quote FROM unnest($1::uuid[], $2::bigint[]) AS ride (quote, price_minor) JOIN credit_reservations USING (quote)
          WHERE has_trip
-            OR (expires_at > now() AND customer = $3 AND voucher IS NOT DISTINCT FROM $4 AND amount_minor = price_minor)",
+            OR (expires_at > now() AND customer = $3 AND voucher IS NOT DISTINCT FROM $4 AND amount_minor = price_minor
+                AND is_change = $5)",
     )
     .bind(quotes(request))
     .bind(prices_minor(request))
     .bind(request.customer.uuid())
     .bind(request.voucher.map(|voucher| voucher.id.uuid()))
+    .bind(request.is_change)
     .fetch_all(conn)
     .await?;
     let mut rest = request.clone();
@@ -133,25 +136,47 @@ async fn check(
 }
 
 /// If two requests have reserved a quote, neither may release it: the trip service refuses one of
-/// them because the other one has created the trip.
+/// them because the other one has created the trip. A change never replaces the live reservation of
+/// an order, which has the whole price.
 async fn reserve(conn: &mut PgConnection, request: &CreditRequest) -> Result<(), StoreError> {
     named!(
         query,
-        "INSERT INTO credit_reservations AS r (quote, request, customer, voucher, currency, amount_minor, expires_at)
-         SELECT quote, $request, $customer, $voucher, $currency, price_minor, now() + $lasts_ms * interval '1 millisecond'
+        "INSERT INTO credit_reservations AS r (quote, request, customer, voucher, currency, amount_minor, expires_at, is_change)
+         SELECT quote, $request, $customer, $voucher, $currency, price_minor, now() + $lasts_ms * interval '1 millisecond', $is_change
          FROM unnest($quotes::uuid[], $prices_minor::bigint[]) AS ride (quote, price_minor)
          ON CONFLICT (quote) DO UPDATE
-         SET (customer, voucher, currency, amount_minor, expires_at)
-               = (excluded.customer, excluded.voucher, excluded.currency, excluded.amount_minor, excluded.expires_at),
+         SET (customer, voucher, currency, amount_minor, expires_at, is_change)
+               = (excluded.customer, excluded.voucher, excluded.currency, excluded.amount_minor, excluded.expires_at, excluded.is_change),
              request = CASE WHEN r.expires_at <= now() OR r.request = excluded.request THEN excluded.request END
-         WHERE NOT r.has_trip",
+         WHERE NOT r.has_trip AND (r.is_change OR NOT excluded.is_change OR r.expires_at <= now())",
         quotes = quotes(request),
         request = request.id.uuid(),
         customer = request.customer.uuid(),
         voucher = request.voucher.map(|voucher| voucher.id.uuid()),
         currency = request.currency.code(),
         prices_minor = prices_minor(request),
+        is_change = request.is_change,
         lasts_ms = millis(RESERVATION_MAX),
+    )
+    .execute(conn)
+    .await?;
+    Ok(())
+}
+
+/// Records the limits that the rides have passed, for `hexcab verify`. Identity keeps only the
+/// present ones.
+async fn record_limits(conn: &mut PgConnection, checked: &CreditRequest) -> Result<(), StoreError> {
+    let budget = checked.voucher.and_then(|voucher| voucher.budget);
+    named!(
+        query,
+        "UPDATE credit_reservations
+         SET (approved_at, credit_limit_minor, max_uses, budget_minor) = (now(), $credit_limit_minor, $max_uses, $budget_minor)
+         WHERE quote = ANY($quotes) AND is_change = $is_change",
+        credit_limit_minor = checked.credit_limit.map(|limit| limit.minor),
+        max_uses = checked.voucher.and_then(|voucher| voucher.max_uses),
+        budget_minor = budget.map(|budget| budget.minor),
+        quotes = quotes(checked),
+        is_change = checked.is_change,
     )
     .execute(conn)
     .await?;
@@ -200,11 +225,11 @@ async fn voucher_use(
     let rows: Vec<(i32, i64)> = sqlx::query_as(
         "SELECT used.ride_count, used.minor
          FROM unnest($1::uuid[]) WITH ORDINALITY AS v (id, place) CROSS JOIN LATERAL (
-             SELECT count(*)::integer AS ride_count, coalesce(sum(minor), 0)::bigint AS minor FROM (
-                 SELECT coalesce(charge_minor, estimate_minor) AS minor FROM account_rides
+             SELECT (count(*) FILTER (WHERE is_use))::integer AS ride_count, coalesce(sum(minor), 0)::bigint AS minor FROM (
+                 SELECT coalesce(charge_minor, estimate_minor) AS minor, true AS is_use FROM account_rides
                  WHERE voucher = v.id AND currency = $2 AND (ended_at IS NULL OR ended_as = 'DRIVEN' OR charge_minor > 0)
                  UNION ALL
-                 SELECT amount_minor FROM credit_reservations
+                 SELECT amount_minor, NOT is_change FROM credit_reservations
                  WHERE voucher = v.id AND currency = $2 AND NOT has_trip AND expires_at > now() AND quote <> ALL($3)
              ) AS rides
          ) AS used

@@ -2,7 +2,7 @@
 
 use futures::future::join_all;
 use hexcab_chassis::{Clock, status};
-use hexcab_payment::{config::Config, grpc::credit::Credit, store::Store};
+use hexcab_payment::{config::Config, grpc::credit::Credit, reservations, store::Store};
 use hexcab_proto::payment::v1::{
     GetCustomerBalanceRequest, GetVoucherUseRequest, QuotedRide, ReleaseCreditRequest,
     ReserveCreditRequest, credit_service_server::CreditService as _,
@@ -220,6 +220,75 @@ async fn a_voucher_is_used_by_rides_and_fees_but_not_by_free_cancellations() {
     let uses = answer.unwrap().into_inner().uses.into_iter();
     let uses: Vec<_> = uses.map(|used| (used.ride_count, used.amount)).collect();
     assert_eq!(uses, [(0, usd(0)), (3, usd(4_500))]);
+}
+
+#[tokio::test]
+async fn a_dearer_change_needs_credit_for_its_increase_and_is_no_use_of_the_voucher() {
+    let rig = Rig::start().await;
+    let account = OnAccount {
+        voucher: Some(VoucherId::from(Uuid::now_v7())),
+        ..OnAccount::new()
+    };
+    let [ordered, changed, next] = [(); 3].map(|()| Ride::new());
+    let change = |ride: &Ride, increase_minor: i64| ReserveCreditRequest {
+        rides: vec![quoted(ride, increase_minor)],
+        voucher_max_uses: 1,
+        is_change: true,
+        ..order(account, ride)
+    };
+    let over_budget = ReserveCreditRequest {
+        voucher_budget: usd(2_499),
+        ..change(&changed, 500)
+    };
+    let second_use = ReserveCreditRequest {
+        voucher_max_uses: 2,
+        ..order(account, &next)
+    };
+    for (request, expected, total) in [
+        (order(account, &ordered), "OK", 2_000),
+        (change(&ordered, 1), "OK", 2_000),
+        (change(&changed, 2_501), "CREDIT_LIMIT_REACHED", 2_000),
+        (over_budget, "VOUCHER_BUDGET_EXCEEDED", 2_000),
+        (change(&changed, 500), "OK", 2_500),
+        (second_use, "OK", 4_500),
+    ] {
+        assert_eq!(reserve(&rig.store, &request).await, expected, "{request:?}");
+        assert_eq!(balance(&rig, account).await[3], total, "{request:?}");
+    }
+}
+
+#[tokio::test]
+async fn an_expired_reservation_is_deleted_and_that_of_a_trip_keeps_the_limit_of_its_order() {
+    let rig = Rig::start().await;
+    let account = OnAccount::new();
+    let [booked, refused, pending] = [(); 3].map(|()| Ride::new());
+    let after_lowering = ReserveCreditRequest {
+        credit_limit: usd(1),
+        ..order(account, &booked)
+    };
+    for request in [
+        order(account, &booked),
+        order(account, &refused),
+        after_lowering,
+    ] {
+        assert_eq!(reserve(&rig.store, &request).await, "OK");
+    }
+    rig.deliver(&account.event(&booked_ahead(&booked))).await;
+    sqlx::query("UPDATE credit_reservations SET expires_at = now() - interval '61 minutes'")
+        .execute(rig.pg.pool())
+        .await
+        .unwrap();
+    assert_eq!(reserve(&rig.store, &order(account, &pending)).await, "OK");
+
+    assert_eq!(reservations::delete_expired(&rig.pg).await.unwrap(), 1);
+    assert_eq!(balance(&rig, account).await[3], 4_000);
+    let limits: Vec<i64> = sqlx::query_scalar(
+        "SELECT credit_limit_minor FROM account_rides JOIN credit_reservations ON quote = first_quote",
+    )
+    .fetch_all(rig.pg.pool())
+    .await
+    .unwrap();
+    assert_eq!(limits, [4_500]);
 }
 
 #[tokio::test]

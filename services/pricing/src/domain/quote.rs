@@ -417,8 +417,8 @@ impl Quote {
         vias.split_off(vias.len().saturating_sub(VIAS_MAX))
     }
 
-    /// Returns the content of the signed token, without the city's rule about debts. It is always
-    /// the same for the same quote.
+    /// Returns the content of the signed token, without the city's rules about debts and taxed
+    /// fees. It is always the same for the same quote.
     pub fn claims(&self) -> QuoteClaims {
         QuoteClaims {
             quote: self.id,
@@ -445,6 +445,7 @@ impl Quote {
             replaces: self.request.replaces,
             customer: self.request.customer,
             tax_rate: self.request.customer.and(self.tax_rate),
+            taxed_fees: None,
         }
     }
 
