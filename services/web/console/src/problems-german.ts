@@ -105,6 +105,9 @@ export const PROBLEMS: Record<string, string> = {
 
   // Booked rides, and rides between fleets
   NOT_SCHEDULED: 'Die Fahrt ist nicht vorbestellt, oder die Suche nach einem Fahrer hat schon begonnen.',
+  TOO_MANY_OPEN_TRIPS: 'Der Fahrgast hat die Höchstzahl gleichzeitiger Fahrten erreicht. Stornieren Sie eine, wählen Sie eine andere Zeit, oder erhöhen Sie trip.office_open_max.',
+  TOO_MANY_BOOKED_TRIPS: 'Der Fahrgast hat die Höchstzahl an Vorbestellungen erreicht. Stornieren Sie eine, oder erhöhen Sie trip.office_booked_max.',
+  CHANGE_NEEDS_OPERATOR: 'Das kann nur die Zentrale ändern, zu der das Kundenkonto gehört. Rufen Sie sie an.',
   CALL_TOO_EARLY: 'Dafür ist es zu früh. Das geht ab 12 Stunden vor der gebuchten Zeit.',
   ALREADY_PROMISED: 'Ein Fahrer hat diese Fahrt schon zugesagt. Beenden Sie zuerst seine Zusage.',
   NOT_PROMISED: 'Der Fahrer hat diese Fahrt nicht zugesagt, oder die Zusage ist beendet.',
