@@ -2,7 +2,7 @@
 //! a restarted replica knows the positions from before.
 //!
 //! - [`connection`]: the session with the store, and whether the store works; [`tls`]: its
-//!   encryption
+//!   encryption; [`replication`]: whether the keyspace has the configured number of copies
 //! - [`flush`]: saves new positions every second
 //!
 //! There are two [`Layout`]s. [`log`] is that of large fleets. The layout by cells consists of:
@@ -28,6 +28,7 @@ mod cql;
 mod flush;
 mod log;
 mod read_through;
+mod replication;
 mod tls;
 mod warmup;
 
@@ -101,7 +102,7 @@ pub struct StoreConfig {
     /// A PEM file with the private key of `tls_cert`.
     pub tls_key: Option<PathBuf>,
     /// Whether the service creates missing tables when it starts. Turn it off when several replicas
-    /// start at the same time, and run `hexcab-location migrate` before them.
+    /// start at the same time, and run `hexcab service location migrate` before them.
     pub make_tables: bool,
     /// `cells`, or `log` for more than 5,000 drivers.
     pub layout: Layout,
@@ -156,14 +157,20 @@ pub async fn migrate(config: &StoreConfig) -> Result<(), StoreError> {
     }
     let started = Instant::now();
     loop {
-        match Cql::connect(config, true).await {
+        match try_to_migrate(config).await {
             Err(StoreError::Connect(error)) if started.elapsed() < WAIT_MAX => {
                 tracing::warn!(%error, "the store is unavailable; trying again in 1 s");
                 tokio::time::sleep(RETRY_INTERVAL).await;
             }
-            result => return result.map(drop),
+            result => return result,
         }
     }
+}
+
+async fn try_to_migrate(config: &StoreConfig) -> Result<(), StoreError> {
+    // First, because a wrong replication can be the reason why the tables are rejected.
+    replication::warn_if_different(&cql::open_session(config).await?, config).await?;
+    Cql::connect(config, true).await.map(drop)
 }
 
 /// Access to the store for the gRPC service and the supply count.

@@ -83,7 +83,7 @@ pub enum StoreError {
     Connect(#[source] Box<NewSessionError>),
     /// The store refused to prepare a statement, for example because a table is missing.
     #[error(
-        "the store refused to prepare a statement; run `hexcab-location migrate` if a table is missing"
+        "the store refused to prepare a statement; run `hexcab service location migrate` if a table is missing"
     )]
     Prepare(#[source] Box<PrepareError>),
     /// The request timed out or the store returned an error.
@@ -168,34 +168,7 @@ pub struct Cql {
 impl Cql {
     /// Connects, creates the tables if `make_tables` is set, and prepares the statements.
     pub async fn connect(config: &StoreConfig, make_tables: bool) -> Result<Self, StoreError> {
-        let profile = ExecutionProfile::builder()
-            .consistency(Consistency::One)
-            .request_timeout(Some(TABLES_TIMEOUT))
-            // Do not retry: all requests are repeated after a short time anyway.
-            .retry_policy(Arc::new(FallthroughRetryPolicy::new()))
-            .speculative_execution_policy(Some(Arc::new(SimpleSpeculativeExecutionPolicy {
-                max_retry_count: 1,
-                retry_interval: SPECULATE_AFTER,
-            })))
-            .build();
-        let nodes = config.nodes.split(',').map(str::trim);
-        let mut builder = SessionBuilder::new()
-            .known_nodes(nodes.filter(|node| !node.is_empty()))
-            .connection_timeout(CONNECT_TIMEOUT)
-            // With the keyspace's metadata the driver sends each request to a node that has the
-            // row.
-            .keyspaces_to_fetch([&config.keyspace])
-            .disallow_shard_aware_port(!config.shard_aware_port)
-            .tls_context(tls::client(config)?)
-            .default_execution_profile_handle(profile.into_handle());
-        if !config.user.is_empty() {
-            let password = config
-                .password
-                .as_ref()
-                .map_or("", |secret| secret.expose());
-            builder = builder.user(&config.user, password);
-        }
-        let session = builder.build().await?;
+        let session = open_session(config).await?;
         if make_tables {
             let of_logs = log::cql::create_tables(&config.keyspace);
             for statement in tables(config).into_iter().chain(of_logs) {
@@ -323,6 +296,37 @@ impl Cql {
             }
         }
     }
+}
+
+pub async fn open_session(config: &StoreConfig) -> Result<Session, StoreError> {
+    let profile = ExecutionProfile::builder()
+        .consistency(Consistency::One)
+        .request_timeout(Some(TABLES_TIMEOUT))
+        // Do not retry: all requests are repeated after a short time anyway.
+        .retry_policy(Arc::new(FallthroughRetryPolicy::new()))
+        .speculative_execution_policy(Some(Arc::new(SimpleSpeculativeExecutionPolicy {
+            max_retry_count: 1,
+            retry_interval: SPECULATE_AFTER,
+        })))
+        .build();
+    let nodes = config.nodes.split(',').map(str::trim);
+    let mut builder = SessionBuilder::new()
+        .known_nodes(nodes.filter(|node| !node.is_empty()))
+        .connection_timeout(CONNECT_TIMEOUT)
+        // With the keyspace's metadata the driver sends each request to a node that has the
+        // row.
+        .keyspaces_to_fetch([&config.keyspace])
+        .disallow_shard_aware_port(!config.shard_aware_port)
+        .tls_context(tls::client(config)?)
+        .default_execution_profile_handle(profile.into_handle());
+    if !config.user.is_empty() {
+        let password = config
+            .password
+            .as_ref()
+            .map_or("", |secret| secret.expose());
+        builder = builder.user(&config.user, password);
+    }
+    Ok(builder.build().await?)
 }
 
 /// Prepares a statement that may be sent twice.

@@ -1,6 +1,9 @@
-//! Reads the new chunks in the logs of other processes into the index, each once and in order.
+//! Reads the new chunks in the logs of other processes into the index.
 
-use std::{collections::HashMap, ops::RangeInclusive, time::Duration};
+use std::{
+    collections::{BTreeSet, HashMap},
+    time::Duration,
+};
 
 use futures::{StreamExt as _, future::join_all, stream};
 use tokio::time::{MissedTickBehavior, interval};
@@ -19,8 +22,7 @@ const CONCURRENT_READS: usize = 4;
 pub struct LogReader {
     context: StoreContext,
     own_log: Uuid,
-    /// The number of the last chunk that was read, for each log.
-    progress: HashMap<Uuid, i64>,
+    progress: HashMap<Uuid, Progress>,
 }
 
 impl LogReader {
@@ -60,38 +62,36 @@ impl LogReader {
     async fn read_all(&mut self, logs: &Logs) -> Result<(), StoreError> {
         let mut ends = logs.newest_chunks().await?;
         ends.retain(|newest| newest.log != self.own_log);
-        let mut progress: Vec<ChunkId> = ends.iter().map(|end| self.last_read(end.log)).collect();
-        let mut reads = Vec::new();
-        for (last_read, newest) in progress.iter_mut().zip(&ends) {
-            reads.push(read_log(&self.context, logs, last_read, newest.number));
-        }
+        let mut progress: Vec<Progress> = ends
+            .iter()
+            .map(|end| self.progress.remove(&end.log).unwrap_or_default())
+            .collect();
+        let reads = progress
+            .iter_mut()
+            .zip(&ends)
+            .map(|(progress, newest)| read_log(&self.context, logs, progress, *newest));
         let results = join_all(reads).await;
         // This also forgets the logs that have expired.
-        self.progress = progress.iter().map(|id| (id.log, id.number)).collect();
+        self.progress = ends.iter().map(|end| end.log).zip(progress).collect();
         results.into_iter().collect()
-    }
-
-    fn last_read(&self, log: Uuid) -> ChunkId {
-        let number = self.progress.get(&log).copied().unwrap_or(0);
-        ChunkId { log, number }
     }
 }
 
-/// Reads one log up to the chunk `newest`, and advances `last_read`.
+/// Reads one log up to the chunk `newest`, and advances `progress`.
 async fn read_log(
     context: &StoreContext,
     logs: &Logs,
-    last_read: &mut ChunkId,
-    newest: i64,
+    progress: &mut Progress,
+    newest: ChunkId,
 ) -> Result<(), StoreError> {
-    let log = last_read.log;
-    let mut chunks = stream::iter(unread(last_read.number, newest))
+    let log = newest.log;
+    let mut chunks = stream::iter(progress.unread(newest.number))
         .map(|number| async move { (number, logs.chunk(ChunkId { log, number }).await) })
         .buffered(CONCURRENT_READS);
     while let Some((number, read)) = chunks.next().await {
         let found = read?;
         // A damaged chunk is reported once, and does not hold up those after it.
-        last_read.number = number;
+        progress.record(number, found.is_some());
         if let Some(bytes) = found {
             context.update_index(chunk::decode(&bytes)?);
         }
@@ -99,8 +99,28 @@ async fn read_log(
     Ok(())
 }
 
-fn unread(last_read: i64, newest: i64) -> RangeInclusive<i64> {
-    last_read.max(newest - BACKLOG_MAX) + 1..=newest
+/// How far one log has been read.
+#[derive(Debug, Default)]
+struct Progress {
+    last_read: i64,
+    /// Chunks that the next round reads once more. Requests go to a single node, so one node can
+    /// name a chunk that another has not received yet.
+    missing: BTreeSet<i64>,
+}
+
+impl Progress {
+    fn unread(&self, newest: i64) -> Vec<i64> {
+        let new = self.last_read.max(newest - BACKLOG_MAX) + 1..=newest;
+        self.missing.iter().copied().chain(new).collect()
+    }
+
+    fn record(&mut self, number: i64, is_found: bool) {
+        let was_missing = self.missing.remove(&number);
+        if !is_found && !was_missing {
+            self.missing.insert(number);
+        }
+        self.last_read = self.last_read.max(number);
+    }
 }
 
 #[cfg(test)]
@@ -109,11 +129,26 @@ mod tests {
 
     #[test]
     fn a_reader_gets_the_chunks_after_its_last_one_up_to_the_limit() {
-        assert_eq!(unread(0, 3), 1..=3);
-        assert_eq!(unread(2, 3), 3..=3);
-        assert_eq!(unread(2, 9_000), 8_501..=9_000);
-        assert!(unread(3, 3).is_empty());
+        let mut progress = Progress::default();
+        assert_eq!(progress.unread(3), [1, 2, 3]);
+        progress.record(2, true);
+        assert_eq!(progress.unread(3), [3]);
+        assert_eq!(progress.unread(9_000), Vec::from_iter(8_501..=9_000));
+        progress.record(3, true);
+        assert!(progress.unread(3).is_empty());
         // A node that has missed a write can name an older chunk as the newest.
-        assert!(unread(3, 2).is_empty());
+        assert!(progress.unread(2).is_empty());
+    }
+
+    #[test]
+    fn a_missing_chunk_is_read_once_more() {
+        let mut progress = Progress::default();
+        progress.record(1, false);
+        progress.record(2, true);
+        progress.record(3, false);
+        assert_eq!(progress.unread(4), [1, 3, 4]);
+        progress.record(1, false);
+        progress.record(3, true);
+        assert_eq!(progress.unread(4), [4]);
     }
 }

@@ -1,6 +1,6 @@
 //! The options of the tables, and reads that never have to skip tombstones.
 
-use std::time::Duration;
+use std::{process::Command, time::Duration};
 
 use hexcab_chassis::Clock;
 use hexcab_proto::location::v1::Ping;
@@ -52,6 +52,31 @@ async fn rows_expire_and_tombstones_are_dropped_earlier() {
             ("position_logs".to_owned(), 180, 120)
         ]
     );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn migrate_reports_a_keyspace_with_another_replication() {
+    let Some(store) = keyspace().await else {
+        return;
+    };
+    hexcab_location::store::migrate(&store).await.unwrap();
+    let advises_to_drop = |factor: u8| {
+        let replication =
+            format!("{{'class': 'NetworkTopologyStrategy', 'replication_factor': {factor}}}");
+        let output = Command::new(env!("CARGO_BIN_EXE_hexcab-location"))
+            .arg("migrate")
+            .env_clear()
+            .env("HEXCAB_STORE__NODES", &store.nodes)
+            .env("HEXCAB_STORE__KEYSPACE", &store.keyspace)
+            .env("HEXCAB_STORE__REPLICATION", replication)
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{output:?}");
+        let log = [output.stdout, output.stderr].concat();
+        String::from_utf8_lossy(&log).contains(&format!("DROP KEYSPACE {}", store.keyspace))
+    };
+    assert!(!advises_to_drop(1));
+    assert!(advises_to_drop(3));
 }
 
 #[tokio::test(flavor = "multi_thread")]
