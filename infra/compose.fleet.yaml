@@ -66,6 +66,7 @@ services:
     <<: *container
     profiles: [tools]
     image: ${HEXCAB_IMAGE}/cli:${HEXCAB_VERSION}
+    pull_policy: ${HEXCAB_PULL:-never}
     user: "0:0"
     cap_add: [DAC_OVERRIDE]
     network_mode: none
@@ -79,6 +80,7 @@ services:
     <<: *container
     profiles: [tools]
     image: ${HEXCAB_IMAGE}/cli:${HEXCAB_VERSION}
+    pull_policy: ${HEXCAB_PULL:-never}
     entrypoint:
       - /service
       - operator

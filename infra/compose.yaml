@@ -21,9 +21,11 @@ x-images: &images
   NODE_IMAGE: ${NODE_IMAGE}
   BASE_IMAGE: ${BASE_IMAGE}
 
-# Containers of hexcab: not root, a read-only file system, no capabilities.
+# Containers of hexcab: not root, a read-only file system, no capabilities. By default Compose pulls a missing image before it tries
+# to build it, and would run whatever the owner of the same name in a public registry has published.
 x-ours: &ours
   <<: *container
+  pull_policy: ${HEXCAB_PULL:-never}
   user: "65532:65532"
   read_only: true
   cap_drop: [ALL]
@@ -201,14 +203,15 @@ services:
       timeout: 3s
       retries: 30
 
-  # The image writes to its settings in /etc, so its file system cannot be read-only. 1 GB for each processor and 1.5 GB for
-  # the container are ScyllaDB's minimum. Developer mode skips the checks of disk and memory; docs/stores.md has the settings
-  # for production. Positions are written with the time of CITY_CLOCK, which can be days ahead of the machine.
+  # The image writes to its settings in /etc, so its file system cannot be read-only. ScyllaDB takes mem_limit as the machine's
+  # memory, and starts only if --memory and --reserve-memory fit into it; the reserve is at least 1.5 GB by default. Developer mode
+  # skips the checks of disk and memory; docs/stores.md has the settings for production. Positions are written with the time of
+  # CITY_CLOCK, which can be days ahead of the machine.
   scylla:
     <<: *container
     profiles: [scylla]
     image: ${SCYLLA_IMAGE}
-    command: --smp 1 --memory 1024M --overprovisioned 1 --developer-mode 1 --restrict-future-timestamp 0 --api-address 127.0.0.1
+    command: --smp 1 --memory 1024M --reserve-memory 256M --overprovisioned 1 --developer-mode 1 --restrict-future-timestamp 0 --api-address 127.0.0.1
     volumes: [scylla:/var/lib/scylla]
     networks: { default: { aliases: [store] } }
     mem_limit: 1536m
@@ -318,6 +321,7 @@ services:
       cassandra: { condition: service_healthy, required: false }
 
   # --- services -------------------------------------------------------------------------------------------------------
+  # The replicas reuse what is under an anchor. `build` is outside of it, because two concurrent builds of one image can fail.
 
   sandbox:
     <<: *service
@@ -338,172 +342,181 @@ services:
       keys: { condition: service_completed_successfully }
       sandbox-migrate: { condition: service_completed_successfully }
 
-  location: &location
-    <<: *service
-    image: ${HEXCAB_IMAGE}/location:${HEXCAB_VERSION}
+  location:
     build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-location } }
-    mem_limit: 512m # grows with the drivers (docs/machine-sizes.md)
-    environment:
-      <<: [*log, *kafka, *peer, *city]
-      HEXCAB_STORE__NODES: store:9042
-      HEXCAB_STORE__MAKE_TABLES: "false"
-    depends_on:
-      <<: *after
-      location-migrate: { condition: service_completed_successfully }
+    <<: &location
+      <<: *service
+      image: ${HEXCAB_IMAGE}/location:${HEXCAB_VERSION}
+      mem_limit: 512m # grows with the drivers (docs/machine-sizes.md)
+      environment:
+        <<: [*log, *kafka, *peer, *city]
+        HEXCAB_STORE__NODES: store:9042
+        HEXCAB_STORE__MAKE_TABLES: "false"
+      depends_on:
+        <<: *after
+        location-migrate: { condition: service_completed_successfully }
 
-  trip: &trip
-    <<: *service
-    image: ${HEXCAB_IMAGE}/trip:${HEXCAB_VERSION}
+  trip:
     build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-trip } }
-    environment:
-      <<: [*log, *kafka, *peer, *city, *postgres]
-      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/trip
-      HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
-      HEXCAB_QUOTE_PUBLIC_KEY_FILE: /keys/quote-public.pem
-    depends_on:
-      <<: *after
-      trip-migrate: { condition: service_completed_successfully }
+    <<: &trip
+      <<: *service
+      image: ${HEXCAB_IMAGE}/trip:${HEXCAB_VERSION}
+      environment:
+        <<: [*log, *kafka, *peer, *city, *postgres]
+        HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/trip
+        HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
+        HEXCAB_QUOTE_PUBLIC_KEY_FILE: /keys/quote-public.pem
+      depends_on:
+        <<: *after
+        trip-migrate: { condition: service_completed_successfully }
 
-  pricing: &pricing
-    <<: *service
-    image: ${HEXCAB_IMAGE}/pricing:${HEXCAB_VERSION}
+  pricing:
     build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-pricing } }
-    mem_limit: 512m # grows with the city's streets (docs/machine-sizes.md)
-    environment:
-      <<: [*log, *kafka, *peer, *city, *postgres]
-      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/pricing
-      HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
-      HEXCAB_QUOTE_PRIVATE_KEY_FILE: /keys/quote-private.pem
-    depends_on:
-      <<: *after
-      pricing-migrate: { condition: service_completed_successfully }
+    <<: &pricing
+      <<: *service
+      image: ${HEXCAB_IMAGE}/pricing:${HEXCAB_VERSION}
+      mem_limit: 512m # grows with the city's streets (docs/machine-sizes.md)
+      environment:
+        <<: [*log, *kafka, *peer, *city, *postgres]
+        HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/pricing
+        HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
+        HEXCAB_QUOTE_PRIVATE_KEY_FILE: /keys/quote-private.pem
+      depends_on:
+        <<: *after
+        pricing-migrate: { condition: service_completed_successfully }
 
-  payment: &payment
-    <<: *service
-    volumes:
-      - keys:/keys:ro
-      - ${CITIES}:/cities:ro
-      - ${PROCESSOR_KEYS}:/processor:ro
-      - /state
-    image: ${HEXCAB_IMAGE}/payment:${HEXCAB_VERSION}
+  payment:
     build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-payment } }
-    environment:
-      <<: [*log, *kafka, *peer, *city, *postgres]
-      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/payment
-      HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
-      HEXCAB_PROCESSOR__URL: ${PROCESSOR_URL}
-      HEXCAB_PROCESSOR__API_KEY_FILE: /processor/processor-key
-      HEXCAB_PROCESSOR__TIMEOUT_MS: ${PROCESSOR_TIMEOUT_MS}
-      HEXCAB_WEBHOOK__LISTEN: 0.0.0.0:7001
-      HEXCAB_WEBHOOK__SECRETS_FILE: /processor/webhook-secret
-      # For receipts and invoices.
-      HEXCAB_PEERS__TRIP: http://trip:7000
-      HEXCAB_PEERS__PRICING: http://pricing:7000
-      HEXCAB_PEERS__LOCATION: http://location:7000
-      HEXCAB_PEERS__IDENTITY: http://identity:7000
-      HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
-      # At least PROCESSOR_TIMEOUT_MS and 10 s, whatever stands here.
-      HEXCAB_LEASE_S: "20"
-      HEXCAB_PAYOUTS__DEBTOR_NAME: ${PAYOUT_DEBTOR_NAME}
-      HEXCAB_PAYOUTS__DEBTOR_IBAN: ${PAYOUT_DEBTOR_IBAN}
-      HEXCAB_PAYOUTS__DEBTOR_BIC: ${PAYOUT_DEBTOR_BIC}
-      HEXCAB_PAYOUTS__DEBTOR_STREET: ${PAYOUT_DEBTOR_STREET}
-      HEXCAB_PAYOUTS__DEBTOR_POSTCODE: ${PAYOUT_DEBTOR_POSTCODE}
-      HEXCAB_PAYOUTS__DEBTOR_TOWN: ${PAYOUT_DEBTOR_TOWN}
-      HEXCAB_PAYOUTS__DEBTOR_COUNTRY: ${PAYOUT_DEBTOR_COUNTRY}
-    # Webhooks of Stripe arrive here through a proxy with TLS (docs/processor.md).
-    ports: ["127.0.0.1:${WEBHOOK_PORT}:7001"]
-    depends_on:
-      <<: *after
-      payment-migrate: { condition: service_completed_successfully }
+    <<: &payment
+      <<: *service
+      volumes:
+        - keys:/keys:ro
+        - ${CITIES}:/cities:ro
+        - ${PROCESSOR_KEYS}:/processor:ro
+        - /state
+      image: ${HEXCAB_IMAGE}/payment:${HEXCAB_VERSION}
+      environment:
+        <<: [*log, *kafka, *peer, *city, *postgres]
+        HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/payment
+        HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
+        HEXCAB_PROCESSOR__URL: ${PROCESSOR_URL}
+        HEXCAB_PROCESSOR__API_KEY_FILE: /processor/processor-key
+        HEXCAB_PROCESSOR__TIMEOUT_MS: ${PROCESSOR_TIMEOUT_MS}
+        HEXCAB_PROCESSOR__INCREMENTAL_AUTHORIZATION:
+        HEXCAB_WEBHOOK__LISTEN: 0.0.0.0:7001
+        HEXCAB_WEBHOOK__SECRETS_FILE: /processor/webhook-secret
+        # For receipts and invoices.
+        HEXCAB_PEERS__TRIP: http://trip:7000
+        HEXCAB_PEERS__PRICING: http://pricing:7000
+        HEXCAB_PEERS__LOCATION: http://location:7000
+        HEXCAB_PEERS__IDENTITY: http://identity:7000
+        HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
+        # At least PROCESSOR_TIMEOUT_MS and 10 s, whatever stands here.
+        HEXCAB_LEASE_S: "20"
+        HEXCAB_PAYOUTS__DEBTOR_NAME: ${PAYOUT_DEBTOR_NAME}
+        HEXCAB_PAYOUTS__DEBTOR_IBAN: ${PAYOUT_DEBTOR_IBAN}
+        HEXCAB_PAYOUTS__DEBTOR_BIC: ${PAYOUT_DEBTOR_BIC}
+        HEXCAB_PAYOUTS__DEBTOR_STREET: ${PAYOUT_DEBTOR_STREET}
+        HEXCAB_PAYOUTS__DEBTOR_POSTCODE: ${PAYOUT_DEBTOR_POSTCODE}
+        HEXCAB_PAYOUTS__DEBTOR_TOWN: ${PAYOUT_DEBTOR_TOWN}
+        HEXCAB_PAYOUTS__DEBTOR_COUNTRY: ${PAYOUT_DEBTOR_COUNTRY}
+      # Webhooks of Stripe arrive here through a proxy with TLS (docs/processor.md).
+      ports: ["127.0.0.1:${WEBHOOK_PORT}:7001"]
+      depends_on:
+        <<: *after
+        payment-migrate: { condition: service_completed_successfully }
 
-  dispatch: &dispatch
-    <<: *service
-    image: ${HEXCAB_IMAGE}/dispatch:${HEXCAB_VERSION}
+  dispatch:
     build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-dispatch } }
-    mem_limit: 1g # grows with the city's streets (docs/machine-sizes.md)
-    environment:
-      <<: [*log, *kafka, *peer, *city]
-      HEXCAB_PEERS__TRIP: http://trip:7000
-      HEXCAB_PEERS__LOCATION: http://location:7000
-      HEXCAB_PEERS__DISPATCH: http://dispatch:7000
-      HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
-    depends_on: *after
+    <<: &dispatch
+      <<: *service
+      image: ${HEXCAB_IMAGE}/dispatch:${HEXCAB_VERSION}
+      mem_limit: 1g # grows with the city's streets (docs/machine-sizes.md)
+      environment:
+        <<: [*log, *kafka, *peer, *city]
+        HEXCAB_PEERS__TRIP: http://trip:7000
+        HEXCAB_PEERS__LOCATION: http://location:7000
+        HEXCAB_PEERS__DISPATCH: http://dispatch:7000
+        HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
+      depends_on: *after
 
   # Writes the codes for signing in to its log. docs/compose.md says how to send them to phones.
-  identity: &identity
-    <<: *service
-    image: ${HEXCAB_IMAGE}/identity:${HEXCAB_VERSION}
+  identity:
     build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-identity } }
-    volumes: *with-secrets
-    environment:
-      <<: [*log, *kafka, *postgres, *codes, *mail]
-      HEXCAB_SERVER__LISTEN: 0.0.0.0:7000
-      HEXCAB_SERVER__SERVICE_TOKEN_FILE: /keys/service-token
-      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/identity
-      HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
-      HEXCAB_USER_PRIVATE_KEY_FILE: /keys/user-private.pem
-      HEXCAB_SECRET_FILE: /keys/identity-secret
-      HEXCAB_SENDER__SECRET_FILE: /keys/sender-secret
-    depends_on:
-      <<: *after
-      identity-migrate: { condition: service_completed_successfully }
+    <<: &identity
+      <<: *service
+      image: ${HEXCAB_IMAGE}/identity:${HEXCAB_VERSION}
+      volumes: *with-secrets
+      environment:
+        <<: [*log, *kafka, *postgres, *codes, *mail]
+        HEXCAB_SERVER__LISTEN: 0.0.0.0:7000
+        HEXCAB_SERVER__SERVICE_TOKEN_FILE: /keys/service-token
+        HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/identity
+        HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
+        HEXCAB_USER_PRIVATE_KEY_FILE: /keys/user-private.pem
+        HEXCAB_SECRET_FILE: /keys/identity-secret
+        HEXCAB_SENDER__SECRET_FILE: /keys/sender-secret
+      depends_on:
+        <<: *after
+        identity-migrate: { condition: service_completed_successfully }
 
   # Text messages, e-mail, and push notifications through FCM and APNs need settings of your providers: docs/notifications.md.
-  notification: &notification
-    <<: *service
-    image: ${HEXCAB_IMAGE}/notification:${HEXCAB_VERSION}
+  notification:
     build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-notification } }
-    volumes: *with-secrets
-    environment:
-      <<: [*log, *kafka, *peer, *city, *postgres, *texts, *mail, *calls]
-      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/notification
-      HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
-      HEXCAB_SECRET_FILE: /keys/notification-secret
-      HEXCAB_PUBLIC_URL: http://127.0.0.1:${GATEWAY_PORT}
-      HEXCAB_PEERS__IDENTITY: http://identity:7000
-      HEXCAB_PEERS__PAYMENT: http://payment:7000
-      HEXCAB_PEERS__TRIP: http://trip:7000
-      HEXCAB_PEERS__LOCATION: http://location:7000
-      HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
-    depends_on:
-      <<: *after
-      notification-migrate: { condition: service_completed_successfully }
+    <<: &notification
+      <<: *service
+      image: ${HEXCAB_IMAGE}/notification:${HEXCAB_VERSION}
+      volumes: *with-secrets
+      environment:
+        <<: [*log, *kafka, *peer, *city, *postgres, *texts, *mail, *calls]
+        HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/notification
+        HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
+        HEXCAB_SECRET_FILE: /keys/notification-secret
+        HEXCAB_PUBLIC_URL: http://127.0.0.1:${GATEWAY_PORT}
+        HEXCAB_PEERS__IDENTITY: http://identity:7000
+        HEXCAB_PEERS__PAYMENT: http://payment:7000
+        HEXCAB_PEERS__TRIP: http://trip:7000
+        HEXCAB_PEERS__LOCATION: http://location:7000
+        HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
+      depends_on:
+        <<: *after
+        notification-migrate: { condition: service_completed_successfully }
 
-  gateway: &gateway
-    <<: *service
-    image: ${HEXCAB_IMAGE}/gateway:${HEXCAB_VERSION}
+  gateway:
     build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-gateway } }
-    mem_limit: 512m # grows with the open sessions (docs/machine-sizes.md)
-    volumes:
-      - keys:/keys:ro
-      # The console saves changed prices here, if the user 65532 may write the city's folder (docs/compose.md).
-      - ${CITIES}:/cities
-      - recording:/recording
-      - /state
-    environment:
-      <<: [*log, *kafka]
-      STATE_DIRECTORY: /state
-      HEXCAB_CLOCK: ${CITY_CLOCK}
-      # Apps name the city by its id. The console also shows its rules.
-      HEXCAB_CITIES: '["${CITY}"]'
-      HEXCAB_WEB__CITIES: '["/cities/${CITY}"]'
-      HEXCAB_RECORDING__DIR: /recording
-      HEXCAB_SERVER__LISTEN: 0.0.0.0:7000
-      HEXCAB_HTTP__LISTEN: 0.0.0.0:8080
-      HEXCAB_AUTH__PUBLIC_KEY_FILE: /keys/user-public.pem
-      HEXCAB_PEERS__TRIP: http://trip:7000
-      HEXCAB_PEERS__PRICING: http://pricing:7000
-      HEXCAB_PEERS__LOCATION: http://location:7000
-      HEXCAB_PEERS__DISPATCH: http://dispatch:7000
-      HEXCAB_PEERS__PAYMENT: http://payment:7000
-      HEXCAB_PEERS__IDENTITY: http://identity:7000
-      HEXCAB_PEERS__NOTIFICATION: http://notification:7000
-      HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
-    ports:
-      - ${PUBLISH_ADDRESS}:${GATEWAY_PORT}:8080
-      - ${PUBLISH_ADDRESS}:${GATEWAY_GRPC_PORT}:7000
-    depends_on: *after
+    <<: &gateway
+      <<: *service
+      image: ${HEXCAB_IMAGE}/gateway:${HEXCAB_VERSION}
+      mem_limit: 512m # grows with the open sessions (docs/machine-sizes.md)
+      volumes:
+        - keys:/keys:ro
+        # The console saves changed prices here, if the user 65532 may write the city's folder (docs/compose.md).
+        - ${CITIES}:/cities
+        - recording:/recording
+        - /state
+      environment:
+        <<: [*log, *kafka]
+        STATE_DIRECTORY: /state
+        HEXCAB_CLOCK: ${CITY_CLOCK}
+        # Apps name the city by its id. The console also shows its rules.
+        HEXCAB_CITIES: '["${CITY}"]'
+        HEXCAB_WEB__CITIES: '["/cities/${CITY}"]'
+        HEXCAB_RECORDING__DIR: /recording
+        HEXCAB_SERVER__LISTEN: 0.0.0.0:7000
+        HEXCAB_HTTP__LISTEN: 0.0.0.0:8080
+        HEXCAB_AUTH__PUBLIC_KEY_FILE: /keys/user-public.pem
+        HEXCAB_PEERS__TRIP: http://trip:7000
+        HEXCAB_PEERS__PRICING: http://pricing:7000
+        HEXCAB_PEERS__LOCATION: http://location:7000
+        HEXCAB_PEERS__DISPATCH: http://dispatch:7000
+        HEXCAB_PEERS__PAYMENT: http://payment:7000
+        HEXCAB_PEERS__IDENTITY: http://identity:7000
+        HEXCAB_PEERS__NOTIFICATION: http://notification:7000
+        HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
+      ports:
+        - ${PUBLISH_ADDRESS}:${GATEWAY_PORT}:8080
+        - ${PUBLISH_ADDRESS}:${GATEWAY_GRPC_PORT}:7000
+      depends_on: *after
 
   # Gives a token for any user to anyone who can connect, so its port is not published and it needs its profile. A token:
   # docker compose exec sign-in /service token --sign-in http://127.0.0.1:7000 --role rider

@@ -47,9 +47,9 @@ func main() {
 		os.Exit(1)
 	}
 	fmt.Printf("%s: %d services, %d warnings\n", filepath.Base(files[len(files)-1]), len(project.Services), warned)
-	var problems []string
+	problems := imageProblems(project)
 	if filepath.Base(files[len(files)-1]) == "compose.fleet.yaml" {
-		problems = fleetProblems(project)
+		problems = append(problems, fleetProblems(project)...)
 	}
 	for _, problem := range problems {
 		fmt.Fprintln(os.Stderr, problem)

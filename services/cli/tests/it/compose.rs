@@ -49,14 +49,13 @@ fn released_images() -> BTreeSet<String> {
 #[test]
 fn a_release_has_the_images_that_compose_builds() {
     let compose = read("infra/compose.yaml") + &read("infra/compose.load.yaml");
-    let built = compose
-        .split("image: ${HEXCAB_IMAGE}/")
-        .skip(1)
-        .filter_map(|rest| {
-            let (image, _) = rest.split_once(':')?;
-            let (_, binary) = rest.lines().nth(1)?.split_once("BINARY: ")?;
-            Some(format!("{image}:{}", binary.split([',', ' ']).next()?))
-        });
+    // An empty line separates the containers.
+    let built = compose.split("\n\n").filter_map(|container| {
+        let (_, image) = container.split_once("image: ${HEXCAB_IMAGE}/")?;
+        let (image, _) = image.split_once(':')?;
+        let (_, binary) = container.split_once("BINARY: ")?;
+        Some(format!("{image}:{}", binary.split([',', ' ']).next()?))
+    });
     assert_eq!(built.collect::<BTreeSet<_>>(), released_images());
 }
 
@@ -88,6 +87,26 @@ fn the_entrypoint_of_every_image_runs_its_program() {
         let help = String::from_utf8_lossy(&output.stdout);
         assert!(help.contains(&usage), "{image}: {output:?}");
     }
+}
+
+#[test]
+fn scylla_fits_into_the_memory_of_its_container() {
+    let compose = read("infra/compose.yaml");
+    let (_, scylla) = compose.split_once("\n  scylla:\n").unwrap();
+    let value = |key| scylla.split_once(key).unwrap().1.lines().next().unwrap();
+    let limit_mib: u64 = value("mem_limit: ").trim_end_matches('m').parse().unwrap();
+    let starts_with = |flags: &str| {
+        Command::new(repository().join("infra/offline/scylla/check-memory"))
+            .arg((limit_mib << 20).to_string())
+            .args(flags.split(' '))
+            .output()
+            .unwrap()
+            .status
+            .success()
+    };
+    assert!(starts_with(value("command: ")));
+    // The default reserve alone fills the container.
+    assert!(!starts_with("--smp 1 --memory 1024M"));
 }
 
 /// Runs a line of Bash with the functions of a script.
