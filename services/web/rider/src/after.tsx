@@ -2,12 +2,14 @@
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, get, post, type Schemas } from '../../shared/src/api';
 import { inCell } from '../../shared/src/cell';
+import { lazy } from '../../shared/src/lazy';
 import { amount } from '../../shared/src/local';
 import { problemText } from '../../shared/src/problems';
 import { endedWithin, type Trip } from './rides';
 import { t } from './texts';
-import { t as tipTexts, TipChoice } from './tip-choice';
 import { takesCards } from './wallet';
+
+const TipChoice = lazy(async () => (await import('./tip-choice')).TipChoice);
 
 /** For how many days after the ride a tip is possible, unless `tip_within_days` of payment is changed. */
 const TIP_DAYS = 30;
@@ -68,7 +70,7 @@ export function Tip({ trip }: { trip: Trip }) {
   if (shown) {
     return (
       <p class="hint" role="status">
-        {tip?.state === 'DONE' ? t().tipped(amount(shown)) : tipTexts().chargingTip(amount(shown))}
+        {tip?.state === 'DONE' ? t().tipped(amount(shown)) : t().chargingTip(amount(shown))}
       </p>
     );
   }

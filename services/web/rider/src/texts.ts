@@ -151,6 +151,7 @@ export const t = texts(
     stars: (n: number) => (n === 1 ? '1 star' : `${n} stars`),
     tip: (name: string | undefined) => (name ? `A tip for ${name}?` : 'A tip for your driver?'),
     tipped: (tip: string) => `Your tip: ${tip}. Thank you!`,
+    chargingTip: (tip: string) => `Your tip of ${tip} is being charged…`,
     receipt: 'Receipt',
 
     trip: 'Trip',
@@ -336,6 +337,7 @@ export const t = texts(
     stars: (n) => (n === 1 ? '1 Stern' : `${n} Sterne`),
     tip: (name) => (name ? `Trinkgeld für ${name}?` : 'Trinkgeld für den Fahrer?'),
     tipped: (tip) => `Ihr Trinkgeld: ${tip}. Vielen Dank!`,
+    chargingTip: (tip) => `Ihr Trinkgeld von ${tip} wird abgebucht…`,
     receipt: 'Quittung',
 
     trip: 'Fahrt',

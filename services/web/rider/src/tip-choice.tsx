@@ -13,12 +13,11 @@ type Money = Schemas['MoneyView'];
 /** Shares of the price that are offered as a tip. */
 const TIPS = [0.1, 0.15, 0.2];
 
-export const t = texts(
+const t = texts(
   {
     otherTip: 'Other amount',
     tipIn: (currency: string) => `Tip in ${currency}`,
     giveTip: 'Give the tip',
-    chargingTip: (tip: string) => `Your tip of ${tip} is being charged…`,
     NO_CARD: 'To tip in the app, add a card first.',
     TIP_AMOUNT_INVALID: 'A card cannot be charged this amount. Check it, or enter a higher one.',
     TIP_TOO_LARGE: 'This tip is too high for this ride. Check the amount.',
@@ -27,7 +26,6 @@ export const t = texts(
     otherTip: 'Anderer Betrag',
     tipIn: (currency) => `Trinkgeld in ${currency}`,
     giveTip: 'Trinkgeld geben',
-    chargingTip: (tip) => `Ihr Trinkgeld von ${tip} wird abgebucht…`,
     NO_CARD: 'Für ein Trinkgeld in der App fügen Sie zuerst eine Karte hinzu.',
     TIP_AMOUNT_INVALID: 'Dieser Betrag lässt sich nicht abbuchen. Prüfen Sie ihn, oder geben Sie einen höheren ein.',
     TIP_TOO_LARGE: 'Dieses Trinkgeld ist für diese Fahrt zu hoch. Prüfen Sie den Betrag.',
