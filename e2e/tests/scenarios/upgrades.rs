@@ -216,7 +216,10 @@ pub async fn from_an_older_release_fail_no_call(_: Arc<City>) {
     // A client repeats a request that was answered with 503.
     Load::new(std::slice::from_ref(&city.api), 3)
         .run_during(async {
-            for service in SERVICES {
+            // The sandbox comes last: like Stripe, it rejects the holds of an older payment.
+            let mut order = SERVICES;
+            order.sort_by_key(|service| *service == "sandbox");
+            for service in order {
                 if services.contains_key(service) {
                     install(&binary(&program(service)), &programs);
                     city.restart(service).await;
