@@ -7,7 +7,7 @@ mod programs;
 
 use std::collections::BTreeSet;
 
-use hexcab_testkit::documentation::{Call, pages};
+use hexcab_testkit::documentation::{Call, Page, pages, repository};
 
 use programs::{NOT_CHECKED, problem};
 
@@ -58,6 +58,24 @@ fn the_parser_of_each_program_accepts_the_documented_commands() {
 }
 
 #[test]
+fn the_readme_begins_with_the_two_commands_for_a_fresh_clone() {
+    const FIRST_SCREEN_LINES: usize = 24;
+    let readme = std::fs::read_to_string(repository().join("README.md")).unwrap();
+    let lines: Vec<&str> = readme.lines().take(FIRST_SCREEN_LINES).collect();
+    let first_screen = Page {
+        name: "README.md".to_owned(),
+        text: lines.join("\n"),
+    };
+    let mut calls = first_screen.calls();
+    calls.retain(|call| !call.is_mention);
+    let commands: Vec<String> = calls.iter().map(|call| call.words.join(" ")).collect();
+    assert_eq!(commands, ["./dev city", "./dev test"]);
+    for call in &calls {
+        assert_eq!(problem(call), Ok(()), "{call:?}");
+    }
+}
+
+#[test]
 fn a_wrong_command_is_found() {
     let check = |command: &str, is_mention| {
         let words = command.split(' ').map(str::to_owned).collect();
@@ -87,7 +105,8 @@ fn a_wrong_command_is_found() {
         "docker compose run --rm import --map berlin.osm.pbf",
         "cargo run -p hexcab-e2e --bin apis",
         "npm run develop",
-        "hexcab-trip migrates",
+        "hexcab-trip migrate",
+        "hexcab service trip migrates",
         "helm install city infra/helm --set kafka.broker=kafka.example:9092",
         "curl https://sign-in.test/v1/code/+14155550100",
         "cd infrastructure",

@@ -13,6 +13,7 @@ use hexcab_testkit::documentation::{Call, ID, repository};
 /// Programs whose commands no test checks, with the reason.
 pub const NOT_CHECKED: &[(&str, &str)] = &[
     ("cp", "a tool of the system"),
+    ("date", "a tool of the system"),
     ("editor", "the reader changes a file"),
     ("find", "a tool of the system"),
     (
@@ -59,6 +60,9 @@ pub fn problem(call: &Call) -> Result<(), String> {
         ["cd", folder] => ensure(repository().join(folder).is_dir(), || {
             "there is no such folder".to_owned()
         }),
+        ["hexcab", "service", _, ref options @ ..] => {
+            hexcab(&words[1..], call.is_mention).and_then(|()| service_options(options))
+        }
         ["hexcab", ref arguments @ ..] => hexcab(arguments, call.is_mention),
         ["./dev", ref arguments @ ..] => dev(arguments, call.is_mention),
         ["docker", "compose", ref arguments @ ..] => compose(arguments, call.is_mention),
@@ -72,8 +76,8 @@ pub fn problem(call: &Call) -> Result<(), String> {
         ["npm", "ci" | "start", ..] => Ok(()),
         ["helm", ref arguments @ ..] => helm(arguments),
         ["curl", ref arguments @ ..] => curl(arguments),
-        [service, ref arguments @ ..] if service.starts_with("hexcab-") => {
-            service_options(arguments)
+        [service, ..] if service.starts_with("hexcab-") => {
+            Err("packages contain only `hexcab`; write `hexcab service NAME`".to_owned())
         }
         _ => Err(
             "no test knows this program; add it to services/cli/tests/it/documentation/programs.rs"
@@ -154,6 +158,12 @@ fn dev(arguments: &[&str], is_mention: bool) -> Result<(), String> {
     ensure(is_known, || {
         "`./dev help` does not list this command".to_owned()
     })?;
+    let (_, dispatch) = script.split_once("\ncase $command in\n").unwrap();
+    let is_handled = dispatch
+        .lines()
+        .filter_map(|line| line.strip_prefix("    ")?.split_once(')'))
+        .any(|(pattern, _)| pattern.split('|').any(|name| name == *command));
+    ensure(is_handled, || "./dev has no such command".to_owned())?;
     let choices = match *command {
         "hexcab" => return hexcab(rest, is_mention),
         "city" | "evaluate" | "ride" | "up" => return hexcab(arguments, is_mention),
