@@ -172,8 +172,11 @@ pub async fn get_an_invoice_and_pay_it_by_transfer(city: Arc<City>) {
 
     let mut moved = office.get(&customer).await;
     moved["address"]["street"] = json!("2 Harbour St");
-    let request = city.api.request("PUT", &format!("/v1/operator/{customer}"));
-    let request = request.bearer_auth(&office.token).json(&moved);
+    let request = city
+        .api
+        .request("PUT", &format!("/v1/operator/{customer}"))
+        .bearer_auth(&office.token)
+        .json(&moved);
     city.api.send(request).await.ok();
     let path = format!("invoices/{}/correct", id(&invoice));
     let replacement = office.post(&path, json!({"reason": "moved"})).await;

@@ -37,8 +37,11 @@ impl RiderService for RiderApi {
         let phone: Phone = request.get_ref().phone.parse().map_err(phone_invalid)?;
         let rider = self.store.rider(&phone).await.map_err(Failure::from)?;
         // This runs for known numbers too, so that the response time does not tell them apart.
-        let new = self.store.new_rider_id(&phone, &self.hash_key).await;
-        let new = new.map_err(Failure::from)?;
+        let new = self
+            .store
+            .new_rider_id(&phone, &self.hash_key)
+            .await
+            .map_err(Failure::from)?;
         Ok(Response::new(pb::FindRiderResponse {
             new_rider: if rider.is_none() {
                 new.name()

@@ -25,7 +25,7 @@ use hexcab_telemetry::trace_id;
 use http::{Request, Response};
 use http_body_util::{BodyExt as _, Full};
 use parking_lot::Mutex;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tonic::{Code, Status, body::Body};
 use tower::{Layer, Service};
 use uuid::Uuid;
@@ -34,7 +34,7 @@ use super::{ask_with_slash, new_id, open, routes, spellings::SPELLINGS, token, u
 use crate::{
     harness::{Harness, HttpResponse, RIDE_TRACE, driver, id, offered, rider, then},
     operator_accounts::KEY,
-    peers::Peers,
+    peers::{Peers, signed_quote},
 };
 
 /// Calls that are not about an object, or whose request never ends.
@@ -310,6 +310,25 @@ async fn a_foreign_object_answers_as_a_missing_one() {
     assert!(compared.len() > 10, "{compared:?}");
 }
 
+/// The gateway rejects the unsigned token of an example before it calls any service.
+fn with_signed_quote(request: reqwest::RequestBuilder, user: &str) -> reqwest::RequestBuilder {
+    let built = request.try_clone().unwrap().build().unwrap();
+    let bytes = built.body().and_then(|body| body.as_bytes());
+    let mut body: Value = serde_json::from_slice(bytes.unwrap_or_default()).unwrap_or_default();
+    let Some(rider) = user.strip_prefix("riders/") else {
+        return request;
+    };
+    if let Some(token) = body.get_mut("quote_token") {
+        *token = signed_quote(&json!({"rider": rider})).into();
+    } else if let Some(ride) = body.pointer_mut("/rides/0") {
+        let claims = json!({"rider": rider, "pickup_at": ride["pickup_at"]});
+        ride["quote_token"] = signed_quote(&claims).into();
+    } else {
+        return request;
+    }
+    request.body(body.to_string())
+}
+
 #[tokio::test]
 async fn a_route_for_own_objects_asks_only_in_the_name_of_its_caller() {
     let harness = open().await;
@@ -323,7 +342,8 @@ async fn a_route_for_own_objects_asks_only_in_the_name_of_its_caller() {
             harness.peers.owners.add(&name, "");
             harness.peers.owners.named.lock().clear();
             let token = harness.token(&name);
-            let answer = super::ask(&harness, &route, Some(&token), "", "").await;
+            let request = super::example(&harness, &route, Some(&token), "", "");
+            let answer = super::read(with_signed_quote(request, &name)).await;
             let mut named = std::mem::take(&mut *harness.peers.owners.named.lock());
             if route.path == "/v1/driver/street-rides" {
                 // The quote is for a new rider without an account.

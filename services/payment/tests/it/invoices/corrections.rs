@@ -224,8 +224,9 @@ async fn a_correction_changes_neither_sales_nor_the_month_of_their_vat() {
         .with_timezone(&chrono_tz::America::Los_Angeles)
         .format("%d%m%Y")
         .to_string();
-    let datev = books::export(&rig.rig, "sf", BooksFile::Datev, JUNE).await;
-    let datev = datev.unwrap();
+    let datev = books::export(&rig.rig, "sf", BooksFile::Datev, JUNE)
+        .await
+        .unwrap();
     for (text, invoice, day) in [
         ("\"Rechnung Example", "000001", service_day.as_str()),
         ("000002 Rechnungskorrektur", "000001", ""),
