@@ -26,7 +26,8 @@ kafka:
   keyFile: ""
 store:
   nodes: "" # of ScyllaDB or Cassandra, host:port, several separated by commas; if empty, positions are in memory only
-  # Needs three nodes in each data centre; ScyllaDB may also require three racks. Lower the factor for fewer (docs/stores.md).
+  # Needs three nodes in each data centre, and three racks if ScyllaDB has rf_rack_valid_keyspaces or enforce_rack_list. Lower the factor
+  # for fewer (docs/stores.md).
   replication: "{'class': 'NetworkTopologyStrategy', 'replication_factor': 3}"
   layout: cells # or log, for more than 5,000 cars in a cell (docs/stores.md)
   user: "" # if empty, location connects without authentication

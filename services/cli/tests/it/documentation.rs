@@ -59,7 +59,7 @@ fn the_parser_of_each_program_accepts_the_documented_commands() {
 
 #[test]
 fn the_readme_begins_with_the_two_commands_for_a_fresh_clone() {
-    const FIRST_SCREEN_LINES: usize = 24;
+    const FIRST_SCREEN_LINES: usize = 20;
     let readme = std::fs::read_to_string(repository().join("README.md")).unwrap();
     let lines: Vec<&str> = readme.lines().take(FIRST_SCREEN_LINES).collect();
     let first_screen = Page {
