@@ -13,7 +13,7 @@ use std::{
 use chrono::TimeDelta;
 use hexcab_proto::trip::v1 as proto;
 use hexcab_trip::{
-    domain::{Event, NewTrip, Refusal, Trip, deadline, decide},
+    domain::{Event, NewTrip, Refusal, RefusalKind, Trip, deadline, decide},
     store::ExecuteError,
 };
 use hexcab_types::{RequestId, RequestKey, Timestamp};
@@ -90,7 +90,8 @@ fn no_history_breaks_an_invariant() {
             match run.next_action(step) {
                 Action::Request(id) => {
                     let answer = run.run_request(id);
-                    if !matches!(answer, Err(Refusal::TripChanged | Refusal::ExchangeStale)) {
+                    let kind = answer.as_ref().err().map(|refusal| refusal.kind());
+                    if !matches!(kind, Some(RefusalKind::Stale | RefusalKind::Early)) {
                         // I6: a repeated request gets the first answer.
                         let first = answers.entry(id).or_insert_with(|| answer.clone());
                         prop_assert_eq!(&*first, &answer);
