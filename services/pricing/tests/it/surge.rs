@@ -133,7 +133,8 @@ async fn surge_continues_after_a_restart() {
 #[tokio::test]
 async fn surge_continues_after_a_clock_that_was_ahead_is_corrected() {
     let mut service = TestService::start().await;
-    next_surge(&mut service).await;
+    // This calls the service before the clock changes, so the surge task has started.
+    raise_demand(&mut service).await;
     let correct = service.clock.now() + INTERVAL;
     service.manual_clock.advance(20 * INTERVAL);
     current_surge(&mut service).await;
