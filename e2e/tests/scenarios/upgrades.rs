@@ -238,6 +238,8 @@ pub async fn from_an_older_release_fail_no_call(_: Arc<City>) {
         .await
         .ok();
     offered.finish(&city).await;
+    // The app reconnects to the next city, which listens on the same ports.
+    offered.driver.set_status("offline");
     arrived.start().await;
     city.stop().await;
 

@@ -303,7 +303,10 @@ async fn a_replaced_secret_signs_for_one_more_day() {
 
 #[tokio::test]
 async fn a_replica_whose_clock_is_ahead_schedules_by_the_clock_of_the_database() {
-    let mut service = TestService::start().await;
+    let mut service = TestService::with(|config, _| {
+        config.kafka = config.kafka.clone().with_changing_members();
+    })
+    .await;
     let request = new_webhook(&format!("{}/hook", service.receiver.url));
     create(&service, request).await.unwrap();
     service.restart_ahead(Duration::from_secs(86_400)).await;
