@@ -58,17 +58,24 @@ fn from_millis(millis: i64) -> Timestamp {
 
 /// A clock. Clones show the same time.
 #[derive(Debug, Clone)]
-pub struct Clock(Kind);
+pub struct Clock {
+    kind: Kind,
+    /// Replaces the machine's clock as the source of a running or paced clock.
+    steady: Option<Arc<Steady>>,
+}
 
 #[derive(Debug, Clone)]
 enum Kind {
     Running(Segment),
     Paced(Arc<PaceReader>),
-    Steady(Arc<Steady>),
     Manual(Arc<watch::Sender<Timestamp>>),
 }
 
 impl Clock {
+    const fn new(kind: Kind) -> Self {
+        Self { kind, steady: None }
+    }
+
     pub fn system() -> Self {
         ClockConfig::default().clock()
     }
@@ -76,10 +83,20 @@ impl Clock {
     /// A clock that starts at the machine's time and is not affected when the machine's clock is
     /// set. Only [`Clock::synchronize`] sets it.
     pub fn steady() -> Self {
-        Self(Kind::Steady(Arc::new(Steady::new(Self::system().now()))))
+        Self::system().into_steady()
     }
 
-    /// Sets a steady clock to the time that `read` gets from another clock. Other kinds of clocks
+    /// This clock, with a [`Clock::steady`] in place of the machine's clock. A city's clock keeps
+    /// its speed and its offset.
+    #[must_use]
+    pub fn into_steady(self) -> Self {
+        Self {
+            steady: Some(Arc::new(Steady::new(machine_now()))),
+            ..self
+        }
+    }
+
+    /// Sets a steady clock to the time that `read` gets from another machine. Other kinds of clocks
     /// do not run `read`.
     ///
     /// # Errors
@@ -88,7 +105,7 @@ impl Clock {
         &self,
         read: impl Future<Output = Result<Timestamp, E>>,
     ) -> Result<(), E> {
-        if let Kind::Steady(steady) = &self.0 {
+        if let Some(steady) = &self.steady {
             let asked = steady.now();
             let reference = read.await?;
             steady.shift(steady::correction(reference, asked..=steady.now()));
@@ -100,12 +117,16 @@ impl Clock {
     pub fn manual(at: Timestamp) -> (Self, ManualClock) {
         let (sender, _) = watch::channel(at.trunc_subsecs(6));
         let sender = Arc::new(sender);
-        (Self(Kind::Manual(sender.clone())), ManualClock(sender))
+        (Self::new(Kind::Manual(sender.clone())), ManualClock(sender))
     }
 
     /// The current time in whole microseconds.
     pub fn now(&self) -> Timestamp {
-        match &self.0 {
+        let (machine, error) = match &self.steady {
+            Some(steady) => (steady.now(), TimeDelta::zero()),
+            None => (machine_now(), skew::now()),
+        };
+        match &self.kind {
             Kind::Running(segment) => {
                 let is_city = *segment != Segment::SYSTEM;
                 let forward = if is_city {
@@ -113,23 +134,19 @@ impl Clock {
                 } else {
                     TimeDelta::zero()
                 };
-                segment.at(machine_now()) + skew::now() + forward
+                segment.at(machine) + error + forward
             }
-            Kind::Paced(pace) => {
-                let machine = machine_now();
-                pace.segment(machine).at(machine) + skew::now() + skew::forward()
-            }
-            Kind::Steady(steady) => steady.now(),
+            Kind::Paced(pace) => pace.segment(machine).at(machine) + error + skew::forward(),
             Kind::Manual(sender) => *sender.borrow(),
         }
     }
 
     /// City seconds per machine second.
     pub fn speed(&self) -> f64 {
-        match &self.0 {
+        match &self.kind {
             Kind::Running(segment) => segment.speed,
             Kind::Paced(pace) => pace.segment(machine_now()).speed,
-            Kind::Steady(_) | Kind::Manual(_) => 1.0,
+            Kind::Manual(_) => 1.0,
         }
     }
 
@@ -159,8 +176,8 @@ impl Clock {
     /// work, which would otherwise stop for as long as the clock's step.
     pub async fn pause(&self, began: Timestamp, end: Timestamp) {
         let is_over = |now: &Timestamp| !(began..end).contains(now);
-        let max_sleep = match &self.0 {
-            Kind::Running(_) | Kind::Steady(_) => MAX_SLEEP,
+        let max_sleep = match &self.kind {
+            Kind::Running(_) => MAX_SLEEP,
             // A change of the speed is announced this much earlier, so no sleep misses one.
             Kind::Paced(_) => pace::ANNOUNCED_BEFORE,
             Kind::Manual(sender) => {
@@ -219,6 +236,17 @@ mod tests {
             config.clock().to_real(Duration::from_secs(100)),
             Duration::from_secs(1)
         );
+    }
+
+    #[tokio::test]
+    async fn a_steady_city_clock_moves_by_the_correction_at_its_speed() {
+        const DAY: TimeDelta = TimeDelta::days(1);
+        let config = ClockConfig::starting_now(Timestamp::UNIX_EPOCH, 10.0).unwrap();
+        let clock = config.clock().into_steady();
+        let tomorrow = async { anyhow::Ok(machine_now() + DAY) };
+        clock.synchronize(tomorrow).await.unwrap();
+        let ahead = clock.now() - config.clock().now();
+        assert!((DAY * 9..DAY * 11).contains(&ahead), "{ahead}");
     }
 
     #[tokio::test]

@@ -39,7 +39,9 @@ pub static DATABASE: ServiceDatabase = ServiceDatabase {
 pub const SERVICE: Service<Config> = Service {
     name: "trip",
     about: "manages trips, from the request to the end of the ride",
-    common: |config| (config.telemetry.clone(), config.clock.clock()),
+    // The clock follows the database. Otherwise a replica whose machine is five minutes ahead would
+    // store deadlines that are five minutes late, and end the offers of other replicas at once.
+    common: |config| (config.telemetry.clone(), config.clock.clock().into_steady()),
     build,
     migrate: Some(|config| {
         Box::pin(async move {
@@ -78,6 +80,9 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         .connect(&config.postgres)
         .await
         .context("cannot use the database in postgres.url")?;
+    pg.synchronize(&clock)
+        .await
+        .context("cannot read the clock of the database in postgres.url")?;
 
     let trips = TripStore::new(pg.clone(), clock.clone(), rules, events::encode)
         .with_cache_size(config.trips_remembered);
@@ -123,6 +128,11 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         "postgres",
         pg.clone()
             .watch(readiness.component("postgres"), tasks.shutdown()),
+    );
+    tasks.spawn(
+        "clock",
+        pg.clone()
+            .keep_synchronized(clock.clone(), tasks.shutdown()),
     );
     tasks.spawn("relay", Relay::new(pg, &config.kafka).run(tasks.shutdown()));
     tasks.spawn("payment events", payment.run(tasks.shutdown()));

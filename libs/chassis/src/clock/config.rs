@@ -69,7 +69,7 @@ impl ClockConfig {
 
     /// Creates the clock.
     pub fn clock(&self) -> Clock {
-        Clock(match &self.pace {
+        Clock::new(match &self.pace {
             None => Kind::Running(self.start),
             Some(file) => Kind::Paced(Arc::new(PaceReader::new(file.clone(), self.start))),
         })

@@ -1,8 +1,9 @@
 //! The complete service over gRPC: every RPC twice, and every error with its reason code.
 
+use chrono::TimeDelta;
 use hexcab_bus::BusConfig;
 use hexcab_chassis::{
-    Clock, ManualClock, Tasks,
+    Clock, ClockConfig, ManualClock, Tasks,
     client::{self, Channel},
     status,
     token::{Signer, generate_keys},
@@ -33,6 +34,11 @@ pub struct Service {
 
 impl Service {
     pub async fn start() -> Self {
+        Self::with_clock(|manual| manual).await
+    }
+
+    /// `choose` gets the manual clock, and returns the one that the service uses.
+    async fn with_clock(choose: impl FnOnce(Clock) -> Clock) -> Self {
         hexcab_testkit::telemetry();
         let db = migrated_database().await;
         let broker = Broker::start();
@@ -47,7 +53,7 @@ impl Service {
             ..Config::default()
         };
         let (clock, manual_clock) = Clock::manual(start());
-        let app = app::build(config, clock).await.unwrap();
+        let app = app::build(config, choose(clock)).await.unwrap();
         let channel = client::channel(
             &format!("http://{}", app.addr()),
             &client_with_long_timeout(),
@@ -354,5 +360,22 @@ async fn the_running_service_executes_deadlines() {
     })
     .await;
     assert_eq!(trip.excluded_drivers, [driver(1).name()]);
+    service.stop().await;
+}
+
+#[tokio::test]
+async fn a_replica_whose_clock_is_ahead_decides_by_the_clock_of_the_database() {
+    // The city is slow, so that the quote does not expire on a slow machine.
+    let config = Config {
+        clock: ClockConfig::starting_now(start(), 0.1).unwrap(),
+        ..Config::default()
+    };
+    let (_, clock) = (app::SERVICE.common)(&config);
+    let tomorrow = async { anyhow::Ok(Clock::system().now() + TimeDelta::days(1)) };
+    clock.synchronize(tomorrow).await.unwrap();
+    assert!(clock.now() > quote(rider(1)).expires_at);
+
+    let mut service = Service::with_clock(|_| clock).await;
+    assert_eq!(service.create(1).await.state(), State::Requested);
     service.stop().await;
 }
