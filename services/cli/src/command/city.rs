@@ -4,7 +4,7 @@
 //! `hexcab city prices` prints tariffs, and `hexcab city import` creates a new city from map and
 //! ride data.
 //!
-//! Start reading at [`evening`]. [`settle`] waits for outstanding events, and [`tables`] prints the
+//! Start reading at [`evening`]. [`settle`] waits for outstanding events, and [`result`] prints the
 //! result.
 
 mod build;
@@ -12,10 +12,11 @@ pub(super) mod check;
 pub mod evening;
 mod forecast;
 mod import;
+mod next_steps;
 mod places;
 mod prices;
+mod result;
 pub mod settle;
-mod tables;
 
 use std::{path::PathBuf, process::ExitCode};
 

@@ -27,6 +27,11 @@ impl CheckSummary {
 /// Prints a table of the checks, and below it the ids that violate them.
 pub fn print(results: &[CheckResult]) {
     println!("{}", table(results));
+    print_violations(results);
+}
+
+/// Prints the ids that violate checks, and the number of checks and violations.
+pub fn print_violations(results: &[CheckResult]) {
     for result in results.iter().filter(|result| result.violations > 0) {
         println!("{}: {}", result.name, result.rule);
         for finding in &result.findings {

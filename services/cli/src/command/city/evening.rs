@@ -23,7 +23,7 @@ use hexcab_stack::{
 };
 use hexcab_verify::{CheckResult, Databases, funnel, rides, summary};
 
-use super::{settle::settle, tables};
+use super::{next_steps, result, settle::settle};
 use crate::{
     cli::{EveningArguments, UpArguments},
     command::{self, up},
@@ -191,6 +191,9 @@ async fn check(
         report.write(file)?;
         terminal::step(format_args!("wrote the report to {}", file.display()));
     }
+    if !arguments.stay {
+        println!("\n{}\n", next_steps::after_stop());
+    }
     Ok(command::exit_code(succeeded(&report)))
 }
 
@@ -201,9 +204,8 @@ fn succeeded(report: &Report) -> bool {
 }
 
 fn print(report: &Report, results: &[CheckResult]) {
-    summary::print(results);
-    println!("{}", tables::funnel(report));
-    println!("{}", tables::money(report));
+    println!("\n{}", result::text(report));
+    summary::print_violations(results);
     let traces = &report.traces;
     if traces.connected < traces.rides {
         terminal::warn(format_args!(
@@ -226,7 +228,7 @@ fn restarts(stack: &Stack) -> BTreeMap<String, u32> {
 }
 
 async fn print_ready_lines(stack: &Stack) {
-    match tables::ready_lines(&stack.file()).await {
+    match next_steps::ready_lines(&stack.file()).await {
         Ok(lines) => println!("{lines}"),
         Err(error) => terminal::warn(format_args!("{error:#}")),
     }
