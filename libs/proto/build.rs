@@ -52,27 +52,54 @@ fn main() -> anyhow::Result<()> {
     for file in WITH_FAKES {
         std::fs::copy(with_defaults.join(file), out.join(file))?;
     }
-    accept_gzip(&out)
-}
-
-/// Makes every generated server accept gzip. tonic has no option for that, only a method of each
-/// server type, which is easy to forget for a new service.
-fn accept_gzip(out: &Path) -> anyhow::Result<()> {
-    const NONE: &str = "accept_compression_encodings: Default::default()";
-    const GZIP: &str = "accept_compression_encodings: crate::accepted_encodings()";
-    for entry in std::fs::read_dir(out)? {
+    for entry in std::fs::read_dir(&out)? {
         let path = entry?.path();
         if path.extension().is_some_and(|ext| ext == "rs") {
-            let code = std::fs::read_to_string(&path)?.replace(NONE, GZIP);
-            anyhow::ensure!(
-                code.matches(GZIP).count() == code.matches("pub fn from_arc(").count(),
-                "tonic generates other servers than `accept_gzip` expects; compare it with {}",
-                path.display()
-            );
+            let code = accept_gzip(&std::fs::read_to_string(&path)?)
+                .and_then(|code| pass_unary_messages_as_bytes(&code))
+                .with_context(|| format!("tonic has generated other code in {}", path.display()))?;
             std::fs::write(&path, code)?;
         }
     }
     Ok(())
+}
+
+/// Makes every generated server accept gzip. tonic has no option for that, only a method of each
+/// server type, which is easy to forget for a new service.
+fn accept_gzip(code: &str) -> anyhow::Result<String> {
+    const NONE: &str = "accept_compression_encodings: Default::default()";
+    const GZIP: &str = "accept_compression_encodings: crate::accepted_encodings()";
+    let code = code.replace(NONE, GZIP);
+    anyhow::ensure!(
+        code.matches(GZIP).count() == code.matches("pub fn from_arc(").count(),
+        "a server does not have `{NONE}`"
+    );
+    Ok(code)
+}
+
+/// Makes unary calls use `src/unary.rs`. In the generated code, each call follows its codec.
+fn pass_unary_messages_as_bytes(code: &str) -> anyhow::Result<String> {
+    const PROST: &str = "tonic_prost::ProstCodec::default()";
+    const CLIENT: &str = "self.inner.unary(";
+    const SERVER: &str = "grpc.unary(method,";
+    let mut parts = code.split(PROST);
+    let mut changed = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let call = part
+            .replace(CLIENT, "crate::unary::call(&mut self.inner, ")
+            .replace(SERVER, "grpc.unary(crate::unary::Method::new(method),");
+        changed += if call == part {
+            PROST
+        } else {
+            "crate::unary::BytesCodec"
+        };
+        changed += &call;
+    }
+    anyhow::ensure!(
+        !changed.contains(CLIENT) && !changed.contains(SERVER),
+        "a unary call does not follow `{PROST}`"
+    );
+    Ok(changed)
 }
 
 /// The calls of `enum_text!` in `src/convert.rs` for the enums of a file. The zero value has the

@@ -215,7 +215,10 @@ async fn prepare_databases(server: &ArchivedServer, time: &str) {
 
 pub async fn restores_a_point_in_time_and_finds_the_lost_payment(_: Arc<City>) {
     if which::which("pgbackrest").is_err() {
-        return println!("skipped: pgBackRest is not installed (./dev setup)");
+        return hexcab_fixtures::skip_named(
+            "archiving",
+            "pgBackRest is not installed (./dev setup)",
+        );
     }
     let scratch = tempfile::tempdir().unwrap();
     let dir = scratch.path().join("city");

@@ -30,8 +30,9 @@ impl Browser {
         let web = Path::new(env!("CARGO_MANIFEST_DIR")).join("../services/web");
         let is_installed = which::which("chromium").is_ok() && web.join("node_modules").exists();
         if !is_installed || !apps.iter().all(|app| web.join("dist").join(app).exists()) {
-            eprintln!(
-                "skipped: {apps:?}: ./dev setup installs a browser, and ./dev web builds the apps"
+            hexcab_fixtures::skip_named(
+                &format!("the browser scenario of {}", apps.join(" and ")),
+                "./dev setup installs a browser, and ./dev web builds the apps",
             );
             return None;
         }

@@ -21,9 +21,10 @@ const EXAMPLES: [(&str, &[&str]); 2] = [
 pub async fn in_other_languages_complete_a_ride(city: Arc<City>) {
     for (example, needed) in EXAMPLES {
         match needed.iter().find(|tool| which::which(tool).is_err()) {
-            Some(tool) => {
-                eprintln!("skipped: the ride in {example}: {tool} is not on the PATH (./dev setup)")
-            }
+            Some(tool) => hexcab_fixtures::skip_named(
+                &format!("the example ride in {example}"),
+                format_args!("{tool} is not on the PATH (./dev setup)"),
+            ),
             None => ride(&city, example).await,
         }
     }

@@ -96,6 +96,30 @@ fn examples_in_comments_are_marked_as_text() {
     assert_no_violations(violations.map(|(path, _)| name(&path)).collect());
 }
 
+/// Otherwise `./dev test NAME` compiles dependencies a second time.
+#[test]
+fn the_package_of_features_has_those_of_a_whole_build() {
+    let features = |selection: &str| -> BTreeSet<String> {
+        let tree = std::process::Command::new(env!("CARGO"))
+            .args(["tree", "--locked", "--offline", selection])
+            .args(["--prefix", "none", "--format", "{p} {f}"])
+            .output()
+            .unwrap();
+        assert!(tree.status.success(), "{tree:?}");
+        let tree = String::from_utf8(tree.stdout).unwrap();
+        tree.lines()
+            .map(|line| line.trim_end_matches("(*)").trim().to_owned())
+            .filter(|line| !line.starts_with("xtask"))
+            .collect()
+    };
+    let listed = features("--package=hexcab-features");
+    let missing = features("--workspace")
+        .into_iter()
+        .filter(|line| !line.is_empty() && !listed.contains(line))
+        .map(|line| format!("e2e/features/Cargo.toml lacks {line}"));
+    assert_no_violations(missing.collect());
+}
+
 #[test]
 fn every_proto_is_in_the_folder_of_its_package() {
     let protos = files(&["proto/hexcab"], "proto");

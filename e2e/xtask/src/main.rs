@@ -11,6 +11,7 @@ mod compile;
 mod crate_cache;
 mod disk;
 mod environment;
+mod lint;
 mod month;
 mod package;
 mod parallel;
@@ -26,9 +27,9 @@ use anyhow::bail;
 
 use crate::{process::Failed, workspace::Workspace};
 
-const USAGE: &str = "usage: cargo xtask test | chaos | guards | upgrade-test | month | bench | \
-                     build-hexcab | build-scenarios | build-release COMMIT | package-docs \
-                     (`./dev help` lists the options)";
+const USAGE: &str = "usage: cargo xtask test | test-files | lint | chaos | guards | upgrade-test | \
+                     month | bench | build-hexcab | build-scenarios | build-release COMMIT | \
+                     package-docs (`./dev help` lists the options)";
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -53,6 +54,8 @@ fn run(arguments: &[&str]) -> anyhow::Result<()> {
     let workspace = Workspace::enter()?;
     match task {
         "test" => test::run(&workspace, options),
+        "test-files" => test::print_files(&workspace, options),
+        "lint" => lint::run(&workspace),
         "chaos" => chaos::run(&workspace, options),
         "guards" => guards(&workspace, options),
         "upgrade-test" => upgrade::run(&workspace, options.first().copied()),

@@ -4,7 +4,7 @@ use std::{
     fmt,
     os::unix::process::{CommandExt as _, ExitStatusExt as _},
     path::Path,
-    process::{Child, Command, ExitStatus},
+    process::{Child, Command, ExitStatus, Stdio},
 };
 
 use anyhow::{Context as _, ensure};
@@ -45,6 +45,18 @@ pub fn run(workspace: &Workspace, command: &mut Command) -> anyhow::Result<()> {
     let exit_code = exit_code(child.wait()?);
     ensure!(exit_code == 0, Failed { exit_code });
     Ok(())
+}
+
+/// Runs a short program and returns what it has printed.
+pub fn stdout(command: &mut Command) -> anyhow::Result<String> {
+    let output = spawn(command.stdout(Stdio::piped()))?.wait_with_output()?;
+    ensure!(
+        output.status.success(),
+        "{} ended with {}",
+        command.get_program().display(),
+        output.status
+    );
+    Ok(String::from_utf8(output.stdout)?)
 }
 
 /// Replaces xtask by the program, which then gets the signals. Returns only if that fails.

@@ -1,28 +1,30 @@
-//! `./dev test`: runs every test binary, with one Postgres for all of them.
+//! `./dev test`: runs all test binaries with one Postgres, or those that a filter selects.
 //!
 //! Tests often wait, so several binaries run at the same time. The output of each is printed as a
 //! whole when it has finished.
 
 mod plan;
 mod postgres;
+mod selection;
+mod skipped;
 
 use std::{
     fs::{self, File},
     io::{self, Write as _},
     num::NonZero,
-    path::Path,
+    path::{Path, PathBuf},
     process::{Command, Stdio},
     time::Instant,
 };
 
 use anyhow::{Context as _, ensure};
 
-use self::{plan::Job, postgres::Postgres};
+use self::{plan::Job, postgres::Postgres, selection::Filters, skipped::Skipped};
 use crate::{
-    compile,
+    compile::{self, SCENARIOS},
     environment::{self, variable},
     parallel, process, terminal,
-    workspace::Workspace,
+    workspace::{Workspace, create_folder},
 };
 
 /// Each scenario names its stacks: the local one, which has the real stores, the embedded one,
@@ -33,8 +35,32 @@ const STACK: &str = "HEXCAB_STACK";
 /// One binary runs for each processor, and these in addition: the scenarios on both stacks.
 const WAITING_BINARIES: usize = 2;
 
-pub fn run(workspace: &Workspace, filters: &[&str]) -> anyhow::Result<()> {
-    let binaries = compile::targets(workspace, &["--bins", "--tests"])?.test_binaries();
+/// Prints the files with the tests that these arguments select, or nothing if they select all.
+/// `./dev` installs the tools that these files need.
+pub fn print_files(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
+    let selection = Filters::parse(arguments).select(workspace)?;
+    for file in selection.unwrap_or_default().files {
+        writeln!(io::stdout(), "{}", file.display())?;
+    }
+    Ok(())
+}
+
+pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
+    let filters = Filters::parse(arguments);
+    let binaries = match filters.select(workspace)? {
+        None => compile::targets(workspace, &["--bins", "--tests"])?.test_binaries(),
+        Some(selection) => compile::tests(workspace, &selection.targets)?,
+    };
+    // `hexcab` runs the shared server, and building it means building every service. So tests that
+    // need no city start servers of their own.
+    let postgres = if binaries.iter().any(|binary| binary.target == SCENARIOS) {
+        compile::binary(workspace, "hexcab")?;
+        Some(Postgres::start(workspace)?)
+    } else {
+        None
+    };
+    let logs = workspace.target().join("test-logs");
+    create_folder(&logs)?;
     let count = binaries.len();
     ensure!(
         count > 0,
@@ -46,14 +72,14 @@ pub fn run(workspace: &Workspace, filters: &[&str]) -> anyhow::Result<()> {
     });
     let runner = Runner {
         root: &workspace.root,
-        postgres: Postgres::start(workspace)?,
-        filters,
+        logs,
+        postgres,
+        arguments: &filters.arguments,
+        skipped: Skipped::default(),
     };
 
     let began = Instant::now();
-    terminal::step(format_args!(
-        "running {count} test binaries; the scenarios run on: {stacks}"
-    ));
+    terminal::step(format_args!("running {count} test binaries"));
     let processors = std::thread::available_parallelism().map_or(1, NonZero::get);
     let failed = parallel::failures(&jobs, processors + WAITING_BINARIES, |job| {
         runner
@@ -66,19 +92,35 @@ pub fn run(workspace: &Workspace, filters: &[&str]) -> anyhow::Result<()> {
     for job in &failed {
         terminal::line(format_args!("    failed: {}", job.name(runner.root)));
     }
+    drop(runner.postgres);
+    let skipped = runner.skipped.summary();
+    let but = skipped
+        .as_ref()
+        .map_or_else(String::new, |skipped| format!("; {skipped}"));
     ensure!(
         failed.is_empty(),
-        "{} of {count} test binaries failed after {seconds} s",
+        "{} of {count} test binaries failed after {seconds} s{but}",
         failed.len()
     );
-    terminal::step(format_args!("all tests passed after {seconds} s"));
+    ensure!(
+        skipped.is_none() || variable("CI").is_none(),
+        "CI must run every test{but}"
+    );
+    let which = if skipped.is_some() {
+        "the other"
+    } else {
+        "all"
+    };
+    terminal::step(format_args!("{which} tests passed after {seconds} s{but}"));
     Ok(())
 }
 
 struct Runner<'a> {
     root: &'a Path,
-    postgres: Postgres,
-    filters: &'a [&'a str],
+    logs: PathBuf,
+    postgres: Option<Postgres>,
+    arguments: &'a [&'a str],
+    skipped: Skipped,
 }
 
 impl Runner<'_> {
@@ -86,19 +128,23 @@ impl Runner<'_> {
     fn run(&self, job: &Job) -> anyhow::Result<bool> {
         let began = Instant::now();
         // A file and not a pipe: a process that a test leaves behind would keep a pipe open.
-        let log = self.postgres.temporary.join(job.log_name());
+        let log = self.logs.join(job.log_name());
         let output = File::create(&log).with_context(|| format!("cannot write {log:?}"))?;
         let mut tests = process::spawn(&mut self.command(job, &output)?)?;
         let exit_code = process::exit_code(tests.wait()?);
-        if let Err(error) = self.postgres.drop_databases(tests.id(), &output) {
+        if let Some(postgres) = &self.postgres
+            && let Err(error) = postgres.drop_databases(tests.id(), &output)
+        {
             writeln!(&output, "the databases were not dropped: {error:#}")?;
         }
 
         let name = job.name(self.root);
         let seconds = began.elapsed().as_secs();
+        let printed = fs::read(&log)?;
+        self.skipped.read(&String::from_utf8_lossy(&printed));
         let mut stdout = io::stdout().lock();
         writeln!(stdout, "\n     Running {name} ({seconds} s)")?;
-        io::copy(&mut File::open(&log)?, &mut stdout)?;
+        stdout.write_all(&printed)?;
         if exit_code != 0 {
             writeln!(stdout, "FAILED: {name}, exit code {exit_code}")?;
         }
@@ -110,7 +156,7 @@ impl Runner<'_> {
         let setting = |name, default: &str| variable(name).unwrap_or_else(|| default.to_owned());
         let mut command = environment::command(&job.binary.file);
         command
-            .args(self.filters)
+            .args(self.arguments)
             .current_dir(&job.binary.package)
             // Without backtraces the message of a failed test is easier to find.
             .env("RUST_BACKTRACE", setting("HEXCAB_BACKTRACE", "0"))
@@ -126,7 +172,9 @@ impl Runner<'_> {
         if let Some(stack) = &job.stack {
             command.env(STACK, stack);
         }
-        self.postgres.connect(&mut command);
+        if let Some(postgres) = &self.postgres {
+            postgres.connect(&mut command);
+        }
         Ok(command)
     }
 }

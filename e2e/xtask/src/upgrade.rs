@@ -1,7 +1,7 @@
 //! `./dev upgrade-test`: runs the scenario that upgrades a city of an older release.
 
 use std::{
-    fs::File,
+    fs::{self, File},
     io,
     path::{Path, PathBuf},
     process::Stdio,
@@ -18,16 +18,8 @@ use crate::{
 const FIRST_RELEASE: &str = "aedfbb1";
 /// Names the folder with the binaries of the older release.
 const OLD_RELEASE: &str = "HEXCAB_OLD_RELEASE";
-/// The profile of the present sources, so that third-party crates can be reused, and the rest
-/// compiles quickly.
-const PROFILE: [&str; 6] = [
-    "profile.dev.opt-level=0",
-    "profile.dev.debug-assertions=false",
-    "profile.dev.overflow-checks=true",
-    r#"profile.dev.package."*".opt-level=1"#,
-    r#"profile.dev.package."*".debug-assertions=false"#,
-    r#"profile.dev.package."*".overflow-checks=false"#,
-];
+/// The profiles are the last tables of the workspace's manifest.
+const PROFILES: &str = "\n[profile.";
 
 pub fn run(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()> {
     let old_release = release(workspace, commit.unwrap_or(FIRST_RELEASE))?;
@@ -58,15 +50,11 @@ fn build_release(workspace: &Workspace, revision: &str) -> anyhow::Result<PathBu
         process::remove(&folder)?;
         create_folder(&folder)?;
         extract(workspace, &commit, &folder)?;
+        use_present_profiles(&folder.join("Cargo.toml"))?;
         crate_cache::restore(workspace, &target)?;
         let mut cargo = environment::command("cargo");
         cargo
             .args(["build", "--locked", "--workspace", "--bins"])
-            .args(
-                PROFILE
-                    .into_iter()
-                    .flat_map(|setting| ["--config", setting]),
-            )
             .current_dir(&folder)
             .env("CARGO_TARGET_DIR", &target)
             .stdout(io::stderr());
@@ -75,6 +63,16 @@ fn build_release(workspace: &Workspace, revision: &str) -> anyhow::Result<PathBu
         File::create(complete)?;
     }
     Ok(target.join("debug"))
+}
+
+/// With the profiles of the present sources, third-party crates can be reused, and the rest
+/// compiles quickly.
+fn use_present_profiles(manifest: &Path) -> anyhow::Result<()> {
+    let present = fs::read_to_string("Cargo.toml")?;
+    let older = fs::read_to_string(manifest)?;
+    let start = |text: &str| text.find(PROFILES).unwrap_or(text.len());
+    let combined = [&older[..start(&older)], &present[start(&present)..]].concat();
+    Ok(fs::write(manifest, combined)?)
 }
 
 fn short_hash(revision: &str) -> anyhow::Result<String> {
@@ -98,5 +96,5 @@ fn extract(workspace: &Workspace, commit: &str, folder: &Path) -> anyhow::Result
     let mut tar = environment::command("tar");
     tar.arg("-xf").arg(&archive).arg("-C").arg(folder);
     process::run(workspace, &mut tar)?;
-    Ok(std::fs::remove_file(archive)?)
+    Ok(fs::remove_file(archive)?)
 }

@@ -82,22 +82,31 @@ impl RetryBudget {
                 Ok(answer) => return Ok(answer),
                 Err(failure) => failure,
             };
-            // RESOURCE_EXHAUSTED is not retried: the service has asked for less work.
-            if failure.code() != Code::Unavailable || tries == TRIES || !self.spend() {
-                return Err(failure);
+            match self.retry_delay(tries, &failure) {
+                Some(wait) => tokio::time::sleep(wait).await,
+                None => return Err(failure),
             }
-            let wait = wait_before_next(tries, &failure);
-            if deadline::remaining().is_some_and(|left| left <= wait) {
-                return Err(failure);
-            }
-            tracing::debug!(
-                tries,
-                error = failure.message(),
-                "a service is unavailable, retrying"
-            );
-            tokio::time::sleep(wait).await;
             tries += 1;
         }
+    }
+
+    /// `None` if the call is not retried. This is not part of [`Self::run`], which is compiled once
+    /// for each call in the sources.
+    fn retry_delay(&self, tries: u32, failure: &Status) -> Option<Duration> {
+        // RESOURCE_EXHAUSTED is not retried: the service has asked for less work.
+        if failure.code() != Code::Unavailable || tries == TRIES || !self.spend() {
+            return None;
+        }
+        let wait = wait_before_next(tries, failure);
+        if deadline::remaining().is_some_and(|left| left <= wait) {
+            return None;
+        }
+        tracing::debug!(
+            tries,
+            error = failure.message(),
+            "a service is unavailable, retrying"
+        );
+        Some(wait)
     }
 
     /// Makes a call, and repeats it once without a wait if nobody knows whether it has had an

@@ -15,13 +15,7 @@ const FRIDAY_17: HourOfWeek = HourOfWeek::of_day(5, 17);
 const SEED: u64 = 30;
 
 fn data() -> Option<PathBuf> {
-    let beside = || repository().join("../shared/data/sf");
-    let dir = std::env::var_os("HEXCAB_DATA").map_or_else(beside, PathBuf::from);
-    if RoadGraph::is_in(&dir) && dir.join("trips-0517-0530.csv.gz").is_file() {
-        return Some(dir);
-    }
-    println!("skipped: no data of San Francisco in {}", dir.display());
-    None
+    hexcab_fixtures::san_francisco(&["road-edges.csv.gz", "trips-0517-0530.csv.gz"])
 }
 
 fn repository() -> PathBuf {

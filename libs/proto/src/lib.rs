@@ -13,6 +13,7 @@ pub mod billing;
 pub mod convert;
 pub mod erased;
 pub mod errors;
+mod unary;
 
 /// Declares the module of each package: `trip::v1` has the code of `hexcab.trip.v1`.
 macro_rules! packages {

@@ -69,7 +69,7 @@ impl Cassandra {
         let installed = match Installed::find() {
             Ok(installed) => installed,
             Err(why) => {
-                eprintln!("SKIPPED, because Cassandra cannot run here: {why:#}");
+                hexcab_fixtures::skip_named("the tests on Cassandra", format_args!("{why:#}"));
                 return None;
             }
         };

@@ -30,7 +30,7 @@ const PREFIX: &str = "hexcab-test";
 #[derive(Debug)]
 pub struct Postgres {
     /// The `TMPDIR` of the tests.
-    pub temporary: PathBuf,
+    temporary: PathBuf,
     url: String,
     server: Background,
 }

@@ -5,16 +5,9 @@ use std::path::PathBuf;
 
 use hexcab_cities::{City, Forecast};
 use hexcab_evaluate::{Evaluation, Evaluator, sim::Pace};
-use hexcab_road::RoadGraph;
 
 pub fn data() -> Option<PathBuf> {
-    let beside = || PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/sf");
-    let dir = std::env::var_os("HEXCAB_DATA").map_or_else(beside, PathBuf::from);
-    if RoadGraph::is_in(&dir) {
-        return Some(dir);
-    }
-    println!("skipped: no data of San Francisco in {}", dir.display());
-    None
+    hexcab_fixtures::san_francisco(&["road-edges.csv.gz"])
 }
 
 /// The expected values come from an independent simulation of 28 May: 96.9 % and 278 s, 100 % and

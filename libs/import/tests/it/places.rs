@@ -7,7 +7,6 @@ use chrono_tz::Europe::Berlin;
 use hexcab_cities::Area;
 use hexcab_import::{import, places};
 use hexcab_places::Places;
-use hexcab_road::RoadGraph;
 
 use crate::{
     pbf::{DEFAULT_STYLE, pairs},
@@ -117,12 +116,10 @@ fn an_import_writes_streets_house_numbers_and_places() {
 #[test]
 fn the_built_in_places_match_the_data() {
     let repository = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let beside = || repository.join("../shared/data/sf");
-    let data = std::env::var_os("HEXCAB_DATA").map_or_else(beside, PathBuf::from);
-    if !RoadGraph::is_in(&data) || !data.join(places::BASEMAP_FILE).is_file() {
-        println!("skipped: no data of San Francisco in {}", data.display());
+    let files = ["road-edges.csv.gz", places::BASEMAP_FILE];
+    let Some(data) = hexcab_fixtures::san_francisco(&files) else {
         return;
-    }
+    };
     let dir = tempfile::tempdir().unwrap();
     let written = dir.path().join("places.csv");
     places::from_data(&data).unwrap().write(&written).unwrap();

@@ -17,7 +17,7 @@ async fn stores() -> Option<StoresUnderTest> {
     let installed = match Installed::find() {
         Ok(installed) => installed,
         Err(missing) => {
-            println!("skipped: {missing:#}");
+            hexcab_fixtures::skip(format_args!("{missing:#}"));
             return None;
         }
     };

@@ -147,7 +147,7 @@ mod tests {
                 String::from_utf8_lossy(&run.stderr)
             ),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-                eprintln!("skipped: the tests of the pages need Node");
+                hexcab_fixtures::skip("Node is not installed");
             }
             Err(error) => panic!("node: {error}"),
         }

@@ -300,7 +300,9 @@ fn tool(name: &str) -> Option<Command> {
     let tools = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/tools/openapi/bin");
     let program = tools.join(name);
     if !program.is_file() {
-        println!("SKIPPED: {name} is not installed; ./dev test installs it");
+        hexcab_fixtures::skip(format_args!(
+            "{name} is not installed; ./dev test installs it"
+        ));
         return None;
     }
     Some(Command::new(program))

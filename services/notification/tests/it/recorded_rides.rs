@@ -7,7 +7,7 @@
 
 use std::{
     collections::{HashMap, VecDeque},
-    path::{Path, PathBuf},
+    path::PathBuf,
 };
 
 use hexcab_cities::{City, Profile, SafetyRules, replay};
@@ -22,13 +22,7 @@ const JAM_RADIUS_M: f64 = 700.0;
 const FRESH_S: i64 = 180;
 
 fn data() -> Option<PathBuf> {
-    let beside = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/sf");
-    let dir = std::env::var_os("HEXCAB_DATA").map_or_else(beside, PathBuf::from);
-    if dir.join(PINGS).is_file() {
-        return Some(dir);
-    }
-    println!("skipped: no recorded positions in {}", dir.display());
-    None
+    hexcab_fixtures::san_francisco(&[PINGS])
 }
 
 /// The last position of a taxi with a passenger.

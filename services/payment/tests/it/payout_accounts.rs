@@ -98,7 +98,7 @@ fn validate(file: &[u8]) {
     let tests = Path::new(env!("CARGO_MANIFEST_DIR"));
     let python = tests.join("../../target/tools/pain001/bin/python");
     if !python.is_file() {
-        println!("SKIPPED: the schema of pain.001 is not installed; ./dev test installs it");
+        hexcab_fixtures::skip("the schema of pain.001 is not installed; ./dev test installs it");
         return;
     }
     let mut validator = Command::new(python)

@@ -50,7 +50,7 @@ impl StripeMock {
             .stderr(Stdio::null())
             .spawn();
         let Ok(mut child) = spawned else {
-            println!("SKIPPED: stripe-mock is not installed; ./dev test installs it");
+            hexcab_fixtures::skip("stripe-mock is not installed; ./dev test installs it");
             return None;
         };
         // It listens on free ports and prints them, the HTTP port first.

@@ -325,7 +325,7 @@ mod tests {
     async fn existing_topics_for_dead_letters_keep_them_too() {
         let installed = match Installed::find() {
             Ok(installed) => installed,
-            Err(missing) => return println!("skipped: {missing:#}"),
+            Err(missing) => return hexcab_fixtures::skip(format_args!("{missing:#}")),
         };
         let folder = tempfile::tempdir().unwrap();
         let mut reserved = crate::ports::Ports::default();
