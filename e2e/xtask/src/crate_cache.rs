@@ -22,6 +22,8 @@ use crate::{
 const FOLDERS: [&str; 3] = ["deps", "build", ".fingerprint"];
 /// The file that lists the hashes of the stored crates.
 const HASHES: &str = "hashes";
+/// The file in the target folder with cargo's messages of the last run of clippy.
+pub const CHECKED: &str = "checked.json";
 
 /// Copies the stored crates to a target folder in which nothing was built yet.
 pub fn restore(workspace: &Workspace, target: &Path) -> anyhow::Result<()> {
@@ -42,10 +44,13 @@ pub fn restore(workspace: &Workspace, target: &Path) -> anyhow::Result<()> {
     rename(&fresh, &debug)
 }
 
-/// Stores the third-party crates of a build, unless all of them are stored.
+/// Stores the third-party crates of a build and those that clippy has checked, unless all of them
+/// are stored.
 pub fn save(workspace: &Workspace, artifacts: &Artifacts) -> anyhow::Result<()> {
     let cache = cache(workspace);
-    let hashes = artifacts.third_party_hashes();
+    let checked = fs::read_to_string(workspace.target().join(CHECKED)).unwrap_or_default();
+    let checked = Artifacts::parse(&checked);
+    let hashes = &artifacts.third_party_hashes() | &checked.third_party_hashes();
     let stored = fs::read_to_string(cache.join(HASHES)).unwrap_or_default();
     if hashes.is_subset(&stored.lines().collect()) {
         return Ok(());

@@ -3,6 +3,7 @@
 
 use std::{
     collections::BTreeSet,
+    fs,
     path::Path,
     process::{Command, Stdio},
 };
@@ -94,6 +95,8 @@ fn clippy(workspace: &Workspace, files: &[&str]) -> anyhow::Result<()> {
         .args(["--message-format", "json", "--", "--cap-lints", "warn"])
         .stdout(Stdio::piped());
     let output = process::spawn(&mut cargo)?.wait_with_output()?;
+    let list = workspace.target().join(crate_cache::CHECKED);
+    fs::write(&list, &output.stdout).with_context(|| format!("cannot write {list:?}"))?;
     let findings = findings(&String::from_utf8_lossy(&output.stdout), files);
     findings.iter().for_each(terminal::line);
     ensure!(output.status.success(), "the workspace does not compile");
