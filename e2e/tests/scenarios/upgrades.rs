@@ -81,6 +81,9 @@ impl Ride {
         let trip = accepted_trip(city).await;
         let accepted = trip.rider.wait_for_state(&trip.trip, "EN_ROUTE").await;
         let code = start_code(&accepted);
+        // The app reconnects to the next city, which listens on the same ports and would show an
+        // available driver on its map.
+        trip.driver.set_status("en_route");
         Self { trip, code }
     }
 
@@ -91,6 +94,7 @@ impl Ride {
     async fn start(&self) {
         let driver = &self.trip.driver;
         driver.start(&self.trip.trip, &self.code).await.ok();
+        driver.set_status("on_trip");
     }
 
     /// The same ride with the apps of another city, which has its data.
@@ -238,7 +242,6 @@ pub async fn from_an_older_release_fail_no_call(_: Arc<City>) {
         .await
         .ok();
     offered.finish(&city).await;
-    // The app reconnects to the next city, which listens on the same ports.
     offered.driver.set_status("offline");
     arrived.start().await;
     city.stop().await;
