@@ -101,7 +101,7 @@ fn cargo(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<Artifacts>
 /// Builds one binary and returns its file.
 pub fn binary(workspace: &Workspace, name: &str) -> anyhow::Result<PathBuf> {
     // Cargo enables the features for tests only when it builds a test. This one is the smallest.
-    targets(workspace, &["--bin", name, "--test", "plans"])?;
+    targets(workspace, &["--bin", name, "--test", "errors"])?;
     Ok(workspace.binary(name))
 }
 

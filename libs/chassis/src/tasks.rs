@@ -5,6 +5,7 @@
 use std::{future::Future, sync::Arc, time::Duration};
 
 use anyhow::{Context as _, anyhow};
+use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
@@ -39,6 +40,11 @@ impl Tasks {
         name: &'static str,
         work: impl Future<Output = anyhow::Result<()>> + Send + 'static,
     ) {
+        self.spawn_boxed(name, Box::pin(work));
+    }
+
+    /// Tokio's code for a task is compiled once for each type of future.
+    fn spawn_boxed(&self, name: &'static str, work: BoxFuture<'static, anyhow::Result<()>>) {
         let inner = self.0.clone();
         #[expect(
             clippy::disallowed_methods,

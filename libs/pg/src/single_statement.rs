@@ -12,6 +12,7 @@
 
 use std::{fmt, sync::Arc, time::Duration};
 
+use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use sqlx::{
     Connection as _, PgConnection, Postgres,
@@ -113,7 +114,16 @@ impl StatementPool {
         }
     }
 
-    async fn send<'q>(
+    /// In a box, sqlx's connection is compiled and checked here, and not for each caller.
+    fn send<'a>(
+        &'a self,
+        name: &'static str,
+        statement: Query<'a, Postgres, PgArguments>,
+    ) -> BoxFuture<'a, AttemptResult<Option<PgRow>, PgError>> {
+        Box::pin(self.attempt(name, statement))
+    }
+
+    async fn attempt<'q>(
         &self,
         name: &'static str,
         statement: Query<'q, Postgres, PgArguments>,

@@ -22,11 +22,14 @@ use tokio::runtime::Handle;
 const BEGIN: &str = "BEGIN ISOLATION LEVEL SERIALIZABLE";
 
 /// Begins a SERIALIZABLE transaction. If the future is dropped, the transaction is rolled back.
-pub async fn begin(pool: &PgPool) -> sqlx::Result<Transaction<'static, Postgres>> {
-    // Safe to drop: the connection then stays in the pool.
-    let connection = pool.acquire().await?;
-    let statement = SqlStr::from_static(BEGIN);
-    CompleteOnDrop(Some(Transaction::begin(connection, Some(statement)))).await
+pub fn begin(pool: &PgPool) -> BoxFuture<'_, sqlx::Result<Transaction<'static, Postgres>>> {
+    // In a box, sqlx's pool is compiled and checked here, and not for each transaction's body.
+    Box::pin(async move {
+        // Safe to drop: the connection then stays in the pool.
+        let connection = pool.acquire().await?;
+        let statement = SqlStr::from_static(BEGIN);
+        CompleteOnDrop(Some(Transaction::begin(connection, Some(statement)))).await
+    })
 }
 
 pub async fn commit(mut transaction: Transaction<'static, Postgres>) -> sqlx::Result<()> {

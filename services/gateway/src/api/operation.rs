@@ -108,6 +108,10 @@ impl<'a> Operation<'a> {
     /// Adds the fields of a type as parameters of the query.
     pub fn query<T: JsonSchema>(&mut self) {
         let schema = self.schemas.requests.subschema_for::<T>().to_value();
+        self.add_query(&schema);
+    }
+
+    fn add_query(&mut self, schema: &Value) {
         let required = schema["required"].as_array().cloned().unwrap_or_default();
         let fields = schema["properties"]
             .as_object()
@@ -150,7 +154,11 @@ impl<'a> Operation<'a> {
 
     /// Sets the status and the type of a success.
     pub fn result<T: JsonSchema>(&mut self, status: StatusCode) {
-        let schema = self.schemas.responses.subschema_for::<T>();
+        let schema = self.schemas.responses.subschema_for::<T>().to_value();
+        self.set_result(status, &schema);
+    }
+
+    fn set_result(&mut self, status: StatusCode, schema: &Value) {
         let response = json!({
             "description": "Done.",
             "content": {"application/json": {"schema": schema}},

@@ -36,12 +36,13 @@ use std::sync::Arc;
 use axum::{
     Router,
     body::Bytes,
-    extract::Request,
+    extract::{Request, State},
     handler::Handler,
     middleware::{self, Next},
     response::{IntoResponse as _, Response},
     routing::{MethodFilter, MethodRouter, on},
 };
+use futures::future::BoxFuture;
 use http::{Extensions, Method, StatusCode};
 
 pub use self::upload::Upload;
@@ -113,23 +114,27 @@ macro_rules! methods {
             H: Handler<T, Arc<Gateway>> + HasOperation<I>,
             T: 'static,
         {
-            route(Method::$method, path, access, handler, summary)
+            let handler: AnyHandler = Arc::new(move |request, gateway| {
+                Box::pin(handler.clone().call(request, gateway))
+            });
+            route(Method::$method, path, access, handler, H::describe, summary)
         }
     )*};
 }
 methods! { get GET post POST put PUT patch PATCH delete DELETE }
 
-fn route<H, T, I>(
+/// A handler without its type. For each of axum's wrappers around a handler, the compiler proves
+/// again that the handler's future is `Send`, which would be a quarter of its time for this crate.
+type AnyHandler = Arc<dyn Fn(Request, Arc<Gateway>) -> BoxFuture<'static, Response> + Send + Sync>;
+
+fn route(
     method: Method,
     path: &'static str,
     access: Access,
-    handler: H,
+    handler: AnyHandler,
+    describe: fn(&mut Operation<'_>),
     summary: &'static str,
-) -> Route
-where
-    H: Handler<T, Arc<Gateway>> + HasOperation<I>,
-    T: 'static,
-{
+) -> Route {
     let filter = MethodFilter::try_from(method.clone()).expect("the method is a standard one");
     let is_in_person = matches!(
         access,
@@ -148,9 +153,11 @@ where
         needs_session,
         takes_upload: false,
         errors: &[],
-        describe: H::describe,
+        describe,
         ride_step: is_command.then_some(RideStep::Command),
-        handler: on(filter, handler),
+        handler: on(filter, move |State(gateway), request| {
+            handler(request, gateway)
+        }),
     }
 }
 
