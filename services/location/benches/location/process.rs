@@ -38,6 +38,8 @@ impl Server {
         };
         let child = command
             .args(args)
+            // `.cargo/config.toml` sets it for the compiler, and Redis has the same allocator.
+            .env_remove("MALLOC_CONF")
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::inherit())
