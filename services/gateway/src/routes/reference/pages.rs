@@ -1,7 +1,7 @@
 //! Serves the OpenAPI and AsyncAPI documents, and a page that shows them. The page loads nothing
 //! from another host.
 
-use std::sync::LazyLock;
+use std::sync::{LazyLock, OnceLock};
 
 use axum::{
     body::Bytes,
@@ -61,8 +61,11 @@ impl IntoResponse for Document {
 
 /// `GET /v1/openapi.json`
 pub async fn openapi() -> Document {
-    static TEXT: LazyLock<Bytes> = LazyLock::new(|| document(&groups()).to_string().into());
-    Document(TEXT.clone())
+    // Every binary of this crate contains its statics. With a `LazyLock`, the one of the unit tests
+    // would also contain all handlers, and take twice as long to compile.
+    static TEXT: OnceLock<Bytes> = OnceLock::new();
+    let text = TEXT.get_or_init(|| document(&groups()).to_string().into());
+    Document(text.clone())
 }
 
 /// `GET /v1/asyncapi.json`
