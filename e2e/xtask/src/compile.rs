@@ -61,6 +61,11 @@ pub fn targets(workspace: &Workspace, targets: &[&str]) -> anyhow::Result<Artifa
     Ok(artifacts)
 }
 
+/// Builds all test binaries, and the programs that they start.
+pub fn all_tests(workspace: &Workspace) -> anyhow::Result<Vec<TestBinary>> {
+    Ok(targets(workspace, &["--bins", "--tests"])?.test_binaries())
+}
+
 /// Builds the test binaries of these targets, and nothing that they do not need.
 pub fn tests(workspace: &Workspace, targets: &[TestTarget]) -> anyhow::Result<Vec<TestBinary>> {
     let mut binaries = Vec::new();

@@ -28,8 +28,8 @@ use anyhow::bail;
 use crate::{process::Failed, workspace::Workspace};
 
 const USAGE: &str = "usage: cargo xtask test | test-files | lint | chaos | guards | upgrade-test | \
-                     month | bench | build-hexcab | build-scenarios | build-release COMMIT | \
-                     package-docs (`./dev help` lists the options)";
+                     month | bench | build-hexcab | build-tests | build-scenarios | \
+                     build-release COMMIT | package-docs (`./dev help` lists the options)";
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -63,6 +63,7 @@ fn run(arguments: &[&str]) -> anyhow::Result<()> {
         "bench" => bench::run(&workspace, options),
         "package-docs" => package::write_docs(&workspace, options),
         "build-hexcab" => compile::binary(&workspace, "hexcab").map(drop),
+        "build-tests" => compile::all_tests(&workspace).map(drop),
         "build-scenarios" => {
             let scenarios = compile::scenarios(&workspace)?;
             Ok(writeln!(std::io::stdout(), "{}", scenarios.display())?)

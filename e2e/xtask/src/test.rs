@@ -48,7 +48,7 @@ pub fn print_files(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<
 pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
     let filters = Filters::parse(arguments);
     let binaries = match filters.select(workspace)? {
-        None => compile::targets(workspace, &["--bins", "--tests"])?.test_binaries(),
+        None => compile::all_tests(workspace)?,
         Some(selection) => compile::tests(workspace, &selection.targets)?,
     };
     // `hexcab` runs the shared server, and building it means building every service. So tests that
