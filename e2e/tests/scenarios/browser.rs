@@ -28,7 +28,7 @@ impl Browser {
     /// Prints a message and returns none if Chromium or one of these built apps is missing.
     fn find(apps: &[&str], timeout: Duration) -> Option<Self> {
         let web = Path::new(env!("CARGO_MANIFEST_DIR")).join("../services/web");
-        let is_installed = which::which("chromium").is_ok() && web.join("node_modules").exists();
+        let is_installed = has_chromium() && web.join("node_modules").exists();
         if !is_installed || !apps.iter().all(|app| web.join("dist").join(app).exists()) {
             hexcab_fixtures::skip_named(
                 &format!("the browser scenario of {}", apps.join(" and ")),
@@ -54,4 +54,17 @@ impl Browser {
             String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
         assert!(output.status.success(), "{script}: {printed}");
     }
+}
+
+/// Whether `services/web/tests/browser.mjs` finds a browser.
+fn has_chromium() -> bool {
+    #[expect(clippy::disallowed_methods, reason = "tests find their browser here")]
+    let is_configured = std::env::var("HEXCAB_CHROMIUM").is_ok_and(|program| !program.is_empty());
+    let programs = [
+        "chromium-headless-shell",
+        "chromium",
+        "chromium-browser",
+        "google-chrome",
+    ];
+    is_configured || programs.iter().any(|name| which::which(name).is_ok())
 }

@@ -320,16 +320,19 @@ fn the_api_pages_match_the_protos() {
 #[test]
 fn every_rpc_has_an_example_and_existing_error_reasons() {
     let sources = files(&["libs", "services"], "rs");
+    let quoted: BTreeSet<&str> = sources
+        .iter()
+        .flat_map(|(_, text)| text.split('"'))
+        .collect();
     let mut violations = Vec::new();
     for rpc in reference::rpcs().unwrap() {
         if rpc.example.is_none() {
             violations.push(format!("{} has no example", rpc.path));
         }
         for (code, reasons) in &rpc.errors {
-            let unknown = reasons.iter().filter(|reason| {
-                let word = format!("\"{reason}\"");
-                !sources.iter().any(|(_, text)| text.contains(&word))
-            });
+            let unknown = reasons
+                .iter()
+                .filter(|reason| !quoted.contains(reason.as_str()));
             violations.extend(unknown.map(|reason| format!("{}: {code} {reason}", rpc.path)));
         }
     }

@@ -34,6 +34,8 @@ const STACKS: &str = "local embedded";
 const STACK: &str = "HEXCAB_STACK";
 /// One binary runs for each processor, and these in addition: the scenarios on both stacks.
 const WAITING_BINARIES: usize = 2;
+/// The other binaries yield to the scenarios, whose cities use CPU time for as long as they run.
+const NICENESS: &str = "5";
 
 /// Prints the files with the tests that these arguments select, or nothing if they select all.
 /// `./dev` installs the tools that these files need.
@@ -154,8 +156,11 @@ impl Runner<'_> {
 
     fn command(&self, job: &Job, output: &File) -> io::Result<Command> {
         let setting = |name, default: &str| variable(name).unwrap_or_else(|| default.to_owned());
-        let mut command = environment::command(&job.binary.file);
+        let niceness = if job.stack.is_some() { "0" } else { NICENESS };
+        let mut command = environment::command("nice");
         command
+            .args(["-n", niceness])
+            .arg(&job.binary.file)
             .args(self.arguments)
             .current_dir(&job.binary.package)
             // Without backtraces the message of a failed test is easier to find.

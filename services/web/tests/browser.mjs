@@ -5,7 +5,7 @@ import { chromium } from 'playwright-core';
 
 function found() {
   if (process.env.HEXCAB_CHROMIUM) return process.env.HEXCAB_CHROMIUM;
-  for (const name of ['chromium', 'chromium-browser', 'google-chrome']) {
+  for (const name of ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome']) {
     try {
       return execFileSync('sh', ['-c', `command -v ${name}`], { encoding: 'utf8' }).trim();
     } catch {

@@ -63,7 +63,7 @@ mod watcher {
     pub static MICROS: AtomicI64 = AtomicI64::new(0);
     pub static FORWARD_MICROS: AtomicI64 = AtomicI64::new(0);
     /// Interval at which the files are read.
-    const POLL_INTERVAL: Duration = Duration::from_millis(50);
+    const POLL_INTERVAL: Duration = Duration::from_millis(200);
     const MICROS_PER_SECOND: i64 = 1_000_000;
 
     pub fn begin() -> std::io::Result<()> {
