@@ -4,12 +4,12 @@ import { readFileSync } from 'node:fs';
 import type { AcceptedPlugin } from 'postcss';
 import type { Plugin } from 'vite';
 
-/** shared/src/browser-check.js names the same versions. */
+/** shared/src/page/browser-check.js names the same versions. */
 export const BROWSERS = ['chrome93', 'edge93', 'safari15.4', 'firefox98'];
 
 /** Puts the script that says what a browser lacks into the page. It is no module, so the build would not follow a link to it. */
 export function browserCheck(): Plugin {
-  const source = readFileSync('shared/src/browser-check.js', 'utf8');
+  const source = readFileSync('shared/src/page/browser-check.js', 'utf8');
   const fileName = `assets/browser-check-${createHash('sha256').update(source).digest('hex').slice(0, 8)}.js`;
   let base = '/';
   return {

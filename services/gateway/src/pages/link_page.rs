@@ -129,7 +129,7 @@ mod tests {
         let (digits, _) = digits.split_once('"').unwrap();
         assert!(digits.starts_with("BHD3BIF0CLP0"), "{digits}");
         assert!(!digits.contains("HUF") && digits.contains("JPY0"));
-        let apps = include_str!("../../../web/shared/src/currency.ts");
+        let apps = include_str!("../../../web/shared/src/locale/currency.ts");
         assert!(apps.contains(&format!("'{digits}'")), "currency.ts differs");
     }
 

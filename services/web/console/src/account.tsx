@@ -1,7 +1,7 @@
 /** How the operator signs in: their passkeys, and recovery codes for a lost phone. */
 import { useCallback, useEffect, useState } from 'preact/hooks';
-import { get, post, put, remove, type Schemas } from '../../shared/src/api';
-import { deviceName } from '../../shared/src/device';
+import { get, post, put, remove, type Schemas } from '../../shared/src/gateway/api';
+import { deviceName } from '../../shared/src/account/device';
 import { LOCALE, t } from './language';
 import { problemText } from './problems';
 import { Ask, textOf } from './parts/ask';

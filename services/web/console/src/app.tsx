@@ -1,12 +1,12 @@
 /** The frame of the console: who is signed in, the city, and the page. */
 import { effect, signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { path, query } from '../../shared/src/address';
-import { ApiError, get } from '../../shared/src/api';
-import { enter, firstCity } from '../../shared/src/cell';
-import { session, sessionEnded } from '../../shared/src/session';
-import { showStaleNotice } from '../../shared/src/stale-notice';
-import { isStranger } from '../../shared/src/visit';
+import { path, query } from '../../shared/src/page/address';
+import { ApiError, get } from '../../shared/src/gateway/api';
+import { enter, firstCity } from '../../shared/src/gateway/cell';
+import { session, sessionEnded } from '../../shared/src/gateway/session';
+import { showStaleNotice } from '../../shared/src/gateway/stale-notice';
+import { isStranger } from '../../shared/src/gateway/visit';
 import { t } from './language';
 import { problemText } from './problems';
 import { AlertBanner } from './alerts/banner';

@@ -1,10 +1,10 @@
 /** The bar with the city, the search and the pages: at the side of a wide screen. On a phone, the pages are at the lower edge. */
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { open, path, setQuery } from '../../shared/src/address';
-import { signOut } from '../../shared/src/api';
-import { clockTime } from '../../shared/src/format';
-import { isDark, switchTheme } from '../../shared/src/theme';
+import { open, path, setQuery } from '../../shared/src/page/address';
+import { signOut } from '../../shared/src/gateway/api';
+import { clockTime } from '../../shared/src/locale/format';
+import { isDark, switchTheme } from '../../shared/src/page/theme';
 import { alerts } from './alerts/feed';
 import { alertsOfOtherCells } from './alerts/other-cells';
 import { shownNow } from './clock';

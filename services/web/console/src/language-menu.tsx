@@ -1,5 +1,5 @@
 /** Chooses the language of the console: with a button while there is only one other, and otherwise from a list. */
-import { chooseLanguage, language, LANGUAGES } from '../../shared/src/texts';
+import { chooseLanguage, language, LANGUAGES } from '../../shared/src/locale/texts';
 import { t } from './language';
 import './language-menu.css';
 

@@ -5,7 +5,7 @@
  * Another language loads the page again, so texts can be constants. What a page shows is in its address, so nothing is lost.
  */
 import { effect } from '@preact/signals';
-import { catalog, language, translated } from '../../shared/src/texts';
+import { catalog, language, translated } from '../../shared/src/locale/texts';
 
 const shown = language.peek();
 const shownCatalog = catalog.peek();

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import type { FunctionComponent } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { staleSince, whenBack } from '../../shared/src/freshness';
+import { staleSince, whenBack } from '../../shared/src/gateway/freshness';
 import { t } from './language';
 
 const later: (() => Promise<unknown>)[] = [];

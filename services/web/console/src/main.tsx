@@ -1,8 +1,8 @@
-import '../../shared/src/prepare-page';
+import '../../shared/src/page/prepare-page';
 import { render } from 'preact';
-import { followLinks } from '../../shared/src/address';
+import { followLinks } from '../../shared/src/page/address';
 import { App } from './app';
-import '../../shared/src/theme.css';
+import '../../shared/src/page/theme.css';
 import './console.css';
 import './parts.css';
 import './forms.css';

@@ -3,8 +3,8 @@
  * loaded only for people who read German. The file of a further language has them under the reasons.
  */
 import { signal } from '@preact/signals';
-import { ApiError } from '../../shared/src/api';
-import { catalog } from '../../shared/src/texts';
+import { ApiError } from '../../shared/src/gateway/api';
+import { catalog } from '../../shared/src/locale/texts';
 import { isGerman } from './language';
 
 const german = signal<Record<string, string>>({});

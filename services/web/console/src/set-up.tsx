@@ -1,15 +1,15 @@
 /** Sets up the account of an operator who has opened a one-time link. Its secret is in the address after `#`. */
 import { useEffect, useState } from 'preact/hooks';
-import { open } from '../../shared/src/address';
-import { ApiError, post, type Schemas } from '../../shared/src/api';
-import { deviceName } from '../../shared/src/device';
-import { session } from '../../shared/src/session';
+import { open } from '../../shared/src/page/address';
+import { ApiError, post, type Schemas } from '../../shared/src/gateway/api';
+import { deviceName } from '../../shared/src/account/device';
+import { session } from '../../shared/src/gateway/session';
 import { t } from './language';
 import { lazy } from './lazy';
 import { problemText } from './problems';
 import logo from './hexagon.svg';
 
-const QrCode = lazy(async () => (await import('../../shared/src/qr-code')).QrCode, true);
+const QrCode = lazy(async () => (await import('../../shared/src/page/qr-code')).QrCode, true);
 
 const link = location.hash.slice(1);
 

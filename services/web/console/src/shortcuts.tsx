@@ -1,8 +1,8 @@
 /** Keys that work on every page. `?` shows them. Single letters can be switched off, for people who dictate or whose hands shake. */
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { open } from '../../shared/src/address';
-import { useModal } from '../../shared/src/modal';
+import { open } from '../../shared/src/page/address';
+import { useModal } from '../../shared/src/page/modal';
 import { t } from './language';
 import { moveInList } from './list-keys';
 import type { LiveCity } from './live/feed';

@@ -1,8 +1,8 @@
 /** Signing in: with a passkey, with a password and a code, or at the company's own sign-in service. */
 import { useEffect, useState } from 'preact/hooks';
-import { get, post } from '../../shared/src/api';
-import { deviceName } from '../../shared/src/device';
-import { session } from '../../shared/src/session';
+import { get, post } from '../../shared/src/gateway/api';
+import { deviceName } from '../../shared/src/account/device';
+import { session } from '../../shared/src/gateway/session';
 import { t } from './language';
 import { LanguageMenu } from './language-menu';
 import { problemText } from './problems';

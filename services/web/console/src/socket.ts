@@ -1,6 +1,6 @@
 /** A WebSocket for one task with an end, such as a simulation. It does not connect again, because that would begin the task again. */
-import { SILENCE_MS } from '../../shared/src/freshness';
-import { isWithoutHeartbeat, messageOf, openSocket as open } from '../../shared/src/socket';
+import { SILENCE_MS } from '../../shared/src/gateway/freshness';
+import { isWithoutHeartbeat, messageOf, openSocket as open } from '../../shared/src/gateway/socket';
 
 /** Its listeners get no heartbeat. When the gateway is silent, they get an `error` and a `close` at once. */
 export function openSocket(path: string): WebSocket {

@@ -1,6 +1,6 @@
 /** What only a test city offers: signing in without an account, and simulated drivers. In the city of a fleet, these show nothing. */
 import { useEffect, useState } from 'preact/hooks';
-import { askTestCity, testCity } from '../../shared/src/visit';
+import { askTestCity, testCity } from '../../shared/src/gateway/visit';
 import { t } from './language';
 import { useLoaded } from './parts/load';
 import './test-city.css';

@@ -1,6 +1,6 @@
 /** Which trips need an operator's attention, and why. */
-import { duration } from '../../shared/src/format';
-import { stateName } from '../../shared/src/trip-states';
+import { duration } from '../../shared/src/locale/format';
+import { stateName } from '../../shared/src/trip/trip-states';
 import { t } from './language';
 import type { LiveCity, LiveTrip } from './live/feed';
 

@@ -1,11 +1,11 @@
 /** Rides that are booked ahead: those that the driver has promised, with the question to confirm them, and those that they can promise. */
 import { useCallback, useEffect, useState } from 'preact/hooks';
-import { get, post, type Schemas } from '../../shared/src/api';
-import { cityNow, metresBetween, type City } from '../../shared/src/cities';
-import { LoadingRows } from '../../shared/src/lazy';
-import { amount, kilometres, when } from '../../shared/src/local';
-import { Problem } from '../../shared/src/problem';
-import { texts } from '../../shared/src/texts';
+import { get, post, type Schemas } from '../../shared/src/gateway/api';
+import { cityNow, metresBetween, type City } from '../../shared/src/gateway/cities';
+import { LoadingRows } from '../../shared/src/page/lazy';
+import { amount, kilometres, when } from '../../shared/src/locale/local';
+import { Problem } from '../../shared/src/page/problem';
+import { texts } from '../../shared/src/locale/texts';
 import { Needs } from './needs';
 import { Note } from './note';
 import { Page } from './page';

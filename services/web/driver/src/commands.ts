@@ -2,7 +2,7 @@
  * Commands that a driver sends over the WebSocket. A command without a result is sent again, after a while and after each new
  * connection, with the same id, so that the gateway carries it out once.
  */
-import { ApiError, type Schemas } from '../../shared/src/api';
+import { ApiError, type Schemas } from '../../shared/src/gateway/api';
 
 type Result = Schemas['ResultView'];
 

@@ -1,11 +1,11 @@
 /** Ends a ride: what the taximeter shows, tolls and other costs, and how the passenger has paid in the car. */
 import { useState } from 'preact/hooks';
-import { get } from '../../shared/src/api';
-import { metresBetween, type City } from '../../shared/src/cities';
-import type { Money } from '../../shared/src/format';
-import { amount, kilometres, minutes } from '../../shared/src/local';
-import { useModal } from '../../shared/src/modal';
-import { texts } from '../../shared/src/texts';
+import { get } from '../../shared/src/gateway/api';
+import { metresBetween, type City } from '../../shared/src/gateway/cities';
+import type { Money } from '../../shared/src/locale/format';
+import { amount, kilometres, minutes } from '../../shared/src/locale/local';
+import { useModal } from '../../shared/src/page/modal';
+import { texts } from '../../shared/src/locale/texts';
 import { inCash, minorOf } from './bill';
 import { Confirm } from './confirm';
 import { useDrivenPrice } from './driven-price';

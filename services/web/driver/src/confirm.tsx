@@ -1,6 +1,6 @@
 /** A question before a step that cannot be undone. */
-import { useModal } from '../../shared/src/modal';
-import { texts } from '../../shared/src/texts';
+import { useModal } from '../../shared/src/page/modal';
+import { texts } from '../../shared/src/locale/texts';
 
 const t = texts({ back: 'Back' }, { back: 'Zurück' });
 

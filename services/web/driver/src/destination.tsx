@@ -1,12 +1,12 @@
 /** Sets or changes the destination of the driver's trip. The new price is shown before it counts. */
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, post, type Schemas } from '../../shared/src/api';
-import { chosenPlace } from '../../shared/src/chosen-place';
-import type { City } from '../../shared/src/cities';
-import { amount, kilometres } from '../../shared/src/local';
-import { useModal } from '../../shared/src/modal';
-import { detailOf, doubtOf, findPlaces, type FoundPlace } from '../../shared/src/places';
-import { texts } from '../../shared/src/texts';
+import { ApiError, post, type Schemas } from '../../shared/src/gateway/api';
+import { chosenPlace } from '../../shared/src/places/chosen-place';
+import type { City } from '../../shared/src/gateway/cities';
+import { amount, kilometres } from '../../shared/src/locale/local';
+import { useModal } from '../../shared/src/page/modal';
+import { detailOf, doubtOf, findPlaces, type FoundPlace } from '../../shared/src/places/places';
+import { texts } from '../../shared/src/locale/texts';
 import { position } from './position';
 import { driverProblem } from './problems';
 import type { Shift, Trip } from './shift';

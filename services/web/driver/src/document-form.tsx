@@ -1,7 +1,7 @@
 /** A new document, or the successor of one that expires. */
 import { useState } from 'preact/hooks';
-import { post } from '../../shared/src/api';
-import { texts } from '../../shared/src/texts';
+import { post } from '../../shared/src/gateway/api';
+import { texts } from '../../shared/src/locale/texts';
 import { documentName } from './obstacles';
 import { setProfile } from './profile';
 import { useAction } from './use-action';

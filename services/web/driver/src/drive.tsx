@@ -1,10 +1,10 @@
 /** The first page: going online, the trip, and where to wait for the next one. */
 import { useEffect } from 'preact/hooks';
-import { ApiError } from '../../shared/src/api';
-import { amount, minutes } from '../../shared/src/local';
-import { Screen } from '../../shared/src/screen';
-import { SosButton } from '../../shared/src/sos';
-import { texts } from '../../shared/src/texts';
+import { ApiError } from '../../shared/src/gateway/api';
+import { amount, minutes } from '../../shared/src/locale/local';
+import { Screen } from '../../shared/src/page/screen';
+import { SosButton } from '../../shared/src/trip/sos';
+import { texts } from '../../shared/src/locale/texts';
 import { isAwake } from './awake';
 import { Ended } from './ended';
 import { Icon } from './icon';

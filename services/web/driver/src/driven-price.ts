@@ -1,6 +1,6 @@
 /** The price of a ride whose driven way decides it, while the ride goes on. */
 import { useEffect, useState } from 'preact/hooks';
-import { get, type Schemas } from '../../shared/src/api';
+import { get, type Schemas } from '../../shared/src/gateway/api';
 import type { Trip } from './shift';
 
 const REFRESH_MS = 10_000;

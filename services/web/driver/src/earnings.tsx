@@ -1,11 +1,11 @@
 /** What the driver earns: a bar for each day or week, and the entries behind it. */
 import { useEffect, useState } from 'preact/hooks';
-import { query, setQuery } from '../../shared/src/address';
-import { cityNow, type City } from '../../shared/src/cities';
-import { LoadingRows } from '../../shared/src/lazy';
-import { amount, when } from '../../shared/src/local';
-import { Problem } from '../../shared/src/problem';
-import { locale, texts } from '../../shared/src/texts';
+import { query, setQuery } from '../../shared/src/page/address';
+import { cityNow, type City } from '../../shared/src/gateway/cities';
+import { LoadingRows } from '../../shared/src/page/lazy';
+import { amount, when } from '../../shared/src/locale/local';
+import { Problem } from '../../shared/src/page/problem';
+import { locale, texts } from '../../shared/src/locale/texts';
 import { Page } from './page';
 import { PayoutAccount } from './payout-account';
 import { driverProblem } from './problems';

@@ -1,7 +1,7 @@
 /** The end of a trip: what the driver has earned and collects, or why the trip is gone. */
-import { amount } from '../../shared/src/local';
-import { ObjectionTo } from '../../shared/src/objection';
-import { texts } from '../../shared/src/texts';
+import { amount } from '../../shared/src/locale/local';
+import { ObjectionTo } from '../../shared/src/trip/objection';
+import { texts } from '../../shared/src/locale/texts';
 import { costName } from './complete';
 import type { Shift, Trip } from './shift';
 import { Block, Conversation, Receipt } from './trip-parts';

@@ -1,7 +1,7 @@
 /** What the map shows behind the first page: the driver, the way to where they go next, and where riders are expected. */
-import { frameAround } from '../../shared/src/line-ahead';
+import { frameAround } from '../../shared/src/places/line-ahead';
 import type { MapProps } from '../../shared/src/map/map-view';
-import { endMarks, useRouteAhead } from '../../shared/src/route';
+import { endMarks, useRouteAhead } from '../../shared/src/places/route';
 import { position } from './position';
 import type { Shift } from './shift';
 import { targetOf } from './target';

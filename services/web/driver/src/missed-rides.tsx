@@ -1,11 +1,11 @@
 /** The rides near the driver that others got within the last hour, and why. */
 import { useEffect, useState } from 'preact/hooks';
-import { get, type Schemas } from '../../shared/src/api';
-import type { City } from '../../shared/src/cities';
-import { LoadingRows } from '../../shared/src/lazy';
-import { kilometres, minutes, when } from '../../shared/src/local';
-import { Problem } from '../../shared/src/problem';
-import { texts } from '../../shared/src/texts';
+import { get, type Schemas } from '../../shared/src/gateway/api';
+import type { City } from '../../shared/src/gateway/cities';
+import { LoadingRows } from '../../shared/src/page/lazy';
+import { kilometres, minutes, when } from '../../shared/src/locale/local';
+import { Problem } from '../../shared/src/page/problem';
+import { texts } from '../../shared/src/locale/texts';
 import { Page } from './page';
 import { driverProblem } from './problems';
 

@@ -1,5 +1,5 @@
 /** Whether the driver has reached the place of their next step. Until then, the navigation is the main button. */
-import { metresBetween, type Place } from '../../shared/src/cities';
+import { metresBetween, type Place } from '../../shared/src/gateway/cities';
 
 const NEAR_M = 150;
 

@@ -1,6 +1,6 @@
 /** What the rider of a trip needs, such as a child seat. */
-import type { City } from '../../shared/src/cities';
-import { needName } from '../../shared/src/needs';
+import type { City } from '../../shared/src/gateway/cities';
+import { needName } from '../../shared/src/trip/needs';
 
 export function Needs({ city, ids }: { city: City; ids: string[] }) {
   if (ids.length === 0) return null;

@@ -1,5 +1,5 @@
 /** What the rider, or the office that booked the trip, has written for the driver. */
-import { texts } from '../../shared/src/texts';
+import { texts } from '../../shared/src/locale/texts';
 
 const t = texts({ title: 'Note for you' }, { title: 'Nachricht an Sie' });
 

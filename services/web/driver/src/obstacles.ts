@@ -1,5 +1,5 @@
 /** Why the driver may not go online, in their language. The gateway's own texts are English. */
-import { texts } from '../../shared/src/texts';
+import { texts } from '../../shared/src/locale/texts';
 
 interface Obstacle {
   reason: string;

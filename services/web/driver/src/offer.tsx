@@ -1,9 +1,9 @@
 /** A request that waits for the driver's answer. It covers the whole screen, so that nobody has to search while driving. */
 import { useEffect, useState } from 'preact/hooks';
-import { cityNow } from '../../shared/src/cities';
-import { amount, kilometres, minutes } from '../../shared/src/local';
-import { useModal } from '../../shared/src/modal';
-import { texts } from '../../shared/src/texts';
+import { cityNow } from '../../shared/src/gateway/cities';
+import { amount, kilometres, minutes } from '../../shared/src/locale/local';
+import { useModal } from '../../shared/src/page/modal';
+import { texts } from '../../shared/src/locale/texts';
 import { Needs } from './needs';
 import { Note } from './note';
 import { Counts, Destination, Stops } from './order';

@@ -1,7 +1,7 @@
 /** What was ordered besides the two ends of a ride: how many people ride, and where the car stops. */
-import type { City } from '../../shared/src/cities';
-import { minutes } from '../../shared/src/local';
-import { texts } from '../../shared/src/texts';
+import type { City } from '../../shared/src/gateway/cities';
+import { minutes } from '../../shared/src/locale/local';
+import { texts } from '../../shared/src/locale/texts';
 import { PlaceName } from './place-name';
 import type { Trip } from './shift';
 

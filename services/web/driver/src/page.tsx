@@ -1,6 +1,6 @@
 /** A page without the map, with a way back to it. */
 import type { ComponentChildren } from 'preact';
-import { texts } from '../../shared/src/texts';
+import { texts } from '../../shared/src/locale/texts';
 import { Icon } from './icon';
 
 const t = texts({ back: 'Back' }, { back: 'Zurück' });

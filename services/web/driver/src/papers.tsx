@@ -1,10 +1,10 @@
 /** The driver's application, vehicles and documents. */
 import { useEffect, useState } from 'preact/hooks';
-import { post, remove } from '../../shared/src/api';
-import { cityNow, type City } from '../../shared/src/cities';
+import { post, remove } from '../../shared/src/gateway/api';
+import { cityNow, type City } from '../../shared/src/gateway/cities';
 import { FACE, plateKey, sidesOf } from '../../shared/src/photos/subject';
-import { Problem } from '../../shared/src/problem';
-import { texts, locale } from '../../shared/src/texts';
+import { Problem } from '../../shared/src/page/problem';
+import { texts, locale } from '../../shared/src/locale/texts';
 import { Confirm } from './confirm';
 import { DocumentForm } from './document-form';
 import { documentName, missingDocument, obstacleText } from './obstacles';

@@ -1,8 +1,8 @@
 /** The bank account that the driver is paid to. */
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, get, put, type Schemas } from '../../shared/src/api';
-import { persistently } from '../../shared/src/persistent';
-import { texts } from '../../shared/src/texts';
+import { ApiError, get, put, type Schemas } from '../../shared/src/gateway/api';
+import { persistently } from '../../shared/src/gateway/persistent';
+import { texts } from '../../shared/src/locale/texts';
 import { useAction } from './use-action';
 
 const t = texts(

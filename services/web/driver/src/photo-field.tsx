@@ -1,7 +1,7 @@
 /** A place for one photo in the driver's papers: its picture and state, and a sheet to take, choose or delete it. */
 import { useState } from 'preact/hooks';
-import { remove } from '../../shared/src/api';
-import { useModal } from '../../shared/src/modal';
+import { remove } from '../../shared/src/gateway/api';
+import { useModal } from '../../shared/src/page/modal';
 import { CameraIcon } from '../../shared/src/photos/camera-icon';
 import { FileButton } from '../../shared/src/photos/file-button';
 import { photoProblem } from '../../shared/src/photos/problems';
@@ -9,7 +9,7 @@ import { photosOf, type Photo, type Subject } from '../../shared/src/photos/subj
 import { OWN_PHOTOS } from '../../shared/src/photos/transfer';
 import { dropUpload, upload, uploadOf, type Upload } from '../../shared/src/photos/uploads';
 import { useImage } from '../../shared/src/photos/use-image';
-import { locale, texts } from '../../shared/src/texts';
+import { locale, texts } from '../../shared/src/locale/texts';
 import { documentName } from './obstacles';
 import { driverProblem } from './problems';
 import { loadProfile, profile, setProfile, type Profile } from './profile';

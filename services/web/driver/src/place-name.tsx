@@ -1,7 +1,7 @@
 /** What was chosen for a point, or else its nearest address. */
-import { placeTitle, type ChosenPlace } from '../../shared/src/chosen-place';
-import type { City, Place } from '../../shared/src/cities';
-import { usePointAddress } from '../../shared/src/point-address';
+import { placeTitle, type ChosenPlace } from '../../shared/src/places/chosen-place';
+import type { City, Place } from '../../shared/src/gateway/cities';
+import { usePointAddress } from '../../shared/src/places/point-address';
 
 export function PlaceName({ city, at, chosen }: { city: City; at: Place | null; chosen: ChosenPlace | null }) {
   const name = placeTitle(chosen);

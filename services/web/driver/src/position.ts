@@ -1,6 +1,6 @@
 /** Where the phone is. */
 import { signal } from '@preact/signals';
-import { texts } from '../../shared/src/texts';
+import { texts } from '../../shared/src/locale/texts';
 import { positionTime } from './position-time';
 
 const t = texts({ unknown: 'Your position is not known yet. Wait a moment.' }, { unknown: 'Ihr Standort ist noch nicht bekannt. Warten Sie einen Moment.' });

@@ -1,7 +1,7 @@
 /** Texts for the errors of a driver's steps. Other errors have the texts of all apps. */
-import { ApiError } from '../../shared/src/api';
-import { problemText } from '../../shared/src/problems';
-import { texts } from '../../shared/src/texts';
+import { ApiError } from '../../shared/src/gateway/api';
+import { problemText } from '../../shared/src/locale/problems';
+import { texts } from '../../shared/src/locale/texts';
 
 const gone = { en: 'The request is not available any more.', de: 'Der Auftrag ist nicht mehr verfügbar.' };
 const over = { en: 'This trip has changed. The app shows its new state.', de: 'Der Auftrag hat sich geändert. Die App zeigt den neuen Stand.' };

@@ -1,7 +1,7 @@
 /** What the driver has submitted, and whether they may go online. */
 import { signal } from '@preact/signals';
-import { remember, remembered } from '../../shared/src/account';
-import { get, type Schemas } from '../../shared/src/api';
+import { remember, remembered } from '../../shared/src/account/account';
+import { get, type Schemas } from '../../shared/src/gateway/api';
 
 export type Profile = Schemas['DriverView'];
 

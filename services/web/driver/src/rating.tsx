@@ -1,7 +1,7 @@
 /** How riders rate the driver. */
 import { useEffect, useState } from 'preact/hooks';
-import { get, type Schemas } from '../../shared/src/api';
-import { locale, texts } from '../../shared/src/texts';
+import { get, type Schemas } from '../../shared/src/gateway/api';
+import { locale, texts } from '../../shared/src/locale/texts';
 
 const t = texts(
   {

@@ -1,9 +1,9 @@
 /** The receipt of a ride that was paid in the car. The passenger scans its address. */
 import { useState } from 'preact/hooks';
-import { ApiError, get } from '../../shared/src/api';
-import { inCell } from '../../shared/src/cell';
-import { texts } from '../../shared/src/texts';
-import { QrCode } from '../../shared/src/qr-code';
+import { ApiError, get } from '../../shared/src/gateway/api';
+import { inCell } from '../../shared/src/gateway/cell';
+import { texts } from '../../shared/src/locale/texts';
+import { QrCode } from '../../shared/src/page/qr-code';
 import { useAction } from './use-action';
 
 const t = texts(

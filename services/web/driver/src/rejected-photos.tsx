@@ -1,5 +1,5 @@
 /** Tells a driver outside of their papers that the office needs another photo. */
-import { texts } from '../../shared/src/texts';
+import { texts } from '../../shared/src/locale/texts';
 import { profile } from './profile';
 
 const t = texts({ rejected: 'The office needs another photo from you.' }, { rejected: 'Die Zentrale braucht ein anderes Foto von Ihnen.' });

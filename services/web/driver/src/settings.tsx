@@ -1,15 +1,15 @@
 /** Notifications, sound, navigation, language and the driver's account. */
 import { useEffect } from 'preact/hooks';
-import { account } from '../../shared/src/account';
-import type { City } from '../../shared/src/cities';
-import { installPrompt } from '../../shared/src/install';
-import { LanguageChoice } from '../../shared/src/language-choice';
-import { leave } from '../../shared/src/leave';
-import { loadPushState, pushState, switchPushOff, switchPushOn } from '../../shared/src/notifications';
-import { OwnData } from '../../shared/src/own-data';
-import { OwnPhone } from '../../shared/src/own-phone';
-import { texts } from '../../shared/src/texts';
-import { isDark, switchTheme } from '../../shared/src/theme';
+import { account } from '../../shared/src/account/account';
+import type { City } from '../../shared/src/gateway/cities';
+import { installPrompt } from '../../shared/src/page/install';
+import { LanguageChoice } from '../../shared/src/locale/language-choice';
+import { leave } from '../../shared/src/account/leave';
+import { loadPushState, pushState, switchPushOff, switchPushOn } from '../../shared/src/notifications/notifications';
+import { OwnData } from '../../shared/src/account/own-data';
+import { OwnPhone } from '../../shared/src/account/own-phone';
+import { texts } from '../../shared/src/locale/texts';
+import { isDark, switchTheme } from '../../shared/src/page/theme';
 import { chooseNavigation, navigationApp, navigationApps } from './navigation';
 import { allowSound, startRinging, stopRinging } from './ring';
 import type { Shift } from './shift';

@@ -5,13 +5,13 @@
  * continues where it was.
  */
 import { effect, signal, untracked } from '@preact/signals';
-import { remember, remembered } from '../../shared/src/account';
-import { get, post, put, type Schemas } from '../../shared/src/api';
-import type { City } from '../../shared/src/cities';
-import { Connection } from '../../shared/src/connection';
-import { isFromOperator } from '../../shared/src/operator-message';
-import { persistently } from '../../shared/src/persistent';
-import { noteMessage } from '../../shared/src/trip-news';
+import { remember, remembered } from '../../shared/src/account/account';
+import { get, post, put, type Schemas } from '../../shared/src/gateway/api';
+import type { City } from '../../shared/src/gateway/cities';
+import { Connection } from '../../shared/src/gateway/connection';
+import { isFromOperator } from '../../shared/src/notifications/operator-message';
+import { persistently } from '../../shared/src/gateway/persistent';
+import { noteMessage } from '../../shared/src/trip/trip-news';
 import { staysAwake } from './awake';
 import { Commands } from './commands';
 import { forgetPosition, position, positionState, refreshPosition, watchPosition, type Position } from './position';

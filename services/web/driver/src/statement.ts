@@ -1,8 +1,8 @@
 /** Groups the entries of a driver's statement by days and weeks of the city. */
-import { get, type Schemas } from '../../shared/src/api';
-import type { City } from '../../shared/src/cities';
-import { decimalsOf } from '../../shared/src/currency';
-import { localText } from '../../shared/src/zone';
+import { get, type Schemas } from '../../shared/src/gateway/api';
+import type { City } from '../../shared/src/gateway/cities';
+import { decimalsOf } from '../../shared/src/locale/currency';
+import { localText } from '../../shared/src/locale/zone';
 
 export type Statement = Schemas['StatementView'];
 export type Line = Schemas['StatementLineView'];

@@ -1,6 +1,6 @@
 /** Begins a ride with somebody from the street or a rank, in two taps. */
 import { useState } from 'preact/hooks';
-import { texts } from '../../shared/src/texts';
+import { texts } from '../../shared/src/locale/texts';
 import { Confirm } from './confirm';
 import { currentPosition } from './position';
 import type { Shift } from './shift';

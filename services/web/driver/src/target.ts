@@ -1,8 +1,8 @@
 /** Where the driver goes next. Only this phone knows which stops are done, so it stores that. */
 import { signal } from '@preact/signals';
-import { remember, remembered } from '../../shared/src/account';
-import type { ChosenPlace } from '../../shared/src/chosen-place';
-import type { Place } from '../../shared/src/cities';
+import { remember, remembered } from '../../shared/src/account/account';
+import type { ChosenPlace } from '../../shared/src/places/chosen-place';
+import type { Place } from '../../shared/src/gateway/cities';
 import type { Trip } from './shift';
 
 const KEY = 'stops';

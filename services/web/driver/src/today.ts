@@ -1,6 +1,6 @@
 /** The earnings of today, for the first page. */
 import { signal } from '@preact/signals';
-import { cityNow, type City } from '../../shared/src/cities';
+import { cityNow, type City } from '../../shared/src/gateway/cities';
 import { addDays, dayOf, earned, readStatements, type Line } from './statement';
 
 export const today = signal<Line['amount']>(null);

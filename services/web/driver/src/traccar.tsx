@@ -3,12 +3,12 @@
  * same phone, or from a QR code on another screen (docs/drivers.md).
  */
 import { useEffect, useState } from 'preact/hooks';
-import { get, post, remove, type Schemas } from '../../shared/src/api';
-import { inCell } from '../../shared/src/cell';
-import type { City } from '../../shared/src/cities';
-import { when } from '../../shared/src/local';
-import { texts } from '../../shared/src/texts';
-import { QrCode } from '../../shared/src/qr-code';
+import { get, post, remove, type Schemas } from '../../shared/src/gateway/api';
+import { inCell } from '../../shared/src/gateway/cell';
+import type { City } from '../../shared/src/gateway/cities';
+import { when } from '../../shared/src/locale/local';
+import { texts } from '../../shared/src/locale/texts';
+import { QrCode } from '../../shared/src/page/qr-code';
 import type { Shift } from './shift';
 import { useAction } from './use-action';
 

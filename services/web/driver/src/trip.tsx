@@ -1,11 +1,11 @@
 /** The trip that the driver has, from the way to the rider to the end of the ride. One large button leads to the next step. */
 import { useEffect, useState } from 'preact/hooks';
-import { cityNow } from '../../shared/src/cities';
-import { duration } from '../../shared/src/format';
-import { amount, minutes, when } from '../../shared/src/local';
-import { MeetingPoint } from '../../shared/src/meeting-point';
-import { useRoute, walkM } from '../../shared/src/route';
-import { texts } from '../../shared/src/texts';
+import { cityNow } from '../../shared/src/gateway/cities';
+import { duration } from '../../shared/src/locale/format';
+import { amount, minutes, when } from '../../shared/src/locale/local';
+import { MeetingPoint } from '../../shared/src/places/meeting-point';
+import { useRoute, walkM } from '../../shared/src/places/route';
+import { texts } from '../../shared/src/locale/texts';
 import { inCash } from './bill';
 import { Complete } from './complete';
 import { Confirm } from './confirm';

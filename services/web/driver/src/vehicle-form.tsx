@@ -1,9 +1,9 @@
 /** A new vehicle, or a new version of one with the same plate. */
-import { post } from '../../shared/src/api';
-import type { City } from '../../shared/src/cities';
-import { lineName } from '../../shared/src/line-names';
-import { needName } from '../../shared/src/needs';
-import { texts } from '../../shared/src/texts';
+import { post } from '../../shared/src/gateway/api';
+import type { City } from '../../shared/src/gateway/cities';
+import { lineName } from '../../shared/src/trip/line-names';
+import { needName } from '../../shared/src/trip/needs';
+import { texts } from '../../shared/src/locale/texts';
 import { setProfile } from './profile';
 import { useAction } from './use-action';
 

@@ -1,9 +1,9 @@
 /** What a driver sees while they wait: how long they may still work, and their place at a rank or an airport. */
 import { useEffect, useState } from 'preact/hooks';
-import { get, type Schemas } from '../../shared/src/api';
-import type { City } from '../../shared/src/cities';
-import { minutes, when } from '../../shared/src/local';
-import { texts } from '../../shared/src/texts';
+import { get, type Schemas } from '../../shared/src/gateway/api';
+import type { City } from '../../shared/src/gateway/cities';
+import { minutes, when } from '../../shared/src/locale/local';
+import { texts } from '../../shared/src/locale/texts';
 import type { Shift } from './shift';
 
 const t = texts(

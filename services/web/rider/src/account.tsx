@@ -1,15 +1,15 @@
 /** The menu: city, trips, payment, notifications, language and colours. */
 import { useEffect, useState } from 'preact/hooks';
-import { account } from '../../shared/src/account';
-import { cities, type City } from '../../shared/src/cities';
-import { installPrompt } from '../../shared/src/install';
-import { LanguageChoice } from '../../shared/src/language-choice';
-import { leave } from '../../shared/src/leave';
-import { loadPushState, pushState, switchPushOff, switchPushOn } from '../../shared/src/notifications';
-import { OwnData } from '../../shared/src/own-data';
-import { OwnPhone } from '../../shared/src/own-phone';
-import { problemText } from '../../shared/src/problems';
-import { isDark, switchTheme } from '../../shared/src/theme';
+import { account } from '../../shared/src/account/account';
+import { cities, type City } from '../../shared/src/gateway/cities';
+import { installPrompt } from '../../shared/src/page/install';
+import { LanguageChoice } from '../../shared/src/locale/language-choice';
+import { leave } from '../../shared/src/account/leave';
+import { loadPushState, pushState, switchPushOff, switchPushOn } from '../../shared/src/notifications/notifications';
+import { OwnData } from '../../shared/src/account/own-data';
+import { OwnPhone } from '../../shared/src/account/own-phone';
+import { problemText } from '../../shared/src/locale/problems';
+import { isDark, switchTheme } from '../../shared/src/page/theme';
 import { Icon, type IconName } from './icon';
 import { PageFrame } from './page';
 import { chooseCity } from './plan';

@@ -1,10 +1,10 @@
 /** The receipt of a trip, and a tip for its driver. */
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, get, post, type Schemas } from '../../shared/src/api';
-import { inCell } from '../../shared/src/cell';
-import { lazy } from '../../shared/src/lazy';
-import { amount } from '../../shared/src/local';
-import { problemText } from '../../shared/src/problems';
+import { ApiError, get, post, type Schemas } from '../../shared/src/gateway/api';
+import { inCell } from '../../shared/src/gateway/cell';
+import { lazy } from '../../shared/src/page/lazy';
+import { amount } from '../../shared/src/locale/local';
+import { problemText } from '../../shared/src/locale/problems';
 import { endedWithin, type Trip } from './rides';
 import { t } from './texts';
 import { takesCards } from './wallet';

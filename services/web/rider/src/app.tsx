@@ -1,17 +1,17 @@
 /** The frame of the rider app: who has signed in, the city, and the page. */
 import { computed, effect, signal, untracked } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { account } from '../../shared/src/account';
-import { path, redirect } from '../../shared/src/address';
-import { enter, firstCity } from '../../shared/src/cell';
-import { cities, isWithin, type City } from '../../shared/src/cities';
-import { lazyPage } from '../../shared/src/lazy';
-import { usePageFocus } from '../../shared/src/page-focus';
-import { PhoneSignIn } from '../../shared/src/phone-sign-in';
-import { session } from '../../shared/src/session';
-import { showStaleNotice } from '../../shared/src/stale-notice';
-import { keepLoaded, load, startProblem } from '../../shared/src/start';
-import { setCountry } from '../../shared/src/units';
+import { account } from '../../shared/src/account/account';
+import { path, redirect } from '../../shared/src/page/address';
+import { enter, firstCity } from '../../shared/src/gateway/cell';
+import { cities, isWithin, type City } from '../../shared/src/gateway/cities';
+import { lazyPage } from '../../shared/src/page/lazy';
+import { usePageFocus } from '../../shared/src/page/page-focus';
+import { PhoneSignIn } from '../../shared/src/account/phone-sign-in';
+import { session } from '../../shared/src/gateway/session';
+import { showStaleNotice } from '../../shared/src/gateway/stale-notice';
+import { keepLoaded, load, startProblem } from '../../shared/src/page/start';
+import { setCountry } from '../../shared/src/locale/units';
 import { ChooseOnMap } from './choose-on-map';
 import { EndedTrip } from './ended';
 import { Home } from './home';

@@ -1,12 +1,12 @@
 /** A trip that is booked ahead: who will drive it, and how it is moved or cancelled, alone or with all later rides of its series. */
 import { useEffect, useState } from 'preact/hooks';
-import { get, post, type Schemas } from '../../shared/src/api';
-import type { City } from '../../shared/src/cities';
-import { amount, when } from '../../shared/src/local';
-import { persistently } from '../../shared/src/persistent';
-import { problemText } from '../../shared/src/problems';
-import { texts } from '../../shared/src/texts';
-import { localText } from '../../shared/src/zone';
+import { get, post, type Schemas } from '../../shared/src/gateway/api';
+import type { City } from '../../shared/src/gateway/cities';
+import { amount, when } from '../../shared/src/locale/local';
+import { persistently } from '../../shared/src/gateway/persistent';
+import { problemText } from '../../shared/src/locale/problems';
+import { texts } from '../../shared/src/locale/texts';
+import { localText } from '../../shared/src/locale/zone';
 import { Dialog } from './dialog';
 import { apply, type Trip } from './rides';
 

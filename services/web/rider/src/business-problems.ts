@@ -1,6 +1,6 @@
 /** Why a customer does not pay for a ride. Importing this module makes the texts known. */
-import { addProblemTexts } from '../../shared/src/problems';
-import { texts } from '../../shared/src/texts';
+import { addProblemTexts } from '../../shared/src/locale/problems';
+import { texts } from '../../shared/src/locale/texts';
 
 const t = texts(
   {

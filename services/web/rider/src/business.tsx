@@ -1,11 +1,11 @@
 /** The choice between a private ride and one on the account of a customer. Riders who are no member of one see only their voucher. */
 import { useEffect, useState } from 'preact/hooks';
-import { get, type Schemas } from '../../shared/src/api';
-import { detailsIn } from '../../shared/src/billing';
-import { BillingFields } from '../../shared/src/billing-fields';
-import type { City } from '../../shared/src/cities';
-import { persistently } from '../../shared/src/persistent';
-import { texts } from '../../shared/src/texts';
+import { get, type Schemas } from '../../shared/src/gateway/api';
+import { detailsIn } from '../../shared/src/billing/billing';
+import { BillingFields } from '../../shared/src/billing/billing-fields';
+import type { City } from '../../shared/src/gateway/cities';
+import { persistently } from '../../shared/src/gateway/persistent';
+import { texts } from '../../shared/src/locale/texts';
 import { Dialog } from './dialog';
 import { change, plan } from './plan';
 import './business-problems';

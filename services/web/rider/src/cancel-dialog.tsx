@@ -1,8 +1,8 @@
 /** Asks before a trip is cancelled, and says what it costs. */
 import { useState } from 'preact/hooks';
-import { cityNow, type City } from '../../shared/src/cities';
-import { amount, when } from '../../shared/src/local';
-import { problemText } from '../../shared/src/problems';
+import { cityNow, type City } from '../../shared/src/gateway/cities';
+import { amount, when } from '../../shared/src/locale/local';
+import { problemText } from '../../shared/src/locale/problems';
 import { Dialog } from './dialog';
 import { cancel, type Trip } from './rides';
 import { t } from './texts';

@@ -1,7 +1,7 @@
 /** Chooses a place of the ride by moving the map below a pin. */
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { isWithin, type City, type Place } from '../../shared/src/cities';
-import { Screen } from '../../shared/src/screen';
+import { isWithin, type City, type Place } from '../../shared/src/gateway/cities';
+import { Screen } from '../../shared/src/page/screen';
 import { Icon } from './icon';
 import { choose, here, named, plan, wantedEnd } from './plan';
 import type { NamedPlace } from './recent';

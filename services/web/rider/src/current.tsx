@@ -1,13 +1,13 @@
 /** A trip for which the rider or their passenger waits, or in which they are. */
 import { useEffect, useState } from 'preact/hooks';
-import { open } from '../../shared/src/address';
-import { get, type Schemas } from '../../shared/src/api';
-import { cityNow, type City } from '../../shared/src/cities';
-import { lazy } from '../../shared/src/lazy';
-import { minutes, when } from '../../shared/src/local';
-import { MeetingPoint } from '../../shared/src/meeting-point';
-import { Screen } from '../../shared/src/screen';
-import { SosButton } from '../../shared/src/sos';
+import { open } from '../../shared/src/page/address';
+import { get, type Schemas } from '../../shared/src/gateway/api';
+import { cityNow, type City } from '../../shared/src/gateway/cities';
+import { lazy } from '../../shared/src/page/lazy';
+import { minutes, when } from '../../shared/src/locale/local';
+import { MeetingPoint } from '../../shared/src/places/meeting-point';
+import { Screen } from '../../shared/src/page/screen';
+import { SosButton } from '../../shared/src/trip/sos';
 import { CancelDialog } from './cancel-dialog';
 import { Icon } from './icon';
 import { Notices } from './notices';
@@ -19,7 +19,7 @@ import { t } from './texts';
 import { useTripMap } from './trip-map';
 import { TripWay } from './way';
 
-const Conversation = lazy(async () => (await import('../../shared/src/conversation')).Conversation);
+const Conversation = lazy(async () => (await import('../../shared/src/trip/conversation')).Conversation);
 
 const PAYMENT_EVERY_MS = 3_000;
 const PROFILE_EVERY_MS = 10_000;

@@ -1,14 +1,14 @@
 /** The new price of a running trip with another destination. Nothing changes until the rider agrees. */
 import { useEffect, useState } from 'preact/hooks';
-import { open } from '../../shared/src/address';
-import { ApiError, post } from '../../shared/src/api';
-import type { City } from '../../shared/src/cities';
-import { persistently } from '../../shared/src/persistent';
-import { Problem } from '../../shared/src/problem';
-import { problemText } from '../../shared/src/problems';
-import { stopMarks, useRoute } from '../../shared/src/route';
-import { Screen } from '../../shared/src/screen';
-import { texts } from '../../shared/src/texts';
+import { open } from '../../shared/src/page/address';
+import { ApiError, post } from '../../shared/src/gateway/api';
+import type { City } from '../../shared/src/gateway/cities';
+import { persistently } from '../../shared/src/gateway/persistent';
+import { Problem } from '../../shared/src/page/problem';
+import { problemText } from '../../shared/src/locale/problems';
+import { stopMarks, useRoute } from '../../shared/src/places/route';
+import { Screen } from '../../shared/src/page/screen';
+import { texts } from '../../shared/src/locale/texts';
 import { Notices } from './notices';
 import { plan } from './plan';
 import { PriceLines } from './price-lines';

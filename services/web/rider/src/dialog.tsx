@@ -1,7 +1,7 @@
 /** A dialog that is open as long as it is shown. */
 import type { ComponentChildren } from 'preact';
 import { useId } from 'preact/hooks';
-import { useModal } from '../../shared/src/modal';
+import { useModal } from '../../shared/src/page/modal';
 import { Icon } from './icon';
 import { t } from './texts';
 

@@ -1,13 +1,13 @@
 /** What the rider sees after a trip: what it cost, the receipt, and a tip for the driver. */
-import { open } from '../../shared/src/address';
-import { placeTitle, type ChosenPlace } from '../../shared/src/chosen-place';
-import { cities, type City, type Place } from '../../shared/src/cities';
-import { lazy } from '../../shared/src/lazy';
-import { lineName } from '../../shared/src/line-names';
-import { amount } from '../../shared/src/local';
-import { ObjectionTo } from '../../shared/src/objection';
-import { rideMarks, useRoute } from '../../shared/src/route';
-import { Screen } from '../../shared/src/screen';
+import { open } from '../../shared/src/page/address';
+import { placeTitle, type ChosenPlace } from '../../shared/src/places/chosen-place';
+import { cities, type City, type Place } from '../../shared/src/gateway/cities';
+import { lazy } from '../../shared/src/page/lazy';
+import { lineName } from '../../shared/src/trip/line-names';
+import { amount } from '../../shared/src/locale/local';
+import { ObjectionTo } from '../../shared/src/trip/objection';
+import { rideMarks, useRoute } from '../../shared/src/places/route';
+import { Screen } from '../../shared/src/page/screen';
 import { Notices } from './notices';
 import { Receipt, Tip } from './after';
 import { named, plan } from './plan';
@@ -17,8 +17,8 @@ import { dismiss, type Trip } from './rides';
 import { Switcher } from './switcher';
 import { t } from './texts';
 
-export const Block = lazy(async () => (await import('../../shared/src/block')).Block);
-const Conversation = lazy(async () => (await import('../../shared/src/conversation')).Conversation);
+export const Block = lazy(async () => (await import('../../shared/src/trip/block')).Block);
+const Conversation = lazy(async () => (await import('../../shared/src/trip/conversation')).Conversation);
 
 export function EndedTrip({ city, trip }: { city: City; trip: Trip }) {
   const { pickup, stops, dropoff, billing } = trip;

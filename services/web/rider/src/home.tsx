@@ -1,8 +1,8 @@
 /** The start: where to, saved places, places of earlier rides, and booked trips. */
 import { useEffect, useState } from 'preact/hooks';
-import type { City } from '../../shared/src/cities';
-import { when } from '../../shared/src/local';
-import { Screen } from '../../shared/src/screen';
+import type { City } from '../../shared/src/gateway/cities';
+import { when } from '../../shared/src/locale/local';
+import { Screen } from '../../shared/src/page/screen';
 import type { Mark } from '../../shared/src/map/map-view';
 import { Icon } from './icon';
 import { carMarks, useNearby } from './nearby';

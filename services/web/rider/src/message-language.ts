@@ -1,7 +1,7 @@
 /** Text messages and e-mails to the rider have the language of the app. */
 import { effect, untracked } from '@preact/signals';
-import { get, put } from '../../shared/src/api';
-import { language, type Language } from '../../shared/src/texts';
+import { get, put } from '../../shared/src/gateway/api';
+import { language, type Language } from '../../shared/src/locale/texts';
 
 /** A choice on another device counts until the rider chooses here. */
 async function tell(shown: Language, isChosen: boolean): Promise<void> {

@@ -1,7 +1,7 @@
 /** The free cars around a place. */
 import { useEffect, useState } from 'preact/hooks';
-import { get, type Schemas } from '../../shared/src/api';
-import type { City, Place } from '../../shared/src/cities';
+import { get, type Schemas } from '../../shared/src/gateway/api';
+import type { City, Place } from '../../shared/src/gateway/cities';
 import type { Mark } from '../../shared/src/map/map-view';
 
 export type FreeCars = Schemas['Nearby']['drivers'];

@@ -1,5 +1,5 @@
 /** What the rider tells the driver, such as where they wait. */
-import { texts } from '../../shared/src/texts';
+import { texts } from '../../shared/src/locale/texts';
 
 const t = texts(
   {

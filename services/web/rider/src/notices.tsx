@@ -1,6 +1,6 @@
 /** What the rider should know on every screen: another car, and messages of the operators. */
-import { minutes } from '../../shared/src/local';
-import { senderHeading } from '../../shared/src/operator-message';
+import { minutes } from '../../shared/src/locale/local';
+import { senderHeading } from '../../shared/src/notifications/operator-message';
 import { officeMessages, positions, running, type Trip } from './rides';
 import { t } from './texts';
 

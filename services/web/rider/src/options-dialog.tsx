@@ -1,7 +1,7 @@
 /** What few rides need: more people, luggage, features of the car, a note, stops, and another passenger. Each change counts at once. */
-import type { City } from '../../shared/src/cities';
-import { needName } from '../../shared/src/needs';
-import { texts } from '../../shared/src/texts';
+import type { City } from '../../shared/src/gateway/cities';
+import { needName } from '../../shared/src/trip/needs';
+import { texts } from '../../shared/src/locale/texts';
 import { Dialog } from './dialog';
 import { Icon, type IconName } from './icon';
 import { NoteField } from './note-field';

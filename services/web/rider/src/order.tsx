@@ -1,16 +1,16 @@
 /** The last step before a ride: product and price, time, payment, and who rides. */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { open, query, redirect } from '../../shared/src/address';
-import { ApiError, post } from '../../shared/src/api';
-import { cityNow, type City } from '../../shared/src/cities';
-import { lazy } from '../../shared/src/lazy';
-import { amount, kilometres, minutes, when } from '../../shared/src/local';
-import { needName } from '../../shared/src/needs';
-import { persistently } from '../../shared/src/persistent';
-import { problemText } from '../../shared/src/problems';
-import { MeetingPoint } from '../../shared/src/meeting-point';
-import { endMarks, stopMarks, useRoute } from '../../shared/src/route';
-import { Screen } from '../../shared/src/screen';
+import { open, query, redirect } from '../../shared/src/page/address';
+import { ApiError, post } from '../../shared/src/gateway/api';
+import { cityNow, type City } from '../../shared/src/gateway/cities';
+import { lazy } from '../../shared/src/page/lazy';
+import { amount, kilometres, minutes, when } from '../../shared/src/locale/local';
+import { needName } from '../../shared/src/trip/needs';
+import { persistently } from '../../shared/src/gateway/persistent';
+import { problemText } from '../../shared/src/locale/problems';
+import { MeetingPoint } from '../../shared/src/places/meeting-point';
+import { endMarks, stopMarks, useRoute } from '../../shared/src/places/route';
+import { Screen } from '../../shared/src/page/screen';
 import { Icon } from './icon';
 import { carMarks, type FreeCars } from './nearby';
 import { Notices } from './notices';

@@ -1,5 +1,5 @@
 /** Who rides, if it is not the rider. */
-import { texts } from '../../shared/src/texts';
+import { texts } from '../../shared/src/locale/texts';
 import { Dialog } from './dialog';
 import { change, plan } from './plan';
 

@@ -1,7 +1,7 @@
 /** Chooses how the next trip is paid. */
 import { useState } from 'preact/hooks';
-import type { City } from '../../shared/src/cities';
-import { problemText } from '../../shared/src/problems';
+import type { City } from '../../shared/src/gateway/cities';
+import { problemText } from '../../shared/src/locale/problems';
 import { Dialog } from './dialog';
 import { Icon } from './icon';
 import { change, plan } from './plan';

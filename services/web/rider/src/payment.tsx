@@ -1,8 +1,8 @@
 /** The rider's cards, and what they owe. */
 import { useEffect, useState } from 'preact/hooks';
-import { LoadingRows } from '../../shared/src/lazy';
-import { amount } from '../../shared/src/local';
-import { problemText } from '../../shared/src/problems';
+import { LoadingRows } from '../../shared/src/page/lazy';
+import { amount } from '../../shared/src/locale/local';
+import { problemText } from '../../shared/src/locale/problems';
 import { Dialog } from './dialog';
 import { Icon } from './icon';
 import { PageFrame } from './page';

@@ -1,7 +1,7 @@
 /** The name of a place of a trip: what was chosen for it, or else the nearest address. */
-import { placeTitle, type ChosenPlace } from '../../shared/src/chosen-place';
-import type { City, Place } from '../../shared/src/cities';
-import { usePointAddress } from '../../shared/src/point-address';
+import { placeTitle, type ChosenPlace } from '../../shared/src/places/chosen-place';
+import type { City, Place } from '../../shared/src/gateway/cities';
+import { usePointAddress } from '../../shared/src/places/point-address';
 import { t } from './texts';
 
 interface Props {

@@ -1,12 +1,12 @@
 /** What the rider is about to order: from where, to where, and when. */
 import { effect, signal } from '@preact/signals';
-import { open, path, query } from '../../shared/src/address';
-import { remember, remembered, STORED } from '../../shared/src/account';
-import type { BillingDetails, Payer } from '../../shared/src/billing';
-import { STOPS_MAX } from '../../shared/src/chosen-place';
-import type { City, Place } from '../../shared/src/cities';
-import { isWithin } from '../../shared/src/cities';
-import { nearestPlace } from '../../shared/src/places';
+import { open, path, query } from '../../shared/src/page/address';
+import { remember, remembered, STORED } from '../../shared/src/account/account';
+import type { BillingDetails, Payer } from '../../shared/src/billing/billing';
+import { STOPS_MAX } from '../../shared/src/places/chosen-place';
+import type { City, Place } from '../../shared/src/gateway/cities';
+import { isWithin } from '../../shared/src/gateway/cities';
+import { nearestPlace } from '../../shared/src/places/places';
 import { keep, withEarlierNote, type NamedPlace } from './recent';
 import { isSavedName, save, type SavedName } from './saved';
 

@@ -1,8 +1,8 @@
 /** What a price consists of, with the names of the tariffs that apply. */
-import type { City } from '../../shared/src/cities';
-import { lineName } from '../../shared/src/line-names';
-import { amount } from '../../shared/src/local';
-import { texts } from '../../shared/src/texts';
+import type { City } from '../../shared/src/gateway/cities';
+import { lineName } from '../../shared/src/trip/line-names';
+import { amount } from '../../shared/src/locale/local';
+import { texts } from '../../shared/src/locale/texts';
 import type { Quote } from './quotes';
 
 const t = texts({ title: 'What the price includes' }, { title: 'Was der Preis enthält' });

@@ -1,8 +1,8 @@
 /** The products of the city, each with its picture, seats, the time until a car can come, and its price. */
 import { useEffect, useRef } from 'preact/hooks';
-import type { City } from '../../shared/src/cities';
-import { lineName } from '../../shared/src/line-names';
-import { minutes } from '../../shared/src/local';
+import type { City } from '../../shared/src/gateway/cities';
+import { lineName } from '../../shared/src/trip/line-names';
+import { minutes } from '../../shared/src/locale/local';
 import { carKind } from './car-kind';
 import { CarPicture } from './car-picture';
 import { useNearby, type FreeCars } from './nearby';

@@ -1,8 +1,8 @@
 /** The prices of a ride for all products. They are requested again when they expire. */
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, post, type Schemas } from '../../shared/src/api';
-import { cityNow, type City } from '../../shared/src/cities';
-import { problemText } from '../../shared/src/problems';
+import { ApiError, post, type Schemas } from '../../shared/src/gateway/api';
+import { cityNow, type City } from '../../shared/src/gateway/cities';
+import { problemText } from '../../shared/src/locale/problems';
 import { plan } from './plan';
 import { largeEnough, quoteFields } from './request';
 

@@ -1,8 +1,8 @@
 /** One to five stars for a ride. */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { get, put } from '../../shared/src/api';
-import { persistently } from '../../shared/src/persistent';
-import { problemText } from '../../shared/src/problems';
+import { get, put } from '../../shared/src/gateway/api';
+import { persistently } from '../../shared/src/gateway/persistent';
+import { problemText } from '../../shared/src/locale/problems';
 import { endedWithin, type Trip } from './rides';
 import { t } from './texts';
 

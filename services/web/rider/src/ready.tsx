@@ -1,10 +1,10 @@
 /** The button of a booked ride that begins only when the passenger is ready, such as the way home from a hospital. */
 import { useState } from 'preact/hooks';
-import { open } from '../../shared/src/address';
-import { post } from '../../shared/src/api';
-import { cityNow } from '../../shared/src/cities';
-import { persistently } from '../../shared/src/persistent';
-import { problemText } from '../../shared/src/problems';
+import { open } from '../../shared/src/page/address';
+import { post } from '../../shared/src/gateway/api';
+import { cityNow } from '../../shared/src/gateway/cities';
+import { persistently } from '../../shared/src/gateway/persistent';
+import { problemText } from '../../shared/src/locale/problems';
 import { apply, show, type Trip } from './rides';
 import { t } from './texts';
 

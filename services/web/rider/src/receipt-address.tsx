@@ -1,8 +1,8 @@
 /** The e-mail address that gets each receipt. It is used after the rider has entered the code that was sent to it. */
 import { useEffect, useState } from 'preact/hooks';
-import { get, post, put, type Schemas } from '../../shared/src/api';
-import { problemText } from '../../shared/src/problems';
-import { texts } from '../../shared/src/texts';
+import { get, post, put, type Schemas } from '../../shared/src/gateway/api';
+import { problemText } from '../../shared/src/locale/problems';
+import { texts } from '../../shared/src/locale/texts';
 import { Dialog } from './dialog';
 import { Icon } from './icon';
 

@@ -1,8 +1,8 @@
 /** The places of earlier rides, which are offered again with their entrances and notes. They are only in this browser. */
 import { signal } from '@preact/signals';
-import { remember, remembered } from '../../shared/src/account';
-import type { ChosenPlace } from '../../shared/src/chosen-place';
-import { metresBetween, type Place } from '../../shared/src/cities';
+import { remember, remembered } from '../../shared/src/account/account';
+import type { ChosenPlace } from '../../shared/src/places/chosen-place';
+import { metresBetween, type Place } from '../../shared/src/gateway/cities';
 
 export interface NamedPlace extends Place {
   name: string;

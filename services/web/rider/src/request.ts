@@ -1,6 +1,6 @@
 /** The plan as parts of requests. One ride and a series have the same ones. */
-import { placeTitle, type ChosenPlace } from '../../shared/src/chosen-place';
-import type { City, Place } from '../../shared/src/cities';
+import { placeTitle, type ChosenPlace } from '../../shared/src/places/chosen-place';
+import type { City, Place } from '../../shared/src/gateway/cities';
 import { needs, type Plan } from './plan';
 import { paysInCar } from './wallet';
 

@@ -1,13 +1,13 @@
 /** The rider's trips: running ones with their drivers, booked ones, and those that have just ended. A WebSocket keeps them up to date. */
 import { batch, computed, signal } from '@preact/signals';
-import { remember, remembered } from '../../shared/src/account';
-import { get, post, type Schemas } from '../../shared/src/api';
-import { cities, cityNow, type City } from '../../shared/src/cities';
-import { Connection } from '../../shared/src/connection';
-import { isFromOperator } from '../../shared/src/operator-message';
-import { persistently } from '../../shared/src/persistent';
-import { withDefaults } from '../../shared/src/trip-defaults';
-import { noteMessage } from '../../shared/src/trip-news';
+import { remember, remembered } from '../../shared/src/account/account';
+import { get, post, type Schemas } from '../../shared/src/gateway/api';
+import { cities, cityNow, type City } from '../../shared/src/gateway/cities';
+import { Connection } from '../../shared/src/gateway/connection';
+import { isFromOperator } from '../../shared/src/notifications/operator-message';
+import { persistently } from '../../shared/src/gateway/persistent';
+import { withDefaults } from '../../shared/src/trip/trip-defaults';
+import { noteMessage } from '../../shared/src/trip/trip-news';
 
 export type Trip = Schemas['TripView'];
 export type DriverPosition = Schemas['DriverPositionView'];

@@ -1,5 +1,5 @@
 /** Changes and removes Home and Work. */
-import { texts } from '../../shared/src/texts';
+import { texts } from '../../shared/src/locale/texts';
 import { Dialog } from './dialog';
 import { Icon } from './icon';
 import { save, saved, SAVED_NAMES } from './saved';

@@ -1,6 +1,6 @@
 /** Home and Work. They are only in this browser, and signing out removes them. */
 import { signal } from '@preact/signals';
-import { remember, remembered } from '../../shared/src/account';
+import { remember, remembered } from '../../shared/src/account/account';
 import type { NamedPlace } from './recent';
 
 export const SAVED_NAMES = ['home', 'work'] as const;

@@ -3,13 +3,13 @@
  * chooses.
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { open } from '../../shared/src/address';
-import { ApiError } from '../../shared/src/api';
-import { chosenPlace } from '../../shared/src/chosen-place';
-import type { City } from '../../shared/src/cities';
-import { LoadingRows } from '../../shared/src/lazy';
-import { detailOf, doubtOf, findPlaces, type FoundPlace } from '../../shared/src/places';
-import { problemText } from '../../shared/src/problems';
+import { open } from '../../shared/src/page/address';
+import { ApiError } from '../../shared/src/gateway/api';
+import { chosenPlace } from '../../shared/src/places/chosen-place';
+import type { City } from '../../shared/src/gateway/cities';
+import { LoadingRows } from '../../shared/src/page/lazy';
+import { detailOf, doubtOf, findPlaces, type FoundPlace } from '../../shared/src/places/places';
+import { problemText } from '../../shared/src/locale/problems';
 import { Icon, type IconName } from './icon';
 import { choose, chooseNoDestination, exactlyHere, here, named, plan, startHere, wantedEnd, type End } from './plan';
 import { recent, recentDetail } from './recent';

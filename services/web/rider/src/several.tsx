@@ -1,13 +1,13 @@
 /** Books several rides at once: on some days of the week until a date, or one ride and the way back. */
 import { useEffect, useState } from 'preact/hooks';
-import { open, redirect } from '../../shared/src/address';
-import { ApiError, post, type Schemas } from '../../shared/src/api';
-import { cityNow, type City } from '../../shared/src/cities';
-import { amount, when } from '../../shared/src/local';
-import { persistently } from '../../shared/src/persistent';
-import { problemText } from '../../shared/src/problems';
-import { locale, texts } from '../../shared/src/texts';
-import { localText } from '../../shared/src/zone';
+import { open, redirect } from '../../shared/src/page/address';
+import { ApiError, post, type Schemas } from '../../shared/src/gateway/api';
+import { cityNow, type City } from '../../shared/src/gateway/cities';
+import { amount, when } from '../../shared/src/locale/local';
+import { persistently } from '../../shared/src/gateway/persistent';
+import { problemText } from '../../shared/src/locale/problems';
+import { locale, texts } from '../../shared/src/locale/texts';
+import { localText } from '../../shared/src/locale/zone';
 import { NoteField } from './note-field';
 import { PageFrame } from './page';
 import { change, keepPlaces, plan } from './plan';

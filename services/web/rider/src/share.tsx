@@ -1,9 +1,9 @@
 /** Shares a link with which friends follow the ride on a map, without an account. */
 import { useRef, useState } from 'preact/hooks';
-import { post } from '../../shared/src/api';
-import { inCell } from '../../shared/src/cell';
-import { problemText } from '../../shared/src/problems';
-import { texts } from '../../shared/src/texts';
+import { post } from '../../shared/src/gateway/api';
+import { inCell } from '../../shared/src/gateway/cell';
+import { problemText } from '../../shared/src/locale/problems';
+import { texts } from '../../shared/src/locale/texts';
 import { Dialog } from './dialog';
 
 const t = texts(

@@ -1,11 +1,11 @@
 /** Destinations for one tap: Home, Work, and the airport if the city has one. */
 import { useEffect, useState } from 'preact/hooks';
-import { remember, remembered } from '../../shared/src/account';
-import { open } from '../../shared/src/address';
-import { chosenPlace } from '../../shared/src/chosen-place';
-import type { City } from '../../shared/src/cities';
-import { lazy } from '../../shared/src/lazy';
-import { findPlaces } from '../../shared/src/places';
+import { remember, remembered } from '../../shared/src/account/account';
+import { open } from '../../shared/src/page/address';
+import { chosenPlace } from '../../shared/src/places/chosen-place';
+import type { City } from '../../shared/src/gateway/cities';
+import { lazy } from '../../shared/src/page/lazy';
+import { findPlaces } from '../../shared/src/places/places';
 import { Icon, type IconName } from './icon';
 import { choose } from './plan';
 import type { NamedPlace } from './recent';

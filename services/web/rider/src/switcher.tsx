@@ -1,5 +1,5 @@
 /** Switches between the trips that run at the same time, and those whose end the rider has not seen. */
-import { stateName } from '../../shared/src/trip-states';
+import { stateName } from '../../shared/src/trip/trip-states';
 import { ended, running, show, type Trip } from './rides';
 import { t } from './texts';
 

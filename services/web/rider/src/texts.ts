@@ -1,5 +1,5 @@
 /** All texts of the rider app. */
-import { texts } from '../../shared/src/texts';
+import { texts } from '../../shared/src/locale/texts';
 
 export const t = texts(
   {

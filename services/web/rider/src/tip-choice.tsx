@@ -1,10 +1,10 @@
 /** The amounts that a rider can tip. A rider without a card is asked for one first. */
 import { useEffect, useState } from 'preact/hooks';
-import type { Schemas } from '../../shared/src/api';
-import { decimalsOf, minorOf } from '../../shared/src/currency';
-import { amount } from '../../shared/src/local';
-import { addProblemTexts, problemText } from '../../shared/src/problems';
-import { texts } from '../../shared/src/texts';
+import type { Schemas } from '../../shared/src/gateway/api';
+import { decimalsOf, minorOf } from '../../shared/src/locale/currency';
+import { amount } from '../../shared/src/locale/local';
+import { addProblemTexts, problemText } from '../../shared/src/locale/problems';
+import { texts } from '../../shared/src/locale/texts';
 import { t as common } from './texts';
 import { addCard, cards, loadWallet } from './wallet';
 

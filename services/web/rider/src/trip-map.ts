@@ -1,9 +1,9 @@
 /** What the map shows of a running trip: the whole ride during the search, then the way that the car still has to drive. */
 import { useMemo } from 'preact/hooks';
-import type { City, Place } from '../../shared/src/cities';
-import { frameAround, lineAhead } from '../../shared/src/line-ahead';
+import type { City, Place } from '../../shared/src/gateway/cities';
+import { frameAround, lineAhead } from '../../shared/src/places/line-ahead';
 import type { MapProps, Mark } from '../../shared/src/map/map-view';
-import { endMarks, rideMarks, stopMarks, useRoute, useRouteAhead } from '../../shared/src/route';
+import { endMarks, rideMarks, stopMarks, useRoute, useRouteAhead } from '../../shared/src/places/route';
 import { isSearching, type Trip } from './rides';
 
 type Car = Place & { heading_deg: number };

@@ -1,12 +1,12 @@
 /** All trips of the rider, the newest first. */
 import { useEffect, useState } from 'preact/hooks';
-import { get } from '../../shared/src/api';
-import type { City } from '../../shared/src/cities';
-import { LoadingRows } from '../../shared/src/lazy';
-import { amount, when } from '../../shared/src/local';
-import { Problem } from '../../shared/src/problem';
-import { problemText } from '../../shared/src/problems';
-import { stateName } from '../../shared/src/trip-states';
+import { get } from '../../shared/src/gateway/api';
+import type { City } from '../../shared/src/gateway/cities';
+import { LoadingRows } from '../../shared/src/page/lazy';
+import { amount, when } from '../../shared/src/locale/local';
+import { Problem } from '../../shared/src/page/problem';
+import { problemText } from '../../shared/src/locale/problems';
+import { stateName } from '../../shared/src/trip/trip-states';
 import { Icon } from './icon';
 import { PageFrame } from './page';
 import { TripPlace } from './place-name';

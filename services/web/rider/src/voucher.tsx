@@ -1,9 +1,9 @@
 /** Pays the next ride with the code of a hotel or an event. */
 import { useState } from 'preact/hooks';
-import { post } from '../../shared/src/api';
-import type { City } from '../../shared/src/cities';
-import { problemText } from '../../shared/src/problems';
-import { texts } from '../../shared/src/texts';
+import { post } from '../../shared/src/gateway/api';
+import type { City } from '../../shared/src/gateway/cities';
+import { problemText } from '../../shared/src/locale/problems';
+import { texts } from '../../shared/src/locale/texts';
 import { change } from './plan';
 import './business-problems';
 

@@ -1,8 +1,8 @@
 /** The rider's cards and debts, and how they pay for the next trip. */
 import { computed, signal } from '@preact/signals';
-import { remember, remembered } from '../../shared/src/account';
-import { get, post, remove, type Schemas } from '../../shared/src/api';
-import { cities, type City } from '../../shared/src/cities';
+import { remember, remembered } from '../../shared/src/account/account';
+import { get, post, remove, type Schemas } from '../../shared/src/gateway/api';
+import { cities, type City } from '../../shared/src/gateway/cities';
 
 export type Card = Schemas['CardView'];
 export type InCar = 'CASH' | 'TERMINAL';

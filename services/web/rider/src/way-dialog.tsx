@@ -1,8 +1,8 @@
 /** The details of the way: the entrance and a note for each place, and stops with their waiting times. */
 import type { ComponentChildren } from 'preact';
-import { PLACE_TEXT_MAX, STOPS_MAX } from '../../shared/src/chosen-place';
-import { minutes } from '../../shared/src/local';
-import { texts } from '../../shared/src/texts';
+import { PLACE_TEXT_MAX, STOPS_MAX } from '../../shared/src/places/chosen-place';
+import { minutes } from '../../shared/src/locale/local';
+import { texts } from '../../shared/src/locale/texts';
 import { Dialog } from './dialog';
 import { change, plan, type Stop } from './plan';
 import type { NamedPlace } from './recent';

@@ -1,8 +1,8 @@
 /** The places of a ride below each other, with their entrances and notes. */
 import type { ComponentChildren } from 'preact';
-import type { ChosenPlace } from '../../shared/src/chosen-place';
-import type { City } from '../../shared/src/cities';
-import { amount, minutes } from '../../shared/src/local';
+import type { ChosenPlace } from '../../shared/src/places/chosen-place';
+import type { City } from '../../shared/src/gateway/cities';
+import { amount, minutes } from '../../shared/src/locale/local';
 import { TripPlace } from './place-name';
 import { plan } from './plan';
 import type { Trip } from './rides';

@@ -1,8 +1,8 @@
 /** Chooses between a pickup as soon as possible and one that is booked ahead: a day, and a time. */
 import { useState } from 'preact/hooks';
-import type { City } from '../../shared/src/cities';
-import { locale } from '../../shared/src/texts';
-import { instantOf, localText } from '../../shared/src/zone';
+import type { City } from '../../shared/src/gateway/cities';
+import { locale } from '../../shared/src/locale/texts';
+import { instantOf, localText } from '../../shared/src/locale/zone';
 import { Dialog } from './dialog';
 import { change, plan } from './plan';
 import { t } from './texts';

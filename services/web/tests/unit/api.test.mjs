@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { get, post } = await load('shared/src/api.ts');
+const { get, post } = await load('shared/src/gateway/api.ts');
 
 /** Sends a request, and returns its idempotency key. Without `isAnswered`, the connection is lost. */
 async function keyOf(isAnswered, path, body, id) {

@@ -7,7 +7,7 @@ const hall = { lat: 37.7793, lon: -122.4193 };
 const north = (metres) => ({ ...hall, lat: hall.lat + metres / 111_195 });
 
 test('the emergency number is that of the country, or else 112', async () => {
-  const { emergencyNumber } = await load('shared/src/emergency-number.ts');
+  const { emergencyNumber } = await load('shared/src/trip/emergency-number.ts');
   assert.deepEqual(['US', 'GB', 'AU', 'BR', 'DE', 'U', null].map(emergencyNumber), ['911', '999', '000', '190', '112', '112', '112']);
 });
 
@@ -26,7 +26,7 @@ test('a driver is near within 150 m of the place or of the street next to it', a
 });
 
 test('a pickup in a park is marked at the street, and dots lead there', async () => {
-  const { endMarks } = await load('shared/src/route.ts');
+  const { endMarks } = await load('shared/src/places/route.ts');
   const marks = endMarks('pickup', hall, north(100));
   assert.deepEqual([marks[0].look, marks[0].at], ['walk', hall]);
   assert.deepEqual([marks.at(-1).look, marks.at(-1).at], ['pickup', north(100)]);
@@ -40,12 +40,12 @@ test('the last addresses are known without a network, until signing out removes 
   t.mock.method(localStorage, 'setItem', (key, value) => stored.set(key, value));
   const address = { name: '1 Polk Street', area: 'Civic Center' };
   const network = t.mock.method(globalThis, 'fetch', async () => Response.json({ place: address }));
-  const online = await load('shared/src/point-address.ts');
+  const online = await load('shared/src/places/point-address.ts');
   for (let step = 0; step <= 12; step++) await online.addressOf({ id: 'sf' }, north(step * 100));
   assert.deepEqual([...stored.keys()], ['hexcab.mine.addresses']);
 
   network.mock.mockImplementation(async () => Response.json({}, { status: 404 }));
-  const reloaded = await load('shared/src/point-address.ts');
+  const reloaded = await load('shared/src/places/point-address.ts');
   assert.deepEqual(await reloaded.addressOf({ id: 'sf' }, north(1200)), address);
   assert.equal(await reloaded.addressOf({ id: 'sf' }, hall), null);
 });

@@ -7,8 +7,8 @@ let stored = 'west';
 let reloads = 0;
 Object.assign(sessionStorage, { getItem: (key) => (key === 'hexcab.cell.ride' ? stored : null), setItem: (_, cell) => (stored = cell) });
 location.reload = () => reloads++;
-const { enter, firstCity } = await load('shared/src/cell.ts');
-const { get } = await load('shared/src/api.ts');
+const { enter, firstCity } = await load('shared/src/gateway/cell.ts');
+const { get } = await load('shared/src/gateway/api.ts');
 
 test('a page loads again only for a city of another cell', () => {
   const [east, west] = [{ cell: 'east' }, { cell: 'west' }];

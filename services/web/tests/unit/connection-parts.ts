@@ -1,3 +1,3 @@
 /** The modules of connection.test.mjs as one, so that they share their state. */
-export * from '../../shared/src/connection';
-export * from '../../shared/src/freshness';
+export * from '../../shared/src/gateway/connection';
+export * from '../../shared/src/gateway/freshness';

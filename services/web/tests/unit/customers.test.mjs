@@ -5,7 +5,7 @@ import { load } from './source.mjs';
 
 globalThis.addEventListener = () => undefined;
 
-const { detailsIn, fitsPattern } = await load('shared/src/billing.ts');
+const { detailsIn, fitsPattern } = await load('shared/src/billing/billing.ts');
 const { assignedTransfers, candidates } = await load('console/src/invoices/open-items.ts');
 const { monthOf, sumsBy } = await load('console/src/books/sums.ts');
 const { orderFields, quoteFields } = await load('rider/src/request.ts');

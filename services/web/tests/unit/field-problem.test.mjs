@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { fieldProblem } = await load('shared/src/field-problem.ts');
+const { fieldProblem } = await load('shared/src/forms/field-problem.ts');
 
 const problem = (fault, field) => fieldProblem({ type: 'text', value: 'x', title: '', step: '', dataset: {}, validity: { [fault]: true }, ...field });
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { frameAround, lineAhead } = await load('shared/src/line-ahead.ts');
+const { frameAround, lineAhead } = await load('shared/src/places/line-ahead.ts');
 const corner = [{ lat: 0, lon: 0 }, { lat: 0, lon: 0.01 }, { lat: 0.01, lon: 0.01 }];
 
 test('the line begins beside the car', () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { lineName } = await load('shared/src/line-names.ts');
+const { lineName } = await load('shared/src/trip/line-names.ts');
 
 test('a line has the name that the city gives it, and a tariff has its label', () => {
   const lines = [{ label: 'base', names: { de: 'Grundpreis', en: 'Flag fall', fr: 'Prise en charge' } }];

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { senderHeading } = await load('shared/src/operator-message.ts');
+const { senderHeading } = await load('shared/src/notifications/operator-message.ts');
 const { officeMessages, receive } = await load('rider/src/rides.ts');
 
 test('what a driver writes is no message of the office', () => {

@@ -42,7 +42,7 @@ const browser = {
   },
 };
 for (const [name, value] of Object.entries(browser)) Object.defineProperty(globalThis, name, { value, configurable: true });
-const { renewPush } = await load('shared/src/notifications.ts');
+const { renewPush } = await load('shared/src/notifications/notifications.ts');
 
 beforeEach(() => {
   stored = new Map([['hexcab.mine.device', '"device-1"']]);

@@ -16,7 +16,7 @@ const browser = {
 // Some versions of Node have a part of this themselves, which cannot be assigned.
 for (const [name, value] of Object.entries(browser)) Object.defineProperty(globalThis, name, { value, configurable: true });
 
-/** The exports of a file, such as `shared/src/api.ts`. */
+/** The exports of a file, such as `shared/src/gateway/api.ts`. */
 export async function load(path) {
   const entry = fileURLToPath(new URL(`../../${path}`, import.meta.url));
   const options = { write: false, minify: false, lib: { entry, formats: ['es'] }, rolldownOptions: { output: { codeSplitting: false } } };

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { englishTexts, textsIn } from '../../build/english-texts.mjs';
 import { load } from './source.mjs';
 
-const { translator } = await load('shared/src/translation.ts');
+const { translator } = await load('shared/src/locale/translation.ts');
 
 test('names and numbers keep their meaning when a language orders them differently', () => {
   const translate = translator('tr', { 'Arrives at {0} ({1})': '({1}) {0} varış' });

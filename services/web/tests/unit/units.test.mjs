@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { distance, setCountry } = await load('shared/src/units.ts');
+const { distance, setCountry } = await load('shared/src/locale/units.ts');
 
 test('a city has the unit of the road signs of its country', () => {
   for (const [country, expected] of [

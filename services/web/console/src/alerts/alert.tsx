@@ -1,7 +1,7 @@
 /** One alert: what it is about, who, and where. An open one has everything that an operator needs to act. */
 import { useState } from 'preact/hooks';
-import { post } from '../../../shared/src/api';
-import { clockTime } from '../../../shared/src/format';
+import { post } from '../../../shared/src/gateway/api';
+import { clockTime } from '../../../shared/src/locale/format';
 import type { LiveCity } from '../live/feed';
 import { Ask, textOf } from '../parts/ask';
 import { Call } from '../parts/call';

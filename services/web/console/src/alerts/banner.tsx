@@ -3,7 +3,7 @@
  * alerts have a short notice, and the navigation has their number.
  */
 import { useEffect, useRef } from 'preact/hooks';
-import { path } from '../../../shared/src/address';
+import { path } from '../../../shared/src/page/address';
 import { t } from '../language';
 import { lazy } from '../lazy';
 import type { LiveCity } from '../live/feed';

@@ -1,7 +1,7 @@
 /** The open alerts, on every page of the console. The gateway answers as soon as something has changed. */
 import { effect, signal } from '@preact/signals';
-import { ApiError, get, type Schemas } from '../../../shared/src/api';
-import { session } from '../../../shared/src/session';
+import { ApiError, get, type Schemas } from '../../../shared/src/gateway/api';
+import { session } from '../../../shared/src/gateway/session';
 
 export type Alert = Schemas['AlertView'];
 

@@ -4,8 +4,8 @@
  * They are asked for at an interval. A waiting request for each cell could use up the six connections that a browser opens with HTTP/1.1.
  */
 import { computed, signal } from '@preact/signals';
-import { ApiError, get } from '../../../shared/src/api';
-import { isInCell } from '../../../shared/src/cell';
+import { ApiError, get } from '../../../shared/src/gateway/api';
+import { isInCell } from '../../../shared/src/gateway/cell';
 import type { City } from '../live/feed';
 import type { Alert } from './feed';
 

@@ -1,8 +1,8 @@
 /** All alerts: the open ones with everything to act, and the others with what operators have done about them. */
 import { useEffect, useRef } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
-import { get } from '../../../shared/src/api';
-import { clockTime } from '../../../shared/src/format';
+import { query, setQuery } from '../../../shared/src/page/address';
+import { get } from '../../../shared/src/gateway/api';
+import { clockTime } from '../../../shared/src/locale/format';
 import { t } from '../language';
 import type { LiveCity } from '../live/feed';
 import { addressWith, Nothing, Part, Split } from '../parts/layout';

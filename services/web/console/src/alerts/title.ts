@@ -1,5 +1,5 @@
 /** What an alert is about, in a few words. */
-import { distance, roughly } from '../../../shared/src/format';
+import { distance, roughly } from '../../../shared/src/locale/format';
 import { t } from '../language';
 import type { Alert } from './feed';
 

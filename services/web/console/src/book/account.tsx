@@ -1,7 +1,7 @@
 /** Puts a booking on the account of a customer, or pays it with a voucher. The form has this only in a city with customers. */
 import { useState } from 'preact/hooks';
-import { detailsIn, type OrderForm, type Payer } from '../../../shared/src/billing';
-import { BillingFields } from '../../../shared/src/billing-fields';
+import { detailsIn, type OrderForm, type Payer } from '../../../shared/src/billing/billing';
+import { BillingFields } from '../../../shared/src/billing/billing-fields';
 import { loadCustomers, orderFormOf } from '../customers/customer';
 import { isOfHouse } from '../fleets/me';
 import { t } from '../language';

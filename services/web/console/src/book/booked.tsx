@@ -1,7 +1,7 @@
 /** What the operator can tell the caller after the booking. It changes when a driver accepts. */
-import type { Schemas } from '../../../shared/src/api';
-import { clockTime, money } from '../../../shared/src/format';
-import { stateName } from '../../../shared/src/trip-states';
+import type { Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, money } from '../../../shared/src/locale/format';
+import { stateName } from '../../../shared/src/trip/trip-states';
 import type { LiveCity } from '../live/feed';
 import { t } from '../language';
 import { Car } from './car';

@@ -1,6 +1,6 @@
 /** Who comes with which car and when, for the operator to read it out. The plate appears once no exchange can bring another car. */
-import { get } from '../../../shared/src/api';
-import type { TripState } from '../../../shared/src/trip-states';
+import { get } from '../../../shared/src/gateway/api';
+import type { TripState } from '../../../shared/src/trip/trip-states';
 import { Arrival } from '../live/arrival';
 import type { LiveCity } from '../live/feed';
 import { Skeleton } from '../parts/layout';

@@ -1,7 +1,7 @@
 /** The fields that most orders leave empty. They are folded, so that the keyboard passes them quickly. */
 import type { ComponentChildren, RefObject } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { PLACE_TEXT_MAX, STOPS_MAX } from '../../../shared/src/chosen-place';
+import { PLACE_TEXT_MAX, STOPS_MAX } from '../../../shared/src/places/chosen-place';
 import type { ServedCity } from '../city/served';
 import type { City } from '../live/feed';
 import { t } from '../language';

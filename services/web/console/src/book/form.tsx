@@ -3,10 +3,10 @@
  * known caller needs five keys after the number.
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { ApiError, post, type Schemas } from '../../../shared/src/api';
-import type { Place as Point } from '../../../shared/src/cities';
-import { lineName } from '../../../shared/src/line-names';
-import { persistently } from '../../../shared/src/persistent';
+import { ApiError, post, type Schemas } from '../../../shared/src/gateway/api';
+import type { Place as Point } from '../../../shared/src/gateway/cities';
+import { lineName } from '../../../shared/src/trip/line-names';
+import { persistently } from '../../../shared/src/gateway/persistent';
 import { useServedCity, type ServedCity } from '../city/served';
 import type { LiveCity } from '../live/feed';
 import { t, words } from '../language';

@@ -1,7 +1,7 @@
 /** The free cars on the map of the booking page, and how soon one of them could be at the pickup. */
 import { useEffect, useState } from 'preact/hooks';
-import { get } from '../../../shared/src/api';
-import { metresBetween, type Place } from '../../../shared/src/cities';
+import { get } from '../../../shared/src/gateway/api';
+import { metresBetween, type Place } from '../../../shared/src/gateway/cities';
 import type { LiveCity } from '../live/feed';
 import { status } from '../live/vehicles';
 import { usePolled } from '../parts/load';

@@ -1,5 +1,5 @@
 /** What the vehicle must offer, such as space for a wheelchair. */
-import { language } from '../../../shared/src/texts';
+import { language } from '../../../shared/src/locale/texts';
 import type { ServedCity } from '../city/served';
 import { t } from '../language';
 

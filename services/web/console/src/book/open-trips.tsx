@@ -1,8 +1,8 @@
 /** The running and booked trips of a caller. Many call to ask where their car is, or to say that they are ready. */
 import { useState } from 'preact/hooks';
-import type { Schemas } from '../../../shared/src/api';
-import { clockTime } from '../../../shared/src/format';
-import { stateName } from '../../../shared/src/trip-states';
+import type { Schemas } from '../../../shared/src/gateway/api';
+import { clockTime } from '../../../shared/src/locale/format';
+import { stateName } from '../../../shared/src/trip/trip-states';
 import type { LiveCity } from '../live/feed';
 import { say } from '../parts/notice';
 import { t } from '../language';

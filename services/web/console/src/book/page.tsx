@@ -1,7 +1,7 @@
 /** Books rides for somebody who calls: the form, and above it what was booked last. */
 import { useSignalEffect } from '@preact/signals';
 import { useState } from 'preact/hooks';
-import { query } from '../../../shared/src/address';
+import { query } from '../../../shared/src/page/address';
 import type { LiveCity } from '../live/feed';
 import { bookingWish, takeWish } from '../search/wish';
 import { t } from '../language';

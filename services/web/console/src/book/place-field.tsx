@@ -4,7 +4,7 @@
  */
 import type { RefObject } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
-import { ApiError } from '../../../shared/src/api';
+import { ApiError } from '../../../shared/src/gateway/api';
 import type { City } from '../live/feed';
 import { t } from '../language';
 import { problemText } from '../problems';

@@ -1,7 +1,7 @@
 /** Places that a caller can name: their usual addresses, results of the address search, and coordinates. */
-import { get, post } from '../../../shared/src/api';
-import { chosenPlace, placeDetail, placeTitle, type ChosenPlace } from '../../../shared/src/chosen-place';
-import { detailOf, doubtOf, type FoundPlace } from '../../../shared/src/places';
+import { get, post } from '../../../shared/src/gateway/api';
+import { chosenPlace, placeDetail, placeTitle, type ChosenPlace } from '../../../shared/src/places/chosen-place';
+import { detailOf, doubtOf, type FoundPlace } from '../../../shared/src/places/places';
 import type { City } from '../live/feed';
 import { OPEN_ORDER } from '../parts/names';
 import { t } from '../language';

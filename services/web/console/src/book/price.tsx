@@ -1,7 +1,7 @@
 /** The price of one ride for a caller. */
 import { useEffect } from 'preact/hooks';
-import { post, type Schemas } from '../../../shared/src/api';
-import { distance, money, roughly } from '../../../shared/src/format';
+import { post, type Schemas } from '../../../shared/src/gateway/api';
+import { distance, money, roughly } from '../../../shared/src/locale/format';
 import type { LiveCity } from '../live/feed';
 import { useLoaded } from '../parts/load';
 import { decimal, t } from '../language';

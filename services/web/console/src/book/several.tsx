@@ -3,10 +3,10 @@
  * Each ride has the price of its own time.
  */
 import { useEffect } from 'preact/hooks';
-import { post, type Schemas } from '../../../shared/src/api';
-import { clockTime, money } from '../../../shared/src/format';
-import { persistently } from '../../../shared/src/persistent';
-import { localText } from '../../../shared/src/zone';
+import { post, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, money } from '../../../shared/src/locale/format';
+import { persistently } from '../../../shared/src/gateway/persistent';
+import { localText } from '../../../shared/src/locale/zone';
 import type { LiveCity } from '../live/feed';
 import { useLoaded } from '../parts/load';
 import { t } from '../language';

@@ -1,12 +1,12 @@
 /** The pickup, the destination and the way on a map, so that the operator notices a wrong address, and the free cars. A click chooses a place. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { isWithin, type Place as Point } from '../../../shared/src/cities';
+import { isWithin, type Place as Point } from '../../../shared/src/gateway/cities';
 import type { Mark, SmallMap } from '../../../shared/src/map/small-map';
 import '../../../shared/src/map/map.css';
 import { StreetsNote } from '../../../shared/src/map/streets-note';
-import { MeetingPoint } from '../../../shared/src/meeting-point';
-import { stopMarks, useRoute } from '../../../shared/src/route';
-import { isDark } from '../../../shared/src/theme';
+import { MeetingPoint } from '../../../shared/src/places/meeting-point';
+import { stopMarks, useRoute } from '../../../shared/src/places/route';
+import { isDark } from '../../../shared/src/page/theme';
 import type { LiveCity } from '../live/feed';
 import { say } from '../parts/notice';
 import { t } from '../language';

@@ -1,5 +1,5 @@
 /** When a ride begins: at once, at a later time, or several times. */
-import { instantOf, localText } from '../../../shared/src/zone';
+import { instantOf, localText } from '../../../shared/src/locale/zone';
 import type { LiveCity } from '../live/feed';
 import { t } from '../language';
 import { firstPlan, PlanFields, type Plan } from './several';

@@ -1,9 +1,9 @@
 /** Cancels or moves several booked trips, such as the rest of a series. */
 import { useState } from 'preact/hooks';
-import { post, type Schemas } from '../../../shared/src/api';
-import { money } from '../../../shared/src/format';
-import { persistently } from '../../../shared/src/persistent';
-import { localText } from '../../../shared/src/zone';
+import { post, type Schemas } from '../../../shared/src/gateway/api';
+import { money } from '../../../shared/src/locale/format';
+import { persistently } from '../../../shared/src/gateway/persistent';
+import { localText } from '../../../shared/src/locale/zone';
 import { Ask, Reason, textOf } from '../parts/ask';
 import { Waiting } from '../parts/layout';
 import { useLoaded } from '../parts/load';

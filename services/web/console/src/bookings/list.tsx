@@ -1,9 +1,9 @@
 /** The trips that are booked ahead, the next one first: who has promised to drive them, and those that still need a driver. */
 import { useState } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
-import { get, type Schemas } from '../../../shared/src/api';
-import { clockTime, money, roughly } from '../../../shared/src/format';
-import { withDefaults } from '../../../shared/src/trip-defaults';
+import { query, setQuery } from '../../../shared/src/page/address';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, money, roughly } from '../../../shared/src/locale/format';
+import { withDefaults } from '../../../shared/src/trip/trip-defaults';
 import type { LiveCity } from '../live/feed';
 import { addressWith, Nothing, Waiting } from '../parts/layout';
 import { useLoaded } from '../parts/load';

@@ -1,7 +1,7 @@
 /** The driver of a trip that is booked ahead: who has promised it, and how an operator gives it to somebody, or moves it. */
 import { useState } from 'preact/hooks';
-import { post, type Schemas } from '../../../shared/src/api';
-import { clockTime } from '../../../shared/src/format';
+import { post, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime } from '../../../shared/src/locale/format';
 import { listed, loadFleet, nameOf } from '../drivers/fleet';
 import { Ask, Reason, textOf } from '../parts/ask';
 import { Waiting } from '../parts/layout';

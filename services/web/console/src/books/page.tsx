@@ -1,6 +1,6 @@
 /** The bookkeeper's month: sales, shifts, and the files for their programs. The period is in the address. */
 import { useState } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
+import { query, setQuery } from '../../../shared/src/page/address';
 import { Icon } from '../icon';
 import { isGerman, t } from '../language';
 import type { City, LiveCity } from '../live/feed';

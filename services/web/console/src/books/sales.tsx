@@ -1,6 +1,6 @@
 /** The sales of a period by VAT rate, payment method and vehicle. */
-import { get, type Schemas } from '../../../shared/src/api';
-import { money } from '../../../shared/src/format';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
+import { money } from '../../../shared/src/locale/format';
 import { inPercent, t, words } from '../language';
 import type { City } from '../live/feed';
 import { Nothing, Part, Totals, Waiting } from '../parts/layout';

@@ -1,7 +1,7 @@
 /** What each driver took in with each car, shift by shift. */
 import { useState } from 'preact/hooks';
-import { get, type Schemas } from '../../../shared/src/api';
-import { clockTime, money, shortId } from '../../../shared/src/format';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, money, shortId } from '../../../shared/src/locale/format';
 import { t, words } from '../language';
 import type { City } from '../live/feed';
 import { Nothing, Part, Waiting } from '../parts/layout';

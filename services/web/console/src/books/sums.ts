@@ -1,5 +1,5 @@
 /** The period of the books, and sales added up in one way. */
-import type { Schemas } from '../../../shared/src/api';
+import type { Schemas } from '../../../shared/src/gateway/api';
 
 type SalesRow = Schemas['SalesRowView'];
 

@@ -1,8 +1,8 @@
 /** The dialog of every change of the rules: the fields, from when it counts, what it does to prices, and the button that saves it. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { post, saveFile } from '../../../shared/src/api';
-import { useModal } from '../../../shared/src/modal';
+import { post, saveFile } from '../../../shared/src/gateway/api';
+import { useModal } from '../../../shared/src/page/modal';
 import { t } from '../language';
 import { say } from '../parts/notice';
 import './change.css';

@@ -1,5 +1,5 @@
 /** What a change of the rules does, in words. The preview, the planned changes and the history use the same ones. */
-import type { Schemas } from '../../../shared/src/api';
+import type { Schemas } from '../../../shared/src/gateway/api';
 import { t } from '../language';
 import { byInterest, groupOf, isExplained, plainName, plainValue } from './plain';
 import { className, defaultOf, type SavedRules, type Tariff } from './saved-rules';

@@ -1,7 +1,7 @@
 /** Tries changed rules on a recorded day, and shows what would have been different. */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Schemas } from '../../../shared/src/api';
-import { distance, duration, money } from '../../../shared/src/format';
+import type { Schemas } from '../../../shared/src/gateway/api';
+import { distance, duration, money } from '../../../shared/src/locale/format';
 import type { LiveCity } from '../live/feed';
 import { Scrolls } from '../scrolls';
 import { openSocket } from '../socket';

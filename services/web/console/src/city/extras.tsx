@@ -1,5 +1,5 @@
 /** The costs that drivers can add to a ride, such as tolls, with their limits. */
-import { money } from '../../../shared/src/format';
+import { money } from '../../../shared/src/locale/format';
 import { t } from '../language';
 import type { Rule } from './words';
 

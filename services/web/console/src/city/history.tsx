@@ -1,7 +1,7 @@
 /** Who has changed the rules, when and how, and the way back. */
 import { useState } from 'preact/hooks';
-import { get, type Schemas } from '../../../shared/src/api';
-import { clockTime } from '../../../shared/src/format';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime } from '../../../shared/src/locale/format';
 import { isAdministrator, me } from '../fleets/me';
 import { t } from '../language';
 import { Part, Skeleton, Waiting } from '../parts/layout';

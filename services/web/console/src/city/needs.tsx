@@ -1,6 +1,6 @@
 /** What riders can need, such as space for a wheelchair, and for how long such cars are kept for them. */
-import { roughly } from '../../../shared/src/format';
-import { language } from '../../../shared/src/texts';
+import { roughly } from '../../../shared/src/locale/format';
+import { language } from '../../../shared/src/locale/texts';
 import { t } from '../language';
 import type { Rule } from './words';
 

@@ -1,6 +1,6 @@
 /** What each rule means for people who never edit `city.toml`. */
-import { distance } from '../../../shared/src/format';
-import { distanceUnit } from '../../../shared/src/units';
+import { distance } from '../../../shared/src/locale/format';
+import { distanceUnit } from '../../../shared/src/locale/units';
 import { t } from '../language';
 import { nameInWords, valueInWords } from './words';
 

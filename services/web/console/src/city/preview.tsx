@@ -1,9 +1,9 @@
 /** What a change would do before it is saved: to example rides, to the city's recent rides, and to the rules. */
 import { useEffect, useState } from 'preact/hooks';
-import { post, type Schemas } from '../../../shared/src/api';
+import { post, type Schemas } from '../../../shared/src/gateway/api';
 import type { paths } from '../../../shared/generated/api';
-import { money, roughly } from '../../../shared/src/format';
-import { distanceUnit, longDistance } from '../../../shared/src/units';
+import { money, roughly } from '../../../shared/src/locale/format';
+import { distanceUnit, longDistance } from '../../../shared/src/locale/units';
 import { decimal, t } from '../language';
 import { Loading } from '../parts/layout';
 import { differenceLines } from './difference-words';

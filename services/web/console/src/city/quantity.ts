@@ -1,6 +1,6 @@
 /** Converts between the numbers of `city.toml` and what people type: dollars per mile for cents per kilometre, minutes for seconds. */
-import { decimalsOf } from '../../../shared/src/currency';
-import { distanceUnit } from '../../../shared/src/units';
+import { decimalsOf } from '../../../shared/src/locale/currency';
+import { distanceUnit } from '../../../shared/src/locale/units';
 import { LOCALE, t } from '../language';
 
 export interface Quantity {

@@ -1,5 +1,5 @@
 /** Says why a change of the rules is refused, with the names and units of the forms. */
-import { ApiError } from '../../../shared/src/api';
+import { ApiError } from '../../../shared/src/gateway/api';
 import { t } from '../language';
 import { problemText } from '../problems';
 import { plainName } from './plain';

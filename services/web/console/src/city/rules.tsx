@@ -1,6 +1,6 @@
 /** How the city works, in plain words: bookings, high demand, finding drivers, shifts. Other values can be simulated, and applied. */
 import { useState } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
+import { query, setQuery } from '../../../shared/src/page/address';
 import { t } from '../language';
 import type { LiveCity } from '../live/feed';
 import { Waiting } from '../parts/layout';

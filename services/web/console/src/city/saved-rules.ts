@@ -1,5 +1,5 @@
 /** The saved rules of a city, as the pages that show and change them need them. */
-import type { Schemas } from '../../../shared/src/api';
+import type { Schemas } from '../../../shared/src/gateway/api';
 import { FARE_DEFAULTS, STEP } from './plain';
 
 export type Tariff = Schemas['TariffView'];

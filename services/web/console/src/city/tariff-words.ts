@@ -1,5 +1,5 @@
 /** A tariff in words: what it does, and when. */
-import { money } from '../../../shared/src/format';
+import { money } from '../../../shared/src/locale/format';
 import { inPercent, LOCALE, t } from '../language';
 import { perDistance } from './plain';
 import { className, type SavedRules, type Tariff } from './saved-rules';

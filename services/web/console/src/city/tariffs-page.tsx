@@ -1,6 +1,6 @@
 /** What rides cost: the vehicle classes, the tariffs by time and place, planned changes and the history. Administrators change them here. */
 import { useState } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
+import { query, setQuery } from '../../../shared/src/page/address';
 import { isAdministrator } from '../fleets/me';
 import { t } from '../language';
 import type { LiveCity } from '../live/feed';

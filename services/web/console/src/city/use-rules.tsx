@@ -1,6 +1,6 @@
 /** Keeps the rules of a city current on a page, and says when the services do not use them. */
-import { get, type Schemas } from '../../../shared/src/api';
-import { language } from '../../../shared/src/texts';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
+import { language } from '../../../shared/src/locale/texts';
 import { isAdministrator } from '../fleets/me';
 import { t } from '../language';
 import { usePolled, type Loaded } from '../parts/load';

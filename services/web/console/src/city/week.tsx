@@ -1,6 +1,6 @@
 /** Which tariffs apply at which hours of a week. */
 import { useState } from 'preact/hooks';
-import { get, type Schemas } from '../../../shared/src/api';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
 import { t } from '../language';
 import { Part, Waiting } from '../parts/layout';
 import { useLoaded } from '../parts/load';

@@ -1,7 +1,7 @@
 /** Shows the values of a city's rules, and days, for people. */
-import type { Schemas } from '../../../shared/src/api';
-import { distance, money, roughly } from '../../../shared/src/format';
-import { distanceUnit } from '../../../shared/src/units';
+import type { Schemas } from '../../../shared/src/gateway/api';
+import { distance, money, roughly } from '../../../shared/src/locale/format';
+import { distanceUnit } from '../../../shared/src/locale/units';
 import { decimal, inPercent, LOCALE, t } from '../language';
 import { isMultiplier, isShare, numberIn } from './quantity';
 

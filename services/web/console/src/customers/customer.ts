@@ -1,7 +1,7 @@
 /** A customer whose rides are paid by invoice, and how the parts of their page save a change. */
-import { get, put, type Schemas } from '../../../shared/src/api';
-import type { OrderForm } from '../../../shared/src/billing';
-import { money } from '../../../shared/src/format';
+import { get, put, type Schemas } from '../../../shared/src/gateway/api';
+import type { OrderForm } from '../../../shared/src/billing/billing';
+import { money } from '../../../shared/src/locale/format';
 import { t } from '../language';
 import type { City } from '../live/feed';
 

@@ -1,7 +1,7 @@
 /** The receptions that order for guests on a page with a secret link. */
 import { useState } from 'preact/hooks';
-import { get, post, remove, type Schemas } from '../../../shared/src/api';
-import { inCell } from '../../../shared/src/cell';
+import { get, post, remove, type Schemas } from '../../../shared/src/gateway/api';
+import { inCell } from '../../../shared/src/gateway/cell';
 import { t } from '../language';
 import { Ask, textOf } from '../parts/ask';
 import { Waiting } from '../parts/layout';

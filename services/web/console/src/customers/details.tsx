@@ -1,7 +1,7 @@
 /** Who a customer is, and how they get and pay their invoices. The same dialog adds a customer. */
-import { open } from '../../../shared/src/address';
-import { post } from '../../../shared/src/api';
-import { LANGUAGES } from '../../../shared/src/texts';
+import { open } from '../../../shared/src/page/address';
+import { post } from '../../../shared/src/gateway/api';
+import { LANGUAGES } from '../../../shared/src/locale/texts';
 import { useServedCity } from '../city/served';
 import { t } from '../language';
 import type { City } from '../live/feed';

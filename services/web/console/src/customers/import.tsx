@@ -1,6 +1,6 @@
 /** Adds and changes customers from a CSV file. A file with a mistake changes nothing. */
 import { useState } from 'preact/hooks';
-import { post, type Schemas } from '../../../shared/src/api';
+import { post, type Schemas } from '../../../shared/src/gateway/api';
 import { decode } from '../drivers/csv';
 import { t } from '../language';
 import type { City } from '../live/feed';

@@ -1,6 +1,6 @@
 /** The limits that members, desks and vouchers have in common: one cost centre, and the highest price of a ride. */
 import { useState } from 'preact/hooks';
-import { centreText } from '../../../shared/src/billing';
+import { centreText } from '../../../shared/src/billing/billing';
 import { may } from '../fleets/me';
 import { t } from '../language';
 import type { City } from '../live/feed';

@@ -1,5 +1,5 @@
 /** The riders who order at a customer's cost in their own app. */
-import { get, post, remove } from '../../../shared/src/api';
+import { get, post, remove } from '../../../shared/src/gateway/api';
 import { t } from '../language';
 import { Ask, textOf } from '../parts/ask';
 import { ListEnd, usePaged } from '../parts/paged';

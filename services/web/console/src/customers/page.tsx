@@ -1,8 +1,8 @@
 /** One customer: what they owe, their invoices and terms, and who may order. */
 import { useState } from 'preact/hooks';
-import { open } from '../../../shared/src/address';
-import { get, post } from '../../../shared/src/api';
-import { money } from '../../../shared/src/format';
+import { open } from '../../../shared/src/page/address';
+import { get, post } from '../../../shared/src/gateway/api';
+import { money } from '../../../shared/src/locale/format';
 import { may } from '../fleets/me';
 import { InvoiceState } from '../invoices/state';
 import { t } from '../language';

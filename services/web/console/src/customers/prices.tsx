@@ -1,6 +1,6 @@
 /** The prices that a customer has agreed on: a discount, and rates that replace those of a vehicle class. */
 import { useState } from 'preact/hooks';
-import { distanceUnit } from '../../../shared/src/units';
+import { distanceUnit } from '../../../shared/src/locale/units';
 import { fieldText, quantityOf, roundingText, storedNumber } from '../city/quantity';
 import { inPercent, t } from '../language';
 import type { City } from '../live/feed';

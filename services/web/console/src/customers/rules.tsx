@@ -1,6 +1,6 @@
 /** When, where and up to which price rides may be ordered at a customer's cost. */
 import { useRef, useState } from 'preact/hooks';
-import { distance } from '../../../shared/src/format';
+import { distance } from '../../../shared/src/locale/format';
 import { PlaceField } from '../book/place-field';
 import type { Place } from '../book/places';
 import { fieldText, quantityOf, storedNumber } from '../city/quantity';

@@ -1,5 +1,5 @@
 /** Codes with which guests ride at a customer's cost, and how much of each is used. */
-import { get, post, remove, type Schemas } from '../../../shared/src/api';
+import { get, post, remove, type Schemas } from '../../../shared/src/gateway/api';
 import { t } from '../language';
 import type { City } from '../live/feed';
 import { AmountField, amountIn } from '../parts/amount';

@@ -1,6 +1,6 @@
 /** What an operator decides about a driver: approving, rejecting and suspending, and also a message and their fleet. */
 import { useState } from 'preact/hooks';
-import { post } from '../../../shared/src/api';
+import { post } from '../../../shared/src/gateway/api';
 import { isAdministrator, isOfHouse, may } from '../fleets/me';
 import { MoveDriver } from '../fleets/move-driver';
 import { Ask, Reason, textOf } from '../parts/ask';

@@ -3,7 +3,7 @@
  * version. So what arrives meanwhile is never approved, also if the page behind has loaded it.
  */
 import { useState } from 'preact/hooks';
-import { ApiError, post } from '../../../shared/src/api';
+import { ApiError, post } from '../../../shared/src/gateway/api';
 import type { Photo } from '../../../shared/src/photos/subject';
 import { photosOfDriver } from '../../../shared/src/photos/transfer';
 import { useImage } from '../../../shared/src/photos/use-image';

@@ -2,7 +2,7 @@
  * Reads drivers from a CSV file as spreadsheets save it. docs/drivers.md describes the columns. Each driver keeps the number of
  * their line, so that problems can name it.
  */
-import type { post } from '../../../shared/src/api';
+import type { post } from '../../../shared/src/gateway/api';
 import { t } from '../language';
 import { problemText } from '../problems';
 

@@ -1,6 +1,6 @@
 /** One driver: their application, vehicles and papers, and their money. It is a page of its own, and stands beside the list of drivers. */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { get } from '../../../shared/src/api';
+import { get } from '../../../shared/src/gateway/api';
 import { isAdministrator, isOfHouse, may } from '../fleets/me';
 import type { LiveCity } from '../live/feed';
 import { History } from '../parts/history';

@@ -1,9 +1,9 @@
 /** What a driver has earned and was paid, and what they owe. */
 import { useState } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
-import { get, post, saveFile, type Schemas } from '../../../shared/src/api';
-import { clockTime, money, type Money } from '../../../shared/src/format';
-import { instantOf, localText } from '../../../shared/src/zone';
+import { query, setQuery } from '../../../shared/src/page/address';
+import { get, post, saveFile, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, money, type Money } from '../../../shared/src/locale/format';
+import { instantOf, localText } from '../../../shared/src/locale/zone';
 import { may } from '../fleets/me';
 import type { LiveCity } from '../live/feed';
 import { AmountField, amountIn } from '../parts/amount';

@@ -1,5 +1,5 @@
 /** The names of partner fleets, which drivers know only by their ids. */
-import { get } from '../../../shared/src/api';
+import { get } from '../../../shared/src/gateway/api';
 import { useLoaded } from '../parts/load';
 
 /** Asks only if a name is needed. Meanwhile, a fleet has its id, which its operators have chosen. */

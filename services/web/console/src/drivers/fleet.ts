@@ -1,7 +1,7 @@
 /** The drivers of the fleet, and what an operator wants to know about each: what waits for approval, and which papers expire. */
-import { get, type Schemas } from '../../../shared/src/api';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
 import { plateKey } from '../../../shared/src/photos/subject';
-import { localText } from '../../../shared/src/zone';
+import { localText } from '../../../shared/src/locale/zone';
 import type { LiveCity } from '../live/feed';
 import { LOCALE, t } from '../language';
 

@@ -1,6 +1,6 @@
 /** Imports the drivers that a fleet already has, from a CSV file. */
 import { useState } from 'preact/hooks';
-import { ApiError, post } from '../../../shared/src/api';
+import { ApiError, post } from '../../../shared/src/gateway/api';
 import { t } from '../language';
 import type { LiveCity } from '../live/feed';
 import { problemText } from '../problems';

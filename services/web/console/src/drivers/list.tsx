@@ -1,6 +1,6 @@
 /** The drivers of the fleet, with applications first, and the chosen one beside them. After a decision, the next application opens. */
 import { useState } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
+import { query, setQuery } from '../../../shared/src/page/address';
 import { isOfHouse, may } from '../fleets/me';
 import type { LiveCity } from '../live/feed';
 import { addressWith, Nothing, Split, Switch, Waiting } from '../parts/layout';

@@ -1,6 +1,6 @@
 /** The bank account that a driver is paid to. */
 import { useState } from 'preact/hooks';
-import { get, put } from '../../../shared/src/api';
+import { get, put } from '../../../shared/src/gateway/api';
 import { may } from '../fleets/me';
 import { Ask, textOf } from '../parts/ask';
 import { Part, Waiting } from '../parts/layout';

@@ -1,6 +1,6 @@
 /** Who a driver is: their name and phone beside their face. */
 import { useState } from 'preact/hooks';
-import { clockTime } from '../../../shared/src/format';
+import { clockTime } from '../../../shared/src/locale/format';
 import { FACE } from '../../../shared/src/photos/subject';
 import { isOfHouse, may } from '../fleets/me';
 import type { LiveCity } from '../live/feed';

@@ -1,7 +1,7 @@
 /** A photo as large as the window allows, beside what the driver has typed. Arrow keys lead through all photos of the driver. */
 import { useState } from 'preact/hooks';
-import { post, remove } from '../../../shared/src/api';
-import { useModal } from '../../../shared/src/modal';
+import { post, remove } from '../../../shared/src/gateway/api';
+import { useModal } from '../../../shared/src/page/modal';
 import { FileButton } from '../../../shared/src/photos/file-button';
 import { plateKey, type Photo, type Subject } from '../../../shared/src/photos/subject';
 import { photosOfDriver } from '../../../shared/src/photos/transfer';

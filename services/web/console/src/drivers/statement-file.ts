@@ -1,8 +1,8 @@
 /** A driver's statement as a CSV file, for the driver or a tax adviser. */
-import type { Schemas } from '../../../shared/src/api';
-import { decimalsOf } from '../../../shared/src/currency';
-import type { Money } from '../../../shared/src/format';
-import { localText } from '../../../shared/src/zone';
+import type { Schemas } from '../../../shared/src/gateway/api';
+import { decimalsOf } from '../../../shared/src/locale/currency';
+import type { Money } from '../../../shared/src/locale/format';
+import { localText } from '../../../shared/src/locale/zone';
 
 const COLUMNS = ['time', 'kind', 'trip', 'payout', 'amount', 'balance', 'currency'];
 

@@ -1,5 +1,5 @@
 /** What an operator enters in place of a driver, for example because the driver has no app, or brings a new paper to the office. */
-import { post } from '../../../shared/src/api';
+import { post } from '../../../shared/src/gateway/api';
 import { isOfHouse } from '../fleets/me';
 import { t } from '../language';
 import { awaitsApproval, type Driver } from './fleet';

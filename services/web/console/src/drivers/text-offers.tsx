@@ -1,6 +1,6 @@
 /** Whether a driver without the app gets offers as text messages. */
 import { useState } from 'preact/hooks';
-import { get, put } from '../../../shared/src/api';
+import { get, put } from '../../../shared/src/gateway/api';
 import { may } from '../fleets/me';
 import { useLoaded } from '../parts/load';
 import { t } from '../language';

@@ -1,6 +1,6 @@
 /** The vehicles of a driver beside their photos, with forms to change them. */
 import { useState } from 'preact/hooks';
-import { get, remove, type Schemas } from '../../../shared/src/api';
+import { get, remove, type Schemas } from '../../../shared/src/gateway/api';
 import { plateKey } from '../../../shared/src/photos/subject';
 import { may } from '../fleets/me';
 import type { LiveCity } from '../live/feed';

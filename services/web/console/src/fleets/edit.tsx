@@ -1,5 +1,5 @@
 /** The dialogs with which the house adds a partner fleet, and invites its operators. */
-import { post, put, type Schemas } from '../../../shared/src/api';
+import { post, put, type Schemas } from '../../../shared/src/gateway/api';
 import { Ask, textOf } from '../parts/ask';
 import { t } from '../language';
 import { percent } from './commission';

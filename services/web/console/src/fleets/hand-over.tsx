@@ -1,5 +1,5 @@
 /** Offers a trip to another fleet. */
-import { get, post } from '../../../shared/src/api';
+import { get, post } from '../../../shared/src/gateway/api';
 import { Ask, textOf } from '../parts/ask';
 import { useLoaded } from '../parts/load';
 import { t } from '../language';

@@ -1,7 +1,7 @@
 /** Who is signed in, and the partner fleet to which they are limited. */
 import { effect, signal } from '@preact/signals';
-import { get, type Schemas } from '../../../shared/src/api';
-import { session } from '../../../shared/src/session';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
+import { session } from '../../../shared/src/gateway/session';
 
 export const me = signal<Schemas['CurrentSessionView'] | undefined>(undefined);
 

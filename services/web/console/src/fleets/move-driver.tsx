@@ -1,5 +1,5 @@
 /** Moves a driver to a partner fleet, or back to the house. */
-import { get, put } from '../../../shared/src/api';
+import { get, put } from '../../../shared/src/gateway/api';
 import { Ask, textOf } from '../parts/ask';
 import { useLoaded } from '../parts/load';
 import { t } from '../language';

@@ -1,7 +1,7 @@
 /** The partner fleets, and the rides that fleets offer each other. */
 import { useState } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
-import { get, type Schemas } from '../../../shared/src/api';
+import { query, setQuery } from '../../../shared/src/page/address';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
 import { addressWith, Nothing, Part, Split, Waiting } from '../parts/layout';
 import { useLoaded } from '../parts/load';
 import type { PageProps } from '../pages';

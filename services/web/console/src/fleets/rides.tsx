@@ -1,8 +1,8 @@
 /** The rides that fleets offer each other: accept, decline or withdraw one, and a statement of those that were handed over. */
 import { useState } from 'preact/hooks';
-import { download, get, post, remove, type Schemas } from '../../../shared/src/api';
-import { clockTime, money } from '../../../shared/src/format';
-import { withDefaults } from '../../../shared/src/trip-defaults';
+import { download, get, post, remove, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, money } from '../../../shared/src/locale/format';
+import { withDefaults } from '../../../shared/src/trip/trip-defaults';
 import type { LiveCity } from '../live/feed';
 import { Ask, textOf } from '../parts/ask';
 import { Nothing, Part, Waiting } from '../parts/layout';

@@ -1,8 +1,8 @@
 /** Imports statements of the bank, and lets the operator assign the transfers that have found no invoice. */
 import { useState } from 'preact/hooks';
-import { setQuery } from '../../../shared/src/address';
-import { get, post, upload, type Schemas } from '../../../shared/src/api';
-import { money } from '../../../shared/src/format';
+import { setQuery } from '../../../shared/src/page/address';
+import { get, post, upload, type Schemas } from '../../../shared/src/gateway/api';
+import { money } from '../../../shared/src/locale/format';
 import { may } from '../fleets/me';
 import { t } from '../language';
 import type { City } from '../live/feed';

@@ -1,7 +1,7 @@
 /** Replaces an invoice that has a wrong address, and links an invoice with its replacement. */
 import { useState } from 'preact/hooks';
-import { post, type Schemas } from '../../../shared/src/api';
-import { money } from '../../../shared/src/format';
+import { post, type Schemas } from '../../../shared/src/gateway/api';
+import { money } from '../../../shared/src/locale/format';
 import { t } from '../language';
 import { Ask, Reason, textOf } from '../parts/ask';
 import { addressWith } from '../parts/layout';

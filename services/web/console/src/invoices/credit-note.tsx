@@ -1,7 +1,7 @@
 /** The form for a credit note: for a whole invoice, or for some of its rides, wholly or in part. */
 import { useState } from 'preact/hooks';
-import { post, type Schemas } from '../../../shared/src/api';
-import { clockTime, money } from '../../../shared/src/format';
+import { post, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, money } from '../../../shared/src/locale/format';
 import { t } from '../language';
 import { AmountField, positiveAmountIn } from '../parts/amount';
 import { Ask, Reason, textOf } from '../parts/ask';

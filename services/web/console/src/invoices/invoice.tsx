@@ -1,8 +1,8 @@
 /** One invoice or credit note: its files, its rides, and what was paid and credited. */
 import { useState } from 'preact/hooks';
-import { get, post, type Schemas } from '../../../shared/src/api';
-import { inCell } from '../../../shared/src/cell';
-import { clockTime, money } from '../../../shared/src/format';
+import { get, post, type Schemas } from '../../../shared/src/gateway/api';
+import { inCell } from '../../../shared/src/gateway/cell';
+import { clockTime, money } from '../../../shared/src/locale/format';
 import { may } from '../fleets/me';
 import { t } from '../language';
 import type { LiveCity } from '../live/feed';

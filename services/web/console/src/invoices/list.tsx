@@ -1,8 +1,8 @@
 /** The invoices and credit notes of the city with what is open, and the transfers that the bank has reported. */
 import { useState } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
-import { get } from '../../../shared/src/api';
-import { money } from '../../../shared/src/format';
+import { query, setQuery } from '../../../shared/src/page/address';
+import { get } from '../../../shared/src/gateway/api';
+import { money } from '../../../shared/src/locale/format';
 import { may } from '../fleets/me';
 import { t } from '../language';
 import type { LiveCity } from '../live/feed';

@@ -1,5 +1,5 @@
 /** The invoices that are not settled, which of them a transfer probably pays, and which transfers have paid one. */
-import { get, type Schemas } from '../../../shared/src/api';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
 
 type Invoice = Schemas['InvoiceSummary'];
 type Transfer = Pick<Schemas['BankEntryView'], 'payer' | 'text' | 'unassigned'>;

@@ -1,7 +1,7 @@
 /** Records money that has arrived for an invoice, or that was paid back. */
 import { useState } from 'preact/hooks';
-import { post, type Schemas } from '../../../shared/src/api';
-import { money } from '../../../shared/src/format';
+import { post, type Schemas } from '../../../shared/src/gateway/api';
+import { money } from '../../../shared/src/locale/format';
 import { t } from '../language';
 import { AmountField, positiveAmountIn } from '../parts/amount';
 import { Ask, textOf } from '../parts/ask';

@@ -1,5 +1,5 @@
 /** Whether an invoice is paid, as a coloured label. */
-import type { Schemas } from '../../../shared/src/api';
+import type { Schemas } from '../../../shared/src/gateway/api';
 import { t } from '../language';
 
 export type Invoice = Schemas['InvoiceSummary'];

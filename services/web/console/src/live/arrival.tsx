@@ -1,5 +1,5 @@
 /** The two times of an open trip: when its driver is expected, and how long its rider has waited. Both follow the live map. */
-import { duration } from '../../../shared/src/format';
+import { duration } from '../../../shared/src/locale/format';
 import { shownNow } from '../clock';
 import { t } from '../language';
 import { needsAttention, waitedMs } from '../trouble';

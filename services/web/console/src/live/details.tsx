@@ -1,8 +1,8 @@
 /** Details of the driver or the trip that is selected on the map. The arrival time stands first. */
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
-import { get } from '../../../shared/src/api';
-import { duration, money } from '../../../shared/src/format';
+import { query, setQuery } from '../../../shared/src/page/address';
+import { get } from '../../../shared/src/gateway/api';
+import { duration, money } from '../../../shared/src/locale/format';
 import { shownNow } from '../clock';
 import { Icon } from '../icon';
 import { t } from '../language';

@@ -1,6 +1,6 @@
 /** What has just happened in the city, with the place of each trip. */
-import { placeTitle } from '../../../shared/src/chosen-place';
-import { clockTime } from '../../../shared/src/format';
+import { placeTitle } from '../../../shared/src/places/chosen-place';
+import { clockTime } from '../../../shared/src/locale/format';
 import { t } from '../language';
 import { addressOf } from '../parts/names';
 import type { LiveCity } from './feed';

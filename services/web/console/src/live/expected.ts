@@ -1,5 +1,5 @@
 /** When the driver of a trip is expected, in the parts that pages show. */
-import { clockTime, roughly } from '../../../shared/src/format';
+import { clockTime, roughly } from '../../../shared/src/locale/format';
 import type { LiveTrip } from './feed';
 
 export interface Expected {

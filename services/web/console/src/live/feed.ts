@@ -1,9 +1,9 @@
 /** The live map of a city: keeps a WebSocket open, and applies its messages. */
 import { signal, untracked } from '@preact/signals';
 import { MercatorCoordinate } from 'maplibre-gl';
-import type { Schemas } from '../../../shared/src/api';
-import { Connection, type ConnectionState } from '../../../shared/src/connection';
-import { staleSince } from '../../../shared/src/freshness';
+import type { Schemas } from '../../../shared/src/gateway/api';
+import { Connection, type ConnectionState } from '../../../shared/src/gateway/connection';
+import { staleSince } from '../../../shared/src/gateway/freshness';
 import { addNews, type News } from './news';
 import { Vehicles } from './vehicles';
 

@@ -1,6 +1,6 @@
 /** Shows what the shapes and colours mean, how many drivers there are in each state, and hides states. */
-import { query, setQuery } from '../../../shared/src/address';
-import { isDark } from '../../../shared/src/theme';
+import { query, setQuery } from '../../../shared/src/page/address';
+import { isDark } from '../../../shared/src/page/theme';
 import { decimal, t } from '../language';
 import { STATUSES, SURGE } from './colours';
 import type { LiveCity } from './feed';

@@ -1,9 +1,9 @@
 /** The map: its style, the layers for vehicles, ways and riders, and what the address says about it. */
 import { signal } from '@preact/signals';
 import { Map as MapLibreMap, type GeoJSONSource, type MapMouseEvent } from 'maplibre-gl';
-import { setQuery } from '../../../shared/src/address';
-import type { Place } from '../../../shared/src/cities';
-import { isCalm } from '../../../shared/src/motion';
+import { setQuery } from '../../../shared/src/page/address';
+import type { Place } from '../../../shared/src/gateway/cities';
+import { isCalm } from '../../../shared/src/page/motion';
 import { mapColours } from '../../../shared/src/map/streets';
 import { t } from '../language';
 import { driverOf } from '../parts/names';

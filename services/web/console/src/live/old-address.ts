@@ -1,6 +1,6 @@
 /** Bookmarks and messages have links to the map without `/map`, such as `/console/?trip=…`. They open the map. */
 import { effect } from '@preact/signals';
-import { path, query, redirect } from '../../../shared/src/address';
+import { path, query, redirect } from '../../../shared/src/page/address';
 
 const OF_MAP = ['trip', 'driver', 'at', 'hide', 'pin'];
 

@@ -2,9 +2,9 @@
 import { effect, signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
+import { query, setQuery } from '../../../shared/src/page/address';
 import { StreetsNote } from '../../../shared/src/map/streets-note';
-import { isDark } from '../../../shared/src/theme';
+import { isDark } from '../../../shared/src/page/theme';
 import { shownNow } from '../clock';
 import { isOfHouse } from '../fleets/me';
 import { Icon } from '../icon';

@@ -1,6 +1,6 @@
 /** Why a rider still waits, in one sentence, from the last decision of dispatch. */
-import type { Schemas } from '../../../shared/src/api';
-import { roughly } from '../../../shared/src/format';
+import type { Schemas } from '../../../shared/src/gateway/api';
+import { roughly } from '../../../shared/src/locale/format';
 import { t } from '../language';
 import { driverName, readable } from '../parts/names';
 

@@ -1,6 +1,6 @@
 /** Marks riders on the map with their waiting time, and joins marks that overlap. The list beside the map has the same riders for the keyboard. */
 import { LngLatBounds, Marker, type Map as MapLibreMap } from 'maplibre-gl';
-import { isCalm } from '../../../shared/src/motion';
+import { isCalm } from '../../../shared/src/page/motion';
 import { t } from '../language';
 import { needsAttention, waitedFor } from '../trouble';
 import { clusters } from './clusters';

@@ -1,8 +1,8 @@
 /** Loads the ways of the few cars whose line the map shows, one at a time, and again when a car has taken other streets. */
 import { signal } from '@preact/signals';
-import { get } from '../../../shared/src/api';
-import type { Place } from '../../../shared/src/cities';
-import { lineAhead } from '../../../shared/src/line-ahead';
+import { get } from '../../../shared/src/gateway/api';
+import type { Place } from '../../../shared/src/gateway/cities';
+import { lineAhead } from '../../../shared/src/places/line-ahead';
 
 /** A car gets a new way at most once in this time. */
 const AGAIN_MS = 5_000;

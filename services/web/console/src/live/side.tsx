@@ -1,7 +1,7 @@
 /** Beside the map: who waits longest and why, the other riders who are not in a car yet, and what has just happened. */
 import { useEffect } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
-import { placeTitle } from '../../../shared/src/chosen-place';
+import { query, setQuery } from '../../../shared/src/page/address';
+import { placeTitle } from '../../../shared/src/places/chosen-place';
 import { shownNow } from '../clock';
 import { t } from '../language';
 import { DriverName, Named } from '../parts/name';

@@ -4,7 +4,7 @@
  * for each frame.
  */
 import type { MercatorCoordinate } from 'maplibre-gl';
-import { isCalm } from '../../../shared/src/motion';
+import { isCalm } from '../../../shared/src/page/motion';
 
 /** Numbers per vehicle: start x, y, end x, y, start time, duration, heading, status. */
 export const STRIDE = 8;

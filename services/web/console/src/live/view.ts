@@ -1,7 +1,7 @@
 /** Which part of the city the map shows: the first view, the view in the address, and the room that the details leave. */
 import { LngLatBounds, type Map as MapLibreMap, type PaddingOptions } from 'maplibre-gl';
-import type { Place } from '../../../shared/src/cities';
-import { isCalm } from '../../../shared/src/motion';
+import type { Place } from '../../../shared/src/gateway/cities';
+import { isCalm } from '../../../shared/src/page/motion';
 import type { City } from './feed';
 
 /** The share of the rides that begin within the first view of the map. */

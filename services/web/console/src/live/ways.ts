@@ -3,7 +3,7 @@
  * change of the map's own data would draw all streets again.
  */
 import type { Map as MapLibreMap } from 'maplibre-gl';
-import type { Place } from '../../../shared/src/cities';
+import type { Place } from '../../../shared/src/gateway/cities';
 import type { LiveCity, LiveTrip } from './feed';
 import { Routes } from './routes';
 import { driverOfTrip } from './trip-of';

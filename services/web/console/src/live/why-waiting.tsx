@@ -1,7 +1,7 @@
 /** Why a rider has no driver yet, in one sentence. All parts of a page show the same one, and it stays until there is a new one. */
 import { signal, type Signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { ApiError, get, type Schemas } from '../../../shared/src/api';
+import { ApiError, get, type Schemas } from '../../../shared/src/gateway/api';
 import { t } from '../language';
 import { Named } from '../parts/name';
 import { LOADING } from '../parts/names';

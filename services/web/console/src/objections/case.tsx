@@ -1,7 +1,7 @@
 /** One objection: what was said, what was decided, and the times and positions that show who was late. */
 import { useState } from 'preact/hooks';
-import { get, type Schemas } from '../../../shared/src/api';
-import { clockTime, money } from '../../../shared/src/format';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, money } from '../../../shared/src/locale/format';
 import { may } from '../fleets/me';
 import { t, words, wordsWithin } from '../language';
 import type { LiveCity } from '../live/feed';

@@ -1,7 +1,7 @@
 /** The dialog in which an operator accepts or rejects an objection. */
 import { useState } from 'preact/hooks';
-import { get, post, type Schemas } from '../../../shared/src/api';
-import { money } from '../../../shared/src/format';
+import { get, post, type Schemas } from '../../../shared/src/gateway/api';
+import { money } from '../../../shared/src/locale/format';
 import { t } from '../language';
 import { AmountField, amountIn } from '../parts/amount';
 import { Ask, textOf } from '../parts/ask';

@@ -1,7 +1,7 @@
 /** Objections to what a trip cost or paid, with their sums. */
-import { query, setQuery } from '../../../shared/src/address';
-import { get, type Schemas } from '../../../shared/src/api';
-import { clockTime, money } from '../../../shared/src/format';
+import { query, setQuery } from '../../../shared/src/page/address';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, money } from '../../../shared/src/locale/format';
 import { t } from '../language';
 import type { LiveCity } from '../live/feed';
 import { addressWith, Nothing, Split, Switch, Totals } from '../parts/layout';

@@ -1,7 +1,7 @@
 /** A decision whose money moves now, or was to move when a service failed. No other decision is possible, and repeating it completes it. */
 import { useState } from 'preact/hooks';
-import { post, type Schemas } from '../../../shared/src/api';
-import { money } from '../../../shared/src/format';
+import { post, type Schemas } from '../../../shared/src/gateway/api';
+import { money } from '../../../shared/src/locale/format';
 import { Ask } from '../parts/ask';
 import { may } from '../fleets/me';
 import { t } from '../language';

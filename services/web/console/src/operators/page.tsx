@@ -1,9 +1,9 @@
 /** The people who may use the console: administrators invite them, choose their roles, and remove them. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
-import { get, post, put, remove, type Schemas } from '../../../shared/src/api';
-import { clockTime } from '../../../shared/src/format';
+import { query, setQuery } from '../../../shared/src/page/address';
+import { get, post, put, remove, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime } from '../../../shared/src/locale/format';
 import { me } from '../fleets/me';
 import { t } from '../language';
 import type { PageProps } from '../pages';

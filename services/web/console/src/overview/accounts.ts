@@ -1,5 +1,5 @@
 /** Reads the ledger for an owner: what the company has, owes, has earned and has spent, without negative credits. */
-import type { Schemas } from '../../../shared/src/api';
+import type { Schemas } from '../../../shared/src/gateway/api';
 import { t } from '../language';
 
 export type Group = 'has' | 'owes' | 'earned' | 'spent';

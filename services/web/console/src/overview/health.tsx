@@ -1,6 +1,6 @@
 /** Whether everything works, in an owner's words. The services and the events that failed are folded away, for engineers. */
-import { get } from '../../../shared/src/api';
-import { clockTime } from '../../../shared/src/format';
+import { get } from '../../../shared/src/gateway/api';
+import { clockTime } from '../../../shared/src/locale/format';
 import { t } from '../language';
 import type { City } from '../live/feed';
 import { Part, Waiting } from '../parts/layout';

@@ -1,6 +1,6 @@
 /** The company's money since its first ride, from the ledger. */
-import { get } from '../../../shared/src/api';
-import { money } from '../../../shared/src/format';
+import { get } from '../../../shared/src/gateway/api';
+import { money } from '../../../shared/src/locale/format';
 import { t } from '../language';
 import { Part, Waiting } from '../parts/layout';
 import { usePolled } from '../parts/load';

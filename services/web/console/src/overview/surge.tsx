@@ -1,5 +1,5 @@
 /** Where prices are higher at present, by the names of places. */
-import { get } from '../../../shared/src/api';
+import { get } from '../../../shared/src/gateway/api';
 import { decimal, t } from '../language';
 import type { LiveCity, SurgeArea } from '../live/feed';
 import { Part, Waiting } from '../parts/layout';

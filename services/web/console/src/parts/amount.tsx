@@ -1,6 +1,6 @@
 /** A field for an amount of money, as people write it: `12.50` or `12,50`. */
-import { decimalsOf } from '../../../shared/src/currency';
-import type { Money } from '../../../shared/src/format';
+import { decimalsOf } from '../../../shared/src/locale/currency';
+import type { Money } from '../../../shared/src/locale/format';
 import { LOCALE, t } from '../language';
 
 /** The amount of a text, or undefined if it is none. */

@@ -1,7 +1,7 @@
 /** A dialog with a form, for actions that need a reason or a confirmation. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { useModal } from '../../../shared/src/modal';
+import { useModal } from '../../../shared/src/page/modal';
 import { t } from '../language';
 import { problemText } from '../problems';
 import { say } from './notice';

@@ -1,5 +1,5 @@
 /** A link that calls a rider or driver. The number is visible, for operators who call with another phone. */
-import { get } from '../../../shared/src/api';
+import { get } from '../../../shared/src/gateway/api';
 import { t, who } from '../language';
 import { useLoaded } from './load';
 

@@ -1,5 +1,5 @@
 /** Days of the calendar, which have no time zone: `2026-12-22`. */
-import { localText } from '../../../shared/src/zone';
+import { localText } from '../../../shared/src/locale/zone';
 import { LOCALE } from '../language';
 
 /** `22 Dec 2026` */

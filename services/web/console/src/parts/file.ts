@@ -1,5 +1,5 @@
 /** Downloads that a button starts. */
-import { download } from '../../../shared/src/api';
+import { download } from '../../../shared/src/gateway/api';
 import { t } from '../language';
 import { problemText } from '../problems';
 import { say } from './notice';

@@ -1,6 +1,6 @@
 /** What operators and API keys have done to an account, and why: the newest entries of the audit log (docs/sign-in.md). */
-import { get, type Schemas } from '../../../shared/src/api';
-import { clockTime } from '../../../shared/src/format';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime } from '../../../shared/src/locale/format';
 import { t, words } from '../language';
 import { Part, Waiting } from './layout';
 import { useLoaded } from './load';

@@ -1,8 +1,8 @@
 /** Parts of pages: sections, a list with details beside it, totals, switches, and what stands in place of a list or a name. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { path, query } from '../../../shared/src/address';
-import type { ApiError } from '../../../shared/src/api';
+import { path, query } from '../../../shared/src/page/address';
+import type { ApiError } from '../../../shared/src/gateway/api';
 import { Icon } from '../icon';
 import { t } from '../language';
 import { problemText } from '../problems';

@@ -1,7 +1,7 @@
 /** Loads data for a component. A request that fails is repeated, and data that cannot be renewed shows its age. */
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
-import type { ApiError } from '../../../shared/src/api';
-import { PartAge, whenBack } from '../../../shared/src/freshness';
+import type { ApiError } from '../../../shared/src/gateway/api';
+import { PartAge, whenBack } from '../../../shared/src/gateway/freshness';
 
 export interface Loaded<T> {
   /** The newest answer. It stays while another one is loaded. */

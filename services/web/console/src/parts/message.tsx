@@ -1,5 +1,5 @@
 /** Sends a message to a driver or rider. */
-import { post } from '../../../shared/src/api';
+import { post } from '../../../shared/src/gateway/api';
 import { t, who } from '../language';
 import { Ask, textOf } from './ask';
 

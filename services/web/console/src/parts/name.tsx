@@ -1,5 +1,5 @@
 /** The name of a driver, a rider or a place, with a grey bar while it loads. */
-import type { ChosenPlace } from '../../../shared/src/chosen-place';
+import type { ChosenPlace } from '../../../shared/src/places/chosen-place';
 import type { City } from '../live/feed';
 import { Skeleton } from './layout';
 import { chosenOrAddress, driverName, LOADING, riderName } from './names';

@@ -3,10 +3,10 @@
  * them with a grey bar meanwhile.
  */
 import { effect, signal } from '@preact/signals';
-import { ApiError, get } from '../../../shared/src/api';
-import { placeLabel, type ChosenPlace } from '../../../shared/src/chosen-place';
-import { roughly, shortId } from '../../../shared/src/format';
-import { session } from '../../../shared/src/session';
+import { ApiError, get } from '../../../shared/src/gateway/api';
+import { placeLabel, type ChosenPlace } from '../../../shared/src/places/chosen-place';
+import { roughly, shortId } from '../../../shared/src/locale/format';
+import { session } from '../../../shared/src/gateway/session';
 import { LOCALE, t } from '../language';
 import type { City } from '../live/feed';
 import { Batched } from './batched';

@@ -1,7 +1,7 @@
 /** Exports or erases what hexcab has about a rider or driver, when they ask for it. */
 import { useState } from 'preact/hooks';
-import { open } from '../../../shared/src/address';
-import { download, post } from '../../../shared/src/api';
+import { open } from '../../../shared/src/page/address';
+import { download, post } from '../../../shared/src/gateway/api';
 import { t } from '../language';
 import { Ask } from './ask';
 

@@ -1,6 +1,6 @@
 /** Dispatch explains its decisions in English. These are its sentences in German, with the names and times that they contain. */
-import { translated } from '../../../shared/src/texts';
-import { translator } from '../../../shared/src/translation';
+import { translated } from '../../../shared/src/locale/texts';
+import { translator } from '../../../shared/src/locale/translation';
 import { isGerman } from '../language';
 
 const GERMAN = {

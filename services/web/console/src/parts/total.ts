@@ -1,5 +1,5 @@
 /** Adds amounts of money. */
-import { money, type Money } from '../../../shared/src/format';
+import { money, type Money } from '../../../shared/src/locale/format';
 
 /** The sum as a text, with a part for each currency. Without amounts it is zero in `currency`. */
 export function total(amounts: readonly (Money | null | undefined)[], currency?: string): string {

@@ -1,7 +1,7 @@
 /** One payout: its file for the bank, who gets how much, and the bank's result. */
 import { useState } from 'preact/hooks';
-import { download, get, post, type Schemas } from '../../../shared/src/api';
-import { clockTime, money } from '../../../shared/src/format';
+import { download, get, post, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, money } from '../../../shared/src/locale/format';
 import { may } from '../fleets/me';
 import { t, words } from '../language';
 import type { City } from '../live/feed';

@@ -1,9 +1,9 @@
 /** The form for a payout. Its button says how many drivers get how much, before anything is reserved. */
 import { useEffect, useState } from 'preact/hooks';
-import { setQuery } from '../../../shared/src/address';
-import { get, post } from '../../../shared/src/api';
-import { money } from '../../../shared/src/format';
-import { instantOf } from '../../../shared/src/zone';
+import { setQuery } from '../../../shared/src/page/address';
+import { get, post } from '../../../shared/src/gateway/api';
+import { money } from '../../../shared/src/locale/format';
+import { instantOf } from '../../../shared/src/locale/zone';
 import { t } from '../language';
 import type { City } from '../live/feed';
 import { AmountField, parseAmount } from '../parts/amount';

@@ -1,7 +1,7 @@
 /** The drivers who are owed money, but whose account a payout cannot pay. */
 import { useState } from 'preact/hooks';
-import type { Schemas } from '../../../shared/src/api';
-import { money } from '../../../shared/src/format';
+import type { Schemas } from '../../../shared/src/gateway/api';
+import { money } from '../../../shared/src/locale/format';
 import { t, words } from '../language';
 import { DriverName } from '../parts/name';
 import { total } from '../parts/total';

@@ -1,8 +1,8 @@
 /** What drivers are owed, and the payouts with their sums. */
 import { useState } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
-import { get, type Schemas } from '../../../shared/src/api';
-import { clockTime, money } from '../../../shared/src/format';
+import { query, setQuery } from '../../../shared/src/page/address';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, money } from '../../../shared/src/locale/format';
 import { may } from '../fleets/me';
 import { t } from '../language';
 import type { LiveCity } from '../live/feed';

@@ -1,6 +1,6 @@
 /** Controls a replay: play, speed, the day, and a bar for the time that shows how many riders waited. */
 import { useEffect } from 'preact/hooks';
-import { clockTime } from '../../../shared/src/format';
+import { clockTime } from '../../../shared/src/locale/format';
 import { t } from '../language';
 import { isShortcut } from '../shortcuts';
 import { dayAt, type Day } from './days';

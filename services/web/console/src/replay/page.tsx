@@ -1,8 +1,8 @@
 /** Shows a past time of the city on the same map as the present. The time is in the address. */
 import { effect, untracked } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
-import { ApiError, get } from '../../../shared/src/api';
+import { query, setQuery } from '../../../shared/src/page/address';
+import { ApiError, get } from '../../../shared/src/gateway/api';
 import type { LiveCity } from '../live/feed';
 import { MapPage } from '../live/page';
 import { t } from '../language';

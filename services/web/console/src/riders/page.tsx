@@ -1,10 +1,10 @@
 /** Finds riders by name or phone number, and lists those of the latest trips. The chosen one's details stand beside the list. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
-import { get } from '../../../shared/src/api';
-import { placeTitle } from '../../../shared/src/chosen-place';
-import { clockTime } from '../../../shared/src/format';
+import { query, setQuery } from '../../../shared/src/page/address';
+import { get } from '../../../shared/src/gateway/api';
+import { placeTitle } from '../../../shared/src/places/chosen-place';
+import { clockTime } from '../../../shared/src/locale/format';
 import { may } from '../fleets/me';
 import { Icon } from '../icon';
 import { t } from '../language';

@@ -1,7 +1,7 @@
 /** One rider: their trips, what they owe and have paid, and their rights to their data. */
 import { useEffect, useState } from 'preact/hooks';
-import { get, post, put, type Schemas } from '../../../shared/src/api';
-import { clockTime, money, type Money } from '../../../shared/src/format';
+import { get, post, put, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, money, type Money } from '../../../shared/src/locale/format';
 import { isAdministrator, isOfHouse, may } from '../fleets/me';
 import type { LiveCity } from '../live/feed';
 import { AmountField, amountIn } from '../parts/amount';

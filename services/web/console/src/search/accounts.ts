@@ -1,5 +1,5 @@
 /** Finds riders and drivers by name, phone number or plate. The text is sent in a request's body, so it is in no address and in no log. */
-import { post, type Schemas } from '../../../shared/src/api';
+import { post, type Schemas } from '../../../shared/src/gateway/api';
 import { isSearchable, TEXT_MAX } from './text';
 import { useTyped, type Typed } from './typed';
 

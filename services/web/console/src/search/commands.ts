@@ -1,8 +1,8 @@
 /** The actions and pages that the search offers, and the keys of the actions. */
-import { open } from '../../../shared/src/address';
-import { signOut } from '../../../shared/src/api';
-import { chooseLanguage, language, LANGUAGES } from '../../../shared/src/texts';
-import { isDark, switchTheme } from '../../../shared/src/theme';
+import { open } from '../../../shared/src/page/address';
+import { signOut } from '../../../shared/src/gateway/api';
+import { chooseLanguage, language, LANGUAGES } from '../../../shared/src/locale/texts';
+import { isDark, switchTheme } from '../../../shared/src/page/theme';
 import { isAdministrator, isOfHouse, may } from '../fleets/me';
 import type { IconName } from '../icon';
 import { t } from '../language';

@@ -1,9 +1,9 @@
 /** Turns riders, drivers, trips, places and commands into lines of the search. */
-import { open } from '../../../shared/src/address';
-import type { Schemas } from '../../../shared/src/api';
-import { placeTitle } from '../../../shared/src/chosen-place';
-import { clockTime, shortId } from '../../../shared/src/format';
-import { detailOf, doubtOf, type FoundPlace } from '../../../shared/src/places';
+import { open } from '../../../shared/src/page/address';
+import type { Schemas } from '../../../shared/src/gateway/api';
+import { placeTitle } from '../../../shared/src/places/chosen-place';
+import { clockTime, shortId } from '../../../shared/src/locale/format';
+import { detailOf, doubtOf, type FoundPlace } from '../../../shared/src/places/places';
 import { may } from '../fleets/me';
 import { t, words } from '../language';
 import type { LiveCity } from '../live/feed';

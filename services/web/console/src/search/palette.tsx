@@ -1,6 +1,6 @@
 /** The search: one field for riders, drivers, plates, trips, addresses, pages and actions. The focus stays in the field, which is a combobox. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { FoundPlace } from '../../../shared/src/places';
+import type { FoundPlace } from '../../../shared/src/places/places';
 import { Icon } from '../icon';
 import { t } from '../language';
 import type { LiveCity } from '../live/feed';

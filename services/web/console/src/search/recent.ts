@@ -1,7 +1,7 @@
 /** What the operator has chosen in the search lately. People are kept by id, so an erased account leaves no name here. Signing out removes all. */
 import { effect } from '@preact/signals';
-import type { FoundPlace } from '../../../shared/src/places';
-import { session } from '../../../shared/src/session';
+import type { FoundPlace } from '../../../shared/src/places/places';
+import { session } from '../../../shared/src/gateway/session';
 
 const KEY = 'hexcab.search.recent';
 const RECENT_MAX = 5;

@@ -1,6 +1,6 @@
 /** Everything that the search finds for a text, in groups. Accounts, trips and places have a request each, so one that fails hides no other. */
-import { open } from '../../../shared/src/address';
-import { ApiError, post } from '../../../shared/src/api';
+import { open } from '../../../shared/src/page/address';
+import { ApiError, post } from '../../../shared/src/gateway/api';
 import { may } from '../fleets/me';
 import { t } from '../language';
 import type { LiveCity } from '../live/feed';

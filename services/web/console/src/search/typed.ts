@@ -1,6 +1,6 @@
 /** Asks the gateway while somebody types: after a short pause, and only for the newest text. */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { ApiError } from '../../../shared/src/api';
+import { ApiError } from '../../../shared/src/gateway/api';
 
 /** Shorter than the time between two words, and longer than that between two keys. */
 const PAUSE_MS = 140;

@@ -1,6 +1,6 @@
 /** What the search hands to the page that it opens. Phone numbers and typed texts stay out of the address, and so out of logs and history. */
 import { signal } from '@preact/signals';
-import type { FoundPlace } from '../../../shared/src/places';
+import type { FoundPlace } from '../../../shared/src/places/places';
 
 export interface BookingWish {
   phone?: string;

@@ -1,6 +1,6 @@
 /** What needs a decision at present, the most urgent first. Each line leads to the page on which it is decided. */
-import { get } from '../../../shared/src/api';
-import { money, roughly } from '../../../shared/src/format';
+import { get } from '../../../shared/src/gateway/api';
+import { money, roughly } from '../../../shared/src/locale/format';
 import { alerts, isUncertain } from '../alerts/feed';
 import { titleOf } from '../alerts/title';
 import { shownNow } from '../clock';

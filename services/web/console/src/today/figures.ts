@@ -1,7 +1,7 @@
 /** The figures of a day: their names, how they are written, and whether more is better. docs/today.md defines them. */
-import type { Schemas } from '../../../shared/src/api';
-import { decimalsOf } from '../../../shared/src/currency';
-import { money } from '../../../shared/src/format';
+import type { Schemas } from '../../../shared/src/gateway/api';
+import { decimalsOf } from '../../../shared/src/locale/currency';
+import { money } from '../../../shared/src/locale/format';
 import { decimal, LOCALE, t } from '../language';
 
 export type Figures = Schemas['DayFiguresView'];

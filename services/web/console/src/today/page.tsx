@@ -1,7 +1,7 @@
 /** The first page: the figures of a day beside those of the day before, and what needs a decision. */
-import { query, setQuery } from '../../../shared/src/address';
-import { get } from '../../../shared/src/api';
-import { localText } from '../../../shared/src/zone';
+import { query, setQuery } from '../../../shared/src/page/address';
+import { get } from '../../../shared/src/gateway/api';
+import { localText } from '../../../shared/src/locale/zone';
 import { Icon } from '../icon';
 import { LOCALE, t } from '../language';
 import type { LiveCity } from '../live/feed';

@@ -1,6 +1,6 @@
 /** How much waits for a decision. The navigation and the page Today show the same answer. */
 import { signal } from '@preact/signals';
-import { get, type Schemas } from '../../../shared/src/api';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
 
 const RELOAD_MS = 30_000;
 

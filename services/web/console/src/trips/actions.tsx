@@ -1,6 +1,6 @@
 /** What an operator can do with a trip: give it to a driver, change, start, complete, cancel or refund it, and send messages. */
 import { useState } from 'preact/hooks';
-import { post, type Schemas } from '../../../shared/src/api';
+import { post, type Schemas } from '../../../shared/src/gateway/api';
 import { ChangeBookings } from '../bookings/change';
 import { HandOver } from '../fleets/hand-over';
 import { isOfHouse, may } from '../fleets/me';

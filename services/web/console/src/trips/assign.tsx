@@ -1,7 +1,7 @@
 /** Chooses the driver of a trip by hand: one of the free drivers near the pickup, or any other by name, plate or phone number. */
 import { useState } from 'preact/hooks';
-import { get, post } from '../../../shared/src/api';
-import { distance, roughly } from '../../../shared/src/format';
+import { get, post } from '../../../shared/src/gateway/api';
+import { distance, roughly } from '../../../shared/src/locale/format';
 import type { LiveCity } from '../live/feed';
 import { status } from '../live/vehicles';
 import { Ask, Reason, textOf } from '../parts/ask';

@@ -1,5 +1,5 @@
 /** The facts of a ride on a customer's account: who pays, and what the line on their invoice says. */
-import { get, type Schemas } from '../../../shared/src/api';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
 import { may } from '../fleets/me';
 import { t } from '../language';
 import { Skeleton } from '../parts/layout';

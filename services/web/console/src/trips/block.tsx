@@ -1,6 +1,6 @@
 /** Whether the rider and the driver of a trip are kept apart, and the button that changes it. */
 import { useState } from 'preact/hooks';
-import { get, put, remove } from '../../../shared/src/api';
+import { get, put, remove } from '../../../shared/src/gateway/api';
 import { may } from '../fleets/me';
 import { Ask } from '../parts/ask';
 import { useLoaded } from '../parts/load';

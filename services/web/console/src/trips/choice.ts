@@ -1,5 +1,5 @@
 /** Whether a trip has its driver from an operator. Dispatch does not know of that: its last decision is about another driver. */
-import type { Schemas } from '../../../shared/src/api';
+import type { Schemas } from '../../../shared/src/gateway/api';
 
 type TripEvent = Schemas['EventView'];
 

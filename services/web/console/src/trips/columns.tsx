@@ -1,7 +1,7 @@
 /** The filters and columns that the lists of open and of ended trips share. */
 import type { ComponentChildren } from 'preact';
-import { query, setQuery } from '../../../shared/src/address';
-import { stateName, type TripState } from '../../../shared/src/trip-states';
+import { query, setQuery } from '../../../shared/src/page/address';
+import { stateName, type TripState } from '../../../shared/src/trip/trip-states';
 import type { City, LiveCity } from '../live/feed';
 import { addressWith } from '../parts/layout';
 import { DriverName } from '../parts/name';

@@ -1,6 +1,6 @@
 /** Completes a ride in place of its driver, with the amounts that they would have entered. */
-import { get, post } from '../../../shared/src/api';
-import { money } from '../../../shared/src/format';
+import { get, post } from '../../../shared/src/gateway/api';
+import { money } from '../../../shared/src/locale/format';
 import { useServedCity } from '../city/served';
 import { AmountField, amountIn } from '../parts/amount';
 import { Ask, Reason, textOf } from '../parts/ask';

@@ -1,6 +1,6 @@
 /** Why a trip got its driver: the recorded decision of dispatch, with the other drivers who were considered. */
-import { get, type ApiError, type Schemas } from '../../../shared/src/api';
-import { distance, roughly } from '../../../shared/src/format';
+import { get, type ApiError, type Schemas } from '../../../shared/src/gateway/api';
+import { distance, roughly } from '../../../shared/src/locale/format';
 import { reasonToWait } from '../live/reason';
 import { Waiting } from '../parts/layout';
 import { useLoaded } from '../parts/load';

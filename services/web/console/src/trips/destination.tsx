@@ -1,7 +1,7 @@
 /** Sets or changes the destination of a trip that has a driver. The operator sees the new price first. */
 import { useRef, useState } from 'preact/hooks';
-import { ApiError, post } from '../../../shared/src/api';
-import { money, type Money } from '../../../shared/src/format';
+import { ApiError, post } from '../../../shared/src/gateway/api';
+import { money, type Money } from '../../../shared/src/locale/format';
 import { PlaceField } from '../book/place-field';
 import type { Place } from '../book/places';
 import type { City } from '../live/feed';

@@ -1,11 +1,11 @@
 /** The trips that have ended: a search by words and days, the totals of all that fit, and their export. */
 import { computed } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
-import type { Schemas } from '../../../shared/src/api';
-import { clockTime, money } from '../../../shared/src/format';
-import { ENDED_STATES, stateName, type TripState } from '../../../shared/src/trip-states';
-import { localText } from '../../../shared/src/zone';
+import { query, setQuery } from '../../../shared/src/page/address';
+import type { Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, money } from '../../../shared/src/locale/format';
+import { ENDED_STATES, stateName, type TripState } from '../../../shared/src/trip/trip-states';
+import { localText } from '../../../shared/src/locale/zone';
 import { may } from '../fleets/me';
 import type { City, LiveCity } from '../live/feed';
 import { Nothing, Totals, Waiting } from '../parts/layout';

@@ -1,11 +1,11 @@
 /** Saves all ended trips that fit the filters as a CSV file. */
 import { effect } from '@preact/signals';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { post, saveFile, type Schemas } from '../../../shared/src/api';
-import { decimalsOf } from '../../../shared/src/currency';
-import type { Money } from '../../../shared/src/format';
-import { stateName } from '../../../shared/src/trip-states';
-import { localText } from '../../../shared/src/zone';
+import { post, saveFile, type Schemas } from '../../../shared/src/gateway/api';
+import { decimalsOf } from '../../../shared/src/locale/currency';
+import type { Money } from '../../../shared/src/locale/format';
+import { stateName } from '../../../shared/src/trip/trip-states';
+import { localText } from '../../../shared/src/locale/zone';
 import type { City } from '../live/feed';
 import { driverName, LOADING } from '../parts/names';
 import { say } from '../parts/notice';

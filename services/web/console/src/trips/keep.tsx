@@ -1,7 +1,7 @@
 /** Keeps the car that a caller was told: no exchange between drivers takes the trip from it afterwards. */
 import { useState } from 'preact/hooks';
-import { post } from '../../../shared/src/api';
-import { persistently } from '../../../shared/src/persistent';
+import { post } from '../../../shared/src/gateway/api';
+import { persistently } from '../../../shared/src/gateway/persistent';
 import { may } from '../fleets/me';
 import { say } from '../parts/notice';
 import { t } from '../language';

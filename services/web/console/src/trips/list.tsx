@@ -1,8 +1,8 @@
 /** The page with all trips: open, booked and ended ones, and beside the list the chosen trip. */
 import { useSignalEffect } from '@preact/signals';
 import { useState } from 'preact/hooks';
-import { query, setQuery } from '../../../shared/src/address';
-import { ENDED_STATES } from '../../../shared/src/trip-states';
+import { query, setQuery } from '../../../shared/src/page/address';
+import { ENDED_STATES } from '../../../shared/src/trip/trip-states';
 import { Bookings } from '../bookings/list';
 import { may } from '../fleets/me';
 import type { LiveCity } from '../live/feed';

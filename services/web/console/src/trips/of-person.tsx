@@ -1,6 +1,6 @@
 /** The trips of a rider or driver, the newest first. */
-import { get, type Schemas } from '../../../shared/src/api';
-import { clockTime, money } from '../../../shared/src/format';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, money } from '../../../shared/src/locale/format';
 import type { LiveCity } from '../live/feed';
 import { Part, Waiting } from '../parts/layout';
 import { useLoaded } from '../parts/load';

@@ -1,6 +1,6 @@
 /** Shows that a trip is offered to another fleet now. */
-import { get, remove, type Schemas } from '../../../shared/src/api';
-import { clockTime } from '../../../shared/src/format';
+import { get, remove, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime } from '../../../shared/src/locale/format';
 import { ownFleet } from '../fleets/me';
 import { usePolled } from '../parts/load';
 import { say } from '../parts/notice';

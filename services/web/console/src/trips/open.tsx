@@ -1,8 +1,8 @@
 /** The trips that are under way, live, with those that need attention first. */
 import { useState } from 'preact/hooks';
-import { setQuery } from '../../../shared/src/address';
-import { money, shortId } from '../../../shared/src/format';
-import { OPEN_STATES } from '../../../shared/src/trip-states';
+import { setQuery } from '../../../shared/src/page/address';
+import { money, shortId } from '../../../shared/src/locale/format';
+import { OPEN_STATES } from '../../../shared/src/trip/trip-states';
 import { shownNow } from '../clock';
 import { Arrival, Waited } from '../live/arrival';
 import type { City, LiveTrip } from '../live/feed';

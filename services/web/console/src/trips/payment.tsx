@@ -1,7 +1,7 @@
 /** The payment of a trip: what the rider paid how, and what they got back. */
 import { useEffect, useState } from 'preact/hooks';
-import { download, get, type Schemas } from '../../../shared/src/api';
-import { clockTime, money, type Money } from '../../../shared/src/format';
+import { download, get, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, money, type Money } from '../../../shared/src/locale/format';
 import { Row } from '../row';
 import { t, words } from '../language';
 import { problemText } from '../problems';

@@ -1,8 +1,8 @@
 /** Why a trip has its price: the lines of the quote, surge, waiting, and who gets which part. */
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, get, type Schemas } from '../../../shared/src/api';
-import { clockTime, distance, duration, money, roughly, type Money } from '../../../shared/src/format';
-import { lineName } from '../../../shared/src/line-names';
+import { ApiError, get, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, distance, duration, money, roughly, type Money } from '../../../shared/src/locale/format';
+import { lineName } from '../../../shared/src/trip/line-names';
 import { decimal, t } from '../language';
 import { useLoaded } from '../parts/load';
 import { problemText } from '../problems';

@@ -1,5 +1,5 @@
 /** The names of a city's products in the language of the console. */
-import { lineName } from '../../../shared/src/line-names';
+import { lineName } from '../../../shared/src/trip/line-names';
 import { useServedCity } from '../city/served';
 import type { City } from '../live/feed';
 

@@ -1,5 +1,5 @@
 /** The passenger of a booked trip is ready, so the search for a driver begins. */
-import { post, type Schemas } from '../../../shared/src/api';
+import { post, type Schemas } from '../../../shared/src/gateway/api';
 import { t } from '../language';
 
 /** The trip service refuses it earlier, so that a ride of another day does not begin by mistake. */

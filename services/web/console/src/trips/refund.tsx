@@ -1,8 +1,8 @@
 /** Refunds a trip in part or completely. What the rider has got back counts, also with an accepted objection. */
 import { useState } from 'preact/hooks';
-import { ApiError, get, post, type Schemas } from '../../../shared/src/api';
-import { decimalsOf } from '../../../shared/src/currency';
-import { money, type Money } from '../../../shared/src/format';
+import { ApiError, get, post, type Schemas } from '../../../shared/src/gateway/api';
+import { decimalsOf } from '../../../shared/src/locale/currency';
+import { money, type Money } from '../../../shared/src/locale/format';
 import { parseAmount } from '../parts/amount';
 import { Ask, Reason, textOf } from '../parts/ask';
 import { Waiting } from '../parts/layout';

@@ -1,6 +1,6 @@
 /** Who rides from where to where, who drives, and how an operator reaches them. */
-import { get, type Schemas } from '../../../shared/src/api';
-import { clockTime, roughly } from '../../../shared/src/format';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, roughly } from '../../../shared/src/locale/format';
 import type { LiveCity } from '../live/feed';
 import { useLoaded } from '../parts/load';
 import { DriverName, PlaceName } from '../parts/name';

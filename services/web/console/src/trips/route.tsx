@@ -2,11 +2,11 @@
 import { effect } from '@preact/signals';
 import { LngLatBounds, Map as MapLibreMap, Marker, type GeoJSONSource, type StyleSpecification } from 'maplibre-gl';
 import { useEffect, useRef } from 'preact/hooks';
-import { get, type Schemas } from '../../../shared/src/api';
-import { distance, roughly } from '../../../shared/src/format';
-import type { Place } from '../../../shared/src/cities';
-import { useRoute } from '../../../shared/src/route';
-import { isDark } from '../../../shared/src/theme';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
+import { distance, roughly } from '../../../shared/src/locale/format';
+import type { Place } from '../../../shared/src/gateway/cities';
+import { useRoute } from '../../../shared/src/places/route';
+import { isDark } from '../../../shared/src/page/theme';
 import { STATUSES } from '../live/colours';
 import type { City } from '../live/feed';
 import '../../../shared/src/map/setup';

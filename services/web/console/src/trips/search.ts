@@ -1,7 +1,7 @@
 /** Loads the ended trips that fit the filters, page by page, and their totals. */
 import { useEffect, useState } from 'preact/hooks';
-import { post, type ApiError, type Schemas } from '../../../shared/src/api';
-import { withDefaults } from '../../../shared/src/trip-defaults';
+import { post, type ApiError, type Schemas } from '../../../shared/src/gateway/api';
+import { withDefaults } from '../../../shared/src/trip/trip-defaults';
 import { useLoaded } from '../parts/load';
 
 export type Search = Parameters<typeof post<'/v1/operator/trip-search'>>[1];

@@ -1,6 +1,6 @@
 /** The link with which everybody can follow a trip. */
-import { ApiError, post, remove } from '../../../shared/src/api';
-import { inCell } from '../../../shared/src/cell';
+import { ApiError, post, remove } from '../../../shared/src/gateway/api';
+import { inCell } from '../../../shared/src/gateway/cell';
 import { say } from '../parts/notice';
 import { t } from '../language';
 import { problemText } from '../problems';

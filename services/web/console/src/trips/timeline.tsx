@@ -1,6 +1,6 @@
 /** What happened to a trip, and when. */
-import type { Schemas } from '../../../shared/src/api';
-import { clockTime, roughly } from '../../../shared/src/format';
+import type { Schemas } from '../../../shared/src/gateway/api';
+import { clockTime, roughly } from '../../../shared/src/locale/format';
 import { EVENTS } from '../live/side';
 import { DriverName } from '../parts/name';
 import { t } from '../language';

@@ -1,6 +1,6 @@
 /** What people call a trip: who rides, from where and to where. */
-import { placeTitle, type ChosenPlace } from '../../../shared/src/chosen-place';
-import type { Place } from '../../../shared/src/cities';
+import { placeTitle, type ChosenPlace } from '../../../shared/src/places/chosen-place';
+import type { Place } from '../../../shared/src/gateway/cities';
 import type { City } from '../live/feed';
 import { Named } from '../parts/name';
 import { chosenOrAddress, OPEN_ORDER, riderName } from '../parts/names';

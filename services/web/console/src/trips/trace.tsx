@@ -3,8 +3,8 @@
  * follow each other closely are shown together, with a scale of their own.
  */
 import { useState } from 'preact/hooks';
-import { ApiError, get, type Schemas } from '../../../shared/src/api';
-import { roughly } from '../../../shared/src/format';
+import { ApiError, get, type Schemas } from '../../../shared/src/gateway/api';
+import { roughly } from '../../../shared/src/locale/format';
 import { Scrolls } from '../scrolls';
 import { decimal, t } from '../language';
 import { problemText } from '../problems';

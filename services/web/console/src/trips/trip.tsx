@@ -4,9 +4,9 @@
  */
 import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { setQuery } from '../../../shared/src/address';
-import { get, type Schemas } from '../../../shared/src/api';
-import { withDefaults } from '../../../shared/src/trip-defaults';
+import { setQuery } from '../../../shared/src/page/address';
+import { get, type Schemas } from '../../../shared/src/gateway/api';
+import { withDefaults } from '../../../shared/src/trip/trip-defaults';
 import { PromisedDriver } from '../bookings/promise';
 import { isOfHouse } from '../fleets/me';
 import { Arrival, Waited } from '../live/arrival';

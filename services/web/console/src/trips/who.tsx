@@ -1,5 +1,5 @@
 /** Who rides a trip, and who has ordered it. */
-import type { Schemas } from '../../../shared/src/api';
+import type { Schemas } from '../../../shared/src/gateway/api';
 import { RiderName } from '../parts/name';
 import { FROM_THE_STREET } from './title';
 

@@ -1,9 +1,9 @@
 /** The map as a component. The app can be used before MapLibre is loaded, and without it. */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { City, Place } from '../cities';
-import { whenBack } from '../freshness';
-import { isDark } from '../theme';
-import { texts } from '../texts';
+import type { City, Place } from '../gateway/cities';
+import { whenBack } from '../gateway/freshness';
+import { isDark } from '../page/theme';
+import { texts } from '../locale/texts';
 import type { Insets, Mark, SmallMap } from './small-map';
 import { StreetsNote } from './streets-note';
 import './map.css';

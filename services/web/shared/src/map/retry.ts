@@ -1,6 +1,6 @@
 /** Asks for a part of the map until it arrives. MapLibre asks only once, so a part that failed would be missing until a reload. */
 import { signal } from '@preact/signals';
-import { whenBack } from '../freshness';
+import { whenBack } from '../gateway/freshness';
 
 /** The number of parts that have failed or take long, and are still wanted. */
 export const lateParts = signal(0);

@@ -4,9 +4,9 @@
  */
 import { Map as MapLibreMap, Marker, type GeoJSONSource, type LineLayerSpecification, type LngLatLike, type StyleSpecification } from 'maplibre-gl';
 import 'maplibre-gl/dist/maplibre-gl.css';
-import type { City, Place } from '../cities';
-import { isWithin, metresBetween } from '../cities';
-import { isCalm } from '../motion';
+import type { City, Place } from '../gateway/cities';
+import { isWithin, metresBetween } from '../gateway/cities';
+import { isCalm } from '../page/motion';
 import { lineThrough, mapColours, mapSource, streets } from './streets';
 import './setup';
 

@@ -1,5 +1,5 @@
 /** Says on a map that its streets are missing. It belongs into a positioned element that has the size of the map. */
-import { texts } from '../texts';
+import { texts } from '../locale/texts';
 import { lateParts } from './retry';
 import './note.css';
 

@@ -3,8 +3,8 @@
  * a font of the device, so nothing is loaded from elsewhere.
  */
 import type { ExpressionSpecification, LayerSpecification, SourceSpecification, SymbolLayerSpecification } from 'maplibre-gl';
-import { inCell } from '../cell';
-import type { Place } from '../cities';
+import { inCell } from '../gateway/cell';
+import type { Place } from '../gateway/cities';
 
 type SymbolLayout = NonNullable<SymbolLayerSpecification['layout']>;
 

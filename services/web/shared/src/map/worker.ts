@@ -1,3 +1,3 @@
 /** MapLibre's worker. As a part of the build, it works in the same browsers as the pages. */
-import '../missing-features';
+import '../page/missing-features';
 import 'maplibre-gl/dist/maplibre-gl-worker.mjs';

@@ -1,6 +1,6 @@
 /** Texts for the errors that only photos have. */
-import { ApiError } from '../api';
-import { texts } from '../texts';
+import { ApiError } from '../gateway/api';
+import { texts } from '../locale/texts';
 import { UnreadablePhoto } from './prepare';
 
 const t = texts(

@@ -1,5 +1,5 @@
 /** What a driver's photo shows, and which of their photos show the same thing. */
-import type { Schemas } from '../api';
+import type { Schemas } from '../gateway/api';
 
 export type Photo = Schemas['PhotoView'];
 

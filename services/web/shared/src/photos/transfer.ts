@@ -1,7 +1,7 @@
 /** Sends and gets the files of photos. `api.ts` has only JSON, and `fetch` does not report the progress of an upload. */
-import { ApiError } from '../api';
-import { inCell } from '../cell';
-import { sessionEnded, token } from '../session';
+import { ApiError } from '../gateway/api';
+import { inCell } from '../gateway/cell';
+import { sessionEnded, token } from '../gateway/session';
 import type { Subject } from './subject';
 
 /** After this time without any progress, the connection counts as lost. Browsers notice that only after minutes. */

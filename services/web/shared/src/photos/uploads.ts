@@ -3,7 +3,7 @@
  * any time. One that has failed for lack of a network goes on by itself when the network is back.
  */
 import { signal } from '@preact/signals';
-import { ApiError } from '../api';
+import { ApiError } from '../gateway/api';
 import { preparePhoto } from './prepare';
 import { subjectKey, type Subject } from './subject';
 import { sendPhoto } from './transfer';

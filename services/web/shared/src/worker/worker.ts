@@ -2,10 +2,10 @@
  * The service worker of the apps for riders and drivers. It stores the app's files, so that the app opens without a network, and
  * shows push notifications. vite.config.ts builds it as one file for each app.
  */
-import '../missing-features';
-import { deviceName } from '../device';
-import { addressOf } from '../push-address';
-import { translator, type Catalog } from '../translation';
+import '../page/missing-features';
+import { deviceName } from '../account/device';
+import { addressOf } from '../notifications/push-address';
+import { translator, type Catalog } from '../locale/translation';
 import { notificationTexts, type Language } from './texts';
 
 declare const self: ServiceWorkerGlobalScope;

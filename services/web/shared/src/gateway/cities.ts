@@ -1,0 +1,48 @@
+/** The cities in which the gateway has rides, and their clock. Deadlines follow that clock, because the clock of a phone can be wrong. */
+import { signal } from '@preact/signals';
+import { get, type Schemas } from './api';
+import { setCountry } from '../locale/units';
+
+export type City = Schemas['ServedCity'];
+
+export const cities = signal<readonly City[] | undefined>(undefined);
+
+let clock = { city: Date.now(), page: performance.now(), phone: Date.now(), speed: 1 };
+/** The clock of a page can stand still while the phone sleeps. Then it differs by more than this from the phone's own clock. */
+const SLEPT_MS = 1_000;
+
+export async function loadCities(): Promise<void> {
+  const answer = await get('/v1/cities');
+  clock = { city: Date.parse(answer.now), page: performance.now(), phone: Date.now(), speed: answer.speed };
+  // An app that knows its city can choose that city's unit afterwards.
+  if (!cities.peek()) setCountry(answer.cities[0]?.country);
+  // The map and the prices are loaded again when the city changes.
+  if (JSON.stringify(answer.cities) !== JSON.stringify(cities.peek())) cities.value = answer.cities;
+}
+
+document.addEventListener('visibilitychange', () => {
+  const slept = Date.now() - clock.phone - (performance.now() - clock.page);
+  if (!document.hidden && cities.peek() && Math.abs(slept) > SLEPT_MS) loadCities().catch(() => undefined);
+});
+
+/** The time on the cities' clock, in milliseconds. */
+export function cityNow(): number {
+  return clock.city + (performance.now() - clock.page) * clock.speed;
+}
+
+export interface Place {
+  lat: number;
+  lon: number;
+}
+
+export function isWithin(city: Pick<City, 'area'>, at: Place): boolean {
+  const [west, south, east, north] = city.area as [number, number, number, number];
+  return at.lon >= west && at.lon <= east && at.lat >= south && at.lat <= north;
+}
+
+/** Straight-line distance. Within a city, the earth is flat enough. */
+export function metresBetween(a: Place, b: Place): number {
+  const north = (a.lat - b.lat) * 111_195;
+  const east = (a.lon - b.lon) * 111_195 * Math.cos((a.lat * Math.PI) / 180);
+  return Math.hypot(north, east);
+}

@@ -1,0 +1,36 @@
+/** What was chosen for a point of a trip, in words. Only a point without them is named after the nearest address. */
+import type { Schemas } from '../gateway/api';
+import { texts } from '../locale/texts';
+
+/** Orders send it as it is. */
+export type ChosenPlace = Partial<Schemas['ChosenPlaceView']>;
+type MaybePlace = ChosenPlace | null | undefined;
+
+const t = texts({ number: (number: string) => `No. ${number}` }, { number: (number) => `Nr. ${number}` });
+
+/** The gateway refuses a longer name, address, entrance or note. */
+export const PLACE_TEXT_MAX = 200;
+/** The gateway refuses more stops. */
+export const STOPS_MAX = 4;
+
+/** The words for a result of the search. A house number that the map lacks is kept, because the driver needs it. */
+export function chosenPlace({ name, area, unknown_number: number }: Pick<Schemas['PlaceView'], 'name' | 'area' | 'unknown_number'>): ChosenPlace {
+  return { name: name.slice(0, PLACE_TEXT_MAX), address: area, entrance: number ? t().number(number) : null };
+}
+
+/** The first line of a place. Without one, look for the nearest address. */
+export function placeTitle(place: MaybePlace): string | undefined {
+  return place?.name || place?.address || undefined;
+}
+
+/** The second line: the address and the entrance, but not the note. */
+export function placeDetail(place: MaybePlace): string | undefined {
+  const address = place?.address === placeTitle(place) ? undefined : place?.address;
+  return [address, place?.entrance].filter(Boolean).join(', ') || undefined;
+}
+
+/** Both lines as one. */
+export function placeLabel(place: MaybePlace): string | undefined {
+  const title = placeTitle(place);
+  return title && [title, placeDetail(place)].filter(Boolean).join(', ');
+}
