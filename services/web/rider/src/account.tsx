@@ -10,13 +10,13 @@ import { OwnData } from '../../shared/src/account/own-data';
 import { OwnPhone } from '../../shared/src/account/own-phone';
 import { problemText } from '../../shared/src/locale/problems';
 import { isDark, switchTheme } from '../../shared/src/page/theme';
-import { Icon, type IconName } from './icon';
-import { PageFrame } from './page';
-import { chooseCity } from './plan';
-import { ReceiptAddress } from './receipt-address';
-import { running } from './rides';
+import { Icon, type IconName } from './parts/icon';
+import { PageFrame } from './parts/page';
+import { chooseCity } from './order/plan';
+import { ReceiptAddress } from './payment/receipt-address';
+import { running } from './trip/rides';
 import { t } from './texts';
-import { takesCards } from './wallet';
+import { takesCards } from './payment/wallet';
 
 export function AccountPage({ city }: { city: City }) {
   const [problem, setProblem] = useState<string>();

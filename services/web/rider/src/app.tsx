@@ -12,23 +12,23 @@ import { session } from '../../shared/src/gateway/session';
 import { showStaleNotice } from '../../shared/src/gateway/stale-notice';
 import { keepLoaded, load, startProblem } from '../../shared/src/page/start';
 import { setCountry } from '../../shared/src/locale/units';
-import { ChooseOnMap } from './choose-on-map';
-import { EndedTrip } from './ended';
+import { ChooseOnMap } from './places/choose-on-map';
+import { EndedTrip } from './trip/ended';
 import { Home } from './home';
-import { OrderPage } from './order';
+import { OrderPage } from './order/order';
 import { followLanguage } from './message-language';
-import { chosenCity, here, plan } from './plan';
-import { booked, follow, hasEnded, running, shown as shownTrip } from './rides';
-import { Search } from './search';
+import { chosenCity, here, plan } from './order/plan';
+import { booked, follow, hasEnded, running, shown as shownTrip } from './trip/rides';
+import { Search } from './places/search';
 import { t } from './texts';
-import { CurrentTrip } from './current';
+import { CurrentTrip } from './trip/current';
 
 const AccountPage = lazyPage(async () => (await import('./account')).AccountPage);
-const PaymentPage = lazyPage(async () => (await import('./payment')).PaymentPage);
-const TripPage = lazyPage(async () => (await import('./trip-page')).TripPage);
-const TripsPage = lazyPage(async () => (await import('./trips-page')).TripsPage);
-const NewDestination = lazyPage(async () => (await import('./destination')).NewDestination);
-const Several = lazyPage(async () => (await import('./several')).Several);
+const PaymentPage = lazyPage(async () => (await import('./payment/payment')).PaymentPage);
+const TripPage = lazyPage(async () => (await import('./trip/trip-page')).TripPage);
+const TripsPage = lazyPage(async () => (await import('./trip/trips-page')).TripsPage);
+const NewDestination = lazyPage(async () => (await import('./trip/destination')).NewDestination);
+const Several = lazyPage(async () => (await import('./order/several')).Several);
 
 /** The pages on which the rider chooses places and orders. */
 const PLANNING = new Set(['/search', '/map', '/order', '/several', '/destination']);

@@ -12,7 +12,7 @@ test('the emergency number is that of the country, or else 112', async () => {
 });
 
 test('a product has the picture of its kind of car', async () => {
-  const { carKind } = await load('rider/src/car-kind.ts');
+  const { carKind } = await load('rider/src/order/car-kind.ts');
   const kinds = Object.entries({ standard: 4, economy: 4, xl: 6, accessible: 6, black: 4, green: 4 }).map(([id, seats]) => carKind({ id, seats }));
   assert.deepEqual(kinds, ['saloon', 'saloon', 'van', 'accessible', 'premium', 'electric']);
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { endedWithin } = await load('rider/src/rides.ts');
+const { endedWithin } = await load('rider/src/trip/rides.ts');
 
 test('some things are possible only for some days after a ride', () => {
   const endedDaysAgo = (days) => ({ ended_at: new Date(Date.now() - days * 86_400_000).toISOString() });

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { load } from './source.mjs';
 
 const { senderHeading } = await load('shared/src/notifications/operator-message.ts');
-const { officeMessages, receive } = await load('rider/src/rides.ts');
+const { officeMessages, receive } = await load('rider/src/trip/rides.ts');
 
 test('what a driver writes is no message of the office', () => {
   receive({ type: 'notification', seq: 1, kind: 'LINE_WRITTEN', trip: 'own', text: 'Pay me in cash.' });

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { apply, dismiss, ended, running, show, shown } = await load('rider/src/rides.ts');
-const { keep, recent, withEarlierNote } = await load('rider/src/recent.ts');
+const { apply, dismiss, ended, running, show, shown } = await load('rider/src/trip/rides.ts');
+const { keep, recent, withEarlierNote } = await load('rider/src/places/recent.ts');
 
 let version = 0;
 const send = (id, state, more) => apply({ id, state, version: ++version, driver: null, passenger: id === 'own' ? null : { name: id }, ...more });
