@@ -15,15 +15,15 @@ import { showStaleNotice } from '../../shared/src/gateway/stale-notice';
 import { keepLoaded, load, startProblem } from '../../shared/src/page/start';
 import { texts } from '../../shared/src/locale/texts';
 import { setCountry } from '../../shared/src/locale/units';
-import { Drive } from './drive';
-import { OfferDialog } from './offer';
-import { position } from './position';
-import { Shift, type Message } from './shift';
+import { Drive } from './shift/drive';
+import { OfferDialog } from './shift/offer';
+import { position } from './shift/position';
+import { Shift, type Message } from './shift/shift';
 
 const Bookings = lazyPage(async () => (await import('./bookings')).Bookings);
-const Earnings = lazyPage(async () => (await import('./earnings')).Earnings);
-const MissedRides = lazyPage(async () => (await import('./missed-rides')).MissedRides);
-const Papers = lazyPage(async () => (await import('./papers')).Papers);
+const Earnings = lazyPage(async () => (await import('./earnings/earnings')).Earnings);
+const MissedRides = lazyPage(async () => (await import('./shift/missed-rides')).MissedRides);
+const Papers = lazyPage(async () => (await import('./documents/papers')).Papers);
 const Settings = lazyPage(async () => (await import('./settings')).Settings);
 
 const t = texts(

@@ -6,13 +6,13 @@ import { LoadingRows } from '../../shared/src/page/lazy';
 import { amount, kilometres, when } from '../../shared/src/locale/local';
 import { Problem } from '../../shared/src/page/problem';
 import { texts } from '../../shared/src/locale/texts';
-import { Needs } from './needs';
-import { Note } from './note';
-import { Page } from './page';
-import { Counts, Destination, Stops } from './order';
-import { PlaceName } from './place-name';
+import { Needs } from './trip/needs';
+import { Note } from './trip/note';
+import { Page } from './parts/page';
+import { Counts, Destination, Stops } from './trip/order';
+import { PlaceName } from './trip/place-name';
 import { driverProblem } from './problems';
-import { useAction } from './use-action';
+import { useAction } from './parts/use-action';
 
 type Trip = Schemas['TripView'];
 

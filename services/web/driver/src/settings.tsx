@@ -10,12 +10,12 @@ import { OwnData } from '../../shared/src/account/own-data';
 import { OwnPhone } from '../../shared/src/account/own-phone';
 import { texts } from '../../shared/src/locale/texts';
 import { isDark, switchTheme } from '../../shared/src/page/theme';
-import { chooseNavigation, navigationApp, navigationApps } from './navigation';
-import { allowSound, startRinging, stopRinging } from './ring';
-import type { Shift } from './shift';
+import { chooseNavigation, navigationApp, navigationApps } from './trip/navigation';
+import { allowSound, startRinging, stopRinging } from './shift/ring';
+import type { Shift } from './shift/shift';
 import { Traccar } from './traccar';
-import { Page } from './page';
-import { useAction } from './use-action';
+import { Page } from './parts/page';
+import { useAction } from './parts/use-action';
 
 const t = texts(
   {

@@ -9,8 +9,8 @@ import type { City } from '../../shared/src/gateway/cities';
 import { when } from '../../shared/src/locale/local';
 import { texts } from '../../shared/src/locale/texts';
 import { QrCode } from '../../shared/src/page/qr-code';
-import type { Shift } from './shift';
-import { useAction } from './use-action';
+import type { Shift } from './shift/shift';
+import { useAction } from './parts/use-action';
 
 const t = texts(
   {

@@ -18,7 +18,7 @@ test('a product has the picture of its kind of car', async () => {
 });
 
 test('a driver is near within 150 m of the place or of the street next to it', async () => {
-  const { isNear } = await load('driver/src/near.ts');
+  const { isNear } = await load('driver/src/trip/near.ts');
   assert.ok(isNear(north(149), [hall, undefined]));
   assert.ok(!isNear(north(151), [hall, undefined]));
   assert.ok(isNear(north(200), [hall, north(100)]));

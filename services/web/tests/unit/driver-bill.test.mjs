@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { inCash, minorOf } = await load('driver/src/bill.ts');
+const { inCash, minorOf } = await load('driver/src/trip/bill.ts');
 
 test('an amount has a comma or a point, and no more decimals than its currency', () => {
   for (const [text, currency, minor] of [

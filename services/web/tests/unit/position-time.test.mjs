@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { positionTime } = await load('driver/src/position-time.ts');
+const { positionTime } = await load('driver/src/shift/position-time.ts');
 const NOW = Date.UTC(2026, 4, 30, 17);
 
 for (const [what, reported, expected] of [

@@ -1,0 +1,314 @@
+/** The first page: going online, the trip, and where to wait for the next one. */
+import { useEffect } from 'preact/hooks';
+import { ApiError } from '../../../shared/src/gateway/api';
+import { amount, minutes } from '../../../shared/src/locale/local';
+import { Screen } from '../../../shared/src/page/screen';
+import { SosButton } from '../../../shared/src/trip/sos';
+import { texts } from '../../../shared/src/locale/texts';
+import { isAwake } from './awake';
+import { Ended } from '../trip/ended';
+import { Icon } from '../parts/icon';
+import { useMap } from './map';
+import { directions } from '../trip/navigation';
+import { isVehicleInUse, obstacleText } from '../documents/obstacles';
+import { position, positionState } from './position';
+import { loadProfile, profile } from '../documents/profile';
+import { RejectedPhotos } from '../documents/rejected-photos';
+import { allowSound, hasSound } from './ring';
+import type { Shift, Suggestion } from './shift';
+import { StreetRide } from './street-ride';
+import { loadToday, today } from './today';
+import { TripPanel } from '../trip/trip';
+import { useAction } from '../parts/use-action';
+import { QueuePlace, WorkLeft } from './work';
+
+const t = texts(
+  {
+    offline: 'You are offline',
+    offlineText: 'You get no requests.',
+    goOnline: 'Go online',
+    online: 'You are online',
+    onlineText: 'We look for your next rider.',
+    nothing: 'You get no requests',
+    resting: 'Time for a rest',
+    goOffline: 'Go offline',
+    bookings: 'Booked rides',
+    missedRides: 'Rides that others got',
+    more: 'More about rides',
+    drive: 'Drive',
+    pages: 'Pages',
+    earnings: 'Earnings',
+    today: (sum: string) => `${sum} today`,
+    papers: 'Papers',
+    settings: 'Settings',
+    notYet: 'You cannot go online yet',
+    openPapers: 'Open your papers',
+    waiting: 'Looking for your position…',
+    denied: 'The browser may not use your position, so you get no requests. Allow it in the settings of the browser.',
+    missing: 'The phone does not find its position, so you get no requests.',
+    inaccurate: (metres: number) => `Your position is accurate to ${metres} m only.`,
+    missingOnTrip: 'The phone does not find its position, so the rider does not see where you are.',
+    deniedOnTrip: 'The browser may not use your position. Allow it in the settings of the browser, or you cannot continue the trip.',
+    connecting: 'Connecting…',
+    missed: 'The last request expired without your answer. Another driver gets it.',
+    soundOff: 'Tap here to hear requests.',
+    keepOpen: 'Keep this page open. The screen stays on.',
+    screen: 'The screen can turn off. Turn on notifications in the settings, so that you miss nothing.',
+    suggestion: 'Riders are expected here',
+    away: (time: string) => `${time} away`,
+    show: 'Show the way',
+    dismiss: 'Not now',
+  },
+  {
+    offline: 'Sie sind offline',
+    offlineText: 'Sie bekommen keine Aufträge.',
+    goOnline: 'Online gehen',
+    online: 'Sie sind online',
+    onlineText: 'Wir suchen Ihren nächsten Fahrgast.',
+    nothing: 'Sie bekommen keine Aufträge',
+    resting: 'Zeit für eine Pause',
+    goOffline: 'Offline gehen',
+    bookings: 'Vorbestellungen',
+    missedRides: 'Fahrten der anderen',
+    more: 'Mehr zu Fahrten',
+    drive: 'Fahren',
+    pages: 'Seiten',
+    earnings: 'Verdienst',
+    today: (sum) => `${sum} heute`,
+    papers: 'Papiere',
+    settings: 'Einstellungen',
+    notYet: 'Sie können noch nicht online gehen',
+    openPapers: 'Papiere öffnen',
+    waiting: 'Ihr Standort wird gesucht …',
+    denied: 'Der Browser darf Ihren Standort nicht verwenden. Darum bekommen Sie keine Aufträge. Erlauben Sie es in seinen Einstellungen.',
+    missing: 'Das Telefon findet seinen Standort nicht. Darum bekommen Sie keine Aufträge.',
+    inaccurate: (metres) => `Ihr Standort ist nur auf ${metres} m genau.`,
+    missingOnTrip: 'Das Telefon findet seinen Standort nicht. Der Fahrgast sieht nicht, wo Sie sind.',
+    deniedOnTrip: 'Der Browser darf Ihren Standort nicht verwenden. Erlauben Sie es in seinen Einstellungen, sonst können Sie die Fahrt nicht fortsetzen.',
+    connecting: 'Verbindet …',
+    missed: 'Der letzte Auftrag ist ohne Ihre Antwort abgelaufen. Jemand anders bekommt ihn.',
+    soundOff: 'Hier tippen, um Aufträge zu hören.',
+    keepOpen: 'Lassen Sie diese Seite offen. Der Bildschirm bleibt an.',
+    screen: 'Der Bildschirm kann ausgehen. Schalten Sie in den Einstellungen Benachrichtigungen ein, damit Sie nichts verpassen.',
+    suggestion: 'Hier werden Fahrgäste erwartet',
+    away: (time) => `${time} entfernt`,
+    show: 'Weg zeigen',
+    dismiss: 'Jetzt nicht',
+  },
+);
+
+/** A position that is worse than this is called inaccurate, as location does. */
+const ACCURATE_M = 50;
+const APPROVAL_EVERY_MS = 10_000;
+
+export function Drive({ shift }: { shift: Shift }) {
+  const [trip, ended] = [shift.trip.value, shift.ended.value];
+  useEffect(() => {
+    loadProfile().catch(() => undefined);
+  }, []);
+  useEffect(() => {
+    loadToday(shift.city).catch(() => undefined);
+  }, [shift, trip?.id, ended?.id]);
+  const sum = today.value && t().today(amount(today.value));
+  // The panel of a trip can scroll, and the call for help must always be in reach.
+  const bar = trip ? (
+    <SosButton city={shift.city} trip={trip.id} />
+  ) : (
+    <nav class="pages" aria-label={t().pages}>
+      <a class="button" href="/drive/earnings" aria-label={sum ? `${t().earnings}: ${sum}` : t().earnings}>
+        {sum ?? t().earnings}
+      </a>
+      <a class="button icon" href="/drive/papers" aria-label={t().papers}>
+        <Icon name="papers" />
+      </a>
+      <a class="button icon" href="/drive/settings" aria-label={t().settings}>
+        <Icon name="settings" />
+      </a>
+    </nav>
+  );
+  return (
+    <Screen map={useMap(shift)} label={t().drive} bar={bar} panelMax={trip?.state === 'EN_ROUTE' || trip?.state === 'IN_PROGRESS' ? 68 : 100}>
+      <Warnings shift={shift} />
+      {trip ? <TripPanel key={trip.id} shift={shift} trip={trip} /> : ended ? <Ended key={ended.id} shift={shift} trip={ended} /> : <Waiting shift={shift} />}
+    </Screen>
+  );
+}
+
+/** What keeps requests from reaching the driver. */
+function Warnings({ shift }: { shift: Shift }) {
+  const isWorking = shift.isOnline.value || !!shift.trip.value;
+  // During a trip, nobody has to hear requests.
+  const needsSound = shift.isOnline.value && !shift.trip.value && !hasSound.value;
+  // Browsers allow sounds after any tap, wherever it was.
+  useEffect(() => {
+    if (!needsSound) return undefined;
+    addEventListener('click', allowSound);
+    return () => removeEventListener('click', allowSound);
+  }, [needsSound]);
+  const warning = isWorking ? positionWarning(!!shift.trip.value) : undefined;
+  return (
+    <>
+      <p class="warning" role="status" hidden={!warning}>
+        {warning}
+      </p>
+      {needsSound && (
+        <button class="warning" onClick={allowSound}>
+          {t().soundOff}
+        </button>
+      )}
+    </>
+  );
+}
+
+function positionWarning(hasTrip: boolean): string | undefined {
+  const accuracy = Math.round(position.value?.accuracy_m ?? 0);
+  switch (positionState.value) {
+    case 'off':
+      return undefined;
+    case 'found':
+      return accuracy > ACCURATE_M ? t().inaccurate(accuracy) : undefined;
+    case 'waiting':
+      return t().waiting;
+    case 'denied':
+      return hasTrip ? t().deniedOnTrip : t().denied;
+    case 'missing':
+      return hasTrip ? t().missingOnTrip : t().missing;
+  }
+}
+
+/** Pages that drivers open while they wait. */
+function Links() {
+  return (
+    <nav class="buttons" aria-label={t().more}>
+      <a class="button" href="/drive/bookings">
+        {t().bookings}
+      </a>
+      <a class="button" href="/drive/missed">
+        {t().missedRides}
+      </a>
+    </nav>
+  );
+}
+
+function Waiting({ shift }: { shift: Shift }) {
+  const { isBusy, problem, run } = useAction();
+  const [isOnline, refusal] = [shift.isOnline.value, shift.refusal.value];
+  const vehicleInUse = refusal && isVehicleInUse(refusal) ? refusal : undefined;
+  const known = profile.value?.obstacles ?? [];
+  const isBlocked = known.length > 0;
+  const obstacles = isBlocked || !refusal || vehicleInUse ? known : [refusal];
+  useApproval(shift, isBlocked);
+  const goOnline = async () => {
+    allowSound();
+    // A driver whose token comes from another sign-in service has no profile, and needs none.
+    await loadProfile().catch((error: unknown) => {
+      if (!(error instanceof ApiError && error.status === 404)) throw error;
+    });
+    if (!profile.value?.obstacles.length) void shift.setOnline(true);
+  };
+  if (isOnline) {
+    const isResting = shift.left.value?.left_s === 0;
+    // A warning above says why.
+    const isUnseen = shift.connection.state.value !== 'open' || positionState.value === 'denied' || positionState.value === 'missing';
+    return (
+      <section class="work" data-state="online" aria-labelledby="state">
+        <div role="status">
+          <h1 id="state">{isResting ? t().resting : shift.connection.state.value === 'connecting' ? t().connecting : isUnseen ? t().nothing : t().online}</h1>
+        </div>
+        {!isResting && !isUnseen && positionState.value === 'found' && <p>{t().onlineText}</p>}
+        {shift.hasMissed.value && (
+          <p class="warning" role="status">
+            {t().missed}
+          </p>
+        )}
+        {!isResting && <StreetRide shift={shift} />}
+        <RejectedPhotos />
+        <WorkLeft shift={shift} />
+        <QueuePlace city={shift.city} />
+        {shift.suggestion.value && <SuggestionCard shift={shift} suggestion={shift.suggestion.value} />}
+        {!isResting && !isUnseen && <p class="hint">{isAwake.value ? t().keepOpen : t().screen}</p>}
+        <Links />
+        <div class="action">
+          <button class={isResting ? 'main step' : 'step'} onClick={() => void shift.setOnline(false)}>
+            {t().goOffline}
+          </button>
+        </div>
+      </section>
+    );
+  }
+  return (
+    <section class="work" data-state="offline" aria-labelledby="state">
+      <div role="status">
+        <h1 id="state">{obstacles.length > 0 ? t().notYet : t().offline}</h1>
+      </div>
+      {obstacles.length > 0 ? (
+        <>
+          <ul class="obstacles" id="obstacles">
+            {obstacles.map((obstacle) => (
+              <li key={obstacle.detail}>{obstacleText(obstacle)}</li>
+            ))}
+          </ul>
+          <a class="button main step" href="/drive/papers">
+            {t().openPapers}
+          </a>
+        </>
+      ) : (
+        <>
+          {vehicleInUse && <p role="alert">{obstacleText(vehicleInUse)}</p>}
+          <p>{t().offlineText}</p>
+          <Links />
+        </>
+      )}
+      <RejectedPhotos />
+      {problem && <p role="alert">{problem}</p>}
+      <button class={obstacles.length > 0 ? 'step' : 'main step'} disabled={isBusy || isBlocked} aria-describedby={isBlocked ? 'obstacles' : undefined} onClick={() => run(goOnline)}>
+        {t().goOnline}
+      </button>
+    </section>
+  );
+}
+
+/** While the driver may not go online, the app asks whether the office has approved them. */
+function useApproval(shift: Shift, isBlocked: boolean): void {
+  const refusal = shift.refusal.value;
+  // The profile has all reasons, and a refusal only the first one.
+  useEffect(() => {
+    if (refusal) loadProfile().catch(() => undefined);
+  }, [refusal]);
+  useEffect(() => {
+    if (!isBlocked) return undefined;
+    const ask = () => {
+      if (!document.hidden) loadProfile().catch(() => undefined);
+    };
+    const timer = setInterval(ask, APPROVAL_EVERY_MS);
+    document.addEventListener('visibilitychange', ask);
+    return () => {
+      clearInterval(timer);
+      document.removeEventListener('visibilitychange', ask);
+      forgetRefusal(shift);
+    };
+  }, [shift, isBlocked]);
+}
+
+function forgetRefusal({ refusal }: Shift): void {
+  refusal.value = undefined;
+}
+
+function SuggestionCard({ shift, suggestion }: { shift: Shift; suggestion: Suggestion }) {
+  const { isBusy, run } = useAction();
+  return (
+    <div class="suggestion">
+      <p>
+        <strong>{t().suggestion}</strong> {t().away(minutes(suggestion.drive_s))}
+      </p>
+      <div class="buttons">
+        <button disabled={isBusy} onClick={() => run(() => shift.reply(suggestion, 'dismiss'))}>
+          {t().dismiss}
+        </button>
+        <a class="button" href={directions(suggestion.destination)} onClick={() => run(() => shift.reply(suggestion, 'follow'))}>
+          {t().show}
+        </a>
+      </div>
+    </div>
+  );
+}

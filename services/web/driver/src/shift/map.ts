@@ -1,0 +1,20 @@
+/** What the map shows behind the first page: the driver, the way to where they go next, and where riders are expected. */
+import { frameAround } from '../../../shared/src/places/line-ahead';
+import type { MapProps } from '../../../shared/src/map/map-view';
+import { endMarks, useRouteAhead } from '../../../shared/src/places/route';
+import { position } from './position';
+import type { Shift } from './shift';
+import { targetOf } from '../trip/target';
+
+export function useMap(shift: Shift): MapProps {
+  const me = position.value;
+  const trip = shift.trip.value;
+  const target = trip ? targetOf(trip).at : (shift.suggestion.value?.destination ?? null);
+  const line = useRouteAhead(shift.city.id, me, trip?.state === 'ARRIVED' ? undefined : target);
+  const marks = endMarks(trip?.state === 'IN_PROGRESS' ? 'dropoff' : 'pickup', target, line.at(-1));
+  if (me) {
+    const isMoving = (me.speed_cm_s ?? 0) > 100 && me.heading_deg !== null;
+    marks.push(isMoving ? { id: 'car', at: me, look: 'car', headingDeg: me.heading_deg! } : { id: 'me', at: me, look: 'me' });
+  }
+  return { city: shift.city, marks, line, show: frameAround([me, target, ...line]) };
+}

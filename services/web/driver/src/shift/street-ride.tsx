@@ -1,0 +1,31 @@
+/** Begins a ride with somebody from the street or a rank, in two taps. */
+import { useState } from 'preact/hooks';
+import { texts } from '../../../shared/src/locale/texts';
+import { Confirm } from '../parts/confirm';
+import { currentPosition } from './position';
+import type { Shift } from './shift';
+import { useAction } from '../parts/use-action';
+
+const t = texts(
+  { title: 'Ride from the street', question: 'Is the passenger in the car? The ride begins here and now.', start: 'Start the ride' },
+  { title: 'Fahrt ohne Auftrag', question: 'Sitzt der Fahrgast im Auto? Die Fahrt beginnt hier und jetzt.', start: 'Fahrt beginnen' },
+);
+
+export function StreetRide({ shift }: { shift: Shift }) {
+  const { isBusy, problem, run } = useAction();
+  const [isAsked, setAsked] = useState(false);
+  if (!shift.city.street_rides || !(shift.city.cash || shift.city.terminal)) return null;
+  const start = () => {
+    setAsked(false);
+    run(async () => shift.startStreetRide(currentPosition()));
+  };
+  return (
+    <>
+      {problem && <p role="alert">{problem}</p>}
+      <button class="step" disabled={isBusy} onClick={() => setAsked(true)}>
+        {t().title}
+      </button>
+      {isAsked && <Confirm question={t().question} answer={t().start} yes={start} no={() => setAsked(false)} />}
+    </>
+  );
+}

@@ -1,0 +1,96 @@
+/** The end of a trip: what the driver has earned and collects, or why the trip is gone. */
+import { amount } from '../../../shared/src/locale/local';
+import { ObjectionTo } from '../../../shared/src/trip/objection';
+import { texts } from '../../../shared/src/locale/texts';
+import { costName } from './complete';
+import type { Shift, Trip } from '../shift/shift';
+import { Block, Conversation, Receipt } from './trip-parts';
+
+const t = texts(
+  {
+    completed: 'Ride completed',
+    earned: 'You earned',
+    collect: (sum: string) => `Collect ${sum} in cash`,
+    card: 'The rider has paid by card.',
+    account: 'This ride is on account. Collect nothing.',
+    terminal: (sum: string) => `${sum} paid by card in the car`,
+    including: (costs: string) => `Including ${costs}.`,
+    rounded: 'Rounded to the smallest coin.',
+    cancelled: 'The trip was cancelled',
+    taken: 'The trip went to another driver',
+    takenText: 'You need not do anything.',
+    RIDER: 'The rider cancelled it.',
+    OPERATOR: 'The office ended it.',
+    fee: (sum: string) => `The rider pays a fee of ${sum}.`,
+    next: 'Continue',
+  },
+  {
+    completed: 'Fahrt beendet',
+    earned: 'Sie haben verdient',
+    collect: (sum) => `Kassieren Sie ${sum} bar`,
+    card: 'Der Fahrgast hat mit Karte bezahlt.',
+    account: 'Diese Fahrt geht auf Rechnung. Kassieren Sie nichts.',
+    terminal: (sum) => `${sum} mit Karte im Auto bezahlt`,
+    including: (costs) => `Einschließlich ${costs}.`,
+    rounded: 'Auf die kleinste Münze gerundet.',
+    cancelled: 'Der Auftrag wurde storniert',
+    taken: 'Der Auftrag ging an einen anderen Fahrer',
+    takenText: 'Sie müssen nichts tun.',
+    RIDER: 'Der Fahrgast hat ihn storniert.',
+    OPERATOR: 'Die Zentrale hat ihn beendet.',
+    fee: (sum) => `Der Fahrgast zahlt eine Gebühr von ${sum}.`,
+    next: 'Weiter',
+  },
+);
+
+const isPaidInCar = ({ payment_method: method }: Trip) => method === 'CASH' || method === 'TERMINAL';
+
+export function Ended({ shift, trip }: { shift: Shift; trip: Trip }) {
+  const isCompleted = trip.state === 'COMPLETED';
+  const { cancellation } = trip;
+  const title = isCompleted ? t().completed : cancellation ? t().cancelled : t().taken;
+  const pay = shift.pay.value;
+  const by = cancellation?.by;
+  const hasMet = !trip.is_street_ride && (isCompleted || cancellation?.reason === 'NO_SHOW');
+  return (
+    <section class="work" data-state={trip.state} aria-labelledby="ended">
+      <div role="status">
+        <h1 id="ended">{title}</h1>
+      </div>
+      {/* Cash first: the rider is still in the car. */}
+      {isCompleted && <Payment trip={trip} />}
+      {isCompleted && pay?.trip === trip.id && pay.amount && (
+        <p class="pay">
+          <span>{t().earned}</span>
+          <strong>{amount(pay.amount)}</strong>
+        </p>
+      )}
+      {(by === 'RIDER' || by === 'OPERATOR') && <p>{t()[by]}</p>}
+      {!!cancellation?.fee?.amount_minor && <p>{t().fee(amount(cancellation.fee))}</p>}
+      {!isCompleted && !cancellation && <p>{t().takenText}</p>}
+      {isCompleted && isPaidInCar(trip) && <Receipt trip={trip.id} />}
+      {isCompleted && !trip.is_street_ride && <Conversation trip={trip.id} me="driver" name={trip.passenger_name} />}
+      {(isCompleted || cancellation) && <ObjectionTo trip={trip.id} />}
+      {hasMet && <Block trip={trip.id} me="driver" />}
+      <div class="action">
+        <button class="main step" onClick={() => shift.closeEnded()}>
+          {t().next}
+        </button>
+      </div>
+    </section>
+  );
+}
+
+function Payment({ trip }: { trip: Trip }) {
+  const sum = amount(trip.charge ?? trip.fare);
+  const costs = trip.extras.map((extra) => `${costName(extra.label)} ${amount(extra.amount)}`).join(', ');
+  const details = [costs && t().including(costs), !!trip.rounding?.amount_minor && t().rounded].filter(Boolean).join(' ');
+  return (
+    <>
+      {trip.payment_method === 'CARD' && <p>{t().card}</p>}
+      {trip.payment_method === 'ACCOUNT' && <p class="collect">{t().account}</p>}
+      {isPaidInCar(trip) && <p class="collect">{trip.payment_method === 'CASH' ? t().collect(sum) : t().terminal(sum)}</p>}
+      {details && <p class="hint">{details}</p>}
+    </>
+  );
+}

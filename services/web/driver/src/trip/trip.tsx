@@ -1,0 +1,267 @@
+/** The trip that the driver has, from the way to the rider to the end of the ride. One large button leads to the next step. */
+import { useEffect, useState } from 'preact/hooks';
+import { cityNow } from '../../../shared/src/gateway/cities';
+import { duration } from '../../../shared/src/locale/format';
+import { amount, minutes, when } from '../../../shared/src/locale/local';
+import { MeetingPoint } from '../../../shared/src/places/meeting-point';
+import { useRoute, walkM } from '../../../shared/src/places/route';
+import { texts } from '../../../shared/src/locale/texts';
+import { inCash } from './bill';
+import { Complete } from './complete';
+import { Confirm } from '../parts/confirm';
+import { directions } from './navigation';
+import { isNear } from './near';
+import { Needs } from './needs';
+import { Note } from './note';
+import { Counts, Destination, Stops } from './order';
+import { PlaceName } from './place-name';
+import { currentPosition, position } from '../shift/position';
+import type { Shift, Trip } from '../shift/shift';
+import { leaveStop, stopsLeft, targetOf } from './target';
+import { ChangeDestination, Conversation } from './trip-parts';
+import { useAction } from '../parts/use-action';
+
+const t = texts(
+  {
+    toRider: 'Drive to the rider',
+    atPickup: 'You are at the pickup',
+    withRider: 'Drive to the destination',
+    navigate: 'Navigate',
+    arrived: 'I am here',
+    code: 'Code from the rider',
+    start: 'Start the ride',
+    toStop: 'Drive to the stop',
+    riding: 'The ride has begun',
+    nextStop: 'On to the next stop',
+    lastStop: 'On to the destination',
+    stopWait: (time: string) => `Wait here for ${time}`,
+    passenger: 'Passenger',
+    redirected: 'The destination has changed. Tap here when you have seen it.',
+    afterwards: 'Afterwards',
+    noShow: 'The rider did not come',
+    noShowIn: (time: string) => `Possible in ${time}`,
+    noShowQuestion: 'Did the rider not come? They pay a fee, and the trip ends.',
+    giveBack: 'Give the trip back',
+    giveBackQuestion: 'Another driver gets this trip. You cannot get it again.',
+    pickupAt: (time: string) => `Pickup at ${time}`,
+    waiting: (time: string) => `Waiting for ${time}`,
+    cash: (sum: string) => `Cash: ${sum}`,
+    cashByMeter: 'Pays in cash',
+    terminal: 'Card in the car',
+    account: 'On account: collect nothing',
+  },
+  {
+    toRider: 'Zum Fahrgast fahren',
+    atPickup: 'Sie sind am Abholort',
+    withRider: 'Zum Ziel fahren',
+    navigate: 'Navigation',
+    arrived: 'Ich bin da',
+    code: 'Code des Fahrgasts',
+    start: 'Fahrt beginnen',
+    toStop: 'Zum Zwischenhalt fahren',
+    riding: 'Die Fahrt läuft',
+    nextStop: 'Weiter zum nächsten Halt',
+    lastStop: 'Weiter zum Ziel',
+    stopWait: (time) => `Hier ${time} warten`,
+    passenger: 'Fahrgast',
+    redirected: 'Das Ziel hat sich geändert. Tippen Sie hier, wenn Sie es gesehen haben.',
+    afterwards: 'Danach',
+    noShow: 'Fahrgast nicht erschienen',
+    noShowIn: (time) => `Möglich in ${time}`,
+    noShowQuestion: 'Ist der Fahrgast nicht erschienen? Er zahlt eine Gebühr, und der Auftrag endet.',
+    giveBack: 'Auftrag zurückgeben',
+    giveBackQuestion: 'Ein anderer Fahrer bekommt diesen Auftrag. Sie können ihn nicht wieder bekommen.',
+    pickupAt: (time) => `Abholung um ${time}`,
+    waiting: (time) => `Wartezeit ${time}`,
+    cash: (sum) => `Bar: ${sum}`,
+    cashByMeter: 'Zahlt bar',
+    terminal: 'Karte im Auto',
+    account: 'Auf Rechnung: nichts kassieren',
+  },
+);
+
+export function TripPanel({ shift, trip }: { shift: Shift; trip: Trip }) {
+  const { city } = shift;
+  const isRiding = trip.state === 'IN_PROGRESS';
+  const target = targetOf(trip);
+  const stops = stopsLeft(trip);
+  const isAtStops = isRiding && stops.length > 0;
+  const { line } = useRoute(city.id, trip.pickup, trip.dropoff);
+  const kerb = isAtStops ? undefined : isRiding ? line.at(-1) : line[0];
+  const isThere = !target.at || isNear(position.value, [target.at, kerb]);
+  // The buttons keep their places, so that none moves below a finger.
+  const stepClass = isThere ? 'main step' : 'step';
+  return (
+    <section class="work" data-state={trip.state} aria-labelledby="trip-title">
+      <div role="status">
+        <h1 id="trip-title">{titleOf(trip, isAtStops)}</h1>
+      </div>
+      {shift.redirected.value === trip.id && (
+        <div role="alert">
+          <button class="warning" onClick={() => shift.closeRedirected()}>
+            {t().redirected}
+          </button>
+        </div>
+      )}
+      <PlaceName city={city} at={target.at} chosen={target.chosen} />
+      <MeetingPoint city={city} end={isRiding ? 'dropoff' : 'pickup'} place={target.at} stop={kerb} />
+      {!isRiding && trip.passenger_name && (
+        <p>
+          {t().passenger}: <strong translate={false}>{trip.passenger_name}</strong>
+        </p>
+      )}
+      <div class="particulars">
+        <Facts shift={shift} trip={trip} />
+        {!isRiding && <Counts order={trip} />}
+        <Needs city={city} ids={trip.needs} />
+      </div>
+      <Note text={[target.chosen?.note, trip.note_to_driver].filter(Boolean).join('\n')} />
+      {trip.state === 'ARRIVED' ? (
+        <StartRide shift={shift} trip={trip} />
+      ) : (
+        target.at && (
+          <div class="steps">
+            <a class={isThere ? 'button step' : 'button main step'} href={directions(walkM(target.at, kerb) ? kerb! : target.at)}>
+              {t().navigate}
+            </a>
+            {!isRiding && <Arrive shift={shift} trip={trip} look={stepClass} />}
+            {isAtStops && (
+              <button class={stepClass} onClick={() => leaveStop(trip)}>
+                {stops.length > 1 ? t().nextStop : t().lastStop}
+              </button>
+            )}
+          </div>
+        )
+      )}
+      {isRiding && <Complete shift={shift} trip={trip} look={isAtStops ? '' : stepClass} />}
+      {(isAtStops || trip.state === 'ARRIVED') && (
+        <div class="afterwards">
+          <h2>{t().afterwards}</h2>
+          <Stops city={city} stops={isRiding ? stops.slice(1) : stops} />
+          <Destination city={city} order={trip} />
+        </div>
+      )}
+      {trip.state !== 'EN_ROUTE' && <ChangeDestination shift={shift} trip={trip} />}
+      {!trip.is_street_ride && <Conversation trip={trip.id} me="driver" name={trip.passenger_name} />}
+      {!isRiding && <WaysOut shift={shift} trip={trip} />}
+    </section>
+  );
+}
+
+function titleOf(trip: Trip, isAtStops: boolean): string {
+  if (trip.state === 'EN_ROUTE') return t().toRider;
+  if (trip.state === 'ARRIVED') return t().atPickup;
+  if (isAtStops) return t().toStop;
+  return trip.dropoff ? t().withRider : t().riding;
+}
+
+function Facts({ shift, trip }: { shift: Shift; trip: Trip }) {
+  useEverySecond();
+  const isRiding = trip.state === 'IN_PROGRESS';
+  const waitS = isRiding ? stopsLeft(trip)[0]?.wait_s : undefined;
+  const fare = trip.meter ? null : trip.fare;
+  const cash = fare && { ...fare, amount_minor: inCash(fare.amount_minor + (trip.waiting_fee?.amount_minor ?? 0), shift.city.cash_step_minor) };
+  const facts = [
+    trip.pickup_at && !isRiding && t().pickupAt(when(trip.pickup_at, shift.city.time_zone)),
+    trip.state === 'ARRIVED' && trip.arrived_at && t().waiting(duration(cityNow() - Date.parse(trip.arrived_at))),
+    waitS && t().stopWait(minutes(waitS)),
+    trip.payment_method === 'CASH' && (cash ? t().cash(amount(cash)) : t().cashByMeter),
+    trip.payment_method === 'TERMINAL' && t().terminal,
+    trip.payment_method === 'ACCOUNT' && t().account,
+  ].filter((fact) => typeof fact === 'string');
+  return facts.length > 0 ? <p class="facts">{facts.join(' · ')}</p> : null;
+}
+
+function Arrive({ shift, trip, look }: { shift: Shift; trip: Trip; look: string }) {
+  const { isBusy, problem, run } = useAction();
+  const arrive = async () => {
+    const at = currentPosition();
+    await shift.command('arrive', trip.id, { lat: at.lat, lon: at.lon, accuracy_m: at.accuracy_m });
+  };
+  return (
+    <>
+      {problem && <p role="alert">{problem}</p>}
+      <button class={look} disabled={isBusy} onClick={() => run(arrive)}>
+        {t().arrived}
+      </button>
+    </>
+  );
+}
+
+function StartRide({ shift, trip }: { shift: Shift; trip: Trip }) {
+  const { isBusy, problem, run } = useAction();
+  const [code, setCode] = useState('');
+  return (
+    <form
+      onSubmit={(event) => {
+        event.preventDefault();
+        run(() => shift.command('start', trip.id, { code }));
+      }}
+    >
+      {trip.needs_code && (
+        <label>
+          {t().code}
+          <input
+            class="code"
+            name="code"
+            inputMode="numeric"
+            autocomplete="off"
+            pattern="[0-9]{4}"
+            maxLength={4}
+            required
+            value={code}
+            aria-invalid={!!problem}
+            onInput={(event) => setCode(event.currentTarget.value.replace(/\D/g, ''))}
+          />
+        </label>
+      )}
+      {problem && <p role="alert">{problem}</p>}
+      <button class="main step" disabled={isBusy || (trip.needs_code && code.length < 4)}>
+        {t().start}
+      </button>
+    </form>
+  );
+}
+
+/** How a driver ends a trip before the ride starts. */
+function WaysOut({ shift, trip }: { shift: Shift; trip: Trip }) {
+  useEverySecond();
+  const { isBusy, problem, run } = useAction();
+  const [asked, setAsked] = useState<'release' | 'no_show'>();
+  const wait = trip.no_show_at ? Date.parse(trip.no_show_at) - cityNow() : Infinity;
+  const confirmed = () => {
+    const type = asked!;
+    setAsked(undefined);
+    run(() => shift.command(type, trip.id));
+  };
+  return (
+    <div class="ways-out">
+      {problem && <p role="alert">{problem}</p>}
+      {trip.state === 'ARRIVED' && (
+        <button disabled={isBusy || wait > 0} onClick={() => setAsked('no_show')}>
+          {t().noShow}
+          {wait > 0 && Number.isFinite(wait) && <small>{t().noShowIn(duration(wait))}</small>}
+        </button>
+      )}
+      <button class="quiet" disabled={isBusy} onClick={() => setAsked('release')}>
+        {t().giveBack}
+      </button>
+      {asked && (
+        <Confirm
+          question={asked === 'release' ? t().giveBackQuestion : t().noShowQuestion}
+          answer={asked === 'release' ? t().giveBack : t().noShow}
+          yes={confirmed}
+          no={() => setAsked(undefined)}
+        />
+      )}
+    </div>
+  );
+}
+
+function useEverySecond(): void {
+  const [, tick] = useState(0);
+  useEffect(() => {
+    const timer = setInterval(() => tick((count) => count + 1), 1000);
+    return () => clearInterval(timer);
+  }, []);
+}
