@@ -3,12 +3,12 @@ import { render } from 'preact';
 import { followLinks } from '../../shared/src/page/address';
 import { App } from './app';
 import '../../shared/src/page/theme.css';
-import './console.css';
-import './parts.css';
-import './forms.css';
-import './narrow.css';
-import './frame.css';
-import './lists.css';
+import './styles/console.css';
+import './styles/parts.css';
+import './styles/forms.css';
+import './styles/narrow.css';
+import './frame/frame.css';
+import './styles/lists.css';
 
 followLinks('/console/');
 render(<App />, document.getElementById('app')!);

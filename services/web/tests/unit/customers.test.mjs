@@ -6,8 +6,8 @@ import { load } from './source.mjs';
 globalThis.addEventListener = () => undefined;
 
 const { detailsIn, fitsPattern } = await load('shared/src/billing/billing.ts');
-const { assignedTransfers, candidates } = await load('console/src/invoices/open-items.ts');
-const { monthOf, sumsBy } = await load('console/src/books/sums.ts');
+const { assignedTransfers, candidates } = await load('console/src/money/invoices/open-items.ts');
+const { monthOf, sumsBy } = await load('console/src/money/books/sums.ts');
 const { orderFields, quoteFields } = await load('rider/src/order/request.ts');
 
 const usd = (amount_minor) => ({ amount_minor, currency: 'USD' });

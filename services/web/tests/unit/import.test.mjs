@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { readDrivers } = await load('console/src/drivers/csv.ts');
-const { importAll } = await load('console/src/drivers/import.tsx');
+const { readDrivers } = await load('console/src/people/drivers/csv.ts');
+const { importAll } = await load('console/src/people/drivers/import.tsx');
 
 test('a paper that does not expire has an empty date', () => {
   const [line] = readDrivers('phone,first_name,insurance_number,insurance_expires\n+14155550100,Ana,P-778,\n');

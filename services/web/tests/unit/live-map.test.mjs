@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { waitingTrips } = await load('console/src/trouble.ts');
+const { waitingTrips } = await load('console/src/trips/trouble.ts');
 const { expectedArrival } = await load('console/src/live/expected.ts');
-const { clusters } = await load('console/src/live/clusters.ts');
+const { clusters } = await load('console/src/live/map/clusters.ts');
 const { addNews } = await load('console/src/live/news.ts');
-const { plateEnd } = await load('console/src/live/plates.ts');
+const { plateEnd } = await load('console/src/live/map/plates.ts');
 
 const NOW = Date.parse('2024-05-30T15:05:00Z');
 const after = (seconds) => new Date(NOW + seconds * 1000).toISOString();

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { Batched } = await load('console/src/parts/batched.ts');
+const { Batched } = await load('console/src/parts/data/batched.ts');
 
 function names(t, keysMax) {
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });

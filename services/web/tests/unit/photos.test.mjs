@@ -5,7 +5,7 @@ import { load } from './source.mjs';
 
 const { fitted } = await load('shared/src/photos/prepare.ts');
 const { photosOf } = await load('shared/src/photos/subject.ts');
-const { applicationsFirst, awaitsApproval, nextWaiting } = await load('console/src/drivers/fleet.ts');
+const { applicationsFirst, awaitsApproval, nextWaiting } = await load('console/src/people/drivers/fleet.ts');
 
 const driver = (id, state, more) => ({ id, state, vehicles: [], documents: [], photos: [], new_name: null, created_at: '2026-01-01T00:00:00Z', ...more });
 const ids = (all) => all.map((one) => one.id);

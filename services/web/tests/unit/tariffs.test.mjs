@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import { load } from './source.mjs';
 
 const { fieldText, quantityOf, roundingText, storedNumber } = await load('console/src/city/quantity.ts');
-const { draftOf, hoursIn, tariffOf } = await load('console/src/city/tariff-draft.ts');
-const { differenceLines } = await load('console/src/city/difference-words.ts');
+const { draftOf, hoursIn, tariffOf } = await load('console/src/city/tariffs/tariff-draft.ts');
+const { differenceLines } = await load('console/src/city/change/difference-words.ts');
 
 const rules = {
   currency: 'USD',

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { daysOf, fits } = await load('console/src/trips/filter.ts');
-const { spreadsheet } = await load('console/src/trips/spreadsheet.ts');
+const { daysOf, fits } = await load('console/src/trips/list/filter.ts');
+const { spreadsheet } = await load('console/src/trips/list/spreadsheet.ts');
 const { operatorsChoice } = await load('console/src/trips/choice.ts');
 
 const NONE = { from: null, to: null };

@@ -8,8 +8,8 @@ import { Call } from '../parts/call';
 import { SendMessage } from '../parts/message';
 import { PlaceName } from '../parts/name';
 import { say } from '../parts/notice';
-import { t } from '../language';
-import { problemText } from '../problems';
+import { t } from '../locale/language';
+import { problemText } from '../locale/problems';
 import { replace, type Alert } from './feed';
 import { isCalling, titleOf } from './title';
 

@@ -4,8 +4,8 @@
  */
 import { useEffect, useRef } from 'preact/hooks';
 import { path } from '../../../shared/src/page/address';
-import { t } from '../language';
-import { lazy } from '../lazy';
+import { t } from '../locale/language';
+import { lazy } from '../parts/lazy';
 import type { LiveCity } from '../live/feed';
 import { say } from '../parts/notice';
 import { alerts } from './feed';

@@ -1,6 +1,6 @@
 /** An alert of another cell. Its link opens a city of that cell, where an operator can act. */
 import { clockTime } from '../../../shared/src/locale/format';
-import { t } from '../language';
+import { t } from '../locale/language';
 import type { Alert } from './feed';
 import { namesOf, type OtherCell } from './other-cells';
 import { isCalling, titleOf } from './title';

@@ -3,7 +3,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { query, setQuery } from '../../../shared/src/page/address';
 import { get } from '../../../shared/src/gateway/api';
 import { clockTime } from '../../../shared/src/locale/format';
-import { t } from '../language';
+import { t } from '../locale/language';
 import type { LiveCity } from '../live/feed';
 import { addressWith, Nothing, Part, Split } from '../parts/layout';
 import { ListEnd, usePaged } from '../parts/paged';

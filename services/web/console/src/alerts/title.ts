@@ -1,6 +1,6 @@
 /** What an alert is about, in a few words. */
 import { distance, roughly } from '../../../shared/src/locale/format';
-import { t } from '../language';
+import { t } from '../locale/language';
 import type { Alert } from './feed';
 
 /** Whether somebody has called for help, and no operator takes care of it yet. */

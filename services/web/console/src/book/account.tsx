@@ -2,10 +2,10 @@
 import { useState } from 'preact/hooks';
 import { detailsIn, type OrderForm, type Payer } from '../../../shared/src/billing/billing';
 import { BillingFields } from '../../../shared/src/billing/billing-fields';
-import { loadCustomers, orderFormOf } from '../customers/customer';
-import { isOfHouse } from '../fleets/me';
-import { t } from '../language';
-import { useLoaded } from '../parts/load';
+import { loadCustomers, orderFormOf } from '../people/customers/customer';
+import { isOfHouse } from '../people/fleets/me';
+import { t } from '../locale/language';
+import { useLoaded } from '../parts/data/load';
 import type { Caller } from './places';
 
 /** The choice of a voucher. Other choices are the id of a customer, or empty. */

@@ -3,7 +3,7 @@ import type { Schemas } from '../../../shared/src/gateway/api';
 import { clockTime, money } from '../../../shared/src/locale/format';
 import { stateName } from '../../../shared/src/trip/trip-states';
 import type { LiveCity } from '../live/feed';
-import { t } from '../language';
+import { t } from '../locale/language';
 import { Car } from './car';
 
 type Trip = Schemas['OperatorTripView'];

@@ -4,9 +4,9 @@ import type { TripState } from '../../../shared/src/trip/trip-states';
 import { Arrival } from '../live/arrival';
 import type { LiveCity } from '../live/feed';
 import { Skeleton } from '../parts/layout';
-import { useLoaded } from '../parts/load';
-import { t } from '../language';
-import { keepCar, KeepCar, KEPT } from '../trips/keep';
+import { useLoaded } from '../parts/data/load';
+import { t } from '../locale/language';
+import { keepCar, KeepCar, KEPT } from '../trips/actions/keep';
 
 interface Props {
   city: LiveCity;

@@ -4,7 +4,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { PLACE_TEXT_MAX, STOPS_MAX } from '../../../shared/src/places/chosen-place';
 import type { ServedCity } from '../city/served';
 import type { City } from '../live/feed';
-import { t } from '../language';
+import { t } from '../locale/language';
 import { PlaceField } from './place-field';
 import type { Place } from './places';
 import { destinationOf, type Ride, type Stop } from './ride';

@@ -4,7 +4,7 @@ import { get } from '../../../shared/src/gateway/api';
 import { metresBetween, type Place } from '../../../shared/src/gateway/cities';
 import type { LiveCity } from '../live/feed';
 import { status } from '../live/vehicles';
-import { usePolled } from '../parts/load';
+import { usePolled } from '../parts/data/load';
 import type { Ride } from './ride';
 
 /** Each car is an element of the page. */

@@ -1,7 +1,7 @@
 /** What the vehicle must offer, such as space for a wheelchair. */
 import { language } from '../../../shared/src/locale/texts';
 import type { ServedCity } from '../city/served';
-import { t } from '../language';
+import { t } from '../locale/language';
 
 interface Props {
   /** What riders can need in the city. */

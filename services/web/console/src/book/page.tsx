@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { query } from '../../../shared/src/page/address';
 import type { LiveCity } from '../live/feed';
 import { bookingWish, takeWish } from '../search/wish';
-import { t } from '../language';
+import { t } from '../locale/language';
 import { Booked } from './booked';
 import { BookingForm, type Booking, type Start } from './form';
 import { coordinatesIn, placeFrom } from './places';

@@ -2,8 +2,8 @@
 import type { RefObject } from 'preact';
 import { useState } from 'preact/hooks';
 import type { City } from '../live/feed';
-import { t } from '../language';
-import { problemText } from '../problems';
+import { t } from '../locale/language';
+import { problemText } from '../locale/problems';
 import { findCaller, type Caller } from './places';
 
 interface Props {

@@ -6,8 +6,8 @@ import type { RefObject } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { ApiError } from '../../../shared/src/gateway/api';
 import type { City } from '../live/feed';
-import { t } from '../language';
-import { problemText } from '../problems';
+import { t } from '../locale/language';
+import { problemText } from '../locale/problems';
 import { findPlaces, hintOf, type Option, type Place } from './places';
 import './place-field.css';
 

@@ -3,8 +3,8 @@ import { get, post } from '../../../shared/src/gateway/api';
 import { chosenPlace, placeDetail, placeTitle, type ChosenPlace } from '../../../shared/src/places/chosen-place';
 import { detailOf, doubtOf, type FoundPlace } from '../../../shared/src/places/places';
 import type { City } from '../live/feed';
-import { OPEN_ORDER } from '../parts/names';
-import { t } from '../language';
+import { OPEN_ORDER } from '../parts/data/names';
+import { t } from '../locale/language';
 
 /** A line in the list of a field. */
 export interface Option {

@@ -3,9 +3,9 @@ import { useEffect } from 'preact/hooks';
 import { post, type Schemas } from '../../../shared/src/gateway/api';
 import { distance, money, roughly } from '../../../shared/src/locale/format';
 import type { LiveCity } from '../live/feed';
-import { useLoaded } from '../parts/load';
-import { decimal, t } from '../language';
-import { problemText } from '../problems';
+import { useLoaded } from '../parts/data/load';
+import { decimal, t } from '../locale/language';
+import { problemText } from '../locale/problems';
 import type { QuoteFields } from './ride';
 
 /** A price is requested again this long before it expires, so that it still counts when the operator presses the button. */

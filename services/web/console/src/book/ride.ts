@@ -1,5 +1,5 @@
 /** The ride that a caller asks for, and the parts of the requests that describe it. */
-import { t } from '../language';
+import { t } from '../locale/language';
 import { isPlace, type Caller, type Option, type Place } from './places';
 
 export interface Stop {

@@ -8,9 +8,9 @@ import { clockTime, money } from '../../../shared/src/locale/format';
 import { persistently } from '../../../shared/src/gateway/persistent';
 import { localText } from '../../../shared/src/locale/zone';
 import type { LiveCity } from '../live/feed';
-import { useLoaded } from '../parts/load';
-import { t } from '../language';
-import { problemText } from '../problems';
+import { useLoaded } from '../parts/data/load';
+import { t } from '../locale/language';
+import { problemText } from '../locale/problems';
 import type { OrderFields, QuoteFields } from './ride';
 
 const DAYS = [

@@ -9,7 +9,7 @@ import { stopMarks, useRoute } from '../../../shared/src/places/route';
 import { isDark } from '../../../shared/src/page/theme';
 import type { LiveCity } from '../live/feed';
 import { say } from '../parts/notice';
-import { t } from '../language';
+import { t } from '../locale/language';
 import { positionOf, useFreeCars, type Nearest } from './free-cars';
 import type { Place } from './places';
 import type { Stop } from './ride';

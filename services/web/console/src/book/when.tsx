@@ -1,7 +1,7 @@
 /** When a ride begins: at once, at a later time, or several times. */
 import { instantOf, localText } from '../../../shared/src/locale/zone';
 import type { LiveCity } from '../live/feed';
-import { t } from '../language';
+import { t } from '../locale/language';
 import { firstPlan, PlanFields, type Plan } from './several';
 
 /** A ride for later is by default this far ahead. */

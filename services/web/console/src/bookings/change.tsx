@@ -6,8 +6,8 @@ import { persistently } from '../../../shared/src/gateway/persistent';
 import { localText } from '../../../shared/src/locale/zone';
 import { Ask, Reason, textOf } from '../parts/ask';
 import { Waiting } from '../parts/layout';
-import { useLoaded } from '../parts/load';
-import { t } from '../language';
+import { useLoaded } from '../parts/data/load';
+import { t } from '../locale/language';
 
 export type Change = 'cancel' | 'move';
 

@@ -2,11 +2,11 @@
 import { useState } from 'preact/hooks';
 import { post, type Schemas } from '../../../shared/src/gateway/api';
 import { clockTime } from '../../../shared/src/locale/format';
-import { listed, loadFleet, nameOf } from '../drivers/fleet';
+import { listed, loadFleet, nameOf } from '../people/drivers/fleet';
 import { Ask, Reason, textOf } from '../parts/ask';
 import { Waiting } from '../parts/layout';
-import { useLoaded } from '../parts/load';
-import { t } from '../language';
+import { useLoaded } from '../parts/data/load';
+import { t } from '../locale/language';
 import { ChangeBookings } from './change';
 import { PromisedBy } from './list';
 

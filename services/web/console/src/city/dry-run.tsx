@@ -3,9 +3,9 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Schemas } from '../../../shared/src/gateway/api';
 import { distance, duration, money } from '../../../shared/src/locale/format';
 import type { LiveCity } from '../live/feed';
-import { Scrolls } from '../scrolls';
-import { openSocket } from '../socket';
-import { decimal, t } from '../language';
+import { Scrolls } from '../parts/scrolls';
+import { openSocket } from '../parts/data/socket';
+import { decimal, t } from '../locale/language';
 import type { Changes } from './words';
 
 type Figures = Schemas['FiguresView'];

@@ -1,6 +1,6 @@
 /** The costs that drivers can add to a ride, such as tolls, with their limits. */
 import { money } from '../../../shared/src/locale/format';
-import { t } from '../language';
+import { t } from '../locale/language';
 import type { Rule } from './words';
 
 const LIMIT = /^extras\.([^.]+)\.max_minor$/;

@@ -1,7 +1,7 @@
 /** What riders can need, such as space for a wheelchair, and for how long such cars are kept for them. */
 import { roughly } from '../../../shared/src/locale/format';
 import { language } from '../../../shared/src/locale/texts';
-import { t } from '../language';
+import { t } from '../locale/language';
 import type { Rule } from './words';
 
 const NEED = /^needs\.([^.]+)\.(.+)$/;

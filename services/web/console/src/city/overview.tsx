@@ -1,6 +1,6 @@
 /** How the city is, for its owner: the company's money, whether everything works, and where prices are higher. */
-import { may } from '../fleets/me';
-import { t } from '../language';
+import { may } from '../people/fleets/me';
+import { t } from '../locale/language';
 import type { LiveCity } from '../live/feed';
 import { Health } from '../overview/health';
 import { Money } from '../overview/money';

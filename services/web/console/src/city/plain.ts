@@ -1,7 +1,7 @@
 /** What each rule means for people who never edit `city.toml`. */
 import { distance } from '../../../shared/src/locale/format';
 import { distanceUnit } from '../../../shared/src/locale/units';
-import { t } from '../language';
+import { t } from '../locale/language';
 import { nameInWords, valueInWords } from './words';
 
 interface Plain {

@@ -1,7 +1,7 @@
 /** Converts between the numbers of `city.toml` and what people type: dollars per mile for cents per kilometre, minutes for seconds. */
 import { decimalsOf } from '../../../shared/src/locale/currency';
 import { distanceUnit } from '../../../shared/src/locale/units';
-import { LOCALE, t } from '../language';
+import { LOCALE, t } from '../locale/language';
 
 export interface Quantity {
   /** What stands in the field beside the number. */

@@ -1,18 +1,18 @@
 /** How the city works, in plain words: bookings, high demand, finding drivers, shifts. Other values can be simulated, and applied. */
 import { useState } from 'preact/hooks';
 import { query, setQuery } from '../../../shared/src/page/address';
-import { t } from '../language';
+import { t } from '../locale/language';
 import type { LiveCity } from '../live/feed';
 import { Waiting } from '../parts/layout';
-import { ChangeDialog } from './change-dialog';
+import { ChangeDialog } from './change/change-dialog';
 import './city.css';
 import { DryRun } from './dry-run';
 import { Extras } from './extras';
-import { RulesHistory } from './history';
+import { RulesHistory } from './change/history';
 import { Needs } from './needs';
 import { byInterest, groupOf, GROUPS, isExplained, namedValues, plainMeaning, plainName, plainValue } from './plain';
 import { className, type SavedRules } from './saved-rules';
-import './tariffs.css';
+import './tariffs/tariffs.css';
 import { canChange, InEffect, Refused, useRules, type CityRules } from './use-rules';
 import { typedValue, ValueField } from './value-field';
 import type { Changes } from './words';

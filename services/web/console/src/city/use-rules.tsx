@@ -1,9 +1,9 @@
 /** Keeps the rules of a city current on a page, and says when the services do not use them. */
 import { get, type Schemas } from '../../../shared/src/gateway/api';
 import { language } from '../../../shared/src/locale/texts';
-import { isAdministrator } from '../fleets/me';
-import { t } from '../language';
-import { usePolled, type Loaded } from '../parts/load';
+import { isAdministrator } from '../people/fleets/me';
+import { t } from '../locale/language';
+import { usePolled, type Loaded } from '../parts/data/load';
 import { savedRules, type SavedRules } from './saved-rules';
 
 const RELOAD_MS = 5_000;

@@ -1,6 +1,6 @@
 /** Fields for the value of a rule, in the units that people use. */
 import { useEffect, useRef } from 'preact/hooks';
-import { t } from '../language';
+import { t } from '../locale/language';
 import { namedValues } from './plain';
 import { fieldText, numberIn, quantityOf, roundingText, storedNumber } from './quantity';
 

@@ -2,7 +2,7 @@
 import type { Schemas } from '../../../shared/src/gateway/api';
 import { distance, money, roughly } from '../../../shared/src/locale/format';
 import { distanceUnit } from '../../../shared/src/locale/units';
-import { decimal, inPercent, LOCALE, t } from '../language';
+import { decimal, inPercent, LOCALE, t } from '../locale/language';
 import { isMultiplier, isShare, numberIn } from './quantity';
 
 export type Rule = Schemas['RuleView'];

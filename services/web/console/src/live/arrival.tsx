@@ -1,8 +1,8 @@
 /** The two times of an open trip: when its driver is expected, and how long its rider has waited. Both follow the live map. */
 import { duration } from '../../../shared/src/locale/format';
-import { shownNow } from '../clock';
-import { t } from '../language';
-import { needsAttention, waitedMs } from '../trouble';
+import { shownNow } from '../parts/data/clock';
+import { t } from '../locale/language';
+import { needsAttention, waitedMs } from '../trips/trouble';
 import { expectedArrival, type Expected } from './expected';
 import type { LiveCity } from './feed';
 import './arrival.css';

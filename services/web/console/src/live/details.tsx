@@ -3,28 +3,28 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { query, setQuery } from '../../../shared/src/page/address';
 import { get } from '../../../shared/src/gateway/api';
 import { duration, money } from '../../../shared/src/locale/format';
-import { shownNow } from '../clock';
-import { Icon } from '../icon';
-import { t } from '../language';
-import { lazy } from '../lazy';
-import { useLoaded } from '../parts/load';
+import { shownNow } from '../parts/data/clock';
+import { Icon } from '../parts/icon';
+import { t } from '../locale/language';
+import { lazy } from '../parts/lazy';
+import { useLoaded } from '../parts/data/load';
 import { DriverName, Named, PlaceName, RiderName } from '../parts/name';
-import { LOADING, OPEN_ORDER } from '../parts/names';
+import { LOADING, OPEN_ORDER } from '../parts/data/names';
 import { StateChip } from '../parts/state-chip';
-import { Row } from '../row';
+import { Row } from '../parts/row';
 import { Phone } from '../trips/who';
-import { isWaiting, needsAttention } from '../trouble';
+import { isWaiting, needsAttention } from '../trips/trouble';
 import { Waited } from './arrival';
 import { expectedArrival } from './expected';
 import type { LiveCity, LiveTrip } from './feed';
-import { DriverStatus } from './legend';
+import { DriverStatus } from './map/legend';
 import { driverOfTrip, tripOfDriver } from './trip-of';
 import { WhyWaiting } from './why-waiting';
 import './details.css';
 
 // The first map appears without them.
-const Actions = lazy(async () => (await import('../trips/actions')).Actions, true);
-const KeepCar = lazy(async () => (await import('../trips/keep')).KeepCar, true);
+const Actions = lazy(async () => (await import('../trips/actions/actions')).Actions, true);
+const KeepCar = lazy(async () => (await import('../trips/actions/keep')).KeepCar, true);
 const WhyThisDriver = lazy(async () => (await import('../trips/decision')).WhyThisDriver, true);
 
 interface TripProps {

@@ -1,8 +1,8 @@
 /** What has just happened in the city, with the place of each trip. */
 import { placeTitle } from '../../../shared/src/places/chosen-place';
 import { clockTime } from '../../../shared/src/locale/format';
-import { t } from '../language';
-import { addressOf } from '../parts/names';
+import { t } from '../locale/language';
+import { addressOf } from '../parts/data/names';
 import type { LiveCity } from './feed';
 import type { News } from './news';
 

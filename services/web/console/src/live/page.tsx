@@ -5,19 +5,19 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { query, setQuery } from '../../../shared/src/page/address';
 import { StreetsNote } from '../../../shared/src/map/streets-note';
 import { isDark } from '../../../shared/src/page/theme';
-import { shownNow } from '../clock';
-import { isOfHouse } from '../fleets/me';
-import { Icon } from '../icon';
-import { t } from '../language';
-import { StartDrivers } from '../test-city';
+import { shownNow } from '../parts/data/clock';
+import { isOfHouse } from '../people/fleets/me';
+import { Icon } from '../parts/icon';
+import { t } from '../locale/language';
+import { StartDrivers } from '../sign-in/test-city';
 import { Details } from './details';
 import type { LiveCity } from './feed';
-import { Credits, Legend } from './legend';
-import { CityMap } from './map';
+import { Credits, Legend } from './map/legend';
+import { CityMap } from './map/map';
 import { ListButton, Side } from './side';
-import { Tip } from './tip';
+import { Tip } from './map/tip';
 import './live.css';
-import './marks.css';
+import './map/marks.css';
 
 /** In a window this low, as at a zoom of 200 %, the list would leave only a strip of the map. */
 const lowWindow = matchMedia('(max-height: 37.5em)');

@@ -1,8 +1,8 @@
 /** Why a rider still waits, in one sentence, from the last decision of dispatch. */
 import type { Schemas } from '../../../shared/src/gateway/api';
 import { roughly } from '../../../shared/src/locale/format';
-import { t } from '../language';
-import { driverName, readable } from '../parts/names';
+import { t } from '../locale/language';
+import { driverName, readable } from '../parts/data/names';
 
 type Decision = Pick<Schemas['DecisionView'], 'driver' | 'considered' | 'words'>;
 

@@ -2,16 +2,16 @@
 import { useEffect } from 'preact/hooks';
 import { query, setQuery } from '../../../shared/src/page/address';
 import { placeTitle } from '../../../shared/src/places/chosen-place';
-import { shownNow } from '../clock';
-import { t } from '../language';
+import { shownNow } from '../parts/data/clock';
+import { t } from '../locale/language';
 import { DriverName, Named } from '../parts/name';
-import { placeOf } from '../parts/names';
-import { isWaiting, needsAttention, waitedFor, waitingTrips } from '../trouble';
+import { placeOf } from '../parts/data/names';
+import { isWaiting, needsAttention, waitedFor, waitingTrips } from '../trips/trouble';
 import { arrivalText } from './arrival';
 import { Events } from './events';
 import { expectedArrival } from './expected';
 import type { LiveCity, LiveTrip } from './feed';
-import { pointed, stopPointingAt } from './pointed';
+import { pointed, stopPointingAt } from './map/pointed';
 import { WhyWaiting } from './why-waiting';
 import './side.css';
 

@@ -2,9 +2,9 @@
 import { signal, type Signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { ApiError, get, type Schemas } from '../../../shared/src/gateway/api';
-import { t } from '../language';
+import { t } from '../locale/language';
 import { Named } from '../parts/name';
-import { LOADING } from '../parts/names';
+import { LOADING } from '../parts/data/names';
 import type { LiveTrip } from './feed';
 import { reasonToWait } from './reason';
 

@@ -1,6 +1,6 @@
 /** Reads the ledger for an owner: what the company has, owes, has earned and has spent, without negative credits. */
 import type { Schemas } from '../../../shared/src/gateway/api';
-import { t } from '../language';
+import { t } from '../locale/language';
 
 export type Group = 'has' | 'owes' | 'earned' | 'spent';
 type Side = readonly [group: Group, name: string];

@@ -1,11 +1,11 @@
 /** Whether everything works, in an owner's words. The services and the events that failed are folded away, for engineers. */
 import { get } from '../../../shared/src/gateway/api';
 import { clockTime } from '../../../shared/src/locale/format';
-import { t } from '../language';
+import { t } from '../locale/language';
 import type { City } from '../live/feed';
 import { Part, Waiting } from '../parts/layout';
-import { usePolled } from '../parts/load';
-import { Row } from '../row';
+import { usePolled } from '../parts/data/load';
+import { Row } from '../parts/row';
 
 const RELOAD_MS = 5_000;
 /** Dead letters are read less often, because they need more work. */

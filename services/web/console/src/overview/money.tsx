@@ -1,10 +1,10 @@
 /** The company's money since its first ride, from the ledger. */
 import { get } from '../../../shared/src/gateway/api';
 import { money } from '../../../shared/src/locale/format';
-import { t } from '../language';
+import { t } from '../locale/language';
 import { Part, Waiting } from '../parts/layout';
-import { usePolled } from '../parts/load';
-import { Row } from '../row';
+import { usePolled } from '../parts/data/load';
+import { Row } from '../parts/row';
 import { positionsOf, type Group, type Position } from './accounts';
 
 /** The balance reads all accounts. */

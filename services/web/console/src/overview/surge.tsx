@@ -1,9 +1,9 @@
 /** Where prices are higher at present, by the names of places. */
 import { get } from '../../../shared/src/gateway/api';
-import { decimal, t } from '../language';
+import { decimal, t } from '../locale/language';
 import type { LiveCity, SurgeArea } from '../live/feed';
 import { Part, Waiting } from '../parts/layout';
-import { usePolled } from '../parts/load';
+import { usePolled } from '../parts/data/load';
 import { PlaceName } from '../parts/name';
 
 const RELOAD_MS = 5_000;

@@ -1,7 +1,7 @@
 /** A field for an amount of money, as people write it: `12.50` or `12,50`. */
 import { decimalsOf } from '../../../shared/src/locale/currency';
 import type { Money } from '../../../shared/src/locale/format';
-import { LOCALE, t } from '../language';
+import { LOCALE, t } from '../locale/language';
 
 /** The amount of a text, or undefined if it is none. */
 export function parseAmount(text: string, currency: string): Money | undefined {

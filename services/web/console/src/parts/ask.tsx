@@ -2,8 +2,8 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { useModal } from '../../../shared/src/page/modal';
-import { t } from '../language';
-import { problemText } from '../problems';
+import { t } from '../locale/language';
+import { problemText } from '../locale/problems';
 import { say } from './notice';
 
 interface Props {

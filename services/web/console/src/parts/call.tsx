@@ -1,7 +1,7 @@
 /** A link that calls a rider or driver. The number is visible, for operators who call with another phone. */
 import { get } from '../../../shared/src/gateway/api';
-import { t, who } from '../language';
-import { useLoaded } from './load';
+import { t, who } from '../locale/language';
+import { useLoaded } from './data/load';
 
 interface Props {
   to: 'rider' | 'driver';

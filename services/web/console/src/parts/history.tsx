@@ -1,9 +1,9 @@
 /** What operators and API keys have done to an account, and why: the newest entries of the audit log (docs/sign-in.md). */
 import { get, type Schemas } from '../../../shared/src/gateway/api';
 import { clockTime } from '../../../shared/src/locale/format';
-import { t, words } from '../language';
+import { t, words } from '../locale/language';
 import { Part, Waiting } from './layout';
-import { useLoaded } from './load';
+import { useLoaded } from './data/load';
 
 const SHOWN = 20;
 /** A caller was looked up for a booking, which changes nothing. */

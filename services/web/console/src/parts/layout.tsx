@@ -3,9 +3,9 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { path, query } from '../../../shared/src/page/address';
 import type { ApiError } from '../../../shared/src/gateway/api';
-import { Icon } from '../icon';
-import { t } from '../language';
-import { problemText } from '../problems';
+import { Icon } from './icon';
+import { t } from '../locale/language';
+import { problemText } from '../locale/problems';
 import './layout.css';
 
 export function Part({ title, aside, children }: { title: string; aside?: ComponentChildren; children: ComponentChildren }) {

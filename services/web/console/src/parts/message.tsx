@@ -1,6 +1,6 @@
 /** Sends a message to a driver or rider. */
 import { post } from '../../../shared/src/gateway/api';
-import { t, who } from '../language';
+import { t, who } from '../locale/language';
 import { Ask, textOf } from './ask';
 
 const PATHS = { driver: '/v1/operator/drivers/{id}/messages', rider: '/v1/operator/riders/{id}/messages' } as const;

@@ -1,7 +1,7 @@
 /** Limits a list to one month in the city's time zone. The choice is in the address. */
 import { query, setQuery } from '../../../shared/src/page/address';
 import { localText } from '../../../shared/src/locale/zone';
-import { LOCALE, t } from '../language';
+import { LOCALE, t } from '../locale/language';
 
 const monthOf = (at: string, zone: string) => localText(Date.parse(at), zone).slice(0, 7);
 

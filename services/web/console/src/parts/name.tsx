@@ -2,7 +2,7 @@
 import type { ChosenPlace } from '../../../shared/src/places/chosen-place';
 import type { City } from '../live/feed';
 import { Skeleton } from './layout';
-import { chosenOrAddress, driverName, LOADING, riderName } from './names';
+import { chosenOrAddress, driverName, LOADING, riderName } from './data/names';
 
 /** A text of `names.ts`, or a bar in its place. */
 export function Named({ text }: { text: string | undefined }) {

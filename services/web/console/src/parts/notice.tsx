@@ -1,6 +1,6 @@
 /** Says what an action has done. Screen readers read it aloud. It stays while it has the focus. */
 import { signal } from '@preact/signals';
-import { t } from '../language';
+import { t } from '../locale/language';
 
 const SHOWN_MS = 8_000;
 

@@ -1,8 +1,8 @@
 /** A list that the gateway sends in pages. Loading it again keeps as many pages as are shown. */
 import { useState } from 'preact/hooks';
-import { t } from '../language';
+import { t } from '../locale/language';
 import { Waiting } from './layout';
-import { useLoaded, type Loaded } from './load';
+import { useLoaded, type Loaded } from './data/load';
 
 interface ListPage<T> {
   items: T[];

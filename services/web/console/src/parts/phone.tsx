@@ -1,8 +1,8 @@
 /** Changes the phone number with which a rider or driver signs in, or takes it away because somebody else has it now (docs/sign-in.md). */
 import { useState } from 'preact/hooks';
 import { ApiError, post, put } from '../../../shared/src/gateway/api';
-import { isOfHouse } from '../fleets/me';
-import { t } from '../language';
+import { isOfHouse } from '../people/fleets/me';
+import { t } from '../locale/language';
 import { Ask, Reason, textOf } from './ask';
 import { say } from './notice';
 

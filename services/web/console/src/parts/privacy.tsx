@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { open } from '../../../shared/src/page/address';
 import { download, post } from '../../../shared/src/gateway/api';
-import { t } from '../language';
+import { t } from '../locale/language';
 import { Ask } from './ask';
 
 interface Props {

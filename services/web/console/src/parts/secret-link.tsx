@@ -1,5 +1,5 @@
 /** An address that the operator passes on, with a button that copies it. */
-import { t } from '../language';
+import { t } from '../locale/language';
 import { say } from './notice';
 
 export function SecretLink({ path, label }: { path: string; label: string }) {

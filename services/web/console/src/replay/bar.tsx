@@ -1,8 +1,8 @@
 /** Controls a replay: play, speed, the day, and a bar for the time that shows how many riders waited. */
 import { useEffect } from 'preact/hooks';
 import { clockTime } from '../../../shared/src/locale/format';
-import { t } from '../language';
-import { isShortcut } from '../shortcuts';
+import { t } from '../locale/language';
+import { isShortcut } from '../frame/shortcuts';
 import { dayAt, type Day } from './days';
 import { BACK_MIN, RATES, type Replay } from './player';
 

@@ -1,5 +1,5 @@
 /** Groups recorded times by day. A day begins at 04:00, so that an evening does not end at midnight. */
-import { LOCALE } from '../language';
+import { LOCALE } from '../locale/language';
 import type { Part } from './player';
 
 const BEGIN_MS = 4 * 3_600_000;

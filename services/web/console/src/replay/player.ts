@@ -8,7 +8,7 @@ import { batch, computed, signal } from '@preact/signals';
 import { get, type Schemas } from '../../../shared/src/gateway/api';
 import { LiveCity, type City, type CityUpdate } from '../live/feed';
 import { daysOf } from './days';
-import { problemText } from '../problems';
+import { problemText } from '../locale/problems';
 
 export type Part = Schemas['PartView'];
 

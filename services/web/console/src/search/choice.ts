@@ -1,7 +1,7 @@
 /** The lines of the search, their groups, and which of them Enter takes. */
 import type { ComponentChildren } from 'preact';
 import type { FoundPlace } from '../../../shared/src/places/places';
-import type { IconName } from '../icon';
+import type { IconName } from '../parts/icon';
 import type { Recent } from './recent';
 
 export interface Choice {

@@ -1,11 +1,11 @@
 /** The search: one field for riders, drivers, plates, trips, addresses, pages and actions. The focus stays in the field, which is a combobox. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { FoundPlace } from '../../../shared/src/places/places';
-import { Icon } from '../icon';
-import { t } from '../language';
+import { Icon } from '../parts/icon';
+import { t } from '../locale/language';
 import type { LiveCity } from '../live/feed';
 import { Named } from '../parts/name';
-import { LOADING } from '../parts/names';
+import { LOADING } from '../parts/data/names';
 import { firstChoice, type Choice, type Group } from './choice';
 import { dialogClosed } from './dialog';
 import { placeActions } from './lines';

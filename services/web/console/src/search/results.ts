@@ -1,8 +1,8 @@
 /** Everything that the search finds for a text, in groups. Accounts, trips and places have a request each, so one that fails hides no other. */
 import { open } from '../../../shared/src/page/address';
 import { ApiError, post } from '../../../shared/src/gateway/api';
-import { may } from '../fleets/me';
-import { t } from '../language';
+import { may } from '../people/fleets/me';
+import { t } from '../locale/language';
 import type { LiveCity } from '../live/feed';
 import { useAccountSearch, type FoundAccount, type FoundAccounts } from './accounts';
 import type { Choice, Group } from './choice';

@@ -1,6 +1,6 @@
 /** A figure by hour beside the day before: as a small curve, and as a chart with a table for those who want the numbers. */
 import { useState } from 'preact/hooks';
-import { t } from '../language';
+import { t } from '../locale/language';
 import { shown, type Figure, type Figures } from './figures';
 import { axisTop, linePath, type Slot } from './hours';
 

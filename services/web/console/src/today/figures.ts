@@ -2,7 +2,7 @@
 import type { Schemas } from '../../../shared/src/gateway/api';
 import { decimalsOf } from '../../../shared/src/locale/currency';
 import { money } from '../../../shared/src/locale/format';
-import { decimal, LOCALE, t } from '../language';
+import { decimal, LOCALE, t } from '../locale/language';
 
 export type Figures = Schemas['DayFiguresView'];
 export type Report = Schemas['DayReportView'];

@@ -2,11 +2,11 @@
 import { query, setQuery } from '../../../shared/src/page/address';
 import { get } from '../../../shared/src/gateway/api';
 import { localText } from '../../../shared/src/locale/zone';
-import { Icon } from '../icon';
-import { LOCALE, t } from '../language';
+import { Icon } from '../parts/icon';
+import { LOCALE, t } from '../locale/language';
 import type { LiveCity } from '../live/feed';
 import { Part, Skeleton, Waiting } from '../parts/layout';
-import { usePolled } from '../parts/load';
+import { usePolled } from '../parts/data/load';
 import { Chart, Curve, type DayNames } from './chart';
 import { Decisions } from './decisions';
 import { changeOf, figuresOf, shown, type Figure, type Report } from './figures';

@@ -1,5 +1,5 @@
 /** What each number of the navigation means, as a sentence. The page Today has the same sentences. */
-import { t } from '../language';
+import { t } from '../locale/language';
 
 export const QUEUE_TEXTS = {
   applications: (count: number) => (count === 1 ? t('1 driver waits for approval', '1 Fahrer wartet auf die Prüfung') : t(`${count} drivers wait for approval`, `${count} Fahrer warten auf die Prüfung`)),

@@ -1,10 +1,10 @@
 /** The facts of a ride on a customer's account: who pays, and what the line on their invoice says. */
 import { get, type Schemas } from '../../../shared/src/gateway/api';
-import { may } from '../fleets/me';
-import { t } from '../language';
+import { may } from '../people/fleets/me';
+import { t } from '../locale/language';
 import { Skeleton } from '../parts/layout';
-import { useLoaded } from '../parts/load';
-import { Row } from '../row';
+import { useLoaded } from '../parts/data/load';
+import { Row } from '../parts/row';
 
 export function BillingRows({ billing: { customer: id, cost_centre: centre, fields, voucher, desk } }: { billing: Schemas['BillingView'] }) {
   const { value, problem } = useLoaded(id, (signal) => get('/v1/operator/customers/{id}', { id, signal }));

@@ -3,10 +3,10 @@ import { get, type ApiError, type Schemas } from '../../../shared/src/gateway/ap
 import { distance, roughly } from '../../../shared/src/locale/format';
 import { reasonToWait } from '../live/reason';
 import { Waiting } from '../parts/layout';
-import { useLoaded } from '../parts/load';
+import { useLoaded } from '../parts/data/load';
 import { DriverName } from '../parts/name';
-import { readable } from '../parts/names';
-import { t } from '../language';
+import { readable } from '../parts/data/names';
+import { t } from '../locale/language';
 import { operatorsChoice } from './choice';
 
 /** Further candidates are rarely close to being chosen. */

@@ -1,11 +1,11 @@
 /** Shows that a trip is offered to another fleet now. */
 import { get, remove, type Schemas } from '../../../shared/src/gateway/api';
 import { clockTime } from '../../../shared/src/locale/format';
-import { ownFleet } from '../fleets/me';
-import { usePolled } from '../parts/load';
+import { ownFleet } from '../people/fleets/me';
+import { usePolled } from '../parts/data/load';
 import { say } from '../parts/notice';
-import { inPercent, t } from '../language';
-import { problemText } from '../problems';
+import { inPercent, t } from '../locale/language';
+import { problemText } from '../locale/problems';
 
 /** Another fleet can accept at any moment. */
 const RELOAD_MS = 5_000;

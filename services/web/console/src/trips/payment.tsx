@@ -2,9 +2,9 @@
 import { useEffect, useState } from 'preact/hooks';
 import { download, get, type Schemas } from '../../../shared/src/gateway/api';
 import { clockTime, money, type Money } from '../../../shared/src/locale/format';
-import { Row } from '../row';
-import { t, words } from '../language';
-import { problemText } from '../problems';
+import { Row } from '../parts/row';
+import { t, words } from '../locale/language';
+import { problemText } from '../locale/problems';
 import { BillingRows } from './billing';
 
 type Intent = Schemas['IntentView'];

@@ -3,9 +3,9 @@ import { useEffect, useState } from 'preact/hooks';
 import { ApiError, get, type Schemas } from '../../../shared/src/gateway/api';
 import { clockTime, distance, duration, money, roughly, type Money } from '../../../shared/src/locale/format';
 import { lineName } from '../../../shared/src/trip/line-names';
-import { decimal, t } from '../language';
-import { useLoaded } from '../parts/load';
-import { problemText } from '../problems';
+import { decimal, t } from '../locale/language';
+import { useLoaded } from '../parts/data/load';
+import { problemText } from '../locale/problems';
 
 type Price = Schemas['PriceView'];
 

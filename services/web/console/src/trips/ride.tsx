@@ -2,12 +2,12 @@
 import { get, type Schemas } from '../../../shared/src/gateway/api';
 import { clockTime, roughly } from '../../../shared/src/locale/format';
 import type { LiveCity } from '../live/feed';
-import { useLoaded } from '../parts/load';
+import { useLoaded } from '../parts/data/load';
 import { DriverName, PlaceName } from '../parts/name';
-import { OPEN_ORDER } from '../parts/names';
-import { Row } from '../row';
-import { t, words, wordsWithin } from '../language';
-import { KeepCar } from './keep';
+import { OPEN_ORDER } from '../parts/data/names';
+import { Row } from '../parts/row';
+import { t, words, wordsWithin } from '../locale/language';
+import { KeepCar } from './actions/keep';
 import { useProductName } from './product';
 import { Phone, RiderLink } from './who';
 

@@ -7,14 +7,14 @@ import { distance, roughly } from '../../../shared/src/locale/format';
 import type { Place } from '../../../shared/src/gateway/cities';
 import { useRoute } from '../../../shared/src/places/route';
 import { isDark } from '../../../shared/src/page/theme';
-import { STATUSES } from '../live/colours';
+import { STATUSES } from '../live/map/colours';
 import type { City } from '../live/feed';
 import '../../../shared/src/map/setup';
 import { lineThrough, mapColours } from '../../../shared/src/map/streets';
 import { StreetsNote } from '../../../shared/src/map/streets-note';
-import { mapStyle } from '../live/style';
-import { useLoaded, usePolled } from '../parts/load';
-import { t } from '../language';
+import { mapStyle } from '../live/map/style';
+import { useLoaded, usePolled } from '../parts/data/load';
+import { t } from '../locale/language';
 import './trip.css';
 
 type Trip = Schemas['OperatorTripView'];

@@ -3,7 +3,7 @@ import type { Schemas } from '../../../shared/src/gateway/api';
 import { clockTime, roughly } from '../../../shared/src/locale/format';
 import { EVENTS } from '../live/side';
 import { DriverName } from '../parts/name';
-import { t } from '../language';
+import { t } from '../locale/language';
 
 /** What an operator did. Without one, an event has the text of the live map. */
 const BY_OPERATOR: Record<string, string> = {

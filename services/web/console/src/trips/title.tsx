@@ -3,8 +3,8 @@ import { placeTitle, type ChosenPlace } from '../../../shared/src/places/chosen-
 import type { Place } from '../../../shared/src/gateway/cities';
 import type { City } from '../live/feed';
 import { Named } from '../parts/name';
-import { chosenOrAddress, OPEN_ORDER, riderName } from '../parts/names';
-import { t } from '../language';
+import { chosenOrAddress, OPEN_ORDER, riderName } from '../parts/data/names';
+import { t } from '../locale/language';
 
 /** A trip of the API or of the live map. */
 export interface TitledTrip {

@@ -5,9 +5,9 @@
 import { useState } from 'preact/hooks';
 import { ApiError, get, type Schemas } from '../../../shared/src/gateway/api';
 import { roughly } from '../../../shared/src/locale/format';
-import { Scrolls } from '../scrolls';
-import { decimal, t } from '../language';
-import { problemText } from '../problems';
+import { Scrolls } from '../parts/scrolls';
+import { decimal, t } from '../locale/language';
+import { problemText } from '../locale/problems';
 
 type Span = Schemas['SpanView'];
 type Trace = Schemas['TraceView'];

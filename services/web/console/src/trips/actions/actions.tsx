@@ -1,0 +1,127 @@
+/** What an operator can do with a trip: give it to a driver, change, start, complete, cancel or refund it, and send messages. */
+import { useState } from 'preact/hooks';
+import { post, type Schemas } from '../../../../shared/src/gateway/api';
+import { ChangeBookings } from '../../bookings/change';
+import { HandOver } from '../../people/fleets/hand-over';
+import { isOfHouse, may } from '../../people/fleets/me';
+import type { LiveCity } from '../../live/feed';
+import { Ask, Reason, textOf } from '../../parts/ask';
+import { SendMessage } from '../../parts/message';
+import { t } from '../../locale/language';
+import { Assign } from './assign';
+import { Complete, COMPLETE } from './complete';
+import { ChangeDestination } from './destination';
+import { callTrip, canBeCalled, READY } from './ready';
+import { Refund } from './refund';
+import './actions.css';
+
+/** A trip of the list, of the live map, or of the trip's page. */
+export type ActionTrip = Pick<Trip, 'id' | 'state' | 'driver' | 'fare' | 'dropoff'> & Partial<Pick<Trip, 'payment_method' | 'pickup_at' | 'is_street_ride' | 'waits_for_call'>> & { rider?: string | null };
+
+type Trip = Schemas['OperatorTripView'];
+type State = Trip['state'];
+
+const WITHOUT_DRIVER: ReadonlySet<State> = new Set(['SCHEDULED', 'REQUESTED', 'OFFERED']);
+const BEFORE_RIDE: readonly State[] = ['REQUESTED', 'OFFERED', 'EN_ROUTE', 'ARRIVED'];
+
+/** The actions that need only a reason. It is stored with the trip. */
+const WITH_REASON = {
+  reassign: {
+    path: '/v1/operator/trips/{id}/reassign',
+    states: ['EN_ROUTE', 'ARRIVED'],
+    title: t('Find another driver', 'Anderen Fahrer suchen'),
+    effect: t('The driver loses the trip, and the search begins again at once.', 'Der Fahrer verliert die Fahrt, und die Suche beginnt sofort neu.'),
+    done: t('The driver has lost the trip. The search for another one has begun.', 'Der Fahrer hat die Fahrt verloren. Die Suche nach einem anderen hat begonnen.'),
+  },
+  start: {
+    path: '/v1/operator/trips/{id}/start',
+    states: ['EN_ROUTE', 'ARRIVED'],
+    title: t('Start without code', 'Ohne Code beginnen'),
+    effect: t('The ride begins at once. Use this when the right person is in the car and cannot tell the code.', 'Die Fahrt beginnt sofort. Benutzen Sie das, wenn die richtige Person im Auto sitzt und den Code nicht nennen kann.'),
+    done: t('The ride has begun.', 'Die Fahrt hat begonnen.'),
+  },
+  end: {
+    path: '/v1/operator/trips/{id}/end',
+    states: ['SCHEDULED', ...BEFORE_RIDE, 'IN_PROGRESS'],
+    title: t('Cancel the trip', 'Fahrt stornieren'),
+    effect: t('The trip ends, and the rider pays nothing.', 'Die Fahrt endet, und der Fahrgast zahlt nichts.'),
+    done: t('The trip is cancelled, and the rider pays nothing.', 'Die Fahrt ist storniert, und der Fahrgast zahlt nichts.'),
+  },
+} as const satisfies Record<string, { path: string; states: readonly State[]; title: string; effect: string; done: string }>;
+
+type Chosen = keyof typeof WITH_REASON | 'ready' | 'assign' | 'handover' | 'move' | 'destination' | 'complete' | 'refund' | 'driver' | 'rider';
+
+export function Actions({ trip, city, changed }: { trip: ActionTrip; city: LiveCity; changed: () => void }) {
+  const [chosen, setChosen] = useState<Chosen>();
+  const close = () => setChosen(undefined);
+  const { state, driver, rider } = trip;
+  const isOpen = state !== 'COMPLETED' && state !== 'CANCELLED' && state !== 'EXPIRED';
+  const dispatches = may('trips:write');
+  const withReason = (key: keyof typeof WITH_REASON): [Chosen, string, boolean] => [key, WITH_REASON[key].title, dispatches && (WITH_REASON[key].states as readonly State[]).includes(state)];
+  const destination = trip.dropoff ? t('Change destination', 'Ziel ändern') : t('Set the destination', 'Ziel eintragen');
+  const offered: [Chosen, string, boolean][] = [
+    ['ready', READY, dispatches && canBeCalled(trip, city.now())],
+    ['assign', driver ? t('Give to another driver', 'Anderem Fahrer geben') : t('Assign a driver', 'Fahrer zuteilen'), dispatches && BEFORE_RIDE.includes(state)],
+    ['handover', t('Offer to another fleet', 'Anderer Flotte anbieten'), dispatches && WITHOUT_DRIVER.has(state)],
+    // Before the search, the part about the driver has this button.
+    ['move', t('Move to another time', 'Auf andere Zeit verschieben'), dispatches && !!trip.pickup_at && (state === 'REQUESTED' || state === 'OFFERED')],
+    withReason('reassign'),
+    withReason('start'),
+    ['destination', destination, dispatches && isOpen && !!driver],
+    ['complete', COMPLETE, dispatches && state === 'IN_PROGRESS'],
+    ['refund', t('Refund', 'Erstatten'), isOfHouse() && may('payments:write') && trip.payment_method === 'CARD' && (state === 'COMPLETED' || state === 'CANCELLED')],
+    ['driver', t('Message the driver', 'Nachricht an den Fahrer'), dispatches && isOpen && !!driver],
+    ['rider', t('Message the rider', 'Nachricht an den Fahrgast'), dispatches && !!rider && !trip.is_street_ride],
+    withReason('end'),
+  ];
+  return (
+    <>
+      <span class="actions trip-actions">
+        {offered.map(
+          ([key, title, isPossible]) =>
+            isPossible && (
+              <button key={key} class={key === 'end' ? 'danger' : (key === 'assign' && !driver) || (key === 'ready' && trip.waits_for_call) ? 'main' : undefined} onClick={() => setChosen(key)}>
+                {title}…
+              </button>
+            ),
+        )}
+      </span>
+      {(chosen === 'reassign' || chosen === 'start' || chosen === 'end') && <WithReason trip={trip.id} chosen={chosen} changed={changed} close={close} />}
+      {chosen === 'ready' && (
+        <Ask title={READY} action={t('Search for a driver', 'Fahrer suchen')} submit={() => callTrip(trip.id).finally(changed)} close={close}>
+          <p>{t('The search begins at once. The booked price stays.', 'Die Suche beginnt sofort. Der gebuchte Preis bleibt.')}</p>
+        </Ask>
+      )}
+      {chosen === 'move' && trip.pickup_at && <ChangeBookings change="move" trips={[{ id: trip.id, pickup_at: trip.pickup_at }]} zone={city.city.time_zone} done={changed} close={close} />}
+      {chosen === 'destination' && <ChangeDestination city={city.city} trip={trip} title={destination} changed={changed} close={close} />}
+      {chosen === 'complete' && <Complete trip={trip.id} city={city.city.id} changed={changed} close={close} />}
+      {chosen === 'assign' && <Assign trip={trip.id} driver={driver} city={city} changed={changed} close={close} />}
+      {chosen === 'handover' && <HandOver trip={trip.id} changed={changed} close={close} />}
+      {chosen === 'refund' && <Refund trip={trip.id} changed={changed} close={close} />}
+      {chosen === 'driver' && driver && <SendMessage to="driver" id={driver} trip={trip.id} close={close} />}
+      {chosen === 'rider' && rider && <SendMessage to="rider" id={rider} trip={trip.id} close={close} />}
+    </>
+  );
+}
+
+interface WithReasonProps {
+  trip: string;
+  chosen: keyof typeof WITH_REASON;
+  changed: () => void;
+  close: () => void;
+}
+
+function WithReason({ trip, chosen, changed, close }: WithReasonProps) {
+  const action = WITH_REASON[chosen];
+  const submit = async (fields: FormData) => {
+    // The trip may have changed also when the action was refused.
+    await post(action.path, { note: textOf(fields, 'note') }, { id: trip }).finally(changed);
+    return action.done;
+  };
+  return (
+    <Ask title={action.title} action={action.title} submit={submit} close={close}>
+      <p>{action.effect}</p>
+      <Reason name="note" />
+    </Ask>
+  );
+}

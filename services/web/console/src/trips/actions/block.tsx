@@ -1,0 +1,40 @@
+/** Whether the rider and the driver of a trip are kept apart, and the button that changes it. */
+import { useState } from 'preact/hooks';
+import { get, put, remove } from '../../../../shared/src/gateway/api';
+import { may } from '../../people/fleets/me';
+import { Ask } from '../../parts/ask';
+import { useLoaded } from '../../parts/data/load';
+import { t } from '../../locale/language';
+
+const PATH = '/v1/operator/trips/{id}/block';
+
+const BLOCK = {
+  title: t('Keep rider and driver apart', 'Fahrgast und Fahrer trennen'),
+  effect: t('This driver gets no trip of this rider or caller again. Trips that they have accepted stay. Neither is told.', 'Dieser Fahrer bekommt keine Fahrt dieses Fahrgasts oder Anrufers mehr. Angenommene Fahrten bleiben. Keiner von beiden erfährt es.'),
+};
+const UNBLOCK = {
+  title: t('Let them meet again', 'Wieder zusammen fahren lassen'),
+  effect: t('This also ends a block that the rider or the driver has asked for.', 'Das beendet auch eine Sperre, die der Fahrgast oder der Fahrer gewünscht hat.'),
+};
+
+export function Block({ trip: id }: { trip: string }) {
+  const { value, reload } = useLoaded(id, (signal) => get(PATH, { id, signal }));
+  const [asked, setAsked] = useState<typeof BLOCK>();
+  if (!value) return null;
+  const possible = value.is_blocked ? UNBLOCK : BLOCK;
+  const submit = async () => {
+    await (asked === BLOCK ? put(PATH, undefined, { id }) : remove(PATH, { id })).finally(reload);
+    return undefined;
+  };
+  return (
+    <div class="actions block">
+      <span role="status">{value.is_blocked && t('This rider and this driver do not meet again.', 'Dieser Fahrgast und dieser Fahrer begegnen sich nicht wieder.')}</span>
+      {may('trips:write') && <button onClick={() => setAsked(possible)}>{possible.title}…</button>}
+      {asked && (
+        <Ask title={asked.title} action={asked.title} submit={submit} close={() => setAsked(undefined)}>
+          <p>{asked.effect}</p>
+        </Ask>
+      )}
+    </div>
+  );
+}
