@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { runInNewContext } from 'node:vm';
 import { transformWithOxc } from 'vite';
 
-const source = (name) => readFileSync(new URL(`../../shared/src/${name}`, import.meta.url), 'utf8');
+const source = (name) => readFileSync(new URL(`../../shared/src/page/${name}`, import.meta.url), 'utf8');
 
 test('the added functions of arrays give the results of the built-in ones', async () => {
   const { code } = await transformWithOxc(source('missing-features.ts'), 'missing-features.ts');
