@@ -115,7 +115,7 @@ fn an_import_writes_streets_house_numbers_and_places() {
 /// without it.
 #[test]
 fn the_built_in_places_match_the_data() {
-    let repository = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let repository = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../..");
     let files = ["road-edges.csv.gz", places::BASEMAP_FILE];
     let Some(data) = hexcab_fixtures::san_francisco(&files) else {
         return;
