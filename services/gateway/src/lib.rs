@@ -9,6 +9,9 @@
 //! - [`routes`]: the REST routes and their handlers; begin here to follow a request
 //! - [`grpc`]: a driver's session over gRPC
 //! - [`events`]: the consumer of trip events
+//! - [`workflows`]: changes that need several services, such as an order
+//! - [`lookups`]: what several routes read
+//! - [`rest`]: how a route is declared, and the arguments and results of handlers
 //! - [`gateway`]: all parts together, for the handlers above. Code below takes the parts it needs.
 //! - [`people`]: the export of a person's data, and the check before its erasure
 //! - [`pages`]: the web apps, receipts, and pages for people without an app
@@ -45,15 +48,18 @@ pub mod console;
 pub mod events;
 pub mod gateway;
 pub mod grpc;
+mod lookups;
 pub mod monitoring;
 pub mod pages;
 pub mod peers;
 pub mod people;
+mod rest;
 pub mod routes;
 pub mod rule_changes;
 pub mod server;
 pub mod sessions;
 pub mod spans;
 pub mod views;
+mod workflows;
 
 pub use config::Config;

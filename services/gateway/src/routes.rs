@@ -1,15 +1,10 @@
-//! The routes of the REST API and the WebSockets, with their handlers.
+//! The routes of the REST API and the WebSockets, with their handlers. A folder has those of one
+//! capability; begin with [`ride`].
 //!
-//! - [`route`]: how a route is declared: who may call it, its handler and its description
-//! - [`mod@reference`]: the API reference, generated from these declarations
-//! - [`input`]: extractors for bodies, queries, ids and keys; [`output`]: results other than `Json`
-//! - `quote_request`, `order`: what the prices and orders of riders, callers and series share;
-//!   `on_account`: the checks of those that a customer pays
-//! - [`signed_in`]: the answer of every way to sign in
-//! - `secret_page`: pages for everybody who has their address; [`web`]: the web apps
-//! - [`cell_cities`]: the exchange of cities with other cells
+//! - [`mod@reference`]: the API reference, generated from the declarations of the routes
+//! - [`web`]: the web apps; [`cell_cities`]: the exchange of cities with other cells
 //!
-//! [`groups`] lists the other modules. Each has the routes about one thing.
+//! No handler imports another one. What several need is in `workflows`, `lookups` or `rest`.
 
 mod alerts;
 mod api_key;
@@ -32,13 +27,11 @@ mod desks;
 mod destination;
 mod directory;
 mod driver;
-mod driver_import;
 mod driver_profiles;
 mod driver_work;
 mod dry_run;
 mod evidence;
 mod handovers;
-pub mod input;
 mod invoices;
 mod links;
 mod live;
@@ -46,12 +39,9 @@ mod memberships;
 mod messages;
 mod money;
 pub mod objections;
-mod on_account;
 mod operator;
 mod operator_account;
 mod operator_messages;
-mod order;
-pub mod output;
 mod partner_fleets;
 mod passkeys;
 mod payout_account;
@@ -66,37 +56,28 @@ mod position_keys;
 pub mod preferences;
 mod privacy;
 mod promises;
-mod quote_request;
 pub mod ratings;
 mod receipts;
 pub mod reference;
 mod replay;
 mod rider;
-pub mod route;
-mod secret_page;
 mod series;
 mod sign_in;
-pub mod signed_in;
 mod single_sign_on;
 mod street_rides;
-mod suitable;
 mod text_reports;
 mod today;
 mod traccar;
 mod trip_details;
-mod trip_payment;
 mod trip_search;
 mod ways;
 pub mod web;
 mod webhooks;
 
-use std::sync::Arc;
+// Released paths.
+pub use crate::rest::{input, output, route, signed_in};
 
-use axum::extract::State;
-
-use crate::gateway::Gateway;
-
-pub type Shared = State<Arc<Gateway>>;
+pub use crate::rest::Shared;
 
 /// All routes, by who uses them.
 pub fn groups() -> Vec<reference::Group> {

@@ -38,7 +38,8 @@ use crate::{
     api::problem::Problem,
     cells::other::CITIES_PATH,
     gateway::Gateway,
-    routes::{Shared, cell_cities, groups, route::Route, web},
+    rest::{Shared, route::Route},
+    routes::{cell_cities, groups, web},
 };
 
 pub fn router(gateway: Arc<Gateway>) -> Router {

@@ -1,6 +1,6 @@
 //! Who may call what, and on whose objects.
 //!
-//! Every route ([`crate::routes::route`]) and every RPC for apps ([`crate::grpc`]) declares one
+//! Every route ([`crate::rest::route`]) and every RPC for apps ([`crate::grpc`]) declares one
 //! [`Access`]. The gateway checks it before the handler runs. For [`Objects::Own`], a foreign
 //! object gives the same answer as a missing one; the handler or the service behind it compares the
 //! owner. Operators may do what belongs to their role ([`Scopes::of_role`]), and

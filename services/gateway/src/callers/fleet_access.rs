@@ -4,7 +4,7 @@
 //! Every route is closed to them unless it declares a [`FleetRule`]. [`check`] runs before the
 //! handler of each route, and compares the object in the path with the fleet. A foreign object
 //! gives the same answer as a missing one. Handlers of routes with [`FleetRule::Limited`] take the
-//! fleet with [`OfFleet`](crate::routes::input::OfFleet), and pass it on to the services.
+//! fleet with [`OfFleet`](crate::rest::input::OfFleet), and pass it on to the services.
 //!
 //! Which trips a fleet may see is decided by the trip service (`ListTripsRequest.fleet`), and which
 //! drivers belong to it by identity.

@@ -7,40 +7,34 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use hexcab_chassis::load;
 use hexcab_proto::{
     convert::EnumText as _,
-    notification::v1::{
-        Alert, AlertKind, CloseAlertRequest, ListAlertsRequest, RaiseSosRequest, TakeAlertRequest,
-    },
-    trip::v1::{ListTripsRequest, Trip as TripProto},
+    notification::v1::{Alert, AlertKind, CloseAlertRequest, ListAlertsRequest, TakeAlertRequest},
 };
-use hexcab_types::{DriverId, RequestId, Timestamp, TripId};
+use hexcab_types::{DriverId, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    input::{AlertInPath, Body, Caller, IdempotencyKey, LoggedIn, OfFleet, Operator, Query},
-    messages::NOT_CONFIGURED,
-    output::Created,
-    route::{Route, get, post},
-};
 use crate::{
     api::{
         problem::{Problem, overloaded},
-        text::{EnumName, Label, non_empty},
+        text::{EnumName, non_empty},
     },
     call,
     callers::{
         access::{Access, Scope},
-        auth::User,
         fleet_access::FleetRule,
     },
     console::alerts::{self, OpenAlert},
     gateway::Gateway,
-    peers::DRIVER_STATES,
-    sessions::driver::message::round_to_u32,
-    sessions::trip_state::sort_own_last,
+    rest::{
+        Shared,
+        errors::NO_NOTIFICATION,
+        input::{AlertInPath, Body, Caller, IdempotencyKey, LoggedIn, OfFleet, Operator, Query},
+        output::Created,
+        route::{Route, get, post},
+    },
     views::{PointView, driver::DriverProfileView, instant, optional_resource_id, resource_id},
+    workflows::sos::{SosBody, SosView, call_operators},
 };
 
 /// How long a console waits for a change before it asks again. It is shorter than the time limit of
@@ -49,9 +43,6 @@ const WAIT: Duration = Duration::from_secs(5);
 /// How many alerts are completed at the same time. Identity can need a call for each driver, and
 /// there can be hundreds of alerts.
 const AT_ONCE: usize = 16;
-/// Time limit for finding out which trip an SOS is about. Without an answer, the SOS is raised all
-/// the same.
-const TRIP_WITHIN: Duration = Duration::from_secs(1);
 
 pub fn routes() -> Vec<Route> {
     const READ: Access = Access::Operator(Scope::TripsRead);
@@ -70,45 +61,15 @@ pub fn routes() -> Vec<Route> {
         get("/v1/operator/closed-alerts", READ, all, "List all alerts")
             .details("The newest first, 100 per page, also those that are closed.")
             .calls(&["AlertService/ListAlerts"])
-            .fails(NOT_CONFIGURED),
+            .fails(NO_NOTIFICATION),
         post("/v1/operator/alerts/{id}/take", WRITE, take, "Take care of an alert")
             .details("The other operators see it. An operator can take it over from another one.")
             .calls(&["AlertService/TakeAlert"])
-            .fails(NOT_CONFIGURED),
+            .fails(NO_NOTIFICATION),
         post("/v1/operator/alerts/{id}/close", WRITE, close, "Close an alert with a note")
             .calls(&["AlertService/CloseAlert"])
-            .fails(NOT_CONFIGURED),
+            .fails(NO_NOTIFICATION),
     ]
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct SosBody {
-    /// The id of the city, if the app knows it.
-    #[serde(default)]
-    #[schemars(example = &"sf")]
-    pub city: Option<Label>,
-    /// The current trip, if the app knows it.
-    #[serde(default)]
-    #[schemars(with = "Option<Uuid>")]
-    pub trip: Option<TripId>,
-    /// Where the person is, if the app knows it.
-    #[serde(default)]
-    pub position: Option<PointView>,
-    /// The accuracy that the phone reports, metres.
-    #[serde(default)]
-    #[schemars(example = 12.5)]
-    pub accuracy_m: Option<f64>,
-}
-
-/// An SOS that operators see.
-#[derive(Serialize, JsonSchema)]
-pub struct SosView {
-    /// The id of the alert.
-    #[schemars(with = "Uuid")]
-    id: String,
-    /// Whether it is stored. If not, repeat the request after some seconds.
-    pub stored: bool,
 }
 
 /// `POST /v1/sos`
@@ -120,66 +81,6 @@ pub async fn sos(
 ) -> Result<Created<SosView>, Problem> {
     let called = call_operators(&gateway, user, key.or_generate(), body).await;
     Ok(Created(called))
-}
-
-/// Raises an SOS. An unknown or invalid position is no reason to refuse a call for help.
-pub async fn call_operators(
-    gateway: &Gateway,
-    user: User,
-    request_id: RequestId,
-    body: SosBody,
-) -> SosView {
-    let trip = tokio::time::timeout(TRIP_WITHIN, trip_of(gateway, user, body.trip))
-        .await
-        .ok()
-        .flatten()
-        .unwrap_or_default();
-    let position = body.position.and_then(|at| at.point("position").ok());
-    let city = match trip.city.as_str() {
-        "" => body.city.map(String::from).unwrap_or_default(),
-        city => city.to_owned(),
-    };
-    let request = RaiseSosRequest {
-        request_id: request_id.to_string(),
-        user: user.to_string(),
-        city,
-        trip: trip.name,
-        driver: trip.driver,
-        rider: trip.rider,
-        position: position.map(Into::into),
-        accuracy_m: round_to_u32(body.accuracy_m),
-    };
-    let (id, stored) = gateway
-        .alerts
-        .raise_sos(&gateway.peers, request, gateway.clock.now())
-        .await;
-    SosView { id, stored }
-}
-
-/// The user's trip with this id, or else the one in which they most likely are.
-async fn trip_of(gateway: &Gateway, user: User, id: Option<TripId>) -> Option<TripProto> {
-    let name = user.to_string();
-    if let Some(id) = id
-        && let Ok(trip) = gateway.peers.get_trip(id).await
-        && (trip.rider == name || trip.driver == name)
-    {
-        return Some(trip);
-    }
-    let mut trips = match user {
-        User::Rider(rider) => gateway.peers.running_trips(rider).await.ok()?,
-        User::Driver(_) => {
-            let request = ListTripsRequest {
-                driver: name,
-                states: DRIVER_STATES.map(i32::from).into(),
-                page_size: 1,
-                ..ListTripsRequest::default()
-            };
-            gateway.peers.list_trips(request).await.ok()?.trips
-        }
-        User::Operator(_) => return None,
-    };
-    sort_own_last(&mut trips);
-    trips.pop()
 }
 
 #[derive(Deserialize, JsonSchema)]

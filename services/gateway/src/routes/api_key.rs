@@ -8,14 +8,6 @@ use hexcab_types::id::FleetId;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    input::{Body, IdempotencyKey, KeyInPath, Operator, Query},
-    operator_account::PageQuery,
-    output::Created,
-    route::{Route, delete, get, post},
-    sign_in::NOT_CONFIGURED,
-};
 use crate::{
     api::{
         problem::Problem,
@@ -26,6 +18,14 @@ use crate::{
         access::{Access, Scope},
         audit::ActionDetails,
         fleet_access,
+    },
+    rest::{
+        Shared,
+        errors::NOT_CONFIGURED,
+        input::{Body, IdempotencyKey, KeyInPath, Operator, Query},
+        output::Created,
+        paging::PageQuery,
+        route::{Route, delete, get, post},
     },
     views::account::{ApiKeyView, NewApiKeyView},
 };

@@ -12,12 +12,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    city_rules::shown_city,
-    input::{Body, IdempotencyKey, OfFleet, Operator, Query, Trip},
-    route::{Route, get, post},
-};
 use crate::{
     api::{
         problem::Problem,
@@ -29,7 +23,13 @@ use crate::{
         fleet_access::{self, FleetRule},
     },
     gateway::Gateway,
+    lookups::city::shown_city,
     peers::required_trip,
+    rest::{
+        Shared,
+        input::{Body, IdempotencyKey, OfFleet, Operator, Query, Trip},
+        route::{Route, get, post},
+    },
     views::{PointView, driver::DriverProfileView, resource_id, trip::OperatorTripView},
 };
 

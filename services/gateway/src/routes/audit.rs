@@ -7,16 +7,16 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    input::Query,
-    route::{Route, get},
-    sign_in::NOT_CONFIGURED,
-};
 use crate::{
     api::{problem::Problem, text::non_empty},
     call,
     callers::access::{Access, Scope},
+    rest::{
+        Shared,
+        errors::NOT_CONFIGURED,
+        input::Query,
+        route::{Route, get},
+    },
     views::account::ActionView,
 };
 

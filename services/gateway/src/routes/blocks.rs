@@ -9,11 +9,6 @@ use hexcab_types::TripId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{
-    Shared,
-    input::{Caller, Trip},
-    route::{Route, delete, get, put},
-};
 use crate::{
     api::problem::Problem,
     call,
@@ -22,6 +17,11 @@ use crate::{
         auth::User,
     },
     gateway::Gateway,
+    rest::{
+        Shared,
+        input::{Caller, Trip},
+        route::{Route, delete, get, put},
+    },
 };
 
 pub fn routes() -> Vec<Route> {

@@ -7,28 +7,23 @@ mod move_to;
 
 use axum::{Json, extract::State};
 use futures::future::join_all;
-use hexcab_proto::{
-    convert::to_timestamp,
-    trip::v1::{ListBookingsRequest, ListBookingsResponse, Trip as TripProto},
-};
+use hexcab_proto::{convert::to_timestamp, trip::v1::ListBookingsRequest};
 use hexcab_types::{DriverId, RiderId, SeriesId, Timestamp};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    input::{LoggedIn, Operator, Query, Rider},
-    rider::Page,
-    route::{Route, get, post},
-};
+pub use crate::rest::paging::page_of;
 use crate::{
-    api::{
-        problem::Problem,
-        text::{Label, non_empty},
-    },
+    api::{problem::Problem, text::Label},
     callers::access::{Access, Scope},
     console::rider_names::add_rider_names,
+    rest::{
+        Shared,
+        input::{LoggedIn, Operator, Query, Rider},
+        paging::Page,
+        route::{Route, get, post},
+    },
     views::trip::{OperatorTripView, TripView},
 };
 
@@ -224,11 +219,4 @@ pub async fn list(
     });
     add_rider_names(&gateway.peers, &caller, &mut page.trips).await;
     Ok(Json(page))
-}
-
-pub fn page_of<T>(page: ListBookingsResponse, view: impl Fn(&TripProto) -> T) -> Page<T> {
-    Page {
-        trips: page.trips.iter().map(view).collect(),
-        next_page_token: non_empty(page.next_page_token),
-    }
 }

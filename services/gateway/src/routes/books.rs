@@ -16,11 +16,6 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    input::{Operator, Query},
-    route::{Route, get},
-};
 use crate::{
     api::{
         operation::{Describe, Operation},
@@ -29,6 +24,11 @@ use crate::{
     },
     call,
     callers::access::{Access, Scope},
+    rest::{
+        Shared,
+        input::{Operator, Query},
+        route::{Route, get},
+    },
     views::books::{SalesReportView, ShiftReportView},
 };
 

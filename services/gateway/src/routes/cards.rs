@@ -3,20 +3,11 @@
 
 use axum::{Json, extract::State, response::NoContent};
 use hexcab_proto::payment::v1::{
-    AddCardRequest, ListCardsRequest, ListDebtsRequest, PayDebtRequest, RemoveCardRequest,
-    SetDefaultCardRequest,
+    AddCardRequest, ListCardsRequest, PayDebtRequest, RemoveCardRequest, SetDefaultCardRequest,
 };
-use hexcab_types::RiderId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    input::{Body, Card, IdempotencyKey, Rider},
-    output::Created,
-    route::{Route, delete, get, post},
-    trip_payment::{CARDS_NOT_TAKEN, check_cards_taken},
-};
 use crate::{
     api::{
         problem::Problem,
@@ -24,11 +15,15 @@ use crate::{
     },
     call,
     callers::access::Access,
-    gateway::Gateway,
-    views::{
-        MoneyView,
-        card::{CardView, DebtPageView, PageView},
+    lookups::debts::{Debts, debts_of},
+    rest::{
+        Shared,
+        input::{Body, Card, IdempotencyKey, Rider},
+        output::Created,
+        route::{Route, delete, get, post},
     },
+    views::card::{CardView, DebtPageView, PageView},
+    workflows::trip_payment::{CARDS_NOT_TAKEN, check_cards_taken},
 };
 
 pub fn routes() -> Vec<Route> {
@@ -130,24 +125,9 @@ pub async fn remove(
     Ok(NoContent)
 }
 
-#[derive(Serialize, JsonSchema)]
-pub struct Debts {
-    /// The debts, one for each currency. Empty if the rider owes nothing.
-    debts: Vec<MoneyView>,
-}
-
 /// `GET /v1/debts`
 pub async fn debts(State(gateway): Shared, Rider(rider): Rider) -> Result<Json<Debts>, Problem> {
     debts_of(&gateway, rider).await
-}
-
-pub(super) async fn debts_of(gateway: &Gateway, rider: RiderId) -> Result<Json<Debts>, Problem> {
-    let request = ListDebtsRequest {
-        rider: rider.name(),
-    };
-    let response = call!(gateway.peers.debts, list_debts(request)).await?;
-    let debts = response.debts.into_iter().map(Into::into).collect();
-    Ok(Json(Debts { debts }))
 }
 
 #[derive(Deserialize, JsonSchema)]

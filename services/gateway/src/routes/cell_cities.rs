@@ -2,10 +2,13 @@
 
 use axum::{Json, extract::State};
 use http::{HeaderMap, StatusCode};
-use serde_json::Value;
 
-use super::{Shared, city, live};
-use crate::{api::problem::Problem, cells::other::CityLists, gateway::Gateway};
+use crate::{
+    api::problem::Problem,
+    cells::other::CityLists,
+    lookups::{mapped_cities::mapped_cities, served_cities::served_cities},
+    rest::Shared,
+};
 
 /// `GET /cell.json`. It is no route of the API.
 ///
@@ -17,19 +20,7 @@ pub async fn own(State(gateway): Shared, headers: HeaderMap) -> Result<Json<City
         return Err(Problem::new(StatusCode::FORBIDDEN, "NOT_A_GATEWAY", detail));
     }
     Ok(Json(CityLists {
-        served: city::own_cities(&gateway),
-        on_map: live::own_cities(&gateway),
+        served: served_cities(&gateway),
+        on_map: mapped_cities(&gateway),
     }))
-}
-
-/// The cities of this cell, and then those in one list of each other cell.
-pub(super) fn with_others(
-    gateway: &Gateway,
-    mut cities: Vec<Value>,
-    list: fn(&CityLists) -> &[Value],
-) -> Vec<Value> {
-    for cell in gateway.cells.others() {
-        cities.extend_from_slice(list(&cell.cities()));
-    }
-    cities
 }

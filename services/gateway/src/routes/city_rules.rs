@@ -6,16 +6,15 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    input::{Operator, Query},
-    route::{Route, get, post},
-};
 use crate::{
     api::{problem::Problem, text::Label},
     callers::access::{Access, Scope},
-    cities::ShownCity,
-    gateway::Gateway,
+    lookups::city::shown_city,
+    rest::{
+        Shared,
+        input::{Operator, Query},
+        route::{Route, get, post},
+    },
 };
 
 mod changes;
@@ -170,13 +169,4 @@ pub async fn rules(
         can_try: gateway.dry_runs.is_possible(),
         rules: view.collect(),
     }))
-}
-
-/// The city with this id.
-///
-/// # Errors
-/// 400 CITY_UNKNOWN.
-pub fn shown_city<'a>(gateway: &'a Gateway, id: &str) -> Result<&'a ShownCity, Problem> {
-    let city = gateway.shown_cities.get(id);
-    city.ok_or_else(|| gateway.shown_cities.unknown(id))
 }

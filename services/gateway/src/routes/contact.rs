@@ -8,12 +8,6 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    input::{Body, Caller, DriverInPath, IdempotencyKey, LoggedIn, OfFleet, Operator, RiderInPath},
-    route::{Route, get, put},
-    sign_in::NOT_CONFIGURED,
-};
 use crate::{
     api::{
         phone,
@@ -28,6 +22,14 @@ use crate::{
         fleet_access::{self, FleetRule},
     },
     gateway::Gateway,
+    rest::{
+        Shared,
+        errors::NOT_CONFIGURED,
+        input::{
+            Body, Caller, DriverInPath, IdempotencyKey, LoggedIn, OfFleet, Operator, RiderInPath,
+        },
+        route::{Route, get, put},
+    },
     views::instant,
 };
 

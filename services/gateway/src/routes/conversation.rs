@@ -9,12 +9,6 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    input::{Body, Caller, IdempotencyKey, Trip},
-    output::Created,
-    route::{Route, get, post},
-};
 use crate::{
     api::{
         problem::Problem,
@@ -22,6 +16,12 @@ use crate::{
     },
     call,
     callers::access::Access,
+    rest::{
+        Shared,
+        input::{Body, Caller, IdempotencyKey, Trip},
+        output::Created,
+        route::{Route, get, post},
+    },
     views::notification::ConversationLineView,
 };
 

@@ -6,13 +6,6 @@ use hexcab_proto::identity::v1::{GetSessionRequest, GetSessionResponse};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{
-    Shared,
-    input::{BrowserCookie, LoggedIn},
-    route::{Route, delete, get},
-    sign_in::{NOT_CONFIGURED, end_sessions},
-    signed_in::SignedOut,
-};
 use crate::{
     api::problem::Problem,
     call,
@@ -20,7 +13,15 @@ use crate::{
         access::{Access, Objects},
         fleet_access::FleetRule,
     },
+    rest::{
+        Shared,
+        errors::NOT_CONFIGURED,
+        input::{BrowserCookie, LoggedIn},
+        route::{Route, delete, get},
+        signed_in::SignedOut,
+    },
     views::session::{CurrentSessionView, KeyView},
+    workflows::sign_out::end_sessions,
 };
 
 pub fn routes() -> Vec<Route> {

@@ -18,13 +18,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use self::view::CustomerData;
-use super::{
-    Shared,
-    input::{Body, CustomerInPath, IdempotencyKey, Query},
-    output::Created,
-    route::{Route, get, post, put},
-    sign_in::NOT_CONFIGURED,
-};
 use crate::{
     api::{
         problem::Problem,
@@ -36,6 +29,13 @@ use crate::{
         audit::ActionDetails,
     },
     gateway::Gateway,
+    rest::{
+        Shared,
+        errors::NOT_CONFIGURED,
+        input::{Body, CustomerInPath, IdempotencyKey, Query},
+        output::Created,
+        route::{Route, get, post, put},
+    },
 };
 
 const READ: Access = Access::Operator(Scope::PaymentsRead);

@@ -11,14 +11,14 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{
-    Shared,
-    input::Operator,
-    route::{Route, get},
-};
 use crate::{
     api::problem::Problem,
     callers::access::{Access, Scope},
+    rest::{
+        Shared,
+        input::Operator,
+        route::{Route, get},
+    },
 };
 
 /// Maximum number of records that are read from each partition. A city without problems has none.

@@ -6,13 +6,6 @@ use hexcab_proto::payment::v1::{ListDebtPaymentsRequest, RefundDebtPaymentReques
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    cards::{Debts, debts_of},
-    input::{Body, DebtPaymentInPath, Operator, Query, RequiredKey, RiderInPath},
-    output::Created,
-    route::{Route, get, post},
-};
 use crate::{
     api::{
         problem::Problem,
@@ -20,6 +13,13 @@ use crate::{
     },
     call,
     callers::access::{Access, Scope},
+    lookups::debts::{Debts, debts_of},
+    rest::{
+        Shared,
+        input::{Body, DebtPaymentInPath, Operator, Query, RequiredKey, RiderInPath},
+        output::Created,
+        route::{Route, get, post},
+    },
     views::{
         debt::{DebtPaymentView, DebtRefundView},
         money::AmountParam,

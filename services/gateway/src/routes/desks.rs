@@ -13,23 +13,27 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    city_rules::shown_city,
-    input::{Body, SignInRequestId},
-    on_account::{DESTINATION_REQUIRED, IN_OTHER_CITY, find_payer},
-    output::Created,
-    places::{self, FoundPlaces, served_places},
-    quote_request::{QuoteRequest, create_quote},
-    route::{Route, get, post},
-    secret_page::{PageKey, SecretPage},
-};
 use crate::{
     api::{problem::Problem, text::Line},
     callers::{access::Access, auth::User, request_ids},
     gateway::Gateway,
+    lookups::{
+        city::shown_city,
+        places::{FoundPlaces, MISSING, served_places},
+    },
     pages::{desk_page, language::Language},
+    rest::{
+        Shared,
+        input::{Body, SignInRequestId},
+        output::Created,
+        route::{Route, get, post},
+        secret_page::{PageKey, SecretPage},
+    },
     views::{billing::OrderFormView, quote::QuoteView},
+    workflows::{
+        on_account::{DESTINATION_REQUIRED, IN_OTHER_CITY, find_payer},
+        quote_request::{QuoteRequest, create_quote},
+    },
 };
 
 /// The number of places that a search finds.
@@ -47,7 +51,7 @@ pub fn routes() -> Vec<Route> {
         post("/v1/desks/{key}/places", ALL, search, "Find places for a desk")
             .details("The same as `GET /v1/places`, in the city of the desk's customer.")
             .calls(&[FIND])
-            .fails(places::MISSING),
+            .fails(MISSING),
         post("/v1/desks/{key}/quotes", ALL, quote, "Get the price of a ride for a desk")
             .details("It is the price of the desk's customer, so the request has no `billing`.")
             .calls(&[FIND, "PricingService/CreateQuote"])

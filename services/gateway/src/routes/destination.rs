@@ -13,14 +13,6 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    input::{Body, Caller, IdempotencyKey, OfFleet, Operator, Trip},
-    on_account::change::CHANGE_NEEDS_OPERATOR,
-    order::change::{Change, ChangedBy, change_trip},
-    output::Created,
-    route::{Route, get, post},
-};
 use crate::{
     api::{
         order::{PlaceBody, chosen_place},
@@ -33,6 +25,12 @@ use crate::{
         fleet_access::FleetRule,
     },
     gateway::Gateway,
+    rest::{
+        Shared,
+        input::{Body, Caller, IdempotencyKey, OfFleet, Operator, Trip},
+        output::Created,
+        route::{Route, get, post},
+    },
     sessions::{
         driver::driven,
         trip_state::{is_driven, is_terminal},
@@ -41,6 +39,10 @@ use crate::{
         MoneyView, PointView,
         quote::QuoteView,
         trip::{OperatorTripView, TripView},
+    },
+    workflows::{
+        on_account::change::CHANGE_NEEDS_OPERATOR,
+        order::change::{Change, ChangedBy, change_trip},
     },
 };
 

@@ -17,12 +17,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    input::{Body, LoggedIn, OfFleet, Operator, Query},
-    route::{Route, get, post},
-    sign_in::NOT_CONFIGURED,
-};
 use crate::{
     api::{
         problem::Problem,
@@ -34,6 +28,12 @@ use crate::{
         fleet_access::{self, FleetRule, Relation},
     },
     peers::Peers,
+    rest::{
+        Shared,
+        errors::NOT_CONFIGURED,
+        input::{Body, LoggedIn, OfFleet, Operator, Query},
+        route::{Route, get, post},
+    },
     views::resource_id,
 };
 

@@ -16,13 +16,6 @@ use hexcab_types::{DriverId, TripId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    input::{Body, Driver, IdempotencyKey, LoggedIn, Query, Trip, field_of},
-    output::Upgraded,
-    rider::sized,
-    route::{Route, get, post},
-};
 use crate::{
     api::{
         operation::{Describe, Operation},
@@ -33,6 +26,13 @@ use crate::{
     callers::access::Access,
     gateway::Gateway,
     peers::DRIVER_STATES,
+    rest::{
+        Shared,
+        input::{Body, Driver, IdempotencyKey, LoggedIn, Query, Trip, field_of},
+        output::Upgraded,
+        route::{Route, get, post},
+        websocket::sized,
+    },
     sessions::{
         driver::{
             DriverSession,

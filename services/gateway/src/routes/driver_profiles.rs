@@ -1,26 +1,21 @@
 //! The routes about drivers: their own profile, and the decisions of operators.
 
+mod import;
+
 use axum::{Json, extract::State};
 use chrono::NaiveDate;
 use hexcab_proto::{
     convert::EnumText as _,
     identity::v1::{
-        ApproveDriverRequest, Document, Driver as DriverProto, DriverState, GetDriverRequest,
-        ListDriversRequest, RemoveVehicleRequest, SubmitDriverRequest, SuspendDriverRequest,
-        Vehicle,
+        ApproveDriverRequest, Document, Driver as DriverProto, DriverState, ListDriversRequest,
+        RemoveVehicleRequest, SubmitDriverRequest, SuspendDriverRequest, Vehicle,
     },
 };
 use hexcab_types::{DriverId, id::FleetId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    driver_import::import,
-    input::{Body, Driver, DriverInPath, IdempotencyKey, OfFleet, Operator, Query},
-    route::{Route, delete, get, post},
-    suitable,
-};
+use self::import::import;
 use crate::{
     api::{
         problem::Problem,
@@ -32,7 +27,14 @@ use crate::{
         fleet_access::{self, FleetRule},
     },
     gateway::Gateway,
+    lookups::driver::{changed, get_driver},
+    rest::{
+        Shared,
+        input::{Body, Driver, DriverInPath, IdempotencyKey, OfFleet, Operator, Query},
+        route::{Route, delete, get, post},
+    },
     views::driver::{DriverView, OperatorDriverView},
+    workflows::suitable,
 };
 
 pub fn routes() -> Vec<Route> {
@@ -450,26 +452,4 @@ pub async fn suspend(
     };
     let response = call!(gateway.peers.identity()?.drivers, suspend_driver(request)).await?;
     Ok(Json(changed(&gateway, driver, response.driver)?.into()))
-}
-
-pub async fn get_driver(gateway: &Gateway, driver: DriverId) -> Result<DriverProto, Problem> {
-    let request = GetDriverRequest {
-        name: driver.name(),
-    };
-    let response = call!(gateway.peers.identity()?.drivers, get_driver(request)).await?;
-    changed(gateway, driver, response.driver)
-}
-
-/// The driver in a response. The gateway uses the new state at once.
-fn changed(
-    gateway: &Gateway,
-    id: DriverId,
-    driver: Option<DriverProto>,
-) -> Result<DriverProto, Problem> {
-    let driver = driver.ok_or_else(|| {
-        tracing::error!("a response of the identity service contains no driver");
-        Problem::internal()
-    })?;
-    gateway.profiles.store(id, (&driver).into());
-    Ok(driver)
 }

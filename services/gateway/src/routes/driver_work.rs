@@ -6,15 +6,15 @@ use hexcab_proto::dispatch::v1::{ListMissedRidesRequest, ListQueuesRequest};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    input::{Driver, Query},
-    route::{Route, get},
-};
 use crate::{
     api::{problem::Problem, text::Label},
     call,
     callers::access::Access,
+    rest::{
+        Shared,
+        input::{Driver, Query},
+        route::{Route, get},
+    },
     views::work::{MissedRideView, QueuePlaceView, ShiftView},
 };
 

@@ -13,19 +13,19 @@ use hexcab_cities::City;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{
-    Shared,
-    city_rules::shown_city,
-    input::{LoggedIn, Operator, Query},
-    output::Upgraded,
-    rider::sized,
-    route::{Route, get},
-};
 use crate::{
     api::{problem::Problem, text::Label},
     callers::access::{Access, Scope},
     console::dry_run::DryRun,
     gateway::Gateway,
+    lookups::city::shown_city,
+    rest::{
+        Shared,
+        input::{LoggedIn, Operator, Query},
+        output::Upgraded,
+        route::{Route, get},
+        websocket::sized,
+    },
     sessions::{registry::Session, ws},
     views::dry_run::DryRunMessage,
 };

@@ -8,13 +8,6 @@ use hexcab_proto::{convert, trip::v1::Trip as TripState};
 use hexcab_types::Point;
 use http::header;
 
-use super::{
-    Shared,
-    input::{Operator, Trip},
-    receipts,
-    route::{Route, get},
-    trip_details::{Leg, driven_legs},
-};
 use crate::{
     api::{
         operation::{Describe, Operation},
@@ -22,7 +15,16 @@ use crate::{
     },
     callers::access::{Access, Scope},
     cities::receipt_languages,
+    lookups::{
+        driven_way::{Leg, driven_legs},
+        receipt::{addresses, newest_receipt, receipt},
+    },
     pages::receipt_page::evidence::{self, CarPosition, DrivenLeg, RideFacts},
+    rest::{
+        Shared,
+        input::{Operator, Trip},
+        route::{Route, get},
+    },
     views::instant,
 };
 
@@ -53,8 +55,8 @@ pub async fn evidence(
     Trip(id): Trip,
 ) -> Result<EvidenceFile, Problem> {
     let trip = gateway.peers.get_trip(id).await?;
-    let receipt = receipts::receipt(&gateway, receipts::newest_receipt(id)).await?;
-    let addresses = receipts::addresses(&gateway, &receipt).await;
+    let receipt = receipt(&gateway, newest_receipt(id)).await?;
+    let addresses = addresses(&gateway, &receipt).await;
     let legs = driven_legs(&gateway, id, &trip).await;
     let languages = receipt_languages(&gateway.shown_cities, &receipt.city);
     let page = evidence::render(&receipt, &addresses, &facts(&trip, &legs), languages);

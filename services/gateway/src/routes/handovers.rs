@@ -17,13 +17,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    input::{Body, HandoverInPath, IdempotencyKey, OfFleet, Operator, Query, Trip},
-    output::Created,
-    partner_fleets,
-    route::{Route, delete, get, post},
-};
 use crate::{
     api::{
         problem::Problem,
@@ -36,6 +29,14 @@ use crate::{
         request_ids,
     },
     gateway::Gateway,
+    lookups::fleets::all_fleets,
+    rest::{
+        Shared,
+        errors::FLEET_NOT_FOUND,
+        input::{Body, HandoverInPath, IdempotencyKey, OfFleet, Operator, Query, Trip},
+        output::Created,
+        route::{Route, delete, get, post},
+    },
     views::fleet::{ALL, HOUSE, HandoverView},
 };
 
@@ -66,7 +67,7 @@ pub fn routes() -> Vec<Route> {
                  accepts rides automatically gets it at once.",
             )
             .calls(&["HandoverService/OfferHandover", "FleetService/ListFleets", "HandoverService/AcceptHandover"])
-            .fails(partner_fleets::FLEET_NOT_FOUND),
+            .fails(FLEET_NOT_FOUND),
         post("/v1/operator/handovers/{id}/accept", WRITE, accept, "Accept a ride of another fleet")
             .for_fleets(FleetRule::Limited)
             .details("From now on, only cars of the own fleet are asked. What the house accepts, all cars can serve.")
@@ -161,7 +162,7 @@ pub async fn offer(
     Body(body): Body<OfferBody>,
 ) -> Result<Created<HandoverView>, Problem> {
     // Without identity, there are no partner fleets.
-    let fleets = partner_fleets::all(&gateway).await.or_else(|problem| {
+    let fleets = all_fleets(&gateway).await.or_else(|problem| {
         let is_missing = problem.reason == "SIGN_IN_NOT_CONFIGURED";
         if is_missing {
             Ok(Vec::new())

@@ -28,12 +28,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    input::{Body, CustomerInPath, InvoiceInPath, LoggedIn, Operator, Query, RequiredKey},
-    output::Created,
-    route::{Route, get, post},
-};
 use crate::{
     api::{
         problem::Problem,
@@ -43,6 +37,12 @@ use crate::{
     callers::{
         access::{Access, Scope},
         auth::Login,
+    },
+    rest::{
+        Shared,
+        input::{Body, CustomerInPath, InvoiceInPath, LoggedIn, Operator, Query, RequiredKey},
+        output::Created,
+        route::{Route, get, post},
     },
     views::{
         invoice::{InvoiceSummary, InvoiceView},

@@ -19,15 +19,6 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{
-    Shared,
-    input::{IdempotencyKey, Operator, Rider, Trip},
-    output::Created,
-    places::with_places,
-    route::{Route, delete, get, post, put},
-    secret_page::{PageKey, SecretPage},
-    ways::line_through,
-};
 use crate::{
     api::{problem::Problem, text::EnumName},
     call,
@@ -36,9 +27,17 @@ use crate::{
         fleet_access::FleetRule,
     },
     gateway::Gateway,
+    lookups::{places::with_places, ways::line_through},
     pages::{
         language::Language,
         link_page::{self, PageKind},
+    },
+    rest::{
+        Shared,
+        input::{IdempotencyKey, Operator, Rider, Trip},
+        output::Created,
+        route::{Route, delete, get, post, put},
+        secret_page::{PageKey, SecretPage},
     },
     sessions::{
         arrival::{NextStop, points_ahead},

@@ -2,23 +2,21 @@
 
 use axum::{Json, extract::State};
 use hexcab_proto::identity::v1::Orderer;
-use hexcab_types::RiderId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    input::{Body, Rider},
-    on_account::find_payer,
-    route::{Route, get, post},
-    sign_in::NOT_CONFIGURED,
-};
 use crate::{
     api::{problem::Problem, text::Label},
     callers::access::Access,
-    peers::Peers,
-    people::memberships::{confirmed_email, list},
+    lookups::order_forms::order_forms,
+    rest::{
+        Shared,
+        errors::NOT_CONFIGURED,
+        input::{Body, Rider},
+        route::{Route, get, post},
+    },
     views::billing::OrderFormView,
+    workflows::on_account::find_payer,
 };
 
 pub fn routes() -> Vec<Route> {
@@ -47,24 +45,6 @@ pub async fn own(
 ) -> Result<Json<MembershipsView>, Problem> {
     let customers = order_forms(&gateway.peers, rider).await?;
     Ok(Json(MembershipsView { customers }))
-}
-
-/// The customers on whose account a rider may order. While notification is unavailable, these are
-/// only those that know the rider's phone number.
-///
-/// # Errors
-/// The error of the identity service.
-pub async fn order_forms(peers: &Peers, rider: RiderId) -> Result<Vec<OrderFormView>, Problem> {
-    let email = confirmed_email(peers, rider).await.unwrap_or_else(|problem| {
-        tracing::warn!(%problem, "cannot read a rider's e-mail address; its memberships are left out");
-        String::new()
-    });
-    Ok(list(peers, rider, email)
-        .await?
-        .into_iter()
-        .filter(|membership| !membership.is_blocked)
-        .filter_map(|membership| membership.payer.map(Into::into))
-        .collect())
 }
 
 #[derive(Deserialize, JsonSchema)]

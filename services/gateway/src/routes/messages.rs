@@ -5,27 +5,23 @@ use hexcab_proto::notification::v1::{
     AddDeviceRequest, ListDevicesRequest, ListMessagesRequest, RemoveDeviceRequest, WebPushAddress,
     add_device_request::Address,
 };
-use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    input::{Body, Caller, Device, IdempotencyKey, LoggedIn, Query},
-    output::Created,
-    route::{Route, delete, get, post},
-};
 use crate::{
     api::{problem::Problem, text::FreeText},
     call,
     callers::access::Access,
+    rest::{
+        Shared,
+        errors::NO_NOTIFICATION,
+        input::{Body, Caller, Device, IdempotencyKey, LoggedIn, Query},
+        output::Created,
+        route::{Route, delete, get, post},
+    },
     sessions::message_feed,
     views::notification::{DeviceView, MessageView},
 };
-
-/// The error of a gateway without the notification service.
-pub const NOT_CONFIGURED: &[(StatusCode, &str)] =
-    &[(StatusCode::NOT_FOUND, "MESSAGES_NOT_CONFIGURED")];
 
 pub fn routes() -> Vec<Route> {
     const ACCESS: Access = Access::RiderOrDriver;
@@ -36,24 +32,24 @@ pub fn routes() -> Vec<Route> {
                  WebSockets send the same messages in the same order.",
             )
             .calls(&["NotificationService/ListMessages"])
-            .fails(NOT_CONFIGURED),
+            .fails(NO_NOTIFICATION),
         post("/v1/messages/acknowledge", ACCESS, acknowledge, "Acknowledge own messages")
             .details("The devices of the user are not notified about these messages any more.")
             .calls(&["NotificationService/AcknowledgeMessages"])
-            .fails(NOT_CONFIGURED),
+            .fails(NO_NOTIFICATION),
         get("/v1/devices", ACCESS, devices, "List own devices for push notifications")
             .calls(&["DeviceService/ListDevices"])
-            .fails(NOT_CONFIGURED),
+            .fails(NO_NOTIFICATION),
         post("/v1/devices", ACCESS, add_device, "Add a device for push notifications")
             .needs_session()
             .details(
                 "Send one of `web_push`, `fcm_token` and `apns_token`. A device that is known already moves to this user.",
             )
             .calls(&["DeviceService/AddDevice"])
-            .fails(NOT_CONFIGURED),
+            .fails(NO_NOTIFICATION),
         delete("/v1/devices/{id}", ACCESS, remove_device, "Remove an own device")
             .calls(&["DeviceService/RemoveDevice"])
-            .fails(NOT_CONFIGURED),
+            .fails(NO_NOTIFICATION),
     ]
 }
 

@@ -12,16 +12,10 @@ use hexcab_proto::{
         RefundTripRequest, TipTripRequest, refund_trip_request::Earlier,
     },
 };
-use hexcab_types::{DriverId, RiderId, Timestamp, TripId};
+use hexcab_types::{DriverId, Timestamp, TripId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    input::{Body, Driver, DriverInPath, OfFleet, Operator, Query, RequiredKey, Rider, Trip},
-    output::Created,
-    route::{Route, get, post},
-};
 use crate::{
     api::{problem::Problem, text::FreeText},
     call,
@@ -30,6 +24,13 @@ use crate::{
         fleet_access::{self, FleetRule},
     },
     gateway::Gateway,
+    lookups::receipt::of_own_trip,
+    rest::{
+        Shared,
+        input::{Body, Driver, DriverInPath, OfFleet, Operator, Query, RequiredKey, Rider, Trip},
+        output::Created,
+        route::{Route, get, post},
+    },
     views::money::{AmountParam, BalanceView, ChargeView, IntentView, RefundView, StatementView},
 };
 
@@ -134,23 +135,6 @@ pub async fn of_rider(
         return Err(Problem::no_such_trip());
     }
     Ok(Json(IntentView::for_rider(intent)))
-}
-
-/// Replaces payment's errors about a trip of somebody else with TRIP_NOT_FOUND, so that they reveal
-/// nothing.
-pub(super) async fn of_own_trip<T>(
-    gateway: &Gateway,
-    rider: RiderId,
-    trip: TripId,
-    response: Result<T, Problem>,
-) -> Result<T, Problem> {
-    if let Err(problem) = &response
-        && problem.status.is_client_error()
-        && gateway.peers.get_trip(trip).await?.rider != rider.name()
-    {
-        return Err(Problem::no_such_trip());
-    }
-    response
 }
 
 /// `GET /v1/operator/trips/{id}/payment`

@@ -3,6 +3,8 @@
 //!
 //! - [`decision`]: how an operator decides, and how the money moves exactly once
 
+mod decision;
+
 use axum::{Json, extract::State};
 use hexcab_proto::trip::v1::{
     CreateObjectionRequest, ListObjectionsRequest, Objection, ObjectionState,
@@ -10,12 +12,7 @@ use hexcab_proto::trip::v1::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    input::{Body, Caller, IdempotencyKey, Operator, Query, Trip},
-    output::Created,
-    route::{Route, get, post},
-};
+use self::decision::decide;
 use crate::{
     api::{
         problem::Problem,
@@ -26,13 +23,17 @@ use crate::{
         access::{Access, Scope},
         auth::User,
     },
+    rest::{
+        Shared,
+        input::{Body, Caller, IdempotencyKey, Operator, Query, Trip},
+        output::Created,
+        route::{Route, get, post},
+    },
     views::objection::ObjectionView,
 };
 
 /// Number of objections per page.
 const PAGE: i32 = 50;
-
-mod decision;
 
 pub fn routes() -> Vec<Route> {
     const READ: Access = Access::Operator(Scope::PaymentsRead);
@@ -46,7 +47,7 @@ pub fn routes() -> Vec<Route> {
         get("/v1/operator/objections", READ, list, "List objections")
             .details("The newest first, 50 per page.")
             .calls(&["ObjectionService/ListObjections"]),
-        post("/v1/operator/objections/{id}/decide", WRITE, decision::decide, "Decide about an objection")
+        post("/v1/operator/objections/{id}/decide", WRITE, decide, "Decide about an objection")
             .details(
                 "With an amount, the rider gets it back, or the driver gets it from the platform. What the rider got back since they \
                  objected is a part of it. Without an amount, the objection is rejected. The person gets the answer as a message. If the answer is an error of the server, the money can have moved: \

@@ -13,12 +13,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    input::{Body, IdempotencyKey, LoggedIn, OfFleet, Operator, Query, Trip},
-    rider::{Page, states},
-    route::{Route, get, post},
-};
 use crate::{
     api::{
         problem::Problem,
@@ -32,6 +26,13 @@ use crate::{
     console::rider_names::add_rider_names,
     gateway::Gateway,
     peers::required_trip,
+    rest::{
+        Shared,
+        input::{Body, IdempotencyKey, LoggedIn, OfFleet, Operator, Query, Trip},
+        note::OperatorNote,
+        paging::{Page, states},
+        route::{Route, get, post},
+    },
     sessions::driver::driven,
     views::{
         cost::{CostParam, extras},
@@ -152,28 +153,6 @@ pub async fn show(
     add_rider_names(&gateway.peers, &caller, std::slice::from_mut(&mut trip)).await;
     let events = events.events.iter().map(Into::into).collect();
     Ok(Json(TripAndEvents { trip, events }))
-}
-
-/// A request body with the operator's reason.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct OperatorNote {
-    /// The reason for this action.
-    #[schemars(example = &"the car broke down")]
-    note: FreeText,
-}
-
-impl OperatorNote {
-    pub(super) fn note(self) -> Result<String, Problem> {
-        let note = String::from(self.note);
-        if note.trim().is_empty() {
-            return Err(Problem::field(
-                "note",
-                "is required: state the reason for this action",
-            ));
-        }
-        Ok(note)
-    }
 }
 
 /// `POST /v1/operator/trips/{id}/end`

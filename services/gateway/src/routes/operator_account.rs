@@ -13,16 +13,6 @@ use hexcab_types::id::FleetId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, de::Error as _};
 
-use super::{
-    Shared,
-    input::{
-        Body, ClientAddress, IdempotencyKey, Operator, OperatorInPath, Query, SignInRequestId,
-    },
-    output::Created,
-    route::{Route, delete, get, post, put},
-    sign_in::{NOT_CONFIGURED, machine_now},
-    signed_in::{Client, SignedIn},
-};
 use crate::{
     api::{
         problem::Problem,
@@ -30,6 +20,17 @@ use crate::{
     },
     call,
     callers::{access::Access, audit::ActionDetails, auth::User, fleet_access, limits::network},
+    rest::{
+        Shared,
+        errors::NOT_CONFIGURED,
+        input::{
+            Body, ClientAddress, IdempotencyKey, Operator, OperatorInPath, Query, SignInRequestId,
+        },
+        output::Created,
+        paging::PageQuery,
+        route::{Route, delete, get, post, put},
+        signed_in::{Client, SignedIn, machine_now},
+    },
     views::account::{LinkView, OpenedLinkView, OperatorSessionView, OperatorView},
 };
 
@@ -203,14 +204,6 @@ pub async fn sign_in(
     client.signed_in(response.tokens, |tokens| {
         OperatorSessionView::new(&response.operator, &response.session, tokens)
     })
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct PageQuery {
-    /// `next_page_token` of the previous page.
-    #[serde(default)]
-    pub page_token: String,
 }
 
 #[derive(Serialize, JsonSchema)]

@@ -8,13 +8,6 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    input::{Body, DriverInPath, IdempotencyKey, OfFleet, Operator, RiderInPath},
-    output::Created,
-    partner_fleets,
-    route::{Route, post},
-};
 use crate::{
     api::problem::Problem,
     call,
@@ -23,6 +16,13 @@ use crate::{
         fleet_access::{self, FleetRule},
     },
     gateway::Gateway,
+    lookups::fleets::all_fleets,
+    rest::{
+        Shared,
+        input::{Body, DriverInPath, IdempotencyKey, OfFleet, Operator, RiderInPath},
+        output::Created,
+        route::{Route, post},
+    },
     views::notification::MessageView,
 };
 
@@ -132,7 +132,7 @@ async fn fleet_title(gateway: &Gateway, fleet: Option<&FleetId>) -> Result<Strin
     let Some(fleet) = fleet else {
         return Ok(String::new());
     };
-    let known = partner_fleets::all(gateway)
+    let known = all_fleets(gateway)
         .await?
         .into_iter()
         .find(|known| known.name == fleet.name());

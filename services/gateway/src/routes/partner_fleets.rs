@@ -2,21 +2,12 @@
 //! has the rides that they hand to each other.
 
 use axum::{Json, extract::State};
-use hexcab_proto::identity::v1::{
-    Fleet as FleetProto, ListFleetsRequest, MoveDriverRequest, SaveFleetRequest,
-};
+use hexcab_proto::identity::v1::{Fleet as FleetProto, MoveDriverRequest, SaveFleetRequest};
 use hexcab_types::id::FleetId;
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    driver_profiles::get_driver,
-    input::{Body, DriverInPath, OfFleet, Operator},
-    route::{Route, get, put},
-    sign_in::NOT_CONFIGURED,
-};
 use crate::{
     api::{
         phone,
@@ -29,7 +20,13 @@ use crate::{
         audit::ActionDetails,
         fleet_access::{self, FleetRule},
     },
-    gateway::Gateway,
+    lookups::{driver::get_driver, fleets::all_fleets},
+    rest::{
+        Shared,
+        errors::NOT_CONFIGURED,
+        input::{Body, DriverInPath, OfFleet, Operator},
+        route::{Route, get, put},
+    },
     views::{
         driver::OperatorDriverView,
         fleet::{ALL, FleetView, HOUSE},
@@ -76,7 +73,7 @@ pub async fn list(
     Operator(_): Operator,
     OfFleet(viewer): OfFleet,
 ) -> Result<Json<Fleets>, Problem> {
-    let fleets = all(&gateway)
+    let fleets = all_fleets(&gateway)
         .await?
         .into_iter()
         .map(|fleet| FleetView::new(fleet, viewer.as_ref()));
@@ -85,17 +82,11 @@ pub async fn list(
     }))
 }
 
-pub async fn all(gateway: &Gateway) -> Result<Vec<FleetProto>, Problem> {
-    let fleets = &gateway.peers.identity()?.fleets;
-    let request = ListFleetsRequest {};
-    Ok(call!(fleets, list_fleets(request)).await?.fleets)
-}
-
 /// A new or changed fleet.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FleetBody {
-    /// The id: 1 to 32 characters of a-z, 0-9 and _. Not `house` or `all`.
+    /// The id: 1 to 32 characters of a-z, 0-9 and _. Not `house` or `all_fleets`.
     #[schemars(with = "String", example = &"acme")]
     id: FleetId,
     /// The name of the company, at most 100 characters.
@@ -184,5 +175,3 @@ pub async fn move_driver(
     // This also replaces what this gateway knows about the driver.
     Ok(Json(get_driver(&gateway, driver).await?.into()))
 }
-
-pub const FLEET_NOT_FOUND: &[(StatusCode, &str)] = &[(StatusCode::NOT_FOUND, "FLEET_NOT_FOUND")];

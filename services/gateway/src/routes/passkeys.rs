@@ -11,15 +11,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::{
-    Shared,
-    input::{Body, ClientAddress, IdempotencyKey, Operator, PasskeyInPath, Query, SignInRequestId},
-    operator_account::PageQuery,
-    output::Created,
-    route::{Route, delete, get, post, put},
-    sign_in::{NOT_CONFIGURED, machine_now},
-    signed_in::{Client, SignedIn},
-};
 use crate::{
     api::{
         problem::Problem,
@@ -27,6 +18,17 @@ use crate::{
     },
     call,
     callers::{access::Access, audit::ActionDetails, fleet_access::FleetRule, limits::network},
+    rest::{
+        Shared,
+        errors::NOT_CONFIGURED,
+        input::{
+            Body, ClientAddress, IdempotencyKey, Operator, PasskeyInPath, Query, SignInRequestId,
+        },
+        output::Created,
+        paging::PageQuery,
+        route::{Route, delete, get, post, put},
+        signed_in::{Client, SignedIn, machine_now},
+    },
     views::{
         account::OperatorSessionView,
         passkey::{BrowserOptionsView, PasskeyView, RecoveryCodesView, UnusedCodesView},

@@ -13,13 +13,6 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{
-    Shared,
-    input::{Body, Driver, DriverInPath, IdempotencyKey, Operator, RequiredKey},
-    output::Created,
-    route::{Route, get, post, put},
-    sign_in::machine_now,
-};
 use crate::{
     api::{
         problem::Problem,
@@ -28,6 +21,13 @@ use crate::{
     call,
     callers::access::{Access, Scope},
     gateway::Gateway,
+    rest::{
+        Shared,
+        input::{Body, Driver, DriverInPath, IdempotencyKey, Operator, RequiredKey},
+        output::Created,
+        route::{Route, get, post, put},
+        signed_in::machine_now,
+    },
     views::{
         instant,
         money::AmountParam,

@@ -21,12 +21,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    input::{Body, Operator, PayoutInPath, Query, RequiredKey},
-    output::Created,
-    route::{Route, get, post},
-};
 use crate::{
     api::{
         operation::{Describe, Operation},
@@ -35,6 +29,12 @@ use crate::{
     },
     call,
     callers::access::{Access, Scope},
+    rest::{
+        Shared,
+        input::{Body, Operator, PayoutInPath, Query, RequiredKey},
+        output::Created,
+        route::{Route, get, post},
+    },
     views::{
         MoneyView, instant,
         money::{LeftOutView, PayoutView},

@@ -12,13 +12,6 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{
-    Shared,
-    city_rules::shown_city,
-    input::{LoggedIn, Query},
-    route::{Route, get},
-    today::has_scope,
-};
 use crate::{
     api::{problem::Problem, text::Label},
     call,
@@ -26,7 +19,13 @@ use crate::{
         access::{Access, Scope},
         fleet_access::{self, FleetRule},
     },
+    lookups::city::shown_city,
     peers::Peers,
+    rest::{
+        Shared,
+        input::{LoggedIn, Query, has_scope},
+        route::{Route, get},
+    },
     views::today::PendingWorkView,
 };
 

@@ -5,7 +5,6 @@ mod addresses;
 
 use axum::{Json, extract::State};
 use hexcab_proto::{
-    identity::v1::{FindRiderRequest, FindRiderResponse},
     payment::v1::ListCardsRequest,
     trip::v1::{ListTripsRequest, State as TripState},
 };
@@ -15,16 +14,8 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use self::addresses::{UsualAddress, usual_addresses, with_names};
-use super::{
-    Shared,
-    input::{Body, LoggedIn, OfFleet, Operator},
-    memberships::order_forms,
-    route::{Route, post},
-    sign_in::NOT_CONFIGURED,
-};
 use crate::{
     api::{
-        phone,
         problem::Problem,
         text::{Label, non_empty},
     },
@@ -35,8 +26,16 @@ use crate::{
         fleet_access::{self, FleetRule, Relation},
     },
     gateway::Gateway,
+    lookups::order_forms::order_forms,
     peers::RIDER_STATES,
+    rest::{
+        Shared,
+        errors::NOT_CONFIGURED,
+        input::{Body, LoggedIn, OfFleet, Operator},
+        route::{Route, post},
+    },
     views::{billing::OrderFormView, card::CardView, optional_resource_id, trip::OperatorTripView},
+    workflows::phone_rider::{caller_phone, find_rider},
 };
 
 /// How many of the caller's newest trips are searched for usual addresses.
@@ -168,29 +167,6 @@ pub async fn find(
             Vec::new()
         },
     }))
-}
-
-/// The international form of the number that an operator has typed for a caller in this city.
-///
-/// # Errors
-/// 400 PHONE_INVALID.
-pub fn caller_phone(
-    gateway: &Gateway,
-    typed: &Label,
-    city: Option<&str>,
-) -> Result<String, Problem> {
-    let country = gateway.shown_cities.country(city);
-    phone::international(typed.as_str(), country.as_deref(), "phone")
-}
-
-/// The rider with a phone number in international form.
-///
-/// # Errors
-/// 400 PHONE_INVALID.
-pub async fn find_rider(gateway: &Gateway, phone: String) -> Result<FindRiderResponse, Problem> {
-    let request = FindRiderRequest { phone };
-    let riders = &gateway.peers.identity()?.riders;
-    call!(riders, find_rider(request)).await
 }
 
 /// The cards of a rider. While payment is unavailable, the operator can book a trip in cash.

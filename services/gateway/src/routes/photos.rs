@@ -13,11 +13,6 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    input::{Body, Driver, DriverInPath, IdempotencyKey, Operator, Query},
-    route::{Route, Upload, delete, get, post},
-};
 use crate::{
     api::{
         problem::Problem,
@@ -29,6 +24,11 @@ use crate::{
         fleet_access::FleetRule,
     },
     gateway::Gateway,
+    rest::{
+        Shared,
+        input::{Body, Driver, DriverInPath, IdempotencyKey, Operator, Query},
+        route::{Route, Upload, delete, get, post},
+    },
     views::{
         driver::{DriverView, OperatorDriverView},
         photo::PhotoFile,

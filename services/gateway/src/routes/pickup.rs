@@ -9,14 +9,6 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    input::{Body, IdempotencyKey, OfFleet, Operator, Rider, Trip},
-    on_account::DESTINATION_REQUIRED,
-    operator::OperatorNote,
-    order::change::{CALL_TOO_LATE, Change, ChangedBy, change_trip},
-    route::{Route, post},
-};
 use crate::{
     api::problem::Problem,
     call,
@@ -25,7 +17,17 @@ use crate::{
         fleet_access::FleetRule,
     },
     peers::required_trip,
+    rest::{
+        Shared,
+        input::{Body, IdempotencyKey, OfFleet, Operator, Rider, Trip},
+        note::OperatorNote,
+        route::{Route, post},
+    },
     views::trip::{OperatorTripView, TripView},
+    workflows::{
+        on_account::DESTINATION_REQUIRED,
+        order::change::{CALL_TOO_LATE, Change, ChangedBy, change_trip},
+    },
 };
 
 pub fn routes() -> Vec<Route> {

@@ -2,40 +2,32 @@
 //! own, so that it needs no other server.
 
 use axum::{Json, extract::State};
-use hexcab_places::{Doubt, FoundPlace, PlaceKind, Places};
+use hexcab_places::Places;
 use hexcab_types::Point;
-use http::StatusCode;
-use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    city_rules::shown_city,
-    input::{Body, Caller, Query},
-    route::{Route, get, post},
-};
 use crate::{
     api::{problem::Problem, text::Label},
     callers::{
         access::{Access, Scope},
         fleet_access::FleetRule,
     },
-    gateway::Gateway,
+    lookups::places::{
+        ATTRIBUTION, FoundPlaces, LIMIT_MAX, MISSING, PlaceView, served_places, with_places,
+    },
+    rest::{
+        Shared,
+        input::{Body, Caller, Query, point},
+        route::{Route, get, post},
+    },
     views::PointView,
 };
 
-/// The credit that must be shown beside the places.
-const ATTRIBUTION: &str = "© OpenStreetMap contributors";
 /// The number of places in an answer, if the request has no `limit`.
 const LIMIT_DEFAULT: usize = 8;
-const LIMIT_MAX: usize = 20;
 /// So many points fit into the address of a request.
 const POINTS_MAX: usize = 200;
-/// The errors of a city without places.
-pub(super) const MISSING: &[(StatusCode, &str)] = &[
-    (StatusCode::BAD_REQUEST, "CITY_UNKNOWN"),
-    (StatusCode::NOT_FOUND, "PLACES_MISSING"),
-];
 
 pub fn routes() -> Vec<Route> {
     // Another system needs places to book trips for callers.
@@ -84,77 +76,6 @@ pub struct SearchQuery {
     limit: Option<usize>,
 }
 
-/// A place.
-#[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
-pub struct PlaceView {
-    /// What it is.
-    #[schemars(schema_with = "kinds")]
-    kind: &'static str,
-    /// The name, such as a street with a house number.
-    #[schemars(example = &"Valencia Street & 16th Street")]
-    name: String,
-    /// The area around it.
-    #[schemars(example = &"Mission District")]
-    area: Option<String>,
-    /// What a named place or an area is; null for streets, crossings and house numbers.
-    #[schemars(example = &"hotel")]
-    category: Option<String>,
-    /// Latitude in degrees.
-    #[schemars(example = 37.765)]
-    lat: f64,
-    /// Longitude in degrees.
-    #[schemars(example = -122.4219)]
-    lon: f64,
-    /// The distance from the point in the request, metres; null without one.
-    #[schemars(example = 320)]
-    distance_m: Option<u32>,
-    /// Whether the map lacks this house number, so that it was placed between its neighbours.
-    is_estimated: bool,
-    /// The typed house number, if the street does not have it. The place is then the street, at its
-    /// nearest number.
-    #[schemars(example = &"188")]
-    unknown_number: Option<String>,
-    /// The typed words that do not fit this place, which is only similar.
-    #[schemars(example = &"Mozartstraße")]
-    unknown_words: Option<String>,
-}
-
-fn kinds(_: &mut SchemaGenerator) -> Schema {
-    json_schema!({"type": "string", "enum": PlaceKind::ALL.map(PlaceKind::as_str)})
-}
-
-impl From<FoundPlace> for PlaceView {
-    fn from(place: FoundPlace) -> Self {
-        let is_estimated = place.doubt == Some(Doubt::Estimated);
-        let [unknown_number, unknown_words] = match place.doubt {
-            Some(Doubt::UnknownNumber(number)) => [Some(number), None],
-            Some(Doubt::UnknownWords(words)) => [None, Some(words)],
-            Some(Doubt::Estimated) | None => [None, None],
-        };
-        Self {
-            is_estimated,
-            unknown_number,
-            unknown_words,
-            kind: place.kind.as_str(),
-            name: place.name,
-            area: place.area,
-            category: place.category,
-            lat: place.at.lat(),
-            lon: place.at.lon(),
-            distance_m: place.distance_m.map(|metres| metres.round() as u32),
-        }
-    }
-}
-
-#[derive(Serialize, JsonSchema)]
-pub struct FoundPlaces {
-    /// The places, the best first.
-    places: Vec<PlaceView>,
-    /// The credit for the data. Show it beside the places.
-    #[schemars(example = ATTRIBUTION)]
-    attribution: &'static str,
-}
-
 /// `GET /v1/places`
 pub async fn search(
     State(gateway): Shared,
@@ -175,28 +96,6 @@ pub async fn search(
     found.await.map(Json)
 }
 
-/// The places in the service area of a city that fit a text best.
-///
-/// # Errors
-/// 400 CITY_UNKNOWN, or 404 PLACES_MISSING.
-pub(super) async fn served_places(
-    gateway: &Gateway,
-    city: &str,
-    text: String,
-    near: Option<Point>,
-    limit: usize,
-) -> Result<FoundPlaces, Problem> {
-    let area = shown_city(gateway, city)?.rules().area;
-    let find = move |places: &Places| places.search(&text, near, limit + LIMIT_MAX);
-    let found = with_places(gateway, city, find).await?;
-    // A ride to a place outside of the service area would be refused.
-    let served = found.into_iter().filter(|place| area.contains(place.at));
-    Ok(FoundPlaces {
-        places: served.take(limit).map(Into::into).collect(),
-        attribution: ATTRIBUTION,
-    })
-}
-
 /// `POST /v1/places/search`. The text is in the body, so that it gets into no log of addresses.
 pub async fn search_by_body(
     gateway: Shared,
@@ -204,17 +103,6 @@ pub async fn search_by_body(
     Body(body): Body<SearchQuery>,
 ) -> Result<Json<FoundPlaces>, Problem> {
     search(gateway, caller, Query(body)).await
-}
-
-/// Parses `37.7651,-122.4215`.
-pub(super) fn point(text: &str, field: &str) -> Result<Point, Problem> {
-    let parse = || {
-        let (lat, lon) = text.split_once(',')?;
-        Point::from_degrees(lat.trim().parse().ok()?, lon.trim().parse().ok()?).ok()
-    };
-    let problem =
-        "must be a latitude and a longitude with a comma between them, such as 37.7651,-122.4215";
-    parse().ok_or_else(|| Problem::field(field, problem))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -301,38 +189,4 @@ pub async fn names(
         names: with_places(&gateway, query.city.as_str(), find).await?,
         attribution: ATTRIBUTION,
     }))
-}
-
-/// Runs a search in the places of a city. It runs in a thread of its own, because a search needs
-/// some milliseconds, and the first one also reads the file.
-///
-/// # Errors
-/// 400 CITY_UNKNOWN, or 404 PLACES_MISSING.
-pub async fn with_places<T: Send + 'static>(
-    gateway: &Gateway,
-    city: &str,
-    find: impl FnOnce(&Places) -> T + Send + 'static,
-) -> Result<T, Problem> {
-    let shown = shown_city(gateway, city)?.clone();
-    let search = move || {
-        let places = shown.places().map_err(str::to_owned)?;
-        Ok::<_, String>(places.map(find))
-    };
-    let found = tokio::task::spawn_blocking(search)
-        .await
-        .map_err(|error| {
-            tracing::error!(%error, "the search for a place failed");
-            Problem::internal()
-        })?
-        .map_err(|error| {
-            tracing::error!(%error, "the places of a city cannot be read");
-            Problem::internal()
-        })?;
-    found.ok_or_else(|| {
-        let detail = format!(
-            "the city {city:?} has no places; write them to its folder with `hexcab city import` or `hexcab city places`, and \
-             restart the gateway"
-        );
-        Problem::new(StatusCode::NOT_FOUND, "PLACES_MISSING", detail)
-    })
 }

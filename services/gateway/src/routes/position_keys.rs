@@ -10,13 +10,6 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    input::{Body, Driver, DriverInPath, IdempotencyKey, PositionKeyInPath},
-    output::Created,
-    route::{Route, delete, get, post, put},
-    sign_in::NOT_CONFIGURED,
-};
 use crate::{
     api::{
         problem::Problem,
@@ -28,6 +21,13 @@ use crate::{
         audit::ActionDetails,
     },
     gateway::Gateway,
+    rest::{
+        Shared,
+        errors::NOT_CONFIGURED,
+        input::{Body, Driver, DriverInPath, IdempotencyKey, PositionKeyInPath},
+        output::Created,
+        route::{Route, delete, get, post, put},
+    },
     views::position_key::{NewPositionKeyView, PositionKeyView},
 };
 

@@ -7,16 +7,16 @@ use hexcab_proto::notification::v1::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    input::{Body, Caller, IdempotencyKey},
-    messages::NOT_CONFIGURED,
-    route::{Route, get, post, put},
-};
 use crate::{
     api::{problem::Problem, text::Label},
     call,
     callers::access::Access,
+    rest::{
+        Shared,
+        errors::NO_NOTIFICATION,
+        input::{Body, Caller, IdempotencyKey},
+        route::{Route, get, post, put},
+    },
     views::preferences::{PreferencesView, QuietHours},
 };
 
@@ -25,17 +25,17 @@ pub fn routes() -> Vec<Route> {
     vec![
         get("/v1/preferences", ACCESS, read, "Get own preferences for notifications")
             .calls(&["PreferenceService/GetPreferences"])
-            .fails(NOT_CONFIGURED),
+            .fails(NO_NOTIFICATION),
         put("/v1/preferences", ACCESS, replace, "Replace own preferences for notifications")
             .details(
                 "A new `email` gets a code. Receipts are sent to it after `POST /v1/preferences/confirm-email` with this code.",
             )
             .calls(&["PreferenceService/UpdatePreferences"])
-            .fails(NOT_CONFIGURED),
+            .fails(NO_NOTIFICATION),
         post("/v1/preferences/confirm-email", ACCESS, confirm_email, "Confirm the own e-mail address for receipts")
             .needs_session()
             .calls(&["PreferenceService/ConfirmEmail"])
-            .fails(NOT_CONFIGURED),
+            .fails(NO_NOTIFICATION),
     ]
 }
 

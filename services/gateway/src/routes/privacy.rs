@@ -9,12 +9,6 @@ use hexcab_types::{OperatorId, RequestId, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    input::{Body, Caller, DriverInPath, IdempotencyKey, Operator, RiderInPath},
-    route::{Route, get, post},
-    sign_in::NOT_CONFIGURED,
-};
 use crate::{
     api::{phone, problem::Problem, text::Label},
     call,
@@ -27,6 +21,13 @@ use crate::{
         erasure::{self, OBSTACLES},
         export::{self, file::ExportFile},
         memberships,
+    },
+    rest::{
+        Shared,
+        errors::NOT_CONFIGURED,
+        input::{Body, Caller, DriverInPath, IdempotencyKey, Operator, RiderInPath},
+        route::{Route, get, post},
+        signed_in::machine_now,
     },
     views::instant,
 };
@@ -124,7 +125,7 @@ async fn start_export(
     };
     let cells = gateway.cells.all_peers(&gateway.peers, &gateway.config)?;
     Ok(ExportFile {
-        started_at: super::sign_in::machine_now(),
+        started_at: machine_now(),
         parts: export::start(&gateway.peers, &cells, &gateway.clock, person, request).await?,
     })
 }

@@ -15,13 +15,6 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    bookings::page_of,
-    input::{Body, Driver, IdempotencyKey, Operator, Query, Trip},
-    rider::Page,
-    route::{Route, get, post},
-};
 use crate::{
     api::{
         problem::Problem,
@@ -31,6 +24,12 @@ use crate::{
     callers::access::{Access, Scope},
     gateway::Gateway,
     peers::required_trip,
+    rest::{
+        Shared,
+        input::{Body, Driver, IdempotencyKey, Operator, Query, Trip},
+        paging::{Page, page_of},
+        route::{Route, get, post},
+    },
     sessions::trip_cache::current_driver,
     views::trip::{OperatorTripView, TripView},
 };

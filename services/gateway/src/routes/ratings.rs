@@ -5,17 +5,17 @@ use hexcab_proto::trip::v1::RateTripRequest;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    input::{Body, Driver, DriverInPath, Operator, Rider, Trip},
-    route::{Route, get, put},
-};
 use crate::{
     api::problem::Problem,
     call,
     callers::{
         access::{Access, Scope},
         fleet_access::FleetRule,
+    },
+    rest::{
+        Shared,
+        input::{Body, Driver, DriverInPath, Operator, Rider, Trip},
+        route::{Route, get, put},
     },
     views::rating::DriverRatingView,
 };

@@ -3,37 +3,31 @@
 
 use axum::{Json, extract::State};
 use hexcab_basemap::TileId;
-use hexcab_places::Places;
 use hexcab_proto::{
     common::v1::LatLng,
-    convert,
     payment::v1::{GetReceiptRequest, Receipt},
     trip::v1::{PaymentMethod, State as TripState},
 };
-use hexcab_types::{Point, TripId};
 use http::StatusCode;
 
-use super::{
-    Shared,
-    input::{Driver, Operator, Rider, Trip},
-    money::of_own_trip,
-    places::with_places,
-    route::{Route, get},
-    secret_page::{PageKey, SecretPage},
-    ways::line_for_page,
-};
 use crate::{
     api::problem::Problem,
-    call,
     callers::{
         access::{Access, Scope},
         fleet_access::FleetRule,
     },
     cities::{ShownCity, receipt_languages},
     gateway::Gateway,
+    lookups::receipt::{addresses, newest_receipt, of_own_trip, receipt},
     pages::{
         language::PreferredLanguages,
-        receipt_page::{self, Addresses, Locale},
+        receipt_page::{self, Locale},
+    },
+    rest::{
+        Shared,
+        input::{Driver, Operator, Rider, Trip},
+        route::{Route, get},
+        secret_page::{PageKey, SecretPage},
     },
     views::receipt::{ReceiptLinkView, ReceiptView},
 };
@@ -82,21 +76,6 @@ pub fn routes() -> Vec<Route> {
              employer.",
         ),
     ]
-}
-
-pub(super) async fn receipt(
-    gateway: &Gateway,
-    request: GetReceiptRequest,
-) -> Result<Receipt, Problem> {
-    let response = call!(gateway.peers.receipts, get_receipt(request)).await?;
-    response.receipt.ok_or_else(Problem::internal)
-}
-
-pub(super) fn newest_receipt(trip: TripId) -> GetReceiptRequest {
-    GetReceiptRequest {
-        trip: trip.name(),
-        ..GetReceiptRequest::default()
-    }
 }
 
 /// `GET /v1/trips/{id}/receipt`, for the trip's rider.
@@ -149,34 +128,6 @@ pub async fn link_for_driver(
     Ok(Json(ReceiptLinkView {
         url: receipt.page_path,
     }))
-}
-
-/// The addresses of the ride. A city without places has none.
-pub(super) async fn addresses(gateway: &Gateway, receipt: &Receipt) -> Addresses {
-    let Some(route) = &receipt.route else {
-        return Addresses::default();
-    };
-    let point = |at: Option<LatLng>| convert::point(at, "route").ok();
-    let ends = [point(route.pickup), point(route.dropoff)];
-    let stops: Vec<_> = route.stops.iter().map(|stop| point(stop.point)).collect();
-    let find = move |places: &Places| {
-        let nearest = |at: Option<Point>| Some(places.nearest(at?)?.name);
-        let [pickup, dropoff] = ends.map(nearest);
-        Addresses {
-            pickup,
-            stops: stops.iter().copied().map(nearest).collect(),
-            dropoff,
-            ..Addresses::default()
-        }
-    };
-    let found = with_places(gateway, &receipt.city, find).await;
-    let mut addresses = found.unwrap_or_default();
-    // With stops, the fastest way between the ends is not the way of the ride.
-    if route.line.len() < 2 && route.stops.is_empty() {
-        addresses.fastest_way =
-            line_for_page(gateway, &receipt.city, route.pickup, route.dropoff).await;
-    }
-    addresses
 }
 
 /// The tiles below the route that the map has. Browsers would show the others as broken images.

@@ -1,5 +1,5 @@
 //! The API reference: an OpenAPI 3.1 document, generated from the declarations of the routes
-//! ([`super::route`]).
+//! ([`crate::rest::route`]).
 //!
 //! - [`operation`] collects what the types of a handler say about its request and its result.
 //! - [`errors`] has the errors of a route by status; [`example`] makes examples from schemas.
@@ -16,13 +16,13 @@ use schemars::{SchemaGenerator, generate::SchemaSettings};
 use serde_json::{Map, Value, json};
 
 use self::errors::ErrorResponses;
-use super::route::Route;
 use crate::{
     api::{
         operation::{Operation, Schemas},
         problem,
     },
     callers::{access::Role, browser, fleet_access::FleetRule},
+    rest::route::Route,
 };
 
 const SCHEMAS: &str = "/components/schemas";

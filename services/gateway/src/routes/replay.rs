@@ -13,12 +13,6 @@ use http::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    city_rules::shown_city,
-    input::{AcceptsGzip, Operator, Query},
-    route::{Route, get},
-};
 use crate::{
     api::{
         operation::{Describe, Operation},
@@ -29,6 +23,12 @@ use crate::{
     console::recording::{
         blocking,
         folder::{Content, Part},
+    },
+    lookups::city::shown_city,
+    rest::{
+        Shared,
+        input::{AcceptsGzip, Operator, Query},
+        route::{Route, get},
     },
     views::live::CityUpdate,
 };

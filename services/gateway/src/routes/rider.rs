@@ -6,31 +6,18 @@ use axum::{
     response::IntoResponse as _,
 };
 use hexcab_proto::{
-    convert::{EnumText as _, to_timestamp},
+    convert::to_timestamp,
     trip::v1::{
         CancelReason, CancelTripRequest, CreateTripRequest, ListTripsRequest, PaymentMethod,
-        State as TripState, Trip as TripProto, cancel_trip_request::By,
+        Trip as TripProto, cancel_trip_request::By,
     },
 };
 use hexcab_types::{CardId, DriverId, Timestamp};
 use http::StatusCode;
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    input::{
-        Body, Caller, HasQuote, IdempotencyKey, LoggedIn, Query, Quoted, RequiredKey, Rider, Trip,
-    },
-    on_account::{self, AccountOrder, OrderedBy, payer_of_quotes},
-    order::{OrderDetails, create_trip},
-    output::{Created, Upgraded},
-    quote_request::{QuoteRequest, create_quote},
-    route::{Route, get, post},
-    sign_in::NO_IDENTITY,
-    trip_payment::{self, pickup_price},
-};
 use crate::{
     api::{
         billing::BillingBody,
@@ -47,11 +34,29 @@ use crate::{
     },
     gateway::Gateway,
     peers::required_trip,
+    rest::{
+        Shared,
+        errors::NO_IDENTITY,
+        input::{
+            Body, Caller, HasQuote, IdempotencyKey, LoggedIn, Query, Quoted, RequiredKey, Rider,
+            Trip,
+        },
+        output::{Created, Upgraded},
+        paging::{Page, states},
+        route::{Route, get, post},
+        websocket::sized,
+    },
     sessions::{
-        arrival::NextStop, heartbeat, rider::RiderSession, trip_cache::current_driver,
-        trip_state::is_driven, ws,
+        arrival::NextStop, rider::RiderSession, trip_cache::current_driver, trip_state::is_driven,
+        ws,
     },
     views::{quote::QuoteView, trip::TripView},
+    workflows::{
+        on_account::{self, AccountOrder, OrderedBy, payer_of_quotes},
+        order::{OrderDetails, create_trip},
+        quote_request::{QuoteRequest, create_quote},
+        trip_payment::{self, pickup_price},
+    },
 };
 
 pub fn routes() -> Vec<Route> {
@@ -101,9 +106,6 @@ pub fn routes() -> Vec<Route> {
     ]
 }
 
-/// The WebSocket subprotocol of the API. Browsers send it together with another protocol that
-/// contains the token ([`crate::callers::auth::subprotocol`]).
-const SUBPROTOCOL: &str = "hexcab";
 /// Number of trips per page.
 const PAGE: i32 = 50;
 
@@ -312,16 +314,6 @@ pub struct TripsQuery {
     page_token: String,
 }
 
-#[derive(Serialize, JsonSchema)]
-#[schemars(rename = "PageOf{T}")]
-pub struct Page<T> {
-    /// The trips, newest first.
-    pub trips: Vec<T>,
-    /// The token of the next page, or null on the last page.
-    #[schemars(example = &"01980a526f3e7f438e3a1a2b3c4d5e6f")]
-    pub next_page_token: Option<String>,
-}
-
 /// `GET /v1/trips`: the caller's own trips.
 pub async fn list(
     State(gateway): Shared,
@@ -351,26 +343,6 @@ pub async fn list(
     }))
 }
 
-/// Parses a comma-separated list of states. An empty list means all states.
-///
-/// # Errors
-/// 400 FIELD_INVALID when a state is unknown.
-pub fn states(text: Option<&str>) -> Result<Vec<i32>, Problem> {
-    let names = text
-        .unwrap_or_default()
-        .split(',')
-        .map(str::trim)
-        .filter(|name| !name.is_empty());
-    names
-        .map(|name| {
-            let state = TripState::from_text(&name.to_uppercase());
-            state
-                .map(i32::from)
-                .ok_or_else(|| Problem::field("state", format!("{name:?} is not a trip state")))
-        })
-        .collect()
-}
-
 /// `GET /v1/rider/ws`
 pub async fn ws(
     State(gateway): Shared,
@@ -397,28 +369,4 @@ pub async fn ws(
         .await;
     });
     Ok(Upgraded(upgraded.into_response()))
-}
-
-/// Sets the subprotocol and the size limits of a WebSocket.
-///
-/// # Errors
-/// 400 WEBSOCKET_WANTED when the request is not a WebSocket upgrade.
-pub fn sized(
-    upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
-    gateway: &Gateway,
-) -> Result<WebSocketUpgrade, Problem> {
-    let max = gateway.config.session.message_max_bytes;
-    let upgrade = upgrade.map_err(|error| {
-        Problem::new(
-            StatusCode::BAD_REQUEST,
-            "WEBSOCKET_WANTED",
-            error.body_text(),
-        )
-    })?;
-    Ok(upgrade
-        .protocols([heartbeat::SUBPROTOCOL, SUBPROTOCOL])
-        .max_message_size(max)
-        .max_frame_size(max)
-        .read_buffer_size(4096)
-        .write_buffer_size(0))
 }

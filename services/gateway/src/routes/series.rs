@@ -2,10 +2,9 @@
 //! its way back.
 //!
 //! There are two steps, as for a single ride. The first gives a signed price for each ride at its
-//! own time. [`booking`] is the second.
+//! own time. [`order`] is the second.
 
-mod booking;
-pub mod plan;
+mod order;
 
 use axum::extract::State;
 use chrono::{NaiveDate, NaiveTime, Weekday};
@@ -16,19 +15,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{
-    Shared,
-    city_rules::shown_city,
-    input::{Body, IdempotencyKey, Operator, Rider},
-    on_account::{DESTINATION_REQUIRED, IN_OTHER_CITY, OrderedBy, payer_of_quotes},
-    output::Created,
-    phone_bookings::rider_to_quote,
-    phone_callers::caller_phone,
-    quote_request::{QuoteRequest, create_quote},
-    route::{Route, post},
-    series::plan::{PlannedRide, SeriesPlan},
-    sign_in::NOT_CONFIGURED,
-};
 use crate::{
     api::{billing::BillingBody, problem::Problem, text::Label},
     callers::{
@@ -36,9 +22,26 @@ use crate::{
         request_ids,
     },
     gateway::Gateway,
+    lookups::city::shown_city,
+    rest::{
+        Shared,
+        errors::NOT_CONFIGURED,
+        input::{Body, IdempotencyKey, Operator, Rider},
+        output::Created,
+        route::{Route, post},
+    },
     views::{
         MoneyView, PointView,
         quote::{QuoteView, QuotedStop},
+    },
+    workflows::{
+        on_account::{DESTINATION_REQUIRED, IN_OTHER_CITY, OrderedBy, payer_of_quotes},
+        phone_rider::{caller_phone, rider_to_quote},
+        quote_request::{QuoteRequest, create_quote},
+        series::{
+            AT_ONCE,
+            plan::{PlannedRide, SeriesPlan},
+        },
     },
 };
 
@@ -46,17 +49,15 @@ const CITY_UNKNOWN: (StatusCode, &str) = (StatusCode::BAD_REQUEST, "CITY_UNKNOWN
 const QUOTE_ERRORS: &[(StatusCode, &str)] = &[CITY_UNKNOWN, NOT_CONFIGURED[0], IN_OTHER_CITY];
 const RIDER_BOOKING_ERRORS: &[(StatusCode, &str)] = &[
     (StatusCode::BAD_REQUEST, "PHONE_INVALID"),
-    super::trip_payment::CARDS_NOT_TAKEN,
+    crate::workflows::trip_payment::CARDS_NOT_TAKEN,
     DESTINATION_REQUIRED,
     NOT_CONFIGURED[0],
 ];
 const CALLER_BOOKING_ERRORS: &[(StatusCode, &str)] = &[
     NOT_CONFIGURED[0],
-    super::trip_payment::CARDS_NOT_TAKEN,
+    crate::workflows::trip_payment::CARDS_NOT_TAKEN,
     DESTINATION_REQUIRED,
 ];
-/// How many rides of a series are priced or checked at the same time.
-const AT_ONCE: usize = 8;
 
 pub fn routes() -> Vec<Route> {
     const WRITE: Access = Access::Operator(Scope::TripsWrite);
@@ -77,7 +78,7 @@ pub fn routes() -> Vec<Route> {
         post(
             "/v1/series",
             Access::Rider,
-            booking::book,
+            order::book,
             "Book a series of rides",
         )
         .details(BOOK)
@@ -105,7 +106,7 @@ pub fn routes() -> Vec<Route> {
         post(
             "/v1/operator/series",
             WRITE,
-            booking::book_for_caller,
+            order::book_for_caller,
             "Book a series of rides for a caller",
         )
         .details(BOOK)

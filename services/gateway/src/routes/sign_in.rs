@@ -1,23 +1,13 @@
 //! The routes for signing in by phone, and for the sessions of all users.
 
 use axum::{Json, extract::State, response::NoContent};
-use hexcab_chassis::Clock;
 use hexcab_proto::identity::v1::{
-    EndSessionsRequest, ListSessionsRequest, RefreshSessionRequest, Role, SendCodeRequest,
-    SignInRequest, Tokens,
+    ListSessionsRequest, RefreshSessionRequest, Role, SendCodeRequest, SignInRequest,
 };
-use hexcab_types::SessionId;
-use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    input::{Body, Caller, ClientAddress, Session, SignInRequestId},
-    route::{Route, delete, get, post},
-    signed_in::{Client, SignedIn},
-};
 use crate::{
     api::{
         phone,
@@ -27,17 +17,19 @@ use crate::{
     call,
     callers::{
         access::{Access, Objects},
-        auth::User,
         fleet_access::FleetRule,
         limits::network,
     },
-    gateway::Gateway,
+    rest::{
+        Shared,
+        errors::NOT_CONFIGURED,
+        input::{Body, Caller, ClientAddress, Session, SignInRequestId},
+        route::{Route, delete, get, post},
+        signed_in::{Client, SignedIn, machine_now, tokens},
+    },
     views::sign_in::{CodeView, SessionView, SignedInView, TokensView},
+    workflows::sign_out::end_sessions,
 };
-
-/// The error of a gateway without the service identity.
-pub const NOT_CONFIGURED: &[(StatusCode, &str)] = &[NO_IDENTITY];
-pub const NO_IDENTITY: (StatusCode, &str) = (StatusCode::NOT_FOUND, "SIGN_IN_NOT_CONFIGURED");
 
 pub fn routes() -> Vec<Route> {
     vec![
@@ -205,33 +197,4 @@ pub async fn end(
 /// `DELETE /v1/sessions`: signs the caller out everywhere.
 pub async fn end_all(State(gateway): Shared, Caller(user): Caller) -> Result<NoContent, Problem> {
     end_sessions(&gateway, user, None).await
-}
-
-/// Ends one session of the user, or all of them.
-pub async fn end_sessions(
-    gateway: &Gateway,
-    user: User,
-    session: Option<SessionId>,
-) -> Result<NoContent, Problem> {
-    let request = EndSessionsRequest {
-        account: user.to_string(),
-        session: session.map_or_else(String::new, SessionId::name),
-    };
-    call!(gateway.peers.identity()?.accounts, end_sessions(request)).await?;
-    gateway.browsers.forget(user, session);
-    Ok(NoContent)
-}
-
-/// The tokens in a response. A response without them is a bug of the service.
-pub fn tokens(tokens: Option<Tokens>) -> Result<TokensView, Problem> {
-    let tokens = tokens.ok_or_else(|| {
-        tracing::error!("a response of the identity service contains no tokens");
-        Problem::internal()
-    })?;
-    Ok(TokensView::new(tokens, machine_now()))
-}
-
-/// Codes and tokens follow the machine's time, not the city's clock.
-pub fn machine_now() -> hexcab_types::Timestamp {
-    Clock::system().now()
 }

@@ -25,12 +25,6 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    input::{ClientAddress, Query},
-    route::{Route, get},
-    sign_in::NOT_CONFIGURED,
-};
 use crate::{
     api::{
         operation::{Describe, Operation},
@@ -46,6 +40,12 @@ use crate::{
     },
     gateway::Gateway,
     pages::html::escaped,
+    rest::{
+        Shared,
+        errors::NOT_CONFIGURED,
+        input::{ClientAddress, Query},
+        route::{Route, get},
+    },
     views::passkey::SignInOptionsView,
 };
 

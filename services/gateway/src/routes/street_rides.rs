@@ -14,19 +14,19 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{
-    Shared,
-    city_rules::shown_city,
-    input::{Body, Driver, IdempotencyKey},
-    output::Created,
-    route::{Route, post},
-};
 use crate::{
     api::{problem::Problem, text::Label},
     call,
     callers::{access::Access, request_ids},
     gateway::Gateway,
+    lookups::city::shown_city,
     peers::required_trip,
+    rest::{
+        Shared,
+        input::{Body, Driver, IdempotencyKey},
+        output::Created,
+        route::{Route, post},
+    },
     sessions::{driver::message::PaidWith, profiles::Profile},
     views::{PointView, trip::TripView},
 };

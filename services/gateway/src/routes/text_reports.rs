@@ -15,13 +15,6 @@ use serde::Deserialize;
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    input::read_body,
-    messages::NOT_CONFIGURED,
-    route::{Route, post},
-    secret_page::PageKey,
-};
 use crate::{
     api::{
         operation::{Describe, Operation},
@@ -30,6 +23,13 @@ use crate::{
     call,
     callers::access::Access,
     gateway::Gateway,
+    rest::{
+        Shared,
+        errors::NO_NOTIFICATION,
+        input::read_body,
+        route::{Route, post},
+        secret_page::PageKey,
+    },
 };
 
 /// What Twilio and Vonage call a message that will not arrive.
@@ -52,7 +52,7 @@ pub fn routes() -> Vec<Route> {
                  fields `MessageStatus` and `ErrorCode`. Reports about unknown messages are ignored.",
             )
             .calls(&["NotificationService/ReportUndeliveredText"])
-            .fails(NOT_CONFIGURED),
+            .fails(NO_NOTIFICATION),
     ]
 }
 

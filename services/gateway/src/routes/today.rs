@@ -20,21 +20,20 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use self::day::Day;
-use super::{
-    Shared,
-    city_rules::shown_city,
-    input::{LoggedIn, Query},
-    route::{Route, get},
-};
 use crate::{
     api::{problem::Problem, text::Label},
     call,
     callers::{
         access::{Access, Scope},
-        auth::Login,
         fleet_access::{self, FleetRule},
     },
     gateway::Gateway,
+    lookups::city::shown_city,
+    rest::{
+        Shared,
+        input::{LoggedIn, Query, has_scope},
+        route::{Route, get},
+    },
     views::today::{DayFiguresView, DayReportView, HourView, ReportedDayView},
 };
 
@@ -48,11 +47,6 @@ pub fn routes() -> Vec<Route> {
             .calls(&["ReportService/GetTripReport", "DriverCountService/GetOnlineDriverCounts"])
             .fails(&[(StatusCode::BAD_REQUEST, "CITY_UNKNOWN")]),
     ]
-}
-
-/// Whether an operator or API key has a scope besides the one that the route needs.
-pub(super) fn has_scope(login: &Login, scope: Scope) -> bool {
-    Access::Operator(scope).check(&Ok(login.clone())).is_ok()
 }
 
 #[derive(Deserialize, JsonSchema)]

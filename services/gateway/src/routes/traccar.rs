@@ -19,13 +19,6 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    alerts::{SosBody, call_operators},
-    input::read_body,
-    route::{Route, post},
-    sign_in::NOT_CONFIGURED,
-};
 use crate::{
     api::{
         operation::{Describe, Operation},
@@ -38,10 +31,17 @@ use crate::{
         position_keys::{KnownKey, PATH, ReportingKey},
     },
     gateway::Gateway,
+    rest::{
+        Shared,
+        errors::NOT_CONFIGURED,
+        input::read_body,
+        route::{Route, post},
+    },
     sessions::{
         driver::traccar::{self, TraccarPosition, TraccarReport},
         pings::number_features,
     },
+    workflows::sos::{SosBody, call_operators},
 };
 
 pub fn routes() -> Vec<Route> {

@@ -14,14 +14,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{
-    Shared,
-    city_rules::shown_city,
-    input::{Body, LoggedIn, OfFleet, Operator},
-    rider::{Page, states},
-    route::{Route, post},
-    today::has_scope,
-};
 use crate::{
     api::{
         problem::Problem,
@@ -34,6 +26,13 @@ use crate::{
     },
     console::rider_names::add_rider_names,
     gateway::Gateway,
+    lookups::city::shown_city,
+    rest::{
+        Shared,
+        input::{Body, LoggedIn, OfFleet, Operator, has_scope},
+        paging::{Page, states},
+        route::{Route, post},
+    },
     views::{MoneyView, trip::OperatorTripView},
 };
 

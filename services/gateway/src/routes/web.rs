@@ -34,10 +34,10 @@ use tokio::{
     io::{AsyncReadExt as _, AsyncSeekExt as _},
 };
 
-use super::Shared;
 use crate::{
     api::{encoding, problem::Problem},
     gateway::Gateway,
+    rest::Shared,
 };
 
 /// The apps load only files of the gateway, and no other site can show them in a frame.

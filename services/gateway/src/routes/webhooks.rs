@@ -11,14 +11,6 @@ use hexcab_proto::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    input::{Body, DeliveryInPath, IdempotencyKey, Query, WebhookInPath},
-    messages::NOT_CONFIGURED,
-    operator_account::PageQuery,
-    output::Created,
-    route::{Route, delete, get, post},
-};
 use crate::{
     api::{
         problem::Problem,
@@ -26,6 +18,14 @@ use crate::{
     },
     call,
     callers::{access::Access, audit::ActionDetails},
+    rest::{
+        Shared,
+        errors::NO_NOTIFICATION,
+        input::{Body, DeliveryInPath, IdempotencyKey, Query, WebhookInPath},
+        output::Created,
+        paging::PageQuery,
+        route::{Route, delete, get, post},
+    },
     views::notification::{DeliveryView, NewWebhookView, WebhookView},
 };
 
@@ -36,16 +36,16 @@ pub fn routes() -> Vec<Route> {
         get("/v1/operator/webhooks", ACCESS, list, "List webhooks")
             .details("Also those that have ended; the newest first, 100 per page.")
             .calls(&["WebhookService/ListWebhooks"])
-            .fails(NOT_CONFIGURED),
+            .fails(NO_NOTIFICATION),
         post("/v1/operator/webhooks", ACCESS, create, "Create a webhook")
             .details(
                 "Its URL gets all events from now on. A repeated request returns the same secret.",
             )
             .calls(&["WebhookService/CreateWebhook"])
-            .fails(NOT_CONFIGURED),
+            .fails(NO_NOTIFICATION),
         delete("/v1/operator/webhooks/{id}", ACCESS, end, "End a webhook")
             .calls(&["WebhookService/EndWebhook"])
-            .fails(NOT_CONFIGURED),
+            .fails(NO_NOTIFICATION),
         post(
             "/v1/operator/webhooks/{id}/secret",
             ACCESS,
@@ -54,7 +54,7 @@ pub fn routes() -> Vec<Route> {
         )
         .details("For a day, requests are signed with the secret before it, too.")
         .calls(&["WebhookService/ReplaceWebhookSecret"])
-        .fails(NOT_CONFIGURED),
+        .fails(NO_NOTIFICATION),
         get(
             "/v1/operator/webhooks/{id}/deliveries",
             ACCESS,
@@ -63,7 +63,7 @@ pub fn routes() -> Vec<Route> {
         )
         .details("The newest first, 100 per page.")
         .calls(&["WebhookService/ListDeliveries"])
-        .fails(NOT_CONFIGURED),
+        .fails(NO_NOTIFICATION),
         post(
             "/v1/operator/deliveries/{id}/replay",
             ACCESS,
@@ -71,7 +71,7 @@ pub fn routes() -> Vec<Route> {
             "Send an event to a webhook again",
         )
         .calls(&["WebhookService/ReplayDelivery"])
-        .fails(NOT_CONFIGURED),
+        .fails(NO_NOTIFICATION),
     ]
 }
 

@@ -32,7 +32,7 @@ use crate::{
     cells::{PREFIX, other::KEY_HEADER},
     config::HttpConfig,
     gateway::Gateway,
-    routes::{Shared, input::ClientAddress, route::Upload},
+    rest::{Shared, input::ClientAddress, route::Upload},
     spans,
 };
 

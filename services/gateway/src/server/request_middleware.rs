@@ -12,7 +12,7 @@
 //!   is looked up only for a user with a valid token who is within their rate limit.
 //! - Requests to sign in count for their address, whatever token they have.
 //!
-//! The access of the route ([`crate::routes::route`]) is checked after this.
+//! The access of the route ([`crate::rest::route`]) is checked after this.
 
 use std::{
     borrow::Cow, collections::HashMap, net::IpAddr, panic::AssertUnwindSafe, sync::Arc,
@@ -57,7 +57,7 @@ use crate::{
         position_keys,
     },
     gateway::Gateway,
-    routes::{
+    rest::{
         input::{ClientAddress, read_body},
         route::{RideStep, Route, Upload},
     },

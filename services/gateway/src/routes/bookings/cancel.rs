@@ -13,7 +13,7 @@ use crate::{
     call,
     callers::request_ids,
     peers::required_trip,
-    routes::{
+    rest::{
         Shared,
         input::{Body, Operator, RequiredKey, Rider},
     },

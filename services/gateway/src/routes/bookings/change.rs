@@ -15,8 +15,8 @@ use serde::Serialize;
 use uuid::Uuid;
 
 use crate::{
-    api::problem::Problem, call, gateway::Gateway, peers::required_trip,
-    routes::series::plan::RIDES_MAX, views::resource_id,
+    api::problem::Problem, call, gateway::Gateway, peers::required_trip, views::resource_id,
+    workflows::series::plan::RIDES_MAX,
 };
 
 /// How many trips are changed at the same time.

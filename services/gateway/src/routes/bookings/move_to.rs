@@ -26,16 +26,18 @@ use crate::{
     call,
     callers::request_ids,
     gateway::Gateway,
-    routes::{
+    lookups::city::shown_city,
+    rest::{
         Shared,
-        city_rules::shown_city,
         input::{Body, IdempotencyKey, OfFleet, Operator, RequiredKey, Rider},
-        order::change::{Change, ChangedBy, change_trip, preview},
-        series::plan::local_time,
     },
     views::{
         MoneyView, instant, resource_id,
         trip::{OperatorTripView, TripView},
+    },
+    workflows::{
+        order::change::{Change, ChangedBy, change_trip, preview},
+        series::plan::local_time,
     },
 };
 

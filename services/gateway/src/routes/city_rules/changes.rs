@@ -11,12 +11,13 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{RulesQuery, shown_city, tariffs::TariffsView};
+use super::{RulesQuery, tariffs::TariffsView};
 use crate::{
     api::{problem::Problem, text::Label},
     callers::audit::ActionDetails,
     gateway::Gateway,
-    routes::{
+    lookups::city::shown_city,
+    rest::{
         Shared,
         input::{Body, Operator, Query, RequiredKey},
         output::Created,

@@ -15,7 +15,7 @@ use super::changes::{blocking, editor};
 use crate::{
     api::{problem::Problem, text::Label},
     gateway::Gateway,
-    routes::{
+    rest::{
         Shared,
         input::{Body, Operator},
     },

@@ -6,10 +6,10 @@ use hexcab_cities::{City, Product};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::shown_city;
 use crate::{
     api::{problem::Problem, text::Label},
-    routes::{
+    lookups::city::shown_city,
+    rest::{
         Shared,
         input::{Operator, Query},
     },

@@ -23,11 +23,11 @@ use crate::{
     },
     call,
     gateway::Gateway,
-    routes::{
+    rest::{
         Shared,
+        errors::NOT_CONFIGURED,
         input::{Body, Query},
         route::{Route, get, post},
-        sign_in::NOT_CONFIGURED,
     },
 };
 

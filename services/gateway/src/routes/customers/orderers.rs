@@ -26,12 +26,12 @@ use crate::{
         access::{Access, Scope},
         audit::ActionDetails,
     },
-    routes::{
+    rest::{
         Shared,
+        errors::NOT_CONFIGURED,
         input::{Body, CustomerInPath, IdempotencyKey, Query},
         output::Created,
         route::{Route, delete, get, post},
-        sign_in::NOT_CONFIGURED,
     },
     views::{instant, resource_id},
 };

@@ -27,12 +27,12 @@ use crate::{
     call,
     callers::audit::ActionDetails,
     gateway::Gateway,
-    routes::{
+    rest::{
         Shared,
+        errors::NOT_CONFIGURED,
         input::{Body, CustomerInPath, IdempotencyKey, Query},
         output::Created,
         route::{Route, delete, get, post},
-        sign_in::NOT_CONFIGURED,
     },
     views::{instant, resource_id},
 };

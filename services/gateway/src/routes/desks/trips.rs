@@ -24,15 +24,17 @@ use crate::{
     callers::quote_token::QuoteToken,
     gateway::Gateway,
     peers::{RIDER_STATES, required_trip},
-    routes::{
+    rest::{
         Shared,
         input::{Body, SignInRequestId},
-        on_account::AccountOrder,
-        order::{OrderDetails, create_trip},
         output::Created,
         secret_page::PageKey,
     },
     views::{instant, trip::TripView},
+    workflows::{
+        on_account::AccountOrder,
+        order::{OrderDetails, create_trip},
+    },
 };
 
 /// Maximum number of open trips in the list.

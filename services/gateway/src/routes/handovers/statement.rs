@@ -29,7 +29,7 @@ use crate::{
     },
     call,
     gateway::Gateway,
-    routes::{
+    rest::{
         Shared,
         input::{OfFleet, Operator, Query},
     },

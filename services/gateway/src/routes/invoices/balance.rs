@@ -12,9 +12,9 @@ use super::READ;
 use crate::{
     api::problem::Problem,
     call,
-    routes::{
+    lookups::city::shown_city,
+    rest::{
         Shared,
-        city_rules::shown_city,
         input::{CustomerInPath, Operator},
         route::{Route, get},
     },

@@ -11,7 +11,7 @@ use super::{READ, WRITE};
 use crate::{
     api::{problem::Problem, text::non_empty},
     call,
-    routes::{
+    rest::{
         Shared,
         input::{BankEntryInPath, IdempotencyKey, Operator, Query},
         route::{Route, Upload, get, post},

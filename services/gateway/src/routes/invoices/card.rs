@@ -24,12 +24,12 @@ use crate::{
     callers::{access::Access, browser},
     gateway::Gateway,
     pages::language::Language,
-    routes::{
+    rest::{
         Shared,
         route::{Route, post},
         secret_page::PageKey,
-        trip_payment::check_cards_taken,
     },
+    workflows::trip_payment::check_cards_taken,
 };
 
 pub fn routes() -> Vec<Route> {

@@ -11,7 +11,7 @@ use super::{WRITE, view};
 use crate::{
     api::{problem::Problem, text::Line},
     call,
-    routes::{
+    rest::{
         Shared,
         input::{Body, InvoiceInPath, Operator, RequiredKey},
         output::Created,

@@ -27,7 +27,7 @@ use crate::{
     callers::access::Access,
     gateway::Gateway,
     pages::language::Language,
-    routes::{
+    rest::{
         Shared,
         input::{InvoiceInPath, Operator, Query},
         route::{Route, get},

@@ -20,11 +20,10 @@ use crate::{
     callers::{auth::User, request_ids::scoped_request_id},
     cities::ShownCity,
     gateway::Gateway,
+    lookups::{driver::get_driver, served_cities::ServedNeed},
     pages::{language::Language, link_page::PageKind},
-    routes::{
+    rest::{
         Shared,
-        city::ServedNeed,
-        driver_profiles::get_driver,
         input::{Body, DriverInPath, IdempotencyKey, Operator, SignInRequestId},
         secret_page::{PageKey, SecretPage},
     },

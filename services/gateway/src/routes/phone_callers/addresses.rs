@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use crate::{
     gateway::Gateway,
-    routes::places::with_places,
+    lookups::places::with_places,
     views::{
         PointView,
         place::{PlaceView, place_label},

@@ -17,10 +17,8 @@ use super::{document, sessions};
 use crate::{
     api::operation::{Describe, Operation},
     callers::access::Access,
-    routes::{
-        groups,
-        route::{Route, get},
-    },
+    rest::route::{Route, get},
+    routes::groups,
 };
 
 const STYLE: &str = include_str!("page/style.css");

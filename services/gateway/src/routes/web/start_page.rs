@@ -24,7 +24,7 @@ use crate::{
         html::escaped,
         language::{Language, PreferredLanguages},
     },
-    routes::Shared,
+    rest::Shared,
 };
 
 /// In these files, `{{English|Deutsch}}` is a text and `%NAME%` a value.

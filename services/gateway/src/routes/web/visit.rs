@@ -15,7 +15,7 @@ use axum::{
 use http::{HeaderMap, Uri, header::CACHE_CONTROL};
 use serde::Serialize;
 
-use crate::{callers::browser, gateway::Gateway, routes::Shared};
+use crate::{callers::browser, gateway::Gateway, rest::Shared};
 
 #[derive(Serialize)]
 struct Visit {

@@ -334,7 +334,7 @@ fn only_the_module_that_checks_orders_sends_them_to_the_trip_service() {
     find_callers(&src, &methods, &mut callers);
     assert_eq!(
         Vec::from_iter(callers),
-        ["routes/order.rs", "routes/order/change.rs"],
-        "use `create_trip`, `book_trips` or `change_trip` of `routes::order`, which check the customer's limits"
+        ["workflows/order.rs", "workflows/order/change.rs"],
+        "use `create_trip`, `book_trips` or `change_trip` of `workflows::order`, which check the customer's limits"
     );
 }

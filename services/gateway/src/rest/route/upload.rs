@@ -13,7 +13,7 @@ use crate::{
         problem::Problem,
     },
     gateway::Gateway,
-    routes::input::read_body,
+    rest::input::read_body,
 };
 
 /// The file in the body, on a route that declares it with

@@ -4,7 +4,6 @@
 //! leaves a part of a series. Each trip has a request id that follows from the key of the request,
 //! so a repeated request books nothing twice.
 
-use axum::extract::State;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use hexcab_proto::{
     convert::to_timestamp,
@@ -21,25 +20,18 @@ use crate::{
         billing::BillingBody,
         order::{PassengerBody, PlaceBody},
         problem::Problem,
-        text::{EnumName, FreeText, Label, optional_enum_value},
+        text::{EnumName, FreeText, optional_enum_value},
     },
     callers::{
-        audit::ActionDetails,
         quote_token::{QuoteToken, VerifiedQuote},
         request_ids,
     },
     gateway::Gateway,
-    routes::{
-        Shared,
-        input::{Body, Operator, RequiredKey, Rider},
-        on_account::{self, AccountOrder, OrderedBy},
+    workflows::{
+        on_account::{AccountOrder, OrderedBy},
         order::{OrderDetails, book_trips},
-        output::Created,
-        phone_bookings::{PhoneRider, for_operator, rider_of},
-        phone_callers::caller_phone,
-        trip_payment::{self, pickup_price},
+        trip_payment::pickup_price,
     },
-    views::trip::{OperatorTripView, TripView},
 };
 
 /// A ride to book.
@@ -73,7 +65,7 @@ pub struct SeriesOrder {
     /// The id of the rider's card that pays. Without it, their default card pays.
     #[serde(default)]
     #[schemars(with = "Option<Uuid>")]
-    card: Option<CardId>,
+    pub card: Option<CardId>,
     /// What the drivers should know. At most 200 characters.
     #[serde(default)]
     #[schemars(example = &"needs help with the stairs")]
@@ -122,91 +114,13 @@ struct FailedRide {
     detail: String,
 }
 
-/// `POST /v1/series`
-pub async fn book(
-    State(gateway): Shared,
-    Rider(rider): Rider,
-    key: RequiredKey,
-    Body(body): Body<SeriesOrder>,
-) -> Result<Created<BookedSeries<TripView>>, Problem> {
-    let quotes = verified_quotes(&gateway, &body).await?;
-    let first = first_quote(&quotes)?;
-    let method = body.payment_method()?;
-    let there = CreateTripRequest {
-        rider: rider.name(),
-        ..body.way_there(&gateway, first, method)?
-    };
-    trip_payment::check(&gateway, rider, method, body.card, first).await?;
-    let booked = booked(
-        &gateway,
-        key.id()?,
-        OrderedBy::Rider(rider),
-        body,
-        &quotes,
-        there,
-    )
-    .await?;
-    Ok(Created(booked.with(TripView::for_rider)))
-}
-
-/// A series that a caller orders.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct PhoneSeriesOrder {
-    /// The caller's phone number, in national or international form.
-    #[schemars(example = &"+14155550100")]
-    phone: Label,
-    /// The caller's name, at most 100 characters. It replaces the one that is known.
-    #[serde(default)]
-    #[schemars(example = &"Ana Silva")]
-    name: FreeText,
-    /// The rides.
-    series: SeriesOrder,
-}
-
-/// `POST /v1/operator/series`
-pub async fn book_for_caller(
-    State(gateway): Shared,
-    Operator(operator): Operator,
-    key: RequiredKey,
-    details: ActionDetails,
-    Body(body): Body<PhoneSeriesOrder>,
-) -> Result<Created<BookedSeries<OperatorTripView>>, Problem> {
-    let quotes = verified_quotes(&gateway, &body.series).await?;
-    let first = first_quote(&quotes)?;
-    let id = key.id()?;
-    let caller = PhoneRider {
-        phone: caller_phone(&gateway, &body.phone, Some(first.claims().city.as_str()))?,
-        name: body.name,
-    };
-    let card = body.series.card;
-    let method = body.series.payment_method()?;
-    let mut there = body.series.way_there(&gateway, first, method)?;
-    let rider = rider_of(&gateway, &caller, first, None, &id.to_string()).await?;
-    there.rider = rider.name();
-    there.booked_by = operator.name();
-    let checked = trip_payment::check(&gateway, rider, method, card, first).await;
-    checked.map_err(for_operator)?;
-    let booked = booked(
-        &gateway,
-        id,
-        OrderedBy::Operator(None),
-        body.series,
-        &quotes,
-        there,
-    )
-    .await?;
-    details.set_object(SeriesId::from(id.uuid()).name());
-    Ok(Created(booked.with(OperatorTripView::with_phone)))
-}
-
 impl SeriesOrder {
-    fn payment_method(&self) -> Result<PaymentMethod, Problem> {
+    pub fn payment_method(&self) -> Result<PaymentMethod, Problem> {
         on_account::payment_method(self.payment_method, self.card, self.billing.as_ref())
     }
 
     /// What all rides on the way there have in common, but for their rider.
-    fn way_there(
+    pub fn way_there(
         &self,
         gateway: &Gateway,
         quote: &VerifiedQuote,
@@ -243,7 +157,7 @@ fn way_back(there: &CreateTripRequest, stops: usize, waits_for_call: bool) -> Cr
 }
 
 /// The quotes of the rides, in their order.
-async fn verified_quotes(
+pub async fn verified_quotes(
     gateway: &Gateway,
     order: &SeriesOrder,
 ) -> Result<Vec<VerifiedQuote>, Problem> {
@@ -258,7 +172,7 @@ async fn verified_quotes(
     Ok(quotes)
 }
 
-fn first_quote(quotes: &[VerifiedQuote]) -> Result<&VerifiedQuote, Problem> {
+pub fn first_quote(quotes: &[VerifiedQuote]) -> Result<&VerifiedQuote, Problem> {
     quotes
         .first()
         .ok_or_else(|| Problem::field("rides", "is empty"))
@@ -270,7 +184,7 @@ fn first_quote(quotes: &[VerifiedQuote]) -> Result<&VerifiedQuote, Problem> {
 /// # Errors
 /// The first error, if no ride could be booked, or if a service is not available. Then the request
 /// can be repeated.
-async fn booked(
+pub async fn booked(
     gateway: &Gateway,
     id: RequestId,
     by: OrderedBy<'_>,
@@ -340,7 +254,7 @@ async fn check_prices(
 }
 
 impl BookedSeries<TripProto> {
-    fn with<T>(self, view: impl Fn(&TripProto) -> T) -> BookedSeries<T> {
+    pub fn with<T>(self, view: impl Fn(&TripProto) -> T) -> BookedSeries<T> {
         BookedSeries {
             series: self.series,
             trips: self.trips.iter().map(view).collect(),

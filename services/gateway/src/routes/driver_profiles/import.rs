@@ -6,12 +6,7 @@ use hexcab_types::id::FleetId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Shared,
-    driver_profiles::{DocumentBody, VehicleBody},
-    input::{Body, IdempotencyKey, Operator},
-    suitable,
-};
+use super::{DocumentBody, VehicleBody};
 use crate::{
     api::{
         phone,
@@ -20,7 +15,12 @@ use crate::{
     },
     call,
     callers::fleet_access,
+    rest::{
+        Shared,
+        input::{Body, IdempotencyKey, Operator},
+    },
     views::driver::OperatorDriverView,
+    workflows::suitable,
 };
 
 /// Drivers to import.

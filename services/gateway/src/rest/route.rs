@@ -1,5 +1,5 @@
 //! The declaration of a route: method, path, who may call it, handler and description. From it
-//! follow the router, the access check and the API reference ([`super::reference`]).
+//! follow the router, the access check and the API reference ([`crate::routes::reference`]).
 //!
 //! ```ignore
 //! pub fn routes() -> Vec<Route> {

@@ -16,7 +16,7 @@ use super::{
 };
 use crate::{
     api::problem::Problem, call, callers::quote_token::VerifiedQuote, gateway::Gateway,
-    routes::city_rules::shown_city,
+    lookups::city::shown_city,
 };
 
 /// How many rides of a series are checked at the same time.

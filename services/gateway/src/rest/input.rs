@@ -7,8 +7,9 @@ use axum::{
     body::Bytes,
     extract::{FromRequest, FromRequestParts, Request},
 };
+use chrono::{Datelike as _, Timelike as _};
 use hexcab_types::{
-    ApiKeyId, CardId, DebtPaymentId, DriverId, ObjectionId, OperatorId, PasskeyId, PayoutId,
+    ApiKeyId, CardId, DebtPaymentId, DriverId, ObjectionId, OperatorId, PasskeyId, PayoutId, Point,
     PositionKeyId, RequestId, RiderId, SessionId, TripId,
     id::{
         AlertId, BankEntryId, CustomerId, DeliveryId, DeviceId, FleetId, HandoverId, InvoiceId,
@@ -28,6 +29,7 @@ use crate::{
         problem::Problem,
     },
     callers::{
+        access::{Access, Scope},
         auth::{Authentication, Login, User},
         browser::Cookie,
         quote_token::{QuoteToken, VerifiedQuote},
@@ -449,6 +451,22 @@ pub async fn read_body(body: axum::body::Body, max_bytes: usize) -> Result<Bytes
                 )
             }
         })
+}
+
+/// Whether an operator or API key has a scope besides the one that the route needs.
+pub fn has_scope(login: &Login, scope: Scope) -> bool {
+    Access::Operator(scope).check(&Ok(login.clone())).is_ok()
+}
+
+/// Parses `37.7651,-122.4215`.
+pub fn point(text: &str, field: &str) -> Result<Point, Problem> {
+    let parse = || {
+        let (lat, lon) = text.split_once(',')?;
+        Point::from_degrees(lat.trim().parse().ok()?, lon.trim().parse().ok()?).ok()
+    };
+    let problem =
+        "must be a latitude and a longitude with a comma between them, such as 37.7651,-122.4215";
+    parse().ok_or_else(|| Problem::field(field, problem))
 }
 
 #[cfg(test)]

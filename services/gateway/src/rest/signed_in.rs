@@ -9,12 +9,12 @@ use axum::{
     extract::FromRequestParts,
     response::{IntoResponse, Response},
 };
+use hexcab_chassis::Clock;
 use hexcab_proto::identity::v1::Tokens;
 use http::{HeaderValue, StatusCode, header::SET_COOKIE, request::Parts};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::sign_in::tokens;
 use crate::{
     api::{
         operation::{Describe, Operation},
@@ -124,4 +124,18 @@ impl Describe for SignedOut {
     fn describe(operation: &mut Operation<'_>) {
         operation.result_without_body(StatusCode::NO_CONTENT, "Done.");
     }
+}
+
+/// The tokens in a response. A response without them is a bug of the service.
+pub fn tokens(tokens: Option<Tokens>) -> Result<TokensView, Problem> {
+    let tokens = tokens.ok_or_else(|| {
+        tracing::error!("a response of the identity service contains no tokens");
+        Problem::internal()
+    })?;
+    Ok(TokensView::new(tokens, machine_now()))
+}
+
+/// Codes and tokens follow the machine's time, not the city's clock.
+pub fn machine_now() -> hexcab_types::Timestamp {
+    Clock::system().now()
 }

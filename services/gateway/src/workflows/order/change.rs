@@ -17,12 +17,12 @@ use crate::{
     callers::quote_token::VerifiedQuote,
     gateway::Gateway,
     peers::{Peers, required_trip},
-    routes::on_account::{
+    views::instant,
+    workflows::on_account::{
         change::ChangedOrder,
         check::{OrderedRide, check_rider},
         credit::{self, Reservation},
     },
-    views::instant,
 };
 
 #[derive(Debug)]
