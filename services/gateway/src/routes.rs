@@ -6,34 +6,27 @@
 //!
 //! No handler imports another one. What several need is in `workflows`, `lookups` or `rest`.
 
-mod alerts;
 mod api_key;
 mod assignment;
 mod audit;
-mod blocks;
 pub mod bookings;
 mod books;
 mod cards;
 pub mod cell_cities;
-mod city;
 mod city_rules;
 mod contact;
-mod conversation;
 mod current_session;
 pub mod customers;
 mod dead_letters;
 mod debt_payment;
 mod desks;
-mod destination;
 mod directory;
-mod driver;
 mod driver_profiles;
 mod driver_work;
 mod dry_run;
 mod evidence;
 mod handovers;
 mod invoices;
-mod links;
 mod live;
 mod memberships;
 mod messages;
@@ -51,30 +44,27 @@ mod phone_bookings;
 mod phone_callers;
 mod photos;
 mod pickup;
-mod places;
 mod position_keys;
 pub mod preferences;
 mod privacy;
 mod promises;
-pub mod ratings;
 mod receipts;
 pub mod reference;
 mod replay;
-mod rider;
+mod ride;
 mod series;
 mod sign_in;
 mod single_sign_on;
-mod street_rides;
 mod text_reports;
 mod today;
 mod traccar;
 mod trip_details;
 mod trip_search;
-mod ways;
 pub mod web;
 mod webhooks;
 
 // Released paths.
+pub use self::ride::ratings;
 pub use crate::rest::{input, output, route, signed_in};
 
 pub use crate::rest::Shared;
@@ -86,13 +76,13 @@ pub fn groups() -> Vec<reference::Group> {
         ("Current session", current_session::routes()),
         ("Names and phone numbers", contact::routes()),
         ("Privacy", privacy::routes()),
-        ("Riders", rider::routes()),
+        ("Riders", ride::rider::routes()),
         ("Cards and debts", cards::routes()),
-        ("Drivers", driver::routes()),
-        ("Rides from the street", street_rides::routes()),
-        ("Destinations", destination::routes()),
-        ("Conversations", conversation::routes()),
-        ("Blocks", blocks::routes()),
+        ("Drivers", ride::driver::routes()),
+        ("Rides from the street", ride::street_rides::routes()),
+        ("Destinations", ride::destination::routes()),
+        ("Conversations", ride::conversation::routes()),
+        ("Blocks", ride::blocks::routes()),
         ("Work of drivers", driver_work::routes()),
         ("Messages", messages::routes()),
         ("Reports about text messages", text_reports::routes()),
@@ -112,8 +102,8 @@ pub fn groups() -> Vec<reference::Group> {
         ("Objections to fees", objections::routes()),
         ("Drivers for trips", assignment::routes()),
         ("Messages from operators", operator_messages::routes()),
-        ("Links to trips", links::routes()),
-        ("SOS and alerts", alerts::routes()),
+        ("Links to trips", ride::links::routes()),
+        ("SOS and alerts", ride::alerts::routes()),
         ("Figures of a day", today::routes()),
         ("What waits for a decision", pending::routes()),
         ("Live map", live::routes()),
@@ -139,13 +129,13 @@ pub fn groups() -> Vec<reference::Group> {
         ("Invoices", invoices::routes()),
         ("Books", books::routes()),
         ("Chargebacks", evidence::routes()),
-        ("Ratings", ratings::routes()),
+        ("Ratings", ride::ratings::routes()),
         ("Paid debts", debt_payment::routes()),
         ("Payouts", payouts::routes()),
         ("Drivers' accounts", payout_account::routes()),
-        ("Cities", city::routes()),
-        ("Places", places::routes()),
-        ("Ways", ways::routes()),
+        ("Cities", ride::city::routes()),
+        ("Places", ride::places::routes()),
+        ("Ways", ride::ways::routes()),
         ("Reference", reference::pages::routes()),
     ]
 }
