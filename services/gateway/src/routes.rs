@@ -9,7 +9,7 @@
 mod api_key;
 mod assignment;
 mod audit;
-pub mod bookings;
+mod booking;
 mod books;
 mod cards;
 pub mod cell_cities;
@@ -40,19 +40,14 @@ mod passkeys;
 mod payout_account;
 mod payouts;
 mod pending;
-mod phone_bookings;
-mod phone_callers;
 mod photos;
-mod pickup;
 mod position_keys;
 pub mod preferences;
 mod privacy;
-mod promises;
 mod receipts;
 pub mod reference;
 mod replay;
 mod ride;
-mod series;
 mod sign_in;
 mod single_sign_on;
 mod text_reports;
@@ -64,6 +59,7 @@ pub mod web;
 mod webhooks;
 
 // Released paths.
+pub use self::booking::bookings;
 pub use self::ride::ratings;
 pub use crate::rest::{input, output, route, signed_in};
 
@@ -89,14 +85,14 @@ pub fn groups() -> Vec<reference::Group> {
         ("Preferences", preferences::routes()),
         ("Operators", operator::routes()),
         ("Search for trips", trip_search::routes()),
-        ("Pickups", pickup::routes()),
+        ("Pickups", booking::pickup::routes()),
         ("Details of a trip", trip_details::routes()),
-        ("Callers", phone_callers::routes()),
+        ("Callers", booking::phone_callers::routes()),
         ("Search for people", directory::routes()),
-        ("Trips for callers", phone_bookings::routes()),
-        ("Booked trips", bookings::routes()),
-        ("Promises of drivers", promises::routes()),
-        ("Series of trips", series::routes()),
+        ("Trips for callers", booking::phone_bookings::routes()),
+        ("Booked trips", booking::bookings::routes()),
+        ("Promises of drivers", booking::promises::routes()),
+        ("Series of trips", booking::series::routes()),
         ("Rides on account", memberships::routes()),
         ("Reception desks", desks::routes()),
         ("Objections to fees", objections::routes()),

@@ -1,0 +1,8 @@
+//! Trips that are booked ahead, as a series, or on the phone.
+
+pub mod bookings;
+pub mod phone_bookings;
+pub mod phone_callers;
+pub mod pickup;
+pub mod promises;
+pub mod series;
