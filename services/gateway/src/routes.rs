@@ -21,11 +21,9 @@ mod dead_letters;
 mod debt_payment;
 mod desks;
 mod directory;
-mod driver_profiles;
-mod driver_work;
 mod dry_run;
 mod evidence;
-mod handovers;
+mod fleet;
 mod invoices;
 mod live;
 mod memberships;
@@ -35,13 +33,10 @@ pub mod objections;
 mod operator;
 mod operator_account;
 mod operator_messages;
-mod partner_fleets;
 mod passkeys;
 mod payout_account;
 mod payouts;
 mod pending;
-mod photos;
-mod position_keys;
 pub mod preferences;
 mod privacy;
 mod receipts;
@@ -52,7 +47,6 @@ mod sign_in;
 mod single_sign_on;
 mod text_reports;
 mod today;
-mod traccar;
 mod trip_details;
 mod trip_search;
 pub mod web;
@@ -79,7 +73,7 @@ pub fn groups() -> Vec<reference::Group> {
         ("Destinations", ride::destination::routes()),
         ("Conversations", ride::conversation::routes()),
         ("Blocks", ride::blocks::routes()),
-        ("Work of drivers", driver_work::routes()),
+        ("Work of drivers", fleet::driver_work::routes()),
         ("Messages", messages::routes()),
         ("Reports about text messages", text_reports::routes()),
         ("Preferences", preferences::routes()),
@@ -113,12 +107,12 @@ pub fn groups() -> Vec<reference::Group> {
         ("API keys", api_key::routes()),
         ("Audit log", audit::routes()),
         ("Webhooks", webhooks::routes()),
-        ("Fleet", driver_profiles::routes()),
-        ("Photos of drivers", photos::routes()),
-        ("Partner fleets", partner_fleets::routes()),
-        ("Rides between fleets", handovers::routes()),
-        ("Position keys", position_keys::routes()),
-        ("Positions from Traccar Client", traccar::routes()),
+        ("Fleet", fleet::driver_profiles::routes()),
+        ("Photos of drivers", fleet::photos::routes()),
+        ("Partner fleets", fleet::partner_fleets::routes()),
+        ("Rides between fleets", fleet::handovers::routes()),
+        ("Position keys", fleet::position_keys::routes()),
+        ("Positions from Traccar Client", fleet::traccar::routes()),
         ("Money", money::routes()),
         ("Receipts", receipts::routes()),
         ("Customers", customers::routes()),
