@@ -10,36 +10,28 @@ mod api_key;
 mod assignment;
 mod audit;
 mod booking;
-mod books;
-mod cards;
 pub mod cell_cities;
 mod city_rules;
 mod contact;
 mod current_session;
 pub mod customers;
 mod dead_letters;
-mod debt_payment;
 mod desks;
 mod directory;
 mod dry_run;
-mod evidence;
 mod fleet;
 mod invoices;
 mod live;
 mod memberships;
 mod messages;
 mod money;
-pub mod objections;
 mod operator;
 mod operator_account;
 mod operator_messages;
 mod passkeys;
-mod payout_account;
-mod payouts;
 mod pending;
 pub mod preferences;
 mod privacy;
-mod receipts;
 pub mod reference;
 mod replay;
 mod ride;
@@ -54,6 +46,7 @@ mod webhooks;
 
 // Released paths.
 pub use self::booking::bookings;
+pub use self::money::objections;
 pub use self::ride::ratings;
 pub use crate::rest::{input, output, route, signed_in};
 
@@ -67,7 +60,7 @@ pub fn groups() -> Vec<reference::Group> {
         ("Names and phone numbers", contact::routes()),
         ("Privacy", privacy::routes()),
         ("Riders", ride::rider::routes()),
-        ("Cards and debts", cards::routes()),
+        ("Cards and debts", money::cards::routes()),
         ("Drivers", ride::driver::routes()),
         ("Rides from the street", ride::street_rides::routes()),
         ("Destinations", ride::destination::routes()),
@@ -89,7 +82,7 @@ pub fn groups() -> Vec<reference::Group> {
         ("Series of trips", booking::series::routes()),
         ("Rides on account", memberships::routes()),
         ("Reception desks", desks::routes()),
-        ("Objections to fees", objections::routes()),
+        ("Objections to fees", money::objections::routes()),
         ("Drivers for trips", assignment::routes()),
         ("Messages from operators", operator_messages::routes()),
         ("Links to trips", ride::links::routes()),
@@ -114,15 +107,15 @@ pub fn groups() -> Vec<reference::Group> {
         ("Position keys", fleet::position_keys::routes()),
         ("Positions from Traccar Client", fleet::traccar::routes()),
         ("Money", money::routes()),
-        ("Receipts", receipts::routes()),
+        ("Receipts", money::receipts::routes()),
         ("Customers", customers::routes()),
         ("Invoices", invoices::routes()),
-        ("Books", books::routes()),
-        ("Chargebacks", evidence::routes()),
+        ("Books", money::books::routes()),
+        ("Chargebacks", money::evidence::routes()),
         ("Ratings", ride::ratings::routes()),
-        ("Paid debts", debt_payment::routes()),
-        ("Payouts", payouts::routes()),
-        ("Drivers' accounts", payout_account::routes()),
+        ("Paid debts", money::debt_payment::routes()),
+        ("Payouts", money::payouts::routes()),
+        ("Drivers' accounts", money::payout_account::routes()),
         ("Cities", ride::city::routes()),
         ("Places", ride::places::routes()),
         ("Ways", ride::ways::routes()),
