@@ -9,20 +9,17 @@
 mod api_key;
 mod assignment;
 mod audit;
+mod billing;
 mod booking;
 pub mod cell_cities;
 mod city_rules;
 mod contact;
 mod current_session;
-pub mod customers;
 mod dead_letters;
-mod desks;
 mod directory;
 mod dry_run;
 mod fleet;
-mod invoices;
 mod live;
-mod memberships;
 mod messages;
 mod money;
 mod operator;
@@ -45,6 +42,7 @@ pub mod web;
 mod webhooks;
 
 // Released paths.
+pub use self::billing::customers;
 pub use self::booking::bookings;
 pub use self::money::objections;
 pub use self::ride::ratings;
@@ -80,8 +78,8 @@ pub fn groups() -> Vec<reference::Group> {
         ("Booked trips", booking::bookings::routes()),
         ("Promises of drivers", booking::promises::routes()),
         ("Series of trips", booking::series::routes()),
-        ("Rides on account", memberships::routes()),
-        ("Reception desks", desks::routes()),
+        ("Rides on account", billing::memberships::routes()),
+        ("Reception desks", billing::desks::routes()),
         ("Objections to fees", money::objections::routes()),
         ("Drivers for trips", assignment::routes()),
         ("Messages from operators", operator_messages::routes()),
@@ -108,8 +106,8 @@ pub fn groups() -> Vec<reference::Group> {
         ("Positions from Traccar Client", fleet::traccar::routes()),
         ("Money", money::routes()),
         ("Receipts", money::receipts::routes()),
-        ("Customers", customers::routes()),
-        ("Invoices", invoices::routes()),
+        ("Customers", billing::customers::routes()),
+        ("Invoices", billing::invoices::routes()),
         ("Books", money::books::routes()),
         ("Chargebacks", money::evidence::routes()),
         ("Ratings", ride::ratings::routes()),

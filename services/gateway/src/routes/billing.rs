@@ -1,0 +1,6 @@
+//! Customers who pay by invoice: their members, desks, vouchers and invoices.
+
+pub mod customers;
+pub mod desks;
+pub mod invoices;
+pub mod memberships;
