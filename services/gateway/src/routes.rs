@@ -6,15 +6,12 @@
 //!
 //! No handler imports another one. What several need is in `workflows`, `lookups` or `rest`.
 
-mod api_key;
+mod accounts;
 mod assignment;
-mod audit;
 mod billing;
 mod booking;
 pub mod cell_cities;
 mod city_rules;
-mod contact;
-mod current_session;
 mod dead_letters;
 mod directory;
 mod dry_run;
@@ -23,17 +20,12 @@ mod live;
 mod messages;
 mod money;
 mod operator;
-mod operator_account;
 mod operator_messages;
-mod passkeys;
 mod pending;
 pub mod preferences;
-mod privacy;
 pub mod reference;
 mod replay;
 mod ride;
-mod sign_in;
-mod single_sign_on;
 mod text_reports;
 mod today;
 mod trip_details;
@@ -53,10 +45,10 @@ pub use crate::rest::Shared;
 /// All routes, by who uses them.
 pub fn groups() -> Vec<reference::Group> {
     vec![
-        ("Signing in", sign_in::routes()),
-        ("Current session", current_session::routes()),
-        ("Names and phone numbers", contact::routes()),
-        ("Privacy", privacy::routes()),
+        ("Signing in", accounts::sign_in::routes()),
+        ("Current session", accounts::current_session::routes()),
+        ("Names and phone numbers", accounts::contact::routes()),
+        ("Privacy", accounts::privacy::routes()),
         ("Riders", ride::rider::routes()),
         ("Cards and debts", money::cards::routes()),
         ("Drivers", ride::driver::routes()),
@@ -92,11 +84,14 @@ pub fn groups() -> Vec<reference::Group> {
         ("Rules of a city", city_rules::routes()),
         ("Dry runs", dry_run::routes()),
         ("Dead letters", dead_letters::routes()),
-        ("Accounts of operators", operator_account::routes()),
-        ("Passkeys and recovery codes", passkeys::routes()),
-        ("Single sign-on", single_sign_on::routes()),
-        ("API keys", api_key::routes()),
-        ("Audit log", audit::routes()),
+        (
+            "Accounts of operators",
+            accounts::operator_account::routes(),
+        ),
+        ("Passkeys and recovery codes", accounts::passkeys::routes()),
+        ("Single sign-on", accounts::single_sign_on::routes()),
+        ("API keys", accounts::api_key::routes()),
+        ("Audit log", accounts::audit::routes()),
         ("Webhooks", webhooks::routes()),
         ("Fleet", fleet::driver_profiles::routes()),
         ("Photos of drivers", fleet::photos::routes()),

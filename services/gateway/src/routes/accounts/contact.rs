@@ -1,5 +1,5 @@
 //! The routes for the names and phone numbers of riders and drivers. Drivers' names are in their
-//! profile ([`super::fleet::driver_profiles`]).
+//! profile ([`crate::routes::fleet::driver_profiles`]).
 
 use axum::{Json, extract::State};
 use hexcab_proto::identity::v1::{ChangePhoneRequest, GetRidersRequest, RenameRiderRequest, Rider};
