@@ -17,26 +17,23 @@ mod directory;
 mod dry_run;
 mod fleet;
 mod live;
-mod messages;
 mod money;
+mod notifications;
 mod operator;
-mod operator_messages;
 mod pending;
-pub mod preferences;
 pub mod reference;
 mod replay;
 mod ride;
-mod text_reports;
 mod today;
 mod trip_details;
 mod trip_search;
 pub mod web;
-mod webhooks;
 
 // Released paths.
 pub use self::billing::customers;
 pub use self::booking::bookings;
 pub use self::money::objections;
+pub use self::notifications::preferences;
 pub use self::ride::ratings;
 pub use crate::rest::{input, output, route, signed_in};
 
@@ -57,9 +54,12 @@ pub fn groups() -> Vec<reference::Group> {
         ("Conversations", ride::conversation::routes()),
         ("Blocks", ride::blocks::routes()),
         ("Work of drivers", fleet::driver_work::routes()),
-        ("Messages", messages::routes()),
-        ("Reports about text messages", text_reports::routes()),
-        ("Preferences", preferences::routes()),
+        ("Messages", notifications::messages::routes()),
+        (
+            "Reports about text messages",
+            notifications::text_reports::routes(),
+        ),
+        ("Preferences", notifications::preferences::routes()),
         ("Operators", operator::routes()),
         ("Search for trips", trip_search::routes()),
         ("Pickups", booking::pickup::routes()),
@@ -74,7 +74,10 @@ pub fn groups() -> Vec<reference::Group> {
         ("Reception desks", billing::desks::routes()),
         ("Objections to fees", money::objections::routes()),
         ("Drivers for trips", assignment::routes()),
-        ("Messages from operators", operator_messages::routes()),
+        (
+            "Messages from operators",
+            notifications::operator_messages::routes(),
+        ),
         ("Links to trips", ride::links::routes()),
         ("SOS and alerts", ride::alerts::routes()),
         ("Figures of a day", today::routes()),
@@ -92,7 +95,7 @@ pub fn groups() -> Vec<reference::Group> {
         ("Single sign-on", accounts::single_sign_on::routes()),
         ("API keys", accounts::api_key::routes()),
         ("Audit log", accounts::audit::routes()),
-        ("Webhooks", webhooks::routes()),
+        ("Webhooks", notifications::webhooks::routes()),
         ("Fleet", fleet::driver_profiles::routes()),
         ("Photos of drivers", fleet::photos::routes()),
         ("Partner fleets", fleet::partner_fleets::routes()),
