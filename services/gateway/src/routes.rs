@@ -7,26 +7,15 @@
 //! No handler imports another one. What several need is in `workflows`, `lookups` or `rest`.
 
 mod accounts;
-mod assignment;
 mod billing;
 mod booking;
 pub mod cell_cities;
-mod city_rules;
-mod dead_letters;
-mod directory;
-mod dry_run;
+mod console;
 mod fleet;
-mod live;
 mod money;
 mod notifications;
-mod operator;
-mod pending;
 pub mod reference;
-mod replay;
 mod ride;
-mod today;
-mod trip_details;
-mod trip_search;
 pub mod web;
 
 // Released paths.
@@ -60,12 +49,12 @@ pub fn groups() -> Vec<reference::Group> {
             notifications::text_reports::routes(),
         ),
         ("Preferences", notifications::preferences::routes()),
-        ("Operators", operator::routes()),
-        ("Search for trips", trip_search::routes()),
+        ("Operators", console::operator::routes()),
+        ("Search for trips", console::trip_search::routes()),
         ("Pickups", booking::pickup::routes()),
-        ("Details of a trip", trip_details::routes()),
+        ("Details of a trip", console::trip_details::routes()),
         ("Callers", booking::phone_callers::routes()),
-        ("Search for people", directory::routes()),
+        ("Search for people", console::directory::routes()),
         ("Trips for callers", booking::phone_bookings::routes()),
         ("Booked trips", booking::bookings::routes()),
         ("Promises of drivers", booking::promises::routes()),
@@ -73,20 +62,20 @@ pub fn groups() -> Vec<reference::Group> {
         ("Rides on account", billing::memberships::routes()),
         ("Reception desks", billing::desks::routes()),
         ("Objections to fees", money::objections::routes()),
-        ("Drivers for trips", assignment::routes()),
+        ("Drivers for trips", console::assignment::routes()),
         (
             "Messages from operators",
             notifications::operator_messages::routes(),
         ),
         ("Links to trips", ride::links::routes()),
         ("SOS and alerts", ride::alerts::routes()),
-        ("Figures of a day", today::routes()),
-        ("What waits for a decision", pending::routes()),
-        ("Live map", live::routes()),
-        ("Replay", replay::routes()),
-        ("Rules of a city", city_rules::routes()),
-        ("Dry runs", dry_run::routes()),
-        ("Dead letters", dead_letters::routes()),
+        ("Figures of a day", console::today::routes()),
+        ("What waits for a decision", console::pending::routes()),
+        ("Live map", console::live::routes()),
+        ("Replay", console::replay::routes()),
+        ("Rules of a city", console::city_rules::routes()),
+        ("Dry runs", console::dry_run::routes()),
+        ("Dead letters", console::dead_letters::routes()),
         (
             "Accounts of operators",
             accounts::operator_account::routes(),

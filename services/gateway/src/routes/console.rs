@@ -1,0 +1,14 @@
+//! What operators see and do to run a city.
+
+pub mod assignment;
+pub mod city_rules;
+pub mod dead_letters;
+pub mod directory;
+pub mod dry_run;
+pub mod live;
+pub mod operator;
+pub mod pending;
+pub mod replay;
+pub mod today;
+pub mod trip_details;
+pub mod trip_search;
