@@ -17,7 +17,7 @@ use crate::{
         driver::suggestion, trip_cache::current_driver, trip_state::is_street_ride_before_start,
     },
     spans,
-    views::operator::named_driver,
+    views::console::operator::named_driver,
 };
 
 pub struct TripEvents {

@@ -33,7 +33,7 @@ use crate::{
         snapshot::Snapshots,
         trip_cache::TripCache,
     },
-    views::live::SharedLiveMessage,
+    views::console::live::SharedLiveMessage,
 };
 
 /// It has no methods: each part has its own, and holds the other parts that it needs.

@@ -27,37 +27,31 @@
 //! A driver gets the passenger's name and the notes of places only while the trip is theirs, and
 //! never the passenger's phone number. Only the rider and the house learn to whom a trip is billed.
 
-pub mod account;
+pub(crate) mod accounts;
 pub mod billing;
-pub mod books;
-pub mod card;
+pub(crate) mod console;
 pub mod cost;
-pub mod debt;
 pub mod driver;
-pub mod dry_run;
 pub mod fleet;
-pub mod invoice;
-pub mod live;
 pub mod message;
 pub mod money;
 pub mod notification;
-pub mod objection;
-pub mod operator;
-pub mod passkey;
-pub mod payout;
+pub(crate) mod payments;
 pub mod photo;
 pub mod place;
-pub mod position_key;
 pub mod preferences;
 pub mod quote;
 pub mod rating;
-pub mod receipt;
-pub mod session;
-pub mod sign_in;
 pub mod suggestion;
-pub mod today;
 pub mod trip;
 pub mod work;
+
+// Released paths.
+pub use self::{
+    accounts::{account, passkey, position_key, session, sign_in},
+    console::{dry_run, live, operator, today},
+    payments::{books, card, debt, invoice, objection, payout, receipt},
+};
 
 use hexcab_proto::common::v1 as common;
 use hexcab_types::{PlaceError, Point, Timestamp};

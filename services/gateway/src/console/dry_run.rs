@@ -23,7 +23,7 @@ use crate::{
     api::problem::Problem,
     config::{DryRunConfig, SessionConfig},
     sessions::registry::Sessions,
-    views::dry_run::{DryRunMessage, FiguresView},
+    views::console::dry_run::{DryRunMessage, FiguresView},
 };
 
 const ERROR_LINES: usize = 6;

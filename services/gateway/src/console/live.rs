@@ -33,7 +33,7 @@ use crate::{
     api::problem::Problem,
     cities::{ShownCities, ShownCity},
     sessions::registry::Session,
-    views::live::{CityUpdate, LiveMessage, SharedLiveMessage},
+    views::console::live::{CityUpdate, LiveMessage, SharedLiveMessage},
 };
 
 /// The session of an operator who watches a city.

@@ -23,7 +23,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::folder::{Folder, OpenPart};
 use super::live::{Follower, LiveMap, LiveMaps, picture::Picture};
-use crate::{cities::ShownCity, config::RecordingConfig, views::live::CityUpdate};
+use crate::{cities::ShownCity, config::RecordingConfig, views::console::live::CityUpdate};
 
 /// The shortest interval between messages in real time, for a city whose clock runs faster.
 const EVERY_MIN: Duration = Duration::from_millis(500);

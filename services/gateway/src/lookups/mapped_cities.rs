@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::{cities::ShownCity, gateway::Gateway, views::live::ring};
+use crate::{cities::ShownCity, gateway::Gateway, views::console::live::ring};
 
 /// A city on the live map.
 #[derive(Serialize, JsonSchema)]

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::{
     gateway::Gateway,
-    views::{MoneyView, live::ring},
+    views::{MoneyView, console::live::ring},
 };
 
 /// A city in which riders can book trips.

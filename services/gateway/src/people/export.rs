@@ -40,7 +40,11 @@ use crate::{
     callers::auth::User,
     cells::CellPeers,
     peers::Peers,
-    views::{driver::DriverView, instant, position_key::PositionKeyView, sign_in::SessionView},
+    views::{
+        accounts::{position_key::PositionKeyView, sign_in::SessionView},
+        driver::DriverView,
+        instant,
+    },
 };
 
 pub struct Part {

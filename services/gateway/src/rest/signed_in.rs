@@ -22,7 +22,7 @@ use crate::{
     },
     callers::browser::{self, Cookie},
     gateway::Gateway,
-    views::sign_in::TokensView,
+    views::accounts::sign_in::TokensView,
 };
 
 /// What the client needs for its session: tokens, or a cookie if it is a web app.

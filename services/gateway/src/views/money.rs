@@ -14,7 +14,8 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::{
-    MoneyView, card::CardView, instant, optional_resource_id, payout::PayoutAccountView,
+    MoneyView, instant, optional_resource_id,
+    payments::{card::CardView, payout::PayoutAccountView},
     resource_id,
 };
 use crate::api::text::{EnumName, Label, non_empty};

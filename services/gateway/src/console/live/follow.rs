@@ -20,7 +20,7 @@ use crate::{
     callers::fleet_access,
     cities::ShownCity,
     peers::{Peers, RIDER_STATES},
-    views::live::{CityUpdate, LiveMessage},
+    views::console::live::{CityUpdate, LiveMessage},
 };
 
 /// Interval between messages.

@@ -20,8 +20,10 @@ use self::arrivals::Drive;
 use crate::{
     sessions::trip_state::is_terminal,
     views::{
-        live::{CityUpdate, LiveEvent, LiveTrip, NumberedDriver, SurgeArea, ring},
-        operator::EventView,
+        console::{
+            live::{CityUpdate, LiveEvent, LiveTrip, NumberedDriver, SurgeArea, ring},
+            operator::EventView,
+        },
         resource_id,
     },
 };

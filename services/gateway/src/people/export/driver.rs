@@ -18,7 +18,7 @@ use crate::{
     call,
     peers::Peers,
     views::{
-        money::StatementLineView, payout::PayoutAccountView, rating::DriverRatingView,
+        money::StatementLineView, payments::payout::PayoutAccountView, rating::DriverRatingView,
         trip::DriverPositionView,
     },
 };

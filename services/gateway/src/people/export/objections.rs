@@ -6,7 +6,7 @@ use hexcab_proto::trip::v1::ListObjectionsRequest;
 use serde_json::json;
 
 use super::pages::{PAGE, Pages, paged};
-use crate::{call, callers::auth::User, peers::Peers, views::objection::ObjectionView};
+use crate::{call, callers::auth::User, peers::Peers, views::payments::objection::ObjectionView};
 
 pub(super) fn objections(peers: &Arc<Peers>, person: User) -> Pages {
     let peers = peers.clone();

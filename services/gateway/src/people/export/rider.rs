@@ -22,8 +22,11 @@ use crate::{
     peers::Peers,
     people::memberships::{confirmed_emails, list_all},
     views::{
-        MoneyView, card::CardView, debt::DebtPaymentView, instant, money::IntentView,
-        quote::QuoteView, receipt::ReceiptView, resource_id,
+        MoneyView, instant,
+        money::IntentView,
+        payments::{card::CardView, debt::DebtPaymentView, receipt::ReceiptView},
+        quote::QuoteView,
+        resource_id,
     },
 };
 

@@ -27,7 +27,7 @@ use crate::{
         paging::PageQuery,
         route::{Route, delete, get, post},
     },
-    views::account::{ApiKeyView, NewApiKeyView},
+    views::accounts::account::{ApiKeyView, NewApiKeyView},
 };
 
 pub fn routes() -> Vec<Route> {

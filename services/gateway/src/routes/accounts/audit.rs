@@ -17,7 +17,7 @@ use crate::{
         input::Query,
         route::{Route, get},
     },
-    views::account::ActionView,
+    views::accounts::account::ActionView,
 };
 
 pub fn routes() -> Vec<Route> {

@@ -20,7 +20,7 @@ use crate::{
         route::{Route, delete, get},
         signed_in::SignedOut,
     },
-    views::session::{CurrentSessionView, KeyView},
+    views::accounts::session::{CurrentSessionView, KeyView},
     workflows::sign_out::end_sessions,
 };
 

@@ -31,7 +31,7 @@ use crate::{
         route::{Route, delete, get, post, put},
         signed_in::{Client, SignedIn, machine_now},
     },
-    views::account::{LinkView, OpenedLinkView, OperatorSessionView, OperatorView},
+    views::accounts::account::{LinkView, OpenedLinkView, OperatorSessionView, OperatorView},
 };
 
 /// The path of a link. The secret follows after `#`, which browsers do not send.

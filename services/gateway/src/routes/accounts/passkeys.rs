@@ -29,7 +29,7 @@ use crate::{
         route::{Route, delete, get, post, put},
         signed_in::{Client, SignedIn, machine_now},
     },
-    views::{
+    views::accounts::{
         account::OperatorSessionView,
         passkey::{BrowserOptionsView, PasskeyView, RecoveryCodesView, UnusedCodesView},
     },

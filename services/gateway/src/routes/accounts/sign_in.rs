@@ -27,7 +27,7 @@ use crate::{
         route::{Route, delete, get, post},
         signed_in::{Client, SignedIn, machine_now, tokens},
     },
-    views::sign_in::{CodeView, SessionView, SignedInView, TokensView},
+    views::accounts::sign_in::{CodeView, SessionView, SignedInView, TokensView},
     workflows::sign_out::end_sessions,
 };
 

@@ -46,7 +46,7 @@ use crate::{
         input::{ClientAddress, Query},
         route::{Route, get},
     },
-    views::passkey::SignInOptionsView,
+    views::accounts::passkey::SignInOptionsView,
 };
 
 /// The page of the web app after the sign-in.

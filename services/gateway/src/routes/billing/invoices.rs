@@ -45,8 +45,8 @@ use crate::{
         route::{Route, get, post},
     },
     views::{
-        invoice::{InvoiceSummary, InvoiceView},
         money::AmountParam,
+        payments::invoice::{InvoiceSummary, InvoiceView},
     },
 };
 

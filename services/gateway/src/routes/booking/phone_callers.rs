@@ -34,7 +34,10 @@ use crate::{
         input::{Body, LoggedIn, OfFleet, Operator},
         route::{Route, post},
     },
-    views::{billing::OrderFormView, card::CardView, optional_resource_id, trip::OperatorTripView},
+    views::{
+        billing::OrderFormView, optional_resource_id, payments::card::CardView,
+        trip::OperatorTripView,
+    },
     workflows::phone_rider::{caller_phone, find_rider},
 };
 

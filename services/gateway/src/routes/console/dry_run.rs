@@ -27,7 +27,7 @@ use crate::{
         websocket::sized,
     },
     sessions::{registry::Session, ws},
-    views::dry_run::DryRunMessage,
+    views::console::dry_run::DryRunMessage,
 };
 
 pub fn routes() -> Vec<Route> {

@@ -29,7 +29,7 @@ use crate::{
         websocket::sized,
     },
     sessions::{driver::message::invalid, ws},
-    views::live::LiveMessage,
+    views::console::live::LiveMessage,
 };
 
 pub fn routes() -> Vec<Route> {

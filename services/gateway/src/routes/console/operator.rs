@@ -35,9 +35,9 @@ use crate::{
     },
     sessions::driver::driven,
     views::{
+        console::operator::{CityView, DecisionView, EventView, PeerView, StatusView},
         cost::{CostParam, extras},
         money::AmountParam,
-        operator::{CityView, DecisionView, EventView, PeerView, StatusView},
         trip::OperatorTripView,
     },
 };

@@ -26,7 +26,7 @@ use crate::{
         input::{LoggedIn, Query, has_scope},
         route::{Route, get},
     },
-    views::today::PendingWorkView,
+    views::console::today::PendingWorkView,
 };
 
 /// Papers that expire within this time need attention. The console's list has the same limit.

@@ -30,7 +30,7 @@ use crate::{
         input::{AcceptsGzip, Operator, Query},
         route::{Route, get},
     },
-    views::live::CityUpdate,
+    views::console::live::CityUpdate,
 };
 
 pub fn routes() -> Vec<Route> {

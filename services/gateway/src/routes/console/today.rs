@@ -34,7 +34,7 @@ use crate::{
         input::{LoggedIn, Query, has_scope},
         route::{Route, get},
     },
-    views::today::{DayFiguresView, DayReportView, HourView, ReportedDayView},
+    views::console::today::{DayFiguresView, DayReportView, HourView, ReportedDayView},
 };
 
 const YEAR_MIN: i32 = 1971;

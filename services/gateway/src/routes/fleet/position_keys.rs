@@ -28,7 +28,7 @@ use crate::{
         output::Created,
         route::{Route, delete, get, post, put},
     },
-    views::position_key::{NewPositionKeyView, PositionKeyView},
+    views::accounts::position_key::{NewPositionKeyView, PositionKeyView},
 };
 
 /// The errors of the gateway itself when a key is created.

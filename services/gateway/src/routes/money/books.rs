@@ -29,7 +29,7 @@ use crate::{
         input::{Operator, Query},
         route::{Route, get},
     },
-    views::books::{SalesReportView, ShiftReportView},
+    views::payments::books::{SalesReportView, ShiftReportView},
 };
 
 const READ: Access = Access::Operator(Scope::PaymentsRead);

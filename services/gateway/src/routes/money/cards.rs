@@ -22,7 +22,7 @@ use crate::{
         output::Created,
         route::{Route, delete, get, post},
     },
-    views::card::{CardView, DebtPageView, PageView},
+    views::payments::card::{CardView, DebtPageView, PageView},
     workflows::trip_payment::{CARDS_NOT_TAKEN, check_cards_taken},
 };
 

@@ -21,8 +21,8 @@ use crate::{
         route::{Route, get, post},
     },
     views::{
-        debt::{DebtPaymentView, DebtRefundView},
         money::AmountParam,
+        payments::debt::{DebtPaymentView, DebtRefundView},
     },
 };
 

@@ -29,7 +29,7 @@ use crate::{
         output::Created,
         route::{Route, get, post},
     },
-    views::objection::ObjectionView,
+    views::payments::objection::ObjectionView,
 };
 
 /// Number of objections per page.

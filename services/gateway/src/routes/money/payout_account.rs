@@ -31,7 +31,7 @@ use crate::{
     views::{
         instant,
         money::AmountParam,
-        payout::{DriverPaymentView, PayoutAccountView},
+        payments::payout::{DriverPaymentView, PayoutAccountView},
     },
 };
 

@@ -29,7 +29,7 @@ use crate::{
         route::{Route, get},
         secret_page::{PageKey, SecretPage},
     },
-    views::receipt::{ReceiptLinkView, ReceiptView},
+    views::payments::receipt::{ReceiptLinkView, ReceiptView},
 };
 
 pub fn routes() -> Vec<Route> {

@@ -7,8 +7,7 @@ use super::{SCHEMAS, example::Examples};
 use crate::{
     sessions::{driver::message::MessageJson, heartbeat::HeartbeatMessage, rider::RiderInput},
     views::{
-        dry_run::DryRunMessage,
-        live::LiveMessage,
+        console::{dry_run::DryRunMessage, live::LiveMessage},
         message::{DriverMessage, RiderMessage},
     },
 };

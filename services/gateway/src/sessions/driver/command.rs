@@ -10,7 +10,6 @@ use hexcab_proto::{
     },
 };
 use hexcab_types::{DriverId, Point, RequestId, TripId};
-
 use http::StatusCode;
 
 use super::{DriverContext, driven};
@@ -19,7 +18,7 @@ use crate::{
     call,
     peers::{Peers, required_trip},
     sessions::trip_cache::{TripCache, current_driver},
-    views::operator::named_driver,
+    views::console::operator::named_driver,
 };
 
 #[derive(Debug, Clone, PartialEq)]

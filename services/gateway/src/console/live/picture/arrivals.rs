@@ -12,7 +12,7 @@ use hexcab_types::{DriverId, Timestamp, TripId};
 use super::{KnownTrip, Picture};
 use crate::{
     sessions::arrival::NextStop,
-    views::{PointView, live::LiveArrival},
+    views::{PointView, console::live::LiveArrival},
 };
 
 /// A smaller change of an arrival time is not sent. Operators read minutes, and nearly every

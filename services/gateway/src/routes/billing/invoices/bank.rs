@@ -16,7 +16,7 @@ use crate::{
         input::{BankEntryInPath, IdempotencyKey, Operator, Query},
         route::{Route, Upload, get, post},
     },
-    views::invoice::BankEntryView,
+    views::payments::invoice::BankEntryView,
 };
 
 pub fn routes() -> Vec<Route> {

@@ -17,7 +17,7 @@ use crate::{
         output::Created,
         route::{Route, post},
     },
-    views::invoice::InvoiceView,
+    views::payments::invoice::InvoiceView,
 };
 
 pub fn routes() -> Vec<Route> {

@@ -11,7 +11,7 @@ use crate::{
         Shared,
         input::{Body, ObjectionInPath, Operator},
     },
-    views::{MoneyView, money::AmountParam, objection::ObjectionView},
+    views::{MoneyView, money::AmountParam, payments::objection::ObjectionView},
     workflows::objection::{accept, notify, record},
 };
 

@@ -9,8 +9,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::{MoneyView, instant, resource_id};
-use crate::api::text::{EnumName, non_empty};
+use crate::{
+    api::text::{EnumName, non_empty},
+    views::{MoneyView, instant, resource_id},
+};
 
 /// An objection.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]

@@ -6,7 +6,7 @@ use hexcab_types::Timestamp;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::MoneyView;
+use crate::views::MoneyView;
 
 /// A day beside the day before.
 #[derive(Debug, Serialize, JsonSchema)]

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::message::ErrorView;
+use crate::views::message::ErrorView;
 
 /// A message about a dry run.
 #[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]

@@ -9,8 +9,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::{MoneyView, instant, money::DisputeView, resource_id};
-use crate::api::text::{EnumName, non_empty};
+use crate::{
+    api::text::{EnumName, non_empty},
+    views::{MoneyView, instant, money::DisputeView, resource_id},
+};
 
 /// A payment with which a rider paid debts.
 #[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]

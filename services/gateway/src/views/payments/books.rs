@@ -11,8 +11,10 @@ use hexcab_types::Timestamp;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{MoneyView, instant, resource_id};
-use crate::api::text::{EnumName, non_empty};
+use crate::{
+    api::text::{EnumName, non_empty},
+    views::{MoneyView, instant, resource_id},
+};
 
 /// The sales of a period.
 #[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]

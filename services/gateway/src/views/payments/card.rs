@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::{MoneyView, resource_id};
+use crate::views::{MoneyView, resource_id};
 
 /// A saved card.
 #[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]

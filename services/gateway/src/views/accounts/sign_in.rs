@@ -11,8 +11,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::{instant, resource_id};
-use crate::api::text::EnumName;
+use crate::{
+    api::text::EnumName,
+    views::{instant, resource_id},
+};
 
 /// A code was sent.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]

@@ -11,15 +11,17 @@ use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 use uuid::Uuid;
 
-use super::{
-    MoneyView, PointView, instant,
-    message::ErrorView,
-    operator::EventView,
-    optional_resource_id,
-    place::{OrderView, PlaceView, StopView, destination},
-    resource_id,
+use super::operator::EventView;
+use crate::{
+    api::text::{EnumName, non_empty},
+    views::{
+        MoneyView, PointView, instant,
+        message::ErrorView,
+        optional_resource_id,
+        place::{OrderView, PlaceView, StopView, destination},
+        resource_id,
+    },
 };
-use crate::api::text::{EnumName, non_empty};
 
 /// A message to an operator's live map.
 #[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]

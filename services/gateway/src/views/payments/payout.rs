@@ -6,8 +6,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::{MoneyView, instant, resource_id};
-use crate::api::text::non_empty;
+use crate::{
+    api::text::non_empty,
+    views::{MoneyView, instant, resource_id},
+};
 
 /// The bank account that a driver is paid to.
 #[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]

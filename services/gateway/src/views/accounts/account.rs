@@ -11,11 +11,11 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::{
-    instant, optional_resource_id, resource_id,
-    sign_in::{TokensView, seconds_until},
+use super::sign_in::{TokensView, seconds_until};
+use crate::{
+    api::text::{EnumName, non_empty},
+    views::{instant, optional_resource_id, resource_id},
 };
-use crate::api::text::{EnumName, non_empty};
 
 /// An operator.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]

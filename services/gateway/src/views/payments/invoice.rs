@@ -7,8 +7,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::{MoneyView, instant, optional_resource_id, resource_id};
-use crate::api::text::{EnumName, non_empty};
+use crate::{
+    api::text::{EnumName, non_empty},
+    views::{MoneyView, instant, optional_resource_id, resource_id},
+};
 
 /// An invoice or a credit note.
 #[derive(Serialize, JsonSchema)]

@@ -10,8 +10,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::{instant, optional_resource_id, resource_id};
-use crate::api::text::{EnumName, non_empty};
+use crate::{
+    api::text::{EnumName, non_empty},
+    views::{instant, optional_resource_id, resource_id},
+};
 
 /// An event of a trip.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]

@@ -6,8 +6,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::{instant, resource_id};
-use crate::callers::position_keys::PATH;
+use crate::{
+    callers::position_keys::PATH,
+    views::{instant, resource_id},
+};
 
 /// A position key, with which another app reports where the driver is.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]

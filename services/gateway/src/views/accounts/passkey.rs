@@ -7,8 +7,11 @@ use serde::Serialize;
 use serde_json::{Map, Value};
 use uuid::Uuid;
 
-use super::{instant, resource_id, sign_in::seconds_until};
-use crate::api::problem::Problem;
+use super::sign_in::seconds_until;
+use crate::{
+    api::problem::Problem,
+    views::{instant, resource_id},
+};
 
 /// A passkey of an operator.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]

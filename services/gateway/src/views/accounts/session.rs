@@ -7,13 +7,13 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::{instant, resource_id};
 use crate::{
     api::text::{EnumName, non_empty},
     callers::{
         access::{Scope, Scopes},
         auth::{Login, User},
     },
+    views::{instant, resource_id},
 };
 
 /// What an account is for.

@@ -9,8 +9,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::{MoneyView, PointView, instant, resource_id};
-use crate::api::text::{EnumName, non_empty};
+use crate::{
+    api::text::{EnumName, non_empty},
+    views::{MoneyView, PointView, instant, resource_id},
+};
 
 /// A receipt for the charge of a trip, or a credit note for a refund.
 #[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
