@@ -19,14 +19,11 @@ mod ride;
 pub mod web;
 
 // Released paths.
-pub use self::billing::customers;
-pub use self::booking::bookings;
-pub use self::money::objections;
-pub use self::notifications::preferences;
-pub use self::ride::ratings;
-pub use crate::rest::{input, output, route, signed_in};
-
-pub use crate::rest::Shared;
+pub use self::{
+    billing::customers, booking::bookings, money::objections, notifications::preferences,
+    ride::ratings,
+};
+pub use crate::rest::{Shared, input, output, route, signed_in};
 
 /// All routes, by who uses them.
 pub fn groups() -> Vec<reference::Group> {
@@ -91,7 +88,7 @@ pub fn groups() -> Vec<reference::Group> {
         ("Rides between fleets", fleet::handovers::routes()),
         ("Position keys", fleet::position_keys::routes()),
         ("Positions from Traccar Client", fleet::traccar::routes()),
-        ("Money", money::routes()),
+        ("Money", money::payments::routes()),
         ("Receipts", money::receipts::routes()),
         ("Customers", billing::customers::routes()),
         ("Invoices", billing::invoices::routes()),

@@ -7,7 +7,6 @@ use axum::{
     body::Bytes,
     extract::{FromRequest, FromRequestParts, Request},
 };
-use chrono::{Datelike as _, Timelike as _};
 use hexcab_types::{
     ApiKeyId, CardId, DebtPaymentId, DriverId, ObjectionId, OperatorId, PasskeyId, PayoutId, Point,
     PositionKeyId, RequestId, RiderId, SessionId, TripId,

@@ -5,7 +5,6 @@ use axum::{Json, extract::State};
 use hexcab_proto::{
     common::v1::Money,
     convert,
-    location::v1::{DriverStatus, TrackLeg},
     pricing::v1::GetQuoteRequest,
     trip::v1::{self as trips, Trip as TripState},
 };

@@ -28,7 +28,7 @@ use crate::{
     },
     gateway::Gateway,
     workflows::{
-        on_account::{AccountOrder, OrderedBy},
+        on_account::{self, AccountOrder, OrderedBy},
         order::{OrderDetails, book_trips},
         trip_payment::pickup_price,
     },
