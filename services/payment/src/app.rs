@@ -30,6 +30,7 @@ use crate::{
     cities::{Cities, CityAdder, RulesReader},
     config::Config,
     consumer::TripListener,
+    database::Database,
     grpc::{
         Payments, books::Books, checkout::RiderPayments, commissions::Commissions,
         compensations::Compensations, credit::Credit, invoices::Invoices, receipts::Receipts,
@@ -43,7 +44,7 @@ use crate::{
     reconciler::{Reconciler, grpc::Reconciliations},
     reservations,
     rider_names::{self, RiderNameReader},
-    store::{CONSUMER, Store},
+    store::CONSUMER,
     webhook::{WebhookInbox, WebhookServer, WebhookWorker},
     worker::Worker,
 };
@@ -151,7 +152,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     let currency = cities.values().next().map(|city| city.get().currency);
     let client = Arc::new(HttpProcessor::new(&config.processor)?.with_setup_currency(currency));
     let processor: Arc<dyn Processor> = client.clone();
-    let store = Store::new(pg.clone(), clock.clone(), config.rules());
+    let store = Database::new(pg.clone(), clock.clone(), config.rules());
     let books = Books::new(store.clone(), cities.clone(), clock.clone(), &config)?;
     let checkout = Checkout::new(store.clone(), client.clone());
     let rider_payments = RiderPayments::new(checkout.clone(), store.clone());

@@ -20,13 +20,14 @@ use hexcab_types::{Money, RequestKey, RiderId};
 use tokio::sync::Notify;
 
 use crate::{
+    database::{Database, RequestError, StoreError},
     domain::debt_payment::Payer,
     processor::{
         Failure,
         checkout::{SessionRequest, SessionState},
         http::HttpProcessor,
     },
-    store::{RequestError, StartedSession, Store, StoreError},
+    store::StartedSession,
 };
 
 mod cards;
@@ -48,7 +49,7 @@ const ATTEMPTS_MAX: usize = 4;
 /// Cards and debts of riders.
 #[derive(Debug, Clone)]
 pub struct Checkout {
-    store: Store,
+    store: Database,
     processor: Arc<HttpProcessor>,
     /// Notified when an operator has requested the refund of a debt payment.
     refund_requested: Arc<Notify>,
@@ -99,7 +100,7 @@ impl From<Failure> for CheckoutError {
 }
 
 impl Checkout {
-    pub fn new(store: Store, processor: Arc<HttpProcessor>) -> Self {
+    pub fn new(store: Database, processor: Arc<HttpProcessor>) -> Self {
         Self {
             store,
             processor,

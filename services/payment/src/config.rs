@@ -10,12 +10,12 @@ use hexcab_types::BasisPoints;
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    database::Rules,
     domain::{
         invoice::reminder::ReminderSteps,
         pain001::{AddressInput, Debtor},
         tip::TipRules,
     },
-    store::Rules,
 };
 
 /// How much longer a worker's lease lasts than the processor's request timeout.

@@ -12,20 +12,20 @@ use tokio::sync::Notify;
 
 use crate::{
     cities::Cities,
+    database::{Database, StoreError},
     events,
-    store::{Store, StoreError},
 };
 
 /// The handler for the topics [`topic::TRIP`] and [`topic::IDENTITY`].
 pub struct TripListener {
-    store: Store,
+    store: Database,
     wake: Arc<Notify>,
     cities: Cities,
 }
 
 impl TripListener {
     /// Creates a handler that stores work in `store` and notifies the workers through `wake`.
-    pub fn new(store: Store, wake: Arc<Notify>) -> Self {
+    pub fn new(store: Database, wake: Arc<Notify>) -> Self {
         Self {
             store,
             wake,

@@ -53,7 +53,6 @@ use hexcab_types::{ChargeId, DriverId, EventId, IntentId, Money, RiderId, Timest
 
 pub mod account_ride;
 pub mod answer;
-pub mod balance_change;
 pub mod books;
 pub mod card;
 pub mod commission;
@@ -71,7 +70,6 @@ pub mod plan;
 pub mod purpose;
 pub mod receipt;
 pub mod refund;
-pub mod refusal;
 pub mod reported;
 #[cfg(test)]
 pub(crate) mod samples;
@@ -79,10 +77,15 @@ pub mod settlement;
 pub mod step;
 pub mod tip;
 
+// Released paths.
+pub use crate::{
+    processor::balance_change,
+    refusal::{self, RefusalKind, RequestRefusal},
+};
+
 pub use answer::{AnswerState, FinalAnswer};
 pub use purpose::Purpose;
 pub use refund::Refund;
-pub use refusal::{RefusalKind, RequestRefusal};
 pub use settlement::Ending;
 pub use step::{HoldStep, Step, StepKind};
 

@@ -11,12 +11,15 @@ use hexcab_proto::{
 };
 use hexcab_types::{BasisPoints, EventId, Money, Timestamp};
 
-use crate::domain::{
-    Charge, DriverPay, Ending, Method,
-    account_ride::AccountRide,
-    commission::Commission,
-    compensation::Compensation,
-    settlement::{EndingKind, TripNotice, TripProgress},
+use crate::{
+    domain::{
+        Charge, DriverPay, Ending, Method,
+        account_ride::AccountRide,
+        commission::Commission,
+        compensation::Compensation,
+        settlement::{EndingKind, TripNotice, TripProgress},
+    },
+    fields::or_zero,
 };
 
 mod account_ride;
@@ -283,18 +286,6 @@ fn cancellation_kind(after: &trip::Trip) -> EndingKind {
             | trip::CancelReason::NotCalled,
         )
         | None => EndingKind::Cancelled,
-    }
-}
-
-fn or_zero(
-    money: Option<hexcab_proto::common::v1::Money>,
-    like: Money,
-    field: &str,
-) -> Result<Money, FieldError> {
-    if money.is_none() {
-        Ok(Money::zero(like.currency))
-    } else {
-        convert::money(money, field)
     }
 }
 

@@ -25,13 +25,14 @@ use sha2::{Digest as _, Sha256};
 use tonic::{Request, Response, Status};
 
 use crate::{
+    database::{Database, RequestError, StoreError},
     domain::{
-        RequestRefusal,
         pain001::{self, Debtor},
         payout::{AccountRule, Batch},
     },
+    refusal::RequestRefusal,
     status,
-    store::{IntentWithDetails, RequestError, Store, StoreError},
+    store::IntentWithDetails,
 };
 
 pub mod books;
@@ -48,14 +49,14 @@ mod view;
 /// The implementation of the gRPC service.
 #[derive(Debug, Clone)]
 pub struct Payments {
-    store: Store,
+    store: Database,
     /// The account from which drivers are paid by SEPA, if it is configured.
     debtor: Option<Debtor>,
 }
 
 impl Payments {
     /// Creates the service with this store. Without a debtor there are no SEPA payouts.
-    pub const fn new(store: Store, debtor: Option<Debtor>) -> Self {
+    pub const fn new(store: Database, debtor: Option<Debtor>) -> Self {
         Self { store, debtor }
     }
 

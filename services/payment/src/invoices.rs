@@ -15,8 +15,9 @@ use tokio_util::sync::CancellationToken;
 
 use self::directory::Directory;
 use crate::{
+    database::{Database, StoreError},
     domain::invoice::{draft::Parties, period::RideSelection, reminder::ReminderSteps},
-    store::{Store, StoreError, invoices::UninvoicedRides},
+    store::invoices::UninvoicedRides,
 };
 
 pub mod directory;
@@ -34,14 +35,14 @@ enum LastAttempt {
 }
 
 pub struct InvoiceWorker {
-    store: Store,
+    store: Database,
     directory: Directory,
     reminders: ReminderSteps,
     attempts: HashMap<CustomerId, (LastAttempt, Instant)>,
 }
 
 impl InvoiceWorker {
-    pub fn new(store: Store, directory: Directory, reminders: ReminderSteps) -> Self {
+    pub fn new(store: Database, directory: Directory, reminders: ReminderSteps) -> Self {
         Self {
             store,
             directory,

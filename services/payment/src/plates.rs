@@ -9,8 +9,8 @@ use std::{sync::Arc, time::Duration};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
+    database::{Database, StoreError},
     receipts::rides::Rides,
-    store::{Store, StoreError},
 };
 
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
@@ -18,7 +18,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(5);
 const BATCH: i64 = 100;
 
 pub struct PlateReader {
-    pub store: Store,
+    pub store: Database,
     pub rides: Arc<dyn Rides>,
 }
 

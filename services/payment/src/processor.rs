@@ -26,6 +26,7 @@ pub use crate::domain::reported::{
 };
 use crate::domain::{ProcessorId, Purpose, card::ChargedCard};
 
+pub mod balance_change;
 pub mod checkout;
 pub mod http;
 pub mod lists;

@@ -10,9 +10,12 @@ use hexcab_chassis::Clock;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    domain::balance_change::{BalanceChange, Cause},
-    processor::{TimeRange, http::HttpProcessor},
-    store::Store,
+    database::Database,
+    processor::{
+        TimeRange,
+        balance_change::{BalanceChange, Cause},
+        http::HttpProcessor,
+    },
 };
 
 /// How much of the last reading is read again. The processor's clock can differ from ours, and a
@@ -23,7 +26,7 @@ const CHECKS_PER_INTERVAL: u32 = 8;
 
 /// Posts the processor's fees and payouts.
 pub struct BalanceReader {
-    pub store: Store,
+    pub store: Database,
     pub processor: Arc<HttpProcessor>,
     /// Real time between two readings of any replica.
     pub interval: Duration,

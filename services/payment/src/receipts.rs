@@ -7,7 +7,7 @@
 //! same for refunds (see `migrations/0040_receipts.sql` and `0215_returned_refunds.sql`).
 //!
 //! - [`rides`]: what the other services know about a ride
-//! - [`crate::domain::receipt`]: what a receipt says; [`crate::store::Store::issue_receipts`]: its
+//! - [`crate::domain::receipt`]: what a receipt says; [`crate::database::Database::issue_receipts`]: its
 //!   number
 //!
 //! Invariant: no other service is called while a number is given, so a slow service delays receipts
@@ -26,8 +26,9 @@ use tokio_util::sync::CancellationToken;
 use self::rides::{Ride, Rides};
 use crate::{
     cities::Cities,
+    database::{Database, StoreError},
     domain::receipt::{Company, Document, RideSummary, charge_lines},
-    store::{DueReceipt, NewReceipt, Store, StoreError},
+    store::{DueReceipt, NewReceipt},
 };
 
 pub mod rides;
@@ -48,13 +49,13 @@ const BACKOFF: Backoff = Backoff {
 /// Issues receipts and credit notes.
 #[derive(Clone)]
 pub struct ReceiptIssuer {
-    store: Store,
+    store: Database,
     rides: Arc<dyn Rides>,
     cities: Cities,
 }
 
 impl ReceiptIssuer {
-    pub fn new(store: Store, rides: Arc<dyn Rides>, cities: Cities) -> Self {
+    pub fn new(store: Database, rides: Arc<dyn Rides>, cities: Cities) -> Self {
         Self {
             store,
             rides,

@@ -27,9 +27,9 @@ use uuid::Uuid;
 
 use crate::{
     config::ReconcilerConfig,
+    database::{Database, StoreError},
     domain::{ProcessorId, Purpose},
     processor::{Failure, Processor},
-    store::{Store, StoreError},
 };
 
 pub mod adopt;
@@ -83,7 +83,7 @@ pub struct Reconciler {
     books: our_records::Books,
     mismatches: Mismatches,
     runs: Runs,
-    store: Store,
+    store: Database,
     processor: Arc<dyn Processor>,
     config: ReconcilerConfig,
     /// Real time.
@@ -121,7 +121,7 @@ impl Reconciler {
     /// limits are real time.
     pub fn new(
         pg: Pg,
-        store: Store,
+        store: Database,
         processor: Arc<dyn Processor>,
         config: &ReconcilerConfig,
         city: Clock,

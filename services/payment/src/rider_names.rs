@@ -15,7 +15,7 @@ use hexcab_types::RiderId;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
-use crate::{config::Config, store::Store};
+use crate::{config::Config, database::Database};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// How many riders are looked up in one round.
@@ -53,7 +53,7 @@ pub fn connect(config: &Config) -> anyhow::Result<Option<Arc<dyn Riders>>> {
 }
 
 pub struct RiderNameReader {
-    pub store: Store,
+    pub store: Database,
     pub riders: Arc<dyn Riders>,
 }
 

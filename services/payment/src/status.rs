@@ -11,11 +11,10 @@ use tonic::{Code, Status};
 
 use crate::{
     checkout::CheckoutError,
-    domain::{
-        RefusalKind, RequestRefusal, credit::CreditRefusal, pain001::Pain001Error, tip::TipRefusal,
-    },
+    database::{RequestError, StoreError},
+    domain::{credit::CreditRefusal, pain001::Pain001Error, tip::TipRefusal},
     processor::Failure,
-    store::{RequestError, StoreError},
+    refusal::{RefusalKind, RequestRefusal},
 };
 
 /// The `domain` field of `ErrorInfo`.

@@ -23,13 +23,14 @@ use tracing::{Instrument as _, Span};
 
 use crate::{
     crash,
+    database::{Database, StoreError},
     domain::{
         FinalAnswer, ProcessorId, Purpose,
         decide::Command,
         plan::{self, NextAction, ProcessorCall, ProcessorResult},
     },
     processor::{PaymentRequest, Processor, RefundRequest},
-    store::{Claim, LeasedStep, Store, StoreError},
+    store::{Claim, LeasedStep},
 };
 
 const BACKOFF: Backoff = Backoff {
@@ -55,7 +56,7 @@ const READS_AT_ONCE: usize = 4;
 
 #[derive(Clone)]
 pub struct Worker {
-    store: Store,
+    store: Database,
     processor: Arc<dyn Processor>,
     wake: Arc<Notify>,
     reads: Arc<Semaphore>,
@@ -63,7 +64,7 @@ pub struct Worker {
 
 impl Worker {
     /// Creates a worker that looks for due steps whenever `wake` is notified.
-    pub fn new(store: Store, processor: Arc<dyn Processor>, wake: Arc<Notify>) -> Self {
+    pub fn new(store: Database, processor: Arc<dyn Processor>, wake: Arc<Notify>) -> Self {
         Self {
             store,
             processor,

@@ -7,10 +7,7 @@ use hexcab_types::{RequestKey, RiderId};
 use tokio_util::sync::CancellationToken;
 
 use super::{Checkout, CheckoutError};
-use crate::{
-    domain::card::Card,
-    store::{StoreError, cards::CARDS_MAX},
-};
+use crate::{database::StoreError, domain::card::Card, store::cards::CARDS_MAX};
 
 /// How often removed cards and erased customers are looked for.
 const DETACH_INTERVAL: Duration = Duration::from_secs(60);

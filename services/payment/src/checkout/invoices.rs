@@ -11,9 +11,10 @@ use tokio_util::sync::CancellationToken;
 
 use super::{ATTEMPTS_MAX, Checkout, CheckoutError, REFRESH_TIMEOUT};
 use crate::{
+    database::{RequestError, StoreError},
     domain::{debt_payment::Payer, invoice::IssuedInvoice},
     processor::{Failure, checkout::SessionRequest},
-    store::{RequestError, StartedSession, StoreError, invoices::InvoiceKey},
+    store::{StartedSession, invoices::InvoiceKey},
 };
 
 /// The constraint that is violated if a concurrent request has opened a page for the same invoice.

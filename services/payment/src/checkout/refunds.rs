@@ -12,6 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::Checkout;
 use crate::{
+    database::{RequestError, StoreError},
     domain::{
         FinalAnswer, Purpose, Refund,
         debt_payment::DebtPayment,
@@ -20,7 +21,6 @@ use crate::{
         refund::RefundTerms,
     },
     processor::{Failure, Processor as _, RefundRequest},
-    store::{RequestError, StoreError},
 };
 
 /// How often refunds without an answer are tried again.
@@ -30,7 +30,7 @@ impl Checkout {
     /// Starts a refund of a debt payment.
     ///
     /// # Errors
-    /// See [`Store::refund_debt_payment`](crate::store::Store::refund_debt_payment).
+    /// See [`Database::refund_debt_payment`](crate::database::Database::refund_debt_payment).
     pub async fn refund_debt_payment(
         &self,
         key: &RequestKey,

@@ -10,8 +10,8 @@ use hexcab_types::{CardId, Money, RiderId};
 
 use super::{Checkout, CheckoutError};
 use crate::{
+    database::{RequestError, StoreError},
     processor::Failure,
-    store::{RequestError, StoreError},
 };
 
 impl Checkout {

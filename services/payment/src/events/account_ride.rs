@@ -7,8 +7,10 @@ use hexcab_proto::{
 };
 use hexcab_types::{BasisPoints, Money, id::CustomerId};
 
-use super::or_zero;
-use crate::domain::account_ride::{AccountRide, RideField, place_text};
+use crate::{
+    domain::account_ride::{AccountRide, RideField, place_text},
+    fields::or_zero,
+};
 
 pub fn customer(trip: &Trip) -> Result<Option<CustomerId>, FieldError> {
     let billing = trip.billing.as_ref();

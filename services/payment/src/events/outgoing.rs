@@ -16,6 +16,8 @@ use crate::{
         dispute::{Dispute, DisputeState},
         payout::Batch,
     },
+    envelope::{event_id, outgoing},
+    fields::{WireMoney, some},
     store::NewReceipt,
 };
 
@@ -128,29 +130,6 @@ pub fn of_receipt(new: &NewReceipt, number: &str, payer: &Intent, now: Timestamp
     let key = payer.trip.to_string();
     let subject = new.id.name();
     outgoing(&message, "ReceiptIssued", key, subject, now)
-}
-
-fn event_id(event: Option<EventId>) -> String {
-    event.map(|event| event.to_string()).unwrap_or_default()
-}
-
-fn outgoing(
-    message: &proto::PaymentEvent,
-    name: &str,
-    key: String,
-    subject: String,
-    now: Timestamp,
-) -> Outgoing {
-    Outgoing {
-        topic: topic::PAYMENT,
-        key,
-        kind: format!("hexcab.payment.v1.{name}"),
-        source: "payment",
-        subject,
-        time: now,
-        payload: message.encode_to_vec(),
-        traceparent: hexcab_telemetry::current_traceparent(),
-    }
 }
 
 fn body(after: &Intent, event: &Event) -> Option<(&'static str, Body)> {
@@ -289,12 +268,6 @@ fn body(after: &Intent, event: &Event) -> Option<(&'static str, Body)> {
             ("ChargebackClosed", Body::ChargebackClosed(closed(dispute)))
         }
     })
-}
-
-type WireMoney = Option<hexcab_proto::common::v1::Money>;
-
-fn some(money: Money) -> WireMoney {
-    Some(money.into())
 }
 
 /// The driver's name and earnings; an empty name and zero if no driver is owed anything.

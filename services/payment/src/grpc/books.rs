@@ -25,6 +25,7 @@ use tonic::{Code, Request, Response, Status};
 use crate::{
     cities::Cities,
     config::Config,
+    database::Database,
     domain::books::{
         InvalidPeriod, Period,
         datev::Batch,
@@ -32,8 +33,9 @@ use crate::{
         reports::{Sales, Takings},
         table,
     },
+    fields::day,
     status::DOMAIN,
-    store::{Store, books::BooksError},
+    store::books::BooksError,
 };
 
 /// How many drivers' names are requested at the same time.
@@ -41,7 +43,7 @@ const NAMES_AT_ONCE: usize = 8;
 const CSV: &str = "text/csv; charset=utf-8";
 
 pub struct Books {
-    store: Store,
+    store: Database,
     cities: Cities,
     clock: Clock,
     /// `None` if identity is not configured.
@@ -52,7 +54,7 @@ impl Books {
     /// # Errors
     /// If the endpoint of identity is not a valid URL.
     pub fn new(
-        store: Store,
+        store: Database,
         cities: Cities,
         clock: Clock,
         config: &Config,
@@ -232,13 +234,6 @@ impl BooksService for Books {
             content,
         }))
     }
-}
-
-pub(super) fn day(text: &str, field: &str) -> Result<NaiveDate, FieldError> {
-    text.parse::<NaiveDate>()
-        .ok()
-        .filter(|day| (1970..=9999).contains(&day.year()))
-        .ok_or_else(|| FieldError::new(field, "must be a date such as 2026-12-31"))
 }
 
 fn sales_row(sales: Sales) -> proto::SalesRow {

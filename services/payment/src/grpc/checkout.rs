@@ -13,7 +13,7 @@ use hexcab_types::Money;
 use reqwest::Url;
 use tonic::{Request, Response, Status};
 
-use crate::{checkout::Checkout, domain::card::Card, store::Store};
+use crate::{checkout::Checkout, database::Database, domain::card::Card};
 
 /// The maximum length of an address in characters.
 const URL_MAX: usize = 2_000;
@@ -22,11 +22,11 @@ const URL_MAX: usize = 2_000;
 #[derive(Debug, Clone)]
 pub struct RiderPayments {
     pub(super) checkout: Checkout,
-    pub(super) store: Store,
+    pub(super) store: Database,
 }
 
 impl RiderPayments {
-    pub const fn new(checkout: Checkout, store: Store) -> Self {
+    pub const fn new(checkout: Checkout, store: Database) -> Self {
         Self { checkout, store }
     }
 }

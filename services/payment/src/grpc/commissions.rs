@@ -9,21 +9,19 @@ use hexcab_proto::{
 use tonic::{Request, Response, Status};
 
 use crate::{
+    database::Database,
     status::statement_too_long,
-    store::{
-        Store,
-        commissions::{PostedCommission, StatementOf},
-    },
+    store::commissions::{PostedCommission, StatementOf},
 };
 
 const ALL: &str = "fleets/-";
 
 pub struct Commissions {
-    store: Store,
+    store: Database,
 }
 
 impl Commissions {
-    pub const fn new(store: Store) -> Self {
+    pub const fn new(store: Database) -> Self {
         Self { store }
     }
 }

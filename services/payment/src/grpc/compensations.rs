@@ -12,16 +12,16 @@ use hexcab_proto::{
 use hexcab_types::Money;
 use tonic::{Code, Request, Response, Status};
 
-use crate::{domain::compensation::GrantedCompensation, status::DOMAIN, store::Store};
+use crate::{database::Database, domain::compensation::GrantedCompensation, status::DOMAIN};
 
 pub struct Compensations {
-    store: Store,
+    store: Database,
     max_minor: i64,
 }
 
 impl Compensations {
     /// Creates the service. `max_minor` is the highest amount of one compensation, in minor units.
-    pub const fn new(store: Store, max_minor: i64) -> Self {
+    pub const fn new(store: Database, max_minor: i64) -> Self {
         Self { store, max_minor }
     }
 }

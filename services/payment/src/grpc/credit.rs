@@ -12,19 +12,19 @@ use hexcab_types::{Currency, Money, QuoteId, id::VoucherId};
 use tonic::{Request, Response, Status};
 
 use crate::{
+    database::Database,
     domain::credit::{CreditRequest, QuotedRide, VoucherLimits},
-    store::Store,
 };
 
 /// How many rides, quotes or vouchers one request can have.
 const ENTRIES_MAX: usize = 1_000;
 
 pub struct Credit {
-    store: Store,
+    store: Database,
 }
 
 impl Credit {
-    pub const fn new(store: Store) -> Self {
+    pub const fn new(store: Database) -> Self {
         Self { store }
     }
 }

@@ -9,10 +9,11 @@ use tonic::{Request, Response, Status};
 
 use crate::{
     checkout::Checkout,
+    database::Database,
     domain::invoice::{InvoiceRefusal, IssuedInvoice, reminder::ReminderSteps},
     events::outgoing::invoices::summary,
     invoices::directory::Directory,
-    store::{Store, invoices::InvoiceKey},
+    store::invoices::InvoiceKey,
 };
 
 mod errors;
@@ -22,7 +23,7 @@ mod view;
 
 /// Implements the gRPC service.
 pub struct Invoices {
-    store: Store,
+    store: Database,
     directory: Directory,
     reminders: ReminderSteps,
     checkout: Checkout,
@@ -30,7 +31,7 @@ pub struct Invoices {
 
 impl Invoices {
     pub const fn new(
-        store: Store,
+        store: Database,
         directory: Directory,
         reminders: ReminderSteps,
         checkout: Checkout,

@@ -22,11 +22,9 @@ use crate::{
         payout_account::{AccountInput, Editor, PayoutAccount},
         refund::{EarlierRefunds, RefundTerms},
     },
+    fields::{positive, text},
     store::{NewDriverPayment, PayoutRequest},
 };
-
-/// Maximum length of a reason in characters.
-const REASON_MAX: usize = 500;
 
 pub fn list_intents(request: &ListIntentsRequest) -> Result<(Vec<&'static str>, Page), FieldError> {
     let states = request
@@ -264,27 +262,4 @@ pub fn driver_statement(
         return Err(FieldError::new("to_time", "is before from_time"));
     }
     Ok((name(&request.driver, "driver")?, from, to))
-}
-
-fn positive(
-    amount: Option<hexcab_proto::common::v1::Money>,
-    field: &str,
-) -> Result<Money, FieldError> {
-    let amount = convert::money(amount, field)?;
-    if amount.minor > 0 {
-        Ok(amount)
-    } else {
-        Err(FieldError::new(field, "must be more than zero"))
-    }
-}
-
-fn text(text: String, field: &str) -> Result<String, FieldError> {
-    match text.chars().count() {
-        0 => Err(FieldError::new(field, "is required")),
-        count if count > REASON_MAX => Err(FieldError::new(
-            field,
-            format!("must have at most {REASON_MAX} characters"),
-        )),
-        _ => Ok(text),
-    }
 }

@@ -12,20 +12,21 @@ use hexcab_proto::{
 use tonic::{Code, Request, Response, Status};
 
 use crate::{
+    database::Database,
     domain::receipt::{Company, Line, Place, PricedBy, RideSummary, Route, Stop},
     events::outgoing::page_path,
     status::DOMAIN,
-    store::{CreditNote, IssuedReceipt, ReceiptKey, ReceiptKind, Store},
+    store::{CreditNote, IssuedReceipt, ReceiptKey, ReceiptKind},
 };
 
 /// Implements the gRPC service.
 #[derive(Clone)]
 pub struct Receipts {
-    store: Store,
+    store: Database,
 }
 
 impl Receipts {
-    pub const fn new(store: Store) -> Self {
+    pub const fn new(store: Database) -> Self {
         Self { store }
     }
 }

@@ -15,6 +15,7 @@ use hexcab_types::{Currency, Money, MoneyError};
 use tonic::Status;
 
 use crate::{
+    database::StoreError,
     domain::{
         AdditionalCharge, AdditionalChargeKind, AnswerState, FinalAnswer, Intent, Method, Refund,
         State,
@@ -24,14 +25,9 @@ use crate::{
         payout_account::{AccountNumber, SavedAccount},
         refund::RefundSource,
     },
-    store::{Confirmation, IntentDetails, Statement, StatementLine, StatementSubject, StoreError},
+    fields::some,
+    store::{Confirmation, IntentDetails, Statement, StatementLine, StatementSubject},
 };
-
-type WireMoney = Option<hexcab_proto::common::v1::Money>;
-
-fn some(money: Money) -> WireMoney {
-    Some(money.into())
-}
 
 /// An intent with its charges, refunds and disputes.
 pub fn whole(intent: Intent, details: &IntentDetails) -> proto::Intent {

@@ -4,7 +4,7 @@ use hexcab_ledger::{Account, Action, Movement, Transfer, TransferId, TransferPur
 use hexcab_types::{Money, Timestamp};
 use uuid::Uuid;
 
-use crate::domain::balance_change::{BalanceChange, Cause};
+use crate::processor::balance_change::{BalanceChange, Cause};
 
 /// The transfers that the ledger does not have from a payment, refund or dispute.
 pub fn transfers(change: &BalanceChange, at: Timestamp) -> Vec<Transfer> {

@@ -12,12 +12,10 @@ use serde::Deserialize;
 use super::{
     Dispute as DisputeOf, DisputeStatus, Failure, Label, Page, Payment, PaymentStatus,
     Refund as RefundOf, RefundStatus,
+    balance_change::{BalanceChange, Cause},
     checkout::{EnteredCard, Session, SessionState},
 };
-use crate::domain::{
-    ProcessorId, Purpose,
-    balance_change::{BalanceChange, Cause},
-};
+use crate::domain::{ProcessorId, Purpose};
 
 /// The error code for a payment that asks for a feature which the account does not have.
 pub const INVALID_PARAMETER: &str = "payment_intent_invalid_parameter";

@@ -8,12 +8,13 @@ use super::{
     recheck::read_with_retries,
 };
 use crate::{
+    database::{RequestError, StoreError},
     domain::{
         ProcessorId,
         refund::{EarlierRefunds, RefundTerms},
         reported::{Failure, RefundStatus},
     },
-    store::{ForeignRefund, RequestError, StoreError},
+    store::ForeignRefund,
 };
 
 /// Why a refund was not taken over.

@@ -11,7 +11,7 @@ use super::{
     our_records::{Books, Dispute, Refund},
     unlisted::{BATCH, ExpectedObject, earliest},
 };
-use crate::{domain::Purpose, store::StoreError};
+use crate::{database::StoreError, domain::Purpose};
 
 #[derive(Debug, sqlx::FromRow)]
 struct Row {

@@ -19,9 +19,9 @@ use super::{
     unlisted::ExpectedObject,
 };
 use crate::{
+    database::StoreError,
     domain::{ProcessorId, Purpose},
     processor::{Failure, Page, TimeRange},
-    store::StoreError,
 };
 
 /// Number of intents that are compared with the ledger in one query.

@@ -24,7 +24,7 @@ use super::{
     finding::Kind,
     mismatches::{ResolveError, ResolveRequest, name},
 };
-use crate::{status::DOMAIN, store::StoreError};
+use crate::{database::StoreError, status::DOMAIN};
 
 /// Maximum length of a reason in characters.
 const REASON_MAX: usize = 500;

@@ -14,13 +14,12 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::finding::{Finding, Kind, Subject};
-use crate::store::StoreError;
+use crate::database::StoreError;
+use event::publish;
+pub use resolve::{ResolveError, ResolveRequest};
 
 mod event;
 mod resolve;
-
-use event::publish;
-pub use resolve::{ResolveError, ResolveRequest};
 
 /// The stored reason of a mismatch that was closed automatically.
 const GONE: &str = "it is no longer there";

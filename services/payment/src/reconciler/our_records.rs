@@ -14,9 +14,9 @@ use uuid::Uuid;
 
 use super::compare::{ExpectedState, OurDispute, OurPayment, OurRecords, OurRefund};
 use crate::{
+    database::StoreError,
     domain::{self, Purpose},
     processor::DisputeStatus,
-    store::StoreError,
 };
 
 #[derive(Debug, Clone)]

@@ -11,7 +11,7 @@ use super::{
     finding::{Finding, Kind, Subject},
     our_records::{Books, purpose},
 };
-use crate::{domain::Purpose, store::StoreError};
+use crate::{database::StoreError, domain::Purpose};
 
 pub(super) const BATCH: i64 = 500;
 

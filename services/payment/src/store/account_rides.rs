@@ -9,8 +9,10 @@ use hexcab_types::{RiderId, TripId, id::VoucherId};
 use sqlx::{PgConnection, types::Json};
 use uuid::Uuid;
 
-use super::{Store, StoreError};
-use crate::domain::{Ending, account_ride::AccountRide};
+use crate::{
+    database::{Database, StoreError},
+    domain::{Ending, account_ride::AccountRide},
+};
 
 /// How long after the end of a ride its plate is looked up. Later the driver may use another car.
 const PLATE_LOOKUP_MAX: Duration = Duration::from_secs(600);
@@ -78,7 +80,7 @@ pub async fn save(
     Ok(())
 }
 
-impl Store {
+impl Database {
     /// Returns riders who have ordered for themselves, and whose names were not looked up yet.
     pub async fn riders_without_name(&self, most: i64) -> Result<Vec<RiderId>, StoreError> {
         let riders: Vec<Uuid> = sqlx::query_scalar(

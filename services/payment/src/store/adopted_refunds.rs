@@ -8,20 +8,21 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{
-    RequestError, Store, StoreError,
     charges_and_refunds::{self, AnswerTarget},
     debt_payments, intents,
-    postgres::{apply_event, submit},
     refunds_and_tips::new_refund,
+    steps::apply_event,
 };
 use crate::{
+    database::{Database, RequestError, StoreError, submit},
     domain::{
-        AnswerState, FinalAnswer, Intent, ProcessorId, Refund, RequestRefusal,
+        AnswerState, FinalAnswer, Intent, ProcessorId, Refund,
         debt_payment::DebtPayment,
         decide::{Command, decide},
         refund::{self, RefundTerms},
     },
     journal,
+    refusal::RequestRefusal,
 };
 
 /// A refund that somebody has made at the processor.
@@ -32,7 +33,7 @@ pub struct ForeignRefund {
     pub amount: Money,
 }
 
-impl Store {
+impl Database {
     /// Records a refund that has succeeded at the processor. It has no effect if the refund is
     /// known. Of `terms`, the operator, the reason and `clawback` count.
     ///

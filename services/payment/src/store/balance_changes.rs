@@ -4,10 +4,13 @@ use std::time::Duration;
 
 use hexcab_types::Timestamp;
 
-use super::{Store, StoreError, postgres::submit};
-use crate::{domain::balance_change::BalanceChange, journal};
+use crate::{
+    database::{Database, StoreError, submit},
+    journal,
+    processor::balance_change::BalanceChange,
+};
 
-impl Store {
+impl Database {
     /// Begins a reading, unless a replica has begun one within `interval`. Returns the time from
     /// which it must read, `overlap` before the end of the last complete reading.
     pub async fn begin_balance_reading(

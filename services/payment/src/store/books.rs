@@ -7,15 +7,17 @@ use hexcab_types::{BasisPoints, DriverId, Timestamp};
 use sqlx::{FromRow, Postgres, Transaction, postgres::PgRow};
 use uuid::Uuid;
 
-use super::{Store, StoreError};
-use crate::domain::{
-    Method,
-    books::{
-        Debtor, Period, ROWS_MAX,
-        journal::{self, Booking, Documents, Transfers},
-        reports::{DocumentKind, DocumentPart, OpenItem, Sales, Takings, Taxed},
+use crate::{
+    database::{Database, StoreError},
+    domain::{
+        Method,
+        books::{
+            Debtor, Period, ROWS_MAX,
+            journal::{self, Booking, Documents, Transfers},
+            reports::{DocumentKind, DocumentPart, OpenItem, Sales, Takings, Taxed},
+        },
+        receipt::number,
     },
-    receipt::number,
 };
 
 /// The statements of a report see the same data.
@@ -57,7 +59,7 @@ pub struct BooksReader<'a> {
     period: Period,
 }
 
-impl Store {
+impl Database {
     pub async fn books<'a>(
         &self,
         city: &'a City,

@@ -9,8 +9,8 @@ use hexcab_types::{CardId, IntentId, RequestKey, RiderId};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{RequestError, Store, StoreError, requests};
 use crate::{
+    database::{Database, RequestError, StoreError, requests},
     domain::{
         Intent, Method, Step, StepKind,
         card::{Card, ChargedCard},
@@ -58,7 +58,7 @@ impl From<Row> for Card {
     }
 }
 
-impl Store {
+impl Database {
     /// Returns a rider's cards, oldest first.
     pub async fn cards(&self, rider: RiderId) -> Result<Vec<Card>, StoreError> {
         let rows: Vec<Row> = sqlx::query_as(

@@ -7,11 +7,15 @@ use hexcab_types::{ChargeId, Currency, IntentId, Money, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{Confirmation, StoreError, confirmations};
-use crate::domain::{
-    AdditionalCharge, AdditionalChargeKind, AnswerState, FinalAnswer, Intent, ProcessorId, Refund,
-    dispute::{Dispute, DisputeState},
-    refund::RefundSource,
+use super::{Confirmation, confirmations};
+use crate::{
+    database::StoreError,
+    domain::{
+        AdditionalCharge, AdditionalChargeKind, AnswerState, FinalAnswer, Intent, ProcessorId,
+        Refund,
+        dispute::{Dispute, DisputeState},
+        refund::RefundSource,
+    },
 };
 
 /// What belongs to an intent: charges, refunds and disputes, oldest first, and an open

@@ -9,8 +9,9 @@ use hexcab_types::{Currency, Money, RequestKey, RiderId, Timestamp, id::InvoiceI
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{RequestError, Store, StoreError, cards, invoices, postgres::submit, requests};
+use super::{cards, invoices};
 use crate::{
+    database::{Database, RequestError, StoreError, requests, submit},
     domain::{ProcessorId, debt_payment::Payer},
     journal,
     processor::checkout::{EnteredCard, SessionState},
@@ -94,7 +95,7 @@ impl Row {
     }
 }
 
-impl Store {
+impl Database {
     /// Returns the customer as whom the processor knows a rider.
     pub async fn customer(&self, rider: RiderId) -> Result<Option<String>, StoreError> {
         let customer = sqlx::query_scalar("SELECT processor_id FROM customers WHERE rider = $1")

@@ -7,8 +7,10 @@ use hexcab_types::{
 };
 use uuid::Uuid;
 
-use super::{Store, StoreError};
-use crate::domain::commission::account;
+use crate::{
+    database::{Database, StoreError},
+    domain::commission::account,
+};
 
 const LINES_MAX: usize = 10_000;
 
@@ -64,7 +66,7 @@ impl Row {
     }
 }
 
-impl Store {
+impl Database {
     /// Returns the commissions that were posted in a period, oldest first; `None` if there are more
     /// than the maximum.
     pub async fn commissions(

@@ -1,10 +1,13 @@
 //! Compensations that an operator grants to drivers. The id of the transfer follows from the
 //! request, so a repeated request has no further effect.
 
-use super::{Store, StoreError, postgres::submit};
-use crate::{domain::compensation::GrantedCompensation, journal};
+use crate::{
+    database::{Database, StoreError, submit},
+    domain::compensation::GrantedCompensation,
+    journal,
+};
 
-impl Store {
+impl Database {
     /// Credits the amount to the driver's account.
     ///
     /// # Errors

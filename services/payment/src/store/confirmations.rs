@@ -7,15 +7,18 @@ use hexcab_types::Timestamp;
 use sqlx::PgConnection;
 
 use super::{
-    Claim, Store, StoreError,
+    Claim,
     charges_and_refunds::{self, AnswerTarget},
     intents,
-    postgres::apply_event,
+    steps::apply_event,
     work,
 };
-use crate::domain::{
-    AdditionalCharge, AnswerState, Intent, State, Step, Unanswered,
-    decide::{Command, decide},
+use crate::{
+    database::{Database, StoreError},
+    domain::{
+        AdditionalCharge, AnswerState, Intent, State, Step, Unanswered,
+        decide::{Command, decide},
+    },
 };
 
 /// What a rider has to do to confirm a hold or a tip.
@@ -27,7 +30,7 @@ pub struct Confirmation {
     pub expires_at: Timestamp,
 }
 
-impl Store {
+impl Database {
     /// Stores that the rider has to confirm a hold or a tip, and schedules the next check after
     /// `delay`. Returns false if the time for the confirmation is over; then nothing is stored.
     ///

@@ -15,14 +15,16 @@ use hexcab_types::{
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{Store, StoreError};
-use crate::domain::credit::{CreditRefusal, CreditRequest, CustomerBalance, VoucherUse};
+use crate::{
+    database::{Database, StoreError},
+    domain::credit::{CreditRefusal, CreditRequest, CustomerBalance, VoucherUse},
+};
 
 /// How long a reservation counts, in real time. It must cover the time until the first event of
 /// the trip arrives, also during a short outage of Kafka.
 const RESERVATION_MAX: Duration = Duration::from_secs(15 * 60);
 
-impl Store {
+impl Database {
     /// Reserves the prices of all rides, or of none if they exceed a limit. A quote that already
     /// counts needs no more credit, so that a repeated order is not refused because of itself.
     ///

@@ -12,13 +12,11 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{
-    RequestError, Store, StoreError,
     charges_and_refunds::{self, AnswerTarget, DisputeRow, RefundRow},
     checkout::PayerColumns,
-    postgres::submit,
-    requests,
 };
 use crate::{
+    database::{Database, RequestError, StoreError, requests, submit},
     domain::{
         AnswerState, FinalAnswer, ProcessorId, Refund,
         debt_payment::DebtPayment,
@@ -41,7 +39,7 @@ struct Row {
 
 const COLUMNS: &str = "id, rider, customer, invoice, currency, amount_minor, payment, ended_at";
 
-impl Store {
+impl Database {
     /// Lists a page of the payments with which a rider paid debts, newest first, and returns the
     /// token of the next page.
     pub async fn debt_payments(

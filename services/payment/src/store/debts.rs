@@ -7,9 +7,9 @@
 use hexcab_ledger::Account;
 use hexcab_types::{Currency, Money, RiderId};
 
-use super::{Store, StoreError};
+use crate::database::{Database, StoreError};
 
-impl Store {
+impl Database {
     /// Returns what a rider owes, one amount for each currency.
     pub async fn debts(&self, rider: RiderId) -> Result<Vec<Money>, StoreError> {
         let rows: Vec<(String, i64)> = sqlx::query_as(

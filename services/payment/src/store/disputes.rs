@@ -7,10 +7,9 @@
 use hexcab_types::{Money, Timestamp};
 use sqlx::PgConnection;
 
-use super::{
-    Store, StoreError, charges_and_refunds, debt_payments, intents, postgres::apply_event,
-};
+use super::{charges_and_refunds, debt_payments, intents, steps::apply_event};
 use crate::{
+    database::{Database, StoreError},
     domain::{
         Intent,
         debt_payment::DebtPayment,
@@ -31,7 +30,7 @@ pub enum DisputeEffect {
     Changed,
 }
 
-impl Store {
+impl Database {
     /// Records the state of a dispute that was read from the processor. Each decision of the bank
     /// moves money once.
     ///

@@ -6,8 +6,8 @@ use hexcab_types::{DriverId, Money, OperatorId, RequestKey, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{RequestError, Store, StoreError, postgres::submit, requests};
 use crate::{
+    database::{Database, RequestError, StoreError, requests, submit},
     domain::driver_payment::{self, DriverPayment},
     journal,
 };
@@ -22,7 +22,7 @@ pub struct NewDriverPayment {
     pub operator: OperatorId,
 }
 
-impl Store {
+impl Database {
     /// Records a payment of a driver. A repeated request returns the same payment.
     ///
     /// # Errors

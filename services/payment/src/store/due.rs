@@ -3,10 +3,12 @@
 
 use hexcab_types::IntentId;
 
-use super::{Store, StoreError};
-use crate::domain::ProcessorId;
+use crate::{
+    database::{Database, StoreError},
+    domain::ProcessorId,
+};
 
-impl Store {
+impl Database {
     /// Whether an event of this type about a payment says only what is stored already. Most events
     /// of a processor do, because its answer arrives first.
     pub async fn is_recorded(&self, payment: &ProcessorId, kind: &str) -> Result<bool, StoreError> {

@@ -4,10 +4,12 @@
 use hexcab_types::{DriverId, RiderId};
 use uuid::Uuid;
 
-use super::{Store, StoreError};
-use crate::domain::payout_account::ERASED_HOLDER;
+use crate::{
+    database::{Database, StoreError},
+    domain::payout_account::ERASED_HOLDER,
+};
 
-impl Store {
+impl Database {
     /// Removes all cards of a rider, and the routes on their receipts with their places and
     /// passengers. Cards that are detached at the processor lose what is known of them. The rider's
     /// customer is deleted at the processor later. Rides on account lose their passenger and places,

@@ -7,10 +7,12 @@ use hexcab_types::{
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::StoreError;
-use crate::domain::{
-    Charge, DriverPay, Ending, Hold, Intent, Method, ProcessorId, State, StepKind, TakenAmounts,
-    Unanswered, settlement::EndingKind,
+use crate::{
+    database::StoreError,
+    domain::{
+        Charge, DriverPay, Ending, Hold, Intent, Method, ProcessorId, State, StepKind,
+        TakenAmounts, Unanswered, settlement::EndingKind,
+    },
 };
 
 const COLUMNS: &str = "id, trip, rider, method, state, asked, currency, amount_minor, raise_minor, held_minor, captured_minor, \

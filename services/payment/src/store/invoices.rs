@@ -12,8 +12,7 @@ use hexcab_types::{RequestKey, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::StoreError;
-use crate::domain::invoice::InvoiceRefusal;
+use crate::{database::StoreError, domain::invoice::InvoiceRefusal};
 
 mod bank_entries;
 mod corrections;

@@ -8,10 +8,12 @@ use hexcab_types::{DriverId, RequestKey, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{RequestError, Store, StoreError, requests};
-use crate::domain::payout_account::{AccountNumber, Editor, PayoutAccount, SavedAccount};
+use crate::{
+    database::{Database, RequestError, StoreError, requests},
+    domain::payout_account::{AccountNumber, Editor, PayoutAccount, SavedAccount},
+};
 
-impl Store {
+impl Database {
     /// Stores a driver's account, and returns it. An account that is already the driver's is not
     /// stored again.
     pub async fn set_payout_account(

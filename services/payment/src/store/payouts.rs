@@ -19,17 +19,15 @@ use sha2::{Digest as _, Sha256};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{RequestError, Store, StoreError, postgres::submit, requests};
 use crate::{
-    domain::{
-        RequestRefusal,
-        payout::{
-            AccountRule, Batch, BatchSummary, LeftOutReason, Line, LineState, PayableRules,
-            PayoutRefusal, lines, total,
-        },
+    database::{Database, RequestError, StoreError, requests, submit},
+    domain::payout::{
+        AccountRule, Batch, BatchSummary, LeftOutReason, Line, LineState, PayableRules,
+        PayoutRefusal, lines, total,
     },
     events::outgoing::{self, PayoutEvent},
     journal,
+    refusal::RequestRefusal,
 };
 
 mod read;
@@ -59,7 +57,7 @@ impl PayoutRequest {
     }
 }
 
-impl Store {
+impl Database {
     /// The batch that [`Self::pay_out`] would create. It is not stored, and can be without lines.
     ///
     /// # Errors

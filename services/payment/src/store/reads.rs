@@ -8,11 +8,13 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{
-    Store, StoreError,
     charges_and_refunds::{self, IntentDetails},
     intents,
 };
-use crate::domain::Intent;
+use crate::{
+    database::{Database, StoreError},
+    domain::Intent,
+};
 
 const LINES_MAX: u32 = 10_000;
 
@@ -58,7 +60,7 @@ pub enum StatementSubject {
     Other,
 }
 
-impl Store {
+impl Database {
     /// Returns the intent of a trip with its charges, refunds and disputes.
     pub async fn intent_with_details(
         &self,

@@ -1,5 +1,5 @@
 //! The rows of the table `receipts`. Triggers add a row in the transaction that settles a charge or
-//! a refund. The row gets its number in [`Store::issue_receipts`], where only other receipts can be
+//! a refund. The row gets its number in [`Database::issue_receipts`], where only other receipts can be
 //! in the way.
 
 use std::time::Duration;
@@ -12,38 +12,18 @@ use hexcab_types::{Currency, IntentId, Money, Timestamp, id::ReceiptId};
 use sqlx::{PgConnection, types::Json};
 use uuid::Uuid;
 
-use super::{Store, StoreError, intents};
+use super::intents;
 use crate::{
+    database::{Database, StoreError, numbers::next_number},
     domain::{
         Intent,
         receipt::{self, Document, Route},
     },
     events::outgoing,
 };
-
-mod reads;
-
 pub use reads::{CreditNote, IssuedReceipt, ReceiptKey, ReceiptKind};
 
-/// The statement that counts the next number of a series in this table. From a restore to the end
-/// of its year, `-R` and the time of the restore are added to the prefix, because the numbers that
-/// followed the backup are on documents that people have. `last_at` is the greater time, because
-/// another process may have a clock that is a little ahead.
-macro_rules! next_number {
-    ($table:literal) => {
-        concat!(
-            "WITH restored AS (SELECT max(restore_time) AT TIME ZONE 'UTC' AS at FROM restores)
-             INSERT INTO ",
-            $table,
-            " AS s (prefix, year, last, last_at)
-             SELECT $1 || CASE WHEN $2 <= extract(year FROM at + interval '1 day') THEN to_char(at, '\"-R\"MMDDHH24MI') ELSE '' END, $2, 1, $3
-             FROM restored
-             ON CONFLICT (prefix, year) DO UPDATE SET last = s.last + 1, last_at = greatest(s.last_at, excluded.last_at)
-             RETURNING prefix, last, last_at"
-        )
-    };
-}
-pub(super) use next_number;
+mod reads;
 
 const NEXT_NUMBER: &str = next_number!("receipt_series");
 
@@ -131,7 +111,7 @@ impl DueRow {
     }
 }
 
-impl Store {
+impl Database {
     /// Returns up to `most` receipts and credit notes that are due, the oldest first. Other
     /// processes get them again after `lease`. A credit note is due when the trip's receipt has its
     /// number, and a debit note when the credit note has one. One that cannot be read does not stop

@@ -7,14 +7,13 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{
-    RequestError, Store, StoreError, cards,
+    cards,
     charges_and_refunds::{self, IntentDetails},
-    intents,
-    postgres::submit,
-    requests, work,
+    intents, work,
 };
 use crate::{
     crash,
+    database::{Database, RequestError, StoreError, requests, submit},
     domain::{
         AdditionalCharge, AdditionalChargeKind, AnswerState, Intent, Refund, Step, StepKind,
         refund::{self, PaymentHistory, RefundPart, RefundTerms},
@@ -23,7 +22,7 @@ use crate::{
     journal,
 };
 
-impl Store {
+impl Database {
     /// Starts a refund of a trip. A repeated request returns the refunds of the first one.
     ///
     /// # Errors

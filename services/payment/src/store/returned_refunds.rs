@@ -8,12 +8,12 @@ use hexcab_types::Timestamp;
 use sqlx::PgConnection;
 
 use super::{
-    Store, StoreError,
     charges_and_refunds::{self, AnswerTarget},
     debt_payments, intents,
-    postgres::{apply_event, submit},
+    steps::apply_event,
 };
 use crate::{
+    database::{Database, StoreError, submit},
     domain::{
         AnswerState, FinalAnswer, Intent, ProcessorId, Refund,
         debt_payment::DebtPayment,
@@ -22,7 +22,7 @@ use crate::{
     journal,
 };
 
-impl Store {
+impl Database {
     /// Records that the bank has returned this refund of a payment. It has no effect if the refund
     /// is unknown, or was recorded as returned before.
     ///

@@ -11,13 +11,10 @@ use hexcab_types::{IntentId, Money, Timestamp, TripId};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{
-    CONSUMER, Store, StoreError, account_rides, intents,
-    postgres::{apply_event, submit},
-    work,
-};
+use super::{account_rides, intents, steps::apply_event, work};
 use crate::{
     crash,
+    database::{Database, StoreError, submit},
     domain::{
         HoldStep, Intent, Method, State, Step,
         account_ride::AccountRide,
@@ -36,7 +33,7 @@ const RECORD_NEW: &str = "\
     ON CONFLICT DO NOTHING
     RETURNING event_id";
 
-impl Store {
+impl Database {
     /// Phase A: stores the steps that events of trips require, of all events or of none. The event
     /// that ends a trip also posts what fleets owe each other for it, and an exchange the
     /// compensation of the former driver. A repeated event has no effect.
@@ -240,3 +237,6 @@ async fn open(
     }
     Ok(intent)
 }
+
+/// The name of this consumer in the inbox and in Kafka.
+pub const CONSUMER: &str = "payment";

@@ -11,8 +11,11 @@ use hexcab_types::{IntentId, Money, Timestamp};
 use sqlx::{PgConnection, PgPool};
 use uuid::Uuid;
 
-use super::{Claim, StoreError, cards, charges_and_refunds, intents};
-use crate::domain::{HoldStep, Intent, Step, StepKind};
+use super::{Claim, cards, charges_and_refunds, intents};
+use crate::{
+    database::StoreError,
+    domain::{HoldStep, Intent, Step, StepKind},
+};
 
 /// How long before its creation a hold counts as due, so that it is leased before other steps. A
 /// driver is already on the way while the card is not checked, and a capture can wait. The time is

@@ -24,10 +24,11 @@ use super::{
 };
 use crate::{
     checkout::{Checkout, CheckoutError},
+    database::{Database, StoreError},
     domain::{ProcessorId, Purpose},
     processor::{Dispute, Failure, Processor},
     reconciler::{ReconcileError, Reconciler},
-    store::{DisputeEffect, Store, StoreError},
+    store::DisputeEffect,
 };
 
 /// How long a worker may take for an event before another worker takes it over.
@@ -44,7 +45,7 @@ const POLL_INTERVAL_MAX: Duration = Duration::from_secs(10);
 #[derive(Clone)]
 pub struct WebhookWorker {
     inbox: WebhookInbox,
-    store: Store,
+    store: Database,
     processor: Arc<dyn Processor>,
     reconciler: Reconciler,
     checkout: Checkout,
@@ -70,7 +71,7 @@ enum ProcessingError {
 impl WebhookWorker {
     pub const fn new(
         inbox: WebhookInbox,
-        store: Store,
+        store: Database,
         processor: Arc<dyn Processor>,
         reconciler: Reconciler,
         checkout: Checkout,

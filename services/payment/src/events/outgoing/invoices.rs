@@ -8,8 +8,10 @@ use hexcab_proto::{
 };
 use hexcab_types::{Money, Timestamp, id::InvoiceId};
 
-use super::outgoing;
-use crate::domain::invoice::{InvoiceKind, IssuedInvoice, draft::Parties};
+use crate::{
+    domain::invoice::{InvoiceKind, IssuedInvoice, draft::Parties},
+    envelope::outgoing,
+};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MailOccasion {

@@ -19,6 +19,7 @@ use crate::{
         credit::CreditScope,
         payment::{BankEntry, InvoicePayment, InvoicePaymentMethod, check_date, default_date},
     },
+    fields::day,
     store::invoices::{InvoiceFilter, InvoiceKey, InvoiceState, NewCorrection, NewCreditNote},
 };
 
@@ -84,7 +85,7 @@ pub fn payment(
 }
 
 fn pay_date(text: &str, invoice: &IssuedInvoice, now: Timestamp) -> Result<NaiveDate, FieldError> {
-    let day = crate::grpc::books::day(text, "pay_date")?;
+    let day = day(text, "pay_date")?;
     check_date(day, invoice, now)
         .map_err(|problem| FieldError::new("pay_date", problem.to_string()))
 }

@@ -11,10 +11,10 @@ use serde::de::DeserializeOwned;
 
 use super::{ApiRequest, Fields, HttpProcessor, SharedMethod};
 use crate::{
-    domain::{ProcessorId, Purpose, balance_change::BalanceChange, card::ChargedCard},
+    domain::{ProcessorId, Purpose, card::ChargedCard},
     processor::{
         Dispute, Failure, Page, Payment, PaymentRequest, Processor, Refund, RefundRequest,
-        TimeRange, lists, wire,
+        TimeRange, balance_change::BalanceChange, lists, wire,
     },
 };
 

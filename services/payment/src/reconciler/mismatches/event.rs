@@ -11,7 +11,7 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{Mismatch, name};
-use crate::store::StoreError;
+use crate::database::StoreError;
 
 /// Writes an event about the mismatch to the outbox. Its key is the trip, if the trip is known.
 /// `now` is city time.

@@ -6,7 +6,7 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{COLUMNS, Mismatch, Mismatches, Row, publish};
-use crate::store::StoreError;
+use crate::database::StoreError;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ResolveRequest {

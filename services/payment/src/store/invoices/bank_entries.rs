@@ -15,6 +15,7 @@ use uuid::Uuid;
 
 use super::{InvoiceError, earlier_answer, payments, reads, store_answer, unreadable};
 use crate::{
+    database::{Database, StoreError},
     domain::{
         invoice::{
             InvoiceRefusal,
@@ -24,7 +25,6 @@ use crate::{
         },
         receipt,
     },
-    store::{Store, StoreError},
 };
 
 /// The numbers are those of the invoices whose payments from the transfer were not taken back.
@@ -79,7 +79,7 @@ struct NewEntry<'a> {
     now: Timestamp,
 }
 
-impl Store {
+impl Database {
     /// Imports incoming transfers, and records those that pay invoices. Returns those that no other
     /// request has imported.
     pub async fn import_bank_entries(

@@ -13,6 +13,7 @@ use super::{
     numbers::CountedNumber, payments, reads, store_answer, unreadable,
 };
 use crate::{
+    database::{Database, StoreError, submit},
     domain::invoice::{
         InvoiceRefusal, IssuedInvoice, correction,
         credit::{self, CreditScope},
@@ -21,7 +22,6 @@ use crate::{
     },
     events::outgoing::invoices::MailOccasion,
     journal,
-    store::{Store, StoreError, postgres::submit},
 };
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,7 +33,7 @@ pub struct NewCorrection {
     pub operator: OperatorId,
 }
 
-impl Store {
+impl Database {
     /// Corrects an invoice, and returns its replacement.
     ///
     /// # Errors

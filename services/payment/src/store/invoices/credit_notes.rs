@@ -9,13 +9,13 @@ use super::{
     unreadable,
 };
 use crate::{
+    database::{Database, StoreError, submit},
     domain::invoice::{
         credit::{self, CreditScope, RideAmounts},
         draft::Parties,
     },
     events::outgoing::invoices::MailOccasion,
     journal,
-    store::{Store, StoreError, postgres::submit},
 };
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -26,7 +26,7 @@ pub struct NewCreditNote {
     pub operator: OperatorId,
 }
 
-impl Store {
+impl Database {
     /// Issues a credit note. It lowers what is open of its invoice, also below zero.
     ///
     /// # Errors

@@ -12,6 +12,7 @@ use super::{
     InvoiceError, earlier_answer, mails, numbers::CountedNumber, reads, store_answer, unreadable,
 };
 use crate::{
+    database::{Database, StoreError, submit},
     domain::invoice::{
         InvoiceKind, InvoiceRefusal, IssuedInvoice,
         draft::{BilledRide, Parties},
@@ -20,7 +21,6 @@ use crate::{
     },
     events::outgoing::invoices::MailOccasion,
     journal,
-    store::{Store, StoreError, postgres::submit},
 };
 
 /// A customer has rides that are on no invoice.
@@ -82,7 +82,7 @@ impl RideRow {
     }
 }
 
-impl Store {
+impl Database {
     pub async fn uninvoiced_rides(&self) -> Result<Vec<UninvoicedRides>, StoreError> {
         let rows: Vec<(Uuid, Timestamp)> = sqlx::query_as(
             "SELECT customer, min(ended_at) FROM account_rides WHERE invoice IS NULL AND charge_minor > 0

@@ -11,6 +11,7 @@ use uuid::Uuid;
 
 use super::{InvoiceError, earlier_answer, reads, store_answer};
 use crate::{
+    database::{Database, StoreError},
     domain::invoice::{
         InvoiceRefusal, IssuedInvoice,
         draft::Parties,
@@ -18,10 +19,9 @@ use crate::{
         reminder::{self, ReminderSteps},
     },
     events::outgoing::invoices::{MailOccasion, mail},
-    store::{Store, StoreError},
 };
 
-impl Store {
+impl Database {
     /// Sends an invoice or a credit note again.
     ///
     /// # Errors

@@ -8,6 +8,7 @@ use sqlx::{PgConnection, types::Json};
 use uuid::Uuid;
 
 use crate::{
+    database::{StoreError, numbers::next_number},
     domain::{
         invoice::{
             draft::{Numbering, Parties},
@@ -15,7 +16,6 @@ use crate::{
         },
         receipt,
     },
-    store::{StoreError, receipts::next_number},
 };
 
 const NEXT_NUMBER: &str = next_number!("invoice_series");

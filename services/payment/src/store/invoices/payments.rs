@@ -11,15 +11,15 @@ use uuid::Uuid;
 
 use super::{InvoiceError, bank_entries, earlier_answer, reads, store_answer};
 use crate::{
+    database::{Database, StoreError, submit},
     domain::invoice::{
         correction,
         payment::{self, InvoicePayment, InvoicePaymentMethod},
     },
     journal,
-    store::{Store, StoreError, postgres::submit},
 };
 
-impl Store {
+impl Database {
     /// Records a payment that an operator enters.
     ///
     /// # Errors

@@ -12,6 +12,7 @@ use uuid::Uuid;
 
 use super::{InvoiceError, unreadable};
 use crate::{
+    database::{Database, StoreError},
     domain::{
         invoice::{
             InvoiceKind, InvoiceRefusal, IssuedInvoice,
@@ -20,7 +21,6 @@ use crate::{
         },
         receipt,
     },
-    store::{Store, StoreError},
 };
 
 const SELECT: &str = "
@@ -129,7 +129,7 @@ struct PaymentRow {
     created_at: Timestamp,
 }
 
-impl Store {
+impl Database {
     pub async fn invoice(&self, key: &InvoiceKey) -> Result<Option<IssuedInvoice>, StoreError> {
         find(&mut *self.pg.pool().acquire().await?, key).await
     }

@@ -5,8 +5,9 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use crate::{
+    database::StoreError,
     domain::payout::{AccountRule, Batch, BatchSummary, LeftOut, LeftOutReason, Line, LineState},
-    store::{StoreError, payout_accounts},
+    store::payout_accounts,
 };
 
 #[derive(sqlx::FromRow)]

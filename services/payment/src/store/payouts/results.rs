@@ -8,10 +8,10 @@ use sqlx::PgConnection;
 
 use super::{publish, submit_all};
 use crate::{
+    database::StoreError,
     domain::payout::{Batch, Line, LineState, PayoutRefusal, total},
     events::outgoing::PayoutEvent,
     journal,
-    store::StoreError,
 };
 
 /// Returns the batch after the bank's results.

@@ -9,11 +9,12 @@ use uuid::Uuid;
 
 use super::PayoutRequest;
 use crate::{
+    database::StoreError,
     domain::{
         payout::{LeftOut, PayableRules, payable},
         payout_account::SavedAccount,
     },
-    store::{StoreError, payout_accounts},
+    store::payout_accounts,
 };
 
 /// Maximum number of lines in a batch, which limits the duration of its transaction. The remaining

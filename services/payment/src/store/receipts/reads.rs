@@ -6,11 +6,11 @@ use sqlx::{AssertSqlSafe, PgConnection, types::Json};
 use uuid::Uuid;
 
 use crate::{
+    database::{Database, StoreError},
     domain::{
         Method,
         receipt::{self, Document, Route},
     },
-    store::{Store, StoreError},
 };
 
 const SELECT: &str = "SELECT r.id, r.intent, r.issued_at, r.prefix, r.year, r.number, r.page_key, r.document, r.route, i.trip, i.rider,
@@ -119,7 +119,7 @@ impl TryFrom<Row> for IssuedReceipt {
     }
 }
 
-impl Store {
+impl Database {
     /// Returns a receipt with its credit notes, or a credit note.
     pub async fn receipt(&self, key: &ReceiptKey) -> Result<Option<IssuedReceipt>, StoreError> {
         let conn = &mut *self.pg.pool().acquire().await?;

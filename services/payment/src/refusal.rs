@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use super::{
+use crate::domain::{
     driver_payment::MoreThanOwed, payout::PayoutRefusal, refund::RefundRefusal, tip::TipRefusal,
 };
 

@@ -1,95 +1,80 @@
-//! The Postgres implementation of the store. Every change is one SERIALIZABLE transaction, which is
-//! repeated as a whole after a serialization failure.
-//!
-//! This file handles the processor's results. [`super::trip_events`], [`super::refunds_and_tips`],
-//! [`super::payouts`] and [`super::disputes`] contain the other changes, [`super::reads`] the
-//! queries.
+//! Leases the outstanding steps of intents, and records the processor's results (phase C).
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use hexcab_bus::outbox;
-use hexcab_chassis::Clock;
-use hexcab_ledger::Transfer;
-use hexcab_pg::{Pg, PgError, PgFailure, Tx};
+use hexcab_pg::PgError;
 use hexcab_types::{ChargeId, Money, Timestamp};
 use sqlx::PgConnection;
-use tokio::{sync::Mutex, time::Instant};
+use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::{
-    Claim, LeasedStep, StoreError,
+    Claim, LeasedStep,
     charges_and_refunds::{self, AnswerTarget},
     intents, work,
 };
 use crate::{
+    database::{Database, StoreError, submit},
     domain::{
         AdditionalCharge, AdditionalChargeKind, AnswerState, Intent, Step,
         decide::{Command, Event, decide},
-        tip::TipRules,
     },
     events::outgoing,
     journal,
 };
 
-/// The name of this consumer in the inbox and in Kafka.
-pub const CONSUMER: &str = "payment";
-
-#[derive(Debug, Clone, Copy)]
-pub struct Rules {
-    /// How long a worker may take for one step in real time. After that, another worker takes over
-    /// the step.
-    pub lease: Duration,
-    /// How much more than the fare is put on hold, in minor units.
-    pub waiting_reserve_minor: u32,
-    /// Whether the account at the processor can increase a hold.
-    pub incremental_authorization: bool,
-    pub tip: TipRules,
-    /// How long a rider can confirm a hold for their bank, in real time.
-    pub confirm_within: Duration,
-    /// How long after its change a driver's bank account is not paid yet, in city time.
-    pub changed_account_wait: Duration,
-    /// Whether the files for the bank have the payer's address.
-    pub has_payer_address: bool,
+/// Creates an additional charge for the part of the trip's price that exceeds the hold.
+pub async fn charge_remainder(
+    conn: &mut PgConnection,
+    intent: &Intent,
+    id: ChargeId,
+    amount: Money,
+    traceparent: Option<&str>,
+    now: Timestamp,
+) -> Result<(), StoreError> {
+    let remainder = AdditionalCharge {
+        id,
+        kind: AdditionalChargeKind::Remainder,
+        amount,
+        answer: AnswerState::Awaited,
+        created_at: now,
+    };
+    charges_and_refunds::insert_additional_charge(conn, intent.id, &remainder).await?;
+    submit(conn, &journal::additional_charge(intent, &remainder, now)).await?;
+    work::add(conn, intent.id, &Step::Charge(remainder), traceparent).await?;
+    Ok(())
 }
 
-/// The payment service's database.
-#[derive(Debug, Clone)]
-pub struct Store {
-    pub(super) pg: Pg,
-    pub(super) clock: Clock,
-    pub(super) rules: Rules,
-    turn: Arc<Mutex<()>>,
+/// Returns the charge or refund that the processor answered, and its new state.
+pub fn answered(command: &Command) -> Result<Option<(AnswerTarget, AnswerState)>, StoreError> {
+    Ok(match command {
+        Command::AnswerCharge(charge, final_answer) => Some((
+            AnswerTarget::AdditionalCharge(charge.id.uuid()),
+            charge.answer.resolve(final_answer)?,
+        )),
+        Command::AnswerRefund(refund, final_answer) => Some((
+            AnswerTarget::Refund(refund.id.uuid()),
+            refund.answer.resolve(final_answer)?,
+        )),
+        Command::PlaceHold { .. }
+        | Command::DeclineHold { .. }
+        | Command::RequireConfirmation { .. }
+        | Command::IncrementAuthorization { .. }
+        | Command::DeclineIncrement { .. }
+        | Command::Capture { .. }
+        | Command::FailCapture { .. }
+        | Command::Void
+        | Command::LoseAnswer(_)
+        | Command::CollectInCar
+        | Command::Bill { .. }
+        | Command::Owe
+        // `returned_refunds` stores it.
+        | Command::ReturnRefund { .. } => None,
+    })
 }
 
-impl Store {
-    /// Creates a store that uses this database, clock and limits.
-    pub fn new(pg: Pg, clock: Clock, rules: Rules) -> Self {
-        Self {
-            pg,
-            clock,
-            rules,
-            turn: Arc::default(),
-        }
-    }
-
-    /// Runs a SERIALIZABLE transaction that changes payments, after those of other tasks. New
-    /// payments are next to each other in every index, so Postgres would find conflicts between
-    /// concurrent ones, and more than half of them would have to be repeated.
-    pub(super) async fn in_turn<T, E, F, Fut>(&self, name: &'static str, body: F) -> Result<T, E>
-    where
-        F: FnMut(Tx) -> Fut,
-        Fut: Future<Output = Result<T, E>>,
-        E: PgFailure,
-    {
-        let _turn = self.turn.lock().await;
-        self.pg.serializable(name, body).await
-    }
-
-    /// The city's time.
-    pub fn now(&self) -> Timestamp {
-        self.clock.now()
-    }
-
+impl Database {
     /// Leases the steps that have been due longest.
     pub async fn lease_steps(&self, most: i64) -> Result<Vec<LeasedStep>, PgError> {
         work::lease(self.pg.pool(), most, self.rules.lease).await
@@ -232,7 +217,7 @@ impl Store {
 
 /// Applies an event to an intent: updates its row, submits the ledger transfers and writes the
 /// outbox row.
-pub(super) async fn apply_event(
+pub async fn apply_event(
     conn: &mut PgConnection,
     before: Intent,
     event: &Event,
@@ -253,62 +238,4 @@ pub(super) async fn apply_event(
         outbox::append(conn, &message).await?;
     }
     Ok(after)
-}
-
-/// Submits a group of ledger transfers, unless it is empty.
-pub(super) async fn submit(conn: &mut PgConnection, group: &[Transfer]) -> Result<(), StoreError> {
-    if !group.is_empty() {
-        hexcab_ledger::submit(conn, group).await?;
-    }
-    Ok(())
-}
-
-/// Creates an additional charge for the part of the trip's price that exceeds the hold.
-async fn charge_remainder(
-    conn: &mut PgConnection,
-    intent: &Intent,
-    id: ChargeId,
-    amount: Money,
-    traceparent: Option<&str>,
-    now: Timestamp,
-) -> Result<(), StoreError> {
-    let remainder = AdditionalCharge {
-        id,
-        kind: AdditionalChargeKind::Remainder,
-        amount,
-        answer: AnswerState::Awaited,
-        created_at: now,
-    };
-    charges_and_refunds::insert_additional_charge(conn, intent.id, &remainder).await?;
-    submit(conn, &journal::additional_charge(intent, &remainder, now)).await?;
-    work::add(conn, intent.id, &Step::Charge(remainder), traceparent).await?;
-    Ok(())
-}
-
-/// Returns the charge or refund that the processor answered, and its new state.
-fn answered(command: &Command) -> Result<Option<(AnswerTarget, AnswerState)>, StoreError> {
-    Ok(match command {
-        Command::AnswerCharge(charge, final_answer) => Some((
-            AnswerTarget::AdditionalCharge(charge.id.uuid()),
-            charge.answer.resolve(final_answer)?,
-        )),
-        Command::AnswerRefund(refund, final_answer) => Some((
-            AnswerTarget::Refund(refund.id.uuid()),
-            refund.answer.resolve(final_answer)?,
-        )),
-        Command::PlaceHold { .. }
-        | Command::DeclineHold { .. }
-        | Command::RequireConfirmation { .. }
-        | Command::IncrementAuthorization { .. }
-        | Command::DeclineIncrement { .. }
-        | Command::Capture { .. }
-        | Command::FailCapture { .. }
-        | Command::Void
-        | Command::LoseAnswer(_)
-        | Command::CollectInCar
-        | Command::Bill { .. }
-        | Command::Owe
-        // `returned_refunds` stores it.
-        | Command::ReturnRefund { .. } => None,
-    })
 }

@@ -5,8 +5,7 @@ use hexcab_types::RequestKey;
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::RequestError;
-use crate::domain::RequestRefusal;
+use crate::{database::RequestError, refusal::RequestRefusal};
 
 pub use hexcab_pg::requests::claim;
 
