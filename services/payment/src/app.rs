@@ -33,9 +33,9 @@ use crate::{
     database::Database,
     grpc::{
         Payments, books::Books, checkout::RiderPayments, commissions::Commissions,
-        compensations::Compensations, credit::Credit, invoices::Invoices, receipts::Receipts,
+        compensations::Compensations, credit::Credit, receipts::Receipts,
     },
-    invoices::{InvoiceWorker, directory::Directory},
+    invoices::{InvoiceWorker, directory::Directory, grpc::Invoices},
     months::LedgerMonths,
     plates::PlateReader,
     processor::{Processor, http::HttpProcessor},

@@ -12,10 +12,10 @@ use serde::{Deserialize, Serialize};
 use crate::{
     database::Rules,
     domain::{
-        invoice::reminder::ReminderSteps,
         pain001::{AddressInput, Debtor},
         tip::TipRules,
     },
+    invoices::domain::reminder::ReminderSteps,
 };
 
 /// How much longer a worker's lease lasts than the processor's request timeout.

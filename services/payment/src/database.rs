@@ -2,7 +2,7 @@
 //! change is one SERIALIZABLE transaction, which is repeated as a whole after a serialization
 //! failure. The store of a capability has its statements.
 
-mod errors;
+pub(crate) mod errors;
 pub mod numbers;
 pub(crate) mod requests;
 

@@ -62,7 +62,6 @@ pub mod debt_payment;
 pub mod decide;
 pub mod dispute;
 pub mod driver_payment;
-pub mod invoice;
 pub mod pain001;
 pub mod payout;
 pub mod payout_account;
@@ -79,6 +78,7 @@ pub mod tip;
 
 // Released paths.
 pub use crate::{
+    invoices::domain as invoice,
     processor::balance_change,
     refusal::{self, RefusalKind, RequestRefusal},
 };

@@ -41,10 +41,12 @@ pub mod commissions;
 pub mod compensations;
 pub mod credit;
 mod debts;
-pub mod invoices;
 mod parse;
 pub mod receipts;
 mod view;
+
+// Released paths.
+pub use crate::invoices::grpc as invoices;
 
 /// The implementation of the gRPC service.
 #[derive(Debug, Clone)]

@@ -1,7 +1,7 @@
 //! Issues the invoices of customers when their periods have ended, and sends reminders.
 //!
 //! - [`directory`]: the customer and the company of an invoice
-//! - [`crate::domain::invoice`]: the rules; [`crate::store::invoices`]: the transactions
+//! - [`crate::invoices::domain`]: the rules; [`crate::invoices::store`]: the transactions
 //!
 //! Every replica runs the worker, and it needs no lease: what is due follows from the rows, and a
 //! transaction checks that again. No other service is called during one.
@@ -13,14 +13,22 @@ use hexcab_types::id::{CustomerId, InvoiceId};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use self::directory::Directory;
+use self::{directory::Directory, store::InvoiceStore};
 use crate::{
     database::{Database, StoreError},
-    domain::invoice::{draft::Parties, period::RideSelection, reminder::ReminderSteps},
-    store::invoices::UninvoicedRides,
+    invoices::{
+        domain::{draft::Parties, period::RideSelection, reminder::ReminderSteps},
+        store::UninvoicedRides,
+    },
 };
 
 pub mod directory;
+pub mod domain;
+pub mod events;
+pub mod grpc;
+pub mod hooks;
+pub mod journal;
+pub mod store;
 
 /// How often the database is asked for due invoices and reminders.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
@@ -35,7 +43,7 @@ enum LastAttempt {
 }
 
 pub struct InvoiceWorker {
-    store: Database,
+    store: InvoiceStore,
     directory: Directory,
     reminders: ReminderSteps,
     attempts: HashMap<CustomerId, (LastAttempt, Instant)>,
@@ -44,7 +52,7 @@ pub struct InvoiceWorker {
 impl InvoiceWorker {
     pub fn new(store: Database, directory: Directory, reminders: ReminderSteps) -> Self {
         Self {
-            store,
+            store: InvoiceStore::new(store),
             directory,
             reminders,
             attempts: HashMap::new(),

@@ -40,7 +40,9 @@ use crate::domain::{
 pub mod balance_changes;
 pub mod commissions;
 pub mod debts;
-pub mod invoices;
+
+// Released paths.
+pub use crate::invoices::journal as invoices;
 
 /// The account that a transfer debits, and the one that it credits.
 struct Direction {

@@ -53,3 +53,6 @@ pub mod status;
 pub mod store;
 pub mod webhook;
 pub mod worker;
+
+// Released paths.
+mod released;

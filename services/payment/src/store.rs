@@ -57,7 +57,6 @@ mod driver_payments;
 mod due;
 mod erasure;
 pub(crate) mod intents;
-pub mod invoices;
 mod payout_accounts;
 mod payouts;
 mod reads;
@@ -69,7 +68,10 @@ mod trip_events;
 pub(crate) mod work;
 
 // Released paths.
-pub use crate::database::{Database as Store, RequestError, Rules, StoreError};
+pub use crate::{
+    database::{Database as Store, RequestError, Rules, StoreError},
+    invoices::store as invoices,
+};
 
 pub use self::trip_events::CONSUMER;
 pub use adopted_refunds::ForeignRefund;

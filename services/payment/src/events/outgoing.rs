@@ -1,6 +1,9 @@
 //! Creates the messages for the outbox. Events of an intent or a receipt have the trip as their
 //! key, events of a payout batch the batch. The relay publishes them.
 
+// Released paths.
+pub use crate::invoices::events as invoices;
+
 use hexcab_bus::{Outgoing, topic};
 use hexcab_proto::{
     convert,
@@ -20,8 +23,6 @@ use crate::{
     fields::{WireMoney, some},
     store::NewReceipt,
 };
-
-pub mod invoices;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PayoutEvent {

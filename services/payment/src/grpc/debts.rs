@@ -18,7 +18,7 @@ use super::{
 };
 use crate::{
     domain::{Refund, debt_payment::DebtPayment},
-    store::invoices::InvoiceKey,
+    invoices::hooks::InvoiceKey,
 };
 
 #[tonic::async_trait]

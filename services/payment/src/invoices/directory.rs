@@ -13,14 +13,11 @@ use hexcab_proto::identity::v1::{
 use hexcab_types::id::CustomerId;
 use tonic::{Code, Status};
 
-use crate::{
-    cities::Cities,
-    config::Config,
-    domain::invoice::{
-        draft::{BilledCustomer, Issuer, Parties},
-        period::InvoicePeriod,
-    },
+use super::domain::{
+    draft::{BilledCustomer, Issuer, Parties},
+    period::InvoicePeriod,
 };
+use crate::{cities::Cities, config::Config};
 
 #[async_trait]
 pub trait Customers: Send + Sync {

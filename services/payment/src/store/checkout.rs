@@ -9,10 +9,11 @@ use hexcab_types::{Currency, Money, RequestKey, RiderId, Timestamp, id::InvoiceI
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{cards, invoices};
+use super::cards;
 use crate::{
     database::{Database, RequestError, StoreError, requests, submit},
     domain::{ProcessorId, debt_payment::Payer},
+    invoices::hooks::record_card_payment,
     journal,
     processor::checkout::{EnteredCard, SessionState},
 };
@@ -308,7 +309,7 @@ async fn save_payment(
             submit(conn, &transfers).await
         }
         Payer::Customer { invoice, .. } => {
-            invoices::payments::add_by_card(conn, session.id, invoice, amount, now).await
+            record_card_payment(conn, session.id, invoice, amount, now).await
         }
     }
 }

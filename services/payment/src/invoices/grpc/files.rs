@@ -13,7 +13,8 @@ use hexcab_proto::{
 use tonic::{Code, Status};
 
 use crate::{
-    domain::invoice::IssuedInvoice, events::outgoing::invoices::page_path, status::DOMAIN,
+    invoices::{domain::IssuedInvoice, events::page_path},
+    status::DOMAIN,
 };
 
 /// The most incoming transfers in a statement. Each needs a transaction within the call's deadline.

@@ -7,14 +7,12 @@ use hexcab_proto::{
 use hexcab_types::id::InvoiceId;
 use tonic::{Request, Response, Status};
 
-use crate::{
-    checkout::Checkout,
-    database::Database,
-    domain::invoice::{InvoiceRefusal, IssuedInvoice, reminder::ReminderSteps},
-    events::outgoing::invoices::summary,
-    invoices::directory::Directory,
-    store::invoices::InvoiceKey,
+use super::{
+    domain::{InvoiceRefusal, IssuedInvoice, reminder::ReminderSteps},
+    events::summary,
+    store::{InvoiceKey, InvoiceStore},
 };
+use crate::{checkout::Checkout, database::Database, invoices::directory::Directory};
 
 mod errors;
 mod files;
@@ -23,7 +21,7 @@ mod view;
 
 /// Implements the gRPC service.
 pub struct Invoices {
-    store: Database,
+    store: InvoiceStore,
     directory: Directory,
     reminders: ReminderSteps,
     checkout: Checkout,
@@ -37,7 +35,7 @@ impl Invoices {
         checkout: Checkout,
     ) -> Self {
         Self {
-            store,
+            store: InvoiceStore::new(store),
             directory,
             reminders,
             checkout,

@@ -14,13 +14,15 @@ use hexcab_types::Timestamp;
 use uuid::Uuid;
 
 use crate::{
-    domain::invoice::{
-        IssuedInvoice, RIDES_MAX,
-        credit::CreditScope,
-        payment::{BankEntry, InvoicePayment, InvoicePaymentMethod, check_date, default_date},
-    },
     fields::day,
-    store::invoices::{InvoiceFilter, InvoiceKey, InvoiceState, NewCorrection, NewCreditNote},
+    invoices::{
+        domain::{
+            IssuedInvoice, RIDES_MAX,
+            credit::CreditScope,
+            payment::{BankEntry, InvoicePayment, InvoicePaymentMethod, check_date, default_date},
+        },
+        store::{InvoiceFilter, InvoiceKey, InvoiceState, NewCorrection, NewCreditNote},
+    },
 };
 
 /// The maximum length of a reason or a note, characters.

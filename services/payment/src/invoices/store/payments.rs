@@ -9,17 +9,19 @@ use hexcab_types::{
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{InvoiceError, bank_entries, earlier_answer, reads, store_answer};
+use super::{InvoiceError, InvoiceStore, bank_entries, earlier_answer, reads, store_answer};
 use crate::{
-    database::{Database, StoreError, submit},
-    domain::invoice::{
-        correction,
-        payment::{self, InvoicePayment, InvoicePaymentMethod},
+    database::{StoreError, submit},
+    invoices::{
+        domain::{
+            correction,
+            payment::{self, InvoicePayment, InvoicePaymentMethod},
+        },
+        journal,
     },
-    journal,
 };
 
-impl Database {
+impl InvoiceStore {
     /// Records a payment that an operator enters.
     ///
     /// # Errors
@@ -29,13 +31,15 @@ impl Database {
         key: &RequestKey,
         payment: &InvoicePayment,
     ) -> Result<(), InvoiceError> {
-        let answer = self.in_turn("payment.invoice_paid", |mut tx| async move {
-            if let Some(answer) = earlier_answer(&mut tx, key, payment.created_at).await? {
-                return Ok(answer);
-            }
-            let result = check_and_add(&mut tx, payment).await;
-            store_answer(&mut tx, key, result).await
-        });
+        let answer = self
+            .db
+            .in_turn("payment.invoice_paid", |mut tx| async move {
+                if let Some(answer) = earlier_answer(&mut tx, key, payment.created_at).await? {
+                    return Ok(answer);
+                }
+                let result = check_and_add(&mut tx, payment).await;
+                store_answer(&mut tx, key, result).await
+            });
         answer.await??;
         Ok(())
     }
@@ -148,7 +152,7 @@ pub(super) async fn add(
         bank_entries::assign(conn, entry, payment.amount.minor).await?;
     }
     let customer = lower_open_amount(conn, payment.invoice, payment.amount.minor).await?;
-    submit(conn, &journal::invoices::paid(payment, customer)).await
+    submit(conn, &journal::paid(payment, customer)).await
 }
 
 /// Returns the customer of the invoice.

@@ -4,8 +4,8 @@ use hexcab_chassis::status;
 use tonic::{Code, Status};
 
 use crate::{
-    domain::invoice::InvoiceRefusal, invoices::directory::DirectoryError, status::DOMAIN,
-    store::invoices::InvoiceError,
+    invoices::{directory::DirectoryError, domain::InvoiceRefusal, store::InvoiceError},
+    status::DOMAIN,
 };
 
 impl From<InvoiceRefusal> for Status {

@@ -13,17 +13,17 @@ use hexcab_types::{
 use sqlx::{PgConnection, QueryBuilder, types::Json};
 use uuid::Uuid;
 
-use super::{InvoiceError, earlier_answer, payments, reads, store_answer, unreadable};
+use super::{
+    InvoiceError, InvoiceStore, earlier_answer, payments, reads, store_answer, unreadable,
+};
 use crate::{
-    database::{Database, StoreError},
-    domain::{
-        invoice::{
-            InvoiceRefusal,
-            payment::{
-                BankEntry, InvoicePayment, InvoicePaymentMethod, default_date, paid_by_transfer,
-            },
+    database::StoreError,
+    domain::receipt,
+    invoices::domain::{
+        InvoiceRefusal,
+        payment::{
+            BankEntry, InvoicePayment, InvoicePaymentMethod, default_date, paid_by_transfer,
         },
-        receipt,
     },
 };
 
@@ -79,7 +79,7 @@ struct NewEntry<'a> {
     now: Timestamp,
 }
 
-impl Database {
+impl InvoiceStore {
     /// Imports incoming transfers, and records those that pay invoices. Returns those that no other
     /// request has imported.
     pub async fn import_bank_entries(
@@ -88,7 +88,7 @@ impl Database {
         entries: &[Entry],
         operator: OperatorId,
     ) -> Result<Vec<BankEntry>, StoreError> {
-        let open = reads::open_numbers(&mut *self.pg.pool().acquire().await?).await?;
+        let open = reads::open_numbers(&mut *self.db.pg.pool().acquire().await?).await?;
         let mut imported: Vec<BankEntry> = Vec::new();
         for entry in entries {
             // A reversal is money of ours that comes back, and repeats our own text.
@@ -105,12 +105,14 @@ impl Database {
                 entry,
                 named,
                 operator,
-                now: self.now(),
+                now: self.db.now(),
             };
-            let stored = self.in_turn("payment.import_bank_entry", |mut tx| async move {
-                import(&mut tx, new).await?;
-                find(&mut tx, new.id).await
-            });
+            let stored = self
+                .db
+                .in_turn("payment.import_bank_entry", |mut tx| async move {
+                    import(&mut tx, new).await?;
+                    find(&mut tx, new.id).await
+                });
             let is_repeated = imported.iter().any(|known| known.id == new.id);
             imported.extend(stored.await?.filter(|_| !is_repeated));
             hexcab_chassis::crash::point("payment.bank_entry.recorded");
@@ -121,7 +123,7 @@ impl Database {
     /// # Errors
     /// A refusal if there is no such transfer.
     pub async fn bank_entry(&self, id: BankEntryId) -> Result<BankEntry, InvoiceError> {
-        required(&mut *self.pg.pool().acquire().await?, id).await
+        required(&mut *self.db.pg.pool().acquire().await?, id).await
     }
 
     pub async fn bank_entries(
@@ -134,7 +136,7 @@ impl Database {
             query.push(" AND e.unassigned_minor > 0 AND e.dismissed_by IS NULL");
         }
         push_page(&mut query, &page, "e.imported_at", "e.id");
-        let mut rows: Vec<Row> = query.build_query_as().fetch_all(self.pg.pool()).await?;
+        let mut rows: Vec<Row> = query.build_query_as().fetch_all(self.db.pg.pool()).await?;
         let next = page.next_token(&mut rows, |last| PageToken {
             created_at: last.imported_at,
             id: last.id,
@@ -153,8 +155,8 @@ impl Database {
         id: BankEntryId,
         operator: OperatorId,
     ) -> Result<BankEntry, InvoiceError> {
-        let now = self.now();
-        let answer = self.in_turn("payment.dismiss_bank_entry", |mut tx| async move {
+        let now = self.db.now();
+        let answer = self.db.in_turn("payment.dismiss_bank_entry", |mut tx| async move {
             if let Some(answer) = earlier_answer(&mut tx, key, now).await? {
                 return Ok(answer);
             }

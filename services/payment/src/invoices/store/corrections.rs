@@ -9,19 +9,21 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{
-    InvoiceError, NewCreditNote, credit_notes, earlier_answer, issue::open_balance, mails,
-    numbers::CountedNumber, payments, reads, store_answer, unreadable,
+    InvoiceError, InvoiceStore, NewCreditNote, credit_notes, earlier_answer, issue::open_balance,
+    mails, numbers::CountedNumber, payments, reads, store_answer, unreadable,
 };
 use crate::{
-    database::{Database, StoreError, submit},
-    domain::invoice::{
-        InvoiceRefusal, IssuedInvoice, correction,
-        credit::{self, CreditScope},
-        draft::Parties,
-        reminder::ReminderSteps,
+    database::{StoreError, submit},
+    invoices::{
+        domain::{
+            InvoiceRefusal, IssuedInvoice, correction,
+            credit::{self, CreditScope},
+            draft::Parties,
+            reminder::ReminderSteps,
+        },
+        events::MailOccasion,
+        journal,
     },
-    events::outgoing::invoices::MailOccasion,
-    journal,
 };
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,7 +35,7 @@ pub struct NewCorrection {
     pub operator: OperatorId,
 }
 
-impl Database {
+impl InvoiceStore {
     /// Corrects an invoice, and returns its replacement.
     ///
     /// # Errors
@@ -45,14 +47,16 @@ impl Database {
         parties: &Parties,
         reminders: &ReminderSteps,
     ) -> Result<InvoiceId, InvoiceError> {
-        let now = self.now();
-        let answer = self.in_turn("payment.correct_invoice", |mut tx| async move {
-            if let Some(answer) = earlier_answer(&mut tx, key, now).await? {
-                return Ok(answer);
-            }
-            let result = correct(&mut tx, new, parties, reminders, now).await;
-            store_answer(&mut tx, key, result).await
-        });
+        let now = self.db.now();
+        let answer = self
+            .db
+            .in_turn("payment.correct_invoice", |mut tx| async move {
+                if let Some(answer) = earlier_answer(&mut tx, key, now).await? {
+                    return Ok(answer);
+                }
+                let result = correct(&mut tx, new, parties, reminders, now).await;
+                store_answer(&mut tx, key, result).await
+            });
         Ok(answer.await??.into())
     }
 }
@@ -133,5 +137,5 @@ async fn post(
         ..stored
     };
     open_balance(conn, &invoice, reminders).await?;
-    submit(conn, &journal::invoices::rebilled(&invoice)).await
+    submit(conn, &journal::rebilled(&invoice)).await
 }

@@ -9,18 +9,21 @@ use sqlx::{PgConnection, types::Json};
 use uuid::Uuid;
 
 use super::{
-    InvoiceError, earlier_answer, mails, numbers::CountedNumber, reads, store_answer, unreadable,
+    InvoiceError, InvoiceStore, earlier_answer, mails, numbers::CountedNumber, reads, store_answer,
+    unreadable,
 };
 use crate::{
-    database::{Database, StoreError, submit},
-    domain::invoice::{
-        InvoiceKind, InvoiceRefusal, IssuedInvoice,
-        draft::{BilledRide, Parties},
-        period::RideSelection,
-        reminder::ReminderSteps,
+    database::{StoreError, submit},
+    invoices::{
+        domain::{
+            InvoiceKind, InvoiceRefusal, IssuedInvoice,
+            draft::{BilledRide, Parties},
+            period::RideSelection,
+            reminder::ReminderSteps,
+        },
+        events::MailOccasion,
+        journal,
     },
-    events::outgoing::invoices::MailOccasion,
-    journal,
 };
 
 /// A customer has rides that are on no invoice.
@@ -82,13 +85,13 @@ impl RideRow {
     }
 }
 
-impl Database {
+impl InvoiceStore {
     pub async fn uninvoiced_rides(&self) -> Result<Vec<UninvoicedRides>, StoreError> {
         let rows: Vec<(Uuid, Timestamp)> = sqlx::query_as(
             "SELECT customer, min(ended_at) FROM account_rides WHERE invoice IS NULL AND charge_minor > 0
              GROUP BY customer ORDER BY 2, 1",
         )
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         let rides = rows
             .into_iter()
@@ -111,12 +114,13 @@ impl Database {
             rides,
             reminders,
             operator: None,
-            now: self.now(),
+            now: self.db.now(),
         };
-        self.in_turn("payment.issue_invoice", |mut tx| async move {
-            issue(&mut tx, new).await
-        })
-        .await
+        self.db
+            .in_turn("payment.issue_invoice", |mut tx| async move {
+                issue(&mut tx, new).await
+            })
+            .await
     }
 
     /// Issues an invoice for the rides so far, whatever the customer's period is.
@@ -135,16 +139,18 @@ impl Database {
             rides: RideSelection::ALL,
             reminders,
             operator: Some(operator),
-            now: self.now(),
+            now: self.db.now(),
         };
-        let answer = self.in_turn("payment.issue_invoice", |mut tx| async move {
-            if let Some(answer) = earlier_answer(&mut tx, key, new.now).await? {
-                return Ok(answer);
-            }
-            let issued = issue(&mut tx, new).await?.map(InvoiceId::uuid);
-            let result = issued.ok_or(InvoiceRefusal::NothingToInvoice.into());
-            store_answer(&mut tx, key, result).await
-        });
+        let answer = self
+            .db
+            .in_turn("payment.issue_invoice", |mut tx| async move {
+                if let Some(answer) = earlier_answer(&mut tx, key, new.now).await? {
+                    return Ok(answer);
+                }
+                let issued = issue(&mut tx, new).await?.map(InvoiceId::uuid);
+                let result = issued.ok_or(InvoiceRefusal::NothingToInvoice.into());
+                store_answer(&mut tx, key, result).await
+            });
         Ok(answer.await??.into())
     }
 }
@@ -176,7 +182,7 @@ async fn issue(
     };
     open_balance(conn, &invoice, new.reminders).await?;
     let tax_of_rides_minor = rides.iter().map(|ride| ride.tax_minor).sum();
-    let rounding = journal::invoices::issued(&invoice, tax_of_rides_minor);
+    let rounding = journal::issued(&invoice, tax_of_rides_minor);
     submit(conn, &rounding).await?;
     mails::request(conn, &invoice, MailOccasion::Document, new.parties, new.now).await?;
     hexcab_chassis::crash::point("payment.invoice.prepared");

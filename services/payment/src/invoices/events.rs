@@ -8,10 +8,8 @@ use hexcab_proto::{
 };
 use hexcab_types::{Money, Timestamp, id::InvoiceId};
 
-use crate::{
-    domain::invoice::{InvoiceKind, IssuedInvoice, draft::Parties},
-    envelope::outgoing,
-};
+use super::domain::{InvoiceKind, IssuedInvoice, draft::Parties};
+use crate::envelope::outgoing;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MailOccasion {

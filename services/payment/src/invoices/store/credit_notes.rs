@@ -5,17 +5,19 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{
-    InvoiceError, earlier_answer, mails, numbers::CountedNumber, payments, reads, store_answer,
-    unreadable,
+    InvoiceError, InvoiceStore, earlier_answer, mails, numbers::CountedNumber, payments, reads,
+    store_answer, unreadable,
 };
 use crate::{
-    database::{Database, StoreError, submit},
-    domain::invoice::{
-        credit::{self, CreditScope, RideAmounts},
-        draft::Parties,
+    database::{StoreError, submit},
+    invoices::{
+        domain::{
+            credit::{self, CreditScope, RideAmounts},
+            draft::Parties,
+        },
+        events::MailOccasion,
+        journal,
     },
-    events::outgoing::invoices::MailOccasion,
-    journal,
 };
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -26,7 +28,7 @@ pub struct NewCreditNote {
     pub operator: OperatorId,
 }
 
-impl Database {
+impl InvoiceStore {
     /// Issues a credit note. It lowers what is open of its invoice, also below zero.
     ///
     /// # Errors
@@ -37,14 +39,16 @@ impl Database {
         new: &NewCreditNote,
         parties: &Parties,
     ) -> Result<InvoiceId, InvoiceError> {
-        let now = self.now();
-        let answer = self.in_turn("payment.issue_credit_note", |mut tx| async move {
-            if let Some(answer) = earlier_answer(&mut tx, key, now).await? {
-                return Ok(answer);
-            }
-            let result = issue(&mut tx, new, parties, now).await;
-            store_answer(&mut tx, key, result).await
-        });
+        let now = self.db.now();
+        let answer = self
+            .db
+            .in_turn("payment.issue_credit_note", |mut tx| async move {
+                if let Some(answer) = earlier_answer(&mut tx, key, now).await? {
+                    return Ok(answer);
+                }
+                let result = issue(&mut tx, new, parties, now).await;
+                store_answer(&mut tx, key, result).await
+            });
         Ok(answer.await??.into())
     }
 }
@@ -71,7 +75,7 @@ pub(super) async fn issue(
     insert_rides(conn, id, &amounts).await?;
     payments::lower_open_amount(conn, new.invoice, document.gross_minor).await?;
     let note = reads::stored(conn, id).await?;
-    submit(conn, &journal::invoices::credited(&note)).await?;
+    submit(conn, &journal::credited(&note)).await?;
     mails::request(conn, &note, MailOccasion::Document, parties, now).await?;
     Ok(id.uuid())
 }

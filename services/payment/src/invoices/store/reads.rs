@@ -10,16 +10,14 @@ use hexcab_types::{
 use sqlx::{PgConnection, QueryBuilder, types::Json};
 use uuid::Uuid;
 
-use super::{InvoiceError, unreadable};
+use super::{InvoiceError, InvoiceStore, unreadable};
 use crate::{
-    database::{Database, StoreError},
-    domain::{
-        invoice::{
-            InvoiceKind, InvoiceRefusal, IssuedInvoice,
-            credit::RideAmounts,
-            payment::{InvoicePayment, InvoicePaymentMethod},
-        },
-        receipt,
+    database::StoreError,
+    domain::receipt,
+    invoices::domain::{
+        InvoiceKind, InvoiceRefusal, IssuedInvoice,
+        credit::RideAmounts,
+        payment::{InvoicePayment, InvoicePaymentMethod},
     },
 };
 
@@ -129,13 +127,13 @@ struct PaymentRow {
     created_at: Timestamp,
 }
 
-impl Database {
+impl InvoiceStore {
     pub async fn invoice(&self, key: &InvoiceKey) -> Result<Option<IssuedInvoice>, StoreError> {
-        find(&mut *self.pg.pool().acquire().await?, key).await
+        find(&mut *self.db.pg.pool().acquire().await?, key).await
     }
 
     pub async fn invoice_document(&self, id: InvoiceId) -> Result<Document, StoreError> {
-        document(&mut *self.pg.pool().acquire().await?, id).await
+        document(&mut *self.db.pg.pool().acquire().await?, id).await
     }
 
     /// Reads everything from one snapshot, so that the open amount agrees with the payments.
@@ -144,7 +142,7 @@ impl Database {
         key: &InvoiceKey,
     ) -> Result<Option<InvoiceDetails>, StoreError> {
         let begin = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
-        let mut tx = self.pg.pool().begin_with(begin).await?;
+        let mut tx = self.db.pg.pool().begin_with(begin).await?;
         let Some(invoice) = find(&mut tx, key).await? else {
             return Ok(None);
         };
@@ -178,11 +176,11 @@ impl Database {
             Some(InvoiceState::Paid) => query.push(" AND b.open_minor = 0"),
             Some(InvoiceState::Overdue) => query
                 .push(" AND b.open_minor > 0 AND i.due_on < (")
-                .push_bind(self.now())
+                .push_bind(self.db.now())
                 .push(" AT TIME ZONE i.time_zone)::date"),
         };
         push_page(&mut query, &page, "i.issued_at", "i.id");
-        let mut rows: Vec<Row> = query.build_query_as().fetch_all(self.pg.pool()).await?;
+        let mut rows: Vec<Row> = query.build_query_as().fetch_all(self.db.pg.pool()).await?;
         let next = page.next_token(&mut rows, |last| PageToken {
             created_at: last.issued_at,
             id: last.id,

@@ -5,7 +5,7 @@ use hexcab_ledger::{Account, Action, Movement, Transfer, TransferId, TransferPur
 use hexcab_types::{Money, Timestamp, id::CustomerId};
 use uuid::Uuid;
 
-use crate::domain::invoice::{
+use super::domain::{
     IssuedInvoice,
     payment::{InvoicePayment, InvoicePaymentMethod},
 };

@@ -12,21 +12,39 @@ use hexcab_types::{RequestKey, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use crate::{database::StoreError, domain::invoice::InvoiceRefusal};
+use super::domain::InvoiceRefusal;
+use crate::database::{Database, StoreError};
+pub use issue::UninvoicedRides;
+pub use reads::{InvoiceDetails, InvoiceFilter, InvoiceKey, InvoiceState};
 
 mod bank_entries;
-mod corrections;
-mod credit_notes;
-mod issue;
+pub(crate) mod corrections;
+pub(crate) mod credit_notes;
+pub(crate) mod issue;
 mod mails;
 mod numbers;
 pub(super) mod payments;
-mod reads;
+pub(crate) mod reads;
 
 pub use corrections::NewCorrection;
 pub use credit_notes::NewCreditNote;
-pub use issue::UninvoicedRides;
-pub use reads::{InvoiceDetails, InvoiceFilter, InvoiceKey, InvoiceState};
+
+/// The invoices in the database.
+#[derive(Debug, Clone)]
+pub struct InvoiceStore {
+    db: Database,
+}
+
+impl InvoiceStore {
+    pub const fn new(db: Database) -> Self {
+        Self { db }
+    }
+
+    /// The city's time.
+    pub fn now(&self) -> Timestamp {
+        self.db.now()
+    }
+}
 
 /// Why a request about an invoice failed.
 #[derive(Debug, thiserror::Error)]

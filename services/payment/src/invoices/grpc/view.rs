@@ -3,13 +3,13 @@
 use hexcab_proto::{convert::to_timestamp, payment::v1 as proto};
 use hexcab_types::{Money, OperatorId, Timestamp, id::BankEntryId};
 
-use crate::{
-    domain::invoice::{
+use crate::invoices::{
+    domain::{
         credit::ride_amounts,
         payment::{BankEntry, InvoicePayment, InvoicePaymentMethod},
     },
-    events::outgoing::invoices::summary,
-    store::invoices::InvoiceDetails,
+    events::summary,
+    store::InvoiceDetails,
 };
 
 pub fn invoice(details: &InvoiceDetails, now: Timestamp) -> proto::Invoice {

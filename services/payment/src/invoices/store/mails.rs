@@ -9,19 +9,21 @@ use hexcab_types::{
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{InvoiceError, earlier_answer, reads, store_answer};
+use super::{InvoiceError, InvoiceStore, earlier_answer, reads, store_answer};
 use crate::{
-    database::{Database, StoreError},
-    domain::invoice::{
-        InvoiceRefusal, IssuedInvoice,
-        draft::Parties,
-        local_date,
-        reminder::{self, ReminderSteps},
+    database::StoreError,
+    invoices::{
+        domain::{
+            InvoiceRefusal, IssuedInvoice,
+            draft::Parties,
+            local_date,
+            reminder::{self, ReminderSteps},
+        },
+        events::{MailOccasion, mail},
     },
-    events::outgoing::invoices::{MailOccasion, mail},
 };
 
-impl Database {
+impl InvoiceStore {
     /// Sends an invoice or a credit note again.
     ///
     /// # Errors
@@ -32,18 +34,21 @@ impl Database {
         invoice: &IssuedInvoice,
         parties: &Parties,
     ) -> Result<(), InvoiceError> {
-        let now = self.now();
-        let answer = self.in_turn("payment.send_invoice", |mut tx| async move {
-            if let Some(answer) = earlier_answer(&mut tx, key, now).await? {
-                return Ok(answer);
-            }
-            let result = if request(&mut tx, invoice, MailOccasion::Document, parties, now).await? {
-                Ok(invoice.id.uuid())
-            } else {
-                Err(InvoiceRefusal::NoEmail.into())
-            };
-            store_answer(&mut tx, key, result).await
-        });
+        let now = self.db.now();
+        let answer = self
+            .db
+            .in_turn("payment.send_invoice", |mut tx| async move {
+                if let Some(answer) = earlier_answer(&mut tx, key, now).await? {
+                    return Ok(answer);
+                }
+                let result =
+                    if request(&mut tx, invoice, MailOccasion::Document, parties, now).await? {
+                        Ok(invoice.id.uuid())
+                    } else {
+                        Err(InvoiceRefusal::NoEmail.into())
+                    };
+                store_answer(&mut tx, key, result).await
+            });
         answer.await??;
         Ok(())
     }
@@ -54,8 +59,8 @@ impl Database {
             "SELECT i.id, i.customer FROM invoice_balances b JOIN invoices i ON i.id = b.invoice
              WHERE b.open_minor > 0 AND b.remind_at <= $1 ORDER BY b.remind_at, i.issued_at",
         )
-        .bind(self.now())
-        .fetch_all(self.pg.pool())
+        .bind(self.db.now())
+        .fetch_all(self.db.pg.pool())
         .await?;
         let due = rows
             .into_iter()
@@ -70,8 +75,8 @@ impl Database {
         parties: &Parties,
         steps: &ReminderSteps,
     ) -> Result<(), StoreError> {
-        let now = self.now();
-        self.in_turn("payment.remind", |mut tx| async move {
+        let now = self.db.now();
+        self.db.in_turn("payment.remind", |mut tx| async move {
             let is_due: Option<bool> = sqlx::query_scalar(
                 "SELECT open_minor > 0 AND remind_at <= $2 FROM invoice_balances WHERE invoice = $1",
             )

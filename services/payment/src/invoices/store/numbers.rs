@@ -9,12 +9,10 @@ use uuid::Uuid;
 
 use crate::{
     database::{StoreError, numbers::next_number},
-    domain::{
-        invoice::{
-            draft::{Numbering, Parties},
-            local_date,
-        },
-        receipt,
+    domain::receipt,
+    invoices::domain::{
+        draft::{Numbering, Parties},
+        local_date,
     },
 };
 

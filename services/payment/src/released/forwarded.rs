@@ -1,0 +1,105 @@
+//! The methods of the released `Store`. Each calls the store of its capability.
+
+use hexcab_invoice::{Document, camt::Entry};
+use hexcab_types::{
+    OperatorId, Page, PageToken, RequestId, RequestKey,
+    id::{BankEntryId, CustomerId, InvoiceId},
+};
+
+use crate::{
+    database::{Database, errors::StoreError},
+    invoices::{
+        domain::{
+            IssuedInvoice,
+            draft::Parties,
+            payment::{BankEntry, InvoicePayment},
+            period::RideSelection,
+            reminder::ReminderSteps,
+        },
+        store::{
+            InvoiceError, InvoiceStore,
+            corrections::NewCorrection,
+            credit_notes::NewCreditNote,
+            issue::UninvoicedRides,
+            reads::{InvoiceDetails, InvoiceFilter, InvoiceKey},
+        },
+    },
+};
+
+macro_rules! forward {
+    ($($store:ident { $(fn $name:ident $(<$life:lifetime>)? ($($argument:ident: $type:ty),* $(,)?) -> $result:ty;)* })*) => {
+        impl Database {
+            $($(
+                #[deprecated = "it is a method of its capability's store"]
+                pub async fn $name $(<$life>)? (&self, $($argument: $type),*) -> $result {
+                    $store::new(self.clone()).$name($($argument),*).await
+                }
+            )*)*
+        }
+    };
+}
+
+forward! {
+    InvoiceStore {
+        fn import_bank_entries(
+            request: RequestId,
+            entries: &[Entry],
+            operator: OperatorId,
+        ) -> Result<Vec<BankEntry>, StoreError>;
+        fn bank_entry(id: BankEntryId) -> Result<BankEntry, InvoiceError>;
+        fn bank_entries(
+            only_unmatched: bool,
+            page: Page,
+        ) -> Result<(Vec<BankEntry>, Option<PageToken>), StoreError>;
+        fn dismiss_bank_entry(
+            key: &RequestKey,
+            id: BankEntryId,
+            operator: OperatorId,
+        ) -> Result<BankEntry, InvoiceError>;
+        fn correct_invoice(
+            key: &RequestKey,
+            new: &NewCorrection,
+            parties: &Parties,
+            reminders: &ReminderSteps,
+        ) -> Result<InvoiceId, InvoiceError>;
+        fn issue_credit_note(
+            key: &RequestKey,
+            new: &NewCreditNote,
+            parties: &Parties,
+        ) -> Result<InvoiceId, InvoiceError>;
+        fn uninvoiced_rides() -> Result<Vec<UninvoicedRides>, StoreError>;
+        fn issue_due_invoice(
+            parties: &Parties,
+            rides: RideSelection,
+            reminders: &ReminderSteps,
+        ) -> Result<Option<InvoiceId>, StoreError>;
+        fn issue_invoice_now(
+            key: &RequestKey,
+            parties: &Parties,
+            reminders: &ReminderSteps,
+            operator: OperatorId,
+        ) -> Result<InvoiceId, InvoiceError>;
+        fn send_invoice(
+            key: &RequestKey,
+            invoice: &IssuedInvoice,
+            parties: &Parties,
+        ) -> Result<(), InvoiceError>;
+        fn due_reminders() -> Result<Vec<(InvoiceId, CustomerId)>, StoreError>;
+        fn remind(
+            id: InvoiceId,
+            parties: &Parties,
+            steps: &ReminderSteps,
+        ) -> Result<(), StoreError>;
+        fn record_invoice_payment(
+            key: &RequestKey,
+            payment: &InvoicePayment,
+        ) -> Result<(), InvoiceError>;
+        fn invoice(key: &InvoiceKey) -> Result<Option<IssuedInvoice>, StoreError>;
+        fn invoice_document(id: InvoiceId) -> Result<Document, StoreError>;
+        fn invoice_details(key: &InvoiceKey) -> Result<Option<InvoiceDetails>, StoreError>;
+        fn invoices(
+            filter: &InvoiceFilter,
+            page: Page,
+        ) -> Result<(Vec<IssuedInvoice>, Option<PageToken>), StoreError>;
+    }
+}
