@@ -67,7 +67,6 @@ pub mod payout;
 pub mod payout_account;
 pub mod plan;
 pub mod purpose;
-pub mod receipt;
 pub mod refund;
 pub mod reported;
 #[cfg(test)]
@@ -80,6 +79,7 @@ pub mod tip;
 pub use crate::{
     invoices::domain as invoice,
     processor::balance_change,
+    receipts::domain as receipt,
     refusal::{self, RefusalKind, RequestRefusal},
 };
 

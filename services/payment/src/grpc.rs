@@ -42,11 +42,10 @@ pub mod compensations;
 pub mod credit;
 mod debts;
 mod parse;
-pub mod receipts;
 mod view;
 
 // Released paths.
-pub use crate::invoices::grpc as invoices;
+pub use crate::{invoices::grpc as invoices, receipts::grpc as receipts};
 
 /// The implementation of the gRPC service.
 #[derive(Debug, Clone)]

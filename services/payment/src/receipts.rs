@@ -7,7 +7,7 @@
 //! same for refunds (see `migrations/0040_receipts.sql` and `0215_returned_refunds.sql`).
 //!
 //! - [`rides`]: what the other services know about a ride
-//! - [`crate::domain::receipt`]: what a receipt says; [`crate::database::Database::issue_receipts`]: its
+//! - [`crate::receipts::domain`]: what a receipt says; [`crate::database::Database::issue_receipts`]: its
 //!   number
 //!
 //! Invariant: no other service is called while a number is given, so a slow service delays receipts
@@ -23,15 +23,24 @@ use hexcab_pg::leased::{Backoff, LeasedWork, Round, Runner};
 use hexcab_types::{BasisPoints, CityId, Money, Timestamp};
 use tokio_util::sync::CancellationToken;
 
-use self::rides::{Ride, Rides};
+use self::{
+    rides::{Ride, Rides},
+    store::ReceiptStore,
+};
 use crate::{
     cities::Cities,
     database::{Database, StoreError},
-    domain::receipt::{Company, Document, RideSummary, charge_lines},
-    store::{DueReceipt, NewReceipt},
+    receipts::{
+        domain::{Company, Document, RideSummary, charge_lines},
+        store::{DueReceipt, NewReceipt},
+    },
 };
 
+pub mod domain;
+pub mod events;
+pub mod grpc;
 pub mod rides;
+pub(crate) mod store;
 
 /// How many receipts get their numbers in one transaction.
 const BATCH: i64 = 20;
@@ -49,7 +58,7 @@ const BACKOFF: Backoff = Backoff {
 /// Issues receipts and credit notes.
 #[derive(Clone)]
 pub struct ReceiptIssuer {
-    store: Database,
+    store: ReceiptStore,
     rides: Arc<dyn Rides>,
     cities: Cities,
 }
@@ -57,7 +66,7 @@ pub struct ReceiptIssuer {
 impl ReceiptIssuer {
     pub fn new(store: Database, rides: Arc<dyn Rides>, cities: Cities) -> Self {
         Self {
-            store,
+            store: ReceiptStore::new(store),
             rides,
             cities,
         }

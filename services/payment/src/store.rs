@@ -60,7 +60,6 @@ pub(crate) mod intents;
 mod payout_accounts;
 mod payouts;
 mod reads;
-mod receipts;
 mod refunds_and_tips;
 mod returned_refunds;
 mod steps;
@@ -71,6 +70,9 @@ pub(crate) mod work;
 pub use crate::{
     database::{Database as Store, RequestError, Rules, StoreError},
     invoices::store as invoices,
+    receipts::store::{
+        CreditNote, DueReceipt, DueRefund, IssuedReceipt, NewReceipt, ReceiptKey, ReceiptKind,
+    },
 };
 
 pub use self::trip_events::CONSUMER;
@@ -82,9 +84,6 @@ pub use disputes::DisputeEffect;
 pub use driver_payments::NewDriverPayment;
 pub use payouts::PayoutRequest;
 pub use reads::{IntentWithDetails, Statement, StatementLine, StatementSubject};
-pub use receipts::{
-    CreditNote, DueReceipt, DueRefund, IssuedReceipt, NewReceipt, ReceiptKey, ReceiptKind,
-};
 pub use work::LeasedStep;
 
 #[derive(Debug, Clone, PartialEq, Eq)]

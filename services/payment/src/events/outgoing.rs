@@ -2,7 +2,10 @@
 //! key, events of a payout batch the batch. The relay publishes them.
 
 // Released paths.
-pub use crate::invoices::events as invoices;
+pub use crate::{
+    invoices::events as invoices,
+    receipts::events::{of_receipt, page_path},
+};
 
 use hexcab_bus::{Outgoing, topic};
 use hexcab_proto::{
@@ -21,7 +24,7 @@ use crate::{
     },
     envelope::{event_id, outgoing},
     fields::{WireMoney, some},
-    store::NewReceipt,
+    receipts::store::NewReceipt,
 };
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -94,43 +97,6 @@ pub fn of_payout(batch: &Batch, event: &PayoutEvent, now: Timestamp) -> Outgoing
         ..proto::PaymentEvent::default()
     };
     outgoing(&message, name, batch.id.to_string(), batch.id.name(), now)
-}
-
-pub fn page_path(key: &str) -> String {
-    format!("/receipts/{key}")
-}
-
-/// Creates the message for a receipt, credit note or debit note of this intent that got its number.
-pub fn of_receipt(new: &NewReceipt, number: &str, payer: &Intent, now: Timestamp) -> Outgoing {
-    let document = &new.document;
-    let kind = match document.receipt_number {
-        None => proto::ReceiptKind::Receipt,
-        Some(_) if document.total.minor > 0 => proto::ReceiptKind::DebitNote,
-        Some(_) => proto::ReceiptKind::CreditNote,
-    };
-    let issued = proto::ReceiptIssued {
-        receipt: new.id.name(),
-        kind: kind.into(),
-        number: number.to_owned(),
-        total: some(document.total),
-        page_path: page_path(&new.page_key),
-        city: document.city.to_string(),
-        company: document.company.name.clone(),
-        receipt_number: document.receipt_number.clone().unwrap_or_default(),
-    };
-    let message = proto::PaymentEvent {
-        intent: payer.id.name(),
-        trip: payer.trip.name(),
-        rider: payer.rider.name(),
-        version: 1,
-        occur_time: Some(convert::to_timestamp(now)),
-        payout: String::new(),
-        trip_event: event_id(payer.trip_event),
-        event: Some(Body::ReceiptIssued(issued)),
-    };
-    let key = payer.trip.to_string();
-    let subject = new.id.name();
-    outgoing(&message, "ReceiptIssued", key, subject, now)
 }
 
 fn body(after: &Intent, event: &Event) -> Option<(&'static str, Body)> {

@@ -27,10 +27,8 @@ use hexcab_proto::{
 };
 use hexcab_types::{BasisPoints, CityId, DriverId, Money, ProductId, Timestamp, TripId};
 
-use crate::{
-    config::Config,
-    domain::receipt::{Company, Label, Line, PricedBy, QuotedFare, RideDriver, Route},
-};
+use super::domain::{Company, Label, Line, PricedBy, QuotedFare, RideDriver, Route};
+use crate::config::Config;
 
 mod route;
 

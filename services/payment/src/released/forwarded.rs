@@ -1,9 +1,11 @@
 //! The methods of the released `Store`. Each calls the store of its capability.
 
+use std::time::Duration;
+
 use hexcab_invoice::{Document, camt::Entry};
 use hexcab_types::{
-    OperatorId, Page, PageToken, RequestId, RequestKey,
-    id::{BankEntryId, CustomerId, InvoiceId},
+    OperatorId, Page, PageToken, RequestId, RequestKey, RiderId,
+    id::{BankEntryId, CustomerId, InvoiceId, ReceiptId},
 };
 
 use crate::{
@@ -23,6 +25,10 @@ use crate::{
             issue::UninvoicedRides,
             reads::{InvoiceDetails, InvoiceFilter, InvoiceKey},
         },
+    },
+    receipts::store::{
+        DueReceipt, NewReceipt, ReceiptStore,
+        reads::{IssuedReceipt, ReceiptKey},
     },
 };
 
@@ -101,5 +107,15 @@ forward! {
             filter: &InvoiceFilter,
             page: Page,
         ) -> Result<(Vec<IssuedInvoice>, Option<PageToken>), StoreError>;
+    }
+    ReceiptStore {
+        fn due_receipts(most: i64, lease: Duration) -> Result<Vec<DueReceipt>, StoreError>;
+        fn issue_receipts(new: &[NewReceipt]) -> Result<(), StoreError>;
+        fn postpone_receipt(id: ReceiptId, why: &str, delay: Duration) -> Result<(), StoreError>;
+        fn receipt(key: &ReceiptKey) -> Result<Option<IssuedReceipt>, StoreError>;
+        fn receipts_of_rider(
+            rider: RiderId,
+            page: Page,
+        ) -> Result<(Vec<IssuedReceipt>, Option<PageToken>), StoreError>;
     }
 }

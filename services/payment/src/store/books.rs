@@ -16,8 +16,8 @@ use crate::{
             journal::{self, Booking, Documents, Transfers},
             reports::{DocumentKind, DocumentPart, OpenItem, Sales, Takings, Taxed},
         },
-        receipt::number,
     },
+    receipts::domain::number,
 };
 
 /// The statements of a report see the same data.

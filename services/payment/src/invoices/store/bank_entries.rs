@@ -18,13 +18,13 @@ use super::{
 };
 use crate::{
     database::StoreError,
-    domain::receipt,
     invoices::domain::{
         InvoiceRefusal,
         payment::{
             BankEntry, InvoicePayment, InvoicePaymentMethod, default_date, paid_by_transfer,
         },
     },
+    receipts::domain as receipt,
 };
 
 /// The numbers are those of the invoices whose payments from the transfer were not taken back.

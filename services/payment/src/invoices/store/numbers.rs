@@ -9,11 +9,11 @@ use uuid::Uuid;
 
 use crate::{
     database::{StoreError, numbers::next_number},
-    domain::receipt,
     invoices::domain::{
         draft::{Numbering, Parties},
         local_date,
     },
+    receipts::domain as receipt,
 };
 
 const NEXT_NUMBER: &str = next_number!("invoice_series");

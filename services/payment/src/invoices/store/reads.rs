@@ -13,12 +13,12 @@ use uuid::Uuid;
 use super::{InvoiceError, InvoiceStore, unreadable};
 use crate::{
     database::StoreError,
-    domain::receipt,
     invoices::domain::{
         InvoiceKind, InvoiceRefusal, IssuedInvoice,
         credit::RideAmounts,
         payment::{InvoicePayment, InvoicePaymentMethod},
     },
+    receipts::domain as receipt,
 };
 
 const SELECT: &str = "

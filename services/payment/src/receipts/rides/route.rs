@@ -7,7 +7,7 @@ use hexcab_proto::{
 };
 use hexcab_types::Point;
 
-use crate::domain::receipt::{Place, Route, Stop};
+use crate::receipts::domain::{Place, Route, Stop};
 
 /// A position that is older than this at the end of the trip does not tell where the ride ended,
 /// for example because the driver's phone died on the way.

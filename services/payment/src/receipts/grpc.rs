@@ -11,23 +11,23 @@ use hexcab_proto::{
 };
 use tonic::{Code, Request, Response, Status};
 
-use crate::{
-    database::Database,
-    domain::receipt::{Company, Line, Place, PricedBy, RideSummary, Route, Stop},
-    events::outgoing::page_path,
-    status::DOMAIN,
-    store::{CreditNote, IssuedReceipt, ReceiptKey, ReceiptKind},
+use super::{
+    domain::{Company, Line, Place, PricedBy, RideSummary, Route, Stop},
+    store::{CreditNote, IssuedReceipt, ReceiptKey, ReceiptKind, ReceiptStore},
 };
+use crate::{database::Database, receipts::events::page_path, status::DOMAIN};
 
 /// Implements the gRPC service.
 #[derive(Clone)]
 pub struct Receipts {
-    store: Database,
+    store: ReceiptStore,
 }
 
 impl Receipts {
     pub const fn new(store: Database) -> Self {
-        Self { store }
+        Self {
+            store: ReceiptStore::new(store),
+        }
     }
 }
 

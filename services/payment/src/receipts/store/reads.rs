@@ -5,12 +5,11 @@ use hexcab_types::{Currency, Money, Page, PageToken, RiderId, Timestamp, TripId,
 use sqlx::{AssertSqlSafe, PgConnection, types::Json};
 use uuid::Uuid;
 
+use super::ReceiptStore;
 use crate::{
-    database::{Database, StoreError},
-    domain::{
-        Method,
-        receipt::{self, Document, Route},
-    },
+    database::StoreError,
+    domain::Method,
+    receipts::domain::{self as receipt, Document, Route},
 };
 
 const SELECT: &str = "SELECT r.id, r.intent, r.issued_at, r.prefix, r.year, r.number, r.page_key, r.document, r.route, i.trip, i.rider,
@@ -119,10 +118,10 @@ impl TryFrom<Row> for IssuedReceipt {
     }
 }
 
-impl Database {
+impl ReceiptStore {
     /// Returns a receipt with its credit notes, or a credit note.
     pub async fn receipt(&self, key: &ReceiptKey) -> Result<Option<IssuedReceipt>, StoreError> {
-        let conn = &mut *self.pg.pool().acquire().await?;
+        let conn = &mut *self.db.pg.pool().acquire().await?;
         let (condition, id, page) = match key {
             ReceiptKey::Id(id) => ("r.id = $1 AND $2::text IS NULL", Some(id.uuid()), None),
             ReceiptKey::Trip(trip) => (
@@ -162,7 +161,7 @@ impl Database {
             .bind(page.after.map(|last| last.created_at))
             .bind(page.after.map(|last| last.id))
             .bind(page.rows())
-            .fetch_all(self.pg.pool())
+            .fetch_all(self.db.pg.pool())
             .await?;
         let mut receipts = rows
             .into_iter()

@@ -1,5 +1,5 @@
 //! The rows of the table `receipts`. Triggers add a row in the transaction that settles a charge or
-//! a refund. The row gets its number in [`Database::issue_receipts`], where only other receipts can be
+//! a refund. The row gets its number in [`ReceiptStore::issue_receipts`], where only other receipts can be
 //! in the way.
 
 use std::time::Duration;
@@ -12,18 +12,17 @@ use hexcab_types::{Currency, IntentId, Money, Timestamp, id::ReceiptId};
 use sqlx::{PgConnection, types::Json};
 use uuid::Uuid;
 
-use super::intents;
+use super::domain::{self as receipt, Document, Route};
 use crate::{
     database::{Database, StoreError, numbers::next_number},
-    domain::{
-        Intent,
-        receipt::{self, Document, Route},
-    },
+    domain::Intent,
     events::outgoing,
+    receipts::events::of_receipt,
+    store::intents,
 };
 pub use reads::{CreditNote, IssuedReceipt, ReceiptKey, ReceiptKind};
 
-mod reads;
+pub(crate) mod reads;
 
 const NEXT_NUMBER: &str = next_number!("receipt_series");
 
@@ -111,7 +110,17 @@ impl DueRow {
     }
 }
 
-impl Database {
+/// The receipts in the database.
+#[derive(Debug, Clone)]
+pub struct ReceiptStore {
+    db: Database,
+}
+
+impl ReceiptStore {
+    pub const fn new(db: Database) -> Self {
+        Self { db }
+    }
+
     /// Returns up to `most` receipts and credit notes that are due, the oldest first. Other
     /// processes get them again after `lease`. A credit note is due when the trip's receipt has its
     /// number, and a debit note when the credit note has one. One that cannot be read does not stop
@@ -121,7 +130,7 @@ impl Database {
         most: i64,
         lease: Duration,
     ) -> Result<Vec<DueReceipt>, StoreError> {
-        let conn = &mut *self.pg.pool().acquire().await?;
+        let conn = &mut *self.db.pg.pool().acquire().await?;
         let rows: Vec<DueRow> = sqlx::query_as(
             "WITH due AS (
                  SELECT r.id FROM receipts r
@@ -164,8 +173,9 @@ impl Database {
     /// Gives each receipt the next number of its series, and publishes it. Those that already have
     /// a number stay unchanged. If this fails, no number is used.
     pub async fn issue_receipts(&self, new: &[NewReceipt]) -> Result<(), StoreError> {
-        let now = self.clock.now();
-        self.pg
+        let now = self.db.clock.now();
+        self.db
+            .pg
             .idempotent("payment.issue_receipts", |mut tx| async move {
                 for receipt in new {
                     issue(&mut tx, receipt, now).await?;
@@ -189,7 +199,7 @@ impl Database {
         .bind(id.uuid())
         .bind(millis(delay))
         .bind(why)
-        .execute(self.pg.pool())
+        .execute(self.db.pg.pool())
         .await?;
         Ok(())
     }
@@ -235,7 +245,7 @@ async fn issue(
     .execute(&mut *conn)
     .await?;
     let number = receipt::number(&prefix, year, number);
-    let message = outgoing::of_receipt(new, &number, &payer, issued_at);
+    let message = of_receipt(new, &number, &payer, issued_at);
     outbox::append(conn, &message).await?;
     Ok(())
 }
