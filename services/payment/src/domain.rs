@@ -51,13 +51,11 @@ use std::fmt;
 
 use hexcab_types::{ChargeId, DriverId, EventId, IntentId, Money, RiderId, Timestamp, TripId};
 
-pub mod account_ride;
 pub mod answer;
 pub mod books;
 pub mod card;
 pub mod commission;
 pub mod compensation;
-pub mod credit;
 pub mod debt_payment;
 pub mod decide;
 pub mod dispute;
@@ -78,6 +76,7 @@ pub mod tip;
 // Released paths.
 pub use crate::{
     invoices::domain as invoice,
+    on_account::domain::{account_ride, credit},
     processor::balance_change,
     receipts::domain as receipt,
     refusal::{self, RefusalKind, RequestRefusal},

@@ -14,15 +14,14 @@ use hexcab_types::{BasisPoints, EventId, Money, Timestamp};
 use crate::{
     domain::{
         Charge, DriverPay, Ending, Method,
-        account_ride::AccountRide,
         commission::Commission,
         compensation::Compensation,
         settlement::{EndingKind, TripNotice, TripProgress},
     },
     fields::or_zero,
+    on_account::hooks::{AccountRide, read_account_ride, read_customer},
 };
 
-mod account_ride;
 pub mod outgoing;
 
 /// The content of a trip event that matters for payments.
@@ -53,7 +52,7 @@ pub fn read(
             compensation(&event.trip, by).map(|owed| Some(TripUpdate::Exchanged(owed)))
         }
         Some(trip_event::Event::Scheduled(_) | trip_event::Event::Moved(_)) => {
-            account_ride::read(&event).map(|ride| ride.map(TripUpdate::Booked))
+            read_account_ride(&event).map(|ride| ride.map(TripUpdate::Booked))
         }
         Some(_) | None => payment(event, incoming.id, has_taxed_fees),
     };
@@ -66,7 +65,7 @@ fn payment(
     has_taxed_fees: impl Fn(&str) -> bool,
 ) -> Result<Option<TripUpdate>, FieldError> {
     let commissions = event.after.as_ref().map(|after| after.commissions.clone());
-    let account_ride = account_ride::read(&event);
+    let account_ride = read_account_ride(&event);
     let Some(notice) = notice(event, id, has_taxed_fees)? else {
         return Ok(None);
     };
@@ -160,7 +159,7 @@ fn notice(
         rider: convert::name(&after.rider, "after.rider")?,
         method,
         card: convert::optional_name(&after.card, "after.card")?,
-        customer: account_ride::customer(&after)?,
+        customer: read_customer(&after)?,
         is_rider_absent: after.activate_time.is_some() || !after.booked_by.is_empty(),
         fare,
         progress,

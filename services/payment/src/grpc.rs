@@ -39,13 +39,14 @@ pub mod books;
 pub mod checkout;
 pub mod commissions;
 pub mod compensations;
-pub mod credit;
 mod debts;
 mod parse;
 mod view;
 
 // Released paths.
-pub use crate::{invoices::grpc as invoices, receipts::grpc as receipts};
+pub use crate::{
+    invoices::grpc as invoices, on_account::grpc as credit, receipts::grpc as receipts,
+};
 
 /// The implementation of the gRPC service.
 #[derive(Debug, Clone)]

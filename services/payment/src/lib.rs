@@ -41,14 +41,12 @@ pub mod grpc;
 pub mod invoices;
 pub mod journal;
 pub mod months;
-pub mod plates;
+mod on_account;
 pub mod processor;
 pub mod processor_balance;
 pub mod receipts;
 pub mod reconciler;
 mod refusal;
-pub mod reservations;
-pub mod rider_names;
 pub mod status;
 pub mod store;
 pub mod webhook;
@@ -56,3 +54,4 @@ pub mod worker;
 
 // Released paths.
 mod released;
+pub use released::*;

@@ -2,3 +2,5 @@
 //! this crate uses them.
 
 mod forwarded;
+
+pub use crate::on_account::{plates, reservations, rider_names};

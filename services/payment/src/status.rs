@@ -12,7 +12,8 @@ use tonic::{Code, Status};
 use crate::{
     checkout::CheckoutError,
     database::{RequestError, StoreError},
-    domain::{credit::CreditRefusal, pain001::Pain001Error, tip::TipRefusal},
+    domain::{pain001::Pain001Error, tip::TipRefusal},
+    on_account::domain::credit::CreditRefusal,
     processor::Failure,
     refusal::{RefusalKind, RequestRefusal},
 };

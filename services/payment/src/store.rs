@@ -39,7 +39,6 @@ use crate::{
     refusal::RequestRefusal,
 };
 
-mod account_rides;
 mod adopted_refunds;
 mod balance_changes;
 pub mod books;
@@ -49,7 +48,6 @@ mod checkout;
 pub mod commissions;
 mod compensations;
 mod confirmations;
-mod credit;
 mod debt_payments;
 mod debts;
 mod disputes;

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use hexcab_invoice::{Document, camt::Entry};
 use hexcab_types::{
-    OperatorId, Page, PageToken, RequestId, RequestKey, RiderId,
-    id::{BankEntryId, CustomerId, InvoiceId, ReceiptId},
+    Currency, OperatorId, Page, PageToken, QuoteId, RequestId, RequestKey, RiderId, TripId,
+    id::{BankEntryId, CustomerId, InvoiceId, ReceiptId, VoucherId},
 };
 
 use crate::{
@@ -25,6 +25,10 @@ use crate::{
             issue::UninvoicedRides,
             reads::{InvoiceDetails, InvoiceFilter, InvoiceKey},
         },
+    },
+    on_account::{
+        domain::credit::{CreditRefusal, CreditRequest, CustomerBalance, VoucherUse},
+        store::OnAccountStore,
     },
     receipts::store::{
         DueReceipt, NewReceipt, ReceiptStore,
@@ -117,5 +121,21 @@ forward! {
             rider: RiderId,
             page: Page,
         ) -> Result<(Vec<IssuedReceipt>, Option<PageToken>), StoreError>;
+    }
+    OnAccountStore {
+        fn riders_without_name(most: i64) -> Result<Vec<RiderId>, StoreError>;
+        fn save_rider_name(rider: RiderId, name: &str) -> Result<(), StoreError>;
+        fn rides_without_plate(most: i64) -> Result<Vec<TripId>, StoreError>;
+        fn save_plate(trip: TripId, plate: &str) -> Result<(), StoreError>;
+        fn reserve_credit(request: &CreditRequest) -> Result<Result<(), CreditRefusal>, StoreError>;
+        fn release_credit(request: RequestId, quotes: &[QuoteId]) -> Result<(), StoreError>;
+        fn customer_balance(
+            customer: CustomerId,
+            currency: Currency,
+        ) -> Result<CustomerBalance, StoreError>;
+        fn voucher_use(
+            vouchers: &[VoucherId],
+            currency: Currency,
+        ) -> Result<Vec<VoucherUse>, StoreError>;
     }
 }

@@ -11,19 +11,19 @@ use hexcab_types::{IntentId, Money, Timestamp, TripId};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{account_rides, intents, steps::apply_event, work};
+use super::{intents, steps::apply_event, work};
 use crate::{
     crash,
     database::{Database, StoreError, submit},
     domain::{
         HoldStep, Intent, Method, State, Step,
-        account_ride::AccountRide,
         commission::Commission,
         decide::decide,
         settlement::{self, TripNotice, TripProgress},
     },
     events::TripUpdate,
     journal,
+    on_account::hooks::{AccountRide, write_account_ride},
 };
 
 /// The same row as that of `hexcab_bus::inbox`, for many events.
@@ -73,7 +73,7 @@ impl Database {
                             begun.extend(steps);
                         }
                         TripUpdate::Booked(ride) => {
-                            account_rides::save(&mut tx, ride, None).await?;
+                            write_account_ride(&mut tx, ride, None).await?;
                         }
                         TripUpdate::Exchanged(Some(owed)) => {
                             submit(&mut tx, &journal::compensation(owed, now)).await?;
@@ -193,7 +193,7 @@ async fn save_account_ride(
         (None, TripProgress::Ended(ending)) => Some(ending),
         (None, TripProgress::Begun | TripProgress::Repriced { .. }) => None,
     };
-    account_rides::save(conn, ride, ending.as_ref()).await
+    write_account_ride(conn, ride, ending.as_ref()).await
 }
 
 fn warn_about_second_ending(known: Option<&Intent>, notice: &TripNotice) {

@@ -15,16 +15,17 @@ use hexcab_types::{
 use sqlx::PgConnection;
 use uuid::Uuid;
 
+use super::OnAccountStore;
 use crate::{
-    database::{Database, StoreError},
-    domain::credit::{CreditRefusal, CreditRequest, CustomerBalance, VoucherUse},
+    database::StoreError,
+    on_account::domain::credit::{CreditRefusal, CreditRequest, CustomerBalance, VoucherUse},
 };
 
 /// How long a reservation counts, in real time. It must cover the time until the first event of
 /// the trip arrives, also during a short outage of Kafka.
 const RESERVATION_MAX: Duration = Duration::from_secs(15 * 60);
 
-impl Database {
+impl OnAccountStore {
     /// Reserves the prices of all rides, or of none if they exceed a limit. A quote that already
     /// counts needs no more credit, so that a repeated order is not refused because of itself.
     ///
@@ -34,18 +35,19 @@ impl Database {
         &self,
         request: &CreditRequest,
     ) -> Result<Result<(), CreditRefusal>, StoreError> {
-        self.in_turn("payment.reserve_credit", |mut tx| async move {
-            let added = without_counted_rides(&mut tx, request).await?;
-            if !added.rides.is_empty()
-                && let Err(refusal) = check(&mut tx, &added).await?
-            {
-                return Ok(Err(refusal));
-            }
-            reserve(&mut tx, request).await?;
-            record_limits(&mut tx, &added).await?;
-            Ok(Ok(()))
-        })
-        .await
+        self.db
+            .in_turn("payment.reserve_credit", |mut tx| async move {
+                let added = without_counted_rides(&mut tx, request).await?;
+                if !added.rides.is_empty()
+                    && let Err(refusal) = check(&mut tx, &added).await?
+                {
+                    return Ok(Err(refusal));
+                }
+                reserve(&mut tx, request).await?;
+                record_limits(&mut tx, &added).await?;
+                Ok(Ok(()))
+            })
+            .await
     }
 
     /// Ends the reservations that only this request has made.
@@ -60,7 +62,7 @@ impl Database {
         )
         .bind(quotes)
         .bind(request.uuid())
-        .execute(self.pg.pool())
+        .execute(self.db.pg.pool())
         .await?;
         Ok(())
     }
@@ -70,7 +72,7 @@ impl Database {
         customer: CustomerId,
         currency: Currency,
     ) -> Result<CustomerBalance, StoreError> {
-        let conn = &mut *self.pg.pool().acquire().await?;
+        let conn = &mut *self.db.pg.pool().acquire().await?;
         balance(conn, customer, currency, &[]).await
     }
 
@@ -80,7 +82,7 @@ impl Database {
         vouchers: &[VoucherId],
         currency: Currency,
     ) -> Result<Vec<VoucherUse>, StoreError> {
-        let conn = &mut *self.pg.pool().acquire().await?;
+        let conn = &mut *self.db.pg.pool().acquire().await?;
         voucher_use(conn, vouchers, currency, &[]).await
     }
 }

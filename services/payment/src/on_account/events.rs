@@ -7,10 +7,8 @@ use hexcab_proto::{
 };
 use hexcab_types::{BasisPoints, Money, id::CustomerId};
 
-use crate::{
-    domain::account_ride::{AccountRide, RideField, place_text},
-    fields::or_zero,
-};
+use super::domain::account_ride::{AccountRide, RideField, place_text};
+use crate::fields::or_zero;
 
 pub fn customer(trip: &Trip) -> Result<Option<CustomerId>, FieldError> {
     let billing = trip.billing.as_ref();

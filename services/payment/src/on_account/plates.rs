@@ -8,6 +8,7 @@ use std::{sync::Arc, time::Duration};
 
 use tokio_util::sync::CancellationToken;
 
+use super::store::OnAccountStore;
 use crate::{
     database::{Database, StoreError},
     receipts::rides::Rides,
@@ -23,6 +24,10 @@ pub struct PlateReader {
 }
 
 impl PlateReader {
+    fn store(&self) -> OnAccountStore {
+        OnAccountStore::new(self.store.clone())
+    }
+
     pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
         let work = Box::pin(async {
             loop {
@@ -38,12 +43,12 @@ impl PlateReader {
 
     /// Looks up the plates of rides that have just ended.
     pub async fn read_missing(&self) -> Result<(), StoreError> {
-        for trip in self.store.rides_without_plate(BATCH).await? {
+        for trip in self.store().rides_without_plate(BATCH).await? {
             match self.rides.ride(trip, true).await {
                 Ok(ride) => {
                     let driver = ride.route.and_then(|route| route.driver);
                     let plate = driver.map(|driver| driver.plate).unwrap_or_default();
-                    self.store.save_plate(trip, &plate).await?;
+                    self.store().save_plate(trip, &plate).await?;
                 }
                 Err(error) => {
                     let error = format!("{error:#}");

@@ -15,6 +15,7 @@ use hexcab_types::RiderId;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
+use super::store::OnAccountStore;
 use crate::{config::Config, database::Database};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
@@ -58,6 +59,10 @@ pub struct RiderNameReader {
 }
 
 impl RiderNameReader {
+    fn store(&self) -> OnAccountStore {
+        OnAccountStore::new(self.store.clone())
+    }
+
     pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
         let work = Box::pin(async {
             loop {
@@ -77,7 +82,7 @@ impl RiderNameReader {
 
     /// Looks up the riders of new orders.
     pub async fn read_missing(&self) -> anyhow::Result<()> {
-        let missing = self.store.riders_without_name(BATCH).await?;
+        let missing = self.store().riders_without_name(BATCH).await?;
         if missing.is_empty() {
             return Ok(());
         }
@@ -85,7 +90,7 @@ impl RiderNameReader {
         for id in missing {
             let rider = known.iter().find(|rider| rider.name == id.name());
             let name = rider.map_or("", |rider| &rider.full_name);
-            self.store.save_rider_name(id, name).await?;
+            self.store().save_rider_name(id, name).await?;
         }
         Ok(())
     }

@@ -9,10 +9,8 @@ use hexcab_types::{RiderId, TripId, id::VoucherId};
 use sqlx::{PgConnection, types::Json};
 use uuid::Uuid;
 
-use crate::{
-    database::{Database, StoreError},
-    domain::{Ending, account_ride::AccountRide},
-};
+use super::OnAccountStore;
+use crate::{database::StoreError, domain::Ending, on_account::domain::account_ride::AccountRide};
 
 /// How long after the end of a ride its plate is looked up. Later the driver may use another car.
 const PLATE_LOOKUP_MAX: Duration = Duration::from_secs(600);
@@ -80,14 +78,14 @@ pub async fn save(
     Ok(())
 }
 
-impl Database {
+impl OnAccountStore {
     /// Returns riders who have ordered for themselves, and whose names were not looked up yet.
     pub async fn riders_without_name(&self, most: i64) -> Result<Vec<RiderId>, StoreError> {
         let riders: Vec<Uuid> = sqlx::query_scalar(
             "SELECT DISTINCT rider FROM account_rides WHERE rider_name IS NULL AND passenger_name = '' LIMIT $1",
         )
         .bind(most)
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         Ok(riders.into_iter().map(RiderId::from).collect())
     }
@@ -100,7 +98,7 @@ impl Database {
         )
         .bind(rider.uuid())
         .bind(name)
-        .execute(self.pg.pool())
+        .execute(self.db.pg.pool())
         .await?;
         Ok(())
     }
@@ -111,7 +109,7 @@ impl Database {
             "SELECT trip FROM account_rides WHERE plate_until > now() ORDER BY plate_until DESC LIMIT $1",
         )
         .bind(most)
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         Ok(trips.into_iter().map(TripId::from).collect())
     }
@@ -124,7 +122,7 @@ impl Database {
         )
         .bind(trip.uuid())
         .bind(plate)
-        .execute(self.pg.pool())
+        .execute(self.db.pg.pool())
         .await?;
         Ok(())
     }

@@ -11,21 +11,24 @@ use hexcab_proto::{
 use hexcab_types::{Currency, Money, QuoteId, id::VoucherId};
 use tonic::{Request, Response, Status};
 
-use crate::{
-    database::Database,
+use super::{
     domain::credit::{CreditRequest, QuotedRide, VoucherLimits},
+    store::OnAccountStore,
 };
+use crate::database::Database;
 
 /// How many rides, quotes or vouchers one request can have.
 const ENTRIES_MAX: usize = 1_000;
 
 pub struct Credit {
-    store: Database,
+    store: OnAccountStore,
 }
 
 impl Credit {
     pub const fn new(store: Database) -> Self {
-        Self { store }
+        Self {
+            store: OnAccountStore::new(store),
+        }
     }
 }
 
