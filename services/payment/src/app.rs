@@ -28,13 +28,11 @@ use crate::{
     backups,
     checkout::Checkout,
     cities::{Cities, CityAdder, RulesReader},
+    commissions::grpc::Commissions,
     config::Config,
     consumer::TripListener,
     database::Database,
-    grpc::{
-        Payments, books::Books, checkout::RiderPayments, commissions::Commissions,
-        compensations::Compensations,
-    },
+    grpc::{Payments, books::Books, checkout::RiderPayments, compensations::Compensations},
     invoices::{InvoiceWorker, directory::Directory, grpc::Invoices},
     months::LedgerMonths,
     on_account::{

@@ -54,7 +54,6 @@ use hexcab_types::{ChargeId, DriverId, EventId, IntentId, Money, RiderId, Timest
 pub mod answer;
 pub mod books;
 pub mod card;
-pub mod commission;
 pub mod compensation;
 pub mod debt_payment;
 pub mod decide;
@@ -75,6 +74,7 @@ pub mod tip;
 
 // Released paths.
 pub use crate::{
+    commissions::domain as commission,
     invoices::domain as invoice,
     on_account::domain::{account_ride, credit},
     processor::balance_change,

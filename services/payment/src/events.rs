@@ -12,9 +12,9 @@ use hexcab_proto::{
 use hexcab_types::{BasisPoints, EventId, Money, Timestamp};
 
 use crate::{
+    commissions::hooks::Commission,
     domain::{
         Charge, DriverPay, Ending, Method,
-        commission::Commission,
         compensation::Compensation,
         settlement::{EndingKind, TripNotice, TripProgress},
     },

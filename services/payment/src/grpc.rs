@@ -37,7 +37,6 @@ use crate::{
 
 pub mod books;
 pub mod checkout;
-pub mod commissions;
 pub mod compensations;
 mod debts;
 mod parse;
@@ -45,7 +44,8 @@ mod view;
 
 // Released paths.
 pub use crate::{
-    invoices::grpc as invoices, on_account::grpc as credit, receipts::grpc as receipts,
+    commissions::grpc as commissions, invoices::grpc as invoices, on_account::grpc as credit,
+    receipts::grpc as receipts,
 };
 
 /// The implementation of the gRPC service.

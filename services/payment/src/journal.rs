@@ -38,11 +38,10 @@ use crate::domain::{
 };
 
 pub mod balance_changes;
-pub mod commissions;
 pub mod debts;
 
 // Released paths.
-pub use crate::invoices::journal as invoices;
+pub use crate::{commissions::journal as commissions, invoices::journal as invoices};
 
 /// The account that a transfer debits, and the one that it credits.
 struct Direction {

@@ -29,6 +29,7 @@ pub mod app;
 pub mod backups;
 pub mod checkout;
 pub mod cities;
+mod commissions;
 pub mod config;
 pub mod consumer;
 pub mod crash;

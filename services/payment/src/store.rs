@@ -45,7 +45,6 @@ pub mod books;
 pub mod cards;
 pub(crate) mod charges_and_refunds;
 mod checkout;
-pub mod commissions;
 mod compensations;
 mod confirmations;
 mod debt_payments;
@@ -66,6 +65,7 @@ pub(crate) mod work;
 
 // Released paths.
 pub use crate::{
+    commissions::store as commissions,
     database::{Database as Store, RequestError, Rules, StoreError},
     invoices::store as invoices,
     receipts::store::{

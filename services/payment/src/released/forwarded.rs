@@ -3,12 +3,14 @@
 use std::time::Duration;
 
 use hexcab_invoice::{Document, camt::Entry};
+use hexcab_ledger::Period;
 use hexcab_types::{
     Currency, OperatorId, Page, PageToken, QuoteId, RequestId, RequestKey, RiderId, TripId,
     id::{BankEntryId, CustomerId, InvoiceId, ReceiptId, VoucherId},
 };
 
 use crate::{
+    commissions::store::{CommissionStore, PostedCommission, StatementOf},
     database::{Database, errors::StoreError},
     invoices::{
         domain::{
@@ -137,5 +139,11 @@ forward! {
             vouchers: &[VoucherId],
             currency: Currency,
         ) -> Result<Vec<VoucherUse>, StoreError>;
+    }
+    CommissionStore {
+        fn commissions(
+            of: &StatementOf,
+            period: Period,
+        ) -> Result<Option<Vec<PostedCommission>>, StoreError>;
     }
 }

@@ -13,11 +13,11 @@ use uuid::Uuid;
 
 use super::{intents, steps::apply_event, work};
 use crate::{
+    commissions::hooks::{Commission, commission_transfers},
     crash,
     database::{Database, StoreError, submit},
     domain::{
         HoldStep, Intent, Method, State, Step,
-        commission::Commission,
         decide::decide,
         settlement::{self, TripNotice, TripProgress},
     },
@@ -118,7 +118,7 @@ impl Database {
             intent.method = required.other_method.unwrap_or(intent.method);
             intents::save_ending(conn, &intent, &ending, notice.event).await?;
             let price = ending.charge.price();
-            let owed = journal::commissions::commissions(notice.trip, price, commissions, now)?;
+            let owed = commission_transfers(notice.trip, price, commissions, now)?;
             for group in owed.chunks(GROUP_MAX) {
                 submit(conn, group).await?;
             }

@@ -3,7 +3,7 @@
 use hexcab_ledger::{Action, Movement, Transfer, TransferId, TransferPurpose};
 use hexcab_types::{Money, MoneyError, Timestamp, TripId};
 
-use crate::domain::commission::{Commission, account};
+use super::domain::{Commission, account};
 
 /// The commissions of a trip with this [price](crate::domain::Charge::price). A transfer has the id
 /// of its hand-over, and refers to the trip and not to its intent, because the rider does not pay

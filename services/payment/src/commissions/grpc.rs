@@ -8,21 +8,20 @@ use hexcab_proto::{
 };
 use tonic::{Request, Response, Status};
 
-use crate::{
-    database::Database,
-    status::statement_too_long,
-    store::commissions::{PostedCommission, StatementOf},
-};
+use super::store::{CommissionStore, PostedCommission, StatementOf};
+use crate::{database::Database, status::statement_too_long};
 
 const ALL: &str = "fleets/-";
 
 pub struct Commissions {
-    store: Database,
+    store: CommissionStore,
 }
 
 impl Commissions {
     pub const fn new(store: Database) -> Self {
-        Self { store }
+        Self {
+            store: CommissionStore::new(store),
+        }
     }
 }
 

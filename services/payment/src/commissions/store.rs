@@ -7,10 +7,8 @@ use hexcab_types::{
 };
 use uuid::Uuid;
 
-use crate::{
-    database::{Database, StoreError},
-    domain::commission::account,
-};
+use super::domain::account;
+use crate::database::{Database, StoreError};
 
 const LINES_MAX: usize = 10_000;
 
@@ -66,7 +64,17 @@ impl Row {
     }
 }
 
-impl Database {
+/// The commissions in the ledger.
+#[derive(Debug, Clone)]
+pub struct CommissionStore {
+    db: Database,
+}
+
+impl CommissionStore {
+    pub const fn new(db: Database) -> Self {
+        Self { db }
+    }
+
     /// Returns the commissions that were posted in a period, oldest first; `None` if there are more
     /// than the maximum.
     pub async fn commissions(
@@ -79,7 +87,7 @@ impl Database {
             // Each commission is owed by or to a partner fleet.
             StatementOf::All => {
                 let sql = "SELECT DISTINCT account::text FROM ledger.balances WHERE account LIKE 'fleets/%'";
-                sqlx::query_scalar(sql).fetch_all(self.pg.pool()).await?
+                sqlx::query_scalar(sql).fetch_all(self.db.pg.pool()).await?
             }
         };
         let rows: Vec<Row> = sqlx::query_as(
@@ -94,7 +102,7 @@ impl Database {
         .bind(period.to)
         .bind(TransferPurpose::Commission.as_str())
         .bind(i64::try_from(LINES_MAX).unwrap_or(i64::MAX) + 1)
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         if rows.len() > LINES_MAX {
             return Ok(None);
