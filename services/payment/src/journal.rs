@@ -37,11 +37,13 @@ use crate::domain::{
     settlement::EndingKind,
 };
 
-pub mod balance_changes;
 pub mod debts;
 
 // Released paths.
-pub use crate::{commissions::journal as commissions, invoices::journal as invoices};
+pub use crate::{
+    commissions::journal as commissions, invoices::journal as invoices,
+    processor_balance::journal as balance_changes,
+};
 
 /// The account that a transfer debits, and the one that it credits.
 struct Direction {

@@ -4,11 +4,15 @@
 //! Invariant: each change is posted once, because the ids of its transfers follow from its id. So
 //! readings may overlap, and one that is interrupted begins again.
 
+pub mod journal;
+pub(crate) mod store;
+
 use std::{sync::Arc, time::Duration};
 
 use hexcab_chassis::Clock;
 use tokio_util::sync::CancellationToken;
 
+use self::store::BalanceStore;
 use crate::{
     database::Database,
     processor::{
@@ -33,6 +37,10 @@ pub struct BalanceReader {
 }
 
 impl BalanceReader {
+    fn store(&self) -> BalanceStore {
+        BalanceStore::new(self.store.clone())
+    }
+
     pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
         let work = Box::pin(async {
             loop {
@@ -53,7 +61,7 @@ impl BalanceReader {
     /// Fails if the processor or the database does not answer. The next reading repeats this one.
     pub async fn read_if_due(&self) -> anyhow::Result<()> {
         let Some(from) = self
-            .store
+            .store()
             .begin_balance_reading(self.interval, OVERLAP)
             .await?
         else {
@@ -76,7 +84,7 @@ impl BalanceReader {
             }
             after = page.next;
             if after.is_none() {
-                return Ok(self.store.end_balance_reading(now).await?);
+                return Ok(self.store().end_balance_reading(now).await?);
             }
         }
     }
@@ -90,6 +98,6 @@ impl BalanceReader {
                 "the balance at the processor has changed for a reason that has no account; enter the transfer with SQL"
             );
         }
-        Ok(self.store.post_balance_change(change).await?)
+        Ok(self.store().post_balance_change(change).await?)
     }
 }

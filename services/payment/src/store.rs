@@ -40,7 +40,6 @@ use crate::{
 };
 
 mod adopted_refunds;
-mod balance_changes;
 pub mod books;
 pub mod cards;
 pub(crate) mod charges_and_refunds;

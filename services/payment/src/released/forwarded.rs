@@ -5,7 +5,8 @@ use std::time::Duration;
 use hexcab_invoice::{Document, camt::Entry};
 use hexcab_ledger::Period;
 use hexcab_types::{
-    Currency, OperatorId, Page, PageToken, QuoteId, RequestId, RequestKey, RiderId, TripId,
+    Currency, OperatorId, Page, PageToken, QuoteId, RequestId, RequestKey, RiderId, Timestamp,
+    TripId,
     id::{BankEntryId, CustomerId, InvoiceId, ReceiptId, VoucherId},
 };
 
@@ -32,6 +33,8 @@ use crate::{
         domain::credit::{CreditRefusal, CreditRequest, CustomerBalance, VoucherUse},
         store::OnAccountStore,
     },
+    processor::balance_change::BalanceChange,
+    processor_balance::store::BalanceStore,
     receipts::store::{
         DueReceipt, NewReceipt, ReceiptStore,
         reads::{IssuedReceipt, ReceiptKey},
@@ -145,5 +148,13 @@ forward! {
             of: &StatementOf,
             period: Period,
         ) -> Result<Option<Vec<PostedCommission>>, StoreError>;
+    }
+    BalanceStore {
+        fn begin_balance_reading(
+            interval: Duration,
+            overlap: Duration,
+        ) -> Result<Option<Timestamp>, StoreError>;
+        fn post_balance_change(change: &BalanceChange) -> Result<(), StoreError>;
+        fn end_balance_reading(until: Timestamp) -> Result<(), StoreError>;
     }
 }
