@@ -26,13 +26,14 @@ use tokio::sync::Notify;
 
 use crate::{
     backups,
+    books::grpc::Books,
     checkout::Checkout,
     cities::{Cities, CityAdder, RulesReader},
     commissions::grpc::Commissions,
     config::Config,
     consumer::TripListener,
     database::Database,
-    grpc::{Payments, books::Books, checkout::RiderPayments, compensations::Compensations},
+    grpc::{Payments, checkout::RiderPayments, compensations::Compensations},
     invoices::{InvoiceWorker, directory::Directory, grpc::Invoices},
     months::LedgerMonths,
     on_account::{

@@ -52,7 +52,6 @@ use std::fmt;
 use hexcab_types::{ChargeId, DriverId, EventId, IntentId, Money, RiderId, Timestamp, TripId};
 
 pub mod answer;
-pub mod books;
 pub mod card;
 pub mod compensation;
 pub mod debt_payment;
@@ -74,6 +73,7 @@ pub mod tip;
 
 // Released paths.
 pub use crate::{
+    books::domain as books,
     commissions::domain as commission,
     invoices::domain as invoice,
     on_account::domain::{account_ride, credit},

@@ -27,6 +27,7 @@
 
 pub mod app;
 pub mod backups;
+mod books;
 pub mod checkout;
 pub mod cities;
 mod commissions;

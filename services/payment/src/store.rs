@@ -40,7 +40,6 @@ use crate::{
 };
 
 mod adopted_refunds;
-pub mod books;
 pub mod cards;
 pub(crate) mod charges_and_refunds;
 mod checkout;
@@ -64,6 +63,7 @@ pub(crate) mod work;
 
 // Released paths.
 pub use crate::{
+    books::store as books,
     commissions::store as commissions,
     database::{Database as Store, RequestError, Rules, StoreError},
     invoices::store as invoices,

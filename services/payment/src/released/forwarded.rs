@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use hexcab_cities::City;
 use hexcab_invoice::{Document, camt::Entry};
-use hexcab_ledger::Period;
+use hexcab_ledger::{Balance, Period};
 use hexcab_types::{
     Currency, OperatorId, Page, PageToken, QuoteId, RequestId, RequestKey, RiderId, Timestamp,
     TripId,
@@ -11,6 +12,7 @@ use hexcab_types::{
 };
 
 use crate::{
+    books::store::{BookStore, BooksError, BooksReader},
     commissions::store::{CommissionStore, PostedCommission, StatementOf},
     database::{Database, errors::StoreError},
     invoices::{
@@ -156,5 +158,12 @@ forward! {
         ) -> Result<Option<Timestamp>, StoreError>;
         fn post_balance_change(change: &BalanceChange) -> Result<(), StoreError>;
         fn end_balance_reading(until: Timestamp) -> Result<(), StoreError>;
+    }
+    BookStore {
+        fn books<'a>(
+            city: &'a City,
+            period: crate::books::domain::Period,
+        ) -> Result<BooksReader<'a>, BooksError>;
+        fn trial_balance() -> Result<Vec<Balance>, StoreError>;
     }
 }

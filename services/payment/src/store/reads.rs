@@ -101,11 +101,6 @@ impl Database {
         Ok((intents.into_iter().map(with_details).collect(), next))
     }
 
-    pub async fn trial_balance(&self) -> Result<Vec<Balance>, StoreError> {
-        let conn = &mut *self.pg.pool().acquire().await?;
-        Ok(hexcab_ledger::trial_balance(conn).await?)
-    }
-
     /// Returns a driver's statements, one for each currency of the account. The period includes
     /// `from` and excludes `to`, which is the current time by default.
     pub async fn statements(

@@ -3,20 +3,19 @@
 use chrono::NaiveDate;
 use chrono_tz::Tz;
 use hexcab_cities::City;
+use hexcab_ledger::Balance;
 use hexcab_types::{BasisPoints, DriverId, Timestamp};
 use sqlx::{FromRow, Postgres, Transaction, postgres::PgRow};
 use uuid::Uuid;
 
+use super::domain::{
+    Debtor, Period, ROWS_MAX,
+    journal::{self, Booking, Documents, Transfers},
+    reports::{DocumentKind, DocumentPart, OpenItem, Sales, Takings, Taxed},
+};
 use crate::{
     database::{Database, StoreError},
-    domain::{
-        Method,
-        books::{
-            Debtor, Period, ROWS_MAX,
-            journal::{self, Booking, Documents, Transfers},
-            reports::{DocumentKind, DocumentPart, OpenItem, Sales, Takings, Taxed},
-        },
-    },
+    domain::Method,
     receipts::domain::number,
 };
 
@@ -59,13 +58,23 @@ pub struct BooksReader<'a> {
     period: Period,
 }
 
-impl Database {
+/// The books in the database.
+#[derive(Debug, Clone)]
+pub struct BookStore {
+    db: Database,
+}
+
+impl BookStore {
+    pub const fn new(db: Database) -> Self {
+        Self { db }
+    }
+
     pub async fn books<'a>(
         &self,
         city: &'a City,
         period: Period,
     ) -> Result<BooksReader<'a>, BooksError> {
-        let mut tx = self.pg.pool().begin_with(BEGIN).await?;
+        let mut tx = self.db.pg.pool().begin_with(BEGIN).await?;
         sqlx::raw_sql(TIMEOUT).execute(&mut *tx).await?;
         Ok(BooksReader { tx, city, period })
     }
@@ -73,24 +82,24 @@ impl Database {
 
 impl BooksReader<'_> {
     pub async fn sales(mut self) -> Result<Vec<Sales>, BooksError> {
-        let rows = self.rows(statement!("books/sales.sql"), None).await?;
+        let rows = self.rows(statement!("store/sales.sql"), None).await?;
         rows.into_iter().map(SalesRow::read).collect()
     }
 
     /// The shifts of one driver or of all, without their names.
     pub async fn shifts(mut self, driver: Option<DriverId>) -> Result<Vec<Takings>, BooksError> {
-        let rows: Vec<ShiftRow> = self.rows(statement!("books/shifts.sql"), driver).await?;
+        let rows: Vec<ShiftRow> = self.rows(statement!("store/shifts.sql"), driver).await?;
         let zone = self.city.time_zone;
         Ok(rows.into_iter().map(|row| row.read(zone)).collect())
     }
 
     pub async fn documents(mut self) -> Result<Vec<DocumentPart>, BooksError> {
-        let rows = self.rows(statement!("books/documents.sql"), None).await?;
+        let rows = self.rows(statement!("store/documents.sql"), None).await?;
         rows.into_iter().map(DocumentRow::read).collect()
     }
 
     pub async fn open_items(mut self) -> Result<Vec<OpenItem>, BooksError> {
-        let rows = self.rows(statement!("books/open_items.sql"), None).await?;
+        let rows = self.rows(statement!("store/open_items.sql"), None).await?;
         Ok(rows.into_iter().map(OpenItemRow::read).collect())
     }
 
@@ -98,10 +107,10 @@ impl BooksReader<'_> {
     /// accounts for them.
     pub async fn journal(mut self) -> Result<Vec<Booking>, BooksError> {
         let documents = self
-            .rows(statement!("books/journal_documents.sql"), None)
+            .rows(statement!("store/journal_documents.sql"), None)
             .await?;
         let transfers = self
-            .rows(statement!("books/journal_transfers.sql"), None)
+            .rows(statement!("store/journal_transfers.sql"), None)
             .await?;
         let documents = documents.into_iter().map(DocumentsRow::read);
         let transfers = transfers.into_iter().map(TransfersRow::read);
@@ -363,5 +372,12 @@ impl TransfersRow {
             invoice: self.invoice.read(),
             amount_minor: self.amount_minor,
         }
+    }
+}
+
+impl BookStore {
+    pub async fn trial_balance(&self) -> Result<Vec<Balance>, StoreError> {
+        let conn = &mut *self.db.pg.pool().acquire().await?;
+        Ok(hexcab_ledger::trial_balance(conn).await?)
     }
 }

@@ -1,5 +1,7 @@
 //! The gRPC service `hexcab.payment.v1.BooksService`: reports and files for the bookkeeper.
 
+pub mod trial_balance;
+
 use std::{
     collections::{BTreeSet, HashMap},
     sync::Arc,
@@ -22,28 +24,24 @@ use hexcab_proto::{
 use hexcab_types::{CityId, DriverId};
 use tonic::{Code, Request, Response, Status};
 
-use crate::{
-    cities::Cities,
-    config::Config,
-    database::Database,
-    domain::books::{
+use super::{
+    domain::{
         InvalidPeriod, Period,
         datev::Batch,
         quickbooks,
         reports::{Sales, Takings},
         table,
     },
-    fields::day,
-    status::DOMAIN,
-    store::books::BooksError,
+    store::{BookStore, BooksError},
 };
+use crate::{cities::Cities, config::Config, database::Database, fields::day, status::DOMAIN};
 
 /// How many drivers' names are requested at the same time.
 const NAMES_AT_ONCE: usize = 8;
 const CSV: &str = "text/csv; charset=utf-8";
 
 pub struct Books {
-    store: Database,
+    store: BookStore,
     cities: Cities,
     clock: Clock,
     /// `None` if identity is not configured.
@@ -68,7 +66,7 @@ impl Books {
             endpoint => Some(DriverServiceClient::new(channel(endpoint, &client)?)),
         };
         Ok(Self {
-            store,
+            store: BookStore::new(store),
             cities,
             clock,
             drivers,
