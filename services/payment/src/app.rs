@@ -33,7 +33,7 @@ use crate::{
     config::Config,
     consumer::TripListener,
     database::Database,
-    grpc::{Payments, checkout::RiderPayments, compensations::Compensations},
+    grpc::{Payments, checkout::RiderPayments},
     invoices::{InvoiceWorker, directory::Directory, grpc::Invoices},
     months::LedgerMonths,
     on_account::{
@@ -42,6 +42,7 @@ use crate::{
         reservations,
         rider_names::{self, RiderNameReader},
     },
+    payouts::grpc::compensations::Compensations,
     processor::{Processor, http::HttpProcessor},
     processor_balance::BalanceReader,
     receipts::{ReceiptIssuer, grpc::Receipts, rides::RideServices},

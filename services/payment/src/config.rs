@@ -11,11 +11,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     database::Rules,
-    domain::{
-        pain001::{AddressInput, Debtor},
-        tip::TipRules,
-    },
+    domain::tip::TipRules,
     invoices::domain::reminder::ReminderSteps,
+    payouts::domain::pain001::{AddressInput, Debtor},
 };
 
 /// How much longer a worker's lease lasts than the processor's request timeout.

@@ -53,14 +53,9 @@ use hexcab_types::{ChargeId, DriverId, EventId, IntentId, Money, RiderId, Timest
 
 pub mod answer;
 pub mod card;
-pub mod compensation;
 pub mod debt_payment;
 pub mod decide;
 pub mod dispute;
-pub mod driver_payment;
-pub mod pain001;
-pub mod payout;
-pub mod payout_account;
 pub mod plan;
 pub mod purpose;
 pub mod refund;
@@ -77,6 +72,7 @@ pub use crate::{
     commissions::domain as commission,
     invoices::domain as invoice,
     on_account::domain::{account_ride, credit},
+    payouts::domain::{compensation, driver_payment, pain001, payout, payout_account},
     processor::balance_change,
     receipts::domain as receipt,
     refusal::{self, RefusalKind, RequestRefusal},

@@ -15,11 +15,11 @@ use crate::{
     commissions::hooks::Commission,
     domain::{
         Charge, DriverPay, Ending, Method,
-        compensation::Compensation,
         settlement::{EndingKind, TripNotice, TripProgress},
     },
     fields::or_zero,
     on_account::hooks::{AccountRide, read_account_ride, read_customer},
+    payouts::hooks::Compensation,
 };
 
 pub mod outgoing;

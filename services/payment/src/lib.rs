@@ -44,6 +44,7 @@ pub mod invoices;
 pub mod journal;
 pub mod months;
 mod on_account;
+mod payouts;
 pub mod processor;
 pub mod processor_balance;
 pub mod receipts;

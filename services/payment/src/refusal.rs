@@ -4,8 +4,9 @@
 
 use std::time::Duration;
 
-use crate::domain::{
-    driver_payment::MoreThanOwed, payout::PayoutRefusal, refund::RefundRefusal, tip::TipRefusal,
+use crate::{
+    domain::{refund::RefundRefusal, tip::TipRefusal},
+    payouts::domain::{driver_payment::MoreThanOwed, payout::PayoutRefusal},
 };
 
 /// The delay before a retry that waits for an event, the processor or another clock.

@@ -12,8 +12,9 @@ use tonic::{Code, Status};
 use crate::{
     checkout::CheckoutError,
     database::{RequestError, StoreError},
-    domain::{pain001::Pain001Error, tip::TipRefusal},
+    domain::tip::TipRefusal,
     on_account::domain::credit::CreditRefusal,
+    payouts::domain::pain001::Pain001Error,
     processor::Failure,
     refusal::{RefusalKind, RequestRefusal},
 };

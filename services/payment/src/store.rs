@@ -43,17 +43,13 @@ mod adopted_refunds;
 pub mod cards;
 pub(crate) mod charges_and_refunds;
 mod checkout;
-mod compensations;
 mod confirmations;
 mod debt_payments;
 mod debts;
 mod disputes;
-mod driver_payments;
 mod due;
 mod erasure;
 pub(crate) mod intents;
-mod payout_accounts;
-mod payouts;
 mod reads;
 mod refunds_and_tips;
 mod returned_refunds;
@@ -67,20 +63,20 @@ pub use crate::{
     commissions::store as commissions,
     database::{Database as Store, RequestError, Rules, StoreError},
     invoices::store as invoices,
+    payouts::store::{driver_payments::NewDriverPayment, payouts::PayoutRequest},
     receipts::store::{
         CreditNote, DueReceipt, DueRefund, IssuedReceipt, NewReceipt, ReceiptKey, ReceiptKind,
     },
 };
 
 pub use self::trip_events::CONSUMER;
+pub use crate::payouts::store::statements::{Statement, StatementLine, StatementSubject};
 pub use adopted_refunds::ForeignRefund;
 pub use charges_and_refunds::IntentDetails;
 pub use checkout::StartedSession;
 pub use confirmations::Confirmation;
 pub use disputes::DisputeEffect;
-pub use driver_payments::NewDriverPayment;
-pub use payouts::PayoutRequest;
-pub use reads::{IntentWithDetails, Statement, StatementLine, StatementSubject};
+pub use reads::IntentWithDetails;
 pub use work::LeasedStep;
 
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -4,6 +4,7 @@
 // Released paths.
 pub use crate::{
     invoices::events as invoices,
+    payouts::events::{PayoutEvent, of_payout},
     receipts::events::{of_receipt, page_path},
 };
 
@@ -20,29 +21,12 @@ use crate::{
         AdditionalCharge, AdditionalChargeKind, Charge, DriverPay, Intent, Method, Refund,
         decide::Event,
         dispute::{Dispute, DisputeState},
-        payout::Batch,
     },
     envelope::{event_id, outgoing},
     fields::{WireMoney, some},
+    payouts::domain::payout::Batch,
     receipts::store::NewReceipt,
 };
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum PayoutEvent {
-    Created {
-        total: Money,
-        lines: usize,
-    },
-    /// An operator confirmed what the bank paid.
-    Confirmed {
-        paid: Money,
-        paid_lines: usize,
-        /// The sum of the lines that the bank did not pay.
-        failed: Money,
-        /// The number of lines that the bank did not pay.
-        failed_lines: usize,
-    },
-}
 
 /// Creates the message for an event of an intent. `after` is the intent after the event. Returns
 /// `None` for events that are not published.
@@ -61,42 +45,6 @@ pub fn of_intent(after: &Intent, event: &Event, now: Timestamp) -> Option<Outgoi
     let key = after.trip.to_string();
     let subject = after.id.name();
     Some(outgoing(&message, name, key, subject, now))
-}
-
-pub fn of_payout(batch: &Batch, event: &PayoutEvent, now: Timestamp) -> Outgoing {
-    let count = |lines: usize| i32::try_from(lines).unwrap_or(i32::MAX);
-    let (name, version, body) = match *event {
-        PayoutEvent::Created { total, lines } => {
-            let created = proto::PayoutBatchCreated {
-                total: Some(total.into()),
-                lines: count(lines),
-            };
-            ("PayoutBatchCreated", 1, Body::PayoutBatchCreated(created))
-        }
-        PayoutEvent::Confirmed {
-            paid,
-            paid_lines,
-            failed,
-            failed_lines,
-        } => {
-            let confirmed = proto::PayoutBatchConfirmed {
-                paid: Some(paid.into()),
-                paid_lines: count(paid_lines),
-                failed: Some(failed.into()),
-                failed_lines: count(failed_lines),
-            };
-            let body = Body::PayoutBatchConfirmed(confirmed);
-            ("PayoutBatchConfirmed", 2, body)
-        }
-    };
-    let message = proto::PaymentEvent {
-        version,
-        occur_time: Some(convert::to_timestamp(now)),
-        payout: batch.id.name(),
-        event: Some(body),
-        ..proto::PaymentEvent::default()
-    };
-    outgoing(&message, name, batch.id.to_string(), batch.id.name(), now)
 }
 
 fn body(after: &Intent, event: &Event) -> Option<(&'static str, Body)> {

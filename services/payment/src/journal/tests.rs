@@ -8,16 +8,20 @@ use hexcab_types::{Currency, DriverId, RiderId};
 use proptest::prelude::*;
 use uuid::Uuid;
 
-use definition::{Balances, Definition, IntentRows};
-
 use super::*;
-use crate::domain::{
-    AnswerState, DriverPay, FinalAnswer, Hold, HoldStep, Method, ProcessorId, State,
-    decide::{Command, decide},
-    payout::{LineState, lines},
-    refund::{self, PaymentHistory, RefundTerms},
-    samples::{customer, driver, ending, intent, usd},
+use crate::{
+    domain::{
+        AnswerState, DriverPay, FinalAnswer, Hold, HoldStep, Method, ProcessorId, State,
+        decide::{Command, decide},
+        refund::{self, PaymentHistory, RefundTerms},
+        samples::{customer, driver, ending, intent, usd},
+    },
+    payouts::{
+        domain::payout::{LineState, lines},
+        journal::{paid, payout},
+    },
 };
+use definition::{Balances, Definition, IntentRows};
 
 /// An intent with its ledger, charges, refunds and disputes.
 struct Life {

@@ -6,15 +6,18 @@ use hexcab_cities::City;
 use hexcab_invoice::{Document, camt::Entry};
 use hexcab_ledger::{Balance, Period};
 use hexcab_types::{
-    Currency, OperatorId, Page, PageToken, QuoteId, RequestId, RequestKey, RiderId, Timestamp,
-    TripId,
+    Currency, DriverId, OperatorId, Page, PageToken, PayoutId, QuoteId, RequestId, RequestKey,
+    RiderId, Timestamp, TripId,
     id::{BankEntryId, CustomerId, InvoiceId, ReceiptId, VoucherId},
 };
 
 use crate::{
     books::store::{BookStore, BooksError, BooksReader},
     commissions::store::{CommissionStore, PostedCommission, StatementOf},
-    database::{Database, errors::StoreError},
+    database::{
+        Database,
+        errors::{RequestError, StoreError},
+    },
     invoices::{
         domain::{
             IssuedInvoice,
@@ -34,6 +37,18 @@ use crate::{
     on_account::{
         domain::credit::{CreditRefusal, CreditRequest, CustomerBalance, VoucherUse},
         store::OnAccountStore,
+    },
+    payouts::{
+        domain::{
+            compensation::GrantedCompensation,
+            driver_payment::DriverPayment,
+            payout::{Batch, BatchSummary},
+            payout_account::{Editor, PayoutAccount, SavedAccount},
+        },
+        store::{
+            PayoutStore, driver_payments::NewDriverPayment, payouts::PayoutRequest,
+            statements::Statement,
+        },
     },
     processor::balance_change::BalanceChange,
     processor_balance::store::BalanceStore,
@@ -165,5 +180,34 @@ forward! {
             period: crate::books::domain::Period,
         ) -> Result<BooksReader<'a>, BooksError>;
         fn trial_balance() -> Result<Vec<Balance>, StoreError>;
+    }
+    PayoutStore {
+        fn grant_compensation(granted: GrantedCompensation) -> Result<(), StoreError>;
+        fn record_driver_payment(
+            key: &RequestKey,
+            new: NewDriverPayment,
+        ) -> Result<DriverPayment, RequestError>;
+        fn set_payout_account(
+            key: &RequestKey,
+            driver: DriverId,
+            account: &PayoutAccount,
+            by: Editor,
+        ) -> Result<SavedAccount, RequestError>;
+        fn payout_account(driver: DriverId) -> Result<Option<SavedAccount>, StoreError>;
+        fn erase_driver(driver: DriverId) -> Result<(), StoreError>;
+        fn preview_payout(request: PayoutRequest) -> Result<Batch, RequestError>;
+        fn pay_out(key: &RequestKey, request: PayoutRequest) -> Result<Batch, RequestError>;
+        fn confirm(
+            key: &RequestKey,
+            id: PayoutId,
+            failed: &[(DriverId, String)],
+        ) -> Result<Batch, RequestError>;
+        fn payout(id: PayoutId) -> Result<Option<Batch>, StoreError>;
+        fn payouts(page: Page) -> Result<(Vec<BatchSummary>, Option<PageToken>), StoreError>;
+        fn statements(
+            driver: DriverId,
+            from: Timestamp,
+            to: Option<Timestamp>,
+        ) -> Result<Vec<Statement>, StoreError>;
     }
 }

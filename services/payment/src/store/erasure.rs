@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use crate::{
     database::{Database, StoreError},
-    domain::payout_account::ERASED_HOLDER,
+    payouts::domain::payout_account::ERASED_HOLDER,
 };
 
 impl Database {
@@ -58,36 +58,5 @@ impl Database {
             .execute(self.pg.pool())
             .await?;
         Ok(())
-    }
-
-    /// Removes a driver's name and plate from receipts and rides on account, and their bank
-    /// accounts except for the last characters. While a payout to the driver is open, the accounts
-    /// stay.
-    pub async fn erase_driver(&self, driver: DriverId) -> Result<(), StoreError> {
-        let now = self.clock.now();
-        self.pg
-            .idempotent("payment.erase_driver", |mut tx| async move {
-                sqlx::query("UPDATE receipts SET route = route - 'driver' WHERE route #>> '{driver,id}' = $1")
-                    .bind(driver.to_string())
-                    .execute(&mut *tx)
-                    .await?;
-                sqlx::query("UPDATE account_rides SET plate = '', plate_until = NULL WHERE driver = $1")
-                    .bind(driver.uuid())
-                    .execute(&mut *tx)
-                    .await?;
-                sqlx::query(
-                    "UPDATE payout_accounts SET holder = $2, iban = NULL, bic = NULL, bank_code = NULL,
-                         account_number = account_number_end(coalesce(iban, account_number)), replaced_at = coalesce(replaced_at, $3)
-                     WHERE driver = $1 AND holder <> $2
-                       AND NOT EXISTS (SELECT FROM payout_lines WHERE driver = $1 AND state = 'PENDING')",
-                )
-                .bind(driver.uuid())
-                .bind(ERASED_HOLDER)
-                .bind(now)
-                .execute(&mut *tx)
-                .await?;
-                Ok(())
-            })
-            .await
     }
 }

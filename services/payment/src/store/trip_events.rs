@@ -24,6 +24,7 @@ use crate::{
     events::TripUpdate,
     journal,
     on_account::hooks::{AccountRide, write_account_ride},
+    payouts::hooks::compensation_transfers,
 };
 
 /// The same row as that of `hexcab_bus::inbox`, for many events.
@@ -36,7 +37,7 @@ const RECORD_NEW: &str = "\
 impl Database {
     /// Phase A: stores the steps that events of trips require, of all events or of none. The event
     /// that ends a trip also posts what fleets owe each other for it, and an exchange the
-    /// compensation of the former driver. A repeated event has no effect.
+    /// compensation_transfers of the former driver. A repeated event has no effect.
     ///
     /// # Errors
     /// Fails if an event is invalid or a database request fails.
@@ -76,7 +77,7 @@ impl Database {
                             write_account_ride(&mut tx, ride, None).await?;
                         }
                         TripUpdate::Exchanged(Some(owed)) => {
-                            submit(&mut tx, &journal::compensation(owed, now)).await?;
+                            submit(&mut tx, &compensation_transfers(owed, now)).await?;
                         }
                         TripUpdate::Exchanged(None) => {}
                     }

@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use uuid::Uuid;
 
 use super::*;
-use crate::domain::payout_account::{AccountInput, PayoutAccount};
+use crate::payouts::domain::payout_account::{AccountInput, PayoutAccount};
 
 const GERMAN: &str = "DE89370400440532013000";
 

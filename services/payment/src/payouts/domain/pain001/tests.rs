@@ -5,7 +5,7 @@ use hexcab_types::Money;
 use uuid::Uuid;
 
 use super::*;
-use crate::domain::{payout::LineState, payout_account::SavedAccount};
+use crate::payouts::domain::{payout::LineState, payout_account::SavedAccount};
 
 const DEBTOR: &str = "FR14 2004 1010 0505 0001 3M02 606";
 

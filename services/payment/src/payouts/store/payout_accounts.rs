@@ -8,12 +8,15 @@ use hexcab_types::{DriverId, RequestKey, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
+use super::PayoutStore;
 use crate::{
-    database::{Database, RequestError, StoreError, requests},
-    domain::payout_account::{AccountNumber, Editor, PayoutAccount, SavedAccount},
+    database::{RequestError, StoreError, requests},
+    payouts::domain::payout_account::{
+        AccountNumber, ERASED_HOLDER, Editor, PayoutAccount, SavedAccount,
+    },
 };
 
-impl Database {
+impl PayoutStore {
     /// Stores a driver's account, and returns it. An account that is already the driver's is not
     /// stored again.
     pub async fn set_payout_account(
@@ -23,9 +26,10 @@ impl Database {
         account: &PayoutAccount,
         by: Editor,
     ) -> Result<SavedAccount, RequestError> {
-        let now = self.clock.now();
+        let now = self.db.clock.now();
         let id = Uuid::now_v7();
         let answer = self
+            .db
             .pg
             .idempotent::<_, RequestError, _, _>("payment.set_account", |mut tx| async move {
                 if !requests::claim(&mut tx, key, now).await? {
@@ -61,7 +65,7 @@ impl Database {
         &self,
         driver: DriverId,
     ) -> Result<Option<SavedAccount>, StoreError> {
-        let conn = &mut *self.pg.pool().acquire().await?;
+        let conn = &mut *self.db.pg.pool().acquire().await?;
         Ok(of_drivers(conn, &[driver]).await?.remove(&driver))
     }
 }
@@ -174,4 +178,37 @@ async fn by_id(conn: &mut PgConnection, created: &[Uuid]) -> Result<SavedAccount
     let accounts = by_ids(conn, created).await?;
     let unreadable = || StoreError::Unreadable(format!("payout account {created:?}"));
     accounts.into_values().next().ok_or_else(unreadable)
+}
+
+impl PayoutStore {
+    /// Removes a driver's name and plate from receipts and rides on account, and their bank
+    /// accounts except for the last characters. While a payout to the driver is open, the accounts
+    /// stay.
+    pub async fn erase_driver(&self, driver: DriverId) -> Result<(), StoreError> {
+        let now = self.db.clock.now();
+        self.db.pg
+            .idempotent("payment.erase_driver", |mut tx| async move {
+                sqlx::query("UPDATE receipts SET route = route - 'driver' WHERE route #>> '{driver,id}' = $1")
+                    .bind(driver.to_string())
+                    .execute(&mut *tx)
+                    .await?;
+                sqlx::query("UPDATE account_rides SET plate = '', plate_until = NULL WHERE driver = $1")
+                    .bind(driver.uuid())
+                    .execute(&mut *tx)
+                    .await?;
+                sqlx::query(
+                    "UPDATE payout_accounts SET holder = $2, iban = NULL, bic = NULL, bank_code = NULL,
+                         account_number = account_number_end(coalesce(iban, account_number)), replaced_at = coalesce(replaced_at, $3)
+                     WHERE driver = $1 AND holder <> $2
+                       AND NOT EXISTS (SELECT FROM payout_lines WHERE driver = $1 AND state = 'PENDING')",
+                )
+                .bind(driver.uuid())
+                .bind(ERASED_HOLDER)
+                .bind(now)
+                .execute(&mut *tx)
+                .await?;
+                Ok(())
+            })
+            .await
+    }
 }

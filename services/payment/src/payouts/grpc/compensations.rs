@@ -12,17 +12,24 @@ use hexcab_proto::{
 use hexcab_types::Money;
 use tonic::{Code, Request, Response, Status};
 
-use crate::{database::Database, domain::compensation::GrantedCompensation, status::DOMAIN};
+use crate::{
+    database::Database,
+    payouts::{domain::compensation::GrantedCompensation, store::PayoutStore},
+    status::DOMAIN,
+};
 
 pub struct Compensations {
-    store: Database,
+    store: PayoutStore,
     max_minor: i64,
 }
 
 impl Compensations {
     /// Creates the service. `max_minor` is the highest amount of one compensation, in minor units.
     pub const fn new(store: Database, max_minor: i64) -> Self {
-        Self { store, max_minor }
+        Self {
+            store: PayoutStore::new(store),
+            max_minor,
+        }
     }
 }
 

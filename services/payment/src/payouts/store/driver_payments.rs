@@ -6,10 +6,14 @@ use hexcab_types::{DriverId, Money, OperatorId, RequestKey, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
+use super::PayoutStore;
 use crate::{
-    database::{Database, RequestError, StoreError, requests, submit},
-    domain::driver_payment::{self, DriverPayment},
+    database::{RequestError, StoreError, requests, submit},
     journal,
+    payouts::{
+        domain::driver_payment::{self, DriverPayment},
+        journal::driver_paid,
+    },
 };
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -22,7 +26,7 @@ pub struct NewDriverPayment {
     pub operator: OperatorId,
 }
 
-impl Database {
+impl PayoutStore {
     /// Records a payment of a driver. A repeated request returns the same payment.
     ///
     /// # Errors
@@ -38,9 +42,10 @@ impl Database {
             amount: new.amount,
             note: new.note,
             operator: new.operator,
-            created_at: self.clock.now(),
+            created_at: self.db.clock.now(),
         };
         let answer = self
+            .db
             .pg
             .idempotent::<_, RequestError, _, _>("payment.driver_paid", |mut tx| async move {
                 if !requests::claim(&mut tx, key, payment.created_at).await? {
@@ -55,7 +60,7 @@ impl Database {
                     return requests::refuse(&mut tx, key, refusal).await;
                 }
                 insert(&mut tx, payment).await?;
-                submit(&mut tx, &[journal::driver_paid(payment)]).await?;
+                submit(&mut tx, &[driver_paid(payment)]).await?;
                 requests::store_created(&mut tx, key, &[payment.id]).await?;
                 Ok(Ok(payment.clone()))
             })

@@ -6,8 +6,12 @@ use uuid::Uuid;
 
 use crate::{
     database::StoreError,
-    domain::payout::{AccountRule, Batch, BatchSummary, LeftOut, LeftOutReason, Line, LineState},
-    store::payout_accounts,
+    payouts::{
+        domain::payout::{
+            AccountRule, Batch, BatchSummary, LeftOut, LeftOutReason, Line, LineState,
+        },
+        store::payout_accounts,
+    },
 };
 
 #[derive(sqlx::FromRow)]

@@ -10,11 +10,13 @@ use uuid::Uuid;
 use super::PayoutRequest;
 use crate::{
     database::StoreError,
-    domain::{
-        payout::{LeftOut, PayableRules, payable},
-        payout_account::SavedAccount,
+    payouts::{
+        domain::{
+            payout::{LeftOut, PayableRules, payable},
+            payout_account::SavedAccount,
+        },
+        store::payout_accounts,
     },
-    store::payout_accounts,
 };
 
 /// Maximum number of lines in a batch, which limits the duration of its transaction. The remaining

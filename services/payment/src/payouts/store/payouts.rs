@@ -19,14 +19,19 @@ use sha2::{Digest as _, Sha256};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
+use super::PayoutStore;
 use crate::{
-    database::{Database, RequestError, StoreError, requests, submit},
-    domain::payout::{
-        AccountRule, Batch, BatchSummary, LeftOutReason, Line, LineState, PayableRules,
-        PayoutRefusal, lines, total,
-    },
-    events::outgoing::{self, PayoutEvent},
+    database::{RequestError, StoreError, requests, submit},
+    events::outgoing,
     journal,
+    payouts::{
+        domain::payout::{
+            AccountRule, Batch, BatchSummary, LeftOutReason, Line, LineState, PayableRules,
+            PayoutRefusal, lines, total,
+        },
+        events::{PayoutEvent, of_payout},
+        journal::{payout, payout_id},
+    },
     refusal::RequestRefusal,
 };
 
@@ -57,13 +62,13 @@ impl PayoutRequest {
     }
 }
 
-impl Database {
+impl PayoutStore {
     /// The batch that [`Self::pay_out`] would create. It is not stored, and can be without lines.
     ///
     /// # Errors
     /// See [`RequestError`].
     pub async fn preview_payout(&self, request: PayoutRequest) -> Result<Batch, RequestError> {
-        let now = self.clock.now();
+        let now = self.db.clock.now();
         let selection = self.select(&request, now).await?;
         Ok(draft(Uuid::nil().into(), &request, now, selection)?)
     }
@@ -73,11 +78,11 @@ impl Database {
         request: &PayoutRequest,
         now: Timestamp,
     ) -> Result<selection::Selection, StoreError> {
-        let conn = &mut *self.pg.pool().acquire().await?;
+        let conn = &mut *self.db.pg.pool().acquire().await?;
         let rules = request.accounts.map(|accounts| PayableRules {
             accounts,
-            settled_since: now - self.rules.changed_account_wait,
-            has_payer_address: self.rules.has_payer_address,
+            settled_since: now - self.db.rules.changed_account_wait,
+            has_payer_address: self.db.rules.has_payer_address,
         });
         let as_of = request.as_of.unwrap_or(now);
         selection::choose(conn, request, as_of, request.minimum_minor(), rules).await
@@ -115,12 +120,13 @@ impl Database {
         key: &RequestKey,
         request: PayoutRequest,
     ) -> Result<Batch, RequestError> {
-        let now = self.clock.now();
+        let now = self.db.clock.now();
         let id = PayoutId::from(Uuid::now_v7());
         let minimum = request.minimum_minor();
         let selection = self.select(&request, now).await?;
         let new_batch = &batch(id, &request, now, selection);
         let answer = self
+            .db
             .pg
             .idempotent("payment.pay_out", |mut tx| async move {
                 if !requests::claim(&mut tx, key, now).await? {
@@ -132,7 +138,7 @@ impl Database {
                         let pending: Vec<Transfer> = batch
                             .lines
                             .iter()
-                            .map(|line| journal::payout(batch.id, line, now))
+                            .map(|line| payout(batch.id, line, now))
                             .collect();
                         submit_all(&mut tx, &pending).await?;
                         let created = PayoutEvent::Created {
@@ -163,8 +169,9 @@ impl Database {
         id: PayoutId,
         failed: &[(DriverId, String)],
     ) -> Result<Batch, RequestError> {
-        let now = self.clock.now();
+        let now = self.db.clock.now();
         let answer = self
+            .db
             .pg
             .idempotent::<_, RequestError, _, _>("payment.confirm", |mut tx| async move {
                 read::lock(&mut tx, id).await?;
@@ -189,7 +196,7 @@ impl Database {
     }
 
     pub async fn payout(&self, id: PayoutId) -> Result<Option<Batch>, StoreError> {
-        read::batch(&mut *self.pg.pool().acquire().await?, id).await
+        read::batch(&mut *self.db.pg.pool().acquire().await?, id).await
     }
 
     /// Lists a page of batches, newest first, and returns the token of the next page.
@@ -197,7 +204,7 @@ impl Database {
         &self,
         page: Page,
     ) -> Result<(Vec<BatchSummary>, Option<PageToken>), StoreError> {
-        let conn = &mut *self.pg.pool().acquire().await?;
+        let conn = &mut *self.db.pg.pool().acquire().await?;
         let mut batches = read::list(conn, page).await?;
         let next = page.next_token(&mut batches, |last| PageToken {
             created_at: last.created_at,
@@ -280,7 +287,7 @@ async fn publish(
     event: &PayoutEvent,
     now: Timestamp,
 ) -> Result<(), StoreError> {
-    outbox::append(conn, &outgoing::of_payout(batch, event, now)).await?;
+    outbox::append(conn, &of_payout(batch, event, now)).await?;
     Ok(())
 }
 
@@ -343,7 +350,7 @@ async fn insert(conn: &mut PgConnection, batch: &Batch, minimum: i64) -> Result<
     .bind(column(|line| line.number.into()))
     .bind(uuids(&|line| line.driver.uuid()))
     .bind(column(|line| line.amount.minor))
-    .bind(uuids(&|line| journal::payout_id(batch.id, line).uuid()))
+    .bind(uuids(&|line| payout_id(batch.id, line).uuid()))
     .bind(accounts)
     .execute(&mut *conn)
     .await?;

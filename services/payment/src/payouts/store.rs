@@ -1,0 +1,28 @@
+//! Payout batches, bank accounts and drivers' statements in the database.
+
+use hexcab_types::Timestamp;
+
+use crate::database::Database;
+
+mod compensations;
+pub(crate) mod driver_payments;
+mod payout_accounts;
+pub(crate) mod payouts;
+pub mod statements;
+
+/// The payouts in the database.
+#[derive(Debug, Clone)]
+pub struct PayoutStore {
+    db: Database,
+}
+
+impl PayoutStore {
+    pub const fn new(db: Database) -> Self {
+        Self { db }
+    }
+
+    /// The city's time.
+    pub fn now(&self) -> Timestamp {
+        self.db.now()
+    }
+}
