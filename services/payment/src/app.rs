@@ -27,13 +27,13 @@ use tokio::sync::Notify;
 use crate::{
     backups,
     books::grpc::Books,
-    checkout::Checkout,
+    cards::{checkout::Checkout, grpc::RiderPayments},
     cities::{Cities, CityAdder, RulesReader},
     commissions::grpc::Commissions,
     config::Config,
     consumer::TripListener,
     database::Database,
-    grpc::{Payments, checkout::RiderPayments},
+    grpc::Payments,
     invoices::{InvoiceWorker, directory::Directory, grpc::Invoices},
     months::LedgerMonths,
     on_account::{

@@ -11,9 +11,11 @@ use hexcab_proto::erased::ErasedPerson;
 use tokio::sync::Notify;
 
 use crate::{
+    cards::store::CardStore,
     cities::Cities,
     database::{Database, StoreError},
     events,
+    payouts::store::PayoutStore,
 };
 
 /// The handler for the topics [`topic::TRIP`] and [`topic::IDENTITY`].
@@ -76,8 +78,14 @@ impl TripListener {
     async fn erase(&self, event: &Incoming) -> Result<(), Failure> {
         let person = ErasedPerson::from_event(&event.decode()?);
         let erased = match person.map_err(|error| Failure::Poison(error.to_string()))? {
-            Some(ErasedPerson::Rider(rider)) => self.store.erase_rider(rider).await,
-            Some(ErasedPerson::Driver(driver)) => self.store.erase_driver(driver).await,
+            Some(ErasedPerson::Rider(rider)) => {
+                CardStore::new(self.store.clone()).erase_rider(rider).await
+            }
+            Some(ErasedPerson::Driver(driver)) => {
+                PayoutStore::new(self.store.clone())
+                    .erase_driver(driver)
+                    .await
+            }
             None => return Ok(()),
         };
         erased.map_err(failure)?;

@@ -52,8 +52,6 @@ use std::fmt;
 use hexcab_types::{ChargeId, DriverId, EventId, IntentId, Money, RiderId, Timestamp, TripId};
 
 pub mod answer;
-pub mod card;
-pub mod debt_payment;
 pub mod decide;
 pub mod dispute;
 pub mod plan;
@@ -69,6 +67,7 @@ pub mod tip;
 // Released paths.
 pub use crate::{
     books::domain as books,
+    cards::domain::{card, debt_payment},
     commissions::domain as commission,
     invoices::domain as invoice,
     on_account::domain::{account_ride, credit},

@@ -26,6 +26,7 @@ use tonic::{Request, Response, Status};
 
 use crate::{
     books::{grpc::trial_balance::get_trial_balance, store::BookStore},
+    cards::hooks::card_of,
     database::{Database, RequestError, StoreError},
     payouts::{
         domain::{
@@ -44,15 +45,14 @@ use crate::{
     store::IntentWithDetails,
 };
 
-pub mod checkout;
-mod debts;
-mod parse;
+pub(crate) mod parse;
 pub(crate) mod view;
 
 // Released paths.
 pub use crate::{
-    books::grpc as books, commissions::grpc as commissions, invoices::grpc as invoices,
-    on_account::grpc as credit, payouts::grpc::compensations, receipts::grpc as receipts,
+    books::grpc as books, cards::grpc as checkout, commissions::grpc as commissions,
+    invoices::grpc as invoices, on_account::grpc as credit, payouts::grpc::compensations,
+    receipts::grpc as receipts,
 };
 
 /// The implementation of the gRPC service.
@@ -196,7 +196,7 @@ pub async fn get_intent(
         .intent_with_details(trip)
         .await?
         .ok_or_else(|| status::intent_not_found(&name))?;
-    let card = store.card_of(intent.id).await?;
+    let card = card_of(store, intent.id).await?;
     Ok(Response::new(GetIntentResponse {
         intent: Some(proto::Intent {
             card: card.map(Into::into),

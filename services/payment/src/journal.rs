@@ -23,6 +23,17 @@
 //!
 //! This module does no I/O.
 
+// Released paths.
+pub use crate::{
+    cards::journal as debts,
+    commissions::journal as commissions,
+    invoices::journal as invoices,
+    payouts::journal::{
+        compensation, driver_paid, granted_compensation, paid, payout, payout_id, sent,
+    },
+    processor_balance::journal as balance_changes,
+};
+
 use hexcab_ledger::{Account, Action, Movement, Transfer, TransferId, TransferPurpose};
 use hexcab_types::{DriverId, Money, MoneyError, PayoutId, Timestamp};
 use uuid::Uuid;
@@ -41,26 +52,14 @@ use crate::{
     },
 };
 
-pub mod debts;
-
-// Released paths.
-pub use crate::{
-    commissions::journal as commissions,
-    invoices::journal as invoices,
-    payouts::journal::{
-        compensation, driver_paid, granted_compensation, paid, payout, payout_id, sent,
-    },
-    processor_balance::journal as balance_changes,
-};
-
 /// The account that a transfer debits, and the one that it credits.
-struct Direction {
+pub(crate) struct Direction {
     from: Account,
     to: Account,
 }
 
 /// Collects the transfers of one event of an intent or a debt payment.
-struct EventTransfers {
+pub(crate) struct EventTransfers {
     /// The id of the intent or the debt payment.
     reference: Uuid,
     at: Timestamp,
@@ -224,7 +223,7 @@ fn charge_fact(additional_charge: &AdditionalCharge) -> String {
     }
 }
 
-fn refund_fact(refund: &Refund) -> String {
+pub(crate) fn refund_fact(refund: &Refund) -> String {
     format!("refund/{}", refund.id)
 }
 
@@ -435,7 +434,7 @@ fn tipped(transfers: EventTransfers, intent: &Intent, tip: &AdditionalCharge) ->
 
 /// Moves the refund to the payer from those who bear it, and from the payer to the processor, which
 /// pays it out.
-fn refunded(
+pub(crate) fn refunded(
     transfers: EventTransfers,
     payer: Account,
     driver: Option<DriverId>,
@@ -479,7 +478,7 @@ fn refunded(
 }
 
 /// Moves a refund that the payer's bank has returned to those who bore it.
-fn refund_returned(
+pub(crate) fn refund_returned(
     transfers: EventTransfers,
     payer: Account,
     driver: Option<DriverId>,
@@ -521,7 +520,7 @@ fn refund_returned(
 /// The money that follows the new state of a dispute. The first decision ends what the opening
 /// began. If the bank changes it later, the money moves between the processor and the platform's
 /// losses.
-fn disputed(transfers: EventTransfers, dispute: &Dispute) -> EventTransfers {
+pub(crate) fn disputed(transfers: EventTransfers, dispute: &Dispute) -> EventTransfers {
     use Account::{Disputes, Losses, Processor};
     use DisputeState::{Lost, Open, Won};
     use TransferPurpose::{Chargeback, ChargebackReversal};

@@ -28,7 +28,7 @@
 pub mod app;
 pub mod backups;
 mod books;
-pub mod checkout;
+mod cards;
 pub mod cities;
 mod commissions;
 pub mod config;

@@ -24,7 +24,10 @@ use hexcab_types::{IntentId, Money, RiderId, Timestamp, TripId};
 pub use crate::domain::reported::{
     Dispute, DisputeStatus, Failure, Label, Payment, PaymentStatus, Refund, RefundStatus,
 };
-use crate::domain::{ProcessorId, Purpose, card::ChargedCard};
+use crate::{
+    cards::domain::card::ChargedCard,
+    domain::{ProcessorId, Purpose},
+};
 
 pub mod balance_change;
 pub mod checkout;

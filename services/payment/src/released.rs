@@ -3,4 +3,7 @@
 
 mod forwarded;
 
-pub use crate::on_account::{plates, reservations, rider_names};
+pub use crate::{
+    cards::checkout,
+    on_account::{plates, reservations, rider_names},
+};

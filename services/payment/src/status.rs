@@ -10,7 +10,7 @@ use hexcab_types::{Currency, Money};
 use tonic::{Code, Status};
 
 use crate::{
-    checkout::CheckoutError,
+    cards::checkout::CheckoutError,
     database::{RequestError, StoreError},
     domain::tip::TipRefusal,
     on_account::domain::credit::CreditRefusal,

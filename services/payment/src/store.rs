@@ -33,22 +33,16 @@ use hexcab_pg::{PgError, PgFailure};
 use hexcab_types::{MoneyError, Timestamp};
 
 use crate::{
-    domain::{
-        Intent, Step, card::ChargedCard, decide::TransitionError, settlement::SettlementError,
-    },
+    cards::domain::card::ChargedCard,
+    domain::{Intent, Step, decide::TransitionError, settlement::SettlementError},
     refusal::RequestRefusal,
 };
 
 mod adopted_refunds;
-pub mod cards;
 pub(crate) mod charges_and_refunds;
-mod checkout;
 mod confirmations;
-mod debt_payments;
-mod debts;
 mod disputes;
 mod due;
-mod erasure;
 pub(crate) mod intents;
 mod reads;
 mod refunds_and_tips;
@@ -60,20 +54,23 @@ pub(crate) mod work;
 // Released paths.
 pub use crate::{
     books::store as books,
+    cards::store::{cards, checkout::StartedSession},
     commissions::store as commissions,
     database::{Database as Store, RequestError, Rules, StoreError},
     invoices::store as invoices,
-    payouts::store::{driver_payments::NewDriverPayment, payouts::PayoutRequest},
+    payouts::store::{
+        driver_payments::NewDriverPayment,
+        payouts::PayoutRequest,
+        statements::{Statement, StatementLine, StatementSubject},
+    },
     receipts::store::{
         CreditNote, DueReceipt, DueRefund, IssuedReceipt, NewReceipt, ReceiptKey, ReceiptKind,
     },
 };
 
 pub use self::trip_events::CONSUMER;
-pub use crate::payouts::store::statements::{Statement, StatementLine, StatementSubject};
 pub use adopted_refunds::ForeignRefund;
 pub use charges_and_refunds::IntentDetails;
-pub use checkout::StartedSession;
 pub use confirmations::Confirmation;
 pub use disputes::DisputeEffect;
 pub use reads::IntentWithDetails;

@@ -30,8 +30,9 @@ use crate::{
             payout_account::{AccountNumber, SavedAccount},
         },
         grpc::view::kind,
+        store::statements::{Statement, StatementLine, StatementSubject},
     },
-    store::{Confirmation, IntentDetails, Statement, StatementLine, StatementSubject},
+    store::{Confirmation, IntentDetails},
 };
 
 /// An intent with its charges, refunds and disputes.

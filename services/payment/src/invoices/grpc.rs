@@ -12,7 +12,7 @@ use super::{
     events::summary,
     store::{InvoiceKey, InvoiceStore},
 };
-use crate::{checkout::Checkout, database::Database, invoices::directory::Directory};
+use crate::{cards::checkout::Checkout, database::Database, invoices::directory::Directory};
 
 mod errors;
 mod files;

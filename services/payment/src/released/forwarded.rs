@@ -6,17 +6,32 @@ use hexcab_cities::City;
 use hexcab_invoice::{Document, camt::Entry};
 use hexcab_ledger::{Balance, Period};
 use hexcab_types::{
-    Currency, DriverId, OperatorId, Page, PageToken, PayoutId, QuoteId, RequestId, RequestKey,
-    RiderId, Timestamp, TripId,
+    CardId, Currency, DebtPaymentId, DriverId, IntentId, Money, OperatorId, Page, PageToken,
+    PayoutId, QuoteId, RefundId, RequestId, RequestKey, RiderId, Timestamp, TripId,
     id::{BankEntryId, CustomerId, InvoiceId, ReceiptId, VoucherId},
 };
 
 use crate::{
     books::store::{BookStore, BooksError, BooksReader},
+    cards::{
+        domain::{
+            card::{Card, ChargedCard},
+            debt_payment::{DebtPayment, Payer},
+        },
+        store::{
+            CardStore,
+            cards::{ChosenCard, RemovedCard},
+            checkout::StartedSession,
+        },
+    },
     commissions::store::{CommissionStore, PostedCommission, StatementOf},
     database::{
         Database,
         errors::{RequestError, StoreError},
+    },
+    domain::{
+        answer::FinalAnswer,
+        refund::{Refund, RefundTerms},
     },
     invoices::{
         domain::{
@@ -50,7 +65,10 @@ use crate::{
             statements::Statement,
         },
     },
-    processor::balance_change::BalanceChange,
+    processor::{
+        balance_change::BalanceChange,
+        checkout::{EnteredCard, SessionState},
+    },
     processor_balance::store::BalanceStore,
     receipts::store::{
         DueReceipt, NewReceipt, ReceiptStore,
@@ -209,5 +227,60 @@ forward! {
             from: Timestamp,
             to: Option<Timestamp>,
         ) -> Result<Vec<Statement>, StoreError>;
+    }
+    CardStore {
+        fn cards(rider: RiderId) -> Result<Vec<Card>, StoreError>;
+        fn card_of(intent: IntentId) -> Result<Option<Card>, StoreError>;
+        fn chosen_card(rider: RiderId, card: CardId) -> Result<Option<ChosenCard>, StoreError>;
+        fn card_by_method(
+            payment_method: &str,
+        ) -> Result<Option<(CardId, ChargedCard)>, StoreError>;
+        fn update_card(card: CardId, current: &EnteredCard) -> Result<(), StoreError>;
+        fn set_default_card(
+            key: &RequestKey,
+            rider: RiderId,
+            card: CardId,
+        ) -> Result<Card, RequestError>;
+        fn remove_card(key: &RequestKey, rider: RiderId, card: CardId) -> Result<(), RequestError>;
+        fn card_to_detach() -> Result<Option<RemovedCard>, StoreError>;
+        fn card_detached(card: CardId) -> Result<(), StoreError>;
+        fn customer(rider: RiderId) -> Result<Option<String>, StoreError>;
+        fn insert_customer(rider: RiderId, customer: &str) -> Result<String, StoreError>;
+        fn started_session(key: &RequestKey) -> Result<Option<StartedSession>, RequestError>;
+        fn insert_session(
+            key: &RequestKey,
+            payer: Payer,
+            session: &StartedSession,
+            return_url: &str,
+        ) -> Result<StartedSession, RequestError>;
+        fn open_sessions(rider: RiderId, limit: i64) -> Result<Vec<StartedSession>, StoreError>;
+        fn open_debt_page(
+            rider: RiderId,
+            currency: Currency,
+        ) -> Result<Option<StartedSession>, StoreError>;
+        fn open_invoice_page(
+            invoice: InvoiceId,
+        ) -> Result<Option<(StartedSession, String)>, StoreError>;
+        fn open_invoice_pages(limit: i64) -> Result<Vec<String>, StoreError>;
+        fn apply_session(processor_id: &str, state: &SessionState) -> Result<bool, StoreError>;
+        fn debt_payments(
+            rider: RiderId,
+            page: Page,
+        ) -> Result<(Vec<DebtPayment>, Option<PageToken>), StoreError>;
+        fn refund_debt_payment(
+            key: &RequestKey,
+            id: DebtPaymentId,
+            terms: &RefundTerms,
+        ) -> Result<Refund, RequestError>;
+        fn debt_payments_to_refund() -> Result<Vec<DebtPayment>, StoreError>;
+        fn answer_debt_refund(
+            payment: DebtPaymentId,
+            refund: RefundId,
+            answer: Option<&FinalAnswer>,
+        ) -> Result<(), StoreError>;
+        fn debts(rider: RiderId) -> Result<Vec<Money>, StoreError>;
+        fn erase_rider(rider: RiderId) -> Result<(), StoreError>;
+        fn customer_to_delete() -> Result<Option<(RiderId, String)>, StoreError>;
+        fn customer_deleted(rider: RiderId) -> Result<(), StoreError>;
     }
 }

@@ -9,15 +9,19 @@ use uuid::Uuid;
 
 use super::{
     charges_and_refunds::{self, AnswerTarget},
-    debt_payments, intents,
+    intents,
     refunds_and_tips::new_refund,
     steps::apply_event,
 };
 use crate::{
+    cards::{
+        self,
+        domain::debt_payment::DebtPayment,
+        hooks::{insert_debt_refund, lock_debt_payment, new_debt_refund},
+    },
     database::{Database, RequestError, StoreError, submit},
     domain::{
         AnswerState, FinalAnswer, Intent, ProcessorId, Refund,
-        debt_payment::DebtPayment,
         decide::{Command, decide},
         refund::{self, RefundTerms},
     },
@@ -50,7 +54,7 @@ impl Database {
             if let Some(intent) = intents::lock_by_payment(&mut tx, &foreign.payment).await? {
                 return adopt_for_trip(&mut tx, intent, foreign, terms, id, now).await;
             }
-            match debt_payments::lock_by_payment(&mut tx, &foreign.payment).await? {
+            match lock_debt_payment(&mut tx, &foreign.payment).await? {
                 Some(payment) => adopt_for_debt(&mut tx, &payment, foreign, terms, id, now).await,
                 None => Err(RequestError::NoIntent),
             }
@@ -105,13 +109,13 @@ async fn adopt_for_debt(
     let amount = payment
         .refundable(Some(foreign.amount), terms.earlier)
         .map_err(RequestRefusal::from)?;
-    let refund = debt_payments::new_refund(id, amount, terms, now);
-    debt_payments::insert_refund(conn, payment.id, &refund).await?;
-    submit(conn, &journal::debts::refund(payment, &refund, now)).await?;
+    let refund = new_debt_refund(id, amount, terms, now);
+    insert_debt_refund(conn, payment.id, &refund).await?;
+    submit(conn, &cards::journal::refund(payment, &refund, now)).await?;
     let done = done(foreign);
     let answer = refund.answer.resolve(&done).map_err(StoreError::from)?;
     charges_and_refunds::save_answer(conn, AnswerTarget::DebtRefund(id.uuid()), &answer).await?;
-    let transfers = journal::debts::refund_answered(payment, &refund, &done, now);
+    let transfers = cards::journal::refund_answered(payment, &refund, &done, now);
     submit(conn, &transfers.map_err(StoreError::from)?).await?;
     Ok(())
 }

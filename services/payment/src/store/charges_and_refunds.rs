@@ -46,7 +46,7 @@ struct AdditionalChargeRow {
 
 /// A refund. That of a debt payment has no rest, and only the platform bears it.
 #[derive(sqlx::FromRow)]
-pub(super) struct RefundRow {
+pub(crate) struct RefundRow {
     /// The intent or the debt payment.
     pub(super) intent: Uuid,
     id: Uuid,
@@ -66,7 +66,7 @@ pub(super) struct RefundRow {
 
 /// A dispute about a payment of a trip or a debt.
 #[derive(sqlx::FromRow)]
-pub(super) struct DisputeRow {
+pub(crate) struct DisputeRow {
     /// The intent or the debt payment.
     pub(super) intent: Uuid,
     id: String,

@@ -7,12 +7,15 @@
 use hexcab_types::{Money, Timestamp};
 use sqlx::PgConnection;
 
-use super::{charges_and_refunds, debt_payments, intents, steps::apply_event};
+use super::{charges_and_refunds, intents, steps::apply_event};
 use crate::{
+    cards::{
+        domain::debt_payment::DebtPayment,
+        hooks::{lock_debt_payment, save_debt_dispute},
+    },
     database::{Database, StoreError},
     domain::{
         Intent,
-        debt_payment::DebtPayment,
         decide::Event,
         dispute::{Dispute, DisputeState, DisputeStep, steps},
     },
@@ -62,7 +65,7 @@ impl Database {
                 if let Some(intent) = intents::lock_by_payment(&mut tx, &opened.payment).await? {
                     return apply_to_trip(&mut tx, intent, opened, reported, now).await;
                 }
-                match debt_payments::lock_by_payment(&mut tx, &opened.payment).await? {
+                match lock_debt_payment(&mut tx, &opened.payment).await? {
                     Some(payment) => apply_to_debt(&mut tx, &payment, opened, reported, now).await,
                     None => Ok(DisputeEffect::NotOurs),
                 }
@@ -102,7 +105,7 @@ async fn apply_to_debt(
     charges_and_refunds::save_deadline(conn, opened).await?;
     let states = new_states(&payment.disputes, opened, payment.amount, reported, now)?;
     for dispute in &states {
-        debt_payments::save_dispute(conn, payment, dispute, now).await?;
+        save_debt_dispute(conn, payment, dispute, now).await?;
     }
     Ok(effect(&states))
 }

@@ -7,11 +7,11 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{
-    cards,
     charges_and_refunds::{self, IntentDetails},
     intents, work,
 };
 use crate::{
+    cards::hooks::can_pay_tip,
     crash,
     database::{Database, RequestError, StoreError, requests, submit},
     domain::{
@@ -116,7 +116,7 @@ impl Database {
                     Ok(driver) => driver,
                     Err(refusal) => return requests::refuse(&mut tx, key, refusal).await,
                 };
-                if !cards::can_pay_tip(&mut tx, &intent).await? {
+                if !can_pay_tip(&mut tx, &intent).await? {
                     return requests::refuse(&mut tx, key, TipRefusal::NoCard).await;
                 }
                 let tip = AdditionalCharge {

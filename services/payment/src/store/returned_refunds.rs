@@ -9,17 +9,16 @@ use sqlx::PgConnection;
 
 use super::{
     charges_and_refunds::{self, AnswerTarget},
-    debt_payments, intents,
+    intents,
     steps::apply_event,
 };
 use crate::{
+    cards::{domain::debt_payment::DebtPayment, hooks::lock_debt_payment, journal},
     database::{Database, StoreError, submit},
     domain::{
         AnswerState, FinalAnswer, Intent, ProcessorId, Refund,
-        debt_payment::DebtPayment,
         decide::{Command, decide},
     },
-    journal,
 };
 
 impl Database {
@@ -39,7 +38,7 @@ impl Database {
             if let Some(intent) = intents::lock_by_payment(&mut tx, payment).await? {
                 return return_to_trip(&mut tx, intent, refund, code, now).await;
             }
-            match debt_payments::lock_by_payment(&mut tx, payment).await? {
+            match lock_debt_payment(&mut tx, payment).await? {
                 Some(payment) => return_to_debt(&mut tx, &payment, refund, code, now).await,
                 None => Ok(()),
             }
@@ -84,7 +83,7 @@ async fn return_to_debt(
     };
     let target = AnswerTarget::DebtRefund(refund.id.uuid());
     charges_and_refunds::save_returned_refund(conn, target, code, now).await?;
-    submit(conn, &journal::debts::returned(payment, refund, now)?).await
+    submit(conn, &journal::returned(payment, refund, now)?).await
 }
 
 fn find<'a>(refunds: &'a [Refund], id: &ProcessorId) -> Option<&'a Refund> {

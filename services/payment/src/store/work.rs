@@ -11,8 +11,9 @@ use hexcab_types::{IntentId, Money, Timestamp};
 use sqlx::{PgConnection, PgPool};
 use uuid::Uuid;
 
-use super::{Claim, cards, charges_and_refunds, intents};
+use super::{Claim, charges_and_refunds, intents};
 use crate::{
+    cards::hooks::charged_by,
     database::StoreError,
     domain::{HoldStep, Intent, Step, StepKind},
 };
@@ -157,7 +158,7 @@ pub async fn read(pool: &PgPool, row: LeasedStep) -> Result<Claim, StoreError> {
     let intent = intents::fetch(&mut conn, row.intent.into()).await?;
     let step = row.read_step(&mut conn, &intent).await?;
     Ok(Claim {
-        card: cards::charged_by(&mut conn, intent.id, &step).await?,
+        card: charged_by(&mut conn, intent.id, &step).await?,
         is_rider_present: match step.kind() {
             StepKind::Hold => !row.rider_absent,
             // A rider tips in the app, so they can confirm the payment for their bank.

@@ -23,7 +23,7 @@ use super::{
     inbox::{Claim, EventEffect, WebhookInbox},
 };
 use crate::{
-    checkout::{Checkout, CheckoutError},
+    cards::checkout::{Checkout, CheckoutError},
     database::{Database, StoreError},
     domain::{ProcessorId, Purpose},
     processor::{Dispute, Failure, Processor},

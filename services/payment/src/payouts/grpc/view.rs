@@ -13,12 +13,14 @@ use tonic::Status;
 use crate::{
     database::StoreError,
     fields::some,
-    payouts::domain::{
-        driver_payment::DriverPayment,
-        payout::{AccountRule, Batch, BatchSummary, LeftOut, LeftOutReason, Line, LineState},
-        payout_account::{AccountNumber, SavedAccount},
+    payouts::{
+        domain::{
+            driver_payment::DriverPayment,
+            payout::{AccountRule, Batch, BatchSummary, LeftOut, LeftOutReason, Line, LineState},
+            payout_account::{AccountNumber, SavedAccount},
+        },
+        store::statements::{Statement, StatementLine, StatementSubject},
     },
-    store::{Statement, StatementLine, StatementSubject},
 };
 
 pub fn batch(batch: &Batch) -> Result<proto::PayoutBatch, Status> {

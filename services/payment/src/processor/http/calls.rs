@@ -11,7 +11,8 @@ use serde::de::DeserializeOwned;
 
 use super::{ApiRequest, Fields, HttpProcessor, SharedMethod};
 use crate::{
-    domain::{ProcessorId, Purpose, card::ChargedCard},
+    cards::domain::card::ChargedCard,
+    domain::{ProcessorId, Purpose},
     processor::{
         Dispute, Failure, Page, Payment, PaymentRequest, Processor, Refund, RefundRequest,
         TimeRange, balance_change::BalanceChange, lists, wire,

@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::{ApiRequest, HttpProcessor, calls::currency};
 use crate::{
-    domain::card::ChargedCard,
+    cards::domain::card::ChargedCard,
     processor::{
         Failure,
         checkout::{EnteredCard, Session, SessionRequest},

@@ -10,7 +10,7 @@ use hexcab_types::{
     id::{CustomerId, InvoiceId},
 };
 
-use super::{
+use crate::domain::{
     ProcessorId, Refund,
     dispute::Dispute,
     refund::{EarlierRefunds, RefundRefusal},

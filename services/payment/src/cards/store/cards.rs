@@ -9,12 +9,11 @@ use hexcab_types::{CardId, IntentId, RequestKey, RiderId};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
+use super::CardStore;
 use crate::{
-    database::{Database, RequestError, StoreError, requests},
-    domain::{
-        Intent, Method, Step, StepKind,
-        card::{Card, ChargedCard},
-    },
+    cards::domain::card::{Card, ChargedCard},
+    database::{RequestError, StoreError, requests},
+    domain::{Intent, Method, Step, StepKind},
     processor::checkout::EnteredCard,
 };
 
@@ -58,7 +57,7 @@ impl From<Row> for Card {
     }
 }
 
-impl Database {
+impl CardStore {
     /// Returns a rider's cards, oldest first.
     pub async fn cards(&self, rider: RiderId) -> Result<Vec<Card>, StoreError> {
         let rows: Vec<Row> = sqlx::query_as(
@@ -66,7 +65,7 @@ impl Database {
              WHERE rider = $1 AND removed_at IS NULL ORDER BY created_at, id",
         )
         .bind(rider.uuid())
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         Ok(rows.into_iter().map(Card::from).collect())
     }
@@ -78,7 +77,7 @@ impl Database {
              WHERE id = (SELECT card FROM intents WHERE id = $1)",
         )
         .bind(intent.uuid())
-        .fetch_optional(self.pg.pool())
+        .fetch_optional(self.db.pg.pool())
         .await?;
         Ok(row.map(Card::from))
     }
@@ -98,7 +97,7 @@ impl Database {
         )
         .bind(card.uuid())
         .bind(rider.uuid())
-        .fetch_optional(self.pg.pool())
+        .fetch_optional(self.db.pg.pool())
         .await?;
         let chosen = |(customer, payment_method, return_url, is_removed, is_expired)| ChosenCard {
             charged: ChargedCard {
@@ -122,7 +121,7 @@ impl Database {
              WHERE c.processor_id = $1 AND c.removed_at IS NULL",
         )
         .bind(payment_method)
-        .fetch_optional(self.pg.pool())
+        .fetch_optional(self.db.pg.pool())
         .await?;
         Ok(row.map(|(id, customer, return_url)| {
             let charged = ChargedCard {
@@ -144,7 +143,7 @@ impl Database {
         .bind(&current.last4)
         .bind(current.expiry_month)
         .bind(current.expiry_year)
-        .execute(self.pg.pool())
+        .execute(self.db.pg.pool())
         .await?;
         Ok(())
     }
@@ -159,8 +158,8 @@ impl Database {
         rider: RiderId,
         card: CardId,
     ) -> Result<Card, RequestError> {
-        let now = self.clock.now();
-        self.pg
+        let now = self.db.clock.now();
+        self.db.pg
             .idempotent("payment.default_card", |mut tx| async move {
                 let is_new = requests::claim(&mut tx, key, now).await?;
                 if !is_new {
@@ -202,8 +201,8 @@ impl Database {
         rider: RiderId,
         card: CardId,
     ) -> Result<(), RequestError> {
-        let now = self.clock.now();
-        self.pg
+        let now = self.db.clock.now();
+        self.db.pg
             .idempotent("payment.remove_card", |mut tx| async move {
                 if !requests::claim(&mut tx, key, now).await? {
                     requests::replay(&mut tx, key).await??;
@@ -240,7 +239,7 @@ impl Database {
                                WHERE x.card = c.id AND w.finished_at IS NULL)
              ORDER BY random() LIMIT 1",
         )
-        .fetch_optional(self.pg.pool())
+        .fetch_optional(self.db.pg.pool())
         .await?;
         let removed = |(id, customer, payment_method, return_url): (Uuid, _, _, _)| RemovedCard {
             id: id.into(),
@@ -256,7 +255,7 @@ impl Database {
     pub async fn card_detached(&self, card: CardId) -> Result<(), StoreError> {
         sqlx::query("UPDATE cards SET detached_at = now() WHERE id = $1")
             .bind(card.uuid())
-            .execute(self.pg.pool())
+            .execute(self.db.pg.pool())
             .await?;
         Ok(())
     }
@@ -288,7 +287,7 @@ pub(super) async fn choose_default(
 
 /// Whether something pays a tip for this trip: a card of the rider, or the payment method in the
 /// configuration if that has paid the trip, too.
-pub(super) async fn can_pay_tip(
+pub(crate) async fn can_pay_tip(
     conn: &mut PgConnection,
     intent: &Intent,
 ) -> Result<bool, StoreError> {
@@ -305,7 +304,7 @@ pub(super) async fn can_pay_tip(
 }
 
 /// Returns the card that a step is charged to; `None` for the payment method in the configuration.
-pub(super) async fn charged_by(
+pub(crate) async fn charged_by(
     conn: &mut PgConnection,
     intent: IntentId,
     step: &Step,

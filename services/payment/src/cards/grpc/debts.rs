@@ -12,12 +12,11 @@ use hexcab_proto::{
 use hexcab_types::{Money, RiderId};
 use tonic::{Request, Response, Status};
 
-use super::{
-    checkout::{RiderPayments, web_address},
-    parse, view,
-};
+use super::{RiderPayments, web_address};
 use crate::{
-    domain::{Refund, debt_payment::DebtPayment},
+    cards::domain::debt_payment::DebtPayment,
+    domain::Refund,
+    grpc::{parse, view},
     invoices::hooks::InvoiceKey,
 };
 

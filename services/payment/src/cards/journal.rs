@@ -7,11 +7,10 @@
 use hexcab_ledger::{Account, Transfer, TransferPurpose};
 use hexcab_types::{DebtPaymentId, Money, MoneyError, RiderId, Timestamp};
 
-use super::{Direction, EventTransfers, disputed, refund_fact, refund_returned, refunded};
-use crate::domain::{
-    FinalAnswer, Refund,
-    debt_payment::{DebtPayment, Payer},
-    dispute::Dispute,
+use super::domain::debt_payment::{DebtPayment, Payer};
+use crate::{
+    domain::{FinalAnswer, Refund, dispute::Dispute},
+    journal::{Direction, EventTransfers, disputed, refund_fact, refund_returned, refunded},
 };
 
 const fn transfers(payment: DebtPaymentId, at: Timestamp) -> EventTransfers {

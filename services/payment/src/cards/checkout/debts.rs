@@ -8,7 +8,7 @@ use hexcab_stripe::card;
 use hexcab_types::{Currency, Money, RequestKey, RiderId};
 
 use super::{ATTEMPTS_MAX, Checkout, CheckoutError};
-use crate::{database::RequestError, processor::Failure, store::StartedSession};
+use crate::{cards::store::checkout::StartedSession, database::RequestError, processor::Failure};
 
 /// The constraint that is violated if a concurrent request has opened a page for the same debt.
 const ONE_PAGE: &str = "one_open_debt_page";

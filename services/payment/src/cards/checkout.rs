@@ -19,15 +19,17 @@ use hexcab_pg::PgError;
 use hexcab_types::{Money, RequestKey, RiderId};
 use tokio::sync::Notify;
 
+use super::{
+    domain::debt_payment::Payer,
+    store::{CardStore, checkout::StartedSession},
+};
 use crate::{
     database::{Database, RequestError, StoreError},
-    domain::debt_payment::Payer,
     processor::{
         Failure,
         checkout::{SessionRequest, SessionState},
         http::HttpProcessor,
     },
-    store::StartedSession,
 };
 
 mod cards;
@@ -49,7 +51,7 @@ const ATTEMPTS_MAX: usize = 4;
 /// Cards and debts of riders.
 #[derive(Debug, Clone)]
 pub struct Checkout {
-    store: Database,
+    store: CardStore,
     processor: Arc<HttpProcessor>,
     /// Notified when an operator has requested the refund of a debt payment.
     refund_requested: Arc<Notify>,
@@ -102,7 +104,7 @@ impl From<Failure> for CheckoutError {
 impl Checkout {
     pub fn new(store: Database, processor: Arc<HttpProcessor>) -> Self {
         Self {
-            store,
+            store: CardStore::new(store),
             processor,
             refund_requested: Arc::default(),
         }

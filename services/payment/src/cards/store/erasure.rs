@@ -4,18 +4,16 @@
 use hexcab_types::{DriverId, RiderId};
 use uuid::Uuid;
 
-use crate::{
-    database::{Database, StoreError},
-    payouts::domain::payout_account::ERASED_HOLDER,
-};
+use super::CardStore;
+use crate::{database::StoreError, payouts::domain::payout_account::ERASED_HOLDER};
 
-impl Database {
+impl CardStore {
     /// Removes all cards of a rider, and the routes on their receipts with their places and
     /// passengers. Cards that are detached at the processor lose what is known of them. The rider's
     /// customer is deleted at the processor later. Rides on account lose their passenger and places,
     /// and their fields as soon as they are on an invoice.
     pub async fn erase_rider(&self, rider: RiderId) -> Result<(), StoreError> {
-        self.pg
+        self.db.pg
             .idempotent("payment.erase_rider", |mut tx| async move {
                 for statement in [
                     "UPDATE customers SET erased_at = now() WHERE rider = $1 AND erased_at IS NULL",
@@ -47,7 +45,7 @@ impl Database {
                AND NOT EXISTS (SELECT FROM cards c WHERE c.rider = u.rider AND c.detached_at IS NULL)
              ORDER BY random() LIMIT 1",
         )
-        .fetch_optional(self.pg.pool())
+        .fetch_optional(self.db.pg.pool())
         .await?;
         Ok(row.map(|(rider, customer)| (rider.into(), customer)))
     }
@@ -55,7 +53,7 @@ impl Database {
     pub async fn customer_deleted(&self, rider: RiderId) -> Result<(), StoreError> {
         sqlx::query("UPDATE customers SET deleted_at = now(), processor_id = '' WHERE rider = $1")
             .bind(rider.uuid())
-            .execute(self.pg.pool())
+            .execute(self.db.pg.pool())
             .await?;
         Ok(())
     }

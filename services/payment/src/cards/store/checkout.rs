@@ -9,12 +9,12 @@ use hexcab_types::{Currency, Money, RequestKey, RiderId, Timestamp, id::InvoiceI
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::cards;
+use super::{CardStore, cards};
 use crate::{
-    database::{Database, RequestError, StoreError, requests, submit},
-    domain::{ProcessorId, debt_payment::Payer},
+    cards::{domain::debt_payment::Payer, journal},
+    database::{RequestError, StoreError, requests, submit},
+    domain::ProcessorId,
     invoices::hooks::record_card_payment,
-    journal,
     processor::checkout::{EnteredCard, SessionState},
 };
 
@@ -96,12 +96,12 @@ impl Row {
     }
 }
 
-impl Database {
+impl CardStore {
     /// Returns the customer as whom the processor knows a rider.
     pub async fn customer(&self, rider: RiderId) -> Result<Option<String>, StoreError> {
         let customer = sqlx::query_scalar("SELECT processor_id FROM customers WHERE rider = $1")
             .bind(rider.uuid())
-            .fetch_optional(self.pg.pool())
+            .fetch_optional(self.db.pg.pool())
             .await?;
         Ok(customer)
     }
@@ -119,7 +119,7 @@ impl Database {
         )
         .bind(rider.uuid())
         .bind(customer)
-        .fetch_one(self.pg.pool())
+        .fetch_one(self.db.pg.pool())
         .await?;
         Ok(stored)
     }
@@ -132,7 +132,7 @@ impl Database {
         &self,
         key: &RequestKey,
     ) -> Result<Option<StartedSession>, RequestError> {
-        let mut conn = self.pg.pool().acquire().await?;
+        let mut conn = self.db.pg.pool().acquire().await?;
         let Some(row) = by_request(&mut conn, key.id.uuid()).await? else {
             return Ok(None);
         };
@@ -151,9 +151,9 @@ impl Database {
         session: &StartedSession,
         return_url: &str,
     ) -> Result<StartedSession, RequestError> {
-        let now = self.clock.now();
+        let now = self.db.clock.now();
         let payer = PayerColumns::new(payer);
-        self.pg
+        self.db.pg
             .idempotent("payment.checkout", |mut tx| async move {
                 if requests::claim(&mut tx, key, now).await? {
                     named!(
@@ -197,7 +197,7 @@ impl Database {
         let rows: Vec<Row> = sqlx::query_as(sqlx::AssertSqlSafe(sql))
             .bind(rider.uuid())
             .bind(limit)
-            .fetch_all(self.pg.pool())
+            .fetch_all(self.db.pg.pool())
             .await?;
         rows.into_iter().map(Row::started).collect()
     }
@@ -214,7 +214,7 @@ impl Database {
         let row: Option<Row> = sqlx::query_as(sqlx::AssertSqlSafe(sql))
             .bind(rider.uuid())
             .bind(currency.code())
-            .fetch_optional(self.pg.pool())
+            .fetch_optional(self.db.pg.pool())
             .await?;
         row.map(Row::started).transpose()
     }
@@ -229,7 +229,7 @@ impl Database {
         );
         let row: Option<Row> = sqlx::query_as(sqlx::AssertSqlSafe(sql))
             .bind(invoice.uuid())
-            .fetch_optional(self.pg.pool())
+            .fetch_optional(self.db.pg.pool())
             .await?;
         let page = row.map(|row| {
             let return_url = row.return_url.clone();
@@ -244,7 +244,7 @@ impl Database {
             "SELECT processor_id FROM checkout_sessions WHERE invoice IS NOT NULL AND ended_at IS NULL ORDER BY random() LIMIT $1",
         )
         .bind(limit)
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         Ok(pages)
     }
@@ -256,9 +256,10 @@ impl Database {
         processor_id: &str,
         state: &SessionState,
     ) -> Result<bool, StoreError> {
-        let now = self.clock.now();
+        let now = self.db.clock.now();
         let card = Uuid::now_v7();
-        self.pg
+        self.db
+            .pg
             .serializable("payment.apply_checkout", |mut tx| async move {
                 let sql = format!(
                     "SELECT {COLUMNS} FROM checkout_sessions WHERE processor_id = $1 FOR UPDATE"
@@ -305,7 +306,7 @@ async fn save_payment(
 ) -> Result<(), StoreError> {
     match session.payer.payer()? {
         Payer::Rider(rider) => {
-            let transfers = journal::debts::paid(session.id.into(), rider, amount, now);
+            let transfers = journal::paid(session.id.into(), rider, amount, now);
             submit(conn, &transfers).await
         }
         Payer::Customer { invoice, .. } => {

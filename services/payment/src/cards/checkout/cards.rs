@@ -1,5 +1,5 @@
 //! Adding, listing and detaching cards. The database alone is enough to choose a default card and
-//! to remove one ([`crate::store::cards`]).
+//! to remove one ([`crate::cards::store::cards`]).
 
 use std::time::Duration;
 
@@ -7,7 +7,10 @@ use hexcab_types::{RequestKey, RiderId};
 use tokio_util::sync::CancellationToken;
 
 use super::{Checkout, CheckoutError};
-use crate::{database::StoreError, domain::card::Card, store::cards::CARDS_MAX};
+use crate::{
+    cards::{domain::card::Card, store::cards::CARDS_MAX},
+    database::StoreError,
+};
 
 /// How often removed cards and erased customers are looked for.
 const DETACH_INTERVAL: Duration = Duration::from_secs(60);

@@ -1,5 +1,7 @@
 //! The gRPC service `hexcab.payment.v1.PaymentMethodService`.
 
+mod debts;
+
 use hexcab_proto::{
     convert::{FieldError, name, optional_name, request_key},
     payment::v1::{
@@ -13,21 +15,25 @@ use hexcab_types::Money;
 use reqwest::Url;
 use tonic::{Request, Response, Status};
 
-use crate::{checkout::Checkout, database::Database, domain::card::Card};
+use super::{checkout::Checkout, domain::card::Card, store::CardStore};
+use crate::database::Database;
 
 /// The maximum length of an address in characters.
 const URL_MAX: usize = 2_000;
 
-/// The implementation of this service and of [`super::debts`].
+/// The implementation of this service and of [`self::debts`].
 #[derive(Debug, Clone)]
 pub struct RiderPayments {
     pub(super) checkout: Checkout,
-    pub(super) store: Database,
+    pub(super) store: CardStore,
 }
 
 impl RiderPayments {
     pub const fn new(checkout: Checkout, store: Database) -> Self {
-        Self { checkout, store }
+        Self {
+            checkout,
+            store: CardStore::new(store),
+        }
     }
 }
 

@@ -12,10 +12,10 @@ use tokio_util::sync::CancellationToken;
 
 use super::Checkout;
 use crate::{
+    cards::domain::debt_payment::DebtPayment,
     database::{RequestError, StoreError},
     domain::{
         FinalAnswer, Purpose, Refund,
-        debt_payment::DebtPayment,
         decide::Command,
         plan::{ProcessorCall, ProcessorResult},
         refund::RefundTerms,

@@ -11,19 +11,16 @@ use hexcab_types::{
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{
-    charges_and_refunds::{self, AnswerTarget, DisputeRow, RefundRow},
-    checkout::PayerColumns,
-};
+use super::{CardStore, checkout::PayerColumns};
 use crate::{
-    database::{Database, RequestError, StoreError, requests, submit},
+    cards::{domain::debt_payment::DebtPayment, journal},
+    database::{RequestError, StoreError, requests, submit},
     domain::{
         AnswerState, FinalAnswer, ProcessorId, Refund,
-        debt_payment::DebtPayment,
         dispute::{Dispute, DisputeState},
         refund::{RefundSource, RefundTerms},
     },
-    journal,
+    store::charges_and_refunds::{self, AnswerTarget, DisputeRow, RefundRow},
 };
 
 #[derive(sqlx::FromRow)]
@@ -39,7 +36,7 @@ struct Row {
 
 const COLUMNS: &str = "id, rider, customer, invoice, currency, amount_minor, payment, ended_at";
 
-impl Database {
+impl CardStore {
     /// Lists a page of the payments with which a rider paid debts, newest first, and returns the
     /// token of the next page.
     pub async fn debt_payments(
@@ -47,7 +44,7 @@ impl Database {
         rider: RiderId,
         page: Page,
     ) -> Result<(Vec<DebtPayment>, Option<PageToken>), StoreError> {
-        let conn = &mut *self.pg.pool().acquire().await?;
+        let conn = &mut *self.db.pg.pool().acquire().await?;
         let sql = format!(
             "SELECT {COLUMNS} FROM checkout_sessions
              WHERE rider = $1 AND payment IS NOT NULL AND ($2::timestamptz IS NULL OR (ended_at, id) < ($2, $3))
@@ -77,9 +74,10 @@ impl Database {
         id: DebtPaymentId,
         terms: &RefundTerms,
     ) -> Result<Refund, RequestError> {
-        let now = self.clock.now();
+        let now = self.db.clock.now();
         let refund_id = RefundId::from(Uuid::now_v7());
         let answer = self
+            .db
             .pg
             .idempotent("payment.refund_debt", |mut tx| async move {
                 let payment = lock(&mut tx, id)
@@ -98,7 +96,7 @@ impl Database {
                 };
                 let refund = new_refund(refund_id, amount, terms, now);
                 insert_refund(&mut tx, id, &refund).await?;
-                submit(&mut tx, &journal::debts::refund(&payment, &refund, now)).await?;
+                submit(&mut tx, &journal::refund(&payment, &refund, now)).await?;
                 requests::store_created(&mut tx, key, &[refund.id.uuid()]).await?;
                 Ok(Ok(refund))
             })
@@ -108,7 +106,7 @@ impl Database {
 
     /// Returns the debt payments with a refund that the processor has not answered.
     pub async fn debt_payments_to_refund(&self) -> Result<Vec<DebtPayment>, StoreError> {
-        let conn = &mut *self.pg.pool().acquire().await?;
+        let conn = &mut *self.db.pg.pool().acquire().await?;
         let sql = format!(
             "SELECT {COLUMNS} FROM checkout_sessions
              WHERE id IN (SELECT debt_payment FROM debt_refunds WHERE state IN ('AWAITED', 'UNKNOWN') ORDER BY id LIMIT 100)"
@@ -127,8 +125,9 @@ impl Database {
         refund: RefundId,
         answer: Option<&FinalAnswer>,
     ) -> Result<(), StoreError> {
-        let now = self.clock.now();
-        self.pg
+        let now = self.db.clock.now();
+        self.db
+            .pg
             .serializable("payment.debt_refunded", |mut tx| async move {
                 let missing = || StoreError::Unreadable(format!("debt refund {refund}"));
                 let payment = lock(&mut tx, payment).await?.ok_or_else(missing)?;
@@ -149,7 +148,7 @@ impl Database {
                 // Without a clear answer the amount stays reserved, because the refund may have
                 // been made.
                 if let Some(answer) = answer {
-                    let transfers = journal::debts::refund_answered(&payment, refund, answer, now)?;
+                    let transfers = journal::refund_answered(&payment, refund, answer, now)?;
                     submit(&mut tx, &transfers).await?;
                 }
                 Ok(())
@@ -160,7 +159,7 @@ impl Database {
 
 /// Returns the debt payment with this id at the processor, and locks its row until the transaction
 /// ends.
-pub(super) async fn lock_by_payment(
+pub(crate) async fn lock_by_payment(
     conn: &mut PgConnection,
     payment: &ProcessorId,
 ) -> Result<Option<DebtPayment>, StoreError> {
@@ -249,7 +248,7 @@ impl TryFrom<Row> for DebtPayment {
 }
 
 /// A refund of a debt payment. The platform bears all of it.
-pub(super) fn new_refund(
+pub(crate) fn new_refund(
     id: RefundId,
     amount: Money,
     terms: &RefundTerms,
@@ -269,7 +268,7 @@ pub(super) fn new_refund(
     }
 }
 
-pub(super) async fn insert_refund(
+pub(crate) async fn insert_refund(
     conn: &mut PgConnection,
     payment: DebtPaymentId,
     refund: &Refund,
@@ -305,7 +304,7 @@ fn refund_of(payment: DebtPayment, created: &[Uuid]) -> Result<Refund, StoreErro
 }
 
 /// Inserts a new dispute, or stores the bank's decision about an existing one, and moves its money.
-pub(super) async fn save_dispute(
+pub(crate) async fn save_dispute(
     conn: &mut PgConnection,
     payment: &DebtPayment,
     dispute: &Dispute,
@@ -351,5 +350,5 @@ pub(super) async fn save_dispute(
         );
         return Err(StoreError::Unreadable(what));
     }
-    submit(conn, &journal::debts::dispute(payment, dispute, now)).await
+    submit(conn, &journal::dispute(payment, dispute, now)).await
 }

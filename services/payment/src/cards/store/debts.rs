@@ -7,9 +7,10 @@
 use hexcab_ledger::Account;
 use hexcab_types::{Currency, Money, RiderId};
 
-use crate::database::{Database, StoreError};
+use super::CardStore;
+use crate::database::StoreError;
 
-impl Database {
+impl CardStore {
     /// Returns what a rider owes, one amount for each currency.
     pub async fn debts(&self, rider: RiderId) -> Result<Vec<Money>, StoreError> {
         let rows: Vec<(String, i64)> = sqlx::query_as(
@@ -24,7 +25,7 @@ impl Database {
         )
         .bind(Account::Rider(rider).to_string())
         .bind(rider.uuid())
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         let money = |(currency, minor): (String, i64)| {
             let unreadable = |_| StoreError::Unreadable(format!("currency {currency}"));

@@ -11,11 +11,10 @@ use tokio_util::sync::CancellationToken;
 
 use super::{ATTEMPTS_MAX, Checkout, CheckoutError, REFRESH_TIMEOUT};
 use crate::{
+    cards::{domain::debt_payment::Payer, store::checkout::StartedSession},
     database::{RequestError, StoreError},
-    domain::debt_payment::Payer,
     invoices::hooks::{InvoiceKey, IssuedInvoice, find_invoice},
     processor::{Failure, checkout::SessionRequest},
-    store::StartedSession,
 };
 
 /// The constraint that is violated if a concurrent request has opened a page for the same invoice.
@@ -95,7 +94,7 @@ impl Checkout {
     }
 
     async fn invoice(&self, key: &InvoiceKey) -> Result<IssuedInvoice, CheckoutError> {
-        let invoice = find_invoice(&self.store, key).await?;
+        let invoice = find_invoice(self.store.database(), key).await?;
         invoice.ok_or(CheckoutError::NoInvoice)
     }
 
