@@ -59,7 +59,7 @@ const SUITES: [Suite; 10] = [
         package: "hexcab-payment",
         sources: &[
             "services/payment/src/domain",
-            "services/payment/src/journal.rs",
+            "services/payment/src/intents/journal.rs",
             "services/payment/src/webhook",
         ],
         targets: &["--lib"],
@@ -69,7 +69,7 @@ const SUITES: [Suite; 10] = [
         package: "hexcab-payment",
         sources: &[
             "services/payment/src/store",
-            "services/payment/src/worker.rs",
+            "services/payment/src/intents/worker.rs",
         ],
         targets: &["--lib", "--test=it"],
         modules: &[],

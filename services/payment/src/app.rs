@@ -34,6 +34,7 @@ use crate::{
     consumer::TripListener,
     database::Database,
     grpc::Payments,
+    intents::{store::CONSUMER, worker::Worker},
     invoices::{InvoiceWorker, directory::Directory, grpc::Invoices},
     months::LedgerMonths,
     on_account::{
@@ -47,9 +48,7 @@ use crate::{
     processor_balance::BalanceReader,
     receipts::{ReceiptIssuer, grpc::Receipts, rides::RideServices},
     reconciler::{Reconciler, grpc::Reconciliations},
-    store::CONSUMER,
     webhook::{WebhookInbox, WebhookServer, WebhookWorker},
-    worker::Worker,
 };
 
 /// The migrations of the service's own tables.

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     database::Rules,
-    domain::tip::TipRules,
+    intents::domain::tip::TipRules,
     invoices::domain::reminder::ReminderSteps,
     payouts::domain::pain001::{AddressInput, Debtor},
 };

@@ -14,7 +14,7 @@ use crate::{
     cards::store::CardStore,
     cities::Cities,
     database::{Database, StoreError},
-    events,
+    intents::{events, store::IntentStore},
     payouts::store::PayoutStore,
 };
 
@@ -65,7 +65,9 @@ impl Handler for TripListener {
             }
         }
         if !updates.is_empty() {
-            let applied = self.store.apply_trip_updates(&updates).await;
+            let applied = IntentStore::new(self.store.clone())
+                .apply_trip_updates(&updates)
+                .await;
             applied.map_err(failure)?;
             self.wake.notify_one();
         }

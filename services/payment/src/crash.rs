@@ -1,7 +1,9 @@
 //! The points at which a chaos test can stop this process: between any two effects of a payment
 //! step. Without the feature `crash-points` they do nothing.
 
-use crate::domain::StepKind;
+use places;
+
+use crate::intents::domain::StepKind;
 
 /// A point between two effects of a payment step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -49,7 +51,6 @@ macro_rules! places {
         ]
     };
 }
-use places;
 
 #[cfg(test)]
 mod tests {

@@ -18,7 +18,7 @@ use tokio::{sync::Mutex, time::Instant};
 use uuid::Uuid;
 
 pub use self::errors::{RequestError, StoreError};
-use crate::{
+use crate::intents::{
     domain::{
         AdditionalCharge, AdditionalChargeKind, AnswerState, Intent, Step,
         decide::{Command, Event, decide},

@@ -5,6 +5,13 @@
 //! - [`parse`]: converts requests to the domain's types
 //! - [`view`]: converts the domain's types to responses
 
+// Released paths.
+pub use crate::{
+    books::grpc as books, cards::grpc as checkout, commissions::grpc as commissions,
+    invoices::grpc as invoices, on_account::grpc as credit, payouts::grpc::compensations,
+    receipts::grpc as receipts,
+};
+
 use hexcab_proto::{
     convert,
     payment::v1::{
@@ -28,6 +35,10 @@ use crate::{
     books::{grpc::trial_balance::get_trial_balance, store::BookStore},
     cards::hooks::card_of,
     database::{Database, RequestError, StoreError},
+    intents::{
+        grpc::{get_intent, list_intents, parse, refund_trip, tip_trip, view},
+        store::{IntentStore, IntentWithDetails},
+    },
     payouts::{
         domain::{
             pain001::{self, Debtor},
@@ -42,17 +53,6 @@ use crate::{
     },
     refusal::RequestRefusal,
     status,
-    store::IntentWithDetails,
-};
-
-pub(crate) mod parse;
-pub(crate) mod view;
-
-// Released paths.
-pub use crate::{
-    books::grpc as books, cards::grpc as checkout, commissions::grpc as commissions,
-    invoices::grpc as invoices, on_account::grpc as credit, payouts::grpc::compensations,
-    receipts::grpc as receipts,
 };
 
 /// The implementation of the gRPC service.
@@ -67,6 +67,10 @@ impl Payments {
     /// Creates the service with this store. Without a debtor there are no SEPA payouts.
     pub const fn new(store: Database, debtor: Option<Debtor>) -> Self {
         Self { store, debtor }
+    }
+
+    fn intents(&self) -> IntentStore {
+        IntentStore::new(self.store.clone())
     }
 
     fn payouts(&self) -> PayoutStore {
@@ -84,28 +88,28 @@ impl PaymentService for Payments {
         &self,
         request: Request<GetIntentRequest>,
     ) -> Result<Response<GetIntentResponse>, Status> {
-        get_intent(&self.store, request).await
+        get_intent(&self.intents(), request).await
     }
 
     async fn list_intents(
         &self,
         request: Request<ListIntentsRequest>,
     ) -> Result<Response<ListIntentsResponse>, Status> {
-        list_intents(&self.store, request).await
+        list_intents(&self.intents(), request).await
     }
 
     async fn refund_trip(
         &self,
         request: Request<RefundTripRequest>,
     ) -> Result<Response<RefundTripResponse>, Status> {
-        refund_trip(&self.store, request).await
+        refund_trip(&self.intents(), request).await
     }
 
     async fn tip_trip(
         &self,
         request: Request<TipTripRequest>,
     ) -> Result<Response<TipTripResponse>, Status> {
-        tip_trip(&self.store, request).await
+        tip_trip(&self.intents(), request).await
     }
 
     async fn get_payout_preview(
@@ -184,72 +188,4 @@ impl PaymentService for Payments {
     ) -> Result<Response<GetDriverStatementResponse>, Status> {
         get_driver_statement(&self.payouts(), request).await
     }
-}
-
-pub async fn get_intent(
-    store: &Database,
-    request: Request<GetIntentRequest>,
-) -> Result<Response<GetIntentResponse>, Status> {
-    let name = request.into_inner().trip;
-    let trip = convert::name(&name, "trip")?;
-    let IntentWithDetails { intent, details } = store
-        .intent_with_details(trip)
-        .await?
-        .ok_or_else(|| status::intent_not_found(&name))?;
-    let card = card_of(store, intent.id).await?;
-    Ok(Response::new(GetIntentResponse {
-        intent: Some(proto::Intent {
-            card: card.map(Into::into),
-            ..view::whole(intent, &details)
-        }),
-    }))
-}
-
-pub async fn list_intents(
-    store: &Database,
-    request: Request<ListIntentsRequest>,
-) -> Result<Response<ListIntentsResponse>, Status> {
-    let request = request.into_inner();
-    let (states, page) = parse::list_intents(&request)?;
-    let rider = convert::optional_name(&request.rider, "rider")?;
-    let (intents, next) = match rider {
-        None => {
-            let (intents, next) = store.list(&states, page).await?;
-            (intents.into_iter().map(Into::into).collect(), next)
-        }
-        Some(rider) => {
-            let (intents, next) = store.list_of_rider(rider, &states, page).await?;
-            let whole = |it: IntentWithDetails| view::whole(it.intent, &it.details);
-            (intents.into_iter().map(whole).collect(), next)
-        }
-    };
-    Ok(Response::new(ListIntentsResponse {
-        intents,
-        next_page_token: next.map(|next| next.to_string()).unwrap_or_default(),
-    }))
-}
-
-pub async fn refund_trip(
-    store: &Database,
-    request: Request<RefundTripRequest>,
-) -> Result<Response<RefundTripResponse>, Status> {
-    let (key, trip, terms) = parse::refund_trip(request.into_inner())?;
-    let refunds = store.refund(&key, trip, &terms).await?;
-    Ok(Response::new(RefundTripResponse {
-        refunds: refunds.iter().map(view::refund).collect(),
-    }))
-}
-
-pub async fn tip_trip(
-    store: &Database,
-    request: Request<TipTripRequest>,
-) -> Result<Response<TipTripResponse>, Status> {
-    let (key, trip, rider, amount) = parse::tip_trip(request.into_inner())?;
-    let tip = store
-        .tip(&key, trip, rider, amount)
-        .await
-        .map_err(|error| status::tip_error(error, amount.currency))?;
-    Ok(Response::new(TipTripResponse {
-        charge: Some(view::charge(&tip)),
-    }))
 }

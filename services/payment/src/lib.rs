@@ -35,13 +35,11 @@ pub mod config;
 pub mod consumer;
 pub mod crash;
 mod database;
-pub mod domain;
 mod envelope;
-pub mod events;
 mod fields;
 pub mod grpc;
+mod intents;
 pub mod invoices;
-pub mod journal;
 pub mod months;
 mod on_account;
 mod payouts;
@@ -51,9 +49,7 @@ pub mod receipts;
 pub mod reconciler;
 mod refusal;
 pub mod status;
-pub mod store;
 pub mod webhook;
-pub mod worker;
 
 // Released paths.
 mod released;

@@ -21,12 +21,12 @@
 use async_trait::async_trait;
 use hexcab_types::{IntentId, Money, RiderId, Timestamp, TripId};
 
-pub use crate::domain::reported::{
+pub use crate::intents::domain::reported::{
     Dispute, DisputeStatus, Failure, Label, Payment, PaymentStatus, Refund, RefundStatus,
 };
 use crate::{
     cards::domain::card::ChargedCard,
-    domain::{ProcessorId, Purpose},
+    intents::domain::{ProcessorId, Purpose},
 };
 
 pub mod balance_change;

@@ -28,9 +28,14 @@ use uuid::Uuid;
 use crate::{
     config::ReconcilerConfig,
     database::{Database, StoreError},
-    domain::{ProcessorId, Purpose},
+    intents::{
+        domain::{ProcessorId, Purpose},
+        hooks::ProcessorReports,
+    },
     processor::{Failure, Processor},
 };
+pub use mismatches::{Mismatch, Mismatches};
+pub use runs::{Run, RunCounts, RunStart, Runs};
 
 pub mod adopt;
 pub mod compare;
@@ -45,9 +50,6 @@ pub mod our_records;
 mod recheck;
 pub mod runs;
 pub mod unlisted;
-
-pub use mismatches::{Mismatch, Mismatches};
-pub use runs::{Run, RunCounts, RunStart, Runs};
 
 static OPEN: Gauge = Gauge::new(
     "hexcab.reconciler.mismatches",
@@ -83,7 +85,7 @@ pub struct Reconciler {
     books: our_records::Books,
     mismatches: Mismatches,
     runs: Runs,
-    store: Database,
+    store: ProcessorReports,
     processor: Arc<dyn Processor>,
     config: ReconcilerConfig,
     /// Real time.
@@ -130,7 +132,7 @@ impl Reconciler {
             books: our_records::Books::new(pg.clone()),
             mismatches: Mismatches::new(pg.clone(), city),
             runs: Runs::new(pg),
-            store,
+            store: ProcessorReports::new(store),
             processor,
             config: config.clone(),
             clock: Clock::system(),

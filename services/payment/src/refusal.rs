@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use crate::{
-    domain::{refund::RefundRefusal, tip::TipRefusal},
+    intents::domain::{refund::RefundRefusal, tip::TipRefusal},
     payouts::domain::{driver_payment::MoreThanOwed, payout::PayoutRefusal},
 };
 

@@ -12,7 +12,7 @@ use tonic::{Code, Status};
 use crate::{
     cards::checkout::CheckoutError,
     database::{RequestError, StoreError},
-    domain::tip::TipRefusal,
+    intents::domain::tip::TipRefusal,
     on_account::domain::credit::CreditRefusal,
     payouts::domain::pain001::Pain001Error,
     processor::Failure,

@@ -15,7 +15,7 @@ use super::domain::{
 };
 use crate::{
     database::{Database, StoreError},
-    domain::Method,
+    intents::domain::Method,
     receipts::domain::number,
 };
 

@@ -8,7 +8,7 @@ use hexcab_ledger::{Account, Transfer, TransferPurpose};
 use hexcab_types::{DebtPaymentId, Money, MoneyError, RiderId, Timestamp};
 
 use super::domain::debt_payment::{DebtPayment, Payer};
-use crate::{
+use crate::intents::{
     domain::{FinalAnswer, Refund, dispute::Dispute},
     journal::{Direction, EventTransfers, disputed, refund_fact, refund_returned, refunded},
 };

@@ -5,7 +5,7 @@ use hexcab_types::{Money, MoneyError, Timestamp, TripId};
 
 use super::domain::{Commission, account};
 
-/// The commissions of a trip with this [price](crate::domain::Charge::price). A transfer has the id
+/// The commissions of a trip with this [price](crate::intents::domain::Charge::price). A transfer has the id
 /// of its hand-over, and refers to the trip and not to its intent, because the rider does not pay
 /// it.
 ///

@@ -5,7 +5,7 @@ use hexcab_pg::{PgError, PgFailure};
 use hexcab_types::MoneyError;
 
 use crate::{
-    domain::{decide::TransitionError, settlement::SettlementError},
+    intents::domain::{decide::TransitionError, settlement::SettlementError},
     refusal::RequestRefusal,
 };
 

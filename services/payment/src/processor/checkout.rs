@@ -3,7 +3,7 @@
 
 use hexcab_types::Money;
 
-use crate::domain::ProcessorId;
+use crate::intents::domain::ProcessorId;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SessionRequest {

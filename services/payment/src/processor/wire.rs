@@ -15,7 +15,7 @@ use super::{
     balance_change::{BalanceChange, Cause},
     checkout::{EnteredCard, Session, SessionState},
 };
-use crate::domain::{ProcessorId, Purpose};
+use crate::intents::domain::{ProcessorId, Purpose};
 
 /// The error code for a payment that asks for a feature which the account does not have.
 pub const INVALID_PARAMETER: &str = "payment_intent_invalid_parameter";

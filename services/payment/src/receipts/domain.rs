@@ -11,7 +11,7 @@ use hexcab_types::{BasisPoints, CityId, Money, MoneyError, Timestamp};
 use serde::{Deserialize, Serialize};
 
 pub use self::route::{Place, RideDriver, Route, Stop};
-use crate::domain::settlement::{Ending, EndingKind};
+use crate::intents::domain::settlement::{Ending, EndingKind};
 
 mod route;
 

@@ -10,9 +10,9 @@ use prost::Message as _;
 
 use super::store::NewReceipt;
 use crate::{
-    domain::Intent,
     envelope::{event_id, outgoing},
     fields::some,
+    intents::domain::Intent,
 };
 
 pub fn page_path(key: &str) -> String {

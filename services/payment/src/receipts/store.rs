@@ -15,10 +15,8 @@ use uuid::Uuid;
 use super::domain::{self as receipt, Document, Route};
 use crate::{
     database::{Database, StoreError, numbers::next_number},
-    domain::Intent,
-    events::outgoing,
+    intents::{domain::Intent, events::outgoing, hooks::fetch_intent},
     receipts::events::of_receipt,
-    store::intents,
 };
 pub use reads::{CreditNote, IssuedReceipt, ReceiptKey, ReceiptKind};
 
@@ -81,7 +79,7 @@ struct DueRow {
 
 impl DueRow {
     async fn read(self, conn: &mut PgConnection) -> Result<DueReceipt, StoreError> {
-        let intent = intents::fetch(conn, IntentId::from(self.intent)).await?;
+        let intent = fetch_intent(conn, IntentId::from(self.intent)).await?;
         Ok(DueReceipt {
             id: self.id.into(),
             attempt: self.attempts,
@@ -220,7 +218,7 @@ async fn issue(
     let Some(intent) = open else {
         return Ok(());
     };
-    let payer = intents::fetch(conn, IntentId::from(intent)).await?;
+    let payer = fetch_intent(conn, IntentId::from(intent)).await?;
     // A series of numbers follows the calendar year of the city, not that of UTC.
     let year = now.with_timezone(&new.time_zone).year();
     let (prefix, number, issued_at): (String, i64, Timestamp) = sqlx::query_as(NEXT_NUMBER)

@@ -9,12 +9,14 @@ use super::{
 };
 use crate::{
     database::{RequestError, StoreError},
-    domain::{
-        ProcessorId,
-        refund::{EarlierRefunds, RefundTerms},
-        reported::{Failure, RefundStatus},
+    intents::{
+        domain::{
+            ProcessorId,
+            refund::{EarlierRefunds, RefundTerms},
+            reported::{Failure, RefundStatus},
+        },
+        hooks::ForeignRefund,
     },
-    store::ForeignRefund,
 };
 
 /// Why a refund was not taken over.

@@ -13,7 +13,7 @@ use hexcab_types::{Currency, IntentId, Money};
 
 use super::finding::{Finding, Kind, Subject};
 use crate::{
-    domain::Purpose,
+    intents::domain::Purpose,
     processor::{Dispute, DisputeStatus, Payment, PaymentStatus, Refund, RefundStatus},
 };
 

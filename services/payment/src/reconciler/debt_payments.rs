@@ -11,7 +11,7 @@ use super::{
     our_records::{Books, Dispute, Refund},
     unlisted::{BATCH, ExpectedObject, earliest},
 };
-use crate::{database::StoreError, domain::Purpose};
+use crate::{database::StoreError, intents::domain::Purpose};
 
 #[derive(Debug, sqlx::FromRow)]
 struct Row {

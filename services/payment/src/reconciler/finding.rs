@@ -2,7 +2,7 @@
 
 use hexcab_types::{DebtPaymentId, IntentId};
 
-use crate::domain::ProcessorId;
+use crate::intents::domain::ProcessorId;
 
 hexcab_types::text_enum! {
     #[derive(PartialOrd, Ord, Hash)]

@@ -20,7 +20,7 @@ use super::{
 };
 use crate::{
     database::StoreError,
-    domain::{ProcessorId, Purpose},
+    intents::domain::{ProcessorId, Purpose},
     processor::{Failure, Page, TimeRange},
 };
 

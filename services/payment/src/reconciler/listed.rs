@@ -1,9 +1,12 @@
 //! The objects in the processor's lists, and whether each of them agrees with our records. If not,
 //! its payment or dispute is compared again ([`super::recheck`]).
 
-use super::{RunCounts, compare, compare::OurRecords};
+use super::{
+    RunCounts,
+    compare::{self, OurRecords},
+};
 use crate::{
-    domain::{ProcessorId, Purpose},
+    intents::domain::{ProcessorId, Purpose},
     processor::{Dispute, Payment, Refund, RefundStatus},
 };
 

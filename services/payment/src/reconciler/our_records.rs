@@ -15,7 +15,7 @@ use uuid::Uuid;
 use super::compare::{ExpectedState, OurDispute, OurPayment, OurRecords, OurRefund};
 use crate::{
     database::StoreError,
-    domain::{self, Purpose},
+    intents::domain::{self, Purpose},
     processor::DisputeStatus,
 };
 

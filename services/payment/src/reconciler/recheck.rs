@@ -13,7 +13,7 @@ use super::{
     mismatches::FindingStatus,
 };
 use crate::{
-    domain::{ProcessorId, Purpose},
+    intents::domain::{ProcessorId, Purpose},
     processor::{Failure, Payment, Refund, RefundStatus},
 };
 

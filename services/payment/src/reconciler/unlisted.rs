@@ -11,7 +11,7 @@ use super::{
     finding::{Finding, Kind, Subject},
     our_records::{Books, purpose},
 };
-use crate::{database::StoreError, domain::Purpose};
+use crate::{database::StoreError, intents::domain::Purpose};
 
 pub(super) const BATCH: i64 = 500;
 

@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
+use hexcab_bus::Incoming;
 use hexcab_cities::City;
 use hexcab_invoice::{Document, camt::Entry};
 use hexcab_ledger::{Balance, Period};
+use hexcab_pg::PgError;
 use hexcab_types::{
     CardId, Currency, DebtPaymentId, DriverId, IntentId, Money, OperatorId, Page, PageToken,
     PayoutId, QuoteId, RefundId, RequestId, RequestKey, RiderId, Timestamp, TripId,
@@ -29,9 +31,18 @@ use crate::{
         Database,
         errors::{RequestError, StoreError},
     },
-    domain::{
-        answer::FinalAnswer,
-        refund::{Refund, RefundTerms},
+    intents::{
+        domain::{
+            AdditionalCharge, Intent, ProcessorId,
+            answer::FinalAnswer,
+            decide::command::Command,
+            refund::{Refund, RefundTerms},
+        },
+        events::TripUpdate,
+        store::{
+            Claim, IntentStore, ProcessorReports, adopted_refunds::ForeignRefund,
+            disputes::DisputeEffect, reads::IntentWithDetails, work::LeasedStep,
+        },
     },
     invoices::{
         domain::{
@@ -66,6 +77,7 @@ use crate::{
         },
     },
     processor::{
+        self,
         balance_change::BalanceChange,
         checkout::{EnteredCard, SessionState},
     },
@@ -282,5 +294,54 @@ forward! {
         fn erase_rider(rider: RiderId) -> Result<(), StoreError>;
         fn customer_to_delete() -> Result<Option<(RiderId, String)>, StoreError>;
         fn customer_deleted(rider: RiderId) -> Result<(), StoreError>;
+    }
+    ProcessorReports {
+        fn adopt_refund(foreign: &ForeignRefund, terms: &RefundTerms) -> Result<(), RequestError>;
+        fn dispute(theirs: &processor::Dispute) -> Result<DisputeEffect, StoreError>;
+        fn is_recorded(payment: &ProcessorId, kind: &str) -> Result<bool, StoreError>;
+        fn make_due(intent: IntentId) -> Result<bool, StoreError>;
+        fn return_refund(
+            payment: &ProcessorId,
+            refund: &ProcessorId,
+            code: &str,
+        ) -> Result<(), StoreError>;
+    }
+    IntentStore {
+        fn await_confirmation(
+            claim: &Claim,
+            url: &str,
+            delay: Duration,
+        ) -> Result<bool, StoreError>;
+        fn intent_with_details(trip: TripId) -> Result<Option<IntentWithDetails>, StoreError>;
+        fn list(
+            states: &[&str],
+            page: Page,
+        ) -> Result<(Vec<Intent>, Option<PageToken>), StoreError>;
+        fn list_of_rider(
+            rider: RiderId,
+            states: &[&str],
+            page: Page,
+        ) -> Result<(Vec<IntentWithDetails>, Option<PageToken>), StoreError>;
+        fn refund(
+            key: &RequestKey,
+            trip: TripId,
+            terms: &RefundTerms,
+        ) -> Result<Vec<Refund>, RequestError>;
+        fn tip(
+            key: &RequestKey,
+            trip: TripId,
+            rider: RiderId,
+            amount: Money,
+        ) -> Result<AdditionalCharge, RequestError>;
+        fn lease_steps(most: i64) -> Result<Vec<LeasedStep>, PgError>;
+        fn read_step(step: LeasedStep) -> Result<Claim, StoreError>;
+        fn claim() -> Result<Option<Claim>, StoreError>;
+        fn next_step_due() -> Result<Option<Timestamp>, PgError>;
+        fn record(claim: &Claim, command: &Command) -> Result<(), StoreError>;
+        fn record_unknown(claim: &Claim, why: &str, delay: Duration) -> Result<(), StoreError>;
+        fn postpone(claim: &Claim, why: &str, delay: Duration) -> Result<(), StoreError>;
+        fn reject(claim: &Claim, why: &str, delay: Duration) -> Result<(), StoreError>;
+        fn close(claim: &Claim) -> Result<(), StoreError>;
+        fn apply_trip_updates(updates: &[(&Incoming, TripUpdate)]) -> Result<(), StoreError>;
     }
 }

@@ -25,10 +25,12 @@ use super::{
 use crate::{
     cards::checkout::{Checkout, CheckoutError},
     database::{Database, StoreError},
-    domain::{ProcessorId, Purpose},
+    intents::{
+        domain::{ProcessorId, Purpose},
+        hooks::{DisputeEffect, ProcessorReports},
+    },
     processor::{Dispute, Failure, Processor},
     reconciler::{ReconcileError, Reconciler},
-    store::DisputeEffect,
 };
 
 /// How long a worker may take for an event before another worker takes it over.
@@ -45,7 +47,7 @@ const POLL_INTERVAL_MAX: Duration = Duration::from_secs(10);
 #[derive(Clone)]
 pub struct WebhookWorker {
     inbox: WebhookInbox,
-    store: Database,
+    store: ProcessorReports,
     processor: Arc<dyn Processor>,
     reconciler: Reconciler,
     checkout: Checkout,
@@ -80,7 +82,7 @@ impl WebhookWorker {
     ) -> Self {
         Self {
             inbox,
-            store,
+            store: ProcessorReports::new(store),
             processor,
             reconciler,
             checkout,

@@ -9,7 +9,7 @@ use super::{
     Debtor, Words,
     table::{Cell, Row},
 };
-use crate::domain::Method;
+use crate::intents::domain::Method;
 
 const DATE: Words = ["Date", "Datum"];
 const NUMBER: Words = ["Number", "Belegnummer"];

@@ -12,7 +12,7 @@ use crate::{
     books::store::BookStore,
     database::{Database, StoreError},
     fields::some,
-    grpc::view,
+    intents::grpc::view,
 };
 
 pub async fn get_trial_balance(

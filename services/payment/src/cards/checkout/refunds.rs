@@ -14,7 +14,7 @@ use super::Checkout;
 use crate::{
     cards::domain::debt_payment::DebtPayment,
     database::{RequestError, StoreError},
-    domain::{
+    intents::domain::{
         FinalAnswer, Purpose, Refund,
         decide::Command,
         plan::{ProcessorCall, ProcessorResult},

@@ -10,7 +10,7 @@ use hexcab_types::{
     id::{CustomerId, InvoiceId},
 };
 
-use crate::domain::{
+use crate::intents::domain::{
     ProcessorId, Refund,
     dispute::Dispute,
     refund::{EarlierRefunds, RefundRefusal},
@@ -107,7 +107,7 @@ mod tests {
     use uuid::Uuid;
 
     use super::*;
-    use crate::domain::{
+    use crate::intents::domain::{
         AnswerState, FinalAnswer,
         dispute::DisputeState,
         samples::{refund, usd},

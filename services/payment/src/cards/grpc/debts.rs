@@ -15,8 +15,10 @@ use tonic::{Request, Response, Status};
 use super::{RiderPayments, web_address};
 use crate::{
     cards::domain::debt_payment::DebtPayment,
-    domain::Refund,
-    grpc::{parse, view},
+    intents::{
+        domain::Refund,
+        grpc::{parse, view},
+    },
     invoices::hooks::InvoiceKey,
 };
 

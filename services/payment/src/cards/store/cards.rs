@@ -13,7 +13,7 @@ use super::CardStore;
 use crate::{
     cards::domain::card::{Card, ChargedCard},
     database::{RequestError, StoreError, requests},
-    domain::{Intent, Method, Step, StepKind},
+    intents::domain::{Intent, Method, Step, StepKind},
     processor::checkout::EnteredCard,
 };
 

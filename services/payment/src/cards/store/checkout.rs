@@ -13,7 +13,7 @@ use super::{CardStore, cards};
 use crate::{
     cards::{domain::debt_payment::Payer, journal},
     database::{RequestError, StoreError, requests, submit},
-    domain::ProcessorId,
+    intents::domain::ProcessorId,
     invoices::hooks::record_card_payment,
     processor::checkout::{EnteredCard, SessionState},
 };

@@ -15,12 +15,14 @@ use super::{CardStore, checkout::PayerColumns};
 use crate::{
     cards::{domain::debt_payment::DebtPayment, journal},
     database::{RequestError, StoreError, requests, submit},
-    domain::{
-        AnswerState, FinalAnswer, ProcessorId, Refund,
-        dispute::{Dispute, DisputeState},
-        refund::{RefundSource, RefundTerms},
+    intents::{
+        domain::{
+            AnswerState, FinalAnswer, ProcessorId, Refund,
+            dispute::{Dispute, DisputeState},
+            refund::{RefundSource, RefundTerms},
+        },
+        hooks::{AnswerTarget, DisputeRow, RefundRow, save_answer},
     },
-    store::charges_and_refunds::{self, AnswerTarget, DisputeRow, RefundRow},
 };
 
 #[derive(sqlx::FromRow)]
@@ -144,7 +146,7 @@ impl CardStore {
                     None => refund.answer.mark_unknown()?,
                 };
                 let target = AnswerTarget::DebtRefund(refund.id.uuid());
-                charges_and_refunds::save_answer(&mut tx, target, &state).await?;
+                save_answer(&mut tx, target, &state).await?;
                 // Without a clear answer the amount stays reserved, because the refund may have
                 // been made.
                 if let Some(answer) = answer {

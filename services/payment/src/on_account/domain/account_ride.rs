@@ -5,7 +5,7 @@ use hexcab_types::{
     id::{CustomerId, VoucherId},
 };
 
-use crate::domain::Ending;
+use crate::intents::domain::Ending;
 
 /// What an event says about a trip on account.
 #[derive(Debug, Clone, PartialEq, Eq)]

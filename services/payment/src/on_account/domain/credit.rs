@@ -114,7 +114,7 @@ mod tests {
     use uuid::Uuid;
 
     use super::*;
-    use crate::domain::samples::{customer, usd};
+    use crate::intents::domain::samples::{customer, usd};
 
     fn two_rides_for_2000() -> CreditRequest {
         let ride = |quote: u128, minor: i64| QuotedRide {

@@ -10,7 +10,9 @@ use sqlx::{PgConnection, types::Json};
 use uuid::Uuid;
 
 use super::OnAccountStore;
-use crate::{database::StoreError, domain::Ending, on_account::domain::account_ride::AccountRide};
+use crate::{
+    database::StoreError, intents::domain::Ending, on_account::domain::account_ride::AccountRide,
+};
 
 /// How long after the end of a ride its plate is looked up. Later the driver may use another car.
 const PLATE_LOOKUP_MAX: Duration = Duration::from_secs(600);

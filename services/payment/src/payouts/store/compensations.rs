@@ -4,7 +4,7 @@
 use super::PayoutStore;
 use crate::{
     database::{StoreError, submit},
-    journal,
+    intents::journal,
     payouts::{domain::compensation::GrantedCompensation, journal::granted_compensation},
 };
 

@@ -22,8 +22,7 @@ use uuid::Uuid;
 use super::PayoutStore;
 use crate::{
     database::{RequestError, StoreError, requests, submit},
-    events::outgoing,
-    journal,
+    intents::{events::outgoing, journal},
     payouts::{
         domain::payout::{
             AccountRule, Batch, BatchSummary, LeftOutReason, Line, LineState, PayableRules,

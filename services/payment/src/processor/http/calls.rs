@@ -12,7 +12,7 @@ use serde::de::DeserializeOwned;
 use super::{ApiRequest, Fields, HttpProcessor, SharedMethod};
 use crate::{
     cards::domain::card::ChargedCard,
-    domain::{ProcessorId, Purpose},
+    intents::domain::{ProcessorId, Purpose},
     processor::{
         Dispute, Failure, Page, Payment, PaymentRequest, Processor, Refund, RefundRequest,
         TimeRange, balance_change::BalanceChange, lists, wire,

@@ -12,7 +12,7 @@ use hexcab_telemetry::with_causes;
 use reqwest::StatusCode;
 
 use crate::{
-    domain::ProcessorId,
+    intents::domain::ProcessorId,
     processor::{Failure, wire},
 };
 

@@ -4,7 +4,7 @@ use hexcab_types::Currency;
 use proptest::prelude::*;
 
 use super::*;
-use crate::domain::Charge;
+use crate::intents::domain::Charge;
 
 fn usd(minor: i64) -> Money {
     Money::new(minor, Currency::Usd)

@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::ReceiptStore;
 use crate::{
     database::StoreError,
-    domain::Method,
+    intents::domain::Method,
     receipts::domain::{self as receipt, Document, Route},
 };
 

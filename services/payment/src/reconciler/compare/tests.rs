@@ -4,7 +4,7 @@ use hexcab_types::Timestamp;
 use uuid::Uuid;
 
 use super::*;
-use crate::{domain::ProcessorId, processor::Label};
+use crate::{intents::domain::ProcessorId, processor::Label};
 
 fn intent() -> IntentId {
     Uuid::from_u128(7).into()

@@ -9,7 +9,7 @@ use sqlx::PgConnection;
 use super::{publish, submit_all};
 use crate::{
     database::StoreError,
-    journal,
+    intents::journal,
     payouts::{
         domain::payout::{Batch, Line, LineState, PayoutRefusal, total},
         events::PayoutEvent,

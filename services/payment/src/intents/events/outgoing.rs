@@ -1,0 +1,222 @@
+//! Creates the messages for the outbox. Events of an intent or a receipt have the trip as their
+//! key, events of a payout batch the batch. The relay publishes them.
+
+use hexcab_bus::{Outgoing, topic};
+use hexcab_proto::{
+    convert,
+    payment::v1::{self as proto, payment_event::Event as Body},
+};
+use hexcab_types::{EventId, Money, Timestamp};
+use prost::Message as _;
+
+use crate::{
+    envelope::{event_id, outgoing},
+    fields::{WireMoney, some},
+    intents::domain::{
+        AdditionalCharge, AdditionalChargeKind, Charge, DriverPay, Intent, Method, Refund,
+        decide::Event,
+        dispute::{Dispute, DisputeState},
+    },
+    payouts::domain::payout::Batch,
+    receipts::store::NewReceipt,
+};
+
+/// Creates the message for an event of an intent. `after` is the intent after the event. Returns
+/// `None` for events that are not published.
+pub fn of_intent(after: &Intent, event: &Event, now: Timestamp) -> Option<Outgoing> {
+    let (name, body) = body(after, event)?;
+    let message = proto::PaymentEvent {
+        intent: after.id.name(),
+        trip: after.trip.name(),
+        rider: after.rider.name(),
+        version: after.version,
+        occur_time: Some(convert::to_timestamp(now)),
+        payout: String::new(),
+        trip_event: event_id(after.trip_event),
+        event: Some(body),
+    };
+    let key = after.trip.to_string();
+    let subject = after.id.name();
+    Some(outgoing(&message, name, key, subject, now))
+}
+
+fn body(after: &Intent, event: &Event) -> Option<(&'static str, Body)> {
+    let charge = after.ending.as_ref().map(|ending| &ending.charge);
+    let (driver, driver_pay) = pay(charge, after.amount);
+    Some(match event {
+        Event::HoldPlaced { hold } => {
+            let amount = some(hold.amount);
+            ("HoldPlaced", Body::HoldPlaced(proto::HoldPlaced { amount }))
+        }
+        Event::HoldDeclined { code } => {
+            let code = code.clone();
+            let declined = proto::HoldDeclined { code };
+            ("HoldDeclined", Body::HoldDeclined(declined))
+        }
+        Event::ConfirmationRequired { url, until } => {
+            let required = proto::ConfirmationRequired {
+                url: url.clone(),
+                expire_time: Some(convert::to_timestamp(*until)),
+            };
+            ("ConfirmationRequired", Body::ConfirmationRequired(required))
+        }
+        Event::AuthorizationIncremented { to } => {
+            let amount = some(*to);
+            ("HoldRaised", Body::HoldRaised(proto::HoldRaised { amount }))
+        }
+        Event::IncrementDeclined { code, held } => {
+            let declined = proto::RaiseDeclined {
+                code: code.clone(),
+                amount: some(*held),
+            };
+            ("RaiseDeclined", Body::RaiseDeclined(declined))
+        }
+        Event::Captured { amount, remainder } => {
+            let captured = proto::Captured {
+                amount: some(*amount),
+                driver_pay,
+                driver,
+                rest: some(*remainder),
+            };
+            ("Captured", Body::Captured(captured))
+        }
+        Event::CaptureFailed { code, owed } => {
+            let failed = proto::CaptureFailed {
+                code: code.clone(),
+                owed: some(*owed),
+                driver_pay,
+                driver,
+            };
+            ("CaptureFailed", Body::CaptureFailed(failed))
+        }
+        Event::Voided => ("Voided", Body::Voided(proto::Voided {})),
+        Event::AnswerLost(_) => return None,
+        Event::PaidInCar { amount } if after.method == Method::Terminal => {
+            let collected = proto::TerminalCollected {
+                amount: some(*amount),
+                driver_pay,
+                driver,
+            };
+            ("TerminalCollected", Body::TerminalCollected(collected))
+        }
+        Event::PaidInCar { amount } => {
+            let collected = proto::CashCollected {
+                amount: some(*amount),
+                driver_pay,
+                driver,
+            };
+            ("CashCollected", Body::CashCollected(collected))
+        }
+        Event::Billed { customer, amount } => {
+            let billed = proto::Billed {
+                amount: some(*amount),
+                driver_pay,
+                driver,
+                customer: customer.name(),
+            };
+            ("Billed", Body::Billed(billed))
+        }
+        Event::DebtIncurred { owed } => {
+            let incurred = proto::DebtIncurred {
+                owed: some(*owed),
+                driver_pay,
+                driver,
+            };
+            ("DebtIncurred", Body::DebtIncurred(incurred))
+        }
+        Event::RemainderCharged { amount } => {
+            let amount = some(*amount);
+            let charged = proto::RestCharged { amount };
+            ("RestCharged", Body::RestCharged(charged))
+        }
+        Event::RemainderDeclined { code, owed } => {
+            let declined = proto::RestDeclined {
+                code: code.clone(),
+                owed: some(*owed),
+            };
+            ("RestDeclined", Body::RestDeclined(declined))
+        }
+        Event::Refunded(refund) => ("Refunded", Body::Refunded(refunded(refund, charge))),
+        Event::RefundFailed(refund, code) => {
+            let failed = proto::RefundFailed {
+                refund: refund.id.name(),
+                code: code.clone(),
+            };
+            ("RefundFailed", Body::RefundFailed(failed))
+        }
+        Event::RefundReturned(refund, code) => {
+            let refunded = refunded(refund, charge);
+            let returned = proto::RefundReturned {
+                refund: refunded.refund,
+                amount: refunded.amount,
+                driver_part: refunded.driver_part,
+                driver: refunded.driver,
+                code: code.clone(),
+            };
+            ("RefundReturned", Body::RefundReturned(returned))
+        }
+        Event::TipCharged(tip) => ("TipCharged", Body::TipCharged(tipped(tip))),
+        Event::TipDeclined(tip, code) => {
+            let declined = proto::TipDeclined {
+                charge: tip.id.name(),
+                code: code.clone(),
+            };
+            ("TipDeclined", Body::TipDeclined(declined))
+        }
+        Event::ChargebackOpened(dispute) => {
+            let opened = proto::ChargebackOpened {
+                dispute: dispute.id.clone(),
+                amount: some(dispute.amount),
+                reason: dispute.reason.clone(),
+                respond_time: dispute.respond_by.map(convert::to_timestamp),
+            };
+            ("ChargebackOpened", Body::ChargebackOpened(opened))
+        }
+        Event::ChargebackClosed(dispute) => {
+            ("ChargebackClosed", Body::ChargebackClosed(closed(dispute)))
+        }
+    })
+}
+
+/// The driver's name and earnings; an empty name and zero if no driver is owed anything.
+fn pay(charge: Option<&Charge>, like: Money) -> (String, WireMoney) {
+    let owed = charge
+        .and_then(|charge| charge.driver)
+        .filter(|pay| pay.amount.minor > 0);
+    owed.map_or_else(
+        || (String::new(), some(Money::zero(like.currency))),
+        |DriverPay { driver, amount }| (driver.name(), some(amount)),
+    )
+}
+
+fn refunded(refund: &Refund, charge: Option<&Charge>) -> proto::Refunded {
+    let driver = charge
+        .and_then(|charge| charge.driver)
+        .filter(|_| refund.driver_part.minor > 0);
+    proto::Refunded {
+        refund: refund.id.name(),
+        amount: some(refund.amount),
+        driver_part: some(refund.driver_part),
+        driver: driver.map(|pay| pay.driver.name()).unwrap_or_default(),
+    }
+}
+
+fn tipped(tip: &AdditionalCharge) -> proto::TipCharged {
+    let driver = match tip.kind {
+        AdditionalChargeKind::Remainder => String::new(),
+        AdditionalChargeKind::Tip { driver } => driver.name(),
+    };
+    proto::TipCharged {
+        charge: tip.id.name(),
+        amount: some(tip.amount),
+        driver,
+    }
+}
+
+fn closed(dispute: &Dispute) -> proto::ChargebackClosed {
+    proto::ChargebackClosed {
+        dispute: dispute.id.clone(),
+        amount: some(dispute.amount),
+        won: dispute.state == DisputeState::Won,
+    }
+}
