@@ -1,6 +1,5 @@
 //! The cities of this cell, as the live map gets them.
 
-use futures::StreamExt as _;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};

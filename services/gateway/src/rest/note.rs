@@ -11,7 +11,7 @@ use crate::api::{problem::Problem, text::FreeText};
 pub struct OperatorNote {
     /// The reason for this action.
     #[schemars(example = &"the car broke down")]
-    note: FreeText,
+    pub note: FreeText,
 }
 
 impl OperatorNote {

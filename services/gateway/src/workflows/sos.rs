@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use futures::{StreamExt as _, TryStreamExt as _};
 use hexcab_proto::{
     notification::v1::RaiseSosRequest,
     trip::v1::{ListTripsRequest, Trip as TripProto},

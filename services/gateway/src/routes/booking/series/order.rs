@@ -1,7 +1,6 @@
 //! The routes that book a series, for a rider or for a caller.
 
 use axum::extract::State;
-use futures::{StreamExt as _, TryStreamExt as _};
 use hexcab_proto::trip::v1::CreateTripRequest;
 use hexcab_types::SeriesId;
 use schemars::JsonSchema;
