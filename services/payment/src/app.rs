@@ -1,7 +1,7 @@
 //! Creates and connects the service's components: database, processor client, consumer, workers,
 //! relay and gRPC server.
 
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 
 use anyhow::Context as _;
 use futures::future::BoxFuture;
@@ -10,45 +10,28 @@ use hexcab_chassis::{App, Clock, GrpcServer, Readiness, Service, Tasks};
 use hexcab_cities::{CityList, RULES_HEALTH};
 use hexcab_pg::{Pg, PgConfig};
 use hexcab_proto::{
-    FILE_DESCRIPTOR_SET,
-    payment::v1::{
-        books_service_server::BooksServiceServer,
-        commission_service_server::CommissionServiceServer,
-        compensation_service_server::CompensationServiceServer,
-        credit_service_server::CreditServiceServer, debt_service_server::DebtServiceServer,
-        invoice_service_server::InvoiceServiceServer,
-        payment_method_service_server::PaymentMethodServiceServer,
-        payment_service_server::PaymentServiceServer, receipt_service_server::ReceiptServiceServer,
-        reconciliation_service_server::ReconciliationServiceServer,
-    },
+    FILE_DESCRIPTOR_SET, payment::v1::payment_service_server::PaymentServiceServer,
 };
 use tokio::sync::Notify;
 
 use crate::{
-    backups,
-    books::grpc::Books,
-    cards::{checkout::Checkout, grpc::RiderPayments},
+    backups, books,
+    cards::{self, checkout::Checkout},
     cities::{Cities, CityAdder, RulesReader},
-    commissions::grpc::Commissions,
+    commissions,
     config::Config,
     consumer::TripListener,
+    context::Context,
     database::Database,
     grpc::Payments,
-    intents::{store::CONSUMER, worker::Worker},
-    invoices::{InvoiceWorker, directory::Directory, grpc::Invoices},
+    intents::{self, store::CONSUMER},
+    invoices,
     months::LedgerMonths,
-    on_account::{
-        grpc::Credit,
-        plates::PlateReader,
-        reservations,
-        rider_names::{self, RiderNameReader},
-    },
-    payouts::grpc::compensations::Compensations,
-    processor::{Processor, http::HttpProcessor},
-    processor_balance::BalanceReader,
-    receipts::{ReceiptIssuer, grpc::Receipts, rides::RideServices},
-    reconciler::{Reconciler, grpc::Reconciliations},
-    webhook::{WebhookInbox, WebhookServer, WebhookWorker},
+    on_account, payouts,
+    processor::http::HttpProcessor,
+    processor_balance,
+    receipts::{self, rides::RideServices},
+    reconciler, webhook,
 };
 
 /// The migrations of the service's own tables.
@@ -113,9 +96,65 @@ pub fn build(config: Config, clock: Clock) -> BoxFuture<'static, anyhow::Result<
 
 async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     let debtor = config.payouts.debtor()?;
+    let reminders = config.invoices.reminder_steps()?;
+    let rides = RideServices::new(&config, clock.clone())?.map(Arc::new);
     let tasks = Tasks::new();
-    let cities = Cities::default();
+    let readiness = Readiness::new();
     let rules_in_use = Readiness::new();
+    let cities = follow_cities(&config, &tasks, &rules_in_use).await?;
+    let owner = connect_as_owner(&config, clock.clone(), &tasks).await?;
+    // The service's role cannot update or delete ledger entries.
+    let pg = Pg::connect_as(&config.postgres, "payment", hexcab_ledger::ROLE)
+        .await
+        .context("cannot connect to Postgres as the service's role")?;
+    for (pg, component) in [(&owner, "postgres (owner)"), (&pg, "postgres")] {
+        let watching = pg
+            .clone()
+            .watch(readiness.component(component), tasks.shutdown());
+        tasks.spawn("postgres", watching);
+    }
+    tasks.spawn("backups", backups::report_age(pg.clone(), tasks.shutdown()));
+    let currency = cities.values().next().map(|city| city.get().currency);
+    let context = &Context {
+        processor: Arc::new(HttpProcessor::new(&config.processor)?.with_setup_currency(currency)),
+        db: Database::new(pg, clock, config.rules()),
+        config,
+        cities,
+        tasks: tasks.clone(),
+    };
+
+    let checkout = Checkout::new(context.db.clone(), context.processor.clone());
+    let payments = Payments::new(context.db.clone(), debtor);
+    let server = GrpcServer::new(
+        "payment",
+        &context.config.server,
+        readiness.clone(),
+        FILE_DESCRIPTOR_SET,
+    )
+    .extra_health(RULES_HEALTH, rules_in_use)
+    .add(PaymentServiceServer::new(payments));
+    let server = cards::start(context, server, &checkout);
+    let server = receipts::start(context, server, rides.clone());
+    let server = invoices::start(context, server, reminders, checkout.clone())?;
+    let server = payouts::start(context, server);
+    let server = on_account::start(context, server, owner.clone(), rides)?;
+    let server = books::start(context, server)?;
+    let server = commissions::start(context, server);
+    let (server, reconciler) = reconciler::start(context, server);
+    let server = server.bind().await?;
+    processor_balance::start(context);
+    let wake = intents::start(context);
+    webhook::start(context, reconciler, checkout, wake.clone()).await?;
+    exchange_events(context, owner, wake, &readiness);
+    Ok(App::new(server, tasks))
+}
+
+async fn follow_cities(
+    config: &Config,
+    tasks: &Tasks,
+    rules_in_use: &Readiness,
+) -> anyhow::Result<Cities> {
+    let cities = Cities::default();
     let adder = CityAdder {
         cities: cities.clone(),
         reader: RulesReader::new(&config.kafka.prefix),
@@ -123,12 +162,14 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         rules_in_use: rules_in_use.clone(),
     };
     CityList::new(&config.cities, config.city_list.as_deref())
-        .serve(adder, &tasks, &rules_in_use)
+        .serve(adder, tasks, rules_in_use)
         .await?;
-    let rides = RideServices::new(&config, clock.clone())?;
-    let riders = rider_names::connect(&config)?;
-    let directory = Directory::connect(&config, cities.clone())?;
-    let reminders = config.invoices.reminder_steps()?;
+    Ok(cities)
+}
+
+/// Connects as the owner of the tables, and makes sure that the schema and the ledger's months
+/// exist.
+async fn connect_as_owner(config: &Config, clock: Clock, tasks: &Tasks) -> anyhow::Result<Pg> {
     let owner = PgConfig {
         max_connections: OWNER_CONNECTIONS,
         ..config.postgres.clone()
@@ -143,153 +184,27 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     }
     let months = LedgerMonths {
         owner: owner.clone(),
-        clock: clock.clone(),
+        clock,
     };
     // A month whose first entry is in the default partition cannot get its own.
     months.prepare().await;
-    // The service's role cannot update or delete ledger entries.
-    let pg = Pg::connect_as(&config.postgres, "payment", hexcab_ledger::ROLE)
-        .await
-        .context("cannot connect to Postgres as the service's role")?;
-    let currency = cities.values().next().map(|city| city.get().currency);
-    let client = Arc::new(HttpProcessor::new(&config.processor)?.with_setup_currency(currency));
-    let processor: Arc<dyn Processor> = client.clone();
-    let store = Database::new(pg.clone(), clock.clone(), config.rules());
-    let books = Books::new(store.clone(), cities.clone(), clock.clone(), &config)?;
-    let checkout = Checkout::new(store.clone(), client.clone());
-    let rider_payments = RiderPayments::new(checkout.clone(), store.clone());
-    let reconciler = Reconciler::new(
-        pg.clone(),
-        store.clone(),
-        processor.clone(),
-        &config.reconciler,
-        clock,
-    );
-    let readiness = Readiness::new();
-    let server = GrpcServer::new(
-        "payment",
-        &config.server,
-        readiness.clone(),
-        FILE_DESCRIPTOR_SET,
-    )
-    .add(PaymentServiceServer::new(Payments::new(
-        store.clone(),
-        debtor,
-    )))
-    .add(PaymentMethodServiceServer::new(rider_payments.clone()))
-    .add(DebtServiceServer::new(rider_payments))
-    .add(ReceiptServiceServer::new(Receipts::new(store.clone())))
-    .add(InvoiceServiceServer::new(Invoices::new(
-        store.clone(),
-        directory.clone(),
-        reminders.clone(),
-        checkout.clone(),
-    )))
-    .add(CompensationServiceServer::new(Compensations::new(
-        store.clone(),
-        config.compensation_max_minor,
-    )))
-    .add(CreditServiceServer::new(Credit::new(store.clone())))
-    .add(BooksServiceServer::new(books))
-    .add(CommissionServiceServer::new(Commissions::new(
-        store.clone(),
-    )))
-    .add(ReconciliationServiceServer::new(Reconciliations::new(
-        reconciler.clone(),
-        tasks.clone(),
-    )))
-    .extra_health(RULES_HEALTH, rules_in_use)
-    .bind()
-    .await?;
-    let inbox = WebhookInbox::new(pg.clone());
-    let webhook_stored = Arc::new(Notify::new());
-    // Webhook signatures contain real time, so the city's clock, which may run faster, cannot be
-    // used.
-    let real = Clock::system();
-    let webhook_server =
-        WebhookServer::bind(&config.webhook, real, inbox.clone(), webhook_stored.clone()).await?;
-
-    for (pg, component) in [(&owner, "postgres (owner)"), (&pg, "postgres")] {
-        let watching = pg
-            .clone()
-            .watch(readiness.component(component), tasks.shutdown());
-        tasks.spawn("postgres", watching);
-    }
-    tasks.spawn("backups", backups::report_age(pg.clone(), tasks.shutdown()));
     tasks.spawn("months", months.run(tasks.shutdown()));
-    let cleaning = reservations::clean_up(owner.clone(), tasks.shutdown());
-    tasks.spawn("credit reservations", cleaning);
-    if config.processor.balance_interval_s > 0 {
-        let reader = BalanceReader {
-            store: store.clone(),
-            processor: client,
-            interval: Duration::from_secs(config.processor.balance_interval_s.into()),
-        };
-        tasks.spawn("processor's balance", reader.run(tasks.shutdown()));
-    }
-    let wake = Arc::new(Notify::new());
-    let listener = TripListener::new(store.clone(), wake.clone()).with_cities(cities.clone());
-    let listener = Arc::new(listener);
-    let component = readiness.component("kafka");
+    Ok(owner)
+}
+
+/// Starts the consumer, which wakes the workers, and the relay.
+fn exchange_events(context: &Context, owner: Pg, wake: Arc<Notify>, readiness: &Readiness) {
+    let Context { config, tasks, .. } = context;
+    let listener = TripListener::new(context.db.clone(), wake).with_cities(context.cities.clone());
     let consumer = Consumer::new(
         &config.kafka,
         CONSUMER,
         &[topic::TRIP, topic::IDENTITY],
-        listener,
-        component,
+        Arc::new(listener),
+        readiness.component("kafka"),
     )
     .max_together(EVENTS_TOGETHER);
     tasks.spawn("consumer", consumer.run(tasks.shutdown()));
-    tasks.spawn(
-        "relay",
-        Relay::new(owner, &config.kafka).run(tasks.shutdown()),
-    );
-    match rides {
-        Some(rides) => {
-            let rides = Arc::new(rides);
-            let plates = PlateReader {
-                store: store.clone(),
-                rides: rides.clone(),
-            };
-            tasks.spawn("plates", plates.run(tasks.shutdown()));
-            let issuer = ReceiptIssuer::new(store.clone(), rides, cities);
-            tasks.spawn("receipts", issuer.run(tasks.shutdown()));
-        }
-        None => tracing::warn!("no receipts are issued, because peers.trip is not set"),
-    }
-    if let Some(riders) = riders {
-        let store = store.clone();
-        tasks.spawn(
-            "rider names",
-            RiderNameReader { store, riders }.run(tasks.shutdown()),
-        );
-    }
-    let invoices = InvoiceWorker::new(store.clone(), directory, reminders);
-    tasks.spawn("invoices", invoices.run(tasks.shutdown()));
-    let worker = Worker::new(store.clone(), processor.clone(), wake.clone());
-    let poll = Duration::from_millis(config.poll_ms);
-    tasks.spawn("worker", worker.run(config.workers, poll, tasks.shutdown()));
-    let webhook_worker = WebhookWorker::new(
-        inbox,
-        store,
-        processor,
-        reconciler.clone(),
-        checkout.clone(),
-        webhook_stored,
-        wake,
-    );
-    tasks.spawn(
-        "hints",
-        webhook_worker.run(config.webhook.followers, tasks.shutdown()),
-    );
-    if let Some(webhook_server) = webhook_server {
-        tasks.spawn("webhooks", webhook_server.run(tasks.shutdown()));
-    }
-    let refunds = checkout.clone().refund_debt_payments(tasks.shutdown());
-    tasks.spawn("debt refunds", refunds);
-    let invoice_pages = checkout.clone().follow_invoice_pages(tasks.shutdown());
-    tasks.spawn("invoice pages", invoice_pages);
-    tasks.spawn("cards", checkout.detach_removed(tasks.shutdown()));
-    tasks.spawn("reconciler", reconciler.job(tasks.shutdown()));
-    Ok(App::new(server, tasks))
+    let relay = Relay::new(owner, &config.kafka);
+    tasks.spawn("relay", relay.run(tasks.shutdown()));
 }

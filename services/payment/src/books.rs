@@ -3,3 +3,17 @@
 pub mod domain;
 pub mod grpc;
 pub mod store;
+
+use hexcab_chassis::GrpcServer;
+use hexcab_proto::payment::v1::books_service_server::BooksServiceServer;
+
+use self::grpc::Books;
+use crate::context::Context;
+
+pub fn start(context: &Context, server: GrpcServer) -> anyhow::Result<GrpcServer> {
+    let Context {
+        config, db, cities, ..
+    } = context;
+    let service = Books::new(db.clone(), cities.clone(), db.clock.clone(), config)?;
+    Ok(server.add(BooksServiceServer::new(service)))
+}

@@ -7,3 +7,25 @@ pub mod grpc;
 pub mod hooks;
 pub mod journal;
 pub mod store;
+
+use hexcab_chassis::GrpcServer;
+use hexcab_proto::payment::v1::{
+    debt_service_server::DebtServiceServer,
+    payment_method_service_server::PaymentMethodServiceServer,
+};
+
+use self::{checkout::Checkout, grpc::RiderPayments};
+use crate::context::Context;
+
+pub fn start(context: &Context, server: GrpcServer, checkout: &Checkout) -> GrpcServer {
+    let tasks = &context.tasks;
+    let refunds = checkout.clone().refund_debt_payments(tasks.shutdown());
+    tasks.spawn("debt refunds", refunds);
+    let invoice_pages = checkout.clone().follow_invoice_pages(tasks.shutdown());
+    tasks.spawn("invoice pages", invoice_pages);
+    tasks.spawn("cards", checkout.clone().detach_removed(tasks.shutdown()));
+    let service = RiderPayments::new(checkout.clone(), context.db.clone());
+    server
+        .add(PaymentMethodServiceServer::new(service.clone()))
+        .add(DebtServiceServer::new(service))
+}

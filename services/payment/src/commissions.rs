@@ -5,3 +5,14 @@ pub mod grpc;
 pub mod hooks;
 pub mod journal;
 pub mod store;
+
+use hexcab_chassis::GrpcServer;
+use hexcab_proto::payment::v1::commission_service_server::CommissionServiceServer;
+
+use self::grpc::Commissions;
+use crate::context::Context;
+
+pub fn start(context: &Context, server: GrpcServer) -> GrpcServer {
+    let service = Commissions::new(context.db.clone());
+    server.add(CommissionServiceServer::new(service))
+}

@@ -1,8 +1,6 @@
 //! The points at which a chaos test can stop this process: between any two effects of a payment
 //! step. Without the feature `crash-points` they do nothing.
 
-use places;
-
 use crate::intents::domain::StepKind;
 
 /// A point between two effects of a payment step.
@@ -51,6 +49,7 @@ macro_rules! places {
         ]
     };
 }
+use places;
 
 #[cfg(test)]
 mod tests {

@@ -8,30 +8,15 @@ pub(crate) mod requests;
 
 use std::{sync::Arc, time::Duration};
 
-use hexcab_bus::outbox;
 use hexcab_chassis::Clock;
 use hexcab_ledger::Transfer;
-use hexcab_pg::{Pg, PgError, PgFailure, Tx};
-use hexcab_types::{ChargeId, Money, Timestamp};
+use hexcab_pg::{Pg, PgFailure, Tx};
+use hexcab_types::Timestamp;
 use sqlx::PgConnection;
-use tokio::{sync::Mutex, time::Instant};
-use uuid::Uuid;
+use tokio::sync::Mutex;
 
 pub use self::errors::{RequestError, StoreError};
-use crate::intents::{
-    domain::{
-        AdditionalCharge, AdditionalChargeKind, AnswerState, Intent, Step,
-        decide::{Command, Event, decide},
-        tip::TipRules,
-    },
-    events::outgoing,
-    journal,
-    store::{
-        Claim, LeasedStep,
-        charges_and_refunds::{self, AnswerTarget},
-        intents, work,
-    },
-};
+use crate::intents::domain::tip::TipRules;
 
 #[derive(Debug, Clone, Copy)]
 pub struct Rules {

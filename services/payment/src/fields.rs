@@ -1,7 +1,6 @@
 //! Fields of requests, responses and events that several capabilities have.
 
 use chrono::{Datelike as _, NaiveDate};
-use futures::StreamExt as _;
 use hexcab_proto::convert::{self, FieldError};
 use hexcab_types::Money;
 

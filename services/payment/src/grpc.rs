@@ -1,9 +1,5 @@
-//! The gRPC service `hexcab.payment.v1.PaymentService`.
-//!
-//! - [`checkout`]: the service for riders' cards; [`debts`]: the service for their debts
-//! - [`receipts`]: the service for receipts
-//! - [`parse`]: converts requests to the domain's types
-//! - [`view`]: converts the domain's types to responses
+//! The gRPC service `hexcab.payment.v1.PaymentService`. Its RPCs belong to three capabilities, to
+//! which it passes them.
 
 // Released paths.
 pub use crate::{
@@ -12,38 +8,28 @@ pub use crate::{
     receipts::grpc as receipts,
 };
 
-use hexcab_proto::{
-    convert,
-    payment::v1::{
-        self as proto, ConfirmPayoutBatchRequest, ConfirmPayoutBatchResponse,
-        CreatePayoutBatchRequest, CreatePayoutBatchResponse, GetDriverStatementRequest,
-        GetDriverStatementResponse, GetIntentRequest, GetIntentResponse, GetPayoutAccountRequest,
-        GetPayoutAccountResponse, GetPayoutBatchRequest, GetPayoutBatchResponse,
-        GetPayoutFileRequest, GetPayoutFileResponse, GetTrialBalanceRequest,
-        GetTrialBalanceResponse, ListIntentsRequest, ListIntentsResponse, ListPayoutBatchesRequest,
-        ListPayoutBatchesResponse, PayoutFileFormat, RecordDriverPaymentRequest,
-        RecordDriverPaymentResponse, RefundTripRequest, RefundTripResponse,
-        SetPayoutAccountRequest, SetPayoutAccountResponse, TipTripRequest, TipTripResponse,
-        payment_service_server::PaymentService,
-    },
+use hexcab_proto::payment::v1::{
+    self as proto, ConfirmPayoutBatchRequest, ConfirmPayoutBatchResponse, CreatePayoutBatchRequest,
+    CreatePayoutBatchResponse, GetDriverStatementRequest, GetDriverStatementResponse,
+    GetIntentRequest, GetIntentResponse, GetPayoutAccountRequest, GetPayoutAccountResponse,
+    GetPayoutBatchRequest, GetPayoutBatchResponse, GetPayoutFileRequest, GetPayoutFileResponse,
+    GetTrialBalanceRequest, GetTrialBalanceResponse, ListIntentsRequest, ListIntentsResponse,
+    ListPayoutBatchesRequest, ListPayoutBatchesResponse, RecordDriverPaymentRequest,
+    RecordDriverPaymentResponse, RefundTripRequest, RefundTripResponse, SetPayoutAccountRequest,
+    SetPayoutAccountResponse, TipTripRequest, TipTripResponse,
+    payment_service_server::PaymentService,
 };
-use hexcab_types::PayoutId;
-use sha2::{Digest as _, Sha256};
 use tonic::{Request, Response, Status};
 
 use crate::{
     books::{grpc::trial_balance::get_trial_balance, store::BookStore},
-    cards::hooks::card_of,
-    database::{Database, RequestError, StoreError},
+    database::Database,
     intents::{
-        grpc::{get_intent, list_intents, parse, refund_trip, tip_trip, view},
-        store::{IntentStore, IntentWithDetails},
+        grpc::{get_intent, list_intents, refund_trip, tip_trip},
+        store::IntentStore,
     },
     payouts::{
-        domain::{
-            pain001::{self, Debtor},
-            payout::{AccountRule, Batch},
-        },
+        domain::pain001::Debtor,
         grpc::{
             confirm_payout_batch, create_payout_batch, get_driver_statement, get_payout_account,
             get_payout_batch, get_payout_file, get_payout_preview, list_payout_batches,
@@ -51,8 +37,6 @@ use crate::{
         },
         store::PayoutStore,
     },
-    refusal::RequestRefusal,
-    status,
 };
 
 /// The implementation of the gRPC service.

@@ -11,3 +11,20 @@ pub mod hooks;
 pub mod journal;
 pub mod store;
 pub mod worker;
+
+use std::{sync::Arc, time::Duration};
+
+use tokio::sync::Notify;
+
+use self::worker::Worker;
+use crate::context::Context;
+
+/// Starts the workers. Returns what wakes them when a step is due.
+pub fn start(context: &Context) -> Arc<Notify> {
+    let Context { config, tasks, .. } = context;
+    let wake = Arc::new(Notify::new());
+    let worker = Worker::new(context.db.clone(), context.processor.clone(), wake.clone());
+    let poll = Duration::from_millis(config.poll_ms);
+    tasks.spawn("worker", worker.run(config.workers, poll, tasks.shutdown()));
+    wake
+}

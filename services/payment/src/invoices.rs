@@ -1,20 +1,23 @@
 //! Issues the invoices of customers when their periods have ended, and sends reminders.
 //!
 //! - [`directory`]: the customer and the company of an invoice
-//! - [`crate::invoices::domain`]: the rules; [`crate::invoices::store`]: the transactions
+//! - [`domain`]: the rules; [`store`]: the transactions
 //!
 //! Every replica runs the worker, and it needs no lease: what is due follows from the rows, and a
 //! transaction checks that again. No other service is called during one.
 
 use std::{collections::HashMap, time::Duration};
 
-use hexcab_chassis::crash;
+use hexcab_chassis::{GrpcServer, crash};
+use hexcab_proto::payment::v1::invoice_service_server::InvoiceServiceServer;
 use hexcab_types::id::{CustomerId, InvoiceId};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use self::{directory::Directory, store::InvoiceStore};
+use self::{directory::Directory, grpc::Invoices, store::InvoiceStore};
 use crate::{
+    cards::checkout::Checkout,
+    context::Context,
     database::{Database, StoreError},
     invoices::{
         domain::{draft::Parties, period::RideSelection, reminder::ReminderSteps},
@@ -40,6 +43,20 @@ const REMEMBERED_FOR: Duration = Duration::from_secs(60);
 enum LastAttempt {
     NotDue(Box<Parties>),
     Failed,
+}
+
+pub(crate) fn start(
+    context: &Context,
+    server: GrpcServer,
+    reminders: ReminderSteps,
+    checkout: Checkout,
+) -> anyhow::Result<GrpcServer> {
+    let Context { db, tasks, .. } = context;
+    let directory = Directory::connect(&context.config, context.cities.clone())?;
+    let worker = InvoiceWorker::new(db.clone(), directory.clone(), reminders.clone());
+    tasks.spawn("invoices", worker.run(tasks.shutdown()));
+    let service = Invoices::new(db.clone(), directory, reminders, checkout);
+    Ok(server.add(InvoiceServiceServer::new(service)))
 }
 
 pub struct InvoiceWorker {

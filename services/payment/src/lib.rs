@@ -1,27 +1,15 @@
-//! The payment service: holds, captures, refunds, tips, payouts and chargebacks, and the ledger
-//! that records them.
+//! The payment service: holds, captures, refunds, tips, payouts and invoices, and the ledger that
+//! records them.
 //!
-//! Suggested reading order:
+//! Each capability is a folder with its rules (`domain`), ledger transfers (`journal`), SQL (`store`)
+//! and RPCs (`grpc`), and a function `start`. README.md lists them. Begin with [`intents`], the
+//! payment of a trip. Capabilities use each other's stores only through `hooks`.
 //!
-//! - [`config`]: the settings; [`app`]: creates and connects all components; [`cities`]: the rules
-//!   and companies of the cities
-//! - [`domain`]: the states of a payment intent and the rules for refunds, tips and payouts;
-//!   [`journal`]: the ledger transfers of each event. Both do no I/O.
-//! - [`events`]: converts trip events to the domain's types and domain events to outbox messages;
-//!   [`consumer`]: stores the work that a trip event requires (phase A)
-//! - [`worker`]: calls the payment processor outside of any transaction (phase B) and records the
-//!   result (phase C)
-//! - [`processor`]: the interface to the payment processor; [`store`]: the database
-//! - [`grpc`]: the API; [`status`]: converts errors to gRPC statuses
-//! - [`checkout`]: riders' cards, and the payment of their debts
-//! - [`receipts`]: issues numbered receipts and credit notes
-//! - [`plates`]: adds the plate of the car to rides on account; [`rider_names`]: adds who rides
-//! - [`invoices`]: issues the invoices of customers, and sends reminders
-//! - [`webhook`]: receives the processor's webhooks
-//! - [`reconciler`]: compares the processor's records with our intents and the ledger
-//! - [`processor_balance`]: posts the processor's fees and payouts
+//! - [`app`]: starts everything; [`config`]: the settings; [`cities`]: the cities' rules and companies
+//! - [`consumer`], [`grpc`]: pass events, and the RPCs of `PaymentService`, to the capabilities
+//! - [`database`]: what all stores share; [`processor`]: the interface to the payment processor
+//! - [`refusal`], [`status`]: the reason codes of the service, and its errors as gRPC statuses
 //! - [`months`]: creates the monthly partitions of the ledger's entries
-//! - [`reservations`]: deletes expired credit reservations
 //! - [`backups`]: reports the age of the newest backup
 //! - [`crash`]: the points at which a chaos test can stop the process
 
@@ -47,10 +35,11 @@ pub mod processor;
 pub mod processor_balance;
 pub mod receipts;
 pub mod reconciler;
-mod refusal;
+pub mod refusal;
 pub mod status;
 pub mod webhook;
 
 // Released paths.
+mod context;
 mod released;
 pub use released::*;

@@ -9,3 +9,39 @@ pub mod plates;
 pub mod reservations;
 pub mod rider_names;
 pub mod store;
+
+use std::sync::Arc;
+
+use hexcab_chassis::GrpcServer;
+use hexcab_pg::Pg;
+use hexcab_proto::payment::v1::credit_service_server::CreditServiceServer;
+
+use self::{grpc::Credit, plates::PlateReader, rider_names::RiderNameReader};
+use crate::{context::Context, receipts::rides::RideServices};
+
+/// `owner` has the right to delete reservations.
+pub fn start(
+    context: &Context,
+    server: GrpcServer,
+    owner: Pg,
+    rides: Option<Arc<RideServices>>,
+) -> anyhow::Result<GrpcServer> {
+    let Context { db, tasks, .. } = context;
+    let cleaning = reservations::clean_up(owner, tasks.shutdown());
+    tasks.spawn("credit reservations", cleaning);
+    if let Some(rides) = rides {
+        let reader = PlateReader {
+            store: db.clone(),
+            rides,
+        };
+        tasks.spawn("plates", reader.run(tasks.shutdown()));
+    }
+    if let Some(riders) = rider_names::connect(&context.config)? {
+        let reader = RiderNameReader {
+            store: db.clone(),
+            riders,
+        };
+        tasks.spawn("rider names", reader.run(tasks.shutdown()));
+    }
+    Ok(server.add(CreditServiceServer::new(Credit::new(db.clone()))))
+}

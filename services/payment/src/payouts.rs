@@ -7,3 +7,14 @@ pub mod grpc;
 pub mod hooks;
 pub mod journal;
 pub mod store;
+
+use hexcab_chassis::GrpcServer;
+use hexcab_proto::payment::v1::compensation_service_server::CompensationServiceServer;
+
+use self::grpc::compensations::Compensations;
+use crate::context::Context;
+
+pub fn start(context: &Context, server: GrpcServer) -> GrpcServer {
+    let service = Compensations::new(context.db.clone(), context.config.compensation_max_minor);
+    server.add(CompensationServiceServer::new(service))
+}

@@ -14,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::store::BalanceStore;
 use crate::{
+    context::Context,
     database::Database,
     processor::{
         TimeRange,
@@ -27,6 +28,20 @@ use crate::{
 const OVERLAP: Duration = Duration::from_secs(15 * 60);
 /// How often each replica checks whether a reading is due.
 const CHECKS_PER_INTERVAL: u32 = 8;
+
+pub(crate) fn start(context: &Context) {
+    let interval_s = context.config.processor.balance_interval_s;
+    if interval_s == 0 {
+        return;
+    }
+    let reader = BalanceReader {
+        store: context.db.clone(),
+        processor: context.processor.clone(),
+        interval: Duration::from_secs(interval_s.into()),
+    };
+    let tasks = &context.tasks;
+    tasks.spawn("processor's balance", reader.run(tasks.shutdown()));
+}
 
 /// Posts the processor's fees and payouts.
 pub struct BalanceReader {

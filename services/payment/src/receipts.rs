@@ -7,8 +7,7 @@
 //! same for refunds (see `migrations/0040_receipts.sql` and `0215_returned_refunds.sql`).
 //!
 //! - [`rides`]: what the other services know about a ride
-//! - [`crate::receipts::domain`]: what a receipt says; [`crate::database::Database::issue_receipts`]: its
-//!   number
+//! - [`domain`]: what a receipt says; [`ReceiptStore::issue_receipts`]: its number
 //!
 //! Invariant: no other service is called while a number is given, so a slow service delays receipts
 //! but never a payment.
@@ -17,18 +16,21 @@ use std::{slice, sync::Arc, time::Duration};
 
 use anyhow::Context as _;
 use futures::{StreamExt as _, stream};
-use hexcab_chassis::Clock;
+use hexcab_chassis::{Clock, GrpcServer};
 use hexcab_cities::{City, CurrentRules};
 use hexcab_pg::leased::{Backoff, LeasedWork, Round, Runner};
+use hexcab_proto::payment::v1::receipt_service_server::ReceiptServiceServer;
 use hexcab_types::{BasisPoints, CityId, Money, Timestamp};
 use tokio_util::sync::CancellationToken;
 
 use self::{
-    rides::{Ride, Rides},
+    grpc::Receipts,
+    rides::{Ride, RideServices, Rides},
     store::ReceiptStore,
 };
 use crate::{
     cities::Cities,
+    context::Context,
     database::{Database, StoreError},
     receipts::{
         domain::{Company, Document, RideSummary, charge_lines},
@@ -54,6 +56,22 @@ const BACKOFF: Backoff = Backoff {
     first: Duration::from_secs(2),
     max: Duration::from_secs(60),
 };
+
+pub(crate) fn start(
+    context: &Context,
+    server: GrpcServer,
+    rides: Option<Arc<RideServices>>,
+) -> GrpcServer {
+    let Context { db, tasks, .. } = context;
+    match rides {
+        Some(rides) => {
+            let issuer = ReceiptIssuer::new(db.clone(), rides, context.cities.clone());
+            tasks.spawn("receipts", issuer.run(tasks.shutdown()));
+        }
+        None => tracing::warn!("no receipts are issued, because peers.trip is not set"),
+    }
+    server.add(ReceiptServiceServer::new(Receipts::new(db.clone())))
+}
 
 /// Issues receipts and credit notes.
 #[derive(Clone)]

@@ -19,14 +19,17 @@
 
 use std::{sync::Arc, time::Duration};
 
-use hexcab_chassis::Clock;
+use hexcab_chassis::{Clock, GrpcServer};
 use hexcab_ledger::Balance;
 use hexcab_pg::{Pg, PgError};
+use hexcab_proto::payment::v1::reconciliation_service_server::ReconciliationServiceServer;
 use hexcab_telemetry::metrics::{Counter, Gauge, KeyValue};
 use uuid::Uuid;
 
+use self::grpc::Reconciliations;
 use crate::{
     config::ReconcilerConfig,
+    context::Context,
     database::{Database, StoreError},
     intents::{
         domain::{ProcessorId, Purpose},
@@ -78,6 +81,23 @@ static FIRST_DEADLINE: Gauge = Gauge::new(
     "s",
     "Unix time until which the next chargeback must be answered; 0 if none is open",
 );
+
+pub(crate) fn start(context: &Context, server: GrpcServer) -> (GrpcServer, Reconciler) {
+    let Context { db, tasks, .. } = context;
+    let reconciler = Reconciler::new(
+        db.pg.clone(),
+        db.clone(),
+        context.processor.clone(),
+        &context.config.reconciler,
+        db.clock.clone(),
+    );
+    tasks.spawn("reconciler", reconciler.clone().job(tasks.shutdown()));
+    let service = Reconciliations::new(reconciler.clone(), tasks.clone());
+    (
+        server.add(ReconciliationServiceServer::new(service)),
+        reconciler,
+    )
+}
 
 /// Compares the processor's records with ours.
 #[derive(Clone)]

@@ -21,4 +21,47 @@ pub mod worker;
 
 pub use inbox::WebhookInbox;
 pub use server::WebhookServer;
+use std::sync::Arc;
+
+use hexcab_chassis::Clock;
+use tokio::sync::Notify;
+
+use crate::{cards::checkout::Checkout, context::Context, reconciler::Reconciler};
 pub use worker::WebhookWorker;
+
+/// `work` wakes the workers that carry out payment steps.
+pub(crate) async fn start(
+    context: &Context,
+    reconciler: Reconciler,
+    checkout: Checkout,
+    work: Arc<Notify>,
+) -> anyhow::Result<()> {
+    let Context {
+        config, db, tasks, ..
+    } = context;
+    let inbox = WebhookInbox::new(db.pg.clone());
+    let stored = Arc::new(Notify::new());
+    // Webhook signatures contain real time, so the city's clock, which may run faster, cannot be
+    // used.
+    let real = Clock::system();
+    if let Some(server) =
+        WebhookServer::bind(&config.webhook, real, inbox.clone(), stored.clone()).await?
+    {
+        tasks.spawn("webhooks", server.run(tasks.shutdown()));
+    }
+    let processor = context.processor.clone();
+    let worker = WebhookWorker::new(
+        inbox,
+        db.clone(),
+        processor,
+        reconciler,
+        checkout,
+        stored,
+        work,
+    );
+    tasks.spawn(
+        "hints",
+        worker.run(config.webhook.followers, tasks.shutdown()),
+    );
+    Ok(())
+}

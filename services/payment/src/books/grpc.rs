@@ -7,7 +7,6 @@ use std::{
     sync::Arc,
 };
 
-use chrono::{Datelike as _, NaiveDate};
 use futures::{StreamExt as _, stream};
 use hexcab_chassis::{
     Clock,

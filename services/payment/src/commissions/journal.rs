@@ -5,9 +5,9 @@ use hexcab_types::{Money, MoneyError, Timestamp, TripId};
 
 use super::domain::{Commission, account};
 
-/// The commissions of a trip with this [price](crate::intents::domain::Charge::price). A transfer has the id
-/// of its hand-over, and refers to the trip and not to its intent, because the rider does not pay
-/// it.
+/// The commissions of a trip with this [price](crate::intents::domain::Charge::price). A transfer
+/// has the id of its hand-over, and refers to the trip and not to its intent, because the rider
+/// does not pay it.
 ///
 /// # Errors
 /// Fails if an amount exceeds the range of 64-bit integers.

@@ -1,7 +1,5 @@
 //! Numbers documents without gaps.
 
-use chrono::Datelike as _;
-
 /// The statement that counts the next number of a series in this table. From a restore to the end
 /// of its year, `-R` and the time of the restore are added to the prefix, because the numbers that
 /// followed the backup are on documents that people have. `last_at` is the greater time, because

@@ -6,18 +6,9 @@
 //!   requires, and what the responses mean
 //! - [`reported`]: what the processor reports about payments, refunds and disputes
 //! - [`settlement`]: the steps that follow from a trip event
-//! - [`account_ride`]: a trip that a customer pays by invoice; [`credit`]: whether another one fits
-//!   the limits
-//! - [`card`]: a rider's saved card
-//! - [`answer`]: the state of an additional charge or a refund at the processor
-//! - [`compensation`]: what the platform pays a driver who lost a trip in an exchange
-//! - [`refund`], [`tip`], [`payout`], [`dispute`]: one rule each; [`refusal`]: their reason codes
-//! - [`books`]: reports and files for the bookkeeper
-//! - [`receipt`]: what receipts and credit notes say
-//! - [`debt_payment`]: the payments with which riders paid debts; [`purpose`]: what a payment is
-//!   for
-//! - [`payout_account`]: the bank accounts of drivers; [`pain001`]: the file for SEPA;
-//!   [`driver_payment`]: debts that drivers pay
+//! - [`answer`]: the state of an additional charge or a refund at the processor; [`purpose`]: what
+//!   a payment is for
+//! - [`refund`], [`tip`], [`dispute`]: one rule each
 //!
 //! The domain uses Stripe's words where Stripe has one. Rows, ledger facts, crash points and events
 //! have other words for some of the same things, and keep them because they are stored or released:

@@ -1,8 +1,4 @@
-//! Converts trip events to a [`TripNotice`] or a [`Compensation`], and events of intents and payout
-//! batches to outbox messages.
-//!
-//! - [`account_ride`]: what an event says about a trip on account
-//! - [`outgoing`]: the events that this service publishes
+//! Converts trip events to a [`TripUpdate`]. [`outgoing`] has the events of intents.
 
 use hexcab_bus::{Failure, Incoming};
 use hexcab_proto::{

@@ -8,11 +8,10 @@ use hexcab_proto::{
         TipTripResponse,
     },
 };
-use sha2::Digest as _;
 use tonic::{Request, Response, Status};
 
 use super::store::{IntentStore, IntentWithDetails};
-use crate::{cards::hooks::card_of, database::Database, status};
+use crate::{cards::hooks::card_of, status};
 
 pub(crate) mod parse;
 pub(crate) mod view;

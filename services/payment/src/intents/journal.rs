@@ -4,11 +4,6 @@
 //! - Phase A creates pending transfers: [`hold`], [`increment_authorization`],
 //!   [`additional_charge`], [`refund`].
 //! - Phase C posts or voids them: [`of_event`].
-//! - [`payout`] and [`paid`] are the transfers of a payout line; [`compensation`] pays a driver who
-//!   lost a trip, and [`granted_compensation`] one to whom an operator grants it; [`driver_paid`]
-//!   is money that a driver paid to the platform; [`debts`] are payments of riders' debts, and
-//!   [`commissions`] what fleets owe each other; [`balance_changes`] are the processor's fees and
-//!   payouts.
 //!
 //! A rider's account is a clearing account. When the trip's charge is known, it is moved from the
 //! rider's account to the driver, the tax account and the platform. The rider's payment is moved
@@ -24,7 +19,7 @@
 //! This module does no I/O.
 
 use hexcab_ledger::{Account, Action, Movement, Transfer, TransferId, TransferPurpose};
-use hexcab_types::{DriverId, Money, MoneyError, PayoutId, Timestamp};
+use hexcab_types::{DriverId, Money, MoneyError, Timestamp};
 use uuid::Uuid;
 
 use super::domain::{
@@ -33,24 +28,19 @@ use super::domain::{
     dispute::{Dispute, DisputeState},
     settlement::EndingKind,
 };
-use crate::payouts::domain::{
-    compensation::{Compensation, GrantedCompensation},
-    driver_payment::DriverPayment,
-    payout::Line,
-};
 
 /// The account that a transfer debits, and the one that it credits.
 pub(crate) struct Direction {
-    from: Account,
-    to: Account,
+    pub(crate) from: Account,
+    pub(crate) to: Account,
 }
 
 /// Collects the transfers of one event of an intent or a debt payment.
 pub(crate) struct EventTransfers {
     /// The id of the intent or the debt payment.
-    reference: Uuid,
-    at: Timestamp,
-    group: Vec<Transfer>,
+    pub(crate) reference: Uuid,
+    pub(crate) at: Timestamp,
+    pub(crate) group: Vec<Transfer>,
 }
 
 impl EventTransfers {
@@ -75,7 +65,7 @@ impl EventTransfers {
 
     /// Adds a posted transfer. A negative amount moves money in the other direction, and zero adds
     /// nothing.
-    fn post(
+    pub(crate) fn post(
         self,
         fact: &str,
         code: TransferPurpose,
@@ -102,7 +92,7 @@ impl EventTransfers {
         self.add(fact, code, Action::Post(movement))
     }
 
-    fn add_pending(
+    pub(crate) fn add_pending(
         self,
         fact: &str,
         code: TransferPurpose,
@@ -123,7 +113,7 @@ impl EventTransfers {
         self.add(&fact, code, Action::PostPending { pending, amount })
     }
 
-    fn void_pending(self, pending_fact: &str) -> Self {
+    pub(crate) fn void_pending(self, pending_fact: &str) -> Self {
         let pending = TransferId::derive(self.reference, pending_fact);
         let fact = format!("{pending_fact}/released");
         self.add(

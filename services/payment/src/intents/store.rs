@@ -1,39 +1,24 @@
-//! The interface to the payment service's database. [`Database`] implements it with Postgres.
+//! The transactions that change the payment of a trip.
 //!
-//! - Phase A: [`ProcessorReports::apply_trip_updates`], [`ProcessorReports::refund`] and [`ProcessorReports::tip`] write the rows,
-//!   the pending ledger transfers, the work for the workers, and the inbox row or the answer to the
-//!   request in one transaction.
-//! - [`ProcessorReports::lease_steps`] leases the steps that are due. The steps of one intent run strictly in
-//!   order.
-//! - Phase C: [`ProcessorReports::record`] writes the result, the ledger transfers and the outbox row and
-//!   completes the step in one transaction.
-//! - [`ProcessorReports::dispute`] records disputes, and [`ProcessorReports::return_refund`] refunds that a bank has
-//!   returned; [`ProcessorReports::adopt_refund`] records refunds that somebody made at the processor;
-//!   [`ProcessorReports::refund_debt_payment`] refunds the payment of a debt; [`ProcessorReports::pay_out`] and
-//!   [`ProcessorReports::confirm`] create and confirm payout batches; [`ProcessorReports::set_payout_account`] stores a
-//!   driver's bank account, and [`ProcessorReports::record_driver_payment`] what a driver pays to the
-//!   platform.
-//!
-//! - [`ProcessorReports::due_receipts`] and [`ProcessorReports::issue_receipts`] give receipts and credit notes their
-//!   numbers.
-//! - [`ProcessorReports::reserve_credit`] counts a ride on account against its limits before it is ordered.
-//! - [`invoices`] has the invoices of customers, with their credit notes and payments.
-//! - [`ProcessorReports::erase_rider`] and [`ProcessorReports::erase_driver`] remove personal data of people whose
-//!   accounts were erased.
-//! - [`ProcessorReports::set_default_card`] and [`ProcessorReports::remove_card`] change a rider's cards;
-//!   [`ProcessorReports::apply_session`] records what a rider did on a page of the processor.
+//! - Phase A: [`IntentStore::apply_trip_updates`], [`IntentStore::refund`] and [`IntentStore::tip`]
+//!   write the rows, the pending ledger transfers, the work for the workers, and the inbox row or the
+//!   answer to the request in one transaction.
+//! - [`IntentStore::lease_steps`] leases the steps that are due. The steps of one intent run
+//!   strictly in order.
+//! - Phase C: [`IntentStore::record`] writes the result, the ledger transfers and the outbox row
+//!   and completes the step in one transaction.
+//! - [`ProcessorReports`] records disputes, refunds that a bank has returned, and refunds that
+//!   somebody made at the processor.
 //!
 //! Guarantees:
 //! - Only the worker that holds the lease can record the result of a step.
 //! - A change of state, its ledger transfers and its outbox row are committed together.
 //! - A repeated request receives the same answer as the first one, also if that was a refusal.
 
-use hexcab_ledger::LedgerError;
-use hexcab_pg::{PgError, PgFailure};
-use hexcab_types::{MoneyError, Timestamp};
+use hexcab_types::Timestamp;
 
-use super::domain::{Intent, Step, decide::TransitionError, settlement::SettlementError};
-use crate::{cards::domain::card::ChargedCard, database::Database, refusal::RequestRefusal};
+use super::domain::{Intent, Step};
+use crate::{cards::domain::card::ChargedCard, database::Database};
 pub use reads::IntentWithDetails;
 pub use work::LeasedStep;
 

@@ -6,7 +6,6 @@ use hexcab_proto::{
     payment::v1::{self as proto, payment_event::Event as Body},
 };
 use hexcab_types::{Money, Timestamp};
-use prost::Message as _;
 
 use super::domain::payout::Batch;
 use crate::envelope::outgoing;

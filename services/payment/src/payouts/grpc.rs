@@ -24,7 +24,7 @@ use super::{
     store::PayoutStore,
 };
 use crate::{
-    database::{Database, RequestError, StoreError},
+    database::{RequestError, StoreError},
     refusal::RequestRefusal,
     status,
 };

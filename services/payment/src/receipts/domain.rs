@@ -49,7 +49,8 @@ pub struct Company {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Line {
-    /// A [`Label`], the label of a fare line, or the name of an extra.
+    /// A [`Label`](crate::intents::domain::reported::Label), the label of a fare line, or the name
+    /// of an extra.
     pub label: String,
     pub amount: Money,
     /// Of a cost that the driver entered: its id in the city's rules.

@@ -6,7 +6,6 @@ use hexcab_proto::{
     payment::v1::{self as proto, payment_event::Event as Body},
 };
 use hexcab_types::Timestamp;
-use prost::Message as _;
 
 use super::store::NewReceipt;
 use crate::{

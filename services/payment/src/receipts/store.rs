@@ -1,6 +1,6 @@
 //! The rows of the table `receipts`. Triggers add a row in the transaction that settles a charge or
-//! a refund. The row gets its number in [`ReceiptStore::issue_receipts`], where only other receipts can be
-//! in the way.
+//! a refund. The row gets its number in [`ReceiptStore::issue_receipts`], where only other receipts
+//! can be in the way.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use uuid::Uuid;
 use super::domain::{self as receipt, Document, Route};
 use crate::{
     database::{Database, StoreError, numbers::next_number},
-    intents::{domain::Intent, events::outgoing, hooks::fetch_intent},
+    intents::{domain::Intent, hooks::fetch_intent},
     receipts::events::of_receipt,
 };
 pub use reads::{CreditNote, IssuedReceipt, ReceiptKey, ReceiptKind};

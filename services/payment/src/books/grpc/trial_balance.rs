@@ -5,15 +5,9 @@ use std::collections::BTreeMap;
 use hexcab_ledger::{Account, Balance};
 use hexcab_proto::payment::v1::{self as proto, GetTrialBalanceRequest, GetTrialBalanceResponse};
 use hexcab_types::{Currency, Money, MoneyError};
-use sha2::Digest as _;
 use tonic::{Request, Response, Status};
 
-use crate::{
-    books::store::BookStore,
-    database::{Database, StoreError},
-    fields::some,
-    intents::grpc::view,
-};
+use crate::{books::store::BookStore, database::StoreError, fields::some};
 
 pub async fn get_trial_balance(
     store: &BookStore,

@@ -30,7 +30,7 @@ impl Checkout {
     /// Starts a refund of a debt payment.
     ///
     /// # Errors
-    /// See [`Database::refund_debt_payment`](crate::database::Database::refund_debt_payment).
+    /// See [`CardStore::refund_debt_payment`](crate::cards::store::CardStore::refund_debt_payment).
     pub async fn refund_debt_payment(
         &self,
         key: &RequestKey,

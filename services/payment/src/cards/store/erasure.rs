@@ -1,11 +1,11 @@
 //! Removes personal data of people whose accounts were erased. Payments and the ledger keep their
 //! amounts. Repeating this does no harm, and removes what could not be removed before.
 
-use hexcab_types::{DriverId, RiderId};
+use hexcab_types::RiderId;
 use uuid::Uuid;
 
 use super::CardStore;
-use crate::{database::StoreError, payouts::domain::payout_account::ERASED_HOLDER};
+use crate::database::StoreError;
 
 impl CardStore {
     /// Removes all cards of a rider, and the routes on their receipts with their places and

@@ -1,13 +1,11 @@
-//! Creates the messages for the outbox. Events of an intent or a receipt have the trip as their
-//! key, events of a payout batch the batch. The relay publishes them.
+//! Creates the messages about an intent for the outbox. Their key is the trip.
 
-use hexcab_bus::{Outgoing, topic};
+use hexcab_bus::Outgoing;
 use hexcab_proto::{
     convert,
     payment::v1::{self as proto, payment_event::Event as Body},
 };
-use hexcab_types::{EventId, Money, Timestamp};
-use prost::Message as _;
+use hexcab_types::{Money, Timestamp};
 
 use crate::{
     envelope::{event_id, outgoing},
@@ -17,8 +15,6 @@ use crate::{
         decide::Event,
         dispute::{Dispute, DisputeState},
     },
-    payouts::domain::payout::Batch,
-    receipts::store::NewReceipt,
 };
 
 /// Creates the message for an event of an intent. `after` is the intent after the event. Returns

@@ -1,31 +1,17 @@
 //! Converts requests to the domain's types. The errors name the invalid field.
 
-use std::collections::HashMap;
-
 use hexcab_proto::{
-    convert::{self, FieldError, enum_text, name, parsed, request_key},
+    convert::{self, FieldError, enum_text, name, request_key},
     payment::v1::{
-        ConfirmPayoutBatchRequest, CreatePayoutBatchRequest, FailedPayout,
-        GetDriverStatementRequest, GetPayoutPreviewRequest, IntentState, ListIntentsRequest,
-        PayoutAccounts, PayoutFileFormat, RecordDriverPaymentRequest, RefundDebtPaymentRequest,
-        RefundTripRequest, SetPayoutAccountRequest, TipTripRequest, refund_trip_request::Earlier,
+        IntentState, ListIntentsRequest, RefundDebtPaymentRequest, RefundTripRequest,
+        TipTripRequest, refund_trip_request::Earlier,
     },
 };
-use hexcab_types::{
-    Currency, DebtPaymentId, DriverId, Money, Page, PayoutId, RequestKey, RiderId, Timestamp,
-    TripId,
-};
+use hexcab_types::{DebtPaymentId, Money, Page, RequestKey, RiderId, TripId};
 
 use crate::{
     fields::{positive, text},
     intents::domain::refund::{EarlierRefunds, RefundTerms},
-    payouts::{
-        domain::{
-            payout::{AccountRule, Batch, PayoutRefusal},
-            payout_account::{AccountInput, Editor, PayoutAccount},
-        },
-        store::{driver_payments::NewDriverPayment, payouts::PayoutRequest},
-    },
 };
 
 pub fn list_intents(request: &ListIntentsRequest) -> Result<(Vec<&'static str>, Page), FieldError> {

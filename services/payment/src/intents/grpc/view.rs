@@ -1,21 +1,15 @@
 //! Converts the domain's types to responses.
 
-use std::collections::BTreeMap;
-
-use hexcab_ledger::{Account, Balance, TransferPurpose};
 use hexcab_proto::{
     convert,
     payment::v1::{
         self as proto, AnswerState as WireAnswer, ChargeKind, DisputeState as WireDispute,
-        IntentState, LeftOutReason as WireLeftOutReason, PaymentMethod, PayoutAccounts,
-        PayoutLineState, PayoutState, StatementKind,
+        IntentState, PaymentMethod,
     },
 };
-use hexcab_types::{Currency, Money, MoneyError};
-use tonic::Status;
+use hexcab_types::Money;
 
 use crate::{
-    database::StoreError,
     fields::some,
     intents::{
         domain::{
@@ -25,15 +19,6 @@ use crate::{
             refund::RefundSource,
         },
         store::{Confirmation, IntentDetails},
-    },
-    payouts::{
-        domain::{
-            driver_payment::DriverPayment,
-            payout::{AccountRule, Batch, BatchSummary, LeftOut, LeftOutReason, Line, LineState},
-            payout_account::{AccountNumber, SavedAccount},
-        },
-        grpc::view::kind,
-        store::statements::{Statement, StatementLine, StatementSubject},
     },
 };
 

@@ -301,8 +301,8 @@ pub async fn list(
 /// moment ago. If there is none, or it was removed before, the card pays that is the rider's
 /// default now.
 ///
-/// The processor loses a removed card after five minutes ([`crate::cards::store::cards`]), which is later than
-/// this transaction ends.
+/// The processor loses a removed card after five minutes ([`crate::cards::store::cards`]), which is
+/// later than this transaction ends.
 pub async fn insert(
     conn: &mut PgConnection,
     intent: &Intent,

@@ -1,11 +1,6 @@
-//! Read-only queries: intents, the trial balance, and drivers' statements. They take no locks.
+//! Reads intents. It takes no locks.
 
-use hexcab_ledger::{Account, Balance, Period, TransferPurpose};
-use hexcab_types::{
-    Currency, DriverId, Money, Page, PageToken, PayoutId, RiderId, Timestamp, TripId,
-};
-use sqlx::PgConnection;
-use uuid::Uuid;
+use hexcab_types::{Page, PageToken, RiderId, TripId};
 
 use super::{
     IntentStore,

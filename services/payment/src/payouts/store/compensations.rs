@@ -4,7 +4,6 @@
 use super::PayoutStore;
 use crate::{
     database::{StoreError, submit},
-    intents::journal,
     payouts::{domain::compensation::GrantedCompensation, journal::granted_compensation},
 };
 

@@ -9,7 +9,6 @@ use uuid::Uuid;
 use super::PayoutStore;
 use crate::{
     database::{RequestError, StoreError, requests, submit},
-    intents::journal,
     payouts::{
         domain::driver_payment::{self, DriverPayment},
         journal::driver_paid,

@@ -22,7 +22,6 @@ use uuid::Uuid;
 use super::PayoutStore;
 use crate::{
     database::{RequestError, StoreError, requests, submit},
-    intents::{events::outgoing, journal},
     payouts::{
         domain::payout::{
             AccountRule, Batch, BatchSummary, LeftOutReason, Line, LineState, PayableRules,

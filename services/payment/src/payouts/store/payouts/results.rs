@@ -9,11 +9,10 @@ use sqlx::PgConnection;
 use super::{publish, submit_all};
 use crate::{
     database::StoreError,
-    intents::journal,
     payouts::{
         domain::payout::{Batch, Line, LineState, PayoutRefusal, total},
         events::PayoutEvent,
-        journal::{paid, sent},
+        journal,
     },
 };
 
@@ -75,10 +74,10 @@ pub(super) async fn save_results(
         .iter()
         .map(|line| (line, true))
         .chain(failed.iter().map(|line| (line, false)))
-        .map(|(line, made)| paid(batch.id, line, made, now))
+        .map(|(line, made)| journal::paid(batch.id, line, made, now))
         .collect();
     if sent.minor > 0 {
-        group.push(sent(batch.id, sent, now));
+        group.push(journal::sent(batch.id, sent, now));
     }
     submit_all(conn, &group).await?;
     let confirmed = PayoutEvent::Confirmed {
