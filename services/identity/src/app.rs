@@ -32,6 +32,7 @@ use hexcab_sender::mail::Mailer;
 
 use crate::{
     Config, cleanup,
+    database::{DATABASE, Database},
     domain::{hash_key::HashKey, session::session_max},
     drivers::Drivers,
     grpc::{
@@ -56,7 +57,6 @@ use crate::{
     sign_in::SignIn,
     signing_keys::SigningKeys,
     single_sign_on::SingleSignOns,
-    store::{DATABASE, Store},
     webauthn::RelyingParty,
 };
 
@@ -106,7 +106,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         .connect(&config.postgres)
         .await
         .context("cannot use the database in postgres.url")?;
-    let store = Store::new(pg.clone()).with_unused_number_days(config.riders.unused_number_days);
+    let store = Database::new(pg.clone()).with_unused_number_days(config.riders.unused_number_days);
 
     let readiness = Readiness::new();
     let signing_keys = SigningKeys::new(

@@ -5,9 +5,15 @@
 use std::time::Duration;
 
 use hexcab_chassis::Clock;
+use hexcab_pg::PgError;
+use hexcab_types::Timestamp;
 use tokio_util::sync::CancellationToken;
 
-use crate::{signing_keys::SigningKeys, store::Store};
+use crate::{
+    database::Database,
+    domain::limits::{Interval, WINDOW_MAX},
+    signing_keys::SigningKeys,
+};
 
 /// Pause between two runs.
 const INTERVAL: Duration = Duration::from_secs(3_600);
@@ -22,7 +28,7 @@ pub struct Rotation {
 
 /// Runs until shutdown. A run that fails is repeated an hour later.
 pub async fn run(
-    store: Store,
+    store: Database,
     clock: Clock,
     rotation: Rotation,
     shutdown: CancellationToken,
@@ -46,4 +52,55 @@ pub async fn run(
         }
     }
     Ok(())
+}
+
+/// How long a repeated request about a driver is recognised.
+const REQUESTS_KEPT: Duration = Duration::from_secs(24 * 3_600);
+
+/// How long an expired link is kept, so that a repeated request gets the same answer.
+const LINKS_KEPT: Duration = Duration::from_secs(24 * 3_600);
+
+impl Database {
+    /// Deletes codes that no limit counts any more, sessions that have expired, position keys that
+    /// have ended, old work and photos of drivers, and the ids of old requests.
+    pub async fn delete_expired(&self, now: Timestamp) -> Result<(), PgError> {
+        let counted_from = now - WINDOW_MAX;
+        self.pg
+            .single_statement("identity.delete_codes", || {
+                sqlx::query("DELETE FROM codes WHERE create_time < $1").bind(counted_from)
+            })
+            .await?;
+        // After the codes, because the trigger of their deletion writes these rows.
+        self.pg
+            .single_statement("identity.delete_code_counts", || {
+                sqlx::query("DELETE FROM code_counts WHERE begin_time < $1")
+                    .bind(counted_from - Interval::LENGTH)
+            })
+            .await?;
+        self.pg
+            .single_statement("identity.delete_sessions", || {
+                sqlx::query("DELETE FROM sessions WHERE expire_time < $1").bind(now)
+            })
+            .await?;
+        self.pg
+            .single_statement("identity.delete_links", || {
+                sqlx::query("DELETE FROM operator_links WHERE expire_time < $1")
+                    .bind(now - LINKS_KEPT)
+            })
+            .await?;
+        self.delete_old_tries(now).await?;
+        self.delete_old_challenges(now).await?;
+        self.delete_old_single_sign_ons(now).await?;
+        self.delete_old_exports(now).await?;
+        self.delete_ended_position_keys(now).await?;
+        self.delete_old_work(now).await?;
+        self.delete_old_vehicle_uses(now).await?;
+        self.delete_old_installations(now).await?;
+        self.pg
+            .single_statement("identity.delete_requests", || {
+                sqlx::query("DELETE FROM requests WHERE asked_at < $1").bind(now - REQUESTS_KEPT)
+            })
+            .await?;
+        self.delete_old_photos(now).await
+    }
 }

@@ -11,6 +11,7 @@ use tonic::{Code, Status};
 use uuid::Uuid;
 
 use crate::{
+    database::Database,
     domain::{
         document::{self, DocumentKind},
         driver::{Changes, Driver, Refusal},
@@ -19,7 +20,7 @@ use crate::{
     },
     events::{self, DriverEvent},
     status::{DOMAIN, store_status},
-    store::{Store, drivers::StoredState},
+    store::drivers::StoredState,
 };
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -111,7 +112,7 @@ pub struct NewDriver {
 
 #[derive(Clone)]
 pub struct Drivers {
-    pub store: Store,
+    pub store: Database,
     /// The machine's time.
     pub clock: Clock,
     pub config: DriversConfig,

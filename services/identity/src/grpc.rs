@@ -34,14 +34,12 @@ use crate::{
         account::{AccountId, Role},
         session::Session,
     },
+    fields::{account, device, phone_owner},
     sessions::{Sessions, Tokens},
     sign_in::{CodeRequest, SignIn},
     status::phone_invalid,
     store::codes::{Attempt, PhoneOwner},
 };
-
-/// Maximum length of a device's name. Longer ones are cut.
-const DEVICE_MAX: usize = 100;
 
 /// Implements the gRPC service `IdentityService`.
 #[derive(Clone)]
@@ -135,28 +133,6 @@ impl IdentityService for IdentityApi {
             .await?;
         Ok(Response::new(pb::EndSessionsResponse {}))
     }
-}
-
-fn phone_owner(phone: &str, role: i32) -> Result<PhoneOwner, Status> {
-    let role = enum_text::<pb::Role>(role, "role")?;
-    Ok(PhoneOwner {
-        phone: phone.parse().map_err(phone_invalid)?,
-        role: Role::parse(role)
-            .ok_or_else(|| FieldError::new("role", "has no sign-in by phone"))?,
-    })
-}
-
-fn account(name: &str) -> Result<AccountId, FieldError> {
-    AccountId::from_name(name).map_err(|_| {
-        let problem = "must be of the form riders/{uuid}, drivers/{uuid} or operators/{uuid}";
-        FieldError::new("account", problem)
-    })
-}
-
-/// Cleans the name of a device. Postgres stores no NUL characters, and others would break a list.
-fn device(name: &str) -> String {
-    let characters = name.trim().chars().filter(|one| !one.is_control());
-    characters.take(DEVICE_MAX).collect()
 }
 
 impl From<Tokens> for pb::Tokens {

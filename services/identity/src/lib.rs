@@ -29,9 +29,11 @@
 pub mod app;
 pub mod cleanup;
 pub mod config;
+mod database;
 pub mod domain;
 pub mod drivers;
 pub mod events;
+mod fields;
 pub mod grpc;
 pub mod invitation_mail;
 pub mod openid;

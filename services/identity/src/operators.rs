@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use crate::{
+    database::Database,
     domain::{
         code::{Code, CodeCheck},
         email::Email,
@@ -25,7 +26,6 @@ use crate::{
     passwords::Passwords,
     status::Failure,
     store::{
-        Store,
         actions::Action,
         operator_links::{NewLink, SetUp},
         operators::{EnteredFactor, OperatorSignIn},
@@ -89,7 +89,7 @@ pub struct Login {
 /// Invites operators and signs them in.
 #[derive(Clone)]
 pub struct Operators {
-    pub store: Store,
+    pub store: Database,
     /// The machine's time.
     pub clock: Clock,
     /// Makes the secrets of links and the keys of authenticator apps.

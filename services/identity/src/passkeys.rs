@@ -15,6 +15,7 @@ use tonic::{Code, Status};
 use uuid::Uuid;
 
 use crate::{
+    database::Database,
     domain::{
         hash_key::{HashKey, Purpose},
         line::Line,
@@ -22,7 +23,6 @@ use crate::{
     },
     status::{DOMAIN, Failure},
     store::{
-        Store,
         challenges::Challenge,
         passkeys::{AddedPasskey, NewPasskey, PASSKEYS_MAX, Passkey, PasskeySignIn},
         tries::NewTry,
@@ -103,7 +103,7 @@ pub struct PasskeyLogin {
 /// Manages passkeys and signs operators in.
 #[derive(Clone)]
 pub struct Passkeys {
-    pub store: Store,
+    pub store: Database,
     /// The machine's time.
     pub clock: Clock,
     pub hash_key: HashKey,

@@ -9,15 +9,16 @@ use hexcab_phone::Phone;
 use hexcab_types::{OperatorId, RequestKey, SessionId};
 
 use crate::{
+    database::Database,
     domain::{account::AccountId, hash_key::HashKey},
     phone_notice::PhoneNotice,
     status::Failure,
-    store::{Store, codes::Attempt, phones::PhoneChange},
+    store::{codes::Attempt, phones::PhoneChange},
 };
 
 #[derive(Clone)]
 pub struct Phones {
-    pub store: Store,
+    pub store: Database,
     /// The machine's time.
     pub clock: Clock,
     pub hash_key: HashKey,

@@ -5,15 +5,13 @@ use hexcab_phone::Phone;
 use hexcab_types::{OperatorId, RequestId, Timestamp};
 
 use crate::{
+    database::Database,
     domain::{
         account::AccountId, code::Code, driver::Driver, hash_key::HashKey,
         position_key::PositionKey, session::Session, vehicle_use::VehicleUse,
     },
     status::Failure,
-    store::{
-        Store,
-        privacy::{ErasedAccount, ErasedBy, PhoneRecords},
-    },
+    store::privacy::{ErasedAccount, ErasedBy, PhoneRecords},
 };
 
 /// Everything that identity has about a person.
@@ -31,7 +29,7 @@ pub struct Records {
 /// Exports and erases accounts.
 #[derive(Clone)]
 pub struct Privacy {
-    pub store: Store,
+    pub store: Database,
     /// The machine's time.
     pub clock: Clock,
     pub hash_key: HashKey,

@@ -5,17 +5,15 @@ use hexcab_types::{OperatorId, RequestId};
 use uuid::Uuid;
 
 use crate::{
+    database::Database,
     domain::{hash_key::HashKey, recovery_code::RecoveryCode},
     status::Failure,
-    store::{
-        Store,
-        recovery_codes::{NewCodes, Unused},
-    },
+    store::recovery_codes::{NewCodes, Unused},
 };
 
 #[derive(Clone)]
 pub struct RecoveryCodes {
-    pub store: Store,
+    pub store: Database,
     /// The machine's time.
     pub clock: Clock,
     pub hash_key: HashKey,

@@ -9,6 +9,7 @@ use hexcab_chassis::{
 use hexcab_types::{SessionId, Timestamp};
 
 use crate::{
+    database::Database,
     domain::{
         account::AccountId,
         hash_key::{HashKey, Purpose},
@@ -16,7 +17,7 @@ use crate::{
     },
     signing_keys::SigningKeys,
     status::Failure,
-    store::{Store, sessions::Contact},
+    store::sessions::Contact,
 };
 
 /// How often a browser's session is extended at most.
@@ -36,7 +37,7 @@ pub struct Tokens {
 /// Issues tokens and manages sessions.
 #[derive(Clone)]
 pub struct Sessions {
-    pub store: Store,
+    pub store: Database,
     /// The machine's time.
     pub clock: Clock,
     pub hash_key: HashKey,

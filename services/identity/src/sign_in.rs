@@ -12,6 +12,7 @@ use hexcab_types::{RequestId, Timestamp};
 use uuid::Uuid;
 
 use crate::{
+    database::Database,
     domain::{
         account::Role,
         code::{CODE_TTL, CODES, Code},
@@ -24,7 +25,6 @@ use crate::{
     sender::{CodeMessage, Sender},
     status::Failure,
     store::{
-        Store,
         code_requests::{NewCode, Requested},
         codes::{Attempt, NewSignIn, PhoneOwner},
     },
@@ -48,7 +48,7 @@ pub struct CodeRequest {
 
 #[derive(Clone)]
 pub struct SignIn {
-    pub store: Store,
+    pub store: Database,
     /// The machine's time.
     pub clock: Clock,
     pub hash_key: HashKey,

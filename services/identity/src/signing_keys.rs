@@ -15,12 +15,13 @@ use parking_lot::RwLock;
 use uuid::Uuid;
 
 use crate::{
+    database::Database,
     domain::{
         hash_key::{HashKey, Purpose},
         signing_key::{KeyHistory, PUBLISHED_BEFORE, RELOAD_AFTER, SigningKey},
     },
     status::Failure,
-    store::{Store, signing_keys::NewSigningKey},
+    store::signing_keys::NewSigningKey,
 };
 
 pub struct PublishedKey {
@@ -32,7 +33,7 @@ pub struct PublishedKey {
 /// Signs access tokens, and changes the key.
 #[derive(Clone)]
 pub struct SigningKeys {
-    store: Store,
+    store: Database,
     clock: Clock,
     hash_key: HashKey,
     configured: KeyPair,
@@ -46,7 +47,7 @@ impl SigningKeys {
     /// # Errors
     /// If it is not an Ed25519 private key.
     pub fn new(
-        store: Store,
+        store: Database,
         clock: Clock,
         hash_key: HashKey,
         configured: &Secret,

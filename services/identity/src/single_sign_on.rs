@@ -15,6 +15,7 @@ use tonic::{Code, Status};
 use uuid::Uuid;
 
 use crate::{
+    database::Database,
     domain::{
         email::Email,
         hash_key::{HashKey, Purpose},
@@ -23,7 +24,6 @@ use crate::{
     openid::{Parameters, Provider, ProviderFailure, RoleMissing},
     status::{DOMAIN, Failure},
     store::{
-        Store,
         single_sign_on::{ProviderSignIn, ProviderSignedIn, SingleSignOn},
         tries::NewTry,
     },
@@ -133,7 +133,7 @@ pub struct Departure {
 #[derive(Clone)]
 pub struct SingleSignOns {
     /// Stores visits, accounts and sessions.
-    pub store: Store,
+    pub store: Database,
     /// The machine's time.
     pub clock: Clock,
     /// The key from which the parameters of a sign-in are derived.

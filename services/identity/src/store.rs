@@ -59,6 +59,9 @@ mod vehicle_uses;
 mod vouchers;
 pub mod work;
 
+// Released paths.
+pub use crate::database::{DATABASE, Database as Store};
+
 use std::{sync::Arc, time::Duration};
 
 use hexcab_bus::ServiceDatabase;
@@ -67,97 +70,3 @@ use hexcab_types::Timestamp;
 use tokio::sync::Semaphore;
 
 use crate::domain::limits::{Interval, WINDOW_MAX};
-
-pub static DATABASE: ServiceDatabase = ServiceDatabase {
-    service: "identity",
-    migrations: sqlx::migrate!("./migrations"),
-};
-/// How long a repeated request about a driver is recognised.
-const REQUESTS_KEPT: Duration = Duration::from_secs(24 * 3_600);
-
-/// How long an expired link is kept, so that a repeated request gets the same answer.
-const LINKS_KEPT: Duration = Duration::from_secs(24 * 3_600);
-
-#[derive(Debug, Clone)]
-pub struct Store {
-    pg: Pg,
-    /// After which time without use a rider's number counts as that of another person.
-    numbers_unused_for: Option<Duration>,
-    open_code_requests: Arc<Semaphore>,
-}
-
-impl Store {
-    /// Creates the store of a database with the tables of [`DATABASE`].
-    pub fn new(pg: Pg) -> Self {
-        Self {
-            pg,
-            numbers_unused_for: None,
-            open_code_requests: Arc::new(Semaphore::new(code_requests::OPEN_REQUESTS_MAX)),
-        }
-    }
-
-    /// Lets a new device begin an empty account if the rider with its number has not used theirs
-    /// for this many days. 0 never does.
-    #[must_use]
-    pub fn with_unused_number_days(self, days: u32) -> Self {
-        Self {
-            numbers_unused_for: (days > 0).then(|| Duration::from_secs(24 * 3_600) * days),
-            ..self
-        }
-    }
-
-    /// Deletes codes that no limit counts any more, sessions that have expired, position keys that
-    /// have ended, old work and photos of drivers, and the ids of old requests.
-    pub async fn delete_expired(&self, now: Timestamp) -> Result<(), PgError> {
-        let counted_from = now - WINDOW_MAX;
-        self.pg
-            .single_statement("identity.delete_codes", || {
-                sqlx::query("DELETE FROM codes WHERE create_time < $1").bind(counted_from)
-            })
-            .await?;
-        // After the codes, because the trigger of their deletion writes these rows.
-        self.pg
-            .single_statement("identity.delete_code_counts", || {
-                sqlx::query("DELETE FROM code_counts WHERE begin_time < $1")
-                    .bind(counted_from - Interval::LENGTH)
-            })
-            .await?;
-        self.pg
-            .single_statement("identity.delete_sessions", || {
-                sqlx::query("DELETE FROM sessions WHERE expire_time < $1").bind(now)
-            })
-            .await?;
-        self.pg
-            .single_statement("identity.delete_links", || {
-                sqlx::query("DELETE FROM operator_links WHERE expire_time < $1")
-                    .bind(now - LINKS_KEPT)
-            })
-            .await?;
-        self.delete_old_tries(now).await?;
-        self.delete_old_challenges(now).await?;
-        self.delete_old_single_sign_ons(now).await?;
-        self.delete_old_exports(now).await?;
-        self.delete_ended_position_keys(now).await?;
-        self.delete_old_work(now).await?;
-        self.delete_old_vehicle_uses(now).await?;
-        self.delete_old_installations(now).await?;
-        self.pg
-            .single_statement("identity.delete_requests", || {
-                sqlx::query("DELETE FROM requests WHERE asked_at < $1").bind(now - REQUESTS_KEPT)
-            })
-            .await?;
-        self.delete_old_photos(now).await
-    }
-}
-
-/// Lets each statement of a transaction see what others have committed before it. The transaction
-/// must lock what it depends on, and this must be its first statement.
-///
-/// A SERIALIZABLE transaction takes its snapshot before it waits for a lock, and fails if the
-/// holder has changed the row. Every request for a code changes the same count, so most would fail.
-async fn read_committed(tx: &mut Tx) -> Result<(), PgError> {
-    sqlx::query("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
-        .execute(&mut **tx)
-        .await?;
-    Ok(())
-}

@@ -12,18 +12,19 @@ use tonic::{Request, Response, Status};
 use uuid::Uuid;
 
 use crate::{
+    database::Database,
     domain::{
         api_key::{ApiKey, KeySecret},
         line::Line,
     },
     status::Failure,
-    store::{Store, api_keys::NewKey},
+    store::api_keys::NewKey,
 };
 
 /// Implements the gRPC service `ApiKeyService`.
 #[derive(Clone)]
 pub struct ApiKeyApi {
-    pub store: Store,
+    pub store: Database,
     /// The machine's time.
     pub clock: Clock,
 }

@@ -9,11 +9,9 @@ use hexcab_types::{ApiKeyId, OperatorId, RequestId};
 use tonic::{Request, Response, Status};
 
 use crate::{
+    database::Database,
     status::Failure,
-    store::{
-        Store,
-        actions::{Action, ActionFilter},
-    },
+    store::actions::{Action, ActionFilter},
 };
 
 /// Maximum length of each text of an action, characters. Longer ones are cut.
@@ -22,7 +20,7 @@ const TEXT_MAX: usize = 200;
 /// Implements the gRPC service `AuditService`.
 #[derive(Clone)]
 pub struct AuditApi {
-    pub store: Store,
+    pub store: Database,
     /// The machine's time.
     pub clock: Clock,
 }

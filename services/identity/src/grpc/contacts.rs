@@ -8,8 +8,8 @@ use hexcab_proto::{
 use hexcab_types::OperatorId;
 use tonic::{Request, Response, Status};
 
-use super::privacy::person;
 use crate::{
+    fields::person,
     phones::Phones,
     status::{Failure, phone_invalid},
     store::codes::{Attempt, PhoneOwner},

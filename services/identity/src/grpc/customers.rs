@@ -17,14 +17,15 @@ use hexcab_types::{
 use tonic::{Request, Response, Status};
 
 use self::read::{AMOUNTS, FIELDS_MAX, LABEL_MAX, LINE_MAX};
-use super::fleets::{optional, text};
 use crate::{
+    database::Database,
     domain::{
         order::{InvoiceDetails, Order, Orderer, Payer},
         orderer::desk_key_hash,
     },
+    fields::{optional, text},
     status::{CustomerFailure, Failure},
-    store::{Store, customers::CustomerFilter},
+    store::customers::CustomerFilter,
 };
 
 /// Maximum number of customers in an import.
@@ -35,7 +36,7 @@ const PAGE_MAX: u32 = 100;
 /// Implements the gRPC service `CustomerService`.
 #[derive(Clone)]
 pub struct CustomerApi {
-    pub store: Store,
+    pub store: Database,
     /// The machine's time.
     pub clock: Clock,
 }

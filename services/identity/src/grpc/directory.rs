@@ -10,15 +10,13 @@ use tonic::{Request, Response, Status};
 use uuid::Uuid;
 
 use crate::{
+    database::Database,
     domain::{
         account::{AccountId, Role},
         search::{Lookup, lookups},
     },
     status::Failure,
-    store::{
-        Store,
-        directory::{Among, Summary},
-    },
+    store::directory::{Among, Summary},
 };
 
 /// Maximum length of a text, in characters.
@@ -29,7 +27,7 @@ const NAMES_MAX: usize = 1000;
 
 /// Implements the gRPC service `DirectoryService`.
 #[derive(Clone)]
-pub struct DirectoryApi(pub Store);
+pub struct DirectoryApi(pub Database);
 
 #[tonic::async_trait]
 impl DirectoryService for DirectoryApi {

@@ -9,17 +9,14 @@ use hexcab_proto::{
 use hexcab_types::{Timestamp, id::FleetId};
 use tonic::{Request, Response, Status};
 
-use crate::{
-    status::Failure,
-    store::{Store, work},
-};
+use crate::{database::Database, status::Failure, store::work};
 
 const PERIODS_MAX: usize = 100;
 
 /// Implements the gRPC service `DriverCountService`.
 #[derive(Clone)]
 pub struct DriverCountApi {
-    pub store: Store,
+    pub store: Database,
 }
 
 #[tonic::async_trait]

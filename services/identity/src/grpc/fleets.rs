@@ -9,7 +9,12 @@ use hexcab_proto::{
 use hexcab_types::{BasisPoints, Email, id::FleetId};
 use tonic::{Request, Response, Status};
 
-use crate::{domain::fleet::Fleet, status::Failure, store::Store};
+use crate::{
+    database::Database,
+    domain::fleet::Fleet,
+    fields::{optional, text},
+    status::Failure,
+};
 
 /// Maximum length of the name of a company, characters.
 const TITLE_MAX: usize = 100;
@@ -21,7 +26,7 @@ const TAX_ID_MAX: usize = 40;
 /// Implements the gRPC service `FleetService`.
 #[derive(Clone)]
 pub struct FleetApi {
-    pub store: Store,
+    pub store: Database,
     /// The machine's time.
     pub clock: Clock,
 }
@@ -87,25 +92,6 @@ impl FleetService for FleetApi {
             Err(Failure::DriverNotFound.into())
         }
     }
-}
-
-/// Parses a text on one line that may be empty.
-pub(super) fn text(text: &str, field: &str, characters_max: usize) -> Result<String, FieldError> {
-    let text = text.trim();
-    if text.chars().count() > characters_max || text.contains(char::is_control) {
-        let problem = format!("must be one line of at most {characters_max} characters");
-        return Err(FieldError::new(field, problem));
-    }
-    Ok(text.to_owned())
-}
-
-/// Parses an optional field. An empty one is none.
-pub(super) fn optional<T>(text: &str, field: &str) -> Result<Option<T>, FieldError>
-where
-    T: std::str::FromStr<Err: std::fmt::Display>,
-{
-    let given = Some(text).filter(|text| !text.trim().is_empty());
-    given.map(|text| parsed(text, field)).transpose()
 }
 
 impl From<Fleet> for pb::Fleet {

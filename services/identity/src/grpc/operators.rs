@@ -8,9 +8,9 @@ use hexcab_proto::{
 use hexcab_types::{OperatorId, OperatorRole, RequestId, id::FleetId};
 use tonic::{Request, Response, Status};
 
-use super::device;
 use crate::{
     domain::{email::Email, password::Password},
+    fields::device,
     invitation_mail::InvitationMail,
     operators::{Enrolment, Invitation, Login, Operators},
     sessions::Sessions,

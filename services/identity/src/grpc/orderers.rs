@@ -11,19 +11,17 @@ use hexcab_types::{Email, RequestId, Timestamp};
 use tonic::{Request, Response, Status};
 use uuid::Uuid;
 
-use super::{
-    customers::read::{LABEL_MAX, LINE_MAX, limit, list, required_text, unique, within},
-    fleets::{optional, text},
-};
+use super::customers::read::{LABEL_MAX, LINE_MAX, limit, list, required_text, unique, within};
 use crate::{
+    database::Database,
     domain::{
         hash_key::HashKey,
         orderer::{
             Desk, Member, MemberId, OrdererLimits, Voucher, VoucherCode, desk_key, desk_key_hash,
         },
     },
+    fields::{optional, text},
     status::Failure,
-    store::Store,
 };
 
 /// Maximum number of members in a request.
@@ -34,7 +32,7 @@ const VOUCHER_USES_MAX: i32 = 1_000_000;
 /// of once, so the ids of those requests are only checked.
 #[derive(Clone)]
 pub struct OrdererApi {
-    pub store: Store,
+    pub store: Database,
     /// The machine's time.
     pub clock: Clock,
     pub hash_key: HashKey,

@@ -8,9 +8,9 @@ use hexcab_proto::{
 use hexcab_types::RequestId;
 use tonic::{Request, Response, Status};
 
-use super::device;
 use crate::{
     domain::line::Line,
+    fields::device,
     passkeys::{Addition, PasskeyFailure, PasskeyLogin, Passkeys},
     sessions::Sessions,
     store::passkeys::Passkey,

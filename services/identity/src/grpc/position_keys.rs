@@ -10,21 +10,19 @@ use tonic::{Request, Response, Status};
 use uuid::Uuid;
 
 use crate::{
+    database::Database,
     domain::{
         line::Line,
         position_key::{PositionKey, PositionSecret},
     },
     status::Failure,
-    store::{
-        Store,
-        position_keys::{NewPositionKey, PositionKeyCreation},
-    },
+    store::position_keys::{NewPositionKey, PositionKeyCreation},
 };
 
 /// Implements the gRPC service `PositionKeyService`.
 #[derive(Clone)]
 pub struct PositionKeyApi {
-    pub store: Store,
+    pub store: Database,
     /// The machine's time.
     pub clock: Clock,
 }

@@ -8,9 +8,10 @@ use hexcab_proto::{
 use hexcab_types::{OperatorId, RequestId, Timestamp};
 use tonic::{Request, Response, Status};
 
-use super::{account, drivers::DriverApi};
+use super::drivers::DriverApi;
 use crate::{
     domain::{account::AccountId, vehicle_use::VehicleUse},
+    fields::{account, person},
     privacy::Privacy,
     status::phone_invalid,
     store::privacy::ErasedAccount,
@@ -98,17 +99,6 @@ impl PrivacyService for PrivacyApi {
             erase_time: Some(to_timestamp(erased_at)),
             email_members_erased: true,
         }))
-    }
-}
-
-/// The account of a rider or driver. Operators are removed in another way.
-pub(super) fn person(name: &str) -> Result<AccountId, FieldError> {
-    match account(name)? {
-        AccountId::Operator(_) => {
-            let problem = "must be of the form riders/{uuid} or drivers/{uuid}";
-            Err(FieldError::new("account", problem))
-        }
-        person @ (AccountId::Rider(_) | AccountId::Driver(_)) => Ok(person),
     }
 }
 

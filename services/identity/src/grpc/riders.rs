@@ -10,9 +10,10 @@ use hexcab_types::{RequestId, RiderId};
 use tonic::{Request, Response, Status};
 
 use crate::{
+    database::Database,
     domain::hash_key::HashKey,
     status::{Failure, phone_invalid},
-    store::{Store, riders::Rider},
+    store::riders::Rider,
 };
 
 /// Maximum length of a name, in characters.
@@ -22,7 +23,7 @@ const RIDERS_MAX: usize = 1000;
 /// Implements the gRPC service `RiderService`.
 #[derive(Clone)]
 pub struct RiderApi {
-    pub store: Store,
+    pub store: Database,
     /// The machine's time.
     pub clock: Clock,
     pub hash_key: HashKey,

@@ -9,12 +9,13 @@ use hexcab_types::DriverId;
 use tonic::{Request, Response, Status};
 
 use crate::{
+    database::Database,
     domain::{
         vehicle::Plate,
         vehicle_use::{VehicleUse, holder},
     },
     status::Failure,
-    store::{Store, work::WorkSpan},
+    store::work::WorkSpan,
 };
 
 const SPANS_MAX: usize = 100;
@@ -22,7 +23,7 @@ const SPANS_MAX: usize = 100;
 /// Implements the gRPC service `ShiftService`.
 #[derive(Clone)]
 pub struct ShiftApi {
-    pub store: Store,
+    pub store: Database,
     /// The machine's time.
     pub clock: Clock,
 }

@@ -7,8 +7,8 @@ use hexcab_proto::{
 };
 use tonic::{Request, Response, Status};
 
-use super::device;
 use crate::{
+    fields::device,
     sessions::Sessions,
     single_sign_on::{Return, SingleSignOns},
 };

@@ -7,8 +7,12 @@ use hexcab_types::Timestamp;
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::codes::PhoneOwner;
-use crate::{domain::account::AccountId, events};
+use super::{codes::PhoneOwner, invalid_row};
+use crate::{
+    database::Database,
+    domain::account::{AccountId, Role},
+    events,
+};
 
 /// The same as [`find_or_create`] for a READ COMMITTED transaction. Nobody else can change or erase
 /// the account until the transaction ends. `new` must be an id that no account has.
@@ -77,4 +81,27 @@ async fn publish_creation(
     let created = Event::AccountCreated(AccountCreated {});
     outbox::append(connection, &events::outgoing(account, created, now)).await?;
     Ok(())
+}
+
+pub fn stored_account(id: Uuid, role: &str) -> Result<AccountId, PgError> {
+    let role = Role::parse(role).ok_or_else(|| invalid_row("the role is unknown"))?;
+    Ok(AccountId::new(role, id))
+}
+
+impl Database {
+    /// The phone number of an account, and when an operator of a partner fleet has changed it.
+    /// Returns none if there is no such account.
+    pub async fn phone(
+        &self,
+        account: AccountId,
+    ) -> Result<Option<(String, Option<Timestamp>)>, PgError> {
+        let phone = sqlx::query_as(
+            "SELECT phone, fleet_phone_time FROM accounts WHERE account_id = $1 AND role = $2 AND phone IS NOT NULL",
+        );
+        Ok(phone
+            .bind(account.uuid())
+            .bind(account.role().as_str())
+            .fetch_optional(self.pg.pool())
+            .await?)
+    }
 }

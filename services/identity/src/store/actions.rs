@@ -5,7 +5,7 @@ use hexcab_types::{Page, PageToken, Timestamp};
 use sqlx::{PgExecutor, Postgres, QueryBuilder};
 use uuid::Uuid;
 
-use super::Store;
+use crate::database::Database;
 
 /// Something that an operator or an API key did.
 #[derive(Debug, Clone, PartialEq, Eq, sqlx::FromRow)]
@@ -79,7 +79,7 @@ pub(super) async fn insert(executor: impl PgExecutor<'_>, action: &Action) -> Re
     Ok(())
 }
 
-impl Store {
+impl Database {
     /// Adds an action, or its result if it was added without one. Anything else changes nothing.
     pub async fn record_action(&self, action: &Action) -> Result<(), PgError> {
         self.pg

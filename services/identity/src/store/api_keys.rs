@@ -7,8 +7,8 @@ use hexcab_types::{ApiKeyId, OperatorId, Page, PageToken, RequestId, Timestamp, 
 use sqlx::{FromRow as _, Postgres, QueryBuilder};
 use uuid::Uuid;
 
-use super::{Store, fleets::stored_or_house};
-use crate::domain::api_key::ApiKey;
+use super::fleets::stored_or_house;
+use crate::{database::Database, domain::api_key::ApiKey};
 
 /// How often the time of the last use is stored.
 const USE_STORED_EVERY: Duration = Duration::from_secs(60);
@@ -60,7 +60,7 @@ impl KeyRow {
     }
 }
 
-impl Store {
+impl Database {
     /// Creates a key. A repeated request replaces the secret of the same key, unless that was used:
     /// its answer was lost, and nobody knows the first secret.
     ///

@@ -5,8 +5,7 @@ use hexcab_types::{OperatorId, RequestId, SessionId, Timestamp};
 use sqlx::{PgConnection, PgExecutor};
 use uuid::Uuid;
 
-use super::Store;
-use crate::domain::code::UsedBy;
+use crate::{database::Database, domain::code::UsedBy};
 
 #[derive(Debug, Clone)]
 pub struct Challenge {
@@ -46,7 +45,7 @@ impl From<ChallengeRow> for Challenge {
     }
 }
 
-impl Store {
+impl Database {
     pub async fn create_challenge(&self, new: &Challenge) -> Result<(), PgError> {
         self.pg
             .single_statement("identity.create_challenge", || {
@@ -67,7 +66,7 @@ impl Store {
         read(self.pg.pool(), id).await
     }
 
-    pub(super) async fn delete_old_challenges(&self, now: Timestamp) -> Result<(), PgError> {
+    pub(crate) async fn delete_old_challenges(&self, now: Timestamp) -> Result<(), PgError> {
         self.pg
             .single_statement("identity.delete_challenges", || {
                 sqlx::query("DELETE FROM passkey_challenges WHERE expire_time < $1").bind(now)

@@ -11,15 +11,14 @@ use hexcab_types::{RequestId, Timestamp};
 use sqlx::{Executor as _, PgConnection};
 use uuid::Uuid;
 
-use super::{Store, codes::PhoneOwner, read_committed};
-use crate::domain::{
-    installation::Installation,
-    limits::{CodeLimits, Interval, Limit, LimitReached, Scope, nth_newest},
+use super::codes::PhoneOwner;
+use crate::{
+    database::{Database, read_committed},
+    domain::{
+        installation::Installation,
+        limits::{CodeLimits, Interval, Limit, LimitReached, Scope, nth_newest},
+    },
 };
-
-/// How many requests of one replica have a connection: one holds the lock, and the next one waits
-/// for it. More would only take connections away from other calls.
-pub(super) const OPEN_REQUESTS_MAX: usize = 2;
 
 /// A code that is about to be sent.
 #[derive(Debug, Clone)]
@@ -62,7 +61,7 @@ impl NewCode {
     }
 }
 
-impl Store {
+impl Database {
     /// Stores a code before it is sent, if the limits allow it.
     pub async fn request_code(
         &self,

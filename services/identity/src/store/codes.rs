@@ -13,16 +13,19 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{
-    Store, accounts, installations, read_committed,
+    accounts, installations,
     sessions::{self, NewSession},
     unused_numbers,
 };
-use crate::domain::{
-    account::Role,
-    code::{self, Code, CodeCheck, SentCode, TRIES_MAX, UsedBy},
-    hash_key::HashKey,
-    installation::Installation,
-    session::Session,
+use crate::{
+    database::{Database, read_committed},
+    domain::{
+        account::Role,
+        code::{self, Code, CodeCheck, SentCode, TRIES_MAX, UsedBy},
+        hash_key::HashKey,
+        installation::Installation,
+        session::Session,
+    },
 };
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -51,7 +54,7 @@ pub struct NewSignIn {
     pub at: Timestamp,
 }
 
-impl Store {
+impl Database {
     /// Starts a session for the right code, and creates the account if there is none. A wrong code
     /// counts as a try and gets no session. A repeated request gets the same session.
     pub async fn sign_in(

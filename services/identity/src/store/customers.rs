@@ -6,8 +6,9 @@ use hexcab_types::{CityId, RequestId, RequestKey, Timestamp, id::CustomerId};
 use sqlx::{PgConnection, PgExecutor, types::Json};
 use uuid::Uuid;
 
-use super::{Store, drivers::check_repeated, invalid_row};
+use super::invalid_row;
 use crate::{
+    database::{Database, requests::check_repeated},
     domain::{
         customer::{Customer, CustomerAccount, NUMBERS},
         orderer::OrdererLimits,
@@ -111,7 +112,7 @@ impl From<LimitsRow> for OrdererLimits {
     }
 }
 
-impl Store {
+impl Database {
     /// Creates or changes a customer. A repeated request returns the customer as it is now.
     pub async fn save_customer(
         &self,

@@ -7,11 +7,9 @@ use hexcab_types::{
 };
 use uuid::Uuid;
 
-use super::{
-    Store,
-    customers::{LimitsRow, check_cost_centre, claim, customer},
-};
+use super::customers::{LimitsRow, check_cost_centre, claim, customer};
 use crate::{
+    database::Database,
     domain::orderer::{DESKS_MAX, Desk},
     status::CustomerFailure,
 };
@@ -43,7 +41,7 @@ impl From<DeskRow> for Desk {
     }
 }
 
-impl Store {
+impl Database {
     /// Creates a desk. A repeated request returns the desk of the first one.
     pub async fn create_desk(
         &self,

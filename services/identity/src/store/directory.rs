@@ -5,10 +5,12 @@ use hexcab_pg::PgError;
 use hexcab_types::id::FleetId;
 use uuid::Uuid;
 
-use super::Store;
-use crate::domain::{
-    account::Role,
-    search::{Lookup, SearchText},
+use crate::{
+    database::Database,
+    domain::{
+        account::Role,
+        search::{Lookup, SearchText},
+    },
 };
 
 /// What a list shows about a rider or a driver.
@@ -100,7 +102,7 @@ const BY_EARLIER_PHONE: &str = lookup!(
 );
 const BY_ID: &str = summaries!("SELECT unnest($1::uuid[]), NULL::text", "");
 
-impl Store {
+impl Database {
     /// Brings a text into the forms of the indexes, with the functions that made them.
     pub async fn search_text<'a>(&self, typed: &'a str) -> Result<SearchText<'a>, PgError> {
         let (as_name, as_plate) = sqlx::query_as("SELECT search_name($1), search_plate($1)")

@@ -7,7 +7,7 @@ use hexcab_pg::PgError;
 use hexcab_types::{Timestamp, id::FleetId};
 use sqlx::FromRow;
 
-use super::Store;
+use crate::database::Database;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, FromRow)]
 pub struct PendingDrivers {
@@ -15,7 +15,7 @@ pub struct PendingDrivers {
     pub expiring: i64,
 }
 
-impl Store {
+impl Database {
     /// Counts the drivers of the console's lists *To approve* and *Papers expire*.
     pub async fn pending_drivers(
         &self,

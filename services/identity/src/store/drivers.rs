@@ -15,13 +15,14 @@ use sqlx::{PgConnection, PgExecutor, Postgres, QueryBuilder, types::Json};
 use uuid::Uuid;
 
 use super::{
-    Store, accounts,
+    accounts,
     codes::PhoneOwner,
     fleets::{self, stored_or_house},
     invalid_row,
     photos::{self, PhotoRow},
 };
 use crate::{
+    database::{Database, requests::check_repeated},
     domain::{
         account::{AccountId, Role},
         document::Document,
@@ -240,7 +241,7 @@ impl DocumentRow {
     }
 }
 
-impl Store {
+impl Database {
     /// Reads a driver. Returns none if there is no account of a driver with this id.
     pub async fn driver(&self, id: DriverId) -> Result<Option<Driver>, PgError> {
         driver(self.pg.pool(), id).await
@@ -349,19 +350,6 @@ impl Store {
             })
             .await
     }
-}
-
-/// Fails if the id of a repeated request belongs to another request.
-pub(super) async fn check_repeated(
-    connection: &mut PgConnection,
-    key: &RequestKey,
-) -> Result<(), PgError> {
-    // Only the hash matters here. The constant stands for an answer, which `replay` expects.
-    let query = "SELECT body_hash, NULL::text, 'done' FROM requests WHERE request_id = $1";
-    let no_refusal = |_: &str| None::<Infallible>;
-    let repeated = requests::replay::<String, _>(connection, key, query, no_refusal).await?;
-    let Ok(_) = repeated;
-    Ok(())
 }
 
 pub(super) async fn driver(
@@ -488,4 +476,15 @@ pub(super) async fn save(
     .execute(&mut *connection)
     .await?;
     photos::save(connection, id, &application.photos).await
+}
+
+impl Database {
+    pub async fn is_erased(&self, driver: DriverId) -> Result<bool, PgError> {
+        let erased = "SELECT EXISTS (SELECT FROM erasures WHERE account_id = $1 AND role = $2)";
+        Ok(sqlx::query_scalar(erased)
+            .bind(driver.uuid())
+            .bind(Role::Driver.as_str())
+            .fetch_one(self.pg.pool())
+            .await?)
+    }
 }

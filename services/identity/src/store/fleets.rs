@@ -7,8 +7,9 @@ use hexcab_proto::identity::v1::{DriverMoved, identity_event::Event};
 use hexcab_types::{BasisPoints, DriverId, Email, Timestamp, id::FleetId};
 use sqlx::PgConnection;
 
-use super::{Store, invalid_row};
+use super::invalid_row;
 use crate::{
+    database::Database,
     domain::{
         account::AccountId,
         fleet::{FLEETS_MAX, Fleet},
@@ -69,7 +70,7 @@ pub(super) fn stored_or_house(fleet: Option<String>) -> Result<Option<FleetId>, 
     fleet.map(stored).transpose()
 }
 
-impl Store {
+impl Database {
     /// Creates a fleet, or replaces what is known about it. Returns none if there are too many
     /// fleets.
     pub async fn save_fleet(&self, fleet: &Fleet) -> Result<Option<Fleet>, PgError> {

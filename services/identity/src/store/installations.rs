@@ -5,8 +5,10 @@ use hexcab_types::Timestamp;
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::Store;
-use crate::domain::installation::{Installation, KNOWN_FOR};
+use crate::{
+    database::Database,
+    domain::installation::{Installation, KNOWN_FOR},
+};
 
 pub(super) async fn signed_in(
     connection: &mut PgConnection,
@@ -26,9 +28,9 @@ pub(super) async fn signed_in(
     Ok(())
 }
 
-impl Store {
+impl Database {
     /// Deletes installations with which nobody has signed in for a long time.
-    pub(super) async fn delete_old_installations(&self, now: Timestamp) -> Result<(), PgError> {
+    pub(crate) async fn delete_old_installations(&self, now: Timestamp) -> Result<(), PgError> {
         self.pg
             .single_statement("identity.delete_installations", || {
                 sqlx::query("DELETE FROM installations WHERE sign_in_time < $1")

@@ -5,11 +5,11 @@ use hexcab_types::{Email, Page, PageToken, RequestKey, RiderId, Timestamp, id::C
 use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
-use super::{
-    Store,
-    customers::{CustomerRow, LimitsRow, check_cost_centre, claim, customer, customer_columns},
+use super::customers::{
+    CustomerRow, LimitsRow, check_cost_centre, claim, customer, customer_columns,
 };
 use crate::{
+    database::Database,
     domain::{
         customer::Customer,
         orderer::{MEMBERS_MAX, Member, MemberId},
@@ -56,7 +56,7 @@ impl From<MemberRow> for Member {
     }
 }
 
-impl Store {
+impl Database {
     /// Adds members, or replaces the rights of those with the same contact. No contact may be there
     /// twice.
     pub async fn save_members(

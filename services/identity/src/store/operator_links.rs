@@ -6,18 +6,20 @@ use sqlx::{PgConnection, PgExecutor};
 use uuid::Uuid;
 
 use super::{
-    Store,
     actions::{self, Action},
     fleets::stored_or_house,
     invalid_row,
     operators::{stored_or_administrator, stored_role},
     sessions::{NewSession, insert, session},
 };
-use crate::domain::{
-    code::{CodeCheck, UsedBy},
-    email::Email,
-    operator_link::OperatorLink,
-    session::Session,
+use crate::{
+    database::Database,
+    domain::{
+        code::{CodeCheck, UsedBy},
+        email::Email,
+        operator_link::OperatorLink,
+        session::Session,
+    },
 };
 
 /// A link that is about to be made.
@@ -87,7 +89,7 @@ macro_rules! select {
     };
 }
 
-impl Store {
+impl Database {
     /// Stores a link. A repeated request gets the same one. Returns none for a link to the first
     /// operator if there is an operator.
     ///

@@ -8,17 +8,19 @@ use sqlx::{PgConnection, PgExecutor, Postgres, QueryBuilder};
 use uuid::Uuid;
 
 use super::{
-    Store,
     fleets::stored_or_house,
     invalid_row, recovery_codes,
     sessions::{NewSession, insert, session},
     tries,
 };
-use crate::domain::{
-    code::CodeCheck,
-    email::Email,
-    session::Session,
-    totp::{self, LastCode},
+use crate::{
+    database::Database,
+    domain::{
+        code::CodeCheck,
+        email::Email,
+        session::Session,
+        totp::{self, LastCode},
+    },
 };
 
 /// An operator who can sign in.
@@ -137,7 +139,7 @@ pub(super) fn stored_or_administrator(role: Option<String>) -> Result<OperatorRo
     OperatorRole::parse(&role).ok_or_else(|| invalid_row("the role of an operator is unknown"))
 }
 
-impl Store {
+impl Database {
     pub async fn credentials(&self, email: &Email) -> Result<Option<Credentials>, PgError> {
         credentials(self.pg.pool(), email).await
     }

@@ -6,11 +6,11 @@ use sqlx::{FromRow as _, PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
 use super::{
-    Store, challenges,
+    challenges,
     sessions::{NewSession, insert, session},
     tries,
 };
-use crate::domain::session::Session;
+use crate::{database::Database, domain::session::Session};
 
 pub const PASSKEYS_MAX: usize = 20;
 
@@ -98,7 +98,7 @@ impl From<PasskeyRow> for Passkey {
     }
 }
 
-impl Store {
+impl Database {
     pub async fn credential_ids(&self, operator: OperatorId) -> Result<Vec<Vec<u8>>, PgError> {
         Ok(
             sqlx::query_scalar("SELECT credential_id FROM passkeys WHERE account_id = $1")

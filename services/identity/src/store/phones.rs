@@ -9,14 +9,12 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{
-    Store,
+    accounts::stored_account,
     codes::{self, Attempt},
-    drivers::check_repeated,
-    invalid_row, members,
-    privacy::stored_account,
-    sessions,
+    invalid_row, members, sessions,
 };
 use crate::{
+    database::{Database, requests::check_repeated},
     domain::{account::AccountId, code::CodeCheck, hash_key::HashKey},
     events,
 };
@@ -37,7 +35,7 @@ pub enum PhoneChange {
     NoAccount,
 }
 
-impl Store {
+impl Database {
     /// Gives an account the number of `attempt`, if its code is right. Ends all sessions of the
     /// account except `kept`.
     pub async fn change_own_phone(

@@ -8,11 +8,11 @@ use sqlx::{PgConnection, types::Json};
 use uuid::Uuid;
 
 use super::{
-    Store,
-    drivers::{self, check_repeated, stored},
+    drivers::{self, stored},
     invalid_row,
 };
 use crate::{
+    database::{Database, requests::check_repeated},
     domain::{
         driver::Driver,
         image::Image,
@@ -75,7 +75,7 @@ pub struct NewPhoto {
     pub image: Image,
 }
 
-impl Store {
+impl Database {
     /// Adds a photo with its image. A repeated request changes nothing, and returns the driver.
     ///
     /// # Errors
@@ -120,7 +120,7 @@ impl Store {
 
     /// Deletes the photos whose time has come. The driver's version stays: an operator who approves
     /// it has seen more than is left.
-    pub(super) async fn delete_old_photos(&self, now: Timestamp) -> Result<(), PgError> {
+    pub(crate) async fn delete_old_photos(&self, now: Timestamp) -> Result<(), PgError> {
         let delete = || {
             sqlx::query(
                 "DELETE FROM photos WHERE delete_time <= $1 \

@@ -6,10 +6,12 @@ use hexcab_pg::PgError;
 use hexcab_types::{DriverId, PositionKeyId, RequestId, Timestamp};
 use uuid::Uuid;
 
-use super::Store;
-use crate::domain::{
-    account::Role,
-    position_key::{KEYS_MAX, PositionKey},
+use crate::{
+    database::Database,
+    domain::{
+        account::Role,
+        position_key::{KEYS_MAX, PositionKey},
+    },
 };
 
 /// How often the time of the last use is stored.
@@ -65,7 +67,7 @@ impl From<KeyRow> for PositionKey {
     }
 }
 
-impl Store {
+impl Database {
     /// Creates a key. A repeated request replaces the secret of the same key, unless that was used:
     /// its answer was lost, and nobody knows the first secret.
     ///
@@ -195,7 +197,7 @@ impl Store {
         Ok(())
     }
 
-    pub(super) async fn delete_ended_position_keys(&self, now: Timestamp) -> Result<(), PgError> {
+    pub(crate) async fn delete_ended_position_keys(&self, now: Timestamp) -> Result<(), PgError> {
         self.pg
             .single_statement("identity.delete_position_keys", || {
                 sqlx::query("DELETE FROM position_keys WHERE end_time < $1").bind(now - ENDED_KEPT)

@@ -11,11 +11,12 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{
-    Store,
+    accounts::stored_account,
     codes::{self, Attempt, PhoneOwner},
     invalid_row, members,
 };
 use crate::{
+    database::Database,
     domain::{
         account::{AccountId, Role},
         code::{Code, CodeCheck},
@@ -67,7 +68,7 @@ pub enum ErasedBy<'a> {
     Operator(OperatorId),
 }
 
-impl Store {
+impl Database {
     /// Counts an export that a person starts. A repeated request is counted once. Returns after
     /// which time the next export is allowed, if the limit is reached.
     pub async fn start_export(
@@ -105,22 +106,6 @@ impl Store {
                 Ok(None)
             })
             .await
-    }
-
-    /// The phone number of an account, and when an operator of a partner fleet has changed it.
-    /// Returns none if there is no such account.
-    pub async fn phone(
-        &self,
-        account: AccountId,
-    ) -> Result<Option<(String, Option<Timestamp>)>, PgError> {
-        let phone = sqlx::query_as(
-            "SELECT phone, fleet_phone_time FROM accounts WHERE account_id = $1 AND role = $2 AND phone IS NOT NULL",
-        );
-        Ok(phone
-            .bind(account.uuid())
-            .bind(account.role().as_str())
-            .fetch_optional(self.pg.pool())
-            .await?)
     }
 
     /// The phone of an account and its codes. Returns none if there is no such account.
@@ -228,15 +213,6 @@ impl Store {
         self.pg.idempotent("identity.erase", erase).await
     }
 
-    pub async fn is_erased(&self, driver: DriverId) -> Result<bool, PgError> {
-        let erased = "SELECT EXISTS (SELECT FROM erasures WHERE account_id = $1 AND role = $2)";
-        Ok(sqlx::query_scalar(erased)
-            .bind(driver.uuid())
-            .bind(Role::Driver.as_str())
-            .fetch_one(self.pg.pool())
-            .await?)
-    }
-
     /// Publishes the events of erased accounts again that are due.
     pub async fn repeat_erasures(&self, now: Timestamp) -> Result<(), PgError> {
         self.pg
@@ -267,7 +243,7 @@ impl Store {
     }
 
     /// Deletes the records of exports that the limit does not count any more.
-    pub(super) async fn delete_old_exports(&self, now: Timestamp) -> Result<(), PgError> {
+    pub(crate) async fn delete_old_exports(&self, now: Timestamp) -> Result<(), PgError> {
         self.pg
             .single_statement("identity.delete_exports", || {
                 sqlx::query("DELETE FROM exports WHERE create_time < $1").bind(now - EXPORTS_WINDOW)
@@ -275,11 +251,6 @@ impl Store {
             .await?;
         Ok(())
     }
-}
-
-pub(super) fn stored_account(id: Uuid, role: &str) -> Result<AccountId, PgError> {
-    let role = Role::parse(role).ok_or_else(|| invalid_row("the role is unknown"))?;
-    Ok(AccountId::new(role, id))
 }
 
 /// When this request has erased the account.

@@ -5,8 +5,7 @@ use hexcab_types::{OperatorId, RequestId, SessionId, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::Store;
-use crate::domain::code::CodeCheck;
+use crate::{database::Database, domain::code::CodeCheck};
 
 pub struct NewCodes {
     pub operator: OperatorId,
@@ -23,7 +22,7 @@ pub struct Unused {
     pub created_at: Option<Timestamp>,
 }
 
-impl Store {
+impl Database {
     /// Replaces an operator's codes, and returns the set of the new ones. A repeated request gets
     /// the same set.
     ///

@@ -6,8 +6,11 @@ use hexcab_types::{RiderId, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{Store, accounts, codes::PhoneOwner, invalid_row};
-use crate::domain::{account::Role, hash_key::HashKey, rider_id};
+use super::{accounts, codes::PhoneOwner, invalid_row};
+use crate::{
+    database::Database,
+    domain::{account::Role, hash_key::HashKey, rider_id},
+};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rider {
@@ -18,7 +21,7 @@ pub struct Rider {
     pub created_at: Timestamp,
 }
 
-impl Store {
+impl Database {
     pub async fn rider(&self, phone: &Phone) -> Result<Option<Rider>, PgError> {
         let mut connection = self.pg.pool().acquire().await?;
         find(&mut connection, phone).await

@@ -7,8 +7,9 @@ use hexcab_types::{SessionId, Timestamp};
 use sqlx::{FromRow as _, PgConnection, PgExecutor};
 use uuid::Uuid;
 
-use super::{Store, fleets::stored_or_house, invalid_row, operators::stored_or_administrator};
+use super::{fleets::stored_or_house, invalid_row, operators::stored_or_administrator};
 use crate::{
+    database::Database,
     domain::{
         account::{AccountId, Role},
         session::{FIRST_GENERATION, RefreshToken, SESSION_TTL, Session},
@@ -118,7 +119,7 @@ pub(super) async fn session(
     row.map(SessionRow::session).transpose()
 }
 
-impl Store {
+impl Database {
     /// Reads a session. Returns none if it has ended or expired.
     pub async fn session(&self, id: SessionId, now: Timestamp) -> Result<Option<Session>, PgError> {
         let session = session(self.pg.pool(), id).await?;

@@ -5,8 +5,10 @@ use hexcab_types::{RequestId, Timestamp};
 use sqlx::PgExecutor;
 use uuid::Uuid;
 
-use super::Store;
-use crate::domain::signing_key::{KeyHistory, SigningKey};
+use crate::{
+    database::Database,
+    domain::signing_key::{KeyHistory, SigningKey},
+};
 
 #[derive(Debug, Clone, Copy)]
 pub struct NewSigningKey {
@@ -30,7 +32,7 @@ impl From<KeyRow> for SigningKey {
     }
 }
 
-impl Store {
+impl Database {
     pub async fn signing_keys(&self) -> Result<KeyHistory, PgError> {
         let rows: Vec<KeyRow> = sqlx::query_as(
             "SELECT key_id, sign_time FROM signing_keys ORDER BY sign_time DESC, key_id DESC",

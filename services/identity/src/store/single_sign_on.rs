@@ -6,14 +6,16 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{
-    Store,
     fleets::stored_or_house,
     operator_links,
     operators::{stored_or_administrator, stored_role},
     sessions::{NewSession, insert, session},
     tries,
 };
-use crate::domain::{code::UsedBy, email::Email, session::Session};
+use crate::{
+    database::Database,
+    domain::{code::UsedBy, email::Email, session::Session},
+};
 
 #[derive(Debug, Clone)]
 pub struct SingleSignOn {
@@ -68,7 +70,7 @@ struct SingleSignOnRow {
     session_id: Option<Uuid>,
 }
 
-impl Store {
+impl Database {
     /// Stores that a browser goes to the provider.
     pub async fn create_single_sign_on(&self, new: &SingleSignOn) -> Result<(), PgError> {
         self.pg
@@ -169,7 +171,7 @@ impl Store {
     }
 
     /// Deletes browsers that have not come back in time.
-    pub(super) async fn delete_old_single_sign_ons(&self, now: Timestamp) -> Result<(), PgError> {
+    pub(crate) async fn delete_old_single_sign_ons(&self, now: Timestamp) -> Result<(), PgError> {
         self.pg
             .single_statement("identity.delete_single_sign_ons", || {
                 sqlx::query("DELETE FROM single_sign_ons WHERE expire_time < $1").bind(now)

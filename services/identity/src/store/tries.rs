@@ -8,8 +8,10 @@ use hexcab_types::Timestamp;
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::Store;
-use crate::domain::tries::{ADDRESS_KNOWN_FOR, Counted, WINDOW};
+use crate::{
+    database::Database,
+    domain::tries::{ADDRESS_KNOWN_FOR, Counted, WINDOW},
+};
 
 /// An attempt to sign in. It counts as a wrong one until it has succeeded.
 #[derive(Debug, Clone)]
@@ -23,7 +25,7 @@ pub struct NewTry {
     pub created_at: Timestamp,
 }
 
-impl Store {
+impl Database {
     /// Counts an attempt. If a limit is reached, returns when it allows the next one instead.
     pub async fn count_try(&self, new: &NewTry) -> Result<Option<Duration>, PgError> {
         self.pg
@@ -54,7 +56,7 @@ impl Store {
     }
 
     /// Deletes tries that no limit needs any more.
-    pub(super) async fn delete_old_tries(&self, now: Timestamp) -> Result<(), PgError> {
+    pub(crate) async fn delete_old_tries(&self, now: Timestamp) -> Result<(), PgError> {
         self.pg
             .single_statement("identity.delete_tries", || {
                 sqlx::query(

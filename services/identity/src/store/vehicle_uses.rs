@@ -7,15 +7,17 @@ use hexcab_pg::PgError;
 use hexcab_types::{DriverId, Timestamp};
 use uuid::Uuid;
 
-use super::Store;
-use crate::domain::{
-    vehicle::Plate,
-    vehicle_use::{OFFLINE_AFTER, VehicleUse},
+use crate::{
+    database::Database,
+    domain::{
+        vehicle::Plate,
+        vehicle_use::{OFFLINE_AFTER, VehicleUse},
+    },
 };
 
 type Row = (Uuid, String, bool, Timestamp, Timestamp);
 
-impl Store {
+impl Database {
     /// Stores a report. A driver who is still online with the same vehicle keeps the time at which
     /// they went online.
     pub async fn record_vehicle_use(&self, report: &VehicleUse) -> Result<(), PgError> {
@@ -88,7 +90,7 @@ impl Store {
         .await?)
     }
 
-    pub(super) async fn delete_old_vehicle_uses(&self, now: Timestamp) -> Result<(), PgError> {
+    pub(crate) async fn delete_old_vehicle_uses(&self, now: Timestamp) -> Result<(), PgError> {
         self.pg
             .single_statement("identity.delete_vehicle_uses", || {
                 sqlx::query("DELETE FROM vehicle_uses WHERE report_time < $1")

@@ -11,11 +11,11 @@ use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
 use super::{
-    Store,
     customers::{LimitsRow, check_cost_centre, claim, customer},
     invalid_row,
 };
 use crate::{
+    database::Database,
     domain::orderer::{Voucher, VoucherCode},
     status::CustomerFailure,
 };
@@ -62,7 +62,7 @@ impl TryFrom<VoucherRow> for Voucher {
     }
 }
 
-impl Store {
+impl Database {
     /// Creates a voucher. A repeated request returns the voucher of the first one.
     pub async fn create_voucher(
         &self,

@@ -5,7 +5,7 @@ use hexcab_pg::PgError;
 use hexcab_types::{DriverId, Timestamp};
 use sqlx::{FromRow, PgConnection};
 
-use super::Store;
+use crate::database::Database;
 
 /// How long work is kept after it was recorded. The limits look back a week at most.
 pub const KEPT: TimeDelta = TimeDelta::days(8);
@@ -19,7 +19,7 @@ pub struct WorkSpan {
     pub driving: bool,
 }
 
-impl Store {
+impl Database {
     /// Records work, and returns all of the driver's work that ended after `since`. Work that is
     /// recorded twice counts once.
     pub async fn record_work(
@@ -46,7 +46,7 @@ impl Store {
             .await
     }
 
-    pub(super) async fn delete_old_work(&self, now: Timestamp) -> Result<(), PgError> {
+    pub(crate) async fn delete_old_work(&self, now: Timestamp) -> Result<(), PgError> {
         self.pg
             .single_statement("identity.delete_work", || {
                 sqlx::query("DELETE FROM driver_work WHERE record_time < $1").bind(now - KEPT)

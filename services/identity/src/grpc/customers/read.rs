@@ -18,7 +18,7 @@ use crate::{
         customer_field::CustomerField,
         order_rules::{OrderArea, OrderHours, OrderRules},
     },
-    grpc::fleets::{optional, text},
+    fields::{optional, text},
     store::customers::CustomerChange,
 };
 
