@@ -31,17 +31,19 @@ use hexcab_proto::{
 use hexcab_sender::mail::Mailer;
 
 use crate::{
-    Config, cleanup,
+    cleanup,
+    config::Config,
+    customers::grpc::{customers::CustomerApi, orderers::OrdererApi},
     database::{DATABASE, Database},
     domain::{hash_key::HashKey, session::session_max},
     drivers::Drivers,
     grpc::{
         IdentityApi, api_keys::ApiKeyApi, audit::AuditApi, contacts::ContactApi,
-        customers::CustomerApi, directory::DirectoryApi, driver_counts::DriverCountApi,
-        drivers::DriverApi, fleets::FleetApi, operators::OperatorApi, orderers::OrdererApi,
-        passkeys::PasskeyApi, photos::PhotoApi, position_keys::PositionKeyApi, privacy::PrivacyApi,
-        recovery_codes::RecoveryCodeApi, riders::RiderApi, sessions::SessionApi, shifts::ShiftApi,
-        signing_keys::SigningKeyApi, single_sign_on::SingleSignOnApi,
+        directory::DirectoryApi, driver_counts::DriverCountApi, drivers::DriverApi,
+        fleets::FleetApi, operators::OperatorApi, passkeys::PasskeyApi, photos::PhotoApi,
+        position_keys::PositionKeyApi, privacy::PrivacyApi, recovery_codes::RecoveryCodeApi,
+        riders::RiderApi, sessions::SessionApi, shifts::ShiftApi, signing_keys::SigningKeyApi,
+        single_sign_on::SingleSignOnApi,
     },
     invitation_mail::InvitationMail,
     openid::Provider,

@@ -3,9 +3,6 @@
 pub mod account;
 pub mod api_key;
 pub mod code;
-pub mod country;
-pub mod customer;
-pub mod customer_field;
 pub mod document;
 pub mod driver;
 pub mod features;
@@ -18,9 +15,6 @@ pub mod limits;
 pub mod line;
 pub mod online;
 pub mod operator_link;
-pub mod order;
-pub mod order_rules;
-pub mod orderer;
 pub mod password;
 pub mod photo;
 pub mod position_key;
@@ -35,5 +29,10 @@ pub mod totp;
 pub mod tries;
 pub mod vehicle;
 pub mod vehicle_use;
+
+// Released paths.
+pub use crate::customers::domain::{
+    country, customer, customer_field, order, order_rules, orderer,
+};
 
 pub use hexcab_types::email;

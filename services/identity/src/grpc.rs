@@ -4,13 +4,11 @@
 pub mod api_keys;
 pub mod audit;
 pub mod contacts;
-pub mod customers;
 pub mod directory;
 pub mod driver_counts;
 pub mod drivers;
 pub mod fleets;
 pub mod operators;
-pub mod orderers;
 pub mod passkeys;
 pub mod photos;
 pub mod position_keys;
@@ -21,6 +19,9 @@ pub mod sessions;
 pub mod shifts;
 pub mod signing_keys;
 pub mod single_sign_on;
+
+// Released paths.
+pub use crate::customers::grpc::{customers, orderers};
 
 use hexcab_proto::{
     convert::{FieldError, enum_text, optional_name, parsed, required, to_timestamp},

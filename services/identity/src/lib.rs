@@ -29,6 +29,7 @@
 pub mod app;
 pub mod cleanup;
 pub mod config;
+mod customers;
 mod database;
 pub mod domain;
 pub mod drivers;
@@ -53,4 +54,6 @@ pub mod status;
 pub mod store;
 pub mod webauthn;
 
-pub use config::Config;
+// Released paths.
+mod released;
+pub use released::*;

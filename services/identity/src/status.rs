@@ -1,6 +1,7 @@
 //! The errors of identity, and their gRPC statuses.
 
-mod customers;
+// Released paths.
+pub use crate::customers::status::CustomerFailure;
 
 use std::time::Duration;
 
@@ -13,7 +14,6 @@ use hexcab_phone::PhoneInvalid;
 use hexcab_proto::convert::FieldError;
 use tonic::{Code, Status};
 
-pub use self::customers::CustomerFailure;
 use crate::{
     domain::{
         email::EmailInvalid, fleet::FLEETS_MAX, limits::LimitReached, password::PasswordInvalid,

@@ -33,14 +33,11 @@ pub mod api_keys;
 pub mod challenges;
 pub mod code_requests;
 pub mod codes;
-pub mod customers;
-mod desks;
 pub mod directory;
 pub mod driver_counts;
 pub mod drivers;
 pub mod fleets;
 mod installations;
-mod members;
 pub mod operator_links;
 pub mod operators;
 pub mod passkeys;
@@ -56,11 +53,13 @@ pub mod single_sign_on;
 pub mod tries;
 mod unused_numbers;
 mod vehicle_uses;
-mod vouchers;
 pub mod work;
 
 // Released paths.
-pub use crate::database::{DATABASE, Database as Store};
+pub use crate::{
+    customers::store::customers,
+    database::{DATABASE, Database as Store},
+};
 
 use std::{sync::Arc, time::Duration};
 

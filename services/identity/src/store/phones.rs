@@ -11,9 +11,10 @@ use uuid::Uuid;
 use super::{
     accounts::stored_account,
     codes::{self, Attempt},
-    invalid_row, members, sessions,
+    invalid_row, sessions,
 };
 use crate::{
+    customers::hooks::DELETE_MEMBERSHIPS,
     database::{Database, requests::check_repeated},
     domain::{account::AccountId, code::CodeCheck, hash_key::HashKey},
     events,
@@ -186,7 +187,7 @@ pub(super) async fn change(
     {
         return Ok(PhoneChange::Taken);
     }
-    sqlx::query(members::DELETE_OF_ACCOUNT)
+    sqlx::query(DELETE_MEMBERSHIPS)
         .bind(account.uuid())
         .execute(&mut *connection)
         .await?;

@@ -13,9 +13,10 @@ use uuid::Uuid;
 use super::{
     accounts::stored_account,
     codes::{self, Attempt, PhoneOwner},
-    invalid_row, members,
+    invalid_row,
 };
 use crate::{
+    customers::hooks::{DELETE_MEMBERSHIPS, delete_memberships_by_email},
     database::Database,
     domain::{
         account::{AccountId, Role},
@@ -192,7 +193,7 @@ impl Database {
                 ErasedBy::Operator(operator) => Some(operator.uuid()),
             };
             delete_account(&mut tx, account).await?;
-            members::delete_by_email(&mut tx, emails).await?;
+            delete_memberships_by_email(&mut tx, emails).await?;
             sqlx::query(
                 "INSERT INTO erasures (account_id, role, request_id, operator_id, erase_time, repeat_time) \
                  VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT (account_id) DO UPDATE SET (request_id, operator_id, \
@@ -316,7 +317,7 @@ async fn delete_account(connection: &mut PgConnection, account: AccountId) -> Re
         "DELETE FROM exports WHERE account_id = $1",
         "DELETE FROM earlier_phones WHERE account_id = $1",
         "DELETE FROM installations WHERE account_id = $1",
-        members::DELETE_OF_ACCOUNT,
+        DELETE_MEMBERSHIPS,
         "DELETE FROM accounts WHERE account_id = $1",
     ] {
         sqlx::query(statement)

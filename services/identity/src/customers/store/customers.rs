@@ -1,19 +1,21 @@
 //! Customers, with their numbers for the books.
 
-use hexcab_pg::{PgError, PgFailure, Tx, requests};
+use hexcab_pg::{PgError, PgFailure, Tx, invalid_row, requests};
 use hexcab_proto::convert::FieldError;
 use hexcab_types::{CityId, RequestId, RequestKey, Timestamp, id::CustomerId};
 use sqlx::{PgConnection, PgExecutor, types::Json};
 use uuid::Uuid;
 
-use super::invalid_row;
+use super::CustomerStore;
 use crate::{
-    database::{Database, requests::check_repeated},
-    domain::{
-        customer::{Customer, CustomerAccount, NUMBERS},
-        orderer::OrdererLimits,
+    customers::{
+        domain::{
+            customer::{Customer, CustomerAccount, NUMBERS},
+            orderer::OrdererLimits,
+        },
+        status::CustomerFailure,
     },
-    status::CustomerFailure,
+    database::requests::check_repeated,
 };
 
 /// A new customer, or new data for one.
@@ -112,7 +114,7 @@ impl From<LimitsRow> for OrdererLimits {
     }
 }
 
-impl Database {
+impl CustomerStore {
     /// Creates or changes a customer. A repeated request returns the customer as it is now.
     pub async fn save_customer(
         &self,
@@ -132,7 +134,7 @@ impl Database {
             };
             customer(&mut *tx, id).await
         };
-        self.pg.idempotent("identity.save_customer", save).await
+        self.db.pg.idempotent("identity.save_customer", save).await
     }
 
     /// Saves all customers, or none. Each change has its index in the request.
@@ -168,6 +170,7 @@ impl Database {
             Ok(())
         };
         match self
+            .db
             .pg
             .idempotent("identity.import_customers", import)
             .await
@@ -179,7 +182,7 @@ impl Database {
     }
 
     pub async fn customer(&self, id: CustomerId) -> Result<Customer, CustomerFailure> {
-        customer(self.pg.pool(), id).await
+        customer(self.db.pg.pool(), id).await
     }
 
     /// Customers in the order of their numbers.
@@ -195,7 +198,7 @@ impl Database {
         .bind(filter.city.as_ref().map(CityId::as_str))
         .bind(&filter.text)
         .bind(filter.limit)
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         rows.into_iter().map(TryInto::try_into).collect()
     }

@@ -4,7 +4,7 @@ use hexcab_types::Timestamp;
 use uuid::Uuid;
 
 use super::*;
-use crate::domain::{
+use crate::customers::domain::{
     customer::CustomerAccount,
     order_rules::{OrderArea, OrderHours, OrderRules},
     orderer::{MemberId, VoucherCode},

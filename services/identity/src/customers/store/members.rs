@@ -5,11 +5,11 @@ use hexcab_types::{Email, Page, PageToken, RequestKey, RiderId, Timestamp, id::C
 use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
-use super::customers::{
-    CustomerRow, LimitsRow, check_cost_centre, claim, customer, customer_columns,
+use super::{
+    CustomerStore,
+    customers::{CustomerRow, LimitsRow, check_cost_centre, claim, customer, customer_columns},
 };
-use crate::{
-    database::Database,
+use crate::customers::{
     domain::{
         customer::Customer,
         orderer::{MEMBERS_MAX, Member, MemberId},
@@ -56,7 +56,7 @@ impl From<MemberRow> for Member {
     }
 }
 
-impl Database {
+impl CustomerStore {
     /// Adds members, or replaces the rights of those with the same contact. No contact may be there
     /// twice.
     pub async fn save_members(
@@ -86,7 +86,7 @@ impl Database {
             }
             Ok(())
         };
-        self.pg.idempotent("identity.save_members", save).await
+        self.db.pg.idempotent("identity.save_members", save).await
     }
 
     /// A page of the members of a customer, the newest first, and the token of the next page.
@@ -102,7 +102,7 @@ impl Database {
         ));
         query.push_bind(customer.uuid());
         push_page(&mut query, page, "create_time", "member_id");
-        let mut rows: Vec<MemberRow> = query.build_query_as().fetch_all(self.pg.pool()).await?;
+        let mut rows: Vec<MemberRow> = query.build_query_as().fetch_all(self.db.pg.pool()).await?;
         let next = page.next_token(&mut rows, |last| PageToken {
             created_at: last.create_time,
             id: last.member_id,
@@ -115,7 +115,8 @@ impl Database {
         customer: CustomerId,
         member: MemberId,
     ) -> Result<(), PgError> {
-        self.pg
+        self.db
+            .pg
             .single_statement("identity.remove_member", || {
                 sqlx::query(
                     "DELETE FROM customer_members WHERE member_id = $1 AND customer_id = $2",
@@ -148,7 +149,7 @@ impl Database {
         .bind(email.map(Email::as_str))
         .bind(only.map(CustomerId::uuid))
         .bind(MEMBERSHIPS_MAX)
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         rows.into_iter()
             .map(|row| Ok((row.customer.try_into()?, row.member.into())))
@@ -185,11 +186,11 @@ async fn upsert(
 
 /// Deletes the members with the phone number of a rider who loses it. Otherwise the next owner of
 /// the number could order at the customers' cost.
-pub(super) const DELETE_OF_ACCOUNT: &str = "DELETE FROM customer_members \
+pub(crate) const DELETE_OF_ACCOUNT: &str = "DELETE FROM customer_members \
      WHERE contact = (SELECT phone FROM accounts WHERE account_id = $1 AND role = 'RIDER' AND fleet_phone_time IS NULL)";
 
 /// Deletes the members with these addresses, of all customers.
-pub(super) async fn delete_by_email(
+pub(crate) async fn delete_by_email(
     connection: &mut PgConnection,
     emails: &[Email],
 ) -> Result<(), PgError> {

@@ -3,7 +3,7 @@
 use chrono::NaiveDate;
 use hexcab_proto::{convert::to_timestamp, identity::v1 as pb};
 
-use crate::domain::{
+use crate::customers::domain::{
     customer::{CostCentre, Customer, InvoicePeriod},
     customer_field::CustomerField,
     order::Payer,

@@ -11,7 +11,7 @@ use hexcab_types::{
 use sha2::{Digest as _, Sha256};
 use uuid::Uuid;
 
-use super::hash_key::{HashKey, Purpose};
+use crate::domain::hash_key::{HashKey, Purpose};
 
 /// Maximum number of members of a customer.
 pub const MEMBERS_MAX: i64 = 10_000;

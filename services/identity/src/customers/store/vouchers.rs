@@ -1,7 +1,7 @@
 //! The vouchers of customers. Payment counts their uses.
 
 use chrono::NaiveDate;
-use hexcab_pg::{PgError, Tx, named, push_page};
+use hexcab_pg::{PgError, Tx, invalid_row, named, push_page};
 use hexcab_proto::convert::FieldError;
 use hexcab_types::{
     Page, PageToken, RequestId, RequestKey, Timestamp,
@@ -11,11 +11,10 @@ use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
 use super::{
+    CustomerStore,
     customers::{LimitsRow, check_cost_centre, claim, customer},
-    invalid_row,
 };
-use crate::{
-    database::Database,
+use crate::customers::{
     domain::orderer::{Voucher, VoucherCode},
     status::CustomerFailure,
 };
@@ -62,7 +61,7 @@ impl TryFrom<VoucherRow> for Voucher {
     }
 }
 
-impl Database {
+impl CustomerStore {
     /// Creates a voucher. A repeated request returns the voucher of the first one.
     pub async fn create_voucher(
         &self,
@@ -93,7 +92,10 @@ impl Database {
             insert(&mut tx, key.id, id, voucher).await?;
             Ok(voucher.clone())
         };
-        self.pg.idempotent("identity.create_voucher", create).await
+        self.db
+            .pg
+            .idempotent("identity.create_voucher", create)
+            .await
     }
 
     /// A page of the vouchers of a customer, the newest first, and the token of the next page.
@@ -109,7 +111,7 @@ impl Database {
         ));
         query.push_bind(customer.uuid());
         push_page(&mut query, page, "create_time", "voucher_id");
-        let mut rows: Vec<VoucherRow> = query.build_query_as().fetch_all(self.pg.pool()).await?;
+        let mut rows: Vec<VoucherRow> = query.build_query_as().fetch_all(self.db.pg.pool()).await?;
         let next = page.next_token(&mut rows, |last| PageToken {
             created_at: last.create_time,
             id: last.voucher_id,
@@ -129,7 +131,7 @@ impl Database {
             " FROM vouchers WHERE code = $1 AND end_time IS NULL"
         ))
         .bind(code.as_str())
-        .fetch_optional(self.pg.pool())
+        .fetch_optional(self.db.pg.pool())
         .await?;
         row.map(|row| Ok((row.customer_id.into(), row.try_into()?)))
             .transpose()
@@ -148,7 +150,7 @@ impl Database {
         ))
         .bind(voucher.uuid())
         .bind(customer.uuid())
-        .fetch_optional(self.pg.pool())
+        .fetch_optional(self.db.pg.pool())
         .await?;
         row.map(TryInto::try_into).transpose()
     }
@@ -169,6 +171,7 @@ impl Database {
             .bind(now)
         };
         let found = self
+            .db
             .pg
             .single_statement("identity.end_voucher", end)
             .await?;

@@ -12,14 +12,16 @@ use hexcab_proto::{
 use hexcab_types::{AgreedRate, Billing, Email, PriceTerms};
 
 use crate::{
-    domain::{
-        country::{is_country, is_vat_prefix},
-        customer::{CostCentre, CustomerAccount, InvoicePeriod, NUMBERS, PostalAddress},
-        customer_field::CustomerField,
-        order_rules::{OrderArea, OrderHours, OrderRules},
+    customers::{
+        domain::{
+            country::{is_country, is_vat_prefix},
+            customer::{CostCentre, CustomerAccount, InvoicePeriod, NUMBERS, PostalAddress},
+            customer_field::CustomerField,
+            order_rules::{OrderArea, OrderHours, OrderRules},
+        },
+        store::customers::CustomerChange,
     },
     fields::{optional, text},
-    store::customers::CustomerChange,
 };
 
 /// Maximum length of a title or another line, characters.

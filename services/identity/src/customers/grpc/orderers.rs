@@ -13,13 +13,14 @@ use uuid::Uuid;
 
 use super::customers::read::{LABEL_MAX, LINE_MAX, limit, list, required_text, unique, within};
 use crate::{
-    database::Database,
-    domain::{
-        hash_key::HashKey,
-        orderer::{
+    customers::{
+        domain::orderer::{
             Desk, Member, MemberId, OrdererLimits, Voucher, VoucherCode, desk_key, desk_key_hash,
         },
+        store::CustomerStore,
     },
+    database::Database,
+    domain::hash_key::HashKey,
     fields::{optional, text},
     status::Failure,
 };
@@ -36,6 +37,12 @@ pub struct OrdererApi {
     /// The machine's time.
     pub clock: Clock,
     pub hash_key: HashKey,
+}
+
+impl OrdererApi {
+    fn store(&self) -> CustomerStore {
+        CustomerStore::new(self.store.clone())
+    }
 }
 
 #[tonic::async_trait]
@@ -56,7 +63,7 @@ impl OrdererService for OrdererApi {
             "members",
             "contact",
         )?;
-        self.store
+        self.store()
             .save_members(&key, customer, &members, now)
             .await?;
         Ok(Response::new(pb::SaveMembersResponse {}))
@@ -70,7 +77,7 @@ impl OrdererService for OrdererApi {
         let customer = name(&request.customer, "customer")?;
         let page = page(request.page_size, &request.page_token)?;
         let (members, next) = self
-            .store
+            .store()
             .members(customer, &page)
             .await
             .map_err(Failure::from)?;
@@ -88,7 +95,7 @@ impl OrdererService for OrdererApi {
         let _: RequestId = parsed(&request.request_id, "request_id")?;
         let customer = name(&request.customer, "customer")?;
         let member = name(&request.member, "member")?;
-        self.store
+        self.store()
             .remove_member(customer, member)
             .await
             .map_err(Failure::from)?;
@@ -111,7 +118,7 @@ impl OrdererService for OrdererApi {
         };
         let key_hash = desk_key_hash(&desk_key(new.id, &self.hash_key));
         let created = self
-            .store
+            .store()
             .create_desk(&key, customer, &new, key_hash)
             .await?;
         Ok(Response::new(pb::CreateDeskResponse {
@@ -125,7 +132,7 @@ impl OrdererService for OrdererApi {
         request: Request<pb::ListDesksRequest>,
     ) -> Result<Response<pb::ListDesksResponse>, Status> {
         let customer = name(&request.get_ref().customer, "customer")?;
-        let desks = self.store.desks(customer).await.map_err(Failure::from)?;
+        let desks = self.store().desks(customer).await.map_err(Failure::from)?;
         Ok(Response::new(pb::ListDesksResponse {
             desks: desks.into_iter().map(Into::into).collect(),
         }))
@@ -139,7 +146,7 @@ impl OrdererService for OrdererApi {
         let _: RequestId = parsed(&request.request_id, "request_id")?;
         let customer = name(&request.customer, "customer")?;
         let desk = name(&request.desk, "desk")?;
-        self.store
+        self.store()
             .remove_desk(customer, desk)
             .await
             .map_err(Failure::from)?;
@@ -157,7 +164,7 @@ impl OrdererService for OrdererApi {
             required(request.voucher.as_ref(), "voucher")?,
             self.clock.now(),
         )?;
-        let created = self.store.create_voucher(&key, customer, &new).await?;
+        let created = self.store().create_voucher(&key, customer, &new).await?;
         Ok(Response::new(pb::CreateVoucherResponse {
             voucher: Some(created.into()),
         }))
@@ -171,7 +178,7 @@ impl OrdererService for OrdererApi {
         let customer = name(&request.customer, "customer")?;
         let page = page(request.page_size, &request.page_token)?;
         let (vouchers, next) = self
-            .store
+            .store()
             .vouchers(customer, &page)
             .await
             .map_err(Failure::from)?;
@@ -189,7 +196,7 @@ impl OrdererService for OrdererApi {
         let _: RequestId = parsed(&request.request_id, "request_id")?;
         let customer = name(&request.customer, "customer")?;
         let voucher = name(&request.voucher, "voucher")?;
-        self.store
+        self.store()
             .end_voucher(customer, voucher, self.clock.now())
             .await?;
         Ok(Response::new(pb::EndVoucherResponse {}))

@@ -7,9 +7,11 @@ use hexcab_types::{
 };
 use uuid::Uuid;
 
-use super::customers::{LimitsRow, check_cost_centre, claim, customer};
-use crate::{
-    database::Database,
+use super::{
+    CustomerStore,
+    customers::{LimitsRow, check_cost_centre, claim, customer},
+};
+use crate::customers::{
     domain::orderer::{DESKS_MAX, Desk},
     status::CustomerFailure,
 };
@@ -41,7 +43,7 @@ impl From<DeskRow> for Desk {
     }
 }
 
-impl Database {
+impl CustomerStore {
     /// Creates a desk. A repeated request returns the desk of the first one.
     pub async fn create_desk(
         &self,
@@ -89,7 +91,7 @@ impl Database {
             .await?;
             Ok(desk.clone())
         };
-        self.pg.idempotent("identity.create_desk", create).await
+        self.db.pg.idempotent("identity.create_desk", create).await
     }
 
     /// The desks of a customer, the newest first.
@@ -100,7 +102,7 @@ impl Database {
             " FROM customer_desks WHERE customer_id = $1 ORDER BY create_time DESC, desk_id DESC"
         ))
         .bind(customer.uuid())
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         Ok(rows.into_iter().map(Into::into).collect())
     }
@@ -115,13 +117,14 @@ impl Database {
             " FROM customer_desks WHERE key_hash = $1"
         ))
         .bind(key_hash.as_slice())
-        .fetch_optional(self.pg.pool())
+        .fetch_optional(self.db.pg.pool())
         .await?;
         Ok(row.map(|row| (row.customer_id.into(), row.into())))
     }
 
     pub async fn remove_desk(&self, customer: CustomerId, desk: DeskId) -> Result<(), PgError> {
-        self.pg
+        self.db
+            .pg
             .single_statement("identity.remove_desk", || {
                 sqlx::query("DELETE FROM customer_desks WHERE desk_id = $1 AND customer_id = $2")
                     .bind(desk.uuid())

@@ -18,14 +18,17 @@ use tonic::{Request, Response, Status};
 
 use self::read::{AMOUNTS, FIELDS_MAX, LABEL_MAX, LINE_MAX};
 use crate::{
-    database::Database,
-    domain::{
-        order::{InvoiceDetails, Order, Orderer, Payer},
-        orderer::desk_key_hash,
+    customers::{
+        domain::{
+            order::{InvoiceDetails, Order, Orderer, Payer},
+            orderer::desk_key_hash,
+        },
+        status::CustomerFailure,
+        store::{CustomerStore, customers::CustomerFilter},
     },
+    database::Database,
     fields::{optional, text},
-    status::{CustomerFailure, Failure},
-    store::customers::CustomerFilter,
+    status::Failure,
 };
 
 /// Maximum number of customers in an import.
@@ -42,13 +45,17 @@ pub struct CustomerApi {
 }
 
 impl CustomerApi {
+    fn store(&self) -> CustomerStore {
+        CustomerStore::new(self.store.clone())
+    }
+
     async fn payer(&self, orderer: Option<&pb::Orderer>) -> Result<Payer, CustomerFailure> {
         let orderer = required(orderer, "orderer")?;
         let named: Option<CustomerId> = optional_name(&orderer.customer, "customer")?;
         let is_named = |id: &CustomerId| named.is_none_or(|named| named == *id);
         let (id, orderer) = if !orderer.desk_key.is_empty() {
             let found = self
-                .store
+                .store()
                 .find_desk(desk_key_hash(&orderer.desk_key))
                 .await?;
             let (id, desk) = found
@@ -57,7 +64,7 @@ impl CustomerApi {
             (id, Orderer::Desk(desk))
         } else if let Some(wanted) = optional_name::<DeskId>(&orderer.desk, "desk")? {
             let id = required(named, "customer")?;
-            let desks = self.store.desks(id).await?;
+            let desks = self.store().desks(id).await?;
             let desk = desks.into_iter().find(|desk| desk.id == wanted);
             (
                 id,
@@ -68,14 +75,14 @@ impl CustomerApi {
                 .voucher_code
                 .parse()
                 .map_err(|_| CustomerFailure::VoucherNotFound)?;
-            let found = self.store.find_voucher(&code).await?;
+            let found = self.store().find_voucher(&code).await?;
             let (id, voucher) = found
                 .filter(|(id, _)| is_named(id))
                 .ok_or(CustomerFailure::VoucherNotFound)?;
             (id, Orderer::Voucher(voucher))
         } else if let Some(wanted) = optional_name(&orderer.voucher, "voucher")? {
             let id = required(named, "customer")?;
-            let found = self.store.active_voucher(id, wanted).await?;
+            let found = self.store().active_voucher(id, wanted).await?;
             let voucher = found.ok_or(CustomerFailure::VoucherNotFound)?;
             (id, Orderer::Voucher(voucher))
         } else if orderer.is_operator {
@@ -85,7 +92,7 @@ impl CustomerApi {
                 .payer_of_member(orderer, required(named, "customer")?)
                 .await;
         };
-        let customer = self.store.customer(id).await?;
+        let customer = self.store().customer(id).await?;
         Ok(Payer { customer, orderer })
     }
 
@@ -97,7 +104,7 @@ impl CustomerApi {
         let rider = name(&orderer.rider, "rider")?;
         let email = optional::<Email>(&orderer.confirmed_email, "confirmed_email")?;
         let found = self
-            .store
+            .store()
             .memberships(rider, email.as_ref(), Some(id))
             .await?;
         let (customer, member) = found.into_iter().next().ok_or(CustomerFailure::NotFound)?;
@@ -116,7 +123,7 @@ impl CustomerService for CustomerApi {
         let key = request_key("SaveCustomer", &request.request_id, request)?;
         let change = read::customer(required(request.customer.as_ref(), "customer")?)?;
         let saved = self
-            .store
+            .store()
             .save_customer(&key, &change, self.clock.now())
             .await?;
         Ok(Response::new(pb::SaveCustomerResponse {
@@ -145,7 +152,7 @@ impl CustomerService for CustomerApi {
         // The valid ones are tried all the same, so that one answer has all problems.
         let is_dry_run = request.dry_run || !problems.is_empty();
         let imported = self
-            .store
+            .store()
             .import_customers(&key, &changes, is_dry_run, self.clock.now());
         problems.extend(imported.await.map_err(Failure::from)?);
         problems.sort_by_key(|(index, _)| *index);
@@ -163,7 +170,7 @@ impl CustomerService for CustomerApi {
     ) -> Result<Response<pb::GetCustomerResponse>, Status> {
         let id = name(&request.get_ref().name, "name")?;
         Ok(Response::new(pb::GetCustomerResponse {
-            customer: Some(self.store.customer(id).await?.into()),
+            customer: Some(self.store().customer(id).await?.into()),
         }))
     }
 
@@ -179,7 +186,11 @@ impl CustomerService for CustomerApi {
             after_number: optional(&request.page_token, "page_token")?.unwrap_or_default(),
             limit: i64::from(size) + 1,
         };
-        let mut customers = self.store.customers(&filter).await.map_err(Failure::from)?;
+        let mut customers = self
+            .store()
+            .customers(&filter)
+            .await
+            .map_err(Failure::from)?;
         let has_next = customers.len() > size as usize;
         customers.truncate(size as usize);
         let last = customers.last().filter(|_| has_next);
@@ -196,7 +207,7 @@ impl CustomerService for CustomerApi {
         let request = request.get_ref();
         let rider = name(&request.rider, "rider")?;
         let email = optional::<Email>(&request.confirmed_email, "confirmed_email")?;
-        let found = self.store.memberships(rider, email.as_ref(), None).await;
+        let found = self.store().memberships(rider, email.as_ref(), None).await;
         let memberships = found
             .map_err(Failure::from)?
             .into_iter()

@@ -5,12 +5,12 @@ use hexcab_pg::{PgError, PgFailure};
 use hexcab_proto::convert::FieldError;
 use tonic::{Code, Status};
 
-use super::DOMAIN;
-use crate::domain::{
+use super::domain::{
     customer::NUMBERS,
     order::OrderRefused,
     orderer::{DESKS_MAX, MEMBERS_MAX},
 };
+use crate::status::DOMAIN;
 
 #[derive(Debug, thiserror::Error)]
 pub enum CustomerFailure {

@@ -1,0 +1,4 @@
+//! The gRPC services for customers.
+
+pub mod customers;
+pub mod orderers;

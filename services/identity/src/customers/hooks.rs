@@ -1,0 +1,6 @@
+//! What other capabilities may use of customers: a membership ends with a rider's phone number or
+//! address.
+
+pub(crate) use super::store::members::{
+    DELETE_OF_ACCOUNT as DELETE_MEMBERSHIPS, delete_by_email as delete_memberships_by_email,
+};
