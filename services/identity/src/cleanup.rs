@@ -12,6 +12,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     database::Database,
     domain::limits::{Interval, WINDOW_MAX},
+    operators::store::OperatorStore,
     signing_keys::SigningKeys,
 };
 
@@ -88,9 +89,15 @@ impl Database {
                     .bind(now - LINKS_KEPT)
             })
             .await?;
-        self.delete_old_tries(now).await?;
-        self.delete_old_challenges(now).await?;
-        self.delete_old_single_sign_ons(now).await?;
+        OperatorStore::new(self.clone())
+            .delete_old_tries(now)
+            .await?;
+        OperatorStore::new(self.clone())
+            .delete_old_challenges(now)
+            .await?;
+        OperatorStore::new(self.clone())
+            .delete_old_single_sign_ons(now)
+            .await?;
         self.delete_old_exports(now).await?;
         self.delete_ended_position_keys(now).await?;
         self.delete_old_work(now).await?;

@@ -10,8 +10,9 @@ use hexcab_telemetry::TelemetryConfig;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    domain::limits::CodeLimits, drivers::DriversConfig, openid::SingleSignOnConfig,
-    operators::OperatorsConfig, webauthn::PasskeyConfig,
+    domain::limits::CodeLimits,
+    drivers::DriversConfig,
+    operators::{OperatorsConfig, openid::SingleSignOnConfig, webauthn::PasskeyConfig},
 };
 
 /// The configuration of identity.

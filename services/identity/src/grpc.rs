@@ -1,27 +1,24 @@
 //! The gRPC API of identity. It converts requests and responses; [`SignIn`] and [`Sessions`] do the
 //! work.
 
-pub mod api_keys;
-pub mod audit;
 pub mod contacts;
 pub mod directory;
 pub mod driver_counts;
 pub mod drivers;
 pub mod fleets;
-pub mod operators;
-pub mod passkeys;
 pub mod photos;
 pub mod position_keys;
 pub mod privacy;
-pub mod recovery_codes;
 pub mod riders;
 pub mod sessions;
 pub mod shifts;
 pub mod signing_keys;
-pub mod single_sign_on;
 
 // Released paths.
-pub use crate::customers::grpc::{customers, orderers};
+pub use crate::{
+    customers::grpc::{customers, orderers},
+    operators::grpc::{api_keys, audit, operators, passkeys, recovery_codes, single_sign_on},
+};
 
 use hexcab_proto::{
     convert::{FieldError, enum_text, optional_name, parsed, required, to_timestamp},

@@ -36,23 +36,16 @@ pub mod drivers;
 pub mod events;
 mod fields;
 pub mod grpc;
-pub mod invitation_mail;
-pub mod openid;
 pub mod operators;
-pub mod passkeys;
-pub mod passwords;
 pub mod phone_notice;
 pub mod phones;
 pub mod privacy;
-pub mod recovery_codes;
 pub mod sender;
 pub mod sessions;
 pub mod sign_in;
 pub mod signing_keys;
-pub mod single_sign_on;
 pub mod status;
 pub mod store;
-pub mod webauthn;
 
 // Released paths.
 mod released;

@@ -4,6 +4,18 @@
 //! Invariant: nothing in the answers depends on whether an e-mail address has an account, until the
 //! password and the code are right.
 
+pub mod domain;
+pub mod grpc;
+pub mod hooks;
+pub mod invitation_mail;
+pub mod openid;
+pub mod passkeys;
+pub mod passwords;
+pub mod recovery_codes;
+pub mod single_sign_on;
+pub mod store;
+pub mod webauthn;
+
 use std::{num::NonZeroU32, time::Duration};
 
 use hexcab_chassis::Clock;
@@ -11,26 +23,31 @@ use hexcab_types::{OperatorRole, RequestId, Timestamp, id::FleetId};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use self::store::OperatorStore;
 use crate::{
     database::Database,
     domain::{
         code::{Code, CodeCheck},
         email::Email,
         hash_key::{HashKey, Purpose},
-        operator_link::{self, LINK_TTL, OperatorLink},
-        password::Password,
-        recovery_code::SecondFactor,
         session::Session,
-        totp::TotpKey,
     },
-    passwords::Passwords,
+    operators::{
+        domain::{
+            operator_link::{self, LINK_TTL, OperatorLink},
+            password::Password,
+            recovery_code::SecondFactor,
+            totp::TotpKey,
+        },
+        passwords::Passwords,
+        store::{
+            actions::Action,
+            operator_links::{NewLink, SetUp},
+            operators::{EnteredFactor, OperatorSignIn},
+            tries::NewTry,
+        },
+    },
     status::Failure,
-    store::{
-        actions::Action,
-        operator_links::{NewLink, SetUp},
-        operators::{EnteredFactor, OperatorSignIn},
-        tries::NewTry,
-    },
 };
 
 /// The method in the audit log of an invitation that did not come from an operator.
@@ -100,6 +117,10 @@ pub struct Operators {
 }
 
 impl Operators {
+    pub(crate) fn store(&self) -> OperatorStore {
+        OperatorStore::new(self.store.clone())
+    }
+
     /// Makes a link, and returns its secret and when it expires. A repeated request gets the same
     /// link.
     ///
@@ -119,7 +140,7 @@ impl Operators {
             role: invitation.role,
         };
         let link = self
-            .store
+            .store()
             .create_link(&new)
             .await?
             .ok_or(Failure::OperatorExists)?;
@@ -142,7 +163,7 @@ impl Operators {
 
     async fn link(&self, secret: &str) -> Result<OperatorLink, Failure> {
         let id = operator_link::decode(secret, &self.hash_key).ok_or(Failure::LinkInvalid)?;
-        let link = self.store.link(id).await?;
+        let link = self.store().link(id).await?;
         link.ok_or(Failure::LinkInvalid)
     }
 
@@ -180,7 +201,7 @@ impl Operators {
             new_session: Uuid::now_v7().into(),
             session_ends_at: now + self.session_max,
         };
-        let session = self.store.use_link(&set_up, now).await?;
+        let session = self.store().use_link(&set_up, now).await?;
         session.ok_or(Failure::LinkInvalid)
     }
 
@@ -201,7 +222,7 @@ impl Operators {
             created_at: now,
         };
         // Counted before the slow hash, so that attempts at the same time cannot exceed the limit.
-        if let Some(retry_after) = self.store.count_try(&new).await? {
+        if let Some(retry_after) = self.store().count_try(&new).await? {
             tracing::warn!(
                 address = new.address,
                 "an operator cannot sign in for some time, because there were too many wrong attempts"
@@ -213,7 +234,7 @@ impl Operators {
         else {
             return Err(wrong);
         };
-        let credentials = self.store.credentials(&email).await?;
+        let credentials = self.store().credentials(&email).await?;
         let hash = credentials.as_ref().map(|it| it.password_hash.clone());
         // An operator who only signs in by single sign-on has no password, and must not be told
         // from somebody unknown.
@@ -244,7 +265,7 @@ impl Operators {
             new_session: Uuid::now_v7().into(),
             session_ends_at: now + self.session_max,
         };
-        let session = self.store.sign_in_operator(&sign_in, now).await?;
+        let session = self.store().sign_in_operator(&sign_in, now).await?;
         session.ok_or(wrong)
     }
 }

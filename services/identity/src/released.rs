@@ -3,4 +3,9 @@
 
 mod forwarded;
 
-pub use crate::config::Config;
+pub use crate::{
+    config::Config,
+    operators::{
+        invitation_mail, openid, passkeys, passwords, recovery_codes, single_sign_on, webauthn,
+    },
+};

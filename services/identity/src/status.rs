@@ -16,10 +16,9 @@ use tonic::{Code, Status};
 
 use crate::{
     domain::{
-        email::EmailInvalid, fleet::FLEETS_MAX, limits::LimitReached, password::PasswordInvalid,
-        position_key::KEYS_MAX,
+        email::EmailInvalid, fleet::FLEETS_MAX, limits::LimitReached, position_key::KEYS_MAX,
     },
-    passwords::HashingFailed,
+    operators::{domain::password::PasswordInvalid, passwords::HashingFailed},
 };
 
 /// The `domain` of the error reasons of this service.

@@ -28,9 +28,6 @@
 //! tests use a real Postgres.
 
 mod accounts;
-pub mod actions;
-pub mod api_keys;
-pub mod challenges;
 pub mod code_requests;
 pub mod codes;
 pub mod directory;
@@ -38,19 +35,13 @@ pub mod driver_counts;
 pub mod drivers;
 pub mod fleets;
 mod installations;
-pub mod operator_links;
-pub mod operators;
-pub mod passkeys;
 pub mod phones;
 pub mod photos;
 pub mod position_keys;
 pub mod privacy;
-pub mod recovery_codes;
 pub mod riders;
 pub mod sessions;
 pub mod signing_keys;
-pub mod single_sign_on;
-pub mod tries;
 mod unused_numbers;
 mod vehicle_uses;
 pub mod work;
@@ -59,6 +50,10 @@ pub mod work;
 pub use crate::{
     customers::store::customers,
     database::{DATABASE, Database as Store},
+    operators::store::{
+        actions, api_keys, challenges, operator_links, operators, passkeys, recovery_codes,
+        single_sign_on, tries,
+    },
 };
 
 use std::{sync::Arc, time::Duration};

@@ -1,10 +1,14 @@
 //! The methods of the released `Store`. Each calls the store of its capability.
 
+use std::time::Duration;
+
 use hexcab_pg::PgError;
 use hexcab_types::{
-    Email, Page, PageToken, RequestKey, RiderId, Timestamp,
+    ApiKeyId, Email, OperatorId, OperatorRole, Page, PageToken, PasskeyId, RequestKey, RiderId,
+    Timestamp,
     id::{CustomerId, DeskId, VoucherId},
 };
+use uuid::Uuid;
 
 use crate::{
     customers::{
@@ -19,6 +23,22 @@ use crate::{
         },
     },
     database::Database,
+    domain::session::Session,
+    operators::{
+        domain::{api_key::ApiKey, operator_link::OperatorLink},
+        store::{
+            OperatorStore,
+            actions::{Action, ActionFilter},
+            api_keys::NewKey,
+            challenges::Challenge,
+            operator_links::{NewLink, SetUp},
+            operators::{Changed, Credentials, Operator, OperatorSignIn, Profile},
+            passkeys::{AddedPasskey, NewPasskey, Passkey, PasskeyKey, PasskeySignIn},
+            recovery_codes::NewCodes,
+            single_sign_on::{ProviderSignIn, ProviderSignedIn, SingleSignOn},
+            tries::NewTry,
+        },
+    },
 };
 
 macro_rules! forward {
@@ -93,5 +113,55 @@ forward! {
             voucher: VoucherId,
             now: Timestamp,
         ) -> Result<(), CustomerFailure>;
+    }
+    OperatorStore {
+        fn record_action(action: &Action) -> Result<(), PgError>;
+        fn actions(filter: &ActionFilter) -> Result<(Vec<Action>, Option<PageToken>), PgError>;
+        fn create_key(new: &NewKey) -> Result<ApiKey, PgError>;
+        fn find_key(secret_hash: [u8; 32], now: Timestamp) -> Result<Option<ApiKey>, PgError>;
+        fn keys(page: &Page) -> Result<(Vec<ApiKey>, Option<PageToken>), PgError>;
+        fn end_key(id: ApiKeyId, now: Timestamp) -> Result<bool, PgError>;
+        fn create_challenge(new: &Challenge) -> Result<(), PgError>;
+        fn challenge(id: Uuid) -> Result<Option<Challenge>, PgError>;
+        fn create_link(new: &NewLink) -> Result<Option<OperatorLink>, PgError>;
+        fn link(id: Uuid) -> Result<Option<OperatorLink>, PgError>;
+        fn use_link(set_up: &SetUp, now: Timestamp) -> Result<Option<Session>, PgError>;
+        fn credentials(email: &hexcab_types::email::Email) -> Result<Option<Credentials>, PgError>;
+        fn operator_profile(id: OperatorId) -> Result<Option<Profile>, PgError>;
+        fn sign_in_operator(
+            sign_in: &OperatorSignIn,
+            now: Timestamp,
+        ) -> Result<Option<Session>, PgError>;
+        fn operators(page: &Page) -> Result<(Vec<Operator>, Option<PageToken>), PgError>;
+        fn set_operator_role(
+            operator: OperatorId,
+            role: OperatorRole,
+        ) -> Result<Changed<Operator>, PgError>;
+        fn remove_operator(operator: OperatorId) -> Result<Changed<()>, PgError>;
+        fn credential_ids(operator: OperatorId) -> Result<Vec<Vec<u8>>, PgError>;
+        fn add_passkey(new: &NewPasskey, now: Timestamp) -> Result<AddedPasskey, PgError>;
+        fn passkeys(
+            operator: OperatorId,
+            page: &Page,
+        ) -> Result<(Vec<Passkey>, Option<PageToken>), PgError>;
+        fn rename_passkey(
+            operator: OperatorId,
+            id: PasskeyId,
+            title: &str,
+        ) -> Result<Option<Passkey>, PgError>;
+        fn remove_passkey(operator: OperatorId, id: PasskeyId) -> Result<(), PgError>;
+        fn passkey_key(credential_id: &[u8]) -> Result<Option<PasskeyKey>, PgError>;
+        fn sign_in_with_passkey(
+            sign_in: &PasskeySignIn,
+            now: Timestamp,
+        ) -> Result<Option<Session>, PgError>;
+        fn replace_recovery_codes(new: &NewCodes, now: Timestamp) -> Result<Uuid, PgError>;
+        fn create_single_sign_on(new: &SingleSignOn) -> Result<(), PgError>;
+        fn single_sign_on(id: Uuid) -> Result<Option<SingleSignOn>, PgError>;
+        fn sign_in_from_provider(
+            sign_in: &ProviderSignIn,
+            now: Timestamp,
+        ) -> Result<ProviderSignedIn, PgError>;
+        fn count_try(new: &NewTry) -> Result<Option<Duration>, PgError>;
     }
 }

@@ -66,7 +66,7 @@ pub(super) fn stored(fleet: String) -> Result<FleetId, PgError> {
 }
 
 /// Parses the stored id of a fleet. The house has none.
-pub(super) fn stored_or_house(fleet: Option<String>) -> Result<Option<FleetId>, PgError> {
+pub(crate) fn stored_or_house(fleet: Option<String>) -> Result<Option<FleetId>, PgError> {
     fleet.map(stored).transpose()
 }
 

@@ -7,7 +7,7 @@ use hexcab_types::{SessionId, Timestamp};
 use sqlx::{FromRow as _, PgConnection, PgExecutor};
 use uuid::Uuid;
 
-use super::{fleets::stored_or_house, invalid_row, operators::stored_or_administrator};
+use super::{fleets::stored_or_house, invalid_row};
 use crate::{
     database::Database,
     domain::{
@@ -15,10 +15,11 @@ use crate::{
         session::{FIRST_GENERATION, RefreshToken, SESSION_TTL, Session},
     },
     events,
+    operators::hooks::stored_or_administrator,
 };
 
 #[derive(Clone, Copy)]
-pub(super) struct NewSession<'a> {
+pub(crate) struct NewSession<'a> {
     pub id: SessionId,
     pub account: Uuid,
     pub device: &'a str,
@@ -37,7 +38,7 @@ pub struct Contact {
     pub company: Option<String>,
 }
 
-pub(super) async fn insert(
+pub(crate) async fn insert(
     connection: &mut PgConnection,
     new: &NewSession<'_>,
     now: Timestamp,
@@ -104,7 +105,7 @@ impl SessionRow {
 }
 
 /// Reads a session, unless it has ended.
-pub(super) async fn session(
+pub(crate) async fn session(
     executor: impl PgExecutor<'_>,
     id: SessionId,
 ) -> Result<Option<Session>, PgError> {

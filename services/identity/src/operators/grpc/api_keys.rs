@@ -13,12 +13,12 @@ use uuid::Uuid;
 
 use crate::{
     database::Database,
-    domain::{
-        api_key::{ApiKey, KeySecret},
-        line::Line,
+    domain::line::Line,
+    operators::{
+        domain::api_key::{ApiKey, KeySecret},
+        store::{OperatorStore, api_keys::NewKey},
     },
     status::Failure,
-    store::api_keys::NewKey,
 };
 
 /// Implements the gRPC service `ApiKeyService`.
@@ -27,6 +27,12 @@ pub struct ApiKeyApi {
     pub store: Database,
     /// The machine's time.
     pub clock: Clock,
+}
+
+impl ApiKeyApi {
+    fn store(&self) -> OperatorStore {
+        OperatorStore::new(self.store.clone())
+    }
 }
 
 #[tonic::async_trait]
@@ -48,7 +54,7 @@ impl ApiKeyService for ApiKeyApi {
             created_by: name(&request.created_by, "created_by")?,
             created_at: self.clock.now(),
         };
-        let key = self.store.create_key(&new).await.map_err(Failure::from)?;
+        let key = self.store().create_key(&new).await.map_err(Failure::from)?;
         Ok(Response::new(pb::CreateApiKeyResponse {
             key: Some(key.into()),
             secret: secret.into_text(),
@@ -61,7 +67,7 @@ impl ApiKeyService for ApiKeyApi {
     ) -> Result<Response<pb::ListApiKeysResponse>, Status> {
         let request = request.get_ref();
         let page = page(request.page_size, &request.page_token)?;
-        let (keys, next) = self.store.keys(&page).await.map_err(Failure::from)?;
+        let (keys, next) = self.store().keys(&page).await.map_err(Failure::from)?;
         Ok(Response::new(pb::ListApiKeysResponse {
             keys: keys.into_iter().map(Into::into).collect(),
             next_page_token: next.map_or_else(String::new, |token| token.to_string()),
@@ -76,7 +82,7 @@ impl ApiKeyService for ApiKeyApi {
         // Ending a key twice has the effect of once, so the id is only checked.
         let _: RequestId = parsed(&request.request_id, "request_id")?;
         let key = name(&request.key, "key")?;
-        let ended = self.store.end_key(key, self.clock.now()).await;
+        let ended = self.store().end_key(key, self.clock.now()).await;
         if ended.map_err(Failure::from)? {
             Ok(Response::new(pb::EndApiKeyResponse {}))
         } else {
@@ -90,7 +96,7 @@ impl ApiKeyService for ApiKeyApi {
     ) -> Result<Response<pb::FindApiKeyResponse>, Status> {
         let hash = KeySecret::sent(&request.get_ref().secret).hash();
         let key = self
-            .store
+            .store()
             .find_key(hash, self.clock.now())
             .await
             .map_err(Failure::from)?

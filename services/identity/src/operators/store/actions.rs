@@ -5,7 +5,7 @@ use hexcab_types::{Page, PageToken, Timestamp};
 use sqlx::{PgExecutor, Postgres, QueryBuilder};
 use uuid::Uuid;
 
-use crate::database::Database;
+use super::OperatorStore;
 
 /// Something that an operator or an API key did.
 #[derive(Debug, Clone, PartialEq, Eq, sqlx::FromRow)]
@@ -79,10 +79,11 @@ pub(super) async fn insert(executor: impl PgExecutor<'_>, action: &Action) -> Re
     Ok(())
 }
 
-impl Database {
+impl OperatorStore {
     /// Adds an action, or its result if it was added without one. Anything else changes nothing.
     pub async fn record_action(&self, action: &Action) -> Result<(), PgError> {
-        self.pg
+        self.db
+            .pg
             .single_statement("identity.record_action", || record(action))
             .await?;
         Ok(())
@@ -116,7 +117,7 @@ impl Database {
             query.push(" AND a.create_time < ").push_bind(to);
         }
         push_page(&mut query, &filter.page, "a.create_time", "a.action_id");
-        let mut actions: Vec<Action> = query.build_query_as().fetch_all(self.pg.pool()).await?;
+        let mut actions: Vec<Action> = query.build_query_as().fetch_all(self.db.pg.pool()).await?;
         let next = filter.page.next_token(&mut actions, |last| PageToken {
             created_at: last.create_time,
             id: last.action_id,

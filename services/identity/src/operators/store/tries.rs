@@ -8,10 +8,8 @@ use hexcab_types::Timestamp;
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use crate::{
-    database::Database,
-    domain::tries::{ADDRESS_KNOWN_FOR, Counted, WINDOW},
-};
+use super::OperatorStore;
+use crate::operators::domain::tries::{ADDRESS_KNOWN_FOR, Counted, WINDOW};
 
 /// An attempt to sign in. It counts as a wrong one until it has succeeded.
 #[derive(Debug, Clone)]
@@ -25,10 +23,10 @@ pub struct NewTry {
     pub created_at: Timestamp,
 }
 
-impl Database {
+impl OperatorStore {
     /// Counts an attempt. If a limit is reached, returns when it allows the next one instead.
     pub async fn count_try(&self, new: &NewTry) -> Result<Option<Duration>, PgError> {
-        self.pg
+        self.db.pg
             .serializable("identity.count_try", |mut tx| async move {
                 // This takes no snapshot, so the transaction then sees what the others have
                 // committed.
@@ -57,7 +55,7 @@ impl Database {
 
     /// Deletes tries that no limit needs any more.
     pub(crate) async fn delete_old_tries(&self, now: Timestamp) -> Result<(), PgError> {
-        self.pg
+        self.db.pg
             .single_statement("identity.delete_tries", || {
                 sqlx::query(
                     "DELETE FROM operator_tries WHERE create_time < CASE WHEN succeeded THEN $1 ELSE $2 END",

@@ -7,8 +7,8 @@ use hexcab_types::{ApiKeyId, OperatorId, Page, PageToken, RequestId, Timestamp, 
 use sqlx::{FromRow as _, Postgres, QueryBuilder};
 use uuid::Uuid;
 
-use super::fleets::stored_or_house;
-use crate::{database::Database, domain::api_key::ApiKey};
+use super::OperatorStore;
+use crate::{operators::domain::api_key::ApiKey, store::fleets::stored_or_house};
 
 /// How often the time of the last use is stored.
 const USE_STORED_EVERY: Duration = Duration::from_secs(60);
@@ -60,7 +60,7 @@ impl KeyRow {
     }
 }
 
-impl Database {
+impl OperatorStore {
     /// Creates a key. A repeated request replaces the secret of the same key, unless that was used:
     /// its answer was lost, and nobody knows the first secret.
     ///
@@ -68,7 +68,7 @@ impl Database {
     /// [`PgError::RequestIdReused`] if the request was for another key, or the key was used.
     /// Otherwise the error of Postgres.
     pub async fn create_key(&self, new: &NewKey) -> Result<ApiKey, PgError> {
-        let row = self
+        let row = self.db
             .pg
             .single_statement("identity.create_key", || {
                 sqlx::query(concat!(
@@ -105,14 +105,14 @@ impl Database {
             " FROM api_keys WHERE secret_hash = $1 AND end_time IS NULL"
         ))
         .bind(secret_hash.as_slice())
-        .fetch_optional(self.pg.pool())
+        .fetch_optional(self.db.pg.pool())
         .await?;
         let Some(key) = row.map(KeyRow::key).transpose()? else {
             return Ok(None);
         };
         let is_stored = |used_at: Timestamp| now < used_at + USE_STORED_EVERY;
         if !key.last_used_at.is_some_and(is_stored) {
-            self.pg
+            self.db.pg
                 .single_statement("identity.use_key", || {
                     sqlx::query("UPDATE api_keys SET last_use_time = $2 WHERE key_id = $1 AND end_time IS NULL")
                         .bind(key.id.uuid())
@@ -131,7 +131,7 @@ impl Database {
             " FROM api_keys WHERE true"
         ));
         push_page(&mut query, page, "create_time", "key_id");
-        let rows: Vec<KeyRow> = query.build_query_as().fetch_all(self.pg.pool()).await?;
+        let rows: Vec<KeyRow> = query.build_query_as().fetch_all(self.db.pg.pool()).await?;
         let mut keys = rows
             .into_iter()
             .map(KeyRow::key)
@@ -145,7 +145,8 @@ impl Database {
 
     /// Ends a key. Returns whether it exists.
     pub async fn end_key(&self, id: ApiKeyId, now: Timestamp) -> Result<bool, PgError> {
-        self.pg
+        self.db
+            .pg
             .single_statement("identity.end_key", || {
                 sqlx::query(
                     "UPDATE api_keys SET end_time = $2 WHERE key_id = $1 AND end_time IS NULL",
@@ -157,7 +158,7 @@ impl Database {
         Ok(
             sqlx::query_scalar("SELECT EXISTS (SELECT FROM api_keys WHERE key_id = $1)")
                 .bind(id.uuid())
-                .fetch_one(self.pg.pool())
+                .fetch_one(self.db.pg.pool())
                 .await?,
         )
     }

@@ -10,8 +10,11 @@ use tonic::{Request, Response, Status};
 
 use crate::{
     database::Database,
+    operators::store::{
+        OperatorStore,
+        actions::{Action, ActionFilter},
+    },
     status::Failure,
-    store::actions::{Action, ActionFilter},
 };
 
 /// Maximum length of each text of an action, characters. Longer ones are cut.
@@ -23,6 +26,12 @@ pub struct AuditApi {
     pub store: Database,
     /// The machine's time.
     pub clock: Clock,
+}
+
+impl AuditApi {
+    fn store(&self) -> OperatorStore {
+        OperatorStore::new(self.store.clone())
+    }
 }
 
 #[tonic::async_trait]
@@ -51,7 +60,7 @@ impl AuditService for AuditApi {
                 None => self.clock.now(),
             },
         };
-        let recorded = self.store.record_action(&action).await;
+        let recorded = self.store().record_action(&action).await;
         recorded.map_err(Failure::from)?;
         Ok(Response::new(pb::RecordActionResponse {}))
     }
@@ -72,7 +81,7 @@ impl AuditService for AuditApi {
             to: to.transpose()?,
             page: page(request.page_size, &request.page_token)?,
         };
-        let (actions, next) = self.store.actions(&filter).await.map_err(Failure::from)?;
+        let (actions, next) = self.store().actions(&filter).await.map_err(Failure::from)?;
         Ok(Response::new(pb::ListActionsResponse {
             actions: actions.into_iter().map(Into::into).collect(),
             next_page_token: next.map_or_else(String::new, |token| token.to_string()),

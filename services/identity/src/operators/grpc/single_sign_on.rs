@@ -9,8 +9,8 @@ use tonic::{Request, Response, Status};
 
 use crate::{
     fields::device,
+    operators::single_sign_on::{Return, SingleSignOns},
     sessions::Sessions,
-    single_sign_on::{Return, SingleSignOns},
 };
 
 /// Implements the gRPC service `SingleSignOnService`.

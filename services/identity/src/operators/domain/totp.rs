@@ -9,7 +9,7 @@ use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha1::Sha1;
 use uuid::Uuid;
 
-use super::{
+use crate::domain::{
     code::{CODES, Code, CodeCheck, UsedBy},
     email::Email,
     hash_key::{HashKey, Purpose},

@@ -8,7 +8,7 @@ use argon2::{
 };
 use tokio::sync::Semaphore;
 
-use crate::domain::password::Password;
+use super::domain::password::Password;
 
 /// The memory for one hash in KiB, and the number of passes over it: the parameters that OWASP
 /// recommends (Password Storage Cheat Sheet).

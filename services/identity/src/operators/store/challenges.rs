@@ -5,7 +5,8 @@ use hexcab_types::{OperatorId, RequestId, SessionId, Timestamp};
 use sqlx::{PgConnection, PgExecutor};
 use uuid::Uuid;
 
-use crate::{database::Database, domain::code::UsedBy};
+use super::OperatorStore;
+use crate::domain::code::UsedBy;
 
 #[derive(Debug, Clone)]
 pub struct Challenge {
@@ -45,9 +46,10 @@ impl From<ChallengeRow> for Challenge {
     }
 }
 
-impl Database {
+impl OperatorStore {
     pub async fn create_challenge(&self, new: &Challenge) -> Result<(), PgError> {
-        self.pg
+        self.db
+            .pg
             .single_statement("identity.create_challenge", || {
                 sqlx::query(
                     "INSERT INTO passkey_challenges (challenge_id, account_id, state, expire_time) \
@@ -63,11 +65,12 @@ impl Database {
     }
 
     pub async fn challenge(&self, id: Uuid) -> Result<Option<Challenge>, PgError> {
-        read(self.pg.pool(), id).await
+        read(self.db.pg.pool(), id).await
     }
 
     pub(crate) async fn delete_old_challenges(&self, now: Timestamp) -> Result<(), PgError> {
-        self.pg
+        self.db
+            .pg
             .single_statement("identity.delete_challenges", || {
                 sqlx::query("DELETE FROM passkey_challenges WHERE expire_time < $1").bind(now)
             })

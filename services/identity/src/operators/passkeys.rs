@@ -14,6 +14,15 @@ use hexcab_types::{OperatorId, PasskeyId, RequestId, Timestamp};
 use tonic::{Code, Status};
 use uuid::Uuid;
 
+use super::{
+    store::{
+        OperatorStore,
+        challenges::Challenge,
+        passkeys::{AddedPasskey, NewPasskey, PASSKEYS_MAX, Passkey, PasskeySignIn},
+        tries::NewTry,
+    },
+    webauthn::{Created, Options, Refused, RelyingParty, StoredCredential, Used},
+};
 use crate::{
     database::Database,
     domain::{
@@ -22,12 +31,6 @@ use crate::{
         session::Session,
     },
     status::{DOMAIN, Failure},
-    store::{
-        challenges::Challenge,
-        passkeys::{AddedPasskey, NewPasskey, PASSKEYS_MAX, Passkey, PasskeySignIn},
-        tries::NewTry,
-    },
-    webauthn::{Created, Options, Refused, RelyingParty, StoredCredential, Used},
 };
 
 /// How long the options for a browser can be used: the time that `webauthn_rp` gives the browser.
@@ -114,6 +117,10 @@ pub struct Passkeys {
 }
 
 impl Passkeys {
+    pub(crate) fn store(&self) -> OperatorStore {
+        OperatorStore::new(self.store.clone())
+    }
+
     /// The options with which an operator's browser creates a passkey, and when they expire.
     ///
     /// # Errors
@@ -124,11 +131,11 @@ impl Passkeys {
         operator: OperatorId,
     ) -> Result<(String, Timestamp), PasskeyFailure> {
         let profile = self
-            .store
+            .store()
             .operator_profile(operator)
             .await?
             .ok_or(Failure::OperatorNotFound)?;
-        let known = self.store.credential_ids(operator).await?;
+        let known = self.store().credential_ids(operator).await?;
         if known.len() >= PASSKEYS_MAX {
             return Err(PasskeyFailure::Limited);
         }
@@ -157,7 +164,7 @@ impl Passkeys {
             expires_at,
             used_by: None,
         };
-        self.store.create_challenge(&challenge).await?;
+        self.store().create_challenge(&challenge).await?;
         Ok((options.json, expires_at))
     }
 
@@ -169,7 +176,7 @@ impl Passkeys {
     pub async fn add(&self, addition: Addition) -> Result<Passkey, PasskeyFailure> {
         let invalid = |refused: Refused| PasskeyFailure::Invalid(refused.to_string());
         let (answer, challenge) = Created::read(&addition.credential).map_err(invalid)?;
-        let challenge = self.store.challenge(challenge).await?;
+        let challenge = self.store().challenge(challenge).await?;
         let now = self.clock.now();
         let challenge = challenge
             .filter(|it| it.operator == Some(addition.operator) && it.expires_at > now)
@@ -179,7 +186,7 @@ impl Passkeys {
             .check_created(&challenge.state, &answer)
             .map_err(invalid)?;
         if self
-            .store
+            .store()
             .operator_profile(addition.operator)
             .await?
             .is_none()
@@ -196,7 +203,7 @@ impl Passkeys {
             state: created.state,
             challenge: challenge.id,
         };
-        match self.store.add_passkey(&new, now).await? {
+        match self.store().add_passkey(&new, now).await? {
             AddedPasskey::Added(passkey) => Ok(passkey),
             AddedPasskey::TooMany => Err(PasskeyFailure::Limited),
             AddedPasskey::Known => Err(PasskeyFailure::Invalid("it was added before".into())),
@@ -224,17 +231,17 @@ impl Passkeys {
         };
         // Counted before anything is checked, so that unreadable answers count against the limit,
         // too.
-        if let Some(retry_after) = self.store.count_try(&new).await? {
+        if let Some(retry_after) = self.store().count_try(&new).await? {
             return Err(Failure::SignInLimited { retry_after }.into());
         }
         let (answer, challenge) = read.map_err(refused)?;
         let passkey = self
-            .store
+            .store()
             .passkey_key(answer.credential_id())
             .await?
             .ok_or(PasskeyFailure::Wrong)?;
         let challenge = self
-            .store
+            .store()
             .challenge(challenge)
             .await?
             .filter(|it| it.operator.is_none() && it.expires_at > now)
@@ -263,7 +270,7 @@ impl Passkeys {
             new_session: Uuid::now_v7().into(),
             session_ends_at: now + self.session_max,
         };
-        let session = self.store.sign_in_with_passkey(&sign_in, now).await?;
+        let session = self.store().sign_in_with_passkey(&sign_in, now).await?;
         session.ok_or(PasskeyFailure::OptionsExpired)
     }
 }

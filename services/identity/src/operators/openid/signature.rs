@@ -7,7 +7,7 @@ use jsonwebtoken::{
 };
 use serde_json::Value;
 
-use crate::domain::id_token::IdToken;
+use crate::operators::domain::id_token::IdToken;
 
 /// The accepted algorithms: those with a public key.
 const ALGORITHMS: [Algorithm; 9] = [

@@ -8,7 +8,7 @@ use std::time::Duration;
 use hexcab_types::{OperatorRole, RequestId, Timestamp, id::FleetId};
 use uuid::Uuid;
 
-use super::{
+use crate::domain::{
     code::{CodeCheck, UsedBy},
     email::Email,
     hash_key::{HashKey, Purpose},

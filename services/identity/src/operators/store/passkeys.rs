@@ -5,12 +5,11 @@ use hexcab_types::{OperatorId, Page, PageToken, PasskeyId, RequestId, SessionId,
 use sqlx::{FromRow as _, PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
-use super::{
-    challenges,
-    sessions::{NewSession, insert, session},
-    tries,
+use super::{OperatorStore, challenges, tries};
+use crate::{
+    domain::session::Session,
+    store::sessions::{NewSession, insert, session},
 };
-use crate::{database::Database, domain::session::Session};
 
 pub const PASSKEYS_MAX: usize = 20;
 
@@ -98,12 +97,12 @@ impl From<PasskeyRow> for Passkey {
     }
 }
 
-impl Database {
+impl OperatorStore {
     pub async fn credential_ids(&self, operator: OperatorId) -> Result<Vec<Vec<u8>>, PgError> {
         Ok(
             sqlx::query_scalar("SELECT credential_id FROM passkeys WHERE account_id = $1")
                 .bind(operator.uuid())
-                .fetch_all(self.pg.pool())
+                .fetch_all(self.db.pg.pool())
                 .await?,
         )
     }
@@ -118,7 +117,7 @@ impl Database {
         new: &NewPasskey,
         now: Timestamp,
     ) -> Result<AddedPasskey, PgError> {
-        self.pg
+        self.db.pg
             .idempotent("identity.add_passkey", |mut tx| async move {
                 // Before the challenge, which the first attempt of this request has used up.
                 if let Some(known) = find_by_request(&mut tx, new).await? {
@@ -170,7 +169,7 @@ impl Database {
         ));
         query.push_bind(operator.uuid());
         push_page(&mut query, page, "create_time", "passkey_id");
-        let rows: Vec<PasskeyRow> = query.build_query_as().fetch_all(self.pg.pool()).await?;
+        let rows: Vec<PasskeyRow> = query.build_query_as().fetch_all(self.db.pg.pool()).await?;
         let mut passkeys: Vec<Passkey> = rows.into_iter().map(Into::into).collect();
         let next = page.next_token(&mut passkeys, |last| PageToken {
             created_at: last.created_at,
@@ -186,7 +185,7 @@ impl Database {
         id: PasskeyId,
         title: &str,
     ) -> Result<Option<Passkey>, PgError> {
-        let row = self
+        let row = self.db
             .pg
             .single_statement("identity.rename_passkey", || {
                 sqlx::query(concat!(
@@ -203,7 +202,8 @@ impl Database {
     }
 
     pub async fn remove_passkey(&self, operator: OperatorId, id: PasskeyId) -> Result<(), PgError> {
-        self.pg
+        self.db
+            .pg
             .single_statement("identity.remove_passkey", || {
                 sqlx::query("DELETE FROM passkeys WHERE passkey_id = $1 AND account_id = $2")
                     .bind(id.uuid())
@@ -219,7 +219,7 @@ impl Database {
             "SELECT passkey_id, account_id, public_key, state FROM passkeys WHERE credential_id = $1",
         )
         .bind(credential_id)
-        .fetch_optional(self.pg.pool())
+        .fetch_optional(self.db.pg.pool())
         .await?)
     }
 
@@ -231,7 +231,7 @@ impl Database {
         sign_in: &PasskeySignIn,
         now: Timestamp,
     ) -> Result<Option<Session>, PgError> {
-        self.pg
+        self.db.pg
             .idempotent("identity.sign_in_with_passkey", |mut tx| async move {
                 let challenge = challenges::read(&mut *tx, sign_in.challenge).await?;
                 match challenge.and_then(|challenge| challenge.used_by) {

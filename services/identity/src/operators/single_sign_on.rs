@@ -1,4 +1,4 @@
-//! Operators sign in at a provider. [`crate::openid`] talks to it.
+//! Operators sign in at a provider. [`super::openid`] talks to it.
 //!
 //! The browser first comes here, then goes to the provider, and comes back with a code. Its
 //! parameters are hashes of the id of its visit with the service's secret, so the database stores
@@ -14,6 +14,14 @@ use sha2::{Digest as _, Sha256};
 use tonic::{Code, Status};
 use uuid::Uuid;
 
+use super::{
+    openid::{Parameters, Provider, ProviderFailure, RoleMissing},
+    store::{
+        OperatorStore,
+        single_sign_on::{ProviderSignIn, ProviderSignedIn, SingleSignOn},
+        tries::NewTry,
+    },
+};
 use crate::{
     database::Database,
     domain::{
@@ -21,12 +29,7 @@ use crate::{
         hash_key::{HashKey, Purpose},
         session::Session,
     },
-    openid::{Parameters, Provider, ProviderFailure, RoleMissing},
     status::{DOMAIN, Failure},
-    store::{
-        single_sign_on::{ProviderSignIn, ProviderSignedIn, SingleSignOn},
-        tries::NewTry,
-    },
 };
 
 /// How long a user may be at the provider.
@@ -143,6 +146,10 @@ pub struct SingleSignOns {
 }
 
 impl SingleSignOns {
+    fn store(&self) -> OperatorStore {
+        OperatorStore::new(self.store.clone())
+    }
+
     /// The label of the button; none without a provider.
     pub fn label(&self) -> Option<&str> {
         let provider = self.provider.as_ref()?;
@@ -167,7 +174,7 @@ impl SingleSignOns {
         };
         let parameters = self.parameters(single_sign_on.id);
         let url = self.provider()?.page(&parameters).await?;
-        self.store.create_single_sign_on(&single_sign_on).await?;
+        self.store().create_single_sign_on(&single_sign_on).await?;
         Ok(Departure {
             url: url.into(),
             state: parameters.state,
@@ -192,14 +199,14 @@ impl SingleSignOns {
             address: browser.address,
             created_at: now,
         };
-        if let Some(retry_after) = self.store.count_try(&new).await? {
+        if let Some(retry_after) = self.store().count_try(&new).await? {
             return Err(Failure::SignInLimited { retry_after }.into());
         }
         let expired = SingleSignOnFailure::Expired;
         let id = self.hash_key.id_of(Purpose::SingleSignOn, &browser.state);
         let Some(id) = id else { return Err(expired) };
         let Some(single_sign_on) = self
-            .store
+            .store()
             .single_sign_on(id)
             .await?
             .filter(|it| it.expires_at > now)
@@ -209,7 +216,7 @@ impl SingleSignOns {
         if let Some(used) = single_sign_on.used_by {
             // The provider accepts its code only once.
             let session = self
-                .store
+                .store()
                 .session(used.session, now)
                 .await?
                 .filter(|_| used.request == browser.request);
@@ -243,7 +250,7 @@ impl SingleSignOns {
             session_ends_at: now + config.session_max(),
         };
         let email = || sign_in.email.as_str().to_owned();
-        match self.store.sign_in_from_provider(&sign_in, now).await? {
+        match self.store().sign_in_from_provider(&sign_in, now).await? {
             ProviderSignedIn::Session(session) => Ok(session),
             ProviderSignedIn::Used => Err(expired),
             ProviderSignedIn::NotInvited => Err(SingleSignOnFailure::NotInvited(email())),

@@ -4,12 +4,14 @@ use hexcab_chassis::Clock;
 use hexcab_types::{OperatorId, RequestId};
 use uuid::Uuid;
 
-use crate::{
-    database::Database,
-    domain::{hash_key::HashKey, recovery_code::RecoveryCode},
-    status::Failure,
-    store::recovery_codes::{NewCodes, Unused},
+use super::{
+    domain::recovery_code::RecoveryCode,
+    store::{
+        OperatorStore,
+        recovery_codes::{NewCodes, Unused},
+    },
 };
+use crate::{database::Database, domain::hash_key::HashKey, status::Failure};
 
 #[derive(Clone)]
 pub struct RecoveryCodes {
@@ -20,6 +22,10 @@ pub struct RecoveryCodes {
 }
 
 impl RecoveryCodes {
+    fn store(&self) -> OperatorStore {
+        OperatorStore::new(self.store.clone())
+    }
+
     /// Makes codes, which replace all earlier ones. A repeated request gets the same ones.
     ///
     /// # Errors
@@ -30,7 +36,7 @@ impl RecoveryCodes {
         operator: OperatorId,
         request: RequestId,
     ) -> Result<Vec<RecoveryCode>, Failure> {
-        let profile = self.store.operator_profile(operator).await?;
+        let profile = self.store().operator_profile(operator).await?;
         if !profile.ok_or(Failure::OperatorNotFound)?.has_password {
             return Err(Failure::PasswordMissing);
         }
@@ -46,7 +52,7 @@ impl RecoveryCodes {
                 .collect(),
         };
         let set = self
-            .store
+            .store()
             .replace_recovery_codes(&new, self.clock.now())
             .await?;
         Ok(RecoveryCode::of_set(set, &self.hash_key))
@@ -54,6 +60,6 @@ impl RecoveryCodes {
 
     /// How many codes an operator has left.
     pub async fn count(&self, operator: OperatorId) -> Result<Unused, Failure> {
-        Ok(self.store.unused_recovery_codes(operator).await?)
+        Ok(self.store().unused_recovery_codes(operator).await?)
     }
 }

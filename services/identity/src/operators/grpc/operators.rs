@@ -9,13 +9,16 @@ use hexcab_types::{OperatorId, OperatorRole, RequestId, id::FleetId};
 use tonic::{Request, Response, Status};
 
 use crate::{
-    domain::{email::Email, password::Password},
+    domain::email::Email,
     fields::device,
-    invitation_mail::InvitationMail,
-    operators::{Enrolment, Invitation, Login, Operators},
+    operators::{
+        Enrolment, Invitation, Login, Operators,
+        domain::password::Password,
+        invitation_mail::InvitationMail,
+        store::operators::{Changed, Operator},
+    },
     sessions::Sessions,
     status::{Failure, email_invalid, password_invalid},
-    store::operators::{Changed, Operator},
 };
 
 /// Implements the gRPC service `OperatorService`.
@@ -126,7 +129,7 @@ impl OperatorService for OperatorApi {
     ) -> Result<Response<pb::ListOperatorsResponse>, Status> {
         let request = request.get_ref();
         let page = page(request.page_size, &request.page_token)?;
-        let listed = self.operators.store.operators(&page).await;
+        let listed = self.operators.store().operators(&page).await;
         let (operators, next) = listed.map_err(Failure::from)?;
         Ok(Response::new(pb::ListOperatorsResponse {
             operators: operators.into_iter().map(Into::into).collect(),
@@ -143,7 +146,11 @@ impl OperatorService for OperatorApi {
         let _: RequestId = parsed(&request.request_id, "request_id")?;
         let operator = name(&request.operator, "operator")?;
         let role = read_role(request.role)?;
-        let changed = self.operators.store.set_operator_role(operator, role).await;
+        let changed = self
+            .operators
+            .store()
+            .set_operator_role(operator, role)
+            .await;
         let operator = done(changed.map_err(Failure::from)?)?;
         Ok(Response::new(pb::SetOperatorRoleResponse {
             operator: Some(operator.into()),
@@ -158,7 +165,7 @@ impl OperatorService for OperatorApi {
         // Removing an operator twice has the effect of once, so the id is only checked.
         let _: RequestId = parsed(&request.request_id, "request_id")?;
         let operator = name(&request.operator, "operator")?;
-        let removed = self.operators.store.remove_operator(operator).await;
+        let removed = self.operators.store().remove_operator(operator).await;
         done(removed.map_err(Failure::from)?)?;
         Ok(Response::new(pb::RemoveOperatorResponse {}))
     }

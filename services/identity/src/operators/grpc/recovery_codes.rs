@@ -6,7 +6,7 @@ use hexcab_proto::{
 };
 use tonic::{Request, Response, Status};
 
-use crate::recovery_codes::RecoveryCodes;
+use crate::operators::recovery_codes::RecoveryCodes;
 
 /// Implements the gRPC service `RecoveryCodeService`.
 #[derive(Clone)]

@@ -1,24 +1,25 @@
 //! One-time links of operators, and the account that an operator sets up with one.
 
-use hexcab_pg::PgError;
+use hexcab_pg::{PgError, invalid_row};
 use hexcab_types::{OperatorId, OperatorRole, RequestId, SessionId, Timestamp, id::FleetId};
 use sqlx::{PgConnection, PgExecutor};
 use uuid::Uuid;
 
 use super::{
+    OperatorStore,
     actions::{self, Action},
-    fleets::stored_or_house,
-    invalid_row,
     operators::{stored_or_administrator, stored_role},
-    sessions::{NewSession, insert, session},
 };
 use crate::{
-    database::Database,
     domain::{
         code::{CodeCheck, UsedBy},
         email::Email,
-        operator_link::OperatorLink,
         session::Session,
+    },
+    operators::domain::operator_link::OperatorLink,
+    store::{
+        fleets::stored_or_house,
+        sessions::{NewSession, insert, session},
     },
 };
 
@@ -89,7 +90,7 @@ macro_rules! select {
     };
 }
 
-impl Database {
+impl OperatorStore {
     /// Stores a link. A repeated request gets the same one. Returns none for a link to the first
     /// operator if there is an operator.
     ///
@@ -97,7 +98,8 @@ impl Database {
     /// [`PgError::RequestIdReused`] if the request was for another address, or the error of
     /// Postgres.
     pub async fn create_link(&self, new: &NewLink) -> Result<Option<OperatorLink>, PgError> {
-        self.pg
+        self.db
+            .pg
             .idempotent("identity.create_link", |mut tx| async move {
                 if let Some(link) = find_by_request(&mut *tx, new.request).await? {
                     let is_same =
@@ -134,7 +136,7 @@ impl Database {
     }
 
     pub async fn link(&self, id: Uuid) -> Result<Option<OperatorLink>, PgError> {
-        link(self.pg.pool(), id).await
+        link(self.db.pg.pool(), id).await
     }
 
     /// Uses a link: replaces the operator's password and second factor, ends their sessions, and
@@ -145,7 +147,8 @@ impl Database {
         set_up: &SetUp,
         now: Timestamp,
     ) -> Result<Option<Session>, PgError> {
-        self.pg
+        self.db
+            .pg
             .idempotent("identity.use_link", |mut tx| async move {
                 let Some(link) = link(&mut *tx, set_up.link).await? else {
                     return Ok(None);

@@ -6,15 +6,16 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{
-    fleets::stored_or_house,
-    operator_links,
+    OperatorStore, operator_links,
     operators::{stored_or_administrator, stored_role},
-    sessions::{NewSession, insert, session},
     tries,
 };
 use crate::{
-    database::Database,
     domain::{code::UsedBy, email::Email, session::Session},
+    store::{
+        fleets::stored_or_house,
+        sessions::{NewSession, insert, session},
+    },
 };
 
 #[derive(Debug, Clone)]
@@ -70,10 +71,10 @@ struct SingleSignOnRow {
     session_id: Option<Uuid>,
 }
 
-impl Database {
+impl OperatorStore {
     /// Stores that a browser goes to the provider.
     pub async fn create_single_sign_on(&self, new: &SingleSignOn) -> Result<(), PgError> {
-        self.pg
+        self.db.pg
             .single_statement("identity.create_single_sign_on", || {
                 sqlx::query(
                     "INSERT INTO single_sign_ons (single_sign_on_id, device, expire_time) VALUES ($1, $2, $3) \
@@ -94,7 +95,7 @@ impl Database {
              WHERE single_sign_on_id = $1",
         )
         .bind(id)
-        .fetch_optional(self.pg.pool())
+        .fetch_optional(self.db.pg.pool())
         .await?;
         Ok(row.map(|row| SingleSignOn {
             id: row.single_sign_on_id,
@@ -117,7 +118,7 @@ impl Database {
         sign_in: &ProviderSignIn,
         now: Timestamp,
     ) -> Result<ProviderSignedIn, PgError> {
-        self.pg
+        self.db.pg
             .idempotent("identity.sign_in_from_provider", |mut tx| async move {
                 let request = sign_in.request;
                 let new_session = sign_in.new_session;
@@ -172,7 +173,8 @@ impl Database {
 
     /// Deletes browsers that have not come back in time.
     pub(crate) async fn delete_old_single_sign_ons(&self, now: Timestamp) -> Result<(), PgError> {
-        self.pg
+        self.db
+            .pg
             .single_statement("identity.delete_single_sign_ons", || {
                 sqlx::query("DELETE FROM single_sign_ons WHERE expire_time < $1").bind(now)
             })

@@ -6,7 +6,8 @@ use anyhow::ensure;
 use hexcab_sender::mail::{Mail, MailConfig, Mailer};
 use hexcab_types::RequestId;
 
-use crate::domain::{email::Email, operator_link::LINK_TTL};
+use super::domain::operator_link::LINK_TTL;
+use crate::domain::email::Email;
 
 /// Sends links to operators, if the service can send e-mail.
 #[derive(Clone, Default)]

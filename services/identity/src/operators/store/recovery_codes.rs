@@ -5,7 +5,8 @@ use hexcab_types::{OperatorId, RequestId, SessionId, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use crate::{database::Database, domain::code::CodeCheck};
+use super::OperatorStore;
+use crate::domain::code::CodeCheck;
 
 pub struct NewCodes {
     pub operator: OperatorId,
@@ -22,7 +23,7 @@ pub struct Unused {
     pub created_at: Option<Timestamp>,
 }
 
-impl Database {
+impl OperatorStore {
     /// Replaces an operator's codes, and returns the set of the new ones. A repeated request gets
     /// the same set.
     ///
@@ -33,7 +34,7 @@ impl Database {
         new: &NewCodes,
         now: Timestamp,
     ) -> Result<Uuid, PgError> {
-        self.pg
+        self.db.pg
             .idempotent("identity.replace_recovery_codes", |mut tx| async move {
                 let known: Vec<(Uuid, bool)> = sqlx::query_as(
                     "SELECT set_id, session_id IS NOT NULL FROM recovery_codes \

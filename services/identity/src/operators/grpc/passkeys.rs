@@ -11,9 +11,11 @@ use tonic::{Request, Response, Status};
 use crate::{
     domain::line::Line,
     fields::device,
-    passkeys::{Addition, PasskeyFailure, PasskeyLogin, Passkeys},
+    operators::{
+        passkeys::{Addition, PasskeyFailure, PasskeyLogin, Passkeys},
+        store::passkeys::Passkey,
+    },
     sessions::Sessions,
-    store::passkeys::Passkey,
 };
 
 /// Implements the gRPC service `PasskeyService`.
@@ -62,7 +64,7 @@ impl PasskeyService for PasskeyApi {
         let request = request.get_ref();
         let operator = name(&request.operator, "operator")?;
         let page = page(request.page_size, &request.page_token)?;
-        let listed = self.passkeys.store.passkeys(operator, &page).await;
+        let listed = self.passkeys.store().passkeys(operator, &page).await;
         let (passkeys, next) = listed.map_err(PasskeyFailure::from)?;
         Ok(Response::new(pb::ListPasskeysResponse {
             passkeys: passkeys.into_iter().map(Into::into).collect(),
@@ -80,7 +82,7 @@ impl PasskeyService for PasskeyApi {
         let operator = name(&request.operator, "operator")?;
         let passkey = name(&request.passkey, "passkey")?;
         let title: Line = parsed(&request.title, "title")?;
-        let store = &self.passkeys.store;
+        let store = &self.passkeys.store();
         let renamed = store
             .rename_passkey(operator, passkey, title.as_str())
             .await
@@ -100,7 +102,11 @@ impl PasskeyService for PasskeyApi {
         let _: RequestId = parsed(&request.request_id, "request_id")?;
         let operator = name(&request.operator, "operator")?;
         let passkey = name(&request.passkey, "passkey")?;
-        let removed = self.passkeys.store.remove_passkey(operator, passkey).await;
+        let removed = self
+            .passkeys
+            .store()
+            .remove_passkey(operator, passkey)
+            .await;
         removed.map_err(PasskeyFailure::from)?;
         Ok(Response::new(pb::RemovePasskeyResponse {}))
     }

@@ -19,11 +19,8 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 
 use self::signature::verify;
-use crate::domain::{
-    email::Email,
-    id_token::{EmailClaims, Expected, IdToken},
-    session::session_max,
-};
+use super::domain::id_token::{EmailClaims, Expected, IdToken};
+use crate::domain::{email::Email, session::session_max};
 
 /// Where the configuration of a provider is (OpenID Connect Discovery 1.0, section 4).
 const DISCOVERY: &str = "/.well-known/openid-configuration";

@@ -1,25 +1,19 @@
 //! How operators sign in. A code is used by one compare-and-set of its time step.
 
-use hexcab_pg::{PgError, push_page};
+use hexcab_pg::{PgError, invalid_row, push_page};
 use hexcab_types::{
     OperatorId, OperatorRole, Page, PageToken, RequestId, SessionId, Timestamp, id::FleetId,
 };
 use sqlx::{PgConnection, PgExecutor, Postgres, QueryBuilder};
 use uuid::Uuid;
 
-use super::{
-    fleets::stored_or_house,
-    invalid_row, recovery_codes,
-    sessions::{NewSession, insert, session},
-    tries,
-};
+use super::{OperatorStore, recovery_codes, tries};
 use crate::{
-    database::Database,
-    domain::{
-        code::CodeCheck,
-        email::Email,
-        session::Session,
-        totp::{self, LastCode},
+    domain::{code::CodeCheck, email::Email, session::Session},
+    operators::domain::totp::{self, LastCode},
+    store::{
+        fleets::stored_or_house,
+        sessions::{NewSession, insert, session},
     },
 };
 
@@ -132,16 +126,16 @@ pub(super) fn stored_role(role: OperatorRole) -> Option<&'static str> {
     (role != OperatorRole::Administrator).then(|| role.as_str())
 }
 
-pub(super) fn stored_or_administrator(role: Option<String>) -> Result<OperatorRole, PgError> {
+pub(crate) fn stored_or_administrator(role: Option<String>) -> Result<OperatorRole, PgError> {
     let Some(role) = role else {
         return Ok(OperatorRole::Administrator);
     };
     OperatorRole::parse(&role).ok_or_else(|| invalid_row("the role of an operator is unknown"))
 }
 
-impl Database {
+impl OperatorStore {
     pub async fn credentials(&self, email: &Email) -> Result<Option<Credentials>, PgError> {
-        credentials(self.pg.pool(), email).await
+        credentials(self.db.pg.pool(), email).await
     }
 
     /// Reads what an operator can sign in with. Returns none if there is no such operator.
@@ -151,7 +145,7 @@ impl Database {
              FROM operators o JOIN accounts a USING (account_id) WHERE o.account_id = $1",
         )
         .bind(id.uuid())
-        .fetch_optional(self.pg.pool())
+        .fetch_optional(self.db.pg.pool())
         .await?)
     }
 
@@ -162,7 +156,8 @@ impl Database {
         sign_in: &OperatorSignIn,
         now: Timestamp,
     ) -> Result<Option<Session>, PgError> {
-        self.pg
+        self.db
+            .pg
             .idempotent("identity.sign_in_operator", |mut tx| async move {
                 let current = credentials(&mut *tx, &sign_in.email).await?;
                 // The password was checked before this transaction, because hashing takes long.
@@ -226,7 +221,7 @@ impl Database {
              FROM operators o JOIN accounts a USING (account_id) WHERE true",
         );
         push_page(&mut query, page, "o.create_time", "o.account_id");
-        let rows: Vec<OperatorRow> = query.build_query_as().fetch_all(self.pg.pool()).await?;
+        let rows: Vec<OperatorRow> = query.build_query_as().fetch_all(self.db.pg.pool()).await?;
         let mut operators: Vec<Operator> = rows
             .into_iter()
             .map(OperatorRow::operator)
@@ -243,7 +238,8 @@ impl Database {
         operator: OperatorId,
         role: OperatorRole,
     ) -> Result<Changed<Operator>, PgError> {
-        self.pg
+        self.db
+            .pg
             .idempotent("identity.set_operator_role", |mut tx| async move {
                 // SERIALIZABLE keeps two administrators from demoting each other at the same
                 // moment.
@@ -271,7 +267,7 @@ impl Database {
     /// Ends an operator's sessions and open links, and deletes their credentials.
     pub async fn remove_operator(&self, operator: OperatorId) -> Result<Changed<()>, PgError> {
         let id = operator.uuid();
-        self.pg
+        self.db.pg
             .idempotent("identity.remove_operator", |mut tx| async move {
                 if is_last_administrator(&mut tx, operator).await? {
                     return Ok(Changed::LastAdministrator);

@@ -11,7 +11,7 @@ use hexcab_phone::is_separator;
 use hexcab_types::OperatorId;
 use uuid::Uuid;
 
-use super::{
+use crate::domain::{
     code::Code,
     hash_key::{HashKey, Purpose},
 };
