@@ -90,8 +90,8 @@ const SUITES: [Suite; 10] = [
         package: "hexcab-identity",
         sources: &[
             "services/identity/src/domain/code.rs",
-            "services/identity/src/domain/driver.rs",
-            "services/identity/src/domain/online.rs",
+            "services/identity/src/drivers/domain/driver.rs",
+            "services/identity/src/drivers/domain/online.rs",
             "services/identity/src/operators/domain/operator_link.rs",
             "services/identity/src/domain/session.rs",
             "services/identity/src/operators/domain/totp.rs",

@@ -36,12 +36,16 @@ use crate::{
     customers::grpc::{customers::CustomerApi, orderers::OrdererApi},
     database::{DATABASE, Database},
     domain::{hash_key::HashKey, session::session_max},
-    drivers::Drivers,
+    drivers::{
+        Drivers,
+        grpc::{
+            driver_counts::DriverCountApi, drivers::DriverApi, fleets::FleetApi, photos::PhotoApi,
+            position_keys::PositionKeyApi, shifts::ShiftApi,
+        },
+    },
     grpc::{
-        IdentityApi, contacts::ContactApi, directory::DirectoryApi, driver_counts::DriverCountApi,
-        drivers::DriverApi, fleets::FleetApi, photos::PhotoApi, position_keys::PositionKeyApi,
-        privacy::PrivacyApi, riders::RiderApi, sessions::SessionApi, shifts::ShiftApi,
-        signing_keys::SigningKeyApi,
+        IdentityApi, contacts::ContactApi, directory::DirectoryApi, privacy::PrivacyApi,
+        riders::RiderApi, sessions::SessionApi, signing_keys::SigningKeyApi,
     },
     operators::{
         Operators,

@@ -12,6 +12,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     database::Database,
     domain::limits::{Interval, WINDOW_MAX},
+    drivers::store::DriverStore,
     operators::store::OperatorStore,
     signing_keys::SigningKeys,
 };
@@ -99,15 +100,19 @@ impl Database {
             .delete_old_single_sign_ons(now)
             .await?;
         self.delete_old_exports(now).await?;
-        self.delete_ended_position_keys(now).await?;
-        self.delete_old_work(now).await?;
-        self.delete_old_vehicle_uses(now).await?;
+        DriverStore::new(self.clone())
+            .delete_ended_position_keys(now)
+            .await?;
+        DriverStore::new(self.clone()).delete_old_work(now).await?;
+        DriverStore::new(self.clone())
+            .delete_old_vehicle_uses(now)
+            .await?;
         self.delete_old_installations(now).await?;
         self.pg
             .single_statement("identity.delete_requests", || {
                 sqlx::query("DELETE FROM requests WHERE asked_at < $1").bind(now - REQUESTS_KEPT)
             })
             .await?;
-        self.delete_old_photos(now).await
+        DriverStore::new(self.clone()).delete_old_photos(now).await
     }
 }

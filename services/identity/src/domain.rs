@@ -2,30 +2,23 @@
 
 pub mod account;
 pub mod code;
-pub mod document;
-pub mod driver;
-pub mod features;
-pub mod fleet;
 pub mod hash_key;
-pub mod image;
 pub mod installation;
 pub mod limits;
 pub mod line;
-pub mod online;
-pub mod photo;
-pub mod position_key;
 pub mod privacy;
 pub mod rider_id;
 pub mod search;
 pub mod session;
 pub mod signing_key;
-pub mod submitted;
-pub mod vehicle;
-pub mod vehicle_use;
 
 // Released paths.
 pub use crate::{
     customers::domain::{country, customer, customer_field, order, order_rules, orderer},
+    drivers::domain::{
+        document, driver, features, fleet, image, online, photo, position_key, submitted, vehicle,
+        vehicle_use,
+    },
     operators::domain::{api_key, id_token, operator_link, password, recovery_code, totp, tries},
 };
 

@@ -1,5 +1,10 @@
 //! Drivers: what they submit, what operators decide, and whether they may go online.
 
+pub mod domain;
+pub mod grpc;
+pub mod hooks;
+pub mod store;
+
 use chrono::TimeDelta;
 use hexcab_chassis::{Clock, status::error};
 use hexcab_pg::{PgError, PgFailure};
@@ -10,17 +15,20 @@ use serde::{Deserialize, Serialize};
 use tonic::{Code, Status};
 use uuid::Uuid;
 
+use self::store::DriverStore;
 use crate::{
     database::Database,
-    domain::{
-        document::{self, DocumentKind},
-        driver::{Changes, Driver, Refusal},
-        online::{Obstacle, obstacles},
-        vehicle::Plate,
+    drivers::{
+        domain::{
+            document::{self, DocumentKind},
+            driver::{Changes, Driver, Refusal},
+            online::{Obstacle, obstacles},
+            vehicle::Plate,
+        },
+        store::drivers::StoredState,
     },
     events::{self, DriverEvent},
     status::{DOMAIN, store_status},
-    store::drivers::StoredState,
 };
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -119,6 +127,10 @@ pub struct Drivers {
 }
 
 impl Drivers {
+    pub(crate) fn store(&self) -> DriverStore {
+        DriverStore::new(self.store.clone())
+    }
+
     /// Submits an application or changes to it.
     ///
     /// # Errors
@@ -132,7 +144,9 @@ impl Drivers {
         let now = self.clock.now();
         let submit = |driver: &mut Driver| driver.submit(changes.clone(), now);
         let event = Some(events::driver_submitted as DriverEvent);
-        self.store.change_driver(id, key, now, &submit, event).await
+        self.store()
+            .change_driver(id, key, now, &submit, event)
+            .await
     }
 
     /// Removes a vehicle.
@@ -150,7 +164,9 @@ impl Drivers {
             Ok(())
         };
         let now = self.clock.now();
-        self.store.change_driver(id, key, now, &remove, None).await
+        self.store()
+            .change_driver(id, key, now, &remove, None)
+            .await
     }
 
     /// Approves a driver. With `version`, only if that is the current one, and with their photos.
@@ -169,7 +185,7 @@ impl Drivers {
         let kept_until = now + TimeDelta::days(self.config.document_photo_days.into());
         let approve = |driver: &mut Driver| driver.approve_with_photos(by, version, kept_until);
         let event = Some(events::driver_approved as DriverEvent);
-        self.store
+        self.store()
             .change_driver(id, key, now, &approve, event)
             .await
     }
@@ -188,7 +204,7 @@ impl Drivers {
         let now = self.clock.now();
         let suspend = |driver: &mut Driver| driver.suspend_with_photos(by, reason.to_owned(), now);
         let event = Some(events::driver_suspended as DriverEvent);
-        self.store
+        self.store()
             .change_driver(id, key, now, &suspend, event)
             .await
     }
@@ -205,7 +221,7 @@ impl Drivers {
     ) -> Result<(Driver, bool), DriverFailure> {
         let account = Uuid::now_v7();
         let now = self.clock.now();
-        self.store.import_driver(request, new, account, now).await
+        self.store().import_driver(request, new, account, now).await
     }
 
     /// Reads a driver.
@@ -213,12 +229,12 @@ impl Drivers {
     /// # Errors
     /// If there is no such driver, or the database is not available.
     pub async fn get(&self, id: DriverId) -> Result<Driver, DriverFailure> {
-        let driver = self.store.driver(id).await?;
+        let driver = self.store().driver(id).await?;
         driver.ok_or(DriverFailure::NotFound)
     }
 
     pub async fn is_erased(&self, id: DriverId) -> Result<bool, DriverFailure> {
-        Ok(self.store.is_erased(id).await?)
+        Ok(self.store().is_erased(id).await?)
     }
 
     /// Reads a page of drivers in these states and of this fleet, the newest first. No states or no
@@ -229,7 +245,7 @@ impl Drivers {
         fleet: Option<&FleetId>,
         page: Page,
     ) -> Result<(Vec<Driver>, Option<PageToken>), DriverFailure> {
-        Ok(self.store.drivers(states, fleet, page).await?)
+        Ok(self.store().drivers(states, fleet, page).await?)
     }
 
     /// What keeps a driver from going online now.

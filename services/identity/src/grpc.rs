@@ -3,20 +3,15 @@
 
 pub mod contacts;
 pub mod directory;
-pub mod driver_counts;
-pub mod drivers;
-pub mod fleets;
-pub mod photos;
-pub mod position_keys;
 pub mod privacy;
 pub mod riders;
 pub mod sessions;
-pub mod shifts;
 pub mod signing_keys;
 
 // Released paths.
 pub use crate::{
     customers::grpc::{customers, orderers},
+    drivers::grpc::{driver_counts, drivers, fleets, photos, position_keys, shifts},
     operators::grpc::{api_keys, audit, operators, passkeys, recovery_codes, single_sign_on},
 };
 

@@ -6,9 +6,10 @@ use hexcab_types::{OperatorId, RequestId, Timestamp};
 
 use crate::{
     database::Database,
-    domain::{
-        account::AccountId, code::Code, driver::Driver, hash_key::HashKey,
-        position_key::PositionKey, session::Session, vehicle_use::VehicleUse,
+    domain::{account::AccountId, code::Code, hash_key::HashKey, session::Session},
+    drivers::{
+        domain::{driver::Driver, position_key::PositionKey, vehicle_use::VehicleUse},
+        hooks::{find_driver, position_keys, vehicle_use},
     },
     status::Failure,
     store::privacy::{ErasedAccount, ErasedBy, PhoneRecords},
@@ -55,9 +56,9 @@ impl Privacy {
         }
         let (driver, position_keys, vehicle_use) = match account {
             AccountId::Driver(driver) => (
-                self.store.driver(driver).await?,
-                self.store.position_keys(driver).await?,
-                self.store.vehicle_use(driver).await?,
+                find_driver(&self.store, driver).await?,
+                position_keys(&self.store, driver).await?,
+                vehicle_use(&self.store, driver).await?,
             ),
             AccountId::Rider(_) | AccountId::Operator(_) => (None, Vec::new(), None),
         };

@@ -15,9 +15,8 @@ use hexcab_proto::convert::FieldError;
 use tonic::{Code, Status};
 
 use crate::{
-    domain::{
-        email::EmailInvalid, fleet::FLEETS_MAX, limits::LimitReached, position_key::KEYS_MAX,
-    },
+    domain::{email::EmailInvalid, limits::LimitReached},
+    drivers::domain::{fleet::FLEETS_MAX, position_key::KEYS_MAX},
     operators::{domain::password::PasswordInvalid, passwords::HashingFailed},
 };
 

@@ -27,29 +27,23 @@
 //! There is no trait in front of this store, because identity has no other implementation. Its
 //! tests use a real Postgres.
 
-mod accounts;
+pub(crate) mod accounts;
 pub mod code_requests;
 pub mod codes;
 pub mod directory;
-pub mod driver_counts;
-pub mod drivers;
-pub mod fleets;
 mod installations;
 pub mod phones;
-pub mod photos;
-pub mod position_keys;
 pub mod privacy;
 pub mod riders;
 pub mod sessions;
 pub mod signing_keys;
 mod unused_numbers;
-mod vehicle_uses;
-pub mod work;
 
 // Released paths.
 pub use crate::{
     customers::store::customers,
     database::{DATABASE, Database as Store},
+    drivers::store::{driver_counts, drivers, fleets, photos, position_keys, work},
     operators::store::{
         actions, api_keys, challenges, operator_links, operators, passkeys, recovery_codes,
         single_sign_on, tries,

@@ -8,9 +8,9 @@ use hexcab_proto::{
 use hexcab_types::{OperatorId, RequestId, Timestamp};
 use tonic::{Request, Response, Status};
 
-use super::drivers::DriverApi;
 use crate::{
-    domain::{account::AccountId, vehicle_use::VehicleUse},
+    domain::account::AccountId,
+    drivers::{domain::vehicle_use::VehicleUse, grpc::drivers::DriverApi},
     fields::{account, person},
     privacy::Privacy,
     status::phone_invalid,

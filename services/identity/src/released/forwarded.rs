@@ -1,12 +1,13 @@
 //! The methods of the released `Store`. Each calls the store of its capability.
 
-use std::time::Duration;
+use std::{ops::Range, time::Duration};
 
+use chrono::NaiveDate;
 use hexcab_pg::PgError;
 use hexcab_types::{
-    ApiKeyId, Email, OperatorId, OperatorRole, Page, PageToken, PasskeyId, RequestKey, RiderId,
-    Timestamp,
-    id::{CustomerId, DeskId, VoucherId},
+    ApiKeyId, DriverId, Email, OperatorId, OperatorRole, Page, PageToken, PasskeyId, PositionKeyId,
+    RequestId, RequestKey, RiderId, Timestamp,
+    id::{CustomerId, DeskId, FleetId, VoucherId},
 };
 use uuid::Uuid;
 
@@ -24,6 +25,26 @@ use crate::{
     },
     database::Database,
     domain::session::Session,
+    drivers::{
+        DriverFailure, NewDriver,
+        domain::{
+            driver::{Driver, Refusal},
+            fleet::Fleet,
+            image::Image,
+            position_key::PositionKey,
+            vehicle::Plate,
+            vehicle_use::VehicleUse,
+        },
+        store::{
+            DriverStore,
+            driver_counts::PendingDrivers,
+            drivers::StoredState,
+            photos::NewPhoto,
+            position_keys::{NewPositionKey, PositionKeyCreation},
+            work::WorkSpan,
+        },
+    },
+    events::DriverEvent,
     operators::{
         domain::{api_key::ApiKey, operator_link::OperatorLink},
         store::{
@@ -163,5 +184,72 @@ forward! {
             now: Timestamp,
         ) -> Result<ProviderSignedIn, PgError>;
         fn count_try(new: &NewTry) -> Result<Option<Duration>, PgError>;
+    }
+    DriverStore {
+        fn pending_drivers(
+            expire_date: NaiveDate,
+            fleet: Option<&FleetId>,
+        ) -> Result<PendingDrivers, PgError>;
+        fn online_drivers(
+            periods: &[Range<Timestamp>],
+            fleet: Option<&FleetId>,
+        ) -> Result<Vec<i64>, PgError>;
+        fn driver(id: DriverId) -> Result<Option<Driver>, PgError>;
+        fn drivers(
+            states: &[StoredState],
+            fleet: Option<&FleetId>,
+            page: Page,
+        ) -> Result<(Vec<Driver>, Option<PageToken>), PgError>;
+        fn change_driver(
+            id: DriverId,
+            key: &RequestKey,
+            now: Timestamp,
+            change: &(dyn Fn(&mut Driver,
+        ) -> Result<(), Refusal> + Send + Sync), event: Option<DriverEvent>) -> Result<Driver, DriverFailure>;
+        fn import_driver(
+            request: RequestId,
+            new: &NewDriver,
+            account: Uuid,
+            now: Timestamp,
+        ) -> Result<(Driver, bool), DriverFailure>;
+        fn is_erased(driver: DriverId) -> Result<bool, PgError>;
+        fn save_fleet(fleet: &Fleet) -> Result<Option<Fleet>, PgError>;
+        fn fleets() -> Result<Vec<Fleet>, PgError>;
+        fn fleet_title(fleet: &FleetId) -> Result<Option<String>, PgError>;
+        fn move_driver(
+            driver: DriverId,
+            fleet: Option<&FleetId>,
+            now: Timestamp,
+        ) -> Result<bool, PgError>;
+        fn add_photo(
+            id: DriverId,
+            key: &RequestKey,
+            new: &NewPhoto,
+            now: Timestamp,
+        ) -> Result<Driver, DriverFailure>;
+        fn image(driver: DriverId, photo: Uuid) -> Result<Option<Image>, PgError>;
+        fn create_position_key(new: &NewPositionKey) -> Result<PositionKeyCreation, PgError>;
+        fn position_keys(driver: DriverId) -> Result<Vec<PositionKey>, PgError>;
+        fn find_position_key(
+            secret_hash: [u8; 32],
+            now: Timestamp,
+        ) -> Result<Option<PositionKey>, PgError>;
+        fn set_position_keys_available(driver: DriverId, available: bool) -> Result<(), PgError>;
+        fn end_position_key(
+            id: PositionKeyId,
+            driver: Option<DriverId>,
+            now: Timestamp,
+        ) -> Result<bool, PgError>;
+        fn record_vehicle_use(report: &VehicleUse) -> Result<(), PgError>;
+        fn end_vehicle_use(driver: DriverId) -> Result<(), PgError>;
+        fn vehicle_use(driver: DriverId) -> Result<Option<VehicleUse>, PgError>;
+        fn uses_of_vehicle(plate: &Plate) -> Result<Vec<VehicleUse>, PgError>;
+        fn is_vehicle_shared(driver: DriverId, plate: &Plate) -> Result<bool, PgError>;
+        fn record_work(
+            driver: DriverId,
+            spans: &[WorkSpan],
+            since: Timestamp,
+            now: Timestamp,
+        ) -> Result<Vec<WorkSpan>, PgError>;
     }
 }

@@ -43,7 +43,7 @@ pub(super) async fn lock_or_create(
 }
 
 /// Returns the account of a phone in one role. Creates it with the id `new` if there is none.
-pub(super) async fn find_or_create(
+pub(crate) async fn find_or_create(
     connection: &mut PgConnection,
     owner: &PhoneOwner,
     new: Uuid,

@@ -7,13 +7,14 @@ use hexcab_types::{SessionId, Timestamp};
 use sqlx::{FromRow as _, PgConnection, PgExecutor};
 use uuid::Uuid;
 
-use super::{fleets::stored_or_house, invalid_row};
+use super::invalid_row;
 use crate::{
     database::Database,
     domain::{
         account::{AccountId, Role},
         session::{FIRST_GENERATION, RefreshToken, SESSION_TTL, Session},
     },
+    drivers::hooks::stored_or_house,
     events,
     operators::hooks::stored_or_administrator,
 };

@@ -8,7 +8,7 @@ use sqlx::{FromRow as _, Postgres, QueryBuilder};
 use uuid::Uuid;
 
 use super::OperatorStore;
-use crate::{operators::domain::api_key::ApiKey, store::fleets::stored_or_house};
+use crate::{drivers::hooks::stored_or_house, operators::domain::api_key::ApiKey};
 
 /// How often the time of the last use is stored.
 const USE_STORED_EVERY: Duration = Duration::from_secs(60);

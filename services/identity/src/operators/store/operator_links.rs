@@ -16,11 +16,9 @@ use crate::{
         email::Email,
         session::Session,
     },
+    drivers::hooks::stored_or_house,
     operators::domain::operator_link::OperatorLink,
-    store::{
-        fleets::stored_or_house,
-        sessions::{NewSession, insert, session},
-    },
+    store::sessions::{NewSession, insert, session},
 };
 
 /// A link that is about to be made.

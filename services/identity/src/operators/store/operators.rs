@@ -10,11 +10,9 @@ use uuid::Uuid;
 use super::{OperatorStore, recovery_codes, tries};
 use crate::{
     domain::{code::CodeCheck, email::Email, session::Session},
+    drivers::hooks::stored_or_house,
     operators::domain::totp::{self, LastCode},
-    store::{
-        fleets::stored_or_house,
-        sessions::{NewSession, insert, session},
-    },
+    store::sessions::{NewSession, insert, session},
 };
 
 /// An operator who can sign in.

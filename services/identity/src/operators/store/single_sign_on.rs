@@ -12,10 +12,8 @@ use super::{
 };
 use crate::{
     domain::{code::UsedBy, email::Email, session::Session},
-    store::{
-        fleets::stored_or_house,
-        sessions::{NewSession, insert, session},
-    },
+    drivers::hooks::stored_or_house,
+    store::sessions::{NewSession, insert, session},
 };
 
 #[derive(Debug, Clone)]

@@ -7,17 +7,15 @@ use hexcab_pg::PgError;
 use hexcab_types::{DriverId, Timestamp};
 use uuid::Uuid;
 
-use crate::{
-    database::Database,
-    domain::{
-        vehicle::Plate,
-        vehicle_use::{OFFLINE_AFTER, VehicleUse},
-    },
+use super::DriverStore;
+use crate::drivers::domain::{
+    vehicle::Plate,
+    vehicle_use::{OFFLINE_AFTER, VehicleUse},
 };
 
 type Row = (Uuid, String, bool, Timestamp, Timestamp);
 
-impl Database {
+impl DriverStore {
     /// Stores a report. A driver who is still online with the same vehicle keeps the time at which
     /// they went online.
     pub async fn record_vehicle_use(&self, report: &VehicleUse) -> Result<(), PgError> {
@@ -25,7 +23,7 @@ impl Database {
         if stored.is_some_and(|stored| stored.covers(report)) {
             return Ok(());
         }
-        self.pg
+        self.db.pg
             .single_statement("identity.record_vehicle_use", || {
                 sqlx::query(
                     "INSERT INTO vehicle_uses AS u (account_id, plate, on_trip, online_time, report_time) \
@@ -45,7 +43,8 @@ impl Database {
     }
 
     pub async fn end_vehicle_use(&self, driver: DriverId) -> Result<(), PgError> {
-        self.pg
+        self.db
+            .pg
             .single_statement("identity.end_vehicle_use", || {
                 sqlx::query("DELETE FROM vehicle_uses WHERE account_id = $1").bind(driver.uuid())
             })
@@ -58,7 +57,7 @@ impl Database {
             "SELECT account_id, plate, on_trip, online_time, report_time FROM vehicle_uses WHERE account_id = $1",
         )
         .bind(driver.uuid())
-        .fetch_optional(self.pg.pool())
+        .fetch_optional(self.db.pg.pool())
         .await?;
         Ok(row.map(stored_use))
     }
@@ -68,7 +67,7 @@ impl Database {
             "SELECT account_id, plate, on_trip, online_time, report_time FROM vehicle_uses WHERE plate = $1",
         )
         .bind(plate.key())
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         Ok(rows.into_iter().map(stored_use).collect())
     }
@@ -86,12 +85,13 @@ impl Database {
         )
         .bind(driver.uuid())
         .bind(plate.as_str())
-        .fetch_one(self.pg.pool())
+        .fetch_one(self.db.pg.pool())
         .await?)
     }
 
     pub(crate) async fn delete_old_vehicle_uses(&self, now: Timestamp) -> Result<(), PgError> {
-        self.pg
+        self.db
+            .pg
             .single_statement("identity.delete_vehicle_uses", || {
                 sqlx::query("DELETE FROM vehicle_uses WHERE report_time < $1")
                     .bind(now - OFFLINE_AFTER)

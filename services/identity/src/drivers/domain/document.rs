@@ -6,7 +6,8 @@ use chrono::{NaiveDate, TimeDelta};
 use hexcab_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{line::Line, submitted::Submission};
+use super::submitted::Submission;
+use crate::domain::line::Line;
 
 /// Maximum length of a kind in characters.
 const KIND_MAX: usize = 40;

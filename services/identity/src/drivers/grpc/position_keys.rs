@@ -11,12 +11,15 @@ use uuid::Uuid;
 
 use crate::{
     database::Database,
-    domain::{
-        line::Line,
-        position_key::{PositionKey, PositionSecret},
+    domain::line::Line,
+    drivers::{
+        domain::position_key::{PositionKey, PositionSecret},
+        store::{
+            DriverStore,
+            position_keys::{NewPositionKey, PositionKeyCreation},
+        },
     },
     status::Failure,
-    store::position_keys::{NewPositionKey, PositionKeyCreation},
 };
 
 /// Implements the gRPC service `PositionKeyService`.
@@ -25,6 +28,12 @@ pub struct PositionKeyApi {
     pub store: Database,
     /// The machine's time.
     pub clock: Clock,
+}
+
+impl PositionKeyApi {
+    fn store(&self) -> DriverStore {
+        DriverStore::new(self.store.clone())
+    }
 }
 
 #[tonic::async_trait]
@@ -51,7 +60,7 @@ impl PositionKeyService for PositionKeyApi {
             },
             secret_hash: secret.hash(),
         };
-        let created = self.store.create_position_key(&new).await;
+        let created = self.store().create_position_key(&new).await;
         match created.map_err(Failure::from)? {
             PositionKeyCreation::Created(key) => Ok(Response::new(pb::CreatePositionKeyResponse {
                 key: Some(key.into()),
@@ -68,7 +77,7 @@ impl PositionKeyService for PositionKeyApi {
     ) -> Result<Response<pb::ListPositionKeysResponse>, Status> {
         let driver = name(&request.get_ref().driver, "driver")?;
         let keys = self
-            .store
+            .store()
             .position_keys(driver)
             .await
             .map_err(Failure::from)?
@@ -88,7 +97,7 @@ impl PositionKeyService for PositionKeyApi {
         let driver = optional_name(&request.driver, "driver")?;
         let key = name(&request.key, "key")?;
         let now = self.clock.now();
-        let ended = self.store.end_position_key(key, driver, now).await;
+        let ended = self.store().end_position_key(key, driver, now).await;
         if ended.map_err(Failure::from)? {
             Ok(Response::new(pb::EndPositionKeyResponse {}))
         } else {
@@ -104,7 +113,7 @@ impl PositionKeyService for PositionKeyApi {
         // The same change twice has the effect of once, so the id is only checked.
         let _: RequestId = parsed(&request.request_id, "request_id")?;
         let driver = name(&request.driver, "driver")?;
-        let store = &self.store;
+        let store = &self.store();
         store
             .set_position_keys_available(driver, request.available)
             .await
@@ -118,7 +127,7 @@ impl PositionKeyService for PositionKeyApi {
     ) -> Result<Response<pb::FindPositionKeyResponse>, Status> {
         let hash = PositionSecret::sent(&request.get_ref().secret).hash();
         let key = self
-            .store
+            .store()
             .find_position_key(hash, self.clock.now())
             .await
             .map_err(Failure::from)?

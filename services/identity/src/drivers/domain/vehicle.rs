@@ -4,10 +4,8 @@ use std::{fmt, str::FromStr};
 
 use hexcab_types::{FeatureSet, ProductId};
 
-use super::{
-    line::{InvalidLine, Line},
-    submitted::Submission,
-};
+use super::submitted::Submission;
+use crate::domain::line::{InvalidLine, Line};
 
 /// Maximum number of letters and digits on a plate.
 const PLATE_MAX: usize = 16;

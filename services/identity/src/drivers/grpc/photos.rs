@@ -1,5 +1,5 @@
 //! The gRPC API for photos of drivers. It converts requests and responses;
-//! [`crate::domain::photo`] has the rules.
+//! [`crate::drivers::domain::photo`] has the rules.
 
 use hexcab_chassis::status::error;
 use hexcab_proto::{
@@ -14,14 +14,16 @@ use uuid::Uuid;
 
 use super::drivers::{DriverApi, optional, reason_for_driver};
 use crate::{
-    domain::{
-        driver::{Driver, Refusal},
-        image::{Image, ImageFormat, InvalidImage},
-        photo::{DeletedBy, Photo, Subject},
+    drivers::{
+        DriverFailure, Drivers,
+        domain::{
+            driver::{Driver, Refusal},
+            image::{Image, ImageFormat, InvalidImage},
+            photo::{DeletedBy, Photo, Subject},
+        },
+        store::photos::NewPhoto,
     },
-    drivers::{DriverFailure, Drivers},
     status::DOMAIN,
-    store::photos::NewPhoto,
 };
 
 /// Implements the gRPC service `PhotoService`.
@@ -48,7 +50,8 @@ impl PhotoService for PhotoApi {
             subject: subject(&request)?,
             image: Image::new(request.content).map_err(image_invalid)?,
         };
-        let Drivers { store, clock, .. } = self.drivers();
+        let store = self.drivers().store();
+        let clock = &self.drivers().clock;
         let driver = store.add_photo(id, &key, &new, clock.now()).await?;
         let photo = driver
             .application
@@ -68,7 +71,7 @@ impl PhotoService for PhotoApi {
         let request = request.get_ref();
         let driver = name(&request.driver, "driver")?;
         let photo = photo_id(&request.photo)?;
-        let found = self.drivers().store.image(driver, photo).await;
+        let found = self.drivers().store().image(driver, photo).await;
         let image = found
             .map_err(DriverFailure::Store)?
             .ok_or(DriverFailure::Refused(Refusal::PhotoUnknown))?;
@@ -92,7 +95,8 @@ impl PhotoService for PhotoApi {
         let id = name(&request.driver, "driver")?;
         let photo = photo_id(&request.photo)?;
         let reason = reason_for_driver(&request.reason)?;
-        let Drivers { store, clock, .. } = self.drivers();
+        let store = self.drivers().store();
+        let clock = &self.drivers().clock;
         let now = clock.now();
         let reject = |driver: &mut Driver| driver.reject_photo(photo, reason, now);
         let driver = store.change_driver(id, &key, now, &reject, None).await?;
@@ -110,7 +114,8 @@ impl PhotoService for PhotoApi {
         let photo = photo_id(&request.photo)?;
         let operator: Option<OperatorId> = optional_name(&request.operator, "operator")?;
         let by = operator.map_or(DeletedBy::Driver, |_| DeletedBy::Operator);
-        let Drivers { store, clock, .. } = self.drivers();
+        let store = self.drivers().store();
+        let clock = &self.drivers().clock;
         let now = clock.now();
         let delete = |driver: &mut Driver| driver.delete_photo(photo, by);
         let driver = store.change_driver(id, &key, now, &delete, None).await?;

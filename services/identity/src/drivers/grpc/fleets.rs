@@ -11,7 +11,7 @@ use tonic::{Request, Response, Status};
 
 use crate::{
     database::Database,
-    domain::fleet::Fleet,
+    drivers::{domain::fleet::Fleet, store::DriverStore},
     fields::{optional, text},
     status::Failure,
 };
@@ -29,6 +29,12 @@ pub struct FleetApi {
     pub store: Database,
     /// The machine's time.
     pub clock: Clock,
+}
+
+impl FleetApi {
+    fn store(&self) -> DriverStore {
+        DriverStore::new(self.store.clone())
+    }
 }
 
 #[tonic::async_trait]
@@ -60,7 +66,7 @@ impl FleetService for FleetApi {
                 .ok_or_else(|| FieldError::new("fleet.max_commission_bp", "must be 0 to 10000"))?,
             created_at: self.clock.now(),
         };
-        let saved = self.store.save_fleet(&new).await.map_err(Failure::from)?;
+        let saved = self.store().save_fleet(&new).await.map_err(Failure::from)?;
         let fleet = saved.ok_or(Failure::FleetsLimited)?;
         Ok(Response::new(pb::SaveFleetResponse {
             fleet: Some(fleet.into()),
@@ -71,7 +77,7 @@ impl FleetService for FleetApi {
         &self,
         _: Request<pb::ListFleetsRequest>,
     ) -> Result<Response<pb::ListFleetsResponse>, Status> {
-        let fleets = self.store.fleets().await.map_err(Failure::from)?;
+        let fleets = self.store().fleets().await.map_err(Failure::from)?;
         Ok(Response::new(pb::ListFleetsResponse {
             fleets: fleets.into_iter().map(Into::into).collect(),
         }))
@@ -85,7 +91,7 @@ impl FleetService for FleetApi {
         let driver = name(&request.driver, "driver")?;
         let fleet: Option<FleetId> = optional_name(&request.fleet, "fleet")?;
         let now = self.clock.now();
-        let moved = self.store.move_driver(driver, fleet.as_ref(), now).await;
+        let moved = self.store().move_driver(driver, fleet.as_ref(), now).await;
         if moved.map_err(Failure::from)? {
             Ok(Response::new(pb::MoveDriverResponse {}))
         } else {

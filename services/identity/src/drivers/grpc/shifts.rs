@@ -10,12 +10,14 @@ use tonic::{Request, Response, Status};
 
 use crate::{
     database::Database,
-    domain::{
-        vehicle::Plate,
-        vehicle_use::{VehicleUse, holder},
+    drivers::{
+        domain::{
+            vehicle::Plate,
+            vehicle_use::{VehicleUse, holder},
+        },
+        store::{DriverStore, work::WorkSpan},
     },
     status::Failure,
-    store::work::WorkSpan,
 };
 
 const SPANS_MAX: usize = 100;
@@ -49,7 +51,7 @@ impl ShiftService for ShiftApi {
             .collect::<Result<Vec<_>, _>>()?;
         let now = self.clock.now();
         let work = self
-            .store
+            .store()
             .record_work(driver, &spans, since, now)
             .await
             .map_err(Failure::from)?;
@@ -75,6 +77,10 @@ impl ShiftService for ShiftApi {
 }
 
 impl ShiftApi {
+    fn store(&self) -> DriverStore {
+        DriverStore::new(self.store.clone())
+    }
+
     async fn report(
         &self,
         driver: DriverId,
@@ -83,7 +89,7 @@ impl ShiftApi {
     ) -> Result<pb::ReportVehicleUseResponse, Failure> {
         let now = self.clock.now();
         if state == pb::VehicleUse::Offline {
-            self.store.end_vehicle_use(driver).await?;
+            self.store().end_vehicle_use(driver).await?;
         } else {
             let report = VehicleUse {
                 driver,
@@ -92,11 +98,11 @@ impl ShiftApi {
                 online_at: now,
                 reported_at: now,
             };
-            self.store.record_vehicle_use(&report).await?;
+            self.store().record_vehicle_use(&report).await?;
         }
-        let uses = self.store.uses_of_vehicle(plate).await?;
+        let uses = self.store().uses_of_vehicle(plate).await?;
         let mut response = pb::ReportVehicleUseResponse {
-            shared: self.store.is_vehicle_shared(driver, plate).await?,
+            shared: self.store().is_vehicle_shared(driver, plate).await?,
             ..pb::ReportVehicleUseResponse::default()
         };
         if let Some(holder) = holder(&uses, now) {

@@ -8,11 +8,11 @@ use hexcab_types::{DriverId, OperatorId, Timestamp, id::FleetId};
 
 use super::{
     document::Document,
-    line::Line,
     photo::{PHOTOS_MAX, Photo},
     submitted::{self, Submitted},
     vehicle::{Plate, Vehicle},
 };
+use crate::domain::line::Line;
 
 /// Maximum number of vehicles of one driver. An approved one and its new version count as two.
 const VEHICLES_MAX: usize = 10;

@@ -1,24 +1,26 @@
 //! Photos of drivers. What is known about them is read and written with the driver
 //! ([`super::drivers`]); an image is written once, and deleted with its photo.
 
-use hexcab_pg::{PgError, requests};
+use hexcab_pg::{PgError, invalid_row, requests};
 use hexcab_types::{DriverId, RequestKey, Timestamp};
 use serde::{Deserialize, Serialize};
 use sqlx::{PgConnection, types::Json};
 use uuid::Uuid;
 
 use super::{
+    DriverStore,
     drivers::{self, stored},
-    invalid_row,
 };
 use crate::{
-    database::{Database, requests::check_repeated},
-    domain::{
-        driver::Driver,
-        image::Image,
-        photo::{Photo, PhotoState, Subject},
+    database::requests::check_repeated,
+    drivers::{
+        DriverFailure,
+        domain::{
+            driver::Driver,
+            image::Image,
+            photo::{Photo, PhotoState, Subject},
+        },
     },
-    drivers::DriverFailure,
     events,
 };
 
@@ -75,7 +77,7 @@ pub struct NewPhoto {
     pub image: Image,
 }
 
-impl Database {
+impl DriverStore {
     /// Adds a photo with its image. A repeated request changes nothing, and returns the driver.
     ///
     /// # Errors
@@ -87,7 +89,8 @@ impl Database {
         new: &NewPhoto,
         now: Timestamp,
     ) -> Result<Driver, DriverFailure> {
-        self.pg
+        self.db
+            .pg
             .idempotent("identity.add_photo", |mut tx| async move {
                 let is_new = requests::claim(&mut tx, key, now).await?;
                 let found = drivers::driver(&mut *tx, id).await?;
@@ -113,7 +116,7 @@ impl Database {
         )
         .bind(photo)
         .bind(driver.uuid())
-        .fetch_optional(self.pg.pool())
+        .fetch_optional(self.db.pg.pool())
         .await?;
         content.map(Image::new).transpose().map_err(invalid_row)
     }
@@ -131,7 +134,7 @@ impl Database {
             .bind(DELETED_AT_ONCE)
         };
         let name = "identity.delete_photos";
-        while self.pg.single_statement(name, delete).await?.is_some() {}
+        while self.db.pg.single_statement(name, delete).await?.is_some() {}
         Ok(())
     }
 }

@@ -5,7 +5,7 @@ use hexcab_pg::PgError;
 use hexcab_types::{DriverId, Timestamp};
 use sqlx::{FromRow, PgConnection};
 
-use crate::database::Database;
+use super::DriverStore;
 
 /// How long work is kept after it was recorded. The limits look back a week at most.
 pub const KEPT: TimeDelta = TimeDelta::days(8);
@@ -19,7 +19,7 @@ pub struct WorkSpan {
     pub driving: bool,
 }
 
-impl Database {
+impl DriverStore {
     /// Records work, and returns all of the driver's work that ended after `since`. Work that is
     /// recorded twice counts once.
     pub async fn record_work(
@@ -29,7 +29,7 @@ impl Database {
         since: Timestamp,
         now: Timestamp,
     ) -> Result<Vec<WorkSpan>, PgError> {
-        self.pg
+        self.db.pg
             .idempotent("identity.record_work", |mut tx| async move {
                 for span in spans {
                     add(&mut tx, driver, *span, now).await?;
@@ -47,7 +47,8 @@ impl Database {
     }
 
     pub(crate) async fn delete_old_work(&self, now: Timestamp) -> Result<(), PgError> {
-        self.pg
+        self.db
+            .pg
             .single_statement("identity.delete_work", || {
                 sqlx::query("DELETE FROM driver_work WHERE record_time < $1").bind(now - KEPT)
             })

@@ -6,12 +6,10 @@ use hexcab_pg::PgError;
 use hexcab_types::{DriverId, PositionKeyId, RequestId, Timestamp};
 use uuid::Uuid;
 
+use super::DriverStore;
 use crate::{
-    database::Database,
-    domain::{
-        account::Role,
-        position_key::{KEYS_MAX, PositionKey},
-    },
+    domain::account::Role,
+    drivers::domain::position_key::{KEYS_MAX, PositionKey},
 };
 
 /// How often the time of the last use is stored.
@@ -67,7 +65,7 @@ impl From<KeyRow> for PositionKey {
     }
 }
 
-impl Database {
+impl DriverStore {
     /// Creates a key. A repeated request replaces the secret of the same key, unless that was used:
     /// its answer was lost, and nobody knows the first secret.
     ///
@@ -83,7 +81,7 @@ impl Database {
             key,
             secret_hash,
         } = new;
-        self.pg
+        self.db.pg
             .idempotent("identity.create_position_key", |mut tx| async move {
                 let is_driver =
                     "SELECT EXISTS (SELECT FROM accounts WHERE account_id = $1 AND role = $2)";
@@ -140,7 +138,7 @@ impl Database {
             " FROM position_keys WHERE account_id = $1 AND end_time IS NULL ORDER BY create_time DESC, key_id"
         ))
         .bind(driver.uuid())
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         Ok(rows.into_iter().map(Into::into).collect())
     }
@@ -157,7 +155,7 @@ impl Database {
             " FROM position_keys WHERE secret_hash = $1 AND end_time IS NULL"
         ))
         .bind(secret_hash.as_slice())
-        .fetch_optional(self.pg.pool())
+        .fetch_optional(self.db.pg.pool())
         .await?;
         let Some(key) = row.map(PositionKey::from) else {
             return Ok(None);
@@ -165,7 +163,7 @@ impl Database {
         let is_stored = |used_at: Timestamp| now < used_at + USE_STORED_EVERY;
         // Not on every use: a tracker sends a position every few seconds.
         if !key.last_used_at.is_some_and(is_stored) {
-            self.pg
+            self.db.pg
                 .single_statement("identity.use_position_key", || {
                     sqlx::query(
                         "UPDATE position_keys SET last_use_time = $2 WHERE key_id = $1 AND end_time IS NULL",
@@ -184,7 +182,8 @@ impl Database {
         driver: DriverId,
         available: bool,
     ) -> Result<(), PgError> {
-        self.pg
+        self.db
+            .pg
             .single_statement("identity.set_position_keys_available", || {
                 sqlx::query(
                     "UPDATE position_keys SET available = $2 \
@@ -198,7 +197,8 @@ impl Database {
     }
 
     pub(crate) async fn delete_ended_position_keys(&self, now: Timestamp) -> Result<(), PgError> {
-        self.pg
+        self.db
+            .pg
             .single_statement("identity.delete_position_keys", || {
                 sqlx::query("DELETE FROM position_keys WHERE end_time < $1").bind(now - ENDED_KEPT)
             })
@@ -214,7 +214,7 @@ impl Database {
         now: Timestamp,
     ) -> Result<bool, PgError> {
         let driver = driver.map(DriverId::uuid);
-        self.pg
+        self.db.pg
             .single_statement("identity.end_position_key", || {
                 sqlx::query(
                     "UPDATE position_keys SET end_time = $2 \
@@ -230,7 +230,7 @@ impl Database {
         Ok(sqlx::query_scalar(exists)
             .bind(id.uuid())
             .bind(driver)
-            .fetch_one(self.pg.pool())
+            .fetch_one(self.db.pg.pool())
             .await?)
     }
 }

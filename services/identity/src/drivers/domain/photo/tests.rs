@@ -1,7 +1,7 @@
 //! Tests of what replaces a photo, and of when it is deleted.
 
 use super::*;
-use crate::domain::driver::{
+use crate::drivers::domain::driver::{
     Changes,
     tests::{applicant, document, operator, signed_in},
 };
@@ -168,7 +168,7 @@ fn the_number_of_photos_is_limited_but_one_can_still_be_replaced() {
     let mut driver = signed_in();
     let kinds = || (0..PHOTOS_MAX).map(|number| format!("kind_{number}"));
     let changes = Changes {
-        name: Some(crate::domain::driver::tests::name("Ana")),
+        name: Some(crate::drivers::domain::driver::tests::name("Ana")),
         documents: kinds().map(|kind| document(&kind, 2027)).collect(),
         ..Changes::default()
     };

@@ -10,16 +10,18 @@ use hexcab_types::{DriverId, FeatureSet, OperatorId, ProductId, id::FleetId};
 use tonic::{Request, Response, Status};
 
 use crate::{
-    domain::{
-        document::Document,
-        driver::{Application, Changes, Driver, Name, State},
-        features::{self, WHEELCHAIR},
-        line::Line,
-        submitted::Submitted,
-        vehicle::Vehicle,
+    domain::line::Line,
+    drivers::{
+        DriverFailure, Drivers, NewDriver,
+        domain::{
+            document::Document,
+            driver::{Application, Changes, Driver, Name, State},
+            features::{self, WHEELCHAIR},
+            submitted::Submitted,
+            vehicle::Vehicle,
+        },
+        store::drivers::StoredState,
     },
-    drivers::{DriverFailure, Drivers, NewDriver},
-    store::drivers::StoredState,
 };
 
 const SEATS: std::ops::RangeInclusive<i32> = 1..=60;

@@ -5,7 +5,7 @@ use std::convert::Infallible;
 
 use chrono::NaiveDate;
 use hexcab_bus::outbox;
-use hexcab_pg::{PgError, named, push_page, requests};
+use hexcab_pg::{PgError, invalid_row, named, push_page, requests};
 use hexcab_types::{
     DriverId, Feature, FeatureSet, OperatorId, Page, PageToken, RequestId, RequestKey, Timestamp,
     id::FleetId, text_enum,
@@ -15,25 +15,28 @@ use sqlx::{PgConnection, PgExecutor, Postgres, QueryBuilder, types::Json};
 use uuid::Uuid;
 
 use super::{
-    accounts,
-    codes::PhoneOwner,
+    DriverStore,
     fleets::{self, stored_or_house},
-    invalid_row,
     photos::{self, PhotoRow},
 };
 use crate::{
-    database::{Database, requests::check_repeated},
+    database::requests::check_repeated,
     domain::{
         account::{AccountId, Role},
-        document::Document,
-        driver::{Application, Driver, Name, Refusal, State},
-        features::WHEELCHAIR,
         line::Line,
-        submitted::Submitted,
-        vehicle::Vehicle,
     },
-    drivers::{DriverFailure, NewDriver},
+    drivers::{
+        DriverFailure, NewDriver,
+        domain::{
+            document::Document,
+            driver::{Application, Driver, Name, Refusal, State},
+            features::WHEELCHAIR,
+            submitted::Submitted,
+            vehicle::Vehicle,
+        },
+    },
     events::{self, DriverEvent},
+    store::{accounts, codes::PhoneOwner},
 };
 
 text_enum! {
@@ -241,10 +244,10 @@ impl DocumentRow {
     }
 }
 
-impl Database {
+impl DriverStore {
     /// Reads a driver. Returns none if there is no account of a driver with this id.
     pub async fn driver(&self, id: DriverId) -> Result<Option<Driver>, PgError> {
-        driver(self.pg.pool(), id).await
+        driver(self.db.pg.pool(), id).await
     }
 
     /// Reads a page of drivers who have applied, the newest first, and the token of the next page.
@@ -271,7 +274,7 @@ impl Database {
             query.push(" AND a.fleet = ").push_bind(fleet.as_str());
         }
         push_page(&mut query, &page, "d.create_time", "d.account_id");
-        let mut rows: Vec<DriverRow> = query.build_query_as().fetch_all(self.pg.pool()).await?;
+        let mut rows: Vec<DriverRow> = query.build_query_as().fetch_all(self.db.pg.pool()).await?;
         let next = page.next_token(&mut rows, |last| PageToken {
             created_at: last.create_time.unwrap_or_default(),
             id: last.account_id,
@@ -293,7 +296,8 @@ impl Database {
         change: &(dyn Fn(&mut Driver) -> Result<(), Refusal> + Send + Sync),
         event: Option<DriverEvent>,
     ) -> Result<Driver, DriverFailure> {
-        self.pg
+        self.db
+            .pg
             .idempotent("identity.change_driver", |mut tx| async move {
                 let is_new = requests::claim(&mut tx, key, now).await?;
                 let found = driver(&mut *tx, id).await?;
@@ -322,7 +326,8 @@ impl Database {
         account: Uuid,
         now: Timestamp,
     ) -> Result<(Driver, bool), DriverFailure> {
-        self.pg
+        self.db
+            .pg
             .idempotent("identity.import_driver", |mut tx| async move {
                 let owner = PhoneOwner {
                     phone: new.phone.clone(),
@@ -478,13 +483,13 @@ pub(super) async fn save(
     photos::save(connection, id, &application.photos).await
 }
 
-impl Database {
+impl DriverStore {
     pub async fn is_erased(&self, driver: DriverId) -> Result<bool, PgError> {
         let erased = "SELECT EXISTS (SELECT FROM erasures WHERE account_id = $1 AND role = $2)";
         Ok(sqlx::query_scalar(erased)
             .bind(driver.uuid())
             .bind(Role::Driver.as_str())
-            .fetch_one(self.pg.pool())
+            .fetch_one(self.db.pg.pool())
             .await?)
     }
 }

@@ -1,19 +1,16 @@
 //! Partner fleets, and which drivers belong to them.
 
 use hexcab_bus::outbox;
-use hexcab_pg::{PgError, named};
+use hexcab_pg::{PgError, invalid_row, named};
 use hexcab_phone::Phone;
 use hexcab_proto::identity::v1::{DriverMoved, identity_event::Event};
 use hexcab_types::{BasisPoints, DriverId, Email, Timestamp, id::FleetId};
 use sqlx::PgConnection;
 
-use super::invalid_row;
+use super::DriverStore;
 use crate::{
-    database::Database,
-    domain::{
-        account::AccountId,
-        fleet::{FLEETS_MAX, Fleet},
-    },
+    domain::account::AccountId,
+    drivers::domain::fleet::{FLEETS_MAX, Fleet},
     events,
 };
 
@@ -70,11 +67,11 @@ pub(crate) fn stored_or_house(fleet: Option<String>) -> Result<Option<FleetId>, 
     fleet.map(stored).transpose()
 }
 
-impl Database {
+impl DriverStore {
     /// Creates a fleet, or replaces what is known about it. Returns none if there are too many
     /// fleets.
     pub async fn save_fleet(&self, fleet: &Fleet) -> Result<Option<Fleet>, PgError> {
-        self.pg
+        self.db.pg
             .idempotent("identity.save_fleet", |mut tx| async move {
                 let row: Option<FleetRow> = named!(
                     query_as,
@@ -114,7 +111,7 @@ impl Database {
     /// All fleets, sorted by id.
     pub async fn fleets(&self) -> Result<Vec<Fleet>, PgError> {
         let all = concat!("SELECT ", columns!(), " FROM fleets ORDER BY fleet");
-        let rows: Vec<FleetRow> = sqlx::query_as(all).fetch_all(self.pg.pool()).await?;
+        let rows: Vec<FleetRow> = sqlx::query_as(all).fetch_all(self.db.pg.pool()).await?;
         rows.into_iter().map(FleetRow::fleet).collect()
     }
 
@@ -122,7 +119,7 @@ impl Database {
         Ok(
             sqlx::query_scalar("SELECT title FROM fleets WHERE fleet = $1")
                 .bind(fleet.as_str())
-                .fetch_optional(self.pg.pool())
+                .fetch_optional(self.db.pg.pool())
                 .await?,
         )
     }
@@ -138,7 +135,7 @@ impl Database {
         fleet: Option<&FleetId>,
         now: Timestamp,
     ) -> Result<bool, PgError> {
-        self.pg
+        self.db.pg
             .idempotent("identity.move_driver", |mut tx| async move {
                 move_driver(&mut tx, driver, fleet, now).await?;
                 let exists = "SELECT EXISTS (SELECT FROM accounts WHERE account_id = $1 AND role = 'DRIVER')";

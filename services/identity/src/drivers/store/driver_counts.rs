@@ -7,7 +7,7 @@ use hexcab_pg::PgError;
 use hexcab_types::{Timestamp, id::FleetId};
 use sqlx::FromRow;
 
-use crate::database::Database;
+use super::DriverStore;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, FromRow)]
 pub struct PendingDrivers {
@@ -15,7 +15,7 @@ pub struct PendingDrivers {
     pub expiring: i64,
 }
 
-impl Database {
+impl DriverStore {
     /// Counts the drivers of the console's lists *To approve* and *Papers expire*.
     pub async fn pending_drivers(
         &self,
@@ -39,7 +39,7 @@ impl Database {
         )
         .bind(expire_date)
         .bind(fleet.map(FleetId::as_str));
-        Ok(query.fetch_one(self.pg.pool()).await?)
+        Ok(query.fetch_one(self.db.pg.pool()).await?)
     }
 
     /// How many different drivers were online in each period.
@@ -65,6 +65,6 @@ impl Database {
         .bind(starts.iter().min().copied())
         .bind(ends.iter().max().copied())
         .bind(fleet.map(FleetId::as_str));
-        Ok(query.fetch_all(self.pg.pool()).await?)
+        Ok(query.fetch_all(self.db.pg.pool()).await?)
     }
 }

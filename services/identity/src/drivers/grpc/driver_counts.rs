@@ -9,7 +9,11 @@ use hexcab_proto::{
 use hexcab_types::{Timestamp, id::FleetId};
 use tonic::{Request, Response, Status};
 
-use crate::{database::Database, status::Failure, store::work};
+use crate::{
+    database::Database,
+    drivers::store::{DriverStore, work},
+    status::Failure,
+};
 
 const PERIODS_MAX: usize = 100;
 
@@ -17,6 +21,12 @@ const PERIODS_MAX: usize = 100;
 #[derive(Clone)]
 pub struct DriverCountApi {
     pub store: Database,
+}
+
+impl DriverCountApi {
+    fn store(&self) -> DriverStore {
+        DriverStore::new(self.store.clone())
+    }
 }
 
 #[tonic::async_trait]
@@ -29,7 +39,7 @@ impl DriverCountService for DriverCountApi {
         let expire_date = parsed(&request.expire_date, "expire_date")?;
         let fleet: Option<FleetId> = optional_name(&request.fleet, "fleet")?;
         let pending = self
-            .store
+            .store()
             .pending_drivers(expire_date, fleet.as_ref())
             .await
             .map_err(Failure::from)?;
@@ -56,7 +66,7 @@ impl DriverCountService for DriverCountApi {
             .collect::<Result<Vec<_>, _>>()?;
         let fleet: Option<FleetId> = optional_name(&request.fleet, "fleet")?;
         let drivers = self
-            .store
+            .store()
             .online_drivers(&periods, fleet.as_ref())
             .await
             .map_err(Failure::from)?;

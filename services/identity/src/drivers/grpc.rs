@@ -1,0 +1,8 @@
+//! The gRPC services for drivers and fleets.
+
+pub mod driver_counts;
+pub mod drivers;
+pub mod fleets;
+pub mod photos;
+pub mod position_keys;
+pub mod shifts;
