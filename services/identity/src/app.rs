@@ -35,6 +35,7 @@ use crate::{
     config::Config,
     customers::grpc::{customers::CustomerApi, orderers::OrdererApi},
     database::{DATABASE, Database},
+    directory::grpc::{directory::DirectoryApi, riders::RiderApi},
     domain::{hash_key::HashKey, session::session_max},
     drivers::{
         Drivers,
@@ -44,8 +45,8 @@ use crate::{
         },
     },
     grpc::{
-        IdentityApi, contacts::ContactApi, directory::DirectoryApi, privacy::PrivacyApi,
-        riders::RiderApi, sessions::SessionApi, signing_keys::SigningKeyApi,
+        IdentityApi, contacts::ContactApi, privacy::PrivacyApi, sessions::SessionApi,
+        signing_keys::SigningKeyApi,
     },
     operators::{
         Operators,

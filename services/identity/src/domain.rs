@@ -8,13 +8,13 @@ pub mod limits;
 pub mod line;
 pub mod privacy;
 pub mod rider_id;
-pub mod search;
 pub mod session;
 pub mod signing_key;
 
 // Released paths.
 pub use crate::{
     customers::domain::{country, customer, customer_field, order, order_rules, orderer},
+    directory::domain as search,
     drivers::domain::{
         document, driver, features, fleet, image, online, photo, position_key, submitted, vehicle,
         vehicle_use,

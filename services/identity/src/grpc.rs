@@ -2,15 +2,14 @@
 //! work.
 
 pub mod contacts;
-pub mod directory;
 pub mod privacy;
-pub mod riders;
 pub mod sessions;
 pub mod signing_keys;
 
 // Released paths.
 pub use crate::{
     customers::grpc::{customers, orderers},
+    directory::grpc::{directory, riders},
     drivers::grpc::{driver_counts, drivers, fleets, photos, position_keys, shifts},
     operators::grpc::{api_keys, audit, operators, passkeys, recovery_codes, single_sign_on},
 };

@@ -31,6 +31,7 @@ pub mod cleanup;
 pub mod config;
 mod customers;
 mod database;
+mod directory;
 pub mod domain;
 pub mod drivers;
 pub mod events;

@@ -30,11 +30,9 @@
 pub(crate) mod accounts;
 pub mod code_requests;
 pub mod codes;
-pub mod directory;
 mod installations;
 pub mod phones;
 pub mod privacy;
-pub mod riders;
 pub mod sessions;
 pub mod signing_keys;
 mod unused_numbers;
@@ -43,6 +41,7 @@ mod unused_numbers;
 pub use crate::{
     customers::store::customers,
     database::{DATABASE, Database as Store},
+    directory::store::{directory, riders},
     drivers::store::{driver_counts, drivers, fleets, photos, position_keys, work},
     operators::store::{
         actions, api_keys, challenges, operator_links, operators, passkeys, recovery_codes,

@@ -4,6 +4,7 @@ use std::{ops::Range, time::Duration};
 
 use chrono::NaiveDate;
 use hexcab_pg::PgError;
+use hexcab_phone::Phone;
 use hexcab_types::{
     ApiKeyId, DriverId, Email, OperatorId, OperatorRole, Page, PageToken, PasskeyId, PositionKeyId,
     RequestId, RequestKey, RiderId, Timestamp,
@@ -24,7 +25,15 @@ use crate::{
         },
     },
     database::Database,
-    domain::session::Session,
+    directory::{
+        domain::{Lookup, SearchText},
+        store::{
+            DirectoryStore,
+            directory::{Among, Summary},
+            riders::Rider,
+        },
+    },
+    domain::{hash_key::HashKey, session::Session},
     drivers::{
         DriverFailure, NewDriver,
         domain::{
@@ -251,5 +260,21 @@ forward! {
             since: Timestamp,
             now: Timestamp,
         ) -> Result<Vec<WorkSpan>, PgError>;
+    }
+    DirectoryStore {
+        fn search_text<'a>(typed: &'a str) -> Result<SearchText<'a>, PgError>;
+        fn look_up(lookup: &Lookup, among: Among<'_>, limit: u8) -> Result<Vec<Summary>, PgError>;
+        fn summaries(ids: &[Uuid], fleet: Option<&FleetId>) -> Result<Vec<Summary>, PgError>;
+        fn erased_among(ids: &[Uuid]) -> Result<Vec<Uuid>, PgError>;
+        fn rider(phone: &Phone) -> Result<Option<Rider>, PgError>;
+        fn new_rider_id(phone: &Phone, key: &HashKey) -> Result<RiderId, PgError>;
+        fn riders(ids: &[RiderId]) -> Result<Vec<(Option<Phone>, Rider)>, PgError>;
+        fn rename_rider(id: RiderId, full_name: Option<&str>) -> Result<(), PgError>;
+        fn add_rider(
+            phone: &Phone,
+            full_name: Option<&str>,
+            new: RiderId,
+            now: Timestamp,
+        ) -> Result<Option<Rider>, PgError>;
     }
 }

@@ -1,15 +1,15 @@
 //! Riders whom operators find and create by their phone number.
 
-use hexcab_pg::PgError;
+use hexcab_pg::{PgError, invalid_row};
 use hexcab_phone::Phone;
 use hexcab_types::{RiderId, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{accounts, codes::PhoneOwner, invalid_row};
+use super::DirectoryStore;
 use crate::{
-    database::Database,
     domain::{account::Role, hash_key::HashKey, rider_id},
+    store::{accounts, codes::PhoneOwner},
 };
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -21,16 +21,16 @@ pub struct Rider {
     pub created_at: Timestamp,
 }
 
-impl Database {
+impl DirectoryStore {
     pub async fn rider(&self, phone: &Phone) -> Result<Option<Rider>, PgError> {
-        let mut connection = self.pg.pool().acquire().await?;
+        let mut connection = self.db.pg.pool().acquire().await?;
         find(&mut connection, phone).await
     }
 
     /// The id that a new account with this phone number gets: the first one of
     /// [`rider_id::for_phone`] that is unused.
     pub async fn new_rider_id(&self, phone: &Phone, key: &HashKey) -> Result<RiderId, PgError> {
-        let mut connection = self.pg.pool().acquire().await?;
+        let mut connection = self.db.pg.pool().acquire().await?;
         let id_times: Option<(Timestamp, Timestamp)> =
             sqlx::query_as("SELECT first_time, last_time FROM rider_id_times")
                 .fetch_optional(&mut *connection)
@@ -54,7 +54,7 @@ impl Database {
             "SELECT phone, account_id, full_name, create_time FROM accounts WHERE role = 'RIDER' AND account_id = ANY ($1)",
         )
         .bind(ids)
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         let rider = |(phone, id, full_name, created_at): (Option<String>, Uuid, _, _)| {
             let phone = phone.map(|phone| phone.parse().map_err(invalid_row));
@@ -70,7 +70,8 @@ impl Database {
 
     /// Gives a rider another name, or none. An unknown id changes nothing.
     pub async fn rename_rider(&self, id: RiderId, full_name: Option<&str>) -> Result<(), PgError> {
-        self.pg
+        self.db
+            .pg
             .single_statement("identity.rename_rider", || {
                 sqlx::query(
                     "UPDATE accounts SET full_name = $2 WHERE role = 'RIDER' AND account_id = $1",
@@ -91,7 +92,7 @@ impl Database {
         new: RiderId,
         now: Timestamp,
     ) -> Result<Option<Rider>, PgError> {
-        self.pg
+        self.db.pg
             .idempotent("identity.add_rider", |mut tx| async move {
                 if find(&mut tx, phone).await?.is_none() {
                     if is_used(&mut tx, new).await? {

@@ -5,12 +5,10 @@ use hexcab_pg::PgError;
 use hexcab_types::id::FleetId;
 use uuid::Uuid;
 
+use super::DirectoryStore;
 use crate::{
-    database::Database,
-    domain::{
-        account::Role,
-        search::{Lookup, SearchText},
-    },
+    directory::domain::{Lookup, SearchText},
+    domain::account::Role,
 };
 
 /// What a list shows about a rider or a driver.
@@ -102,12 +100,12 @@ const BY_EARLIER_PHONE: &str = lookup!(
 );
 const BY_ID: &str = summaries!("SELECT unnest($1::uuid[]), NULL::text", "");
 
-impl Database {
+impl DirectoryStore {
     /// Brings a text into the forms of the indexes, with the functions that made them.
     pub async fn search_text<'a>(&self, typed: &'a str) -> Result<SearchText<'a>, PgError> {
         let (as_name, as_plate) = sqlx::query_as("SELECT search_name($1), search_plate($1)")
             .bind(typed)
-            .fetch_one(self.pg.pool())
+            .fetch_one(self.db.pg.pool())
             .await?;
         Ok(SearchText {
             typed,
@@ -140,7 +138,7 @@ impl Database {
             .bind(among.fleet.map(FleetId::as_str))
             .bind(among.role.as_str())
             .bind(i64::from(limit))
-            .fetch_all(self.pg.pool())
+            .fetch_all(self.db.pg.pool())
             .await?;
         Ok(found)
     }
@@ -154,7 +152,7 @@ impl Database {
         let found = sqlx::query_as(BY_ID)
             .bind(ids)
             .bind(fleet.map(FleetId::as_str))
-            .fetch_all(self.pg.pool())
+            .fetch_all(self.db.pg.pool())
             .await?;
         Ok(found)
     }
@@ -164,7 +162,7 @@ impl Database {
         let erased =
             sqlx::query_scalar("SELECT account_id FROM erasures WHERE account_id = ANY ($1)")
                 .bind(ids)
-                .fetch_all(self.pg.pool())
+                .fetch_all(self.db.pg.pool())
                 .await?;
         Ok(erased)
     }

@@ -11,9 +11,9 @@ use tonic::{Request, Response, Status};
 
 use crate::{
     database::Database,
+    directory::store::{DirectoryStore, riders::Rider},
     domain::hash_key::HashKey,
     status::{Failure, phone_invalid},
-    store::riders::Rider,
 };
 
 /// Maximum length of a name, in characters.
@@ -29,6 +29,12 @@ pub struct RiderApi {
     pub hash_key: HashKey,
 }
 
+impl RiderApi {
+    fn store(&self) -> DirectoryStore {
+        DirectoryStore::new(self.store.clone())
+    }
+}
+
 #[tonic::async_trait]
 impl RiderService for RiderApi {
     async fn find_rider(
@@ -36,10 +42,10 @@ impl RiderService for RiderApi {
         request: Request<pb::FindRiderRequest>,
     ) -> Result<Response<pb::FindRiderResponse>, Status> {
         let phone: Phone = request.get_ref().phone.parse().map_err(phone_invalid)?;
-        let rider = self.store.rider(&phone).await.map_err(Failure::from)?;
+        let rider = self.store().rider(&phone).await.map_err(Failure::from)?;
         // This runs for known numbers too, so that the response time does not tell them apart.
         let new = self
-            .store
+            .store()
             .new_rider_id(&phone, &self.hash_key)
             .await
             .map_err(Failure::from)?;
@@ -65,7 +71,7 @@ impl RiderService for RiderApi {
         let new: RiderId = name(&request.new_rider, "new_rider")?;
         let full_name = full_name(&request.full_name)?;
         let rider = self
-            .store
+            .store()
             .add_rider(&phone, full_name.as_deref(), new, self.clock.now())
             .await
             .map_err(Failure::from)?
@@ -84,11 +90,11 @@ impl RiderService for RiderApi {
         let _: RequestId = parsed(&request.request_id, "request_id")?;
         let id: RiderId = name(&request.name, "name")?;
         let full_name = full_name(&request.full_name)?;
-        self.store
+        self.store()
             .rename_rider(id, full_name.as_deref())
             .await
             .map_err(Failure::from)?;
-        let found = self.store.riders(&[id]).await.map_err(Failure::from)?;
+        let found = self.store().riders(&[id]).await.map_err(Failure::from)?;
         let (phone, rider) = found.into_iter().next().ok_or(Failure::ContactNotFound)?;
         Ok(Response::new(pb::RenameRiderResponse {
             rider: Some(to_proto(phone.as_ref(), rider)),
@@ -109,7 +115,7 @@ impl RiderService for RiderApi {
             .map(|rider| name(rider, "names"))
             .collect::<Result<_, FieldError>>()?;
         let riders = self
-            .store
+            .store()
             .riders(&ids)
             .await
             .map_err(Failure::from)?

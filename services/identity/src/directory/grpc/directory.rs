@@ -11,12 +11,15 @@ use uuid::Uuid;
 
 use crate::{
     database::Database,
-    domain::{
-        account::{AccountId, Role},
-        search::{Lookup, lookups},
+    directory::{
+        domain::{Lookup, lookups},
+        store::{
+            DirectoryStore,
+            directory::{Among, Summary},
+        },
     },
+    domain::account::{AccountId, Role},
     status::Failure,
-    store::directory::{Among, Summary},
 };
 
 /// Maximum length of a text, in characters.
@@ -39,7 +42,11 @@ impl DirectoryService for DirectoryApi {
         let typed = checked_text(&request.text)?;
         let fleet: Option<FleetId> = optional_name(&request.fleet, "fleet")?;
         let limit = checked_limit(request.limit)?;
-        let text = self.0.search_text(typed).await.map_err(Failure::from)?;
+        let text = self
+            .store()
+            .search_text(typed)
+            .await
+            .map_err(Failure::from)?;
         let lookups = lookups(&text, Some(&request.country));
         let among = |role| Among {
             role,
@@ -61,13 +68,17 @@ impl DirectoryService for DirectoryApi {
         let wanted = checked_accounts(&request.names)?;
         let ids: Vec<Uuid> = wanted.iter().map(|account| account.uuid()).collect();
         let found = self
-            .0
+            .store()
             .summaries(&ids, fleet.as_ref())
             .await
             .map_err(Failure::from)?;
         let erased = match fleet {
             Some(_) => Vec::new(),
-            None => self.0.erased_among(&ids).await.map_err(Failure::from)?,
+            None => self
+                .store()
+                .erased_among(&ids)
+                .await
+                .map_err(Failure::from)?,
         };
         Ok(Response::new(pb::GetAccountSummariesResponse {
             // The id of a rider, asked for as that of a driver, is unknown.
@@ -86,6 +97,10 @@ impl DirectoryService for DirectoryApi {
 }
 
 impl DirectoryApi {
+    fn store(&self) -> DirectoryStore {
+        DirectoryStore::new(self.0.clone())
+    }
+
     /// Runs the lookups in their order, until `limit` accounts are found.
     async fn search(
         &self,
@@ -96,7 +111,7 @@ impl DirectoryApi {
         let mut seen = Vec::new();
         let mut matches = Vec::new();
         for lookup in lookups {
-            let mut found = self.0.look_up(lookup, among, limit).await?;
+            let mut found = self.store().look_up(lookup, among, limit).await?;
             found.sort_by(|a, b| (&a.full_name, &a.phone).cmp(&(&b.full_name, &b.phone)));
             for summary in found {
                 if seen.contains(&summary.account_id) {

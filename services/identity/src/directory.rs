@@ -1,0 +1,5 @@
+//! Operators search for riders and drivers, and create riders who order by phone.
+
+pub mod domain;
+pub mod grpc;
+pub mod store;

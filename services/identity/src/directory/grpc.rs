@@ -1,0 +1,4 @@
+//! The gRPC services for the search and for callers.
+
+pub mod directory;
+pub mod riders;
