@@ -44,10 +44,7 @@ use crate::{
             position_keys::PositionKeyApi, shifts::ShiftApi,
         },
     },
-    grpc::{
-        IdentityApi, contacts::ContactApi, privacy::PrivacyApi, sessions::SessionApi,
-        signing_keys::SigningKeyApi,
-    },
+    grpc::{IdentityApi, contacts::ContactApi, sessions::SessionApi, signing_keys::SigningKeyApi},
     operators::{
         Operators,
         grpc::{
@@ -64,7 +61,7 @@ use crate::{
     },
     phone_notice::PhoneNotice,
     phones::Phones,
-    privacy::Privacy,
+    privacy::{Privacy, grpc::PrivacyApi},
     sender::CodeSender,
     sessions::Sessions,
     sign_in::SignIn,

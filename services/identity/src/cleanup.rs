@@ -14,6 +14,7 @@ use crate::{
     domain::limits::{Interval, WINDOW_MAX},
     drivers::store::DriverStore,
     operators::store::OperatorStore,
+    privacy::store::PrivacyStore,
     signing_keys::SigningKeys,
 };
 
@@ -44,7 +45,10 @@ pub async fn run(
             let error = format!("{:#}", anyhow::Error::new(error));
             tracing::warn!(error, "old codes, sessions and photos were not deleted");
         }
-        if let Err(error) = store.repeat_erasures(clock.now()).await {
+        if let Err(error) = PrivacyStore::new(store.clone())
+            .repeat_erasures(clock.now())
+            .await
+        {
             let error = format!("{:#}", anyhow::Error::new(error));
             tracing::warn!(error, "the events of erased accounts were not repeated");
         }
@@ -99,7 +103,9 @@ impl Database {
         OperatorStore::new(self.clone())
             .delete_old_single_sign_ons(now)
             .await?;
-        self.delete_old_exports(now).await?;
+        PrivacyStore::new(self.clone())
+            .delete_old_exports(now)
+            .await?;
         DriverStore::new(self.clone())
             .delete_ended_position_keys(now)
             .await?;

@@ -6,7 +6,6 @@ pub mod hash_key;
 pub mod installation;
 pub mod limits;
 pub mod line;
-pub mod privacy;
 pub mod rider_id;
 pub mod session;
 pub mod signing_key;
@@ -20,6 +19,7 @@ pub use crate::{
         vehicle_use,
     },
     operators::domain::{api_key, id_token, operator_link, password, recovery_code, totp, tries},
+    privacy::domain as privacy,
 };
 
 pub use hexcab_types::email;

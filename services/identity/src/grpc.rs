@@ -2,7 +2,6 @@
 //! work.
 
 pub mod contacts;
-pub mod privacy;
 pub mod sessions;
 pub mod signing_keys;
 
@@ -12,6 +11,7 @@ pub use crate::{
     directory::grpc::{directory, riders},
     drivers::grpc::{driver_counts, drivers, fleets, photos, position_keys, shifts},
     operators::grpc::{api_keys, audit, operators, passkeys, recovery_codes, single_sign_on},
+    privacy::grpc as privacy,
 };
 
 use hexcab_proto::{

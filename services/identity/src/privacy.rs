@@ -1,9 +1,14 @@
 //! What identity has about a person: the export, and the erasure of an account.
 
+pub mod domain;
+pub mod grpc;
+pub mod store;
+
 use hexcab_chassis::Clock;
 use hexcab_phone::Phone;
 use hexcab_types::{OperatorId, RequestId, Timestamp};
 
+use self::store::PrivacyStore;
 use crate::{
     database::Database,
     domain::{account::AccountId, code::Code, hash_key::HashKey, session::Session},
@@ -11,8 +16,8 @@ use crate::{
         domain::{driver::Driver, position_key::PositionKey, vehicle_use::VehicleUse},
         hooks::{find_driver, position_keys, vehicle_use},
     },
+    privacy::store::{ErasedAccount, ErasedBy, PhoneRecords},
     status::Failure,
-    store::privacy::{ErasedAccount, ErasedBy, PhoneRecords},
 };
 
 /// Everything that identity has about a person.
@@ -37,6 +42,10 @@ pub struct Privacy {
 }
 
 impl Privacy {
+    fn store(&self) -> PrivacyStore {
+        PrivacyStore::new(self.store.clone())
+    }
+
     /// Starts an export, and returns everything that identity has about the person. `operator` does
     /// it for them.
     ///
@@ -50,7 +59,7 @@ impl Privacy {
     ) -> Result<Records, Failure> {
         let now = self.clock.now();
         if operator.is_none()
-            && let Some(retry_after) = self.store.start_export(request, account, now).await?
+            && let Some(retry_after) = self.store().start_export(request, account, now).await?
         {
             return Err(Failure::ExportsLimited { retry_after });
         }
@@ -63,8 +72,8 @@ impl Privacy {
             AccountId::Rider(_) | AccountId::Operator(_) => (None, Vec::new(), None),
         };
         Ok(Records {
-            phone: self.store.phone_records(account).await?,
-            sessions: self.store.sessions(account, now).await?,
+            phone: self.store().phone_records(account).await?,
+            sessions: self.store().sessions(account, now).await?,
             driver: driver.filter(|driver| driver.application.is_some()),
             position_keys,
             vehicle_use,
@@ -76,8 +85,8 @@ impl Privacy {
         &self,
         phone: &Phone,
     ) -> Result<(Vec<AccountId>, Vec<AccountId>), Failure> {
-        let earlier = self.store.accounts_that_had(phone);
-        Ok((self.store.accounts_of_phone(phone).await?, earlier.await?))
+        let earlier = self.store().accounts_that_had(phone);
+        Ok((self.store().accounts_of_phone(phone).await?, earlier.await?))
     }
 
     /// Erases the account of a person who has entered the code that was sent to their phone.
@@ -106,7 +115,7 @@ impl Privacy {
         operator: OperatorId,
     ) -> Result<Timestamp, Failure> {
         let account = account.into();
-        if self.store.has_other_role(account.id).await? {
+        if self.store().has_other_role(account.id).await? {
             return Err(Failure::OtherRole);
         }
         let by = ErasedBy::Operator(operator);
@@ -120,7 +129,7 @@ impl Privacy {
         by: ErasedBy<'_>,
     ) -> Result<Timestamp, Failure> {
         let name = account.id.name();
-        let erased = self.store.erase(request, account, by, self.clock.now());
+        let erased = self.store().erase(request, account, by, self.clock.now());
         let erased_at = erased.await?.ok_or(Failure::CodeWrong)?;
         tracing::info!(account = name, "an account was erased");
         Ok(erased_at)

@@ -32,7 +32,6 @@ pub mod code_requests;
 pub mod codes;
 mod installations;
 pub mod phones;
-pub mod privacy;
 pub mod sessions;
 pub mod signing_keys;
 mod unused_numbers;
@@ -47,6 +46,7 @@ pub use crate::{
         actions, api_keys, challenges, operator_links, operators, passkeys, recovery_codes,
         single_sign_on, tries,
     },
+    privacy::store as privacy,
 };
 
 use std::{sync::Arc, time::Duration};

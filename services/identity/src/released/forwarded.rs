@@ -33,7 +33,7 @@ use crate::{
             riders::Rider,
         },
     },
-    domain::{hash_key::HashKey, session::Session},
+    domain::{account::AccountId, hash_key::HashKey, session::Session},
     drivers::{
         DriverFailure, NewDriver,
         domain::{
@@ -69,6 +69,7 @@ use crate::{
             tries::NewTry,
         },
     },
+    privacy::store::{ErasedAccount, ErasedBy, PhoneRecords, PrivacyStore},
 };
 
 macro_rules! forward {
@@ -276,5 +277,22 @@ forward! {
             new: RiderId,
             now: Timestamp,
         ) -> Result<Option<Rider>, PgError>;
+    }
+    PrivacyStore {
+        fn start_export(
+            request: RequestId,
+            account: AccountId,
+            now: Timestamp,
+        ) -> Result<Option<Duration>, PgError>;
+        fn phone_records(account: AccountId) -> Result<Option<PhoneRecords>, PgError>;
+        fn accounts_of_phone(phone: &Phone) -> Result<Vec<AccountId>, PgError>;
+        fn has_other_role(account: AccountId) -> Result<bool, PgError>;
+        fn erase(
+            request: RequestId,
+            account: impl Into<ErasedAccount>,
+            by: ErasedBy<'_>,
+            now: Timestamp,
+        ) -> Result<Option<Timestamp>, PgError>;
+        fn repeat_erasures(now: Timestamp) -> Result<(), PgError>;
     }
 }

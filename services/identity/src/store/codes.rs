@@ -82,7 +82,7 @@ impl Database {
 }
 
 /// Checks a code. The right one is used up by `session`, and a wrong one counts as a try.
-pub(super) async fn enter(
+pub(crate) async fn enter(
     connection: &mut PgConnection,
     attempt: &Attempt,
     session: SessionId,

@@ -3,18 +3,14 @@
 use std::time::Duration;
 
 use hexcab_bus::outbox;
-use hexcab_pg::{PgError, Tx};
+use hexcab_pg::{PgError, Tx, invalid_row};
 use hexcab_phone::Phone;
 use hexcab_proto::identity::v1::{AccountErased, identity_event::Event};
 use hexcab_types::{DriverId, Email, OperatorId, RequestId, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{
-    accounts::stored_account,
-    codes::{self, Attempt, PhoneOwner},
-    invalid_row,
-};
+use super::domain::{EXPORTS_WINDOW, export_allowed_after, next_repeat};
 use crate::{
     customers::hooks::{DELETE_MEMBERSHIPS, delete_memberships_by_email},
     database::Database,
@@ -22,9 +18,12 @@ use crate::{
         account::{AccountId, Role},
         code::{Code, CodeCheck},
         hash_key::HashKey,
-        privacy::{EXPORTS_WINDOW, export_allowed_after, next_repeat},
     },
     events,
+    store::{
+        accounts::stored_account,
+        codes::{self, Attempt, PhoneOwner},
+    },
 };
 
 /// The phone of an account, and the codes that were requested for it.
@@ -69,7 +68,17 @@ pub enum ErasedBy<'a> {
     Operator(OperatorId),
 }
 
-impl Database {
+/// The store of exports and erasures.
+#[derive(Debug, Clone)]
+pub struct PrivacyStore {
+    db: Database,
+}
+
+impl PrivacyStore {
+    pub const fn new(db: Database) -> Self {
+        Self { db }
+    }
+
     /// Counts an export that a person starts. A repeated request is counted once. Returns after
     /// which time the next export is allowed, if the limit is reached.
     pub async fn start_export(
@@ -78,7 +87,7 @@ impl Database {
         account: AccountId,
         now: Timestamp,
     ) -> Result<Option<Duration>, PgError> {
-        self.pg
+        self.db.pg
             .idempotent("identity.start_export", |mut tx| async move {
                 let known = "SELECT EXISTS (SELECT FROM exports WHERE request_id = $1)";
                 let is_repeated: bool = sqlx::query_scalar(known)
@@ -116,7 +125,7 @@ impl Database {
         )
         .bind(account.uuid())
         .bind(account.role().as_str())
-        .fetch_optional(self.pg.pool())
+        .fetch_optional(self.db.pg.pool())
         .await?;
         let Some((phone, full_name, created_at)) = row else {
             return Ok(None);
@@ -133,7 +142,7 @@ impl Database {
         .bind(&phone)
         .bind(account.role().as_str())
         .bind(has_phone_since)
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         Ok(Some(PhoneRecords {
             phone,
@@ -150,7 +159,7 @@ impl Database {
             "SELECT account_id, role FROM accounts WHERE role IN ('RIDER', 'DRIVER') AND phone = $1 ORDER BY role",
         )
         .bind(phone.as_str())
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         rows.iter()
             .map(|(id, role)| stored_account(*id, role))
@@ -162,7 +171,7 @@ impl Database {
         Ok(sqlx::query_scalar(other)
             .bind(account.uuid())
             .bind(account.role().as_str())
-            .fetch_one(self.pg.pool())
+            .fetch_one(self.db.pg.pool())
             .await?)
     }
 
@@ -211,12 +220,12 @@ impl Database {
             publish(&mut tx, account, now).await?;
             Ok(Some(now))
         };
-        self.pg.idempotent("identity.erase", erase).await
+        self.db.pg.idempotent("identity.erase", erase).await
     }
 
     /// Publishes the events of erased accounts again that are due.
     pub async fn repeat_erasures(&self, now: Timestamp) -> Result<(), PgError> {
-        self.pg
+        self.db.pg
             .serializable("identity.repeat_erasures", |mut tx| async move {
                 let due: Vec<(Uuid, String, Timestamp, i32)> = sqlx::query_as(
                     "SELECT account_id, role, erase_time, repeats FROM erasures WHERE repeat_time <= $1 \
@@ -245,7 +254,8 @@ impl Database {
 
     /// Deletes the records of exports that the limit does not count any more.
     pub(crate) async fn delete_old_exports(&self, now: Timestamp) -> Result<(), PgError> {
-        self.pg
+        self.db
+            .pg
             .single_statement("identity.delete_exports", || {
                 sqlx::query("DELETE FROM exports WHERE create_time < $1").bind(now - EXPORTS_WINDOW)
             })

@@ -8,13 +8,13 @@ use hexcab_proto::{
 use hexcab_types::{OperatorId, RequestId, Timestamp};
 use tonic::{Request, Response, Status};
 
+use super::store::ErasedAccount;
 use crate::{
     domain::account::AccountId,
     drivers::{domain::vehicle_use::VehicleUse, grpc::drivers::DriverApi},
     fields::{account, person},
     privacy::Privacy,
     status::phone_invalid,
-    store::privacy::ErasedAccount,
 };
 
 /// Implements the gRPC service `PrivacyService`.
