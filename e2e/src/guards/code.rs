@@ -89,11 +89,11 @@ const SUITES: [Suite; 10] = [
     Suite {
         package: "hexcab-identity",
         sources: &[
-            "services/identity/src/domain/code.rs",
+            "services/identity/src/sign_in/domain/code.rs",
             "services/identity/src/drivers/domain/driver.rs",
             "services/identity/src/drivers/domain/online.rs",
             "services/identity/src/operators/domain/operator_link.rs",
-            "services/identity/src/domain/session.rs",
+            "services/identity/src/sign_in/domain/session.rs",
             "services/identity/src/operators/domain/totp.rs",
         ],
         targets: &["--lib"],

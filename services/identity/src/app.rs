@@ -36,7 +36,7 @@ use crate::{
     customers::grpc::{customers::CustomerApi, orderers::OrdererApi},
     database::{DATABASE, Database},
     directory::grpc::{directory::DirectoryApi, riders::RiderApi},
-    domain::{hash_key::HashKey, session::session_max},
+    domain::hash_key::HashKey,
     drivers::{
         Drivers,
         grpc::{
@@ -44,7 +44,6 @@ use crate::{
             position_keys::PositionKeyApi, shifts::ShiftApi,
         },
     },
-    grpc::{IdentityApi, contacts::ContactApi, sessions::SessionApi, signing_keys::SigningKeyApi},
     operators::{
         Operators,
         grpc::{
@@ -59,13 +58,19 @@ use crate::{
         single_sign_on::SingleSignOns,
         webauthn::RelyingParty,
     },
-    phone_notice::PhoneNotice,
-    phones::Phones,
     privacy::{Privacy, grpc::PrivacyApi},
-    sender::CodeSender,
-    sessions::Sessions,
-    sign_in::SignIn,
-    signing_keys::SigningKeys,
+    sign_in::{
+        SignIn,
+        domain::session::session_max,
+        grpc::{
+            IdentityApi, contacts::ContactApi, sessions::SessionApi, signing_keys::SigningKeyApi,
+        },
+        phone_notice::PhoneNotice,
+        phones::Phones,
+        sender::CodeSender,
+        sessions::Sessions,
+        signing_keys::SigningKeys,
+    },
 };
 
 /// The process of this service: `hexcab service identity` or `hexcab-identity`.

@@ -11,11 +11,14 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     database::Database,
-    domain::limits::{Interval, WINDOW_MAX},
     drivers::store::DriverStore,
     operators::store::OperatorStore,
     privacy::store::PrivacyStore,
-    signing_keys::SigningKeys,
+    sign_in::{
+        domain::limits::{Interval, WINDOW_MAX},
+        signing_keys::SigningKeys,
+        store::SignInStore,
+    },
 };
 
 /// Pause between two runs.
@@ -113,7 +116,9 @@ impl Database {
         DriverStore::new(self.clone())
             .delete_old_vehicle_uses(now)
             .await?;
-        self.delete_old_installations(now).await?;
+        SignInStore::new(self.clone())
+            .delete_old_installations(now)
+            .await?;
         self.pg
             .single_statement("identity.delete_requests", || {
                 sqlx::query("DELETE FROM requests WHERE asked_at < $1").bind(now - REQUESTS_KEPT)

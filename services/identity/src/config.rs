@@ -10,9 +10,9 @@ use hexcab_telemetry::TelemetryConfig;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    domain::limits::CodeLimits,
     drivers::DriversConfig,
     operators::{OperatorsConfig, openid::SingleSignOnConfig, webauthn::PasskeyConfig},
+    sign_in::domain::limits::CodeLimits,
 };
 
 /// The configuration of identity.

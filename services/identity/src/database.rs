@@ -13,7 +13,7 @@ use hexcab_pg::{Pg, PgError, Tx};
 use sqlx::Executor as _;
 use tokio::sync::Semaphore;
 
-use crate::store::code_requests;
+use crate::sign_in::store::code_requests;
 
 pub static DATABASE: ServiceDatabase = ServiceDatabase {
     service: "identity",

@@ -1,14 +1,8 @@
 //! The rules of identity, without I/O, clock and randomness.
 
 pub mod account;
-pub mod code;
 pub mod hash_key;
-pub mod installation;
-pub mod limits;
 pub mod line;
-pub mod rider_id;
-pub mod session;
-pub mod signing_key;
 
 // Released paths.
 pub use crate::{
@@ -20,6 +14,7 @@ pub use crate::{
     },
     operators::domain::{api_key, id_token, operator_link, password, recovery_code, totp, tries},
     privacy::domain as privacy,
+    sign_in::domain::{code, installation, limits, rider_id, session, signing_key},
 };
 
 pub use hexcab_types::email;

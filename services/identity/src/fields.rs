@@ -8,8 +8,8 @@ use tonic::Status;
 
 use crate::{
     domain::account::{AccountId, Role},
+    sign_in::hooks::PhoneOwner,
     status::phone_invalid,
-    store::codes::PhoneOwner,
 };
 
 /// Parses a text on one line that may be empty.

@@ -36,17 +36,10 @@ pub mod domain;
 pub mod drivers;
 pub mod events;
 mod fields;
-pub mod grpc;
 pub mod operators;
-pub mod phone_notice;
-pub mod phones;
 pub mod privacy;
-pub mod sender;
-pub mod sessions;
 pub mod sign_in;
-pub mod signing_keys;
 pub mod status;
-pub mod store;
 
 // Released paths.
 mod released;

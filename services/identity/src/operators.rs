@@ -27,10 +27,8 @@ use self::store::OperatorStore;
 use crate::{
     database::Database,
     domain::{
-        code::{Code, CodeCheck},
         email::Email,
         hash_key::{HashKey, Purpose},
-        session::Session,
     },
     operators::{
         domain::{
@@ -46,6 +44,10 @@ use crate::{
             operators::{EnteredFactor, OperatorSignIn},
             tries::NewTry,
         },
+    },
+    sign_in::domain::{
+        code::{Code, CodeCheck},
+        session::Session,
     },
     status::Failure,
 };

@@ -11,12 +11,16 @@ use hexcab_types::{OperatorId, RequestId, Timestamp};
 use self::store::PrivacyStore;
 use crate::{
     database::Database,
-    domain::{account::AccountId, code::Code, hash_key::HashKey, session::Session},
+    domain::{account::AccountId, hash_key::HashKey},
     drivers::{
         domain::{driver::Driver, position_key::PositionKey, vehicle_use::VehicleUse},
         hooks::{find_driver, position_keys, vehicle_use},
     },
     privacy::store::{ErasedAccount, ErasedBy, PhoneRecords},
+    sign_in::{
+        domain::{code::Code, session::Session},
+        hooks::{accounts_that_had, list_sessions},
+    },
     status::Failure,
 };
 
@@ -73,7 +77,7 @@ impl Privacy {
         };
         Ok(Records {
             phone: self.store().phone_records(account).await?,
-            sessions: self.store().sessions(account, now).await?,
+            sessions: list_sessions(&self.store, account, now).await?,
             driver: driver.filter(|driver| driver.application.is_some()),
             position_keys,
             vehicle_use,
@@ -85,7 +89,7 @@ impl Privacy {
         &self,
         phone: &Phone,
     ) -> Result<(Vec<AccountId>, Vec<AccountId>), Failure> {
-        let earlier = self.store().accounts_that_had(phone);
+        let earlier = accounts_that_had(&self.store, phone);
         Ok((self.store().accounts_of_phone(phone).await?, earlier.await?))
     }
 

@@ -3,6 +3,16 @@
 //! Invariant: nothing in the answers depends on whether a phone number has an account, until its
 //! owner has entered the right code.
 
+pub mod domain;
+pub mod grpc;
+pub mod hooks;
+pub mod phone_notice;
+pub mod phones;
+pub mod sender;
+pub mod sessions;
+pub mod signing_keys;
+pub mod store;
+
 use std::sync::Arc;
 
 use hexcab_chassis::Clock;
@@ -11,23 +21,25 @@ use hexcab_telemetry::metrics::{Counter, KeyValue};
 use hexcab_types::{RequestId, Timestamp};
 use uuid::Uuid;
 
+use self::store::SignInStore;
 use crate::{
     database::Database,
-    domain::{
-        account::Role,
-        code::{CODE_TTL, CODES, Code},
-        hash_key::HashKey,
-        installation::Installation,
-        limits::{CodeLimits, LimitReached, Scope},
-        rider_id,
-        session::Session,
+    domain::{account::Role, hash_key::HashKey},
+    sign_in::{
+        domain::{
+            code::{CODE_TTL, CODES, Code},
+            installation::Installation,
+            limits::{CodeLimits, LimitReached, Scope},
+            rider_id,
+            session::Session,
+        },
+        sender::{CodeMessage, Sender},
+        store::{
+            code_requests::{NewCode, Requested},
+            codes::{Attempt, NewSignIn, PhoneOwner},
+        },
     },
-    sender::{CodeMessage, Sender},
     status::Failure,
-    store::{
-        code_requests::{NewCode, Requested},
-        codes::{Attempt, NewSignIn, PhoneOwner},
-    },
 };
 
 static REQUESTED: Counter = Counter::new(
@@ -57,6 +69,10 @@ pub struct SignIn {
 }
 
 impl SignIn {
+    fn store(&self) -> SignInStore {
+        SignInStore::new(self.store.clone())
+    }
+
     pub fn installation(&self, id: &str) -> Option<Installation> {
         Installation::new(id, &self.hash_key)
     }
@@ -81,7 +97,7 @@ impl SignIn {
             expires_at: now + CODE_TTL,
         };
         // Stored before it is sent, so that the limits count a message even if this process ends.
-        match self.store.request_code(&new, &self.limits).await? {
+        match self.store().request_code(&new, &self.limits).await? {
             Requested::WasSent(expires_at) => return Ok(expires_at),
             Requested::Limited(reached) => return Err(refused(reached)),
             Requested::Send => {}
@@ -106,9 +122,9 @@ impl SignIn {
             Err(SendError::NotSent { .. } | SendError::Unanswered(_)) => "failed",
         });
         let recorded = match &sent {
-            Ok(()) => self.store.code_was_sent(id).await,
+            Ok(()) => self.store().code_was_sent(id).await,
             Err(SendError::Refused(_) | SendError::NotSent { .. }) => {
-                self.store.code_was_not_sent(id).await
+                self.store().code_was_not_sent(id).await
             }
             // The message may have cost money, so the limits count it.
             Err(SendError::Unanswered(_)) => Ok(()),
@@ -144,7 +160,7 @@ impl SignIn {
             new_session: Uuid::now_v7().into(),
             at: self.clock.now(),
         };
-        let session = self.store.sign_in(&sign_in, &self.hash_key).await?;
+        let session = self.store().sign_in(&sign_in, &self.hash_key).await?;
         session.ok_or(Failure::CodeWrong)
     }
 }

@@ -15,9 +15,10 @@ use hexcab_proto::convert::FieldError;
 use tonic::{Code, Status};
 
 use crate::{
-    domain::{email::EmailInvalid, limits::LimitReached},
+    domain::email::EmailInvalid,
     drivers::domain::{fleet::FLEETS_MAX, position_key::KEYS_MAX},
     operators::{domain::password::PasswordInvalid, passwords::HashingFailed},
+    sign_in::domain::limits::LimitReached,
 };
 
 /// The `domain` of the error reasons of this service.

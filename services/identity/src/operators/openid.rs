@@ -20,7 +20,7 @@ use serde_json::Value;
 
 use self::signature::verify;
 use super::domain::id_token::{EmailClaims, Expected, IdToken};
-use crate::domain::{email::Email, session::session_max};
+use crate::{domain::email::Email, sign_in::domain::session::session_max};
 
 /// Where the configuration of a provider is (OpenID Connect Discovery 1.0, section 4).
 const DISCOVERY: &str = "/.well-known/openid-configuration";

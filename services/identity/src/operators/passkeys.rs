@@ -28,8 +28,8 @@ use crate::{
     domain::{
         hash_key::{HashKey, Purpose},
         line::Line,
-        session::Session,
     },
+    sign_in::domain::session::Session,
     status::{DOMAIN, Failure},
 };
 

@@ -27,8 +27,8 @@ use crate::{
     domain::{
         email::Email,
         hash_key::{HashKey, Purpose},
-        session::Session,
     },
+    sign_in::{domain::session::Session, hooks::find_session},
     status::{DOMAIN, Failure},
 };
 
@@ -215,9 +215,7 @@ impl SingleSignOns {
         };
         if let Some(used) = single_sign_on.used_by {
             // The provider accepts its code only once.
-            let session = self
-                .store()
-                .session(used.session, now)
+            let session = find_session(&self.store, used.session, now)
                 .await?
                 .filter(|_| used.request == browser.request);
             return session.ok_or(expired);

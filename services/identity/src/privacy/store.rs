@@ -16,13 +16,12 @@ use crate::{
     database::Database,
     domain::{
         account::{AccountId, Role},
-        code::{Code, CodeCheck},
         hash_key::HashKey,
     },
     events,
-    store::{
-        accounts::stored_account,
-        codes::{self, Attempt, PhoneOwner},
+    sign_in::{
+        domain::code::{Code, CodeCheck},
+        hooks::{Attempt, PhoneOwner, earlier_phones, enter_code, stored_account},
     },
 };
 
@@ -130,7 +129,7 @@ impl PrivacyStore {
         let Some((phone, full_name, created_at)) = row else {
             return Ok(None);
         };
-        let earlier = self.earlier_phones(account).await?;
+        let earlier = earlier_phones(&self.db, account).await?;
         // The account began with a code, or got its last number with one, that was valid at that
         // time.
         let has_phone_since = earlier
@@ -310,7 +309,7 @@ async fn is_code_right(
     };
     // The code belongs to a session that never begins.
     let session = Uuid::now_v7().into();
-    Ok(codes::enter(tx, &attempt, session, key, now).await? == CodeCheck::Right)
+    Ok(enter_code(tx, &attempt, session, key, now).await? == CodeCheck::Right)
 }
 
 async fn delete_account(connection: &mut PgConnection, account: AccountId) -> Result<(), PgError> {

@@ -7,7 +7,7 @@ use hexcab_pg::PgError;
 use hexcab_phone::Phone;
 use hexcab_types::{
     ApiKeyId, DriverId, Email, OperatorId, OperatorRole, Page, PageToken, PasskeyId, PositionKeyId,
-    RequestId, RequestKey, RiderId, Timestamp,
+    RequestId, RequestKey, RiderId, SessionId, Timestamp,
     id::{CustomerId, DeskId, FleetId, VoucherId},
 };
 use uuid::Uuid;
@@ -33,7 +33,7 @@ use crate::{
             riders::Rider,
         },
     },
-    domain::{account::AccountId, hash_key::HashKey, session::Session},
+    domain::{account::AccountId, hash_key::HashKey},
     drivers::{
         DriverFailure, NewDriver,
         domain::{
@@ -70,6 +70,21 @@ use crate::{
         },
     },
     privacy::store::{ErasedAccount, ErasedBy, PhoneRecords, PrivacyStore},
+    sign_in::{
+        domain::{
+            limits::CodeLimits,
+            session::{RefreshToken, Session},
+            signing_key::{KeyHistory, SigningKey},
+        },
+        store::{
+            SignInStore,
+            code_requests::{NewCode, Requested},
+            codes::{Attempt, NewSignIn},
+            phones::PhoneChange,
+            sessions::Contact,
+            signing_keys::NewSigningKey,
+        },
+    },
 };
 
 macro_rules! forward {
@@ -294,5 +309,39 @@ forward! {
             now: Timestamp,
         ) -> Result<Option<Timestamp>, PgError>;
         fn repeat_erasures(now: Timestamp) -> Result<(), PgError>;
+    }
+    SignInStore {
+        fn phone(account: AccountId) -> Result<Option<(String, Option<Timestamp>)>, PgError>;
+        fn request_code(code: &NewCode, limits: &CodeLimits) -> Result<Requested, PgError>;
+        fn code_was_sent(id: Uuid) -> Result<(), PgError>;
+        fn code_was_not_sent(id: Uuid) -> Result<(), PgError>;
+        fn sign_in(sign_in: &NewSignIn, key: &HashKey) -> Result<Option<Session>, PgError>;
+        fn change_own_phone(
+            account: AccountId,
+            attempt: &Attempt,
+            kept: Option<SessionId>,
+            key: &HashKey,
+            now: Timestamp,
+        ) -> Result<PhoneChange, PgError>;
+        fn change_phone(
+            request: &RequestKey,
+            account: AccountId,
+            new: Option<&Phone>,
+            operator: OperatorId,
+            now: Timestamp,
+        ) -> Result<PhoneChange, PgError>;
+        fn accounts_that_had(phone: &Phone) -> Result<Vec<AccountId>, PgError>;
+        fn earlier_phones(account: AccountId) -> Result<Vec<(String, Timestamp)>, PgError>;
+        fn session(id: SessionId, now: Timestamp) -> Result<Option<Session>, PgError>;
+        fn contact(account: AccountId) -> Result<Contact, PgError>;
+        fn replace_newest(token: RefreshToken, now: Timestamp) -> Result<Option<Session>, PgError>;
+        fn sessions(account: AccountId, now: Timestamp) -> Result<Vec<Session>, PgError>;
+        fn end_sessions(
+            account: AccountId,
+            session: Option<SessionId>,
+            now: Timestamp,
+        ) -> Result<(), PgError>;
+        fn signing_keys() -> Result<KeyHistory, PgError>;
+        fn add_signing_key(new: &NewSigningKey) -> Result<SigningKey, PgError>;
     }
 }

@@ -8,8 +8,11 @@ use uuid::Uuid;
 
 use super::DirectoryStore;
 use crate::{
-    domain::{account::Role, hash_key::HashKey, rider_id},
-    store::{accounts, codes::PhoneOwner},
+    domain::{account::Role, hash_key::HashKey},
+    sign_in::{
+        domain::rider_id,
+        hooks::{PhoneOwner, find_or_create_account_of_phone},
+    },
 };
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -102,7 +105,7 @@ impl DirectoryStore {
                         phone: phone.clone(),
                         role: Role::Rider,
                     };
-                    accounts::find_or_create(&mut tx, &owner, new.uuid(), now).await?;
+                    find_or_create_account_of_phone(&mut tx, &owner, new.uuid(), now).await?;
                 }
                 sqlx::query(
                     "UPDATE accounts SET full_name = coalesce($2, full_name), use_time = $3 WHERE role = 'RIDER' AND phone = $1",

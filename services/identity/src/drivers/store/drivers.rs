@@ -36,7 +36,7 @@ use crate::{
         },
     },
     events::{self, DriverEvent},
-    store::{accounts, codes::PhoneOwner},
+    sign_in::hooks::{PhoneOwner, find_or_create_account_of_phone},
 };
 
 text_enum! {
@@ -333,7 +333,7 @@ impl DriverStore {
                     phone: new.phone.clone(),
                     role: Role::Driver,
                 };
-                let id = accounts::find_or_create(&mut tx, &owner, account, now).await?;
+                let id = find_or_create_account_of_phone(&mut tx, &owner, account, now).await?;
                 let id = DriverId::from(id);
                 let found = driver(&mut *tx, id).await?;
                 let mut driver = found.ok_or(DriverFailure::NotFound)?;

@@ -8,10 +8,12 @@ use std::time::Duration;
 use hexcab_types::{OperatorRole, RequestId, Timestamp, id::FleetId};
 use uuid::Uuid;
 
-use crate::domain::{
-    code::{CodeCheck, UsedBy},
-    email::Email,
-    hash_key::{HashKey, Purpose},
+use crate::{
+    domain::{
+        email::Email,
+        hash_key::{HashKey, Purpose},
+    },
+    sign_in::domain::code::{CodeCheck, UsedBy},
 };
 
 /// How long a link works.

@@ -11,9 +11,9 @@ use hexcab_phone::is_separator;
 use hexcab_types::OperatorId;
 use uuid::Uuid;
 
-use crate::domain::{
-    code::Code,
-    hash_key::{HashKey, Purpose},
+use crate::{
+    domain::hash_key::{HashKey, Purpose},
+    sign_in::domain::code::Code,
 };
 
 /// How many codes an operator gets.

@@ -9,10 +9,12 @@ use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha1::Sha1;
 use uuid::Uuid;
 
-use crate::domain::{
-    code::{CODES, Code, CodeCheck, UsedBy},
-    email::Email,
-    hash_key::{HashKey, Purpose},
+use crate::{
+    domain::{
+        email::Email,
+        hash_key::{HashKey, Purpose},
+    },
+    sign_in::domain::code::{CODES, Code, CodeCheck, UsedBy},
 };
 
 const STEP_S: i64 = 30;

@@ -17,7 +17,7 @@ use crate::{
         invitation_mail::InvitationMail,
         store::operators::{Changed, Operator},
     },
-    sessions::Sessions,
+    sign_in::sessions::Sessions,
     status::{Failure, email_invalid, password_invalid},
 };
 

@@ -15,7 +15,7 @@ use crate::{
         passkeys::{Addition, PasskeyFailure, PasskeyLogin, Passkeys},
         store::passkeys::Passkey,
     },
-    sessions::Sessions,
+    sign_in::sessions::Sessions,
 };
 
 /// Implements the gRPC service `PasskeyService`.

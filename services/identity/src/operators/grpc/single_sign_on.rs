@@ -10,7 +10,7 @@ use tonic::{Request, Response, Status};
 use crate::{
     fields::device,
     operators::single_sign_on::{Return, SingleSignOns},
-    sessions::Sessions,
+    sign_in::sessions::Sessions,
 };
 
 /// Implements the gRPC service `SingleSignOnService`.

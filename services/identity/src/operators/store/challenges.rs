@@ -6,7 +6,7 @@ use sqlx::{PgConnection, PgExecutor};
 use uuid::Uuid;
 
 use super::OperatorStore;
-use crate::domain::code::UsedBy;
+use crate::sign_in::domain::code::UsedBy;
 
 #[derive(Debug, Clone)]
 pub struct Challenge {

@@ -11,14 +11,16 @@ use super::{
     operators::{stored_or_administrator, stored_role},
 };
 use crate::{
-    domain::{
-        code::{CodeCheck, UsedBy},
-        email::Email,
-        session::Session,
-    },
+    domain::email::Email,
     drivers::hooks::stored_or_house,
     operators::domain::operator_link::OperatorLink,
-    store::sessions::{NewSession, insert, session},
+    sign_in::{
+        domain::{
+            code::{CodeCheck, UsedBy},
+            session::Session,
+        },
+        hooks::{NewSession, insert_session, session},
+    },
 };
 
 /// A link that is about to be made.
@@ -169,7 +171,7 @@ impl OperatorStore {
                     device: &set_up.device,
                     ends_at: Some(set_up.session_ends_at),
                 };
-                insert(&mut tx, &new, now).await?;
+                insert_session(&mut tx, &new, now).await?;
                 end_links(&mut tx, set_up).await?;
                 session(&mut *tx, set_up.new_session).await
             })

@@ -9,10 +9,13 @@ use uuid::Uuid;
 
 use super::{OperatorStore, recovery_codes, tries};
 use crate::{
-    domain::{code::CodeCheck, email::Email, session::Session},
+    domain::email::Email,
     drivers::hooks::stored_or_house,
     operators::domain::totp::{self, LastCode},
-    store::sessions::{NewSession, insert, session},
+    sign_in::{
+        domain::{code::CodeCheck, session::Session},
+        hooks::{NewSession, insert_session, session},
+    },
 };
 
 /// An operator who can sign in.
@@ -203,7 +206,7 @@ impl OperatorStore {
                     device: &sign_in.device,
                     ends_at: Some(sign_in.session_ends_at),
                 };
-                insert(&mut tx, &new, now).await?;
+                insert_session(&mut tx, &new, now).await?;
                 session(&mut *tx, sign_in.new_session).await
             })
             .await

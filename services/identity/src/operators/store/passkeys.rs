@@ -6,9 +6,9 @@ use sqlx::{FromRow as _, PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
 use super::{OperatorStore, challenges, tries};
-use crate::{
+use crate::sign_in::{
     domain::session::Session,
-    store::sessions::{NewSession, insert, session},
+    hooks::{NewSession, insert_session, session},
 };
 
 pub const PASSKEYS_MAX: usize = 20;
@@ -268,7 +268,7 @@ impl OperatorStore {
                     device: &sign_in.device,
                     ends_at: Some(sign_in.session_ends_at),
                 };
-                insert(&mut tx, &new, now).await?;
+                insert_session(&mut tx, &new, now).await?;
                 session(&mut *tx, sign_in.new_session).await
             })
             .await

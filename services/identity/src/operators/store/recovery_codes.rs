@@ -6,7 +6,7 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::OperatorStore;
-use crate::domain::code::CodeCheck;
+use crate::sign_in::domain::code::CodeCheck;
 
 pub struct NewCodes {
     pub operator: OperatorId,

@@ -11,9 +11,12 @@ use super::{
     tries,
 };
 use crate::{
-    domain::{code::UsedBy, email::Email, session::Session},
+    domain::email::Email,
     drivers::hooks::stored_or_house,
-    store::sessions::{NewSession, insert, session},
+    sign_in::{
+        domain::{code::UsedBy, session::Session},
+        hooks::{NewSession, insert_session, session},
+    },
 };
 
 #[derive(Debug, Clone)]
@@ -162,7 +165,7 @@ impl OperatorStore {
                     device: &sign_in.single_sign_on.device,
                     ends_at: Some(sign_in.session_ends_at),
                 };
-                insert(&mut tx, &new, now).await?;
+                insert_session(&mut tx, &new, now).await?;
                 let session = session(&mut *tx, new_session).await?;
                 Ok(session.map_or(ProviderSignedIn::Used, ProviderSignedIn::Session))
             })

@@ -7,9 +7,8 @@ use hexcab_types::Timestamp;
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{codes::PhoneOwner, invalid_row};
+use super::{SignInStore, codes::PhoneOwner, invalid_row};
 use crate::{
-    database::Database,
     domain::account::{AccountId, Role},
     events,
 };
@@ -88,7 +87,7 @@ pub fn stored_account(id: Uuid, role: &str) -> Result<AccountId, PgError> {
     Ok(AccountId::new(role, id))
 }
 
-impl Database {
+impl SignInStore {
     /// The phone number of an account, and when an operator of a partner fleet has changed it.
     /// Returns none if there is no such account.
     pub async fn phone(
@@ -101,7 +100,7 @@ impl Database {
         Ok(phone
             .bind(account.uuid())
             .bind(account.role().as_str())
-            .fetch_optional(self.pg.pool())
+            .fetch_optional(self.db.pg.pool())
             .await?)
     }
 }

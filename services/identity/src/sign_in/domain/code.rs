@@ -10,7 +10,7 @@ use hexcab_phone::digits;
 use hexcab_types::{RequestId, SessionId};
 use uuid::Uuid;
 
-use super::hash_key::{HashKey, Purpose};
+use crate::domain::hash_key::{HashKey, Purpose};
 
 /// How long a code is valid.
 pub const CODE_TTL: Duration = Duration::from_secs(5 * 60);

@@ -21,7 +21,8 @@ use hexcab_types::Timestamp;
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::domain::{account::Role, code::Code};
+use super::domain::code::Code;
+use crate::domain::account::Role;
 
 const PURPOSE: Purpose = Purpose {
     section: "sender",

@@ -11,10 +11,10 @@ use hexcab_types::{RequestId, Timestamp};
 use sqlx::{Executor as _, PgConnection};
 use uuid::Uuid;
 
-use super::codes::PhoneOwner;
+use super::{SignInStore, codes::PhoneOwner};
 use crate::{
-    database::{Database, read_committed},
-    domain::{
+    database::read_committed,
+    sign_in::domain::{
         installation::Installation,
         limits::{CodeLimits, Interval, Limit, LimitReached, Scope, nth_newest},
     },
@@ -30,7 +30,7 @@ pub struct NewCode {
     pub address: Option<String>,
     /// The installation that requested it; none if the app has no id.
     pub installation: Option<Installation>,
-    /// [`crate::domain::code::Code::hash`]
+    /// [`crate::sign_in::domain::code::Code::hash`]
     pub hash: [u8; 32],
     pub created_at: Timestamp,
     pub expires_at: Timestamp,
@@ -61,7 +61,7 @@ impl NewCode {
     }
 }
 
-impl Database {
+impl SignInStore {
     /// Stores a code before it is sent, if the limits allow it.
     pub async fn request_code(
         &self,
@@ -74,7 +74,7 @@ impl Database {
             // Otherwise a crash of Postgres could lose a code that was sent, and its count.
             sqlx::query("UPDATE codes SET sent = false WHERE code_id = $1 RETURNING code_id")
                 .bind(code.id)
-                .fetch_one(self.pg.pool())
+                .fetch_one(self.db.pg.pool())
                 .await?;
         }
         Ok(requested)
@@ -86,11 +86,13 @@ impl Database {
         limits: &CodeLimits,
     ) -> Result<Requested, PgError> {
         let _permit = self
+            .db
             .open_code_requests
             .acquire()
             .await
             .expect("the semaphore is never closed");
-        self.pg
+        self.db
+            .pg
             .serializable("identity.request_code", |mut tx| async move {
                 read_committed(&mut tx).await?;
                 lock_limits(&mut tx).await?;
@@ -113,7 +115,7 @@ impl Database {
         // Postgres would find conflicts between different codes.
         sqlx::query("UPDATE codes SET sent = true WHERE code_id = $1")
             .bind(id)
-            .execute(self.pg.pool())
+            .execute(self.db.pg.pool())
             .await?;
         Ok(())
     }
@@ -124,7 +126,7 @@ impl Database {
         // does.
         sqlx::query("DELETE FROM codes WHERE code_id = $1")
             .bind(id)
-            .execute(self.pg.pool())
+            .execute(self.db.pg.pool())
             .await?;
         Ok(())
     }

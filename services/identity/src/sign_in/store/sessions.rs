@@ -7,16 +7,13 @@ use hexcab_types::{SessionId, Timestamp};
 use sqlx::{FromRow as _, PgConnection, PgExecutor};
 use uuid::Uuid;
 
-use super::invalid_row;
+use super::{SignInStore, invalid_row};
 use crate::{
-    database::Database,
-    domain::{
-        account::{AccountId, Role},
-        session::{FIRST_GENERATION, RefreshToken, SESSION_TTL, Session},
-    },
+    domain::account::{AccountId, Role},
     drivers::hooks::stored_or_house,
     events,
     operators::hooks::stored_or_administrator,
+    sign_in::domain::session::{FIRST_GENERATION, RefreshToken, SESSION_TTL, Session},
 };
 
 #[derive(Clone, Copy)]
@@ -121,10 +118,10 @@ pub(crate) async fn session(
     row.map(SessionRow::session).transpose()
 }
 
-impl Database {
+impl SignInStore {
     /// Reads a session. Returns none if it has ended or expired.
     pub async fn session(&self, id: SessionId, now: Timestamp) -> Result<Option<Session>, PgError> {
-        let session = session(self.pg.pool(), id).await?;
+        let session = session(self.db.pg.pool(), id).await?;
         Ok(session.filter(|session| session.expires_at > now))
     }
 
@@ -135,7 +132,7 @@ impl Database {
              WHERE a.account_id = $1",
         )
         .bind(account.uuid())
-        .fetch_optional(self.pg.pool())
+        .fetch_optional(self.db.pg.pool())
         .await?;
         Ok(contact.unwrap_or_default())
     }
@@ -150,7 +147,7 @@ impl Database {
         token: RefreshToken,
         now: Timestamp,
     ) -> Result<Option<Session>, PgError> {
-        let row = self
+        let row = self.db
             .pg
             .single_statement("identity.refresh_session", || {
                 sqlx::query(concat!(
@@ -184,7 +181,7 @@ impl Database {
         .bind(account.uuid())
         .bind(account.role().as_str())
         .bind(now)
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         rows.into_iter().map(SessionRow::session).collect()
     }
@@ -196,7 +193,7 @@ impl Database {
         session: Option<SessionId>,
         now: Timestamp,
     ) -> Result<(), PgError> {
-        self.pg
+        self.db.pg
             .idempotent("identity.end_sessions", |mut tx| async move {
                 let ended = sqlx::query_scalar(
                     "DELETE FROM sessions s USING accounts a WHERE a.account_id = s.account_id \

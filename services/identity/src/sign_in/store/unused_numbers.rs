@@ -9,9 +9,9 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{codes::NewSignIn, phones};
-use crate::domain::{
-    account::{AccountId, Role},
-    installation::Installation,
+use crate::{
+    domain::account::{AccountId, Role},
+    sign_in::domain::installation::Installation,
 };
 
 /// Takes the number away from a rider's account that was not used for `unused_for`, unless its

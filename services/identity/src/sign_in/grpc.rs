@@ -5,15 +5,6 @@ pub mod contacts;
 pub mod sessions;
 pub mod signing_keys;
 
-// Released paths.
-pub use crate::{
-    customers::grpc::{customers, orderers},
-    directory::grpc::{directory, riders},
-    drivers::grpc::{driver_counts, drivers, fleets, photos, position_keys, shifts},
-    operators::grpc::{api_keys, audit, operators, passkeys, recovery_codes, single_sign_on},
-    privacy::grpc as privacy,
-};
-
 use hexcab_proto::{
     convert::{FieldError, enum_text, optional_name, parsed, required, to_timestamp},
     identity::v1::{self as pb, identity_service_server::IdentityService},
@@ -21,16 +12,16 @@ use hexcab_proto::{
 use hexcab_types::SessionId;
 use tonic::{Request, Response, Status};
 
-use crate::{
-    domain::{
-        account::{AccountId, Role},
-        session::Session,
-    },
-    fields::{account, device, phone_owner},
+use super::{
+    domain::session::Session,
     sessions::{Sessions, Tokens},
+    store::codes::{Attempt, PhoneOwner},
+};
+use crate::{
+    domain::account::{AccountId, Role},
+    fields::{account, device, phone_owner},
     sign_in::{CodeRequest, SignIn},
     status::phone_invalid,
-    store::codes::{Attempt, PhoneOwner},
 };
 
 /// Implements the gRPC service `IdentityService`.

@@ -5,10 +5,8 @@ use hexcab_types::{RequestId, Timestamp};
 use sqlx::PgExecutor;
 use uuid::Uuid;
 
-use crate::{
-    database::Database,
-    domain::signing_key::{KeyHistory, SigningKey},
-};
+use super::SignInStore;
+use crate::sign_in::domain::signing_key::{KeyHistory, SigningKey};
 
 #[derive(Debug, Clone, Copy)]
 pub struct NewSigningKey {
@@ -32,19 +30,19 @@ impl From<KeyRow> for SigningKey {
     }
 }
 
-impl Database {
+impl SignInStore {
     pub async fn signing_keys(&self) -> Result<KeyHistory, PgError> {
         let rows: Vec<KeyRow> = sqlx::query_as(
             "SELECT key_id, sign_time FROM signing_keys ORDER BY sign_time DESC, key_id DESC",
         )
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         Ok(KeyHistory(rows.into_iter().map(Into::into).collect()))
     }
 
     /// Adds a key. A repeated request returns the key of the first one.
     pub async fn add_signing_key(&self, new: &NewSigningKey) -> Result<SigningKey, PgError> {
-        self.pg
+        self.db.pg
             .idempotent("identity.add_signing_key", |mut tx| async move {
                 if let Some(existing) = find_by_request(&mut *tx, new.request).await? {
                     return Ok(existing);

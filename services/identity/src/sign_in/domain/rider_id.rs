@@ -9,7 +9,7 @@ use hexcab_phone::Phone;
 use hexcab_types::{RiderId, Timestamp};
 use uuid::{Builder, Uuid};
 
-use super::hash_key::{HashKey, Purpose};
+use crate::domain::hash_key::{HashKey, Purpose};
 
 /// A UUID of version 8, which contains no time.
 pub fn from_random(bytes: [u8; 16]) -> RiderId {

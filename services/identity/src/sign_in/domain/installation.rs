@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::hash_key::{HashKey, Purpose};
+use crate::domain::hash_key::{HashKey, Purpose};
 
 /// How long an installation is known after a sign-in.
 pub const KNOWN_FOR: Duration = Duration::from_secs(365 * 24 * 3_600);

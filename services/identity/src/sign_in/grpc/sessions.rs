@@ -7,7 +7,7 @@ use hexcab_proto::{
 use hexcab_types::id::FleetId;
 use tonic::{Request, Response, Status};
 
-use crate::sessions::Sessions;
+use crate::sign_in::sessions::Sessions;
 
 /// Implements the gRPC service `SessionService`.
 #[derive(Clone)]

@@ -10,9 +10,11 @@ use tonic::{Request, Response, Status};
 
 use crate::{
     fields::person,
-    phones::Phones,
+    sign_in::{
+        phones::Phones,
+        store::codes::{Attempt, PhoneOwner},
+    },
     status::{Failure, phone_invalid},
-    store::codes::{Attempt, PhoneOwner},
 };
 
 /// Implements the gRPC service `ContactService`.
@@ -26,7 +28,7 @@ impl ContactService for ContactApi {
         request: Request<pb::GetContactRequest>,
     ) -> Result<Response<pb::GetContactResponse>, Status> {
         let account = person(&request.get_ref().account)?;
-        let found = self.0.store.phone(account).await.map_err(Failure::from)?;
+        let found = self.0.store().phone(account).await.map_err(Failure::from)?;
         let (phone, changed_at) = found.ok_or(Failure::ContactNotFound)?;
         Ok(Response::new(pb::GetContactResponse {
             phone,

@@ -9,15 +9,17 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{
+    SignInStore,
     accounts::stored_account,
     codes::{self, Attempt},
     invalid_row, sessions,
 };
 use crate::{
     customers::hooks::DELETE_MEMBERSHIPS,
-    database::{Database, requests::check_repeated},
-    domain::{account::AccountId, code::CodeCheck, hash_key::HashKey},
+    database::requests::check_repeated,
+    domain::{account::AccountId, hash_key::HashKey},
     events,
+    sign_in::domain::code::CodeCheck,
 };
 
 /// Maximum number of accounts that are found by a number that they had before.
@@ -36,7 +38,7 @@ pub enum PhoneChange {
     NoAccount,
 }
 
-impl Database {
+impl SignInStore {
     /// Gives an account the number of `attempt`, if its code is right. Ends all sessions of the
     /// account except `kept`.
     pub async fn change_own_phone(
@@ -48,7 +50,8 @@ impl Database {
         now: Timestamp,
     ) -> Result<PhoneChange, PgError> {
         let new = &attempt.owner.phone;
-        self.pg
+        self.db
+            .pg
             .idempotent("identity.change_own_phone", |mut tx| async move {
                 // The code belongs to a session that never begins.
                 let session = Uuid::now_v7().into();
@@ -70,7 +73,8 @@ impl Database {
         operator: OperatorId,
         now: Timestamp,
     ) -> Result<PhoneChange, PgError> {
-        self.pg
+        self.db
+            .pg
             .idempotent("identity.change_phone", |mut tx| async move {
                 if !requests::claim(&mut tx, request, now).await? {
                     check_repeated(&mut tx, request).await?;
@@ -101,7 +105,7 @@ impl Database {
         .bind(phone.as_str())
         .bind(EARLIER_MAX)
         .bind(phone.with_national_zero())
-        .fetch_all(self.pg.pool())
+        .fetch_all(self.db.pg.pool())
         .await?;
         rows.iter()
             .map(|(id, role)| stored_account(*id, role))
@@ -116,7 +120,7 @@ impl Database {
     ) -> Result<Vec<(String, Timestamp)>, PgError> {
         Ok(sqlx::query_as(
             "SELECT phone, end_time FROM earlier_phones WHERE account_id = $1 ORDER BY end_time DESC, phone",
-        ).bind(account.uuid()).fetch_all(self.pg.pool()).await?)
+        ).bind(account.uuid()).fetch_all(self.db.pg.pool()).await?)
     }
 }
 

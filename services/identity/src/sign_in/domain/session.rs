@@ -10,7 +10,7 @@ use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hexcab_types::{OperatorRole, SessionId, Timestamp, id::FleetId};
 use uuid::Uuid;
 
-use super::{
+use crate::domain::{
     account::AccountId,
     hash_key::{HashKey, Purpose},
 };

@@ -8,16 +8,19 @@ use hexcab_chassis::{
 };
 use hexcab_types::{SessionId, Timestamp};
 
+use super::{
+    domain::session::{ACCESS_TTL, FIRST_GENERATION, RefreshToken, Session},
+    signing_keys::SigningKeys,
+    store::SignInStore,
+};
 use crate::{
     database::Database,
     domain::{
         account::AccountId,
         hash_key::{HashKey, Purpose},
-        session::{ACCESS_TTL, FIRST_GENERATION, RefreshToken, Session},
     },
-    signing_keys::SigningKeys,
+    sign_in::store::sessions::Contact,
     status::Failure,
-    store::sessions::Contact,
 };
 
 /// How often a browser's session is extended at most.
@@ -45,6 +48,10 @@ pub struct Sessions {
 }
 
 impl Sessions {
+    fn store(&self) -> SignInStore {
+        SignInStore::new(self.store.clone())
+    }
+
     /// Returns the first tokens of a session. The refresh token and the browser's secret are always
     /// the same.
     ///
@@ -66,11 +73,11 @@ impl Sessions {
     pub async fn refresh(&self, token: &str) -> Result<Tokens, Failure> {
         let token = RefreshToken::decode(token, &self.hash_key).ok_or(Failure::SessionEnded)?;
         let now = self.clock.now();
-        if let Some(session) = self.store.replace_newest(token, now).await? {
+        if let Some(session) = self.store().replace_newest(token, now).await? {
             return self.tokens(&session, session.generation).await;
         }
         let session = self
-            .store
+            .store()
             .session(token.session, now)
             .await?
             .ok_or(Failure::SessionEnded)?;
@@ -88,13 +95,13 @@ impl Sessions {
 
     /// The open sessions of an account, the newest first.
     pub async fn list(&self, account: AccountId) -> Result<Vec<Session>, Failure> {
-        Ok(self.store.sessions(account, self.clock.now()).await?)
+        Ok(self.store().sessions(account, self.clock.now()).await?)
     }
 
     /// Ends one session of an account, or all of them. A session that has ended is no error.
     pub async fn end(&self, account: AccountId, session: Option<SessionId>) -> Result<(), Failure> {
         Ok(self
-            .store
+            .store()
             .end_sessions(account, session, self.clock.now())
             .await?)
     }
@@ -110,7 +117,7 @@ impl Sessions {
             .ok_or(Failure::SessionEnded)?;
         let now = self.clock.now();
         let session = self
-            .store
+            .store()
             .session(id.into(), now)
             .await?
             .ok_or(Failure::SessionEnded)?;
@@ -121,7 +128,7 @@ impl Sessions {
                 session: session.id,
                 generation: session.generation,
             };
-            self.store.replace_newest(newest, now).await?;
+            self.store().replace_newest(newest, now).await?;
         }
         Ok(session)
     }
@@ -132,11 +139,11 @@ impl Sessions {
     /// Returns an error when the session has ended or the database is not available.
     pub async fn get(&self, id: SessionId) -> Result<(Session, Contact), Failure> {
         let session = self
-            .store
+            .store()
             .session(id, self.clock.now())
             .await?
             .ok_or(Failure::SessionNotFound)?;
-        let contact = self.store.contact(session.account).await?;
+        let contact = self.store().contact(session.account).await?;
         Ok((session, contact))
     }
 

@@ -6,7 +6,7 @@ use hexcab_proto::{
 };
 use tonic::{Request, Response, Status};
 
-use crate::signing_keys::{PublishedKey, SigningKeys};
+use crate::sign_in::signing_keys::{PublishedKey, SigningKeys};
 
 /// Implements the gRPC service `SigningKeyService`.
 #[derive(Clone)]

@@ -5,10 +5,8 @@ use hexcab_types::Timestamp;
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use crate::{
-    database::Database,
-    domain::installation::{Installation, KNOWN_FOR},
-};
+use super::SignInStore;
+use crate::sign_in::domain::installation::{Installation, KNOWN_FOR};
 
 pub(super) async fn signed_in(
     connection: &mut PgConnection,
@@ -28,10 +26,11 @@ pub(super) async fn signed_in(
     Ok(())
 }
 
-impl Database {
+impl SignInStore {
     /// Deletes installations with which nobody has signed in for a long time.
     pub(crate) async fn delete_old_installations(&self, now: Timestamp) -> Result<(), PgError> {
-        self.pg
+        self.db
+            .pg
             .single_statement("identity.delete_installations", || {
                 sqlx::query("DELETE FROM installations WHERE sign_in_time < $1")
                     .bind(now - KNOWN_FOR)

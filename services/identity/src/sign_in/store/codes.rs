@@ -13,16 +13,15 @@ use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::{
-    accounts, installations,
+    SignInStore, accounts, installations,
     sessions::{self, NewSession},
     unused_numbers,
 };
 use crate::{
-    database::{Database, read_committed},
-    domain::{
-        account::Role,
+    database::read_committed,
+    domain::{account::Role, hash_key::HashKey},
+    sign_in::domain::{
         code::{self, Code, CodeCheck, SentCode, TRIES_MAX, UsedBy},
-        hash_key::HashKey,
         installation::Installation,
         session::Session,
     },
@@ -54,7 +53,7 @@ pub struct NewSignIn {
     pub at: Timestamp,
 }
 
-impl Database {
+impl SignInStore {
     /// Starts a session for the right code, and creates the account if there is none. A wrong code
     /// counts as a try and gets no session. A repeated request gets the same session.
     pub async fn sign_in(
@@ -63,12 +62,13 @@ impl Database {
         key: &HashKey,
     ) -> Result<Option<Session>, PgError> {
         let new = sign_in.new_session;
-        self.pg
+        self.db
+            .pg
             .idempotent("identity.sign_in", |mut tx| async move {
                 read_committed(&mut tx).await?;
                 let id = match enter(&mut tx, &sign_in.attempt, new, key, sign_in.at).await? {
                     CodeCheck::Right => {
-                        start_session(&mut tx, sign_in, self.numbers_unused_for).await?;
+                        start_session(&mut tx, sign_in, self.db.numbers_unused_for).await?;
                         new
                     }
                     CodeCheck::Repeated(earlier) => earlier,

@@ -14,14 +14,15 @@ use hexcab_types::{RequestId, Timestamp};
 use parking_lot::RwLock;
 use uuid::Uuid;
 
+use super::{
+    domain::signing_key::{KeyHistory, PUBLISHED_BEFORE, RELOAD_AFTER, SigningKey},
+    store::SignInStore,
+};
 use crate::{
     database::Database,
-    domain::{
-        hash_key::{HashKey, Purpose},
-        signing_key::{KeyHistory, PUBLISHED_BEFORE, RELOAD_AFTER, SigningKey},
-    },
+    domain::hash_key::{HashKey, Purpose},
+    sign_in::store::signing_keys::NewSigningKey,
     status::Failure,
-    store::signing_keys::NewSigningKey,
 };
 
 pub struct PublishedKey {
@@ -33,7 +34,7 @@ pub struct PublishedKey {
 /// Signs access tokens, and changes the key.
 #[derive(Clone)]
 pub struct SigningKeys {
-    store: Database,
+    store: SignInStore,
     clock: Clock,
     hash_key: HashKey,
     configured: KeyPair,
@@ -56,7 +57,7 @@ impl SigningKeys {
             "user_private_key_file must name the PEM file of the Ed25519 key for user tokens",
         )?;
         Ok(Self {
-            store,
+            store: SignInStore::new(store),
             clock,
             hash_key,
             configured,

@@ -8,12 +8,12 @@ use hexcab_chassis::Clock;
 use hexcab_phone::Phone;
 use hexcab_types::{OperatorId, RequestKey, SessionId};
 
+use super::{phone_notice::PhoneNotice, store::SignInStore};
 use crate::{
     database::Database,
     domain::{account::AccountId, hash_key::HashKey},
-    phone_notice::PhoneNotice,
+    sign_in::store::{codes::Attempt, phones::PhoneChange},
     status::Failure,
-    store::{codes::Attempt, phones::PhoneChange},
 };
 
 #[derive(Clone)]
@@ -26,6 +26,10 @@ pub struct Phones {
 }
 
 impl Phones {
+    pub(super) fn store(&self) -> SignInStore {
+        SignInStore::new(self.store.clone())
+    }
+
     /// Gives an account the number whose code its owner has entered. Only the session `kept` stays
     /// open.
     ///
@@ -40,7 +44,7 @@ impl Phones {
     ) -> Result<(), Failure> {
         let now = self.clock.now();
         let changed = self
-            .store
+            .store()
             .change_own_phone(account, attempt, kept, &self.hash_key, now);
         if let Some(earlier) = done(account, changed.await?)? {
             self.notice.send(&earlier).await;
@@ -62,7 +66,7 @@ impl Phones {
     ) -> Result<(), Failure> {
         let now = self.clock.now();
         let changed = self
-            .store
+            .store()
             .change_phone(request, account, new, operator, now)
             .await?;
         if let (Some(earlier), Some(_)) = (done(account, changed)?, new) {

@@ -1,0 +1,39 @@
+//! The accounts of riders and drivers, the codes with which they sign in, and all sessions.
+//!
+//! - [`code_requests`]: the codes that were sent, and their limits; [`codes`]: the sign-in that uses
+//!   them
+//! - [`sessions`]: sessions, refreshed by one compare-and-set; [`signing_keys`]: the keys of access
+//!   tokens
+//! - [`accounts`]: the accounts; [`installations`]: the apps with which they sign in; [`phones`]:
+//!   changes of their phone numbers
+
+pub(crate) mod accounts;
+pub mod code_requests;
+pub mod codes;
+mod installations;
+pub mod phones;
+pub mod sessions;
+pub mod signing_keys;
+mod unused_numbers;
+
+use std::{sync::Arc, time::Duration};
+
+use hexcab_bus::ServiceDatabase;
+use hexcab_pg::{Pg, PgError, Tx, invalid_row};
+use hexcab_types::Timestamp;
+use tokio::sync::Semaphore;
+
+use super::domain::limits::{Interval, WINDOW_MAX};
+use crate::database::Database;
+
+/// The store of codes and sessions.
+#[derive(Debug, Clone)]
+pub struct SignInStore {
+    db: Database,
+}
+
+impl SignInStore {
+    pub const fn new(db: Database) -> Self {
+        Self { db }
+    }
+}
