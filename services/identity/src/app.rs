@@ -6,69 +6,22 @@ use anyhow::Context as _;
 use futures::future::BoxFuture;
 use hexcab_bus::Relay;
 use hexcab_chassis::{App, Clock, GrpcServer, Readiness, Service, Tasks};
-use hexcab_proto::{
-    FILE_DESCRIPTOR_SET,
-    identity::v1::{
-        api_key_service_server::ApiKeyServiceServer, audit_service_server::AuditServiceServer,
-        contact_service_server::ContactServiceServer,
-        customer_service_server::CustomerServiceServer,
-        directory_service_server::DirectoryServiceServer,
-        driver_count_service_server::DriverCountServiceServer,
-        driver_service_server::DriverServiceServer, fleet_service_server::FleetServiceServer,
-        identity_service_server::IdentityServiceServer,
-        operator_service_server::OperatorServiceServer,
-        orderer_service_server::OrdererServiceServer, passkey_service_server::PasskeyServiceServer,
-        photo_service_server::PhotoServiceServer,
-        position_key_service_server::PositionKeyServiceServer,
-        privacy_service_server::PrivacyServiceServer,
-        recovery_code_service_server::RecoveryCodeServiceServer,
-        rider_service_server::RiderServiceServer, session_service_server::SessionServiceServer,
-        shift_service_server::ShiftServiceServer,
-        signing_key_service_server::SigningKeyServiceServer,
-        single_sign_on_service_server::SingleSignOnServiceServer,
-    },
-};
+use hexcab_proto::FILE_DESCRIPTOR_SET;
 use hexcab_sender::mail::Mailer;
 
 use crate::{
     cleanup,
     config::Config,
-    customers::grpc::{customers::CustomerApi, orderers::OrdererApi},
+    context::Context,
+    customers,
     database::{DATABASE, Database},
-    directory::grpc::{directory::DirectoryApi, riders::RiderApi},
+    directory,
     domain::hash_key::HashKey,
-    drivers::{
-        Drivers,
-        grpc::{
-            driver_counts::DriverCountApi, drivers::DriverApi, fleets::FleetApi, photos::PhotoApi,
-            position_keys::PositionKeyApi, shifts::ShiftApi,
-        },
-    },
-    operators::{
-        Operators,
-        grpc::{
-            api_keys::ApiKeyApi, audit::AuditApi, operators::OperatorApi, passkeys::PasskeyApi,
-            recovery_codes::RecoveryCodeApi, single_sign_on::SingleSignOnApi,
-        },
-        invitation_mail::InvitationMail,
-        openid::Provider,
-        passkeys::Passkeys,
-        passwords::Passwords,
-        recovery_codes::RecoveryCodes,
-        single_sign_on::SingleSignOns,
-        webauthn::RelyingParty,
-    },
-    privacy::{Privacy, grpc::PrivacyApi},
+    drivers::{self, Drivers, grpc::drivers::DriverApi},
+    operators::{self, invitation_mail::InvitationMail, openid::Provider, webauthn::RelyingParty},
+    privacy,
     sign_in::{
-        SignIn,
-        domain::session::session_max,
-        grpc::{
-            IdentityApi, contacts::ContactApi, sessions::SessionApi, signing_keys::SigningKeyApi,
-        },
-        phone_notice::PhoneNotice,
-        phones::Phones,
-        sender::CodeSender,
-        sessions::Sessions,
+        self, phone_notice::PhoneNotice, sender::CodeSender, sessions::Sessions,
         signing_keys::SigningKeys,
     },
 };
@@ -102,7 +55,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     let hash_key = HashKey::new(config.secret.expose())
         .context("secret_file must name a file with the service's secret")?;
     let mailer = Mailer::new(&config.mail)?.map(Arc::new);
-    let sender = Arc::new(CodeSender::new(&config.sender, &clock, mailer.clone())?);
+    let sender = CodeSender::new(&config.sender, &clock, mailer.clone())?;
     let phone_notice = PhoneNotice::new(
         &config.sender,
         &config.phone_changed_text,
@@ -113,7 +66,10 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     let relying_party = RelyingParty::new(&config.passkeys).context("passkeys")?;
     let provider = match config.single_sign_on.issuer.as_str() {
         "" => None,
-        _ => Some(Provider::new(config.single_sign_on, clock.clone()).context("single_sign_on")?),
+        _ => Some(
+            Provider::new(config.single_sign_on.clone(), clock.clone())
+                .context("single_sign_on")?,
+        ),
     };
     let pg = DATABASE
         .connect(&config.postgres)
@@ -121,8 +77,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         .context("cannot use the database in postgres.url")?;
     let store = Database::new(pg.clone()).with_unused_number_days(config.riders.unused_number_days);
 
-    let readiness = Readiness::new();
-    let signing_keys = SigningKeys::new(
+    let keys = SigningKeys::new(
         store.clone(),
         clock.clone(),
         hash_key.clone(),
@@ -132,134 +87,41 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         store: store.clone(),
         clock: clock.clone(),
         hash_key: hash_key.clone(),
-        signing_keys: signing_keys.clone(),
-    };
-    let operator_session_max = session_max(config.operators.session_hours);
-    let operators = Operators {
-        store: store.clone(),
-        clock: clock.clone(),
-        hash_key: hash_key.clone(),
-        passwords: Passwords::default(),
-        session_max: operator_session_max,
-    };
-    let passkeys = Passkeys {
-        store: store.clone(),
-        clock: clock.clone(),
-        hash_key: hash_key.clone(),
-        relying_party: Arc::new(relying_party),
-        session_max: operator_session_max,
-    };
-    let single_sign_ons = SingleSignOns {
-        store: store.clone(),
-        clock: clock.clone(),
-        hash_key: hash_key.clone(),
-        provider: provider.map(Arc::new),
-    };
-    let recovery_codes = RecoveryCodes {
-        store: store.clone(),
-        clock: clock.clone(),
-        hash_key: hash_key.clone(),
-    };
-    let sign_in = SignIn {
-        store: store.clone(),
-        clock: clock.clone(),
-        hash_key: hash_key.clone(),
-        limits: config.codes,
-        sender,
+        signing_keys: keys.clone(),
     };
     let drivers = DriverApi(Drivers {
         store: store.clone(),
         clock: clock.clone(),
-        config: config.drivers,
+        config: config.drivers.clone(),
     });
-    let phones = Phones {
-        store: store.clone(),
+    let context = &Context {
+        config,
+        db: store.clone(),
         clock: clock.clone(),
-        hash_key: hash_key.clone(),
-        notice: phone_notice,
+        hash_key,
     };
-    let orderers = OrdererApi {
-        store: store.clone(),
-        clock: clock.clone(),
-        hash_key: hash_key.clone(),
-    };
-    let privacy = Privacy {
-        store: store.clone(),
-        clock: clock.clone(),
-        hash_key: hash_key.clone(),
-    };
+    let config = &context.config;
+
+    let readiness = Readiness::new();
     let server = GrpcServer::new(
         "identity",
         &config.server,
         readiness.clone(),
         FILE_DESCRIPTOR_SET,
-    )
-    .add(OperatorServiceServer::new(OperatorApi {
-        operators,
-        sessions: sessions.clone(),
-        mail: invitation_mail,
-    }))
-    .add(PasskeyServiceServer::new(PasskeyApi {
-        passkeys,
-        sessions: sessions.clone(),
-    }))
-    .add(SingleSignOnServiceServer::new(SingleSignOnApi {
-        single_sign_ons,
-        sessions: sessions.clone(),
-    }))
-    .add(RecoveryCodeServiceServer::new(RecoveryCodeApi(
-        recovery_codes,
-    )))
-    .add(ApiKeyServiceServer::new(ApiKeyApi {
-        store: store.clone(),
-        clock: clock.clone(),
-    }))
-    .add(FleetServiceServer::new(FleetApi {
-        store: store.clone(),
-        clock: clock.clone(),
-    }))
-    .add(PositionKeyServiceServer::new(PositionKeyApi {
-        store: store.clone(),
-        clock: clock.clone(),
-    }))
-    .add(CustomerServiceServer::new(CustomerApi {
-        store: store.clone(),
-        clock: clock.clone(),
-    }))
-    .add(OrdererServiceServer::new(orderers))
-    .add(DirectoryServiceServer::new(DirectoryApi(store.clone())))
-    .add(DriverCountServiceServer::new(DriverCountApi {
-        store: store.clone(),
-    }))
-    .add(ContactServiceServer::new(ContactApi(phones)))
-    .add(RiderServiceServer::new(RiderApi {
-        store: store.clone(),
-        clock: clock.clone(),
-        hash_key,
-    }))
-    .add(ShiftServiceServer::new(ShiftApi {
-        store: store.clone(),
-        clock: clock.clone(),
-    }))
-    .add(AuditServiceServer::new(AuditApi {
-        store: store.clone(),
-        clock: clock.clone(),
-    }))
-    .add(SessionServiceServer::new(SessionApi(sessions.clone())))
-    .add(SigningKeyServiceServer::new(SigningKeyApi(
-        signing_keys.clone(),
-    )))
-    .add(IdentityServiceServer::new(IdentityApi::new(
-        sign_in, sessions,
-    )))
-    .add(PrivacyServiceServer::new(PrivacyApi {
-        privacy,
-        drivers: drivers.clone(),
-    }))
-    .add(PhotoServiceServer::new(PhotoApi(drivers.clone())))
-    .add(DriverServiceServer::new(drivers))
-    .bind()
-    .await?;
+    );
+    let server = sign_in::start(context, server, sessions.clone(), sender, phone_notice);
+    let server = operators::start(
+        context,
+        server,
+        sessions,
+        invitation_mail,
+        relying_party,
+        provider,
+    );
+    let server = drivers::start(context, server, drivers.clone());
+    let server = customers::start(context, server);
+    let server = directory::start(context, server);
+    let server = privacy::start(context, server, drivers).bind().await?;
 
     let tasks = Tasks::new();
     let shutdown = tasks.shutdown();
@@ -272,7 +134,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         pg.watch(readiness.component("postgres"), shutdown.clone()),
     );
     let rotation = cleanup::Rotation {
-        keys: signing_keys,
+        keys,
         days: config.signing_key_days,
     };
     tasks.spawn("cleanup", cleanup::run(store, clock, rotation, shutdown));

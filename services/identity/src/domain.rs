@@ -1,4 +1,4 @@
-//! The rules of identity, without I/O, clock and randomness.
+//! The types that the rules of several capabilities share. They use no I/O, clock or randomness.
 
 pub mod account;
 pub mod hash_key;

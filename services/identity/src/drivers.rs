@@ -6,17 +6,33 @@ pub mod hooks;
 pub mod store;
 
 use chrono::TimeDelta;
-use hexcab_chassis::{Clock, status::error};
+use hexcab_chassis::{Clock, GrpcServer, status::error};
 use hexcab_pg::{PgError, PgFailure};
 use hexcab_phone::Phone;
-use hexcab_proto::convert::FieldError;
+use hexcab_proto::{
+    convert::FieldError,
+    identity::v1::{
+        driver_count_service_server::DriverCountServiceServer,
+        driver_service_server::DriverServiceServer, fleet_service_server::FleetServiceServer,
+        photo_service_server::PhotoServiceServer,
+        position_key_service_server::PositionKeyServiceServer,
+        shift_service_server::ShiftServiceServer,
+    },
+};
 use hexcab_types::{DriverId, OperatorId, Page, PageToken, RequestId, RequestKey, id::FleetId};
 use serde::{Deserialize, Serialize};
 use tonic::{Code, Status};
 use uuid::Uuid;
 
-use self::store::DriverStore;
+use self::{
+    grpc::{
+        driver_counts::DriverCountApi, drivers::DriverApi, fleets::FleetApi, photos::PhotoApi,
+        position_keys::PositionKeyApi, shifts::ShiftApi,
+    },
+    store::DriverStore,
+};
 use crate::{
+    context::Context,
     database::Database,
     drivers::{
         domain::{
@@ -30,6 +46,29 @@ use crate::{
     events::{self, DriverEvent},
     status::{DOMAIN, store_status},
 };
+
+pub(crate) fn start(context: &Context, server: GrpcServer, drivers: DriverApi) -> GrpcServer {
+    let Context { db, clock, .. } = context;
+
+    server
+        .add(PhotoServiceServer::new(PhotoApi(drivers.clone())))
+        .add(DriverServiceServer::new(drivers))
+        .add(FleetServiceServer::new(FleetApi {
+            store: db.clone(),
+            clock: clock.clone(),
+        }))
+        .add(PositionKeyServiceServer::new(PositionKeyApi {
+            store: db.clone(),
+            clock: clock.clone(),
+        }))
+        .add(ShiftServiceServer::new(ShiftApi {
+            store: db.clone(),
+            clock: clock.clone(),
+        }))
+        .add(DriverCountServiceServer::new(DriverCountApi {
+            store: db.clone(),
+        }))
+}
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]

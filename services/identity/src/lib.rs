@@ -1,25 +1,13 @@
-//! The identity service. Riders and drivers sign in with a code that is sent to their phone, and
-//! get a session.
+//! The identity service: the accounts of riders, drivers, operators and customers, and their
+//! sessions.
 //!
-//! Suggested reading order:
-//! - [`config`]: the settings
-//! - [`app`]: starts the service and connects its parts
-//! - [`grpc`]: the gRPC API
-//! - [`domain`]: the rules for phone numbers, codes, limits and sessions, without I/O
-//! - [`sign_in`]: sends codes, and starts a session for the right one
-//! - [`sessions`]: issues tokens, and refreshes and ends sessions; [`signing_keys`]: the keys of
-//!   access tokens
-//! - [`phones`]: changes phone numbers, and [`phone_notice`] tells the earlier number
-//! - [`drivers`]: the applications of drivers, and whether they may go online
-//! - [`grpc::customers`]: customers on account, and [`domain::order`]: what may be ordered for them
-//! - [`privacy`]: exports and erases what identity has about a person
-//! - [`operators`]: invites operators and signs them in; [`passwords`]: hashes their passwords
-//! - [`passkeys`]: signs operators in with a passkey, by the rules in [`webauthn`];
-//!   [`recovery_codes`]: for a lost phone
-//! - [`single_sign_on`]: signs operators in at a provider, with the client in [`openid`]
-//! - [`sender`]: sends codes to phones; [`invitation_mail`]: sends operators their links by e-mail
+//! Each capability is a folder with its rules (`domain`), SQL (`store`) and RPCs (`grpc`), and a
+//! function `start`. README.md lists them. Begin with [`sign_in`]. Capabilities use each other's stores
+//! only through `hooks`.
+//!
+//! - [`app`]: starts everything; [`config`]: the settings
+//! - [`database`]: what all stores share; [`domain`]: the types that all rules share
 //! - [`events`]: what other services learn about accounts
-//! - [`store`]: accounts, codes and sessions in Postgres
 //! - [`cleanup`]: deletes old codes, sessions and photos
 //! - [`status`]: converts errors to gRPC statuses
 //!
@@ -29,6 +17,7 @@
 pub mod app;
 pub mod cleanup;
 pub mod config;
+mod context;
 mod customers;
 mod database;
 mod directory;

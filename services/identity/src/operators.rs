@@ -16,15 +16,34 @@ pub mod single_sign_on;
 pub mod store;
 pub mod webauthn;
 
-use std::{num::NonZeroU32, time::Duration};
+use std::{num::NonZeroU32, sync::Arc, time::Duration};
 
-use hexcab_chassis::Clock;
+use hexcab_chassis::{Clock, GrpcServer};
+use hexcab_proto::identity::v1::{
+    api_key_service_server::ApiKeyServiceServer, audit_service_server::AuditServiceServer,
+    operator_service_server::OperatorServiceServer, passkey_service_server::PasskeyServiceServer,
+    recovery_code_service_server::RecoveryCodeServiceServer,
+    single_sign_on_service_server::SingleSignOnServiceServer,
+};
 use hexcab_types::{OperatorRole, RequestId, Timestamp, id::FleetId};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use self::store::OperatorStore;
+use self::{
+    grpc::{
+        api_keys::ApiKeyApi, audit::AuditApi, operators::OperatorApi, passkeys::PasskeyApi,
+        recovery_codes::RecoveryCodeApi, single_sign_on::SingleSignOnApi,
+    },
+    invitation_mail::InvitationMail,
+    openid::Provider,
+    passkeys::Passkeys,
+    recovery_codes::RecoveryCodes,
+    single_sign_on::SingleSignOns,
+    store::OperatorStore,
+    webauthn::RelyingParty,
+};
 use crate::{
+    context::Context,
     database::Database,
     domain::{
         email::Email,
@@ -45,15 +64,84 @@ use crate::{
             tries::NewTry,
         },
     },
-    sign_in::domain::{
-        code::{Code, CodeCheck},
-        session::Session,
+    sign_in::{
+        domain::{
+            code::{Code, CodeCheck},
+            session::{Session, session_max},
+        },
+        sessions::Sessions,
     },
     status::Failure,
 };
 
 /// The method in the audit log of an invitation that did not come from an operator.
 const INVITED_BY_SERVICE: &str = "InviteOperator";
+
+pub(crate) fn start(
+    context: &Context,
+    server: GrpcServer,
+    sessions: Sessions,
+    mail: InvitationMail,
+    relying_party: RelyingParty,
+    provider: Option<Provider>,
+) -> GrpcServer {
+    let Context {
+        config,
+        db,
+        clock,
+        hash_key,
+    } = context;
+
+    let session_max = session_max(config.operators.session_hours);
+    let operators = OperatorApi {
+        operators: Operators {
+            store: db.clone(),
+            clock: clock.clone(),
+            hash_key: hash_key.clone(),
+            passwords: Passwords::default(),
+            session_max,
+        },
+        sessions: sessions.clone(),
+        mail,
+    };
+    let passkeys = PasskeyApi {
+        passkeys: Passkeys {
+            store: db.clone(),
+            clock: clock.clone(),
+            hash_key: hash_key.clone(),
+            relying_party: Arc::new(relying_party),
+            session_max,
+        },
+        sessions: sessions.clone(),
+    };
+    let single_sign_on = SingleSignOnApi {
+        single_sign_ons: SingleSignOns {
+            store: db.clone(),
+            clock: clock.clone(),
+            hash_key: hash_key.clone(),
+            provider: provider.map(Arc::new),
+        },
+        sessions,
+    };
+    let recovery_codes = RecoveryCodeApi(RecoveryCodes {
+        store: db.clone(),
+        clock: clock.clone(),
+        hash_key: hash_key.clone(),
+    });
+    server
+        .add(OperatorServiceServer::new(operators))
+        .add(PasskeyServiceServer::new(passkeys))
+        .add(SingleSignOnServiceServer::new(single_sign_on))
+        .add(RecoveryCodeServiceServer::new(recovery_codes))
+        .add(ApiKeyServiceServer::new(ApiKeyApi {
+            store: db.clone(),
+            clock: clock.clone(),
+        }))
+        .add(AuditServiceServer::new(AuditApi {
+            store: db.clone(),
+            clock: clock.clone(),
+        }))
+}
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]

@@ -4,16 +4,19 @@ pub mod domain;
 pub mod grpc;
 pub mod store;
 
-use hexcab_chassis::Clock;
+use hexcab_chassis::{Clock, GrpcServer};
 use hexcab_phone::Phone;
+use hexcab_proto::identity::v1::privacy_service_server::PrivacyServiceServer;
 use hexcab_types::{OperatorId, RequestId, Timestamp};
 
-use self::store::PrivacyStore;
+use self::{grpc::PrivacyApi, store::PrivacyStore};
 use crate::{
+    context::Context,
     database::Database,
     domain::{account::AccountId, hash_key::HashKey},
     drivers::{
         domain::{driver::Driver, position_key::PositionKey, vehicle_use::VehicleUse},
+        grpc::drivers::DriverApi,
         hooks::{find_driver, position_keys, vehicle_use},
     },
     privacy::store::{ErasedAccount, ErasedBy, PhoneRecords},
@@ -23,6 +26,21 @@ use crate::{
     },
     status::Failure,
 };
+
+pub(crate) fn start(context: &Context, server: GrpcServer, drivers: DriverApi) -> GrpcServer {
+    let Context {
+        db,
+        clock,
+        hash_key,
+        ..
+    } = context;
+    let privacy = Privacy {
+        store: db.clone(),
+        clock: clock.clone(),
+        hash_key: hash_key.clone(),
+    };
+    server.add(PrivacyServiceServer::new(PrivacyApi { privacy, drivers }))
+}
 
 /// Everything that identity has about a person.
 #[derive(Debug, Clone)]
@@ -133,7 +151,8 @@ impl Privacy {
         by: ErasedBy<'_>,
     ) -> Result<Timestamp, Failure> {
         let name = account.id.name();
-        let erased = self.store().erase(request, account, by, self.clock.now());
+        let store = self.store();
+        let erased = store.erase(request, account, by, self.clock.now());
         let erased_at = erased.await?.ok_or(Failure::CodeWrong)?;
         tracing::info!(account = name, "an account was erased");
         Ok(erased_at)

@@ -15,14 +15,27 @@ pub mod store;
 
 use std::sync::Arc;
 
-use hexcab_chassis::Clock;
+use hexcab_chassis::{Clock, GrpcServer};
+use hexcab_proto::identity::v1::{
+    contact_service_server::ContactServiceServer, identity_service_server::IdentityServiceServer,
+    session_service_server::SessionServiceServer,
+    signing_key_service_server::SigningKeyServiceServer,
+};
 use hexcab_sender::SendError;
 use hexcab_telemetry::metrics::{Counter, KeyValue};
 use hexcab_types::{RequestId, Timestamp};
 use uuid::Uuid;
 
-use self::store::SignInStore;
+use self::{
+    grpc::{IdentityApi, contacts::ContactApi, sessions::SessionApi, signing_keys::SigningKeyApi},
+    phone_notice::PhoneNotice,
+    phones::Phones,
+    sender::CodeSender,
+    sessions::Sessions,
+    store::SignInStore,
+};
 use crate::{
+    context::Context,
     database::Database,
     domain::{account::Role, hash_key::HashKey},
     sign_in::{
@@ -47,6 +60,43 @@ static REQUESTED: Counter = Counter::new(
     "{code}",
     "requested sign-in codes, by result: sent, refused by the provider, failed, or the limit that refused them",
 );
+
+pub(crate) fn start(
+    context: &Context,
+    server: GrpcServer,
+    sessions: Sessions,
+    sender: CodeSender,
+    notice: PhoneNotice,
+) -> GrpcServer {
+    let Context {
+        config,
+        db,
+        clock,
+        hash_key,
+    } = context;
+
+    let sign_in = SignIn {
+        store: db.clone(),
+        clock: clock.clone(),
+        hash_key: hash_key.clone(),
+        limits: config.codes.clone(),
+        sender: Arc::new(sender),
+    };
+    let phones = Phones {
+        store: db.clone(),
+        clock: clock.clone(),
+        hash_key: hash_key.clone(),
+        notice,
+    };
+    let keys = SigningKeyApi(sessions.signing_keys.clone());
+    server
+        .add(SessionServiceServer::new(SessionApi(sessions.clone())))
+        .add(SigningKeyServiceServer::new(keys))
+        .add(IdentityServiceServer::new(IdentityApi::new(
+            sign_in, sessions,
+        )))
+        .add(ContactServiceServer::new(ContactApi(phones)))
+}
 
 #[derive(Debug, Clone)]
 pub struct CodeRequest {

@@ -43,9 +43,8 @@ impl Phones {
         kept: Option<SessionId>,
     ) -> Result<(), Failure> {
         let now = self.clock.now();
-        let changed = self
-            .store()
-            .change_own_phone(account, attempt, kept, &self.hash_key, now);
+        let store = self.store();
+        let changed = store.change_own_phone(account, attempt, kept, &self.hash_key, now);
         if let Some(earlier) = done(account, changed.await?)? {
             self.notice.send(&earlier).await;
         }

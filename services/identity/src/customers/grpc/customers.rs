@@ -151,9 +151,8 @@ impl CustomerService for CustomerApi {
         }
         // The valid ones are tried all the same, so that one answer has all problems.
         let is_dry_run = request.dry_run || !problems.is_empty();
-        let imported = self
-            .store()
-            .import_customers(&key, &changes, is_dry_run, self.clock.now());
+        let store = self.store();
+        let imported = store.import_customers(&key, &changes, is_dry_run, self.clock.now());
         problems.extend(imported.await.map_err(Failure::from)?);
         problems.sort_by_key(|(index, _)| *index);
         Ok(Response::new(pb::ImportCustomersResponse {

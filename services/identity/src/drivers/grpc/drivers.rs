@@ -168,7 +168,7 @@ impl DriverService for DriverApi {
 }
 
 impl DriverApi {
-    pub(super) fn driver(&self, driver: &Driver) -> pb::Driver {
+    pub(crate) fn driver(&self, driver: &Driver) -> pb::Driver {
         let obstacles = self
             .0
             .obstacles(driver)

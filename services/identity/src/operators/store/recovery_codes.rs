@@ -78,7 +78,7 @@ Ok(*set)
              WHERE account_id = $1 AND session_id IS NULL",
         )
         .bind(operator.uuid())
-        .fetch_one(self.pg.pool())
+        .fetch_one(self.db.pg.pool())
         .await?)
     }
 }
