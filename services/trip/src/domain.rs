@@ -8,17 +8,12 @@
 //! - [`deadline`](mod@deadline) says until when a trip may stay in its state, and which command
 //!   follows.
 //! - [`booking`] has the promises of drivers to drive trips that are booked ahead.
-//! - `search`, `schedule`, `new_time`, `offer`, `release`, `ride`, `unfinished`, `waiting` and
-//!   `cancellation` have one rule each.
-//! - [`call`] begins a booked trip when its passenger is ready, and [`street`] one without an order.
+//! - [`order`] begins a trip. `schedule`, `new_time`, `offer`, `release`, `ride`, `unfinished`,
+//!   `waiting` and `cancellation` have one rule each.
+//! - [`call`] begins a booked trip when its passenger is ready.
 //! - `destination` gives a trip another destination, and `settlement` computes what a ride costs.
-//! - `directions` says who rides, and what was chosen for the places.
-//! - [`trip_limit`] limits the trips of one rider.
 //! - [`handover`] gives a trip to the cars of another fleet.
-//! - [`link`] says until when people without an app can follow a trip or drive it.
-//! - [`objection`](mod@objection) says who can object to the price of a trip.
-//! - [`search_text`] reads what an operator has typed to find a trip.
-//! - [`erasure`] says what is left of a place when its rider's account is erased.
+//! - [`records`] has the rules for links, objections, the search and erasure.
 //! - [`assignment`] gives a trip to the driver whom an operator chose, [`exchange`] moves trips
 //!   between drivers, and [`refusal`] lists the reasons for which a command is refused.
 
@@ -28,33 +23,33 @@ pub mod call;
 pub mod command;
 pub mod deadline;
 pub mod decide;
-pub mod erasure;
 pub mod event;
 pub mod exchange;
 pub mod handover;
-pub mod link;
 pub mod meter;
-pub mod objection;
 pub mod refusal;
-pub mod search_text;
 pub mod state;
-pub mod street;
 mod tax;
 pub mod trip;
-pub mod trip_limit;
 
 mod cancellation;
 mod destination;
-mod directions;
 mod new_time;
 mod offer;
+pub(crate) mod order;
+pub(crate) mod records;
 mod release;
 mod ride;
 mod schedule;
-mod search;
 mod settlement;
 mod unfinished;
 mod waiting;
+
+// Released paths.
+pub use crate::domain::{
+    order::{street, trip_limit},
+    records::{erasure, link, objection, search_text},
+};
 
 use std::collections::BTreeMap;
 
@@ -69,12 +64,13 @@ pub use command::{
 pub use deadline::{Deadline, deadline};
 pub use decide::decide;
 pub use destination::{NewDestination, Redirected};
-pub use directions::{Passenger, Place, Places};
 pub use event::{Event, Exchanged, FormerDriver, Intervention, ReleasedBy};
 pub use exchange::{Exchange, ExchangeLeg};
 pub use new_time::{Moved, NewTime};
+pub use order::directions::{Passenger, Place, Places};
+pub use order::search::{NewTrip, request};
+pub use order::trip_limit::{TripLimit, TripLimits};
 pub use refusal::{Refusal, RefusalKind};
-pub use search::{NewTrip, request};
 pub use settlement::{Additions, EnteredExtra, Extra, ExtraRule, Settlement};
 pub use state::{
     Acceptance, Arrival, Cancellation, CancelledBy, Completion, Exclusion, ExclusionReason, Offer,
@@ -82,7 +78,6 @@ pub use state::{
 };
 pub use tax::tax_in_fee;
 pub use trip::{Order, PaymentMethod, StartCode, Trip};
-pub use trip_limit::{TripLimit, TripLimits};
 
 /// An acceptance still counts for this long after the offer's deadline, so that a driver who
 /// answered in time does not lose the trip to network latency. The database has the same limit

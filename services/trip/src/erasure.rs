@@ -13,7 +13,7 @@ use hexcab_proto::{
 use prost::Message as _;
 
 use crate::{
-    domain::erasure::rounded,
+    domain::records::erasure::rounded,
     store::{ExecuteError, TripStore},
 };
 

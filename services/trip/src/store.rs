@@ -26,26 +26,16 @@
 pub mod postgres;
 
 mod assignment;
-mod blocks;
-mod book_trips;
-mod bookings;
-mod call;
+mod booking;
 mod command_batch;
-mod erasure;
 mod exchange;
 mod fetch;
-mod fleets;
 mod guards;
 pub mod handovers;
-mod links;
-mod list;
 mod metrics;
-mod months;
-mod objections;
 mod overdue_ride;
-mod queues;
-mod ratings;
-mod report;
+mod queries;
+mod records;
 mod requests;
 mod row;
 mod save;
@@ -54,7 +44,6 @@ mod start_codes;
 mod street;
 mod trip_cache;
 mod trip_limit;
-mod trip_search;
 
 use std::sync::Arc;
 
@@ -63,15 +52,17 @@ use hexcab_types::{CityId, DriverId, Page, RiderId, TripId, id::FleetId};
 
 use crate::domain::{Event, Refusal, Trip};
 
-pub use blocks::{Block, BlockedBy};
-pub use bookings::BookingFilter;
-pub use links::StoredLink;
-pub use objections::{Decided, Decision, Objected, Objection, ObjectionFilter, ObjectionState};
+pub use booking::bookings::BookingFilter;
 pub use postgres::TripStore;
-pub use queues::StoredPlace;
-pub use ratings::DriverRating;
-pub use report::{Figures, ReportFilter};
-pub use trip_search::{TripQuery, TripTotal};
+pub use queries::report::{Figures, ReportFilter};
+pub use queries::trip_search::{TripQuery, TripTotal};
+pub use records::blocks::{Block, BlockedBy};
+pub use records::links::StoredLink;
+pub use records::objections::{
+    Decided, Decision, Objected, Objection, ObjectionFilter, ObjectionState,
+};
+pub use records::queues::StoredPlace;
+pub use records::ratings::DriverRating;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EncodedEvent {

@@ -15,8 +15,8 @@ use hexcab_types::Timestamp;
 
 use super::{
     Arrival, Booking, Command, Event, Refusal, Ride, Rules, State, Trip, assignment, booking, call,
-    cancellation, destination, exchange, handover, new_time, offer, release, ride, schedule,
-    search, unfinished, waiting,
+    cancellation, destination, exchange, handover, new_time, offer, order::search, release, ride,
+    schedule, unfinished, waiting,
 };
 
 /// Decides what the command does to the trip at this time.

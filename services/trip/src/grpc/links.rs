@@ -13,7 +13,7 @@ use uuid::Uuid;
 use crate::{
     domain::{
         Trip,
-        link::{self, LinkEnd, LinkKind},
+        records::link::{self, LinkEnd, LinkKind},
     },
     status::DOMAIN,
     store::{ExecuteError, StoredLink, TripStore},

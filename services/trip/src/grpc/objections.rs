@@ -9,7 +9,7 @@ use hexcab_types::{CityId, Money, ObjectionId, RequestId};
 use tonic::{Code, Request, Response, Status};
 
 use crate::{
-    domain::objection::{Claim, ObjectionRefusal, Objector, disputed_amount},
+    domain::records::objection::{Claim, ObjectionRefusal, Objector, disputed_amount},
     status::DOMAIN,
     store::{
         Decided, Decision, ExecuteError, Objected, Objection, ObjectionFilter, ObjectionState,

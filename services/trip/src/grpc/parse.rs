@@ -18,7 +18,7 @@ use crate::{
     domain::{
         Actor, Assignment, Canceller, Exchange, ExchangeLeg, Intervention, NewDestination,
         NewOffer, NewTrip, OfferRef, PaymentMethod, Places, Refusal, RiderReason, StartCode,
-        street::StreetRide,
+        order::street::StreetRide,
     },
     store::{ExecuteError, TripFilter},
 };

@@ -9,7 +9,7 @@ use hexcab_types::{CityId, Named, Timestamp};
 use tonic::{Request, Response, Status};
 
 use crate::{
-    domain::search_text::SearchText,
+    domain::records::search_text::SearchText,
     store::{TripQuery, TripStore, TripTotal},
 };
 

@@ -12,7 +12,8 @@ use sqlx::PgConnection;
 use tracing::{Span, field::Empty};
 
 use super::{
-    CommandResult, ExchangeResult, ExecuteError, fetch, list, postgres::TripStore, requests, save,
+    CommandResult, ExchangeResult, ExecuteError, fetch, postgres::TripStore, queries::list,
+    requests, save,
 };
 use crate::domain::{
     Command, Event, Exchange, Refusal, Trip,

@@ -17,19 +17,24 @@ use tracing::{Span, field::Empty};
 
 use super::{
     CommandResult, ConsumeResult, DueTrip, EncodeEvent, ExecuteError, TripFilter, fetch, guards,
-    list, metrics, requests,
+    metrics,
+    queries::list,
+    requests,
     save::{self, Change, RowLocation},
     start_codes,
     trip_cache::TripCache,
     trip_limit,
 };
-use crate::domain::{
-    self, Command, Event, NewTrip, Refusal, Rules, Trip,
-    booking::{self, SearchStart},
-    decide,
-    trip_limit::CountedTrip,
+use crate::{
+    city_rules::CityRules,
+    domain::{
+        self, Command, Event, NewTrip, Refusal, Rules, Trip,
+        booking::{self, SearchStart},
+        decide,
+        order::trip_limit::CountedTrip,
+    },
+    text_offers::TextOffers,
 };
-use crate::{city_rules::CityRules, text_offers::TextOffers};
 
 pub const CONSUMER: &str = "trip";
 /// The default number of cached trips, at about 1 kB each.

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::domain::{
     Event, Refusal, Trip,
-    street::{self, StreetRide},
+    order::street::{self, StreetRide},
 };
 
 /// What a ride from the street writes, in this order.

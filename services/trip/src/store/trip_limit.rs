@@ -12,7 +12,7 @@ use uuid::Uuid;
 use super::{ExecuteError, command_batch::Changes, postgres::TripStore, requests};
 use crate::domain::{
     Refusal, Trip, TripLimits,
-    trip_limit::{CountedTrip, Search},
+    order::trip_limit::{CountedTrip, Search},
 };
 
 impl TripStore {

@@ -3,7 +3,7 @@
 use chrono::TimeDelta;
 use hexcab_types::{DriverId, Timestamp};
 
-use super::{State, Trip};
+use crate::domain::{State, Trip};
 
 /// How long after the end of a trip people can look at it. A rider may have left something in the
 /// car.

@@ -5,8 +5,10 @@ use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hexcab_types::{DriverId, Timestamp, TripId};
 use uuid::Uuid;
 
-use super::{ExecuteError, TripStore};
-use crate::domain::link::{DRIVEN_FOR, LinkKind};
+use crate::{
+    domain::records::link::{DRIVEN_FOR, LinkKind},
+    store::{ExecuteError, TripStore},
+};
 
 /// The length of a key. Nobody guesses one with this many random bytes.
 const KEY_BYTES: usize = 16;

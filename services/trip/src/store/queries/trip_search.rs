@@ -9,11 +9,13 @@ use hexcab_types::{CityId, DriverId, Page, PageToken, RiderId, Timestamp, id::Fl
 use sqlx::{FromRow, Postgres, QueryBuilder};
 use uuid::Uuid;
 
-use super::{
-    ExecuteError, TripStore,
-    row::{TripRow, columns},
+use crate::{
+    domain::{Trip, records::search_text::SearchText},
+    store::{
+        ExecuteError, TripStore,
+        row::{TripRow, columns},
+    },
 };
-use crate::domain::{Trip, search_text::SearchText};
 
 /// The words in which a text is looked for. Entrances and notes are not among them.
 const WORDS: &str = "concat_ws(' ', t.passenger ->> 'name', jsonb_path_query_array(t.places, '$.*.name'), \

@@ -4,7 +4,7 @@ use hexcab_types::{
     Billing, CardId, OperatorId, QuoteClaims, RiderId, SeriesId, Timestamp, TripId,
 };
 
-use super::{
+use crate::domain::{
     Event, Order, Passenger, PaymentMethod, Places, Refusal, Rules, StartCode, StartCodeRule, Trip,
     call::CALL_WINDOW, handover, schedule,
 };

@@ -9,12 +9,14 @@ use hexcab_chassis::crash;
 use hexcab_types::RequestKey;
 use sqlx::{Connection as _, PgConnection};
 
-use super::{
-    CommandResult, ExecuteError, guards,
-    postgres::{NewTripDecision, TransactionResult, TripStore},
-    save, trip_limit,
+use crate::{
+    domain::{NewTrip, Refusal, order::trip_limit::CountedTrip},
+    store::{
+        CommandResult, ExecuteError, guards,
+        postgres::{NewTripDecision, TransactionResult, TripStore},
+        save, trip_limit,
+    },
 };
-use crate::domain::{NewTrip, Refusal, trip_limit::CountedTrip};
 
 /// What to do if the rider has an active trip.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -6,11 +6,13 @@ use hexcab_types::{PageToken, Timestamp, TripId};
 use sqlx::{PgPool, Postgres, QueryBuilder};
 use uuid::Uuid;
 
-use super::{
-    DueTrip, ExecuteError, TripFilter, fetch,
-    row::{TripRow, columns},
+use crate::{
+    domain::Trip,
+    store::{
+        DueTrip, ExecuteError, TripFilter, fetch,
+        row::{TripRow, columns},
+    },
 };
-use crate::domain::Trip;
 
 /// The states from the search to the ride. Apps ask for such trips all the time, so they must be
 /// found without reading all trips that a rider or driver ever had.

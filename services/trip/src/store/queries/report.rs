@@ -4,7 +4,7 @@ use hexcab_pg::named;
 use hexcab_types::{CityId, Currency, Timestamp, id::FleetId};
 use sqlx::FromRow;
 
-use super::{ExecuteError, TripStore};
+use crate::store::{ExecuteError, TripStore};
 
 /// A trip that is cancelled after this time without a driver counts as unserved, whatever the
 /// reason says. Callers who give up tell an operator, and riders rarely choose a reason.

@@ -5,7 +5,7 @@
 
 use chrono::TimeDelta;
 
-use super::{ExecuteError, TripStore};
+use crate::store::{ExecuteError, TripStore};
 
 /// Time after its end in which a trip is still read often: for ratings, objections and reports.
 const MOVE_AFTER: TimeDelta = TimeDelta::days(30);

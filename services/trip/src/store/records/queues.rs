@@ -4,7 +4,7 @@
 use hexcab_types::{CityId, DriverId, Timestamp};
 use uuid::Uuid;
 
-use super::{ExecuteError, TripStore};
+use crate::store::{ExecuteError, TripStore};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredPlace {

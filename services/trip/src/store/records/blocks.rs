@@ -6,8 +6,10 @@ use hexcab_types::{DriverId, RiderId, Timestamp, TripId};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{ExecuteError, TripStore};
-use crate::domain::{Actor, Refusal};
+use crate::{
+    domain::{Actor, Refusal},
+    store::{ExecuteError, TripStore},
+};
 
 hexcab_types::text_enum! {
     /// Who wanted a block.
@@ -97,7 +99,7 @@ impl TripStore {
         rows.into_iter().map(Block::try_from).collect()
     }
 
-    pub(super) async fn erase_blocks(&self, person: ErasedPerson) -> Result<(), ExecuteError> {
+    pub(crate) async fn erase_blocks(&self, person: ErasedPerson) -> Result<(), ExecuteError> {
         let (query, id) = match person {
             ErasedPerson::Rider(rider) => ("DELETE FROM blocks WHERE rider = $1", rider.uuid()),
             ErasedPerson::Driver(driver) => ("DELETE FROM blocks WHERE driver = $1", driver.uuid()),
@@ -124,7 +126,7 @@ impl TripStore {
     }
 }
 
-pub(super) async fn is_blocked(
+pub(crate) async fn is_blocked(
     conn: &mut PgConnection,
     rider: RiderId,
     driver: DriverId,

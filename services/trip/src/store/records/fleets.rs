@@ -3,7 +3,7 @@
 
 use hexcab_types::{DriverId, TripId, id::FleetId};
 
-use super::{ExecuteError, TripStore};
+use crate::store::{ExecuteError, TripStore};
 
 impl TripStore {
     /// Stores the fleet of a driver; `None` for the house. It counts for the trips that the driver

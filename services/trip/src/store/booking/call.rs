@@ -4,13 +4,16 @@
 use hexcab_types::{QuoteId, RequestKey, TripId};
 use tracing::field::Empty;
 
-use super::{
-    CommandResult, ExecuteError, blocks, fetch, postgres::TripStore, requests, trip_limit,
-};
-use crate::domain::{
-    Actor,
-    booking::{self, SearchStart},
-    call,
+use crate::{
+    domain::{
+        Actor,
+        booking::{self, SearchStart},
+        call,
+    },
+    store::{
+        CommandResult, ExecuteError, fetch, postgres::TripStore, records::blocks, requests,
+        trip_limit,
+    },
 };
 
 impl TripStore {

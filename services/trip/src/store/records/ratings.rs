@@ -1,8 +1,9 @@
 //! Stores how riders rate their trips. A rating changes nothing about the trip, so it is no event.
 
-use super::{ExecuteError, TripStore};
 use chrono::TimeDelta;
 use hexcab_types::{DriverId, RiderId, TripId};
+
+use crate::store::{ExecuteError, TripStore};
 
 /// How long after the end of a trip it can be rated.
 const OPEN_FOR: TimeDelta = TimeDelta::days(7);

@@ -9,14 +9,16 @@ use hexcab_types::{
 use sqlx::{PgConnection, Postgres, QueryBuilder};
 use tracing::field::Empty;
 
-use super::{
-    CommandResult, ExecuteError, fetch,
-    postgres::TripStore,
-    requests,
-    row::{TripRow, columns},
-    trip_limit,
+use crate::{
+    domain::{Command, NewPromise, NewTime, PromiseEnd, Refusal, Trip, booking},
+    store::{
+        CommandResult, ExecuteError, fetch,
+        postgres::TripStore,
+        requests,
+        row::{TripRow, columns},
+        trip_limit,
+    },
 };
-use crate::domain::{Command, NewPromise, NewTime, PromiseEnd, Refusal, Trip, booking};
 
 /// Selects booked trips, which are sorted by pickup time.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -8,7 +8,7 @@
 use chrono::TimeDelta;
 use hexcab_types::{CityId, Timestamp, TripId};
 
-use super::{Order, Refusal, State, Trip};
+use crate::domain::{Order, Refusal, State, Trip};
 
 /// Searches that begin less than this apart count as being at the same time. It is about as long
 /// as a driver needs for a pickup at which nobody appears.

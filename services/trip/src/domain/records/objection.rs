@@ -5,7 +5,7 @@ use chrono::TimeDelta;
 use hexcab_types::{DriverId, Money, OperatorId, RequestId, RiderId, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::Trip;
+use crate::domain::Trip;
 
 /// How long after the end of a trip its rider and its driver can object.
 const OPEN_FOR: TimeDelta = TimeDelta::days(30);

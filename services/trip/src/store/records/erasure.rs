@@ -6,8 +6,10 @@ use hexcab_proto::erased::ErasedPerson;
 use hexcab_types::{Page, PageToken, Point, Timestamp};
 use uuid::Uuid;
 
-use super::{ExecuteError, TripStore};
-use crate::domain::erasure::rounded;
+use crate::{
+    domain::records::erasure::rounded,
+    store::{ExecuteError, TripStore},
+};
 
 /// How many trips are changed in one transaction.
 const TRIPS_AT_ONCE: u32 = 200;

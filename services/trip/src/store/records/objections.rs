@@ -9,8 +9,10 @@ use hexcab_types::{
 use sqlx::{FromRow, Postgres, QueryBuilder, types::Json};
 use uuid::Uuid;
 
-use super::{ExecuteError, TripStore};
-use crate::domain::objection::{Claim, Objector};
+use crate::{
+    domain::records::objection::{Claim, Objector},
+    store::{ExecuteError, TripStore},
+};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Objection {

@@ -5,8 +5,9 @@
 
 use hexcab_types::{DriverId, Timestamp};
 
-use super::{
-    Command, Event, NewOffer, NewTrip, OfferRef, PaymentMethod, Refusal, Rules, State, Trip, search,
+use super::search;
+use crate::domain::{
+    Command, Event, NewOffer, NewTrip, OfferRef, PaymentMethod, Refusal, Rules, State, Trip,
 };
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -21,7 +22,7 @@ pub struct StreetRide {
 /// Creates the trip and its first event. [`commands`] then start the ride.
 ///
 /// # Errors
-/// `STREET_RIDES_OFF`, or a refusal of [`super::request`].
+/// `STREET_RIDES_OFF`, or a refusal of [`crate::domain::request`].
 pub fn request(new: StreetRide, rules: &Rules, now: Timestamp) -> Result<(Trip, Event), Refusal> {
     if !rules.street_rides {
         return Err(Refusal::StreetRidesOff);

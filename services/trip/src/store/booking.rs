@@ -1,0 +1,5 @@
+//! The transactions of trips that are booked ahead.
+
+mod book_trips;
+pub(crate) mod bookings;
+mod call;
