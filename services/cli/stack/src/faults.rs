@@ -3,6 +3,9 @@
 //!
 //! The crate `hexcab-chaos` chooses the faults.
 
+pub mod links;
+pub mod node;
+
 use std::{
     path::PathBuf,
     sync::Arc,
@@ -15,12 +18,11 @@ use hexcab_chassis::ClockConfig;
 
 use super::{
     Stack, health,
-    links::Links,
-    node::Node,
     process::Process,
     running::{Member, READY_POLL, READY_TIMEOUT, Running},
     services::Service,
 };
+use crate::faults::{links::Links, node::Node};
 
 impl Stack {
     /// Returns every process that can be killed or paused, in the order in which they start.

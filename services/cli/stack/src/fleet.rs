@@ -4,7 +4,11 @@
 //! Invariant: nothing is pretended. Without a processor no trip is paid by card, and without a
 //! provider no text message counts as sent.
 
-use crate::{public_url::PublicUrl, services::Service, settings::ServiceSetting};
+pub mod options_file;
+pub mod public_url;
+pub mod systemd;
+
+use crate::{fleet::public_url::PublicUrl, services::Service, settings::ServiceSetting};
 
 /// Whether sign-in codes go to real phones.
 pub fn has_sms_provider(settings: &[ServiceSetting]) -> bool {

@@ -6,6 +6,7 @@
 //! city has ended; a folder that the user named is kept.
 
 mod city_file;
+pub mod keys;
 mod lock;
 mod owner;
 mod started;
@@ -28,9 +29,9 @@ pub use self::{
     lock::is_in_use,
 };
 use crate::{
-    keys::Keys,
-    options_file::{OPTIONS_FILE, OptionsFile},
-    private_file,
+    fleet::options_file::{OPTIONS_FILE, OptionsFile},
+    folder::keys::Keys,
+    machine::private_file,
 };
 
 /// The folder of the city on a fleet's server.

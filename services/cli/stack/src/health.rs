@@ -140,7 +140,7 @@ mod tests {
         };
         let broker = hexcab_testkit::broker().brokers();
         until(&Probe::Kafka(broker), None).await;
-        let mut ports = crate::ports::Ports::default();
+        let mut ports = crate::machine::ports::Ports::default();
         let address = format!("127.0.0.1:{}", ports.take(None).unwrap());
         let probes = [
             Probe::Kafka(address.clone()),

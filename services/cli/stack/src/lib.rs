@@ -4,68 +4,44 @@
 //! Start reading at [`services`], which lists the services and their configuration. [`prepare`]
 //! creates everything that they need, and [`running`] starts them and waits until they are healthy.
 //! [`process`] is the interface of every process; [`child`] implements it for the programs that we
-//! start. [`stores`] starts [`database`] (Postgres), [`kafka`] with its embedded [`broker`], and
-//! [`cassandra`]. [`receiver`] with [`spans`], [`sign_in`] with [`code_inbox`] and [`text_inbox`],
-//! and [`control`] are endpoints of the `hexcab up` process itself. [`folder`] and [`keys`] manage
-//! files, and [`flags`] writes the options of a city as arguments; [`ports`] and [`open_files`]
-//! manage resources of the machine. [`load`] runs the simulator in the city, and [`outboxes`]
-//! publishes events again after a broker lost its data. [`terminal`] prints progress; [`stop`]
-//! handles Ctrl-C and other reasons to stop. `test_city` decides whether pages may show sign-in
-//! codes and start the [`test_drivers`].
+//! start.
 //!
-//! For a fleet's server: [`options_file`] remembers how the city is started, and `stored_city`
-//! refuses the data of another one. [`fleet`] has what follows from a [`public_url`], and
-//! [`access`] closes the endpoints. `logs` rotates the log files, and [`systemd`] reports readiness.
-//! [`rules`] lets a city start although its `city.toml` has a new mistake.
+//! - [`stores`]: Postgres, Kafka and Cassandra
+//! - [`endpoints`]: what the `hexcab up` process itself serves
+//! - [`folder`]: the city's files and keys; [`machine`], [`open_files`]: resources of the machine
+//! - [`fleet`]: what a fleet's server needs in addition; [`rules`] lets a city start although its
+//!   `city.toml` has a new mistake
+//! - [`load`]: runs the simulator; [`faults`]: disturbs processes and connections
+//! - [`terminal`]: prints progress; [`stop`]: handles Ctrl-C and other reasons to stop
 //!
 //! Invariants: stores start before the services that use them, and stop after them. A city has
 //! started when all its processes are healthy. No process remains when the city has stopped, even
 //! if `hexcab up` was killed. This crate links no service: it starts the binary `hexcab` with the
 //! name of each.
 
-pub mod access;
-pub mod broker;
-pub mod cassandra;
 pub mod child;
-pub mod code_inbox;
-pub mod control;
-pub mod database;
+mod endpoints;
 mod faults;
 mod flags;
 pub mod fleet;
 pub mod folder;
 pub mod health;
-pub mod kafka;
-mod kept_ports;
-pub mod keys;
-pub mod links;
 pub mod load;
-mod logs;
-pub mod metrics;
-pub mod node;
+mod machine;
 pub mod open_files;
-pub mod options_file;
-pub mod outboxes;
-pub mod ports;
 mod prepare;
-mod private_file;
 pub mod process;
-pub mod public_url;
-pub mod receiver;
 pub mod rules;
 mod running;
 pub mod services;
 pub mod settings;
-pub mod sign_in;
-pub mod spans;
 pub mod stop;
-mod stored_city;
 mod stores;
-pub mod systemd;
 pub mod terminal;
-mod test_city;
-pub mod test_drivers;
-pub mod text_inbox;
+
+// Released paths.
+mod released;
+pub use released::*;
 
 use std::{
     collections::BTreeMap,
@@ -80,19 +56,19 @@ use hexcab_pg::embedded::Durability;
 use hexcab_verify::trace_index::TraceIndex;
 use parking_lot::Mutex;
 
-use database::Database;
+use crate::{machine::kept_ports, stores::stored_city};
+use fleet::{options_file::OptionsFile, public_url::PublicUrl};
 use folder::{CityFile, Folder};
-use options_file::OptionsFile;
-use ports::Ports;
+use machine::ports::Ports;
 use prepare::prepare_city;
 use process::Process as _;
-use public_url::PublicUrl;
 use services::RequestedPorts;
 use settings::ServiceSetting;
 use stop::Stop;
+pub use stores::Programs;
+use stores::database::Database;
 
 pub use running::Running;
-pub use stores::Programs;
 
 /// The longest time for open requests to the endpoints of `hexcab up` at shutdown.
 const ENDPOINTS_STOP_TIMEOUT: Duration = Duration::from_secs(2);

@@ -15,22 +15,22 @@ use parking_lot::Mutex;
 
 use crate::{
     ENDPOINTS_STOP_TIMEOUT, Options,
-    access::Access,
     child::Child,
-    database::Database,
+    endpoints::{
+        access::Access,
+        receiver::Receiver,
+        sign_in::{self, Issuer, LocalCity},
+        test_city::is_test_city,
+        test_drivers::TestDrivers,
+    },
+    faults::{links::Links, node::Node},
     flags,
     folder::{CityFile, Folder, ServiceEntry, StoreEntry},
-    links::Links,
-    node::Node,
-    ports::Ports,
+    machine::ports::Ports,
     process::Process as _,
-    receiver::Receiver,
     running::{Member, Running},
     services::{PortPlan, Service, ServiceSpecs, hexcab, url},
-    sign_in::{self, Issuer, LocalCity},
-    stores::{Programs, RunningStores, store_processes},
-    test_city::is_test_city,
-    test_drivers::TestDrivers,
+    stores::{Programs, RunningStores, database::Database, store_processes},
 };
 
 /// The number of spans in the trace index of a city that runs in real time, and therefore for months.

@@ -1,7 +1,7 @@
 //! The interface of every supervised process of a city: services, Postgres, Kafka and Cassandra.
 //!
 //! [`super::child`] implements it for the programs that `hexcab up` starts directly, and
-//! [`super::database`] for Postgres.
+//! [`crate::stores::database`] for Postgres.
 
 use async_trait::async_trait;
 use nix::{

@@ -1,5 +1,12 @@
 //! Starts and stops the stores of a city: Postgres, Kafka and, in the local stack, Cassandra.
 
+pub mod broker;
+pub mod cassandra;
+pub mod database;
+pub mod kafka;
+pub mod outboxes;
+pub(crate) mod stored_city;
+
 use std::{path::Path, sync::Arc};
 
 use anyhow::Context as _;
@@ -7,14 +14,16 @@ use hexcab_chassis::Tasks;
 use hexcab_verify::database_url;
 
 use crate::{
-    cassandra::{self, Cassandra},
     child::Child,
-    database::{self, Database},
     folder::Folder,
     health::Probe,
-    kafka::{self, Kafka, Topics},
     running::Member,
     services::{PortPlan, listen},
+    stores::{
+        cassandra::{self, Cassandra},
+        database::{self, Database},
+        kafka::{self, Kafka, Topics},
+    },
     terminal,
 };
 

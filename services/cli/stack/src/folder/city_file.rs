@@ -16,7 +16,7 @@ use anyhow::{Context as _, anyhow, bail};
 use serde::{Deserialize, Serialize};
 
 use super::{CITY_FILE, SERVER_DIR, lock, owner, started::StartedCities};
-use crate::options_file::OPTIONS_FILE;
+use crate::fleet::options_file::OPTIONS_FILE;
 
 /// The variable with the folder of a `city.json`, for commands in a cluster.
 const CITY_DIR: &str = "HEXCAB_CITY_DIR";

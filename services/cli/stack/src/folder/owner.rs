@@ -5,7 +5,7 @@ use std::{os::unix::fs::MetadataExt as _, path::Path};
 use anyhow::bail;
 use nix::unistd::{Uid, User};
 
-use crate::options_file::OPTIONS_FILE;
+use crate::fleet::options_file::OPTIONS_FILE;
 
 /// Checks that this user may start a city in the folder. Root may use any folder in which no other
 /// user has run a city: root's files would lock that user out.

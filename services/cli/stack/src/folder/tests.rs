@@ -76,7 +76,7 @@ fn a_folder_without_a_city_file_has_no_running_city() {
 
 /// Leaves the `city.json` of a killed city whose process id another process has now.
 fn leave_city_file(dir: &Path, holds_lock: bool) {
-    let mut ports = crate::ports::Ports::default();
+    let mut ports = crate::machine::ports::Ports::default();
     let file = CityFile {
         pid: std::process::id(),
         city: "/srv/krems".to_owned(),

@@ -1,7 +1,7 @@
 //! The ports of a city: those that the user requested, and free ones for all others.
 
 use super::Service;
-use crate::ports::Ports;
+use crate::machine::ports::Ports;
 
 #[derive(Debug, Clone, Copy)]
 pub struct PortPlan {

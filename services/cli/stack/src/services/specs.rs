@@ -11,9 +11,14 @@ use hexcab_verify::database_url;
 
 use super::{Environment, PortPlan, Service, hexcab, listen, url};
 use crate::{
-    Stores, access::Access, child::Spec, code_inbox, fleet, folder::Folder, health::Probe,
-    keys::Keys, links::Links, node::Node, public_url::PublicUrl, settings::ServiceSetting,
-    test_city::is_test_city, text_inbox,
+    Stores,
+    child::Spec,
+    endpoints::{access::Access, code_inbox, test_city::is_test_city, text_inbox},
+    faults::{links::Links, node::Node},
+    fleet::{self, public_url::PublicUrl},
+    folder::{Folder, keys::Keys},
+    health::Probe,
+    settings::ServiceSetting,
 };
 
 /// All processes of the city share one machine. While it is busy, a new connection to Postgres can

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::*;
 use crate::{
-    ports::Ports,
+    machine::ports::Ports,
     services::{RequestedPorts, binaries},
 };
 

@@ -19,8 +19,8 @@ use hexcab_verify::{Databases, across};
 use super::NAME;
 use crate::{
     child::{Child, Prepare, Spec},
-    outboxes,
     services::{self, Environment},
+    stores::outboxes,
     terminal,
 };
 

@@ -328,7 +328,7 @@ mod tests {
             Err(missing) => return hexcab_fixtures::skip(format_args!("{missing:#}")),
         };
         let folder = tempfile::tempdir().unwrap();
-        let mut reserved = crate::ports::Ports::default();
+        let mut reserved = crate::machine::ports::Ports::default();
         let ports = Ports {
             clients: reserved.take(None).unwrap(),
             controller: reserved.take(None).unwrap(),

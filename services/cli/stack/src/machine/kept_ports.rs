@@ -4,13 +4,8 @@
 //! A trial takes another port when its last one is in use. A city with a public address does not,
 //! because the proxy would then send its riders to another program.
 
-use crate::{
-    Options,
-    folder::Folder,
-    ports::{self, Ports},
-    services::PortPlan,
-    terminal,
-};
+use super::ports::{self, Ports};
+use crate::{Options, folder::Folder, services::PortPlan, terminal};
 
 /// Chooses the ports, and notes those to keep in the options.
 pub(crate) async fn plan(
@@ -51,7 +46,7 @@ pub(crate) async fn plan(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::options_file::OptionsFile;
+    use crate::fleet::options_file::OptionsFile;
 
     #[tokio::test]
     async fn only_a_trial_moves_when_its_port_is_in_use() {

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use hexcab_chassis::token;
 
-use crate::private_file;
+use crate::machine::private_file;
 
 #[derive(Debug, Clone)]
 pub struct Keys {

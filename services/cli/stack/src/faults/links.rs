@@ -13,9 +13,9 @@ use std::{
 use anyhow::Context as _;
 use hexcab_proxy::Proxy;
 
-use super::{
+use super::node::{Link, Node};
+use crate::{
     Stores,
-    node::{Link, Node},
     services::{PortPlan, Service},
 };
 
@@ -120,7 +120,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::{ports::Ports, services::RequestedPorts};
+    use crate::{machine::ports::Ports, services::RequestedPorts};
 
     #[tokio::test]
     async fn only_a_city_for_fault_injection_has_proxies() {

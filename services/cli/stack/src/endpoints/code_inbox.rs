@@ -7,7 +7,7 @@
 //! ```
 //!
 //! Everyone who may use the endpoint can read the codes. They need none, because the same endpoint issues
-//! tokens for any user ([`crate::sign_in`]).
+//! tokens for any user ([`super::sign_in`]).
 
 use std::{
     collections::{HashSet, VecDeque},
@@ -25,7 +25,7 @@ use hexcab_types::Timestamp;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
-use crate::text_inbox::{SentText, Texts};
+use super::text_inbox::{SentText, Texts};
 
 pub const PATH: &str = "/v1/codes";
 /// Number of codes that are kept. Programs read a code as soon as it was sent.

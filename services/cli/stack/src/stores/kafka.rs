@@ -15,7 +15,7 @@ use std::{path::PathBuf, sync::Arc};
 use hexcab_bus::BusConfig;
 use hexcab_chassis::Tasks;
 
-use super::{child::Child, health::Probe};
+use crate::{child::Child, health::Probe};
 
 pub const NAME: &str = "kafka";
 

@@ -5,7 +5,7 @@
 //! GET /v1/texts/+14155550100   →   {"texts": ["Your driver is on the way. …"]}
 //! ```
 //!
-//! The endpoint is as open as that of the codes ([`crate::code_inbox`]).
+//! The endpoint is as open as that of the codes ([`super::code_inbox`]).
 
 use std::{collections::VecDeque, sync::Arc};
 

@@ -59,7 +59,7 @@ async fn only_local_pages_of_a_test_city_can_read_codes_and_start_drivers() {
     const LOCAL: &str = "http://localhost:8080";
     let folder = tempfile::tempdir().unwrap();
     let tasks = Tasks::new();
-    let mut ports = crate::ports::Ports::default();
+    let mut ports = crate::machine::ports::Ports::default();
     let http = reqwest::Client::new();
     for (is_test_city, origin, status) in [
         (true, LOCAL, 200),
@@ -91,7 +91,7 @@ async fn only_local_pages_of_a_test_city_can_read_codes_and_start_drivers() {
 #[tokio::test]
 async fn a_city_with_a_public_address_wants_the_service_token() {
     let tasks = Tasks::new();
-    let mut ports = crate::ports::Ports::default();
+    let mut ports = crate::machine::ports::Ports::default();
     let port = ports.take(None).unwrap();
     let access = Access::Token("s3cret/@".to_owned());
     let city = LocalCity {
@@ -131,7 +131,7 @@ async fn a_city_with_a_public_address_wants_the_service_token() {
 async fn the_endpoint_issues_tokens_and_receives_codes() {
     let (issuer, verifier) = pair();
     let tasks = Tasks::new();
-    let mut ports = crate::ports::Ports::default();
+    let mut ports = crate::machine::ports::Ports::default();
     let port = ports.take(None).unwrap();
     let city = LocalCity {
         gateway: "http://gateway.test".to_owned(),

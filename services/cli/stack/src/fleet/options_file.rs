@@ -14,9 +14,9 @@ use anyhow::{Context as _, anyhow, bail};
 use clap::ValueEnum as _;
 use serde::Deserialize;
 
+use super::public_url::PublicUrl;
 use crate::{
-    Stores, load, private_file, public_url::PublicUrl, services::RequestedPorts,
-    settings::ServiceSetting,
+    Stores, load, machine::private_file, services::RequestedPorts, settings::ServiceSetting,
 };
 
 pub const OPTIONS_FILE: &str = "options.toml";

@@ -1,12 +1,12 @@
 //! A sign-in endpoint for development. It issues a token for any user and role without a password,
-//! and receives the codes of users who sign in by phone ([`crate::code_inbox`]), and text messages
-//! ([`crate::text_inbox`]).
+//! and receives the codes of users who sign in by phone ([`super::code_inbox`]), and text messages
+//! ([`super::text_inbox`]).
 //!
 //! Invariant: a token is valid for [`TOKEN_TTL_S`] and names one rider, driver or operator.
 //!
 //! Because everyone can get a token, the endpoint must not be public. `hexcab up` serves it on
 //! loopback, and a test cluster (`hexcab cluster sign-in`) in its internal network. In a city with
-//! a public address it needs the service token ([`crate::access`]).
+//! a public address it needs the service token ([`super::access`]).
 
 use std::{net::SocketAddr, sync::Arc};
 
@@ -27,7 +27,7 @@ use hexcab_types::{DriverId, OperatorId, RiderId};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use crate::{access::Access, code_inbox, test_city, test_drivers::TestDrivers, text_inbox};
+use super::{access::Access, code_inbox, test_city, test_drivers::TestDrivers, text_inbox};
 
 /// Longer than the access tokens of identity, because these tokens cannot be refreshed: a script or
 /// a test on a busy machine must be able to finish with the one that it has.

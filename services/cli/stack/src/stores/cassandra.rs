@@ -7,15 +7,15 @@
 use std::{path::PathBuf, sync::Arc};
 
 use hexcab_chassis::Tasks;
-pub use hexcab_jars::cassandra::{Installed, NAME};
 use hexcab_jars::cassandra::{Ports, Program};
 
-use super::{
+use crate::{
     child::{Child, Spec},
     folder::Folder,
     health::Probe,
     services::{Environment, PortPlan},
 };
+pub use hexcab_jars::cassandra::{Installed, NAME};
 
 #[derive(Debug)]
 pub struct Cassandra {

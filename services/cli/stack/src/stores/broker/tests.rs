@@ -12,7 +12,7 @@ use rdkafka::{
 use tokio::io::AsyncWriteExt as _;
 
 use super::*;
-use crate::ports::Ports;
+use crate::machine::ports::Ports;
 
 const TIMEOUT: Duration = hexcab_testkit::TEST_TIMEOUT;
 /// Longer than any test takes, in milliseconds.

@@ -11,7 +11,7 @@ use hexcab_types::Timestamp;
 use parking_lot::Mutex;
 
 use super::{Broker, BrokerProxy};
-use crate::ports::Ports;
+use crate::machine::ports::Ports;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_that_has_handled_everything_begins_with_the_first_new_event() {

@@ -13,12 +13,13 @@ use nix::sys::signal::Signal;
 use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
 
-use super::{
+use crate::{
     child::STOP_TIMEOUT,
     process::{Fault, Process, ProcessStatus, signal},
     services::Service,
+    stop::Stop,
+    terminal,
 };
-use crate::{stop::Stop, terminal};
 
 /// The delay between two attempts to restart the server.
 const RETRY_DELAY: std::time::Duration = std::time::Duration::from_secs(1);
@@ -290,7 +291,7 @@ mod tests {
     use sqlx::Connection as _;
 
     use super::*;
-    use crate::ports::Ports;
+    use crate::machine::ports::Ports;
 
     async fn start_until(appears: &str) -> (tempfile::TempDir, anyhow::Result<Database>) {
         let dir = tempfile::tempdir().unwrap();

@@ -14,7 +14,7 @@
 //!   and `city.json` have the new time. This needs a city that was started for fault injection.
 //!
 //! Invariant: requests with an `Origin` header are refused, so web pages cannot use the endpoint.
-//! [`crate::access`] decides which local users can use it.
+//! [`super::access`] decides which local users can use it.
 
 use std::{net::SocketAddr, sync::Arc};
 
@@ -33,7 +33,7 @@ use hexcab_proxy::Mode;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{
+use crate::{
     health,
     process::{Fault, resident_bytes},
     running::{Running, wait_until_member_healthy},
