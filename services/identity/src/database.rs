@@ -10,10 +10,7 @@ use std::{sync::Arc, time::Duration};
 
 use hexcab_bus::ServiceDatabase;
 use hexcab_pg::{Pg, PgError, Tx};
-use sqlx::Executor as _;
 use tokio::sync::Semaphore;
-
-use crate::sign_in::store::code_requests;
 
 pub static DATABASE: ServiceDatabase = ServiceDatabase {
     service: "identity",

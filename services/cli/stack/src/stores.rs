@@ -13,17 +13,17 @@ use anyhow::Context as _;
 use hexcab_chassis::Tasks;
 use hexcab_verify::database_url;
 
+use self::{
+    cassandra::Cassandra,
+    database::Database,
+    kafka::{Kafka, Topics},
+};
 use crate::{
     child::Child,
     folder::Folder,
     health::Probe,
     running::Member,
     services::{PortPlan, listen},
-    stores::{
-        cassandra::{self, Cassandra},
-        database::{self, Database},
-        kafka::{self, Kafka, Topics},
-    },
     terminal,
 };
 

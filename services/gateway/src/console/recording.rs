@@ -1,5 +1,5 @@
 //! Records what the live map of a city shows, so that operators can watch a past evening again
-//! (`routes/replay.rs`).
+//! (`routes/console/replay.rs`).
 //!
 //! - [`folder`]: the files of a recording, and their limits
 //! - [`route`]: the route of one driver in a recording

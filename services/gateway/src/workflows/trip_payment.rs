@@ -6,7 +6,8 @@
 //!
 //! - [`pickup_price`]: checks the price of a ride that is booked ahead
 //!
-//! [`PaymentMethodService.CheckTripPayment`]: hexcab_proto::payment::v1::payment_method_service_client
+//! [`PaymentMethodService.CheckTripPayment`]:
+//! hexcab_proto::payment::v1::payment_method_service_client
 
 use std::time::Duration;
 

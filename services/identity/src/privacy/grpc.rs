@@ -2,7 +2,7 @@
 //! work.
 
 use hexcab_proto::{
-    convert::{FieldError, optional_name, parsed, to_timestamp},
+    convert::{optional_name, parsed, to_timestamp},
     identity::v1::{self as pb, privacy_service_server::PrivacyService},
 };
 use hexcab_types::{OperatorId, RequestId, Timestamp};
@@ -12,7 +12,7 @@ use super::store::ErasedAccount;
 use crate::{
     domain::account::AccountId,
     drivers::{domain::vehicle_use::VehicleUse, grpc::drivers::DriverApi},
-    fields::{account, person},
+    fields::person,
     privacy::Privacy,
     status::phone_invalid,
 };

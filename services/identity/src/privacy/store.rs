@@ -6,7 +6,7 @@ use hexcab_bus::outbox;
 use hexcab_pg::{PgError, Tx, invalid_row};
 use hexcab_phone::Phone;
 use hexcab_proto::identity::v1::{AccountErased, identity_event::Event};
-use hexcab_types::{DriverId, Email, OperatorId, RequestId, Timestamp};
+use hexcab_types::{Email, OperatorId, RequestId, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
@@ -14,10 +14,7 @@ use super::domain::{EXPORTS_WINDOW, export_allowed_after, next_repeat};
 use crate::{
     customers::hooks::{DELETE_MEMBERSHIPS, delete_memberships_by_email},
     database::Database,
-    domain::{
-        account::{AccountId, Role},
-        hash_key::HashKey,
-    },
+    domain::{account::AccountId, hash_key::HashKey},
     events,
     sign_in::{
         domain::code::{Code, CodeCheck},

@@ -6,7 +6,7 @@ pub mod sessions;
 pub mod signing_keys;
 
 use hexcab_proto::{
-    convert::{FieldError, enum_text, optional_name, parsed, required, to_timestamp},
+    convert::{optional_name, parsed, required, to_timestamp},
     identity::v1::{self as pb, identity_service_server::IdentityService},
 };
 use hexcab_types::SessionId;
@@ -15,13 +15,11 @@ use tonic::{Request, Response, Status};
 use super::{
     domain::session::Session,
     sessions::{Sessions, Tokens},
-    store::codes::{Attempt, PhoneOwner},
+    store::codes::Attempt,
 };
 use crate::{
-    domain::account::{AccountId, Role},
     fields::{account, device, phone_owner},
     sign_in::{CodeRequest, SignIn},
-    status::phone_invalid,
 };
 
 /// Implements the gRPC service `IdentityService`.

@@ -16,14 +16,8 @@ pub mod sessions;
 pub mod signing_keys;
 mod unused_numbers;
 
-use std::{sync::Arc, time::Duration};
+use hexcab_pg::invalid_row;
 
-use hexcab_bus::ServiceDatabase;
-use hexcab_pg::{Pg, PgError, Tx, invalid_row};
-use hexcab_types::Timestamp;
-use tokio::sync::Semaphore;
-
-use super::domain::limits::{Interval, WINDOW_MAX};
 use crate::database::Database;
 
 /// The store of codes and sessions.

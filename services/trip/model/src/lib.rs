@@ -52,6 +52,7 @@ use std::collections::BTreeSet;
 
 use protocol::{Bounds, Protocol};
 use row::Mistake;
+use service::domain;
 use stateright::{Checker as _, HasDiscoveries, Model as _};
 
 const ONE_TRIP: Bounds = Bounds {

@@ -3,7 +3,7 @@
 use hexcab_chassis::Clock;
 use hexcab_phone::Phone;
 use hexcab_proto::{
-    convert::{FieldError, name, optional_name, parsed, required, to_timestamp},
+    convert::{FieldError, name, optional_name, required, to_timestamp},
     identity::v1::{self as pb, fleet_service_server::FleetService},
 };
 use hexcab_types::{BasisPoints, Email, id::FleetId};

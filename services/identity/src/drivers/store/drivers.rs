@@ -1,8 +1,6 @@
 //! Drivers with their vehicles and documents. A change reads the driver, applies a rule of the
 //! domain and writes the result, in one transaction.
 
-use std::convert::Infallible;
-
 use chrono::NaiveDate;
 use hexcab_bus::outbox;
 use hexcab_pg::{PgError, invalid_row, named, push_page, requests};
