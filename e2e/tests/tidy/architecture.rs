@@ -1,5 +1,7 @@
 //! The invariants of ARCHITECTURE.md that show in manifests and sources.
 
+mod capabilities;
+
 use crate::{assert_no_violations, files, name, root};
 
 /// The crates that a manifest needs outside of its tests.
@@ -35,6 +37,21 @@ fn lines_with(words: &[&str], folders: &[&str]) -> Vec<String> {
         found.extend(lines.map(|line| format!("{name}: {line}")));
     }
     found
+}
+
+/// The lines with one of these words in the `domain` modules of some services.
+fn rules_with(words: &[&str], services: &[&str]) -> Vec<String> {
+    let is_rule = |line: &String| {
+        let file = line.split(':').next().unwrap();
+        ["/domain/", "/domain.rs", "/refusal.rs"]
+            .iter()
+            .any(|part| file.contains(part))
+    };
+    services
+        .iter()
+        .flat_map(|service| lines_with(words, &[&format!("services/{service}/src")]))
+        .filter(is_rule)
+        .collect()
 }
 
 const SERVICES: [&str; 9] = [
@@ -145,23 +162,22 @@ fn rules_have_no_io_clock_or_randomness() {
         "now_v7",
         "new_v4",
     ];
-    let folders = [
-        "libs/types/src",
-        "libs/matching/src",
-        "services/dispatch/src/domain",
-        "services/identity/src/domain",
-        "services/notification/src/domain",
-        "services/payment/src/domain",
-        "services/pricing/src/domain",
-        "services/trip/src/domain",
+    let mut violations = lines_with(&effects, &["libs/types/src", "libs/matching/src"]);
+    let services = [
+        "dispatch",
+        "identity",
+        "notification",
+        "payment",
+        "pricing",
+        "trip",
     ];
-    assert_no_violations(lines_with(&effects, &folders));
+    violations.extend(rules_with(&effects, &services));
+    assert_no_violations(violations);
 }
 
 #[test]
 fn the_rules_of_trips_and_money_know_no_protobuf() {
-    let folders = ["services/trip/src/domain", "services/payment/src/domain"];
-    assert_no_violations(lines_with(&["hexcab_proto", "prost"], &folders));
+    assert_no_violations(rules_with(&["hexcab_proto", "prost"], &["trip", "payment"]));
 }
 
 #[test]
