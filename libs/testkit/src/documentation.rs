@@ -67,16 +67,25 @@ pub fn repository() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
-/// README.md, ARCHITECTURE.md, and the pages in `docs` and `infra`. Those of the gRPC services are
-/// left out: they are generated, and the scenario `api` runs their examples.
+/// ARCHITECTURE.md, the READMEs, and the pages in `docs` and `infra`. Those of the gRPC services
+/// are left out: they are generated, and the scenario `api` runs their examples.
 ///
 /// # Panics
 /// If a page cannot be read.
 pub fn pages() -> Vec<Page> {
     let root = repository();
-    let mut open = ["README.md", "ARCHITECTURE.md", "docs", "infra"]
-        .map(|name| root.join(name))
-        .to_vec();
+    let mut open = [
+        "README.md",
+        "ARCHITECTURE.md",
+        "docs",
+        "infra",
+        "libs/README.md",
+        "e2e/README.md",
+    ]
+    .map(|name| root.join(name))
+    .to_vec();
+    let services = std::fs::read_dir(root.join("services")).expect("read the folder of services");
+    open.extend(services.map(|entry| entry.expect("read an entry").path().join("README.md")));
     let mut pages = Vec::new();
     while let Some(path) = open.pop() {
         if path.is_dir() {

@@ -9,7 +9,7 @@
 //! checks whether a rider or driver has another one (I1).
 //!
 //! [`decide`] is the source of the transitions. Tests compare the database's table of them, and the
-//! diagram in ARCHITECTURE.md.
+//! diagram in README.md.
 
 use hexcab_types::Timestamp;
 

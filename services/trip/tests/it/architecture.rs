@@ -1,4 +1,4 @@
-//! Keeps two sections of ARCHITECTURE.md up to date: the diagram of the states, and how to add a
+//! Keeps two sections of README.md up to date: the diagram of the states, and how to add a
 //! command.
 
 use std::{fmt::Write as _, path::PathBuf};
@@ -43,8 +43,8 @@ fn diagram() -> String {
 
 /// If the diagram is out of date, the test replaces it and fails.
 #[test]
-fn architecture_md_shows_the_transitions_of_decide() {
-    let path = repository().join("ARCHITECTURE.md");
+fn the_readme_shows_the_transitions_of_decide() {
+    let path = repository().join("services/trip/README.md");
     let text = std::fs::read_to_string(&path).unwrap();
     let (before, rest) = text.split_once(BEGIN).unwrap();
     let (_, after) = rest.split_once(END).unwrap();
@@ -52,7 +52,7 @@ fn architecture_md_shows_the_transitions_of_decide() {
     if text != expected {
         std::fs::write(&path, expected).unwrap();
         panic!(
-            "The diagram in ARCHITECTURE.md showed other transitions than src/domain/decide.rs allows. This test has \
+            "The diagram in README.md showed other transitions than src/domain/decide.rs allows. This test has \
              replaced it: commit the file."
         );
     }
@@ -60,16 +60,15 @@ fn architecture_md_shows_the_transitions_of_decide() {
 
 #[test]
 fn the_files_of_a_new_command_exist() {
-    let text = std::fs::read_to_string(repository().join("ARCHITECTURE.md")).unwrap();
+    let text = std::fs::read_to_string(repository().join("services/trip/README.md")).unwrap();
     let (_, section) = text.split_once("\n## How to add a trip command\n").unwrap();
-    let (section, _) = section.split_once("\n## ").unwrap();
     let quoted = section.split('`').skip(1).step_by(2);
     let files: Vec<_> = quoted.filter(|quoted| quoted.contains('/')).collect();
     assert!(!files.is_empty(), "the section names no files");
     for file in files {
         assert!(
             repository().join(file).exists(),
-            "ARCHITECTURE.md names {file}, which does not exist"
+            "README.md names {file}, which does not exist"
         );
     }
 }

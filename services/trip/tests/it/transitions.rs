@@ -2,7 +2,7 @@
 //! tries every command in every state that it reaches, both when the state begins and long after.
 //!
 //! `decide` is the source of the transitions. The database has its own table of them, which a test
-//! compares. The diagram in ARCHITECTURE.md is drawn from them (`architecture`).
+//! compares. The diagram in README.md is drawn from them (`architecture`).
 
 use std::collections::BTreeSet;
 
