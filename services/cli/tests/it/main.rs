@@ -10,4 +10,5 @@ mod documentation;
 mod embedded;
 mod local;
 mod power_cut;
+mod schemas;
 mod stores;
