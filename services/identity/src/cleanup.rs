@@ -97,25 +97,17 @@ impl Database {
                     .bind(now - LINKS_KEPT)
             })
             .await?;
-        OperatorStore::new(self.clone())
-            .delete_old_tries(now)
-            .await?;
-        OperatorStore::new(self.clone())
-            .delete_old_challenges(now)
-            .await?;
-        OperatorStore::new(self.clone())
-            .delete_old_single_sign_ons(now)
-            .await?;
+        let operators = OperatorStore::new(self.clone());
+        let drivers = DriverStore::new(self.clone());
+        operators.delete_old_tries(now).await?;
+        operators.delete_old_challenges(now).await?;
+        operators.delete_old_single_sign_ons(now).await?;
         PrivacyStore::new(self.clone())
             .delete_old_exports(now)
             .await?;
-        DriverStore::new(self.clone())
-            .delete_ended_position_keys(now)
-            .await?;
-        DriverStore::new(self.clone()).delete_old_work(now).await?;
-        DriverStore::new(self.clone())
-            .delete_old_vehicle_uses(now)
-            .await?;
+        drivers.delete_ended_position_keys(now).await?;
+        drivers.delete_old_work(now).await?;
+        drivers.delete_old_vehicle_uses(now).await?;
         SignInStore::new(self.clone())
             .delete_old_installations(now)
             .await?;
@@ -124,6 +116,6 @@ impl Database {
                 sqlx::query("DELETE FROM requests WHERE asked_at < $1").bind(now - REQUESTS_KEPT)
             })
             .await?;
-        DriverStore::new(self.clone()).delete_old_photos(now).await
+        drivers.delete_old_photos(now).await
     }
 }
