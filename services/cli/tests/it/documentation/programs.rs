@@ -255,7 +255,8 @@ fn cargo(arguments: &[&str]) -> Result<(), String> {
         return Ok(());
     };
     let name = package.trim_start_matches("hexcab-");
-    let parents = ["", "libs", "services"].map(|parent| repository().join(parent).join(name));
+    let parents =
+        ["", "libs", "services", "services/cli"].map(|parent| repository().join(parent).join(name));
     let folder = parents
         .iter()
         .find(|folder| folder.join("Cargo.toml").is_file())
