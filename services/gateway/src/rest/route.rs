@@ -26,7 +26,7 @@
 //!   more exact type.
 //! - **Errors** come from the arguments, and from the comments of the RPCs in [`Route::calls`].
 //!   [`Route::fails`] adds others.
-//! - `groups` in [`super`] lists the routes of every module.
+//! - [`crate::routes::groups`] lists the routes of every module.
 //! - `tests/it/access.rs` calls each route as every role, with the examples as request.
 
 mod upload;
