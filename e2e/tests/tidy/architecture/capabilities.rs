@@ -171,7 +171,7 @@ fn a_source_folder_has_few_entries() {
         .collect();
     let mut violations = Vec::new();
     for folder in folders {
-        // A Rust module is one entry, also if it has a file and a folder.
+        // A Rust module is one entry, even if it has a file and a folder.
         let entries: BTreeSet<_> = fs::read_dir(&folder)
             .unwrap()
             .map(|entry| {

@@ -13,7 +13,7 @@
 //! Guarantees:
 //! - Only the worker that holds the lease can record the result of a step.
 //! - A change of state, its ledger transfers and its outbox row are committed together.
-//! - A repeated request receives the same answer as the first one, also if that was a refusal.
+//! - A retried request receives the same response as the first one, even if that was a refusal.
 
 use hexcab_types::Timestamp;
 
