@@ -3,7 +3,7 @@
 //! - [`config`] reads the configuration; [`Secret`] is a value that is never printed.
 //! - [`Clock`] is the only source of time.
 //! - [`Service`] runs a process from start to shutdown. It builds an [`App`] from a [`GrpcServer`],
-//!   [`Readiness`] and [`Tasks`].
+//!   [`Readiness`] and [`Tasks`]. Periodic work has a [`Schedule`].
 //! - [`client`] creates channels to other services; [`deadline`] is the remaining time of a call;
 //!   [`status`] creates gRPC errors with a reason.
 //! - [`retry`] repeats calls, within a budget.
@@ -24,6 +24,7 @@ pub mod open_files;
 mod priority;
 mod readiness;
 pub mod retry;
+mod schedule;
 mod secret;
 mod server;
 mod service;
@@ -34,6 +35,7 @@ pub mod token;
 pub use clock::{Clock, ClockConfig, ManualClock, pace::PaceSetter};
 pub use priority::Priority;
 pub use readiness::{Component, Readiness};
+pub use schedule::Schedule;
 pub use secret::Secret;
 pub use server::{BoundServer, GrpcServer, ServerConfig, accept, listen};
 pub use service::{App, Service, shutdown_signal};

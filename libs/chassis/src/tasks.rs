@@ -11,6 +11,8 @@ use tokio::sync::Notify;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tracing::Instrument as _;
 
+use crate::Schedule;
+
 /// The tasks of a process. Clones share them.
 #[derive(Debug, Clone, Default)]
 pub struct Tasks(Arc<Inner>);
@@ -41,6 +43,20 @@ impl Tasks {
         work: impl Future<Output = anyhow::Result<()>> + Send + 'static,
     ) {
         self.spawn_boxed(name, Box::pin(work));
+    }
+
+    /// Repeats `work` in the background until shutdown, which also interrupts a run.
+    pub fn every<Run: Future<Output = ()> + Send>(
+        &self,
+        name: &'static str,
+        schedule: Schedule,
+        work: impl FnMut() -> Run + Send + 'static,
+    ) {
+        let shutdown = self.shutdown();
+        self.spawn(name, async move {
+            schedule.until(&shutdown, work).await;
+            Ok(())
+        });
     }
 
     /// Tokio's code for a task is compiled once for each type of future.
@@ -103,6 +119,21 @@ mod tests {
         tasks.spawn("bad", async { panic!("on purpose") });
         let error = tasks.failed().await;
         assert!(format!("{error:#}").contains("bad"), "{error:#}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn periodic_work_ends_at_shutdown() {
+        let tasks = Tasks::new();
+        let runs = Arc::new(Mutex::new(0));
+        let counted = runs.clone();
+        let second = Duration::from_secs(1);
+        tasks.every("count", Schedule::every(2 * second), move || {
+            *counted.lock() += 1;
+            async {}
+        });
+        tokio::time::sleep(5 * second).await;
+        tasks.stop(60 * second).await;
+        assert_eq!(*runs.lock(), 3);
     }
 
     #[tokio::test]

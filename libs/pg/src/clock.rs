@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use hexcab_chassis::Clock;
+use hexcab_chassis::{Clock, Schedule};
 use tokio_util::sync::CancellationToken;
 
 use crate::{Pg, PgError};
@@ -34,16 +34,15 @@ impl Pg {
         clock: Clock,
         shutdown: CancellationToken,
     ) -> anyhow::Result<()> {
-        let following = async {
-            loop {
-                tokio::time::sleep(SYNCHRONIZE_INTERVAL).await;
+        Schedule::every(SYNCHRONIZE_INTERVAL)
+            .delayed()
+            .until(&shutdown, async || {
                 // The clock keeps running during an outage, which `Pg::watch` reports.
                 if let Err(error) = self.synchronize(&clock).await {
                     tracing::debug!(%error, "cannot read the database's clock");
                 }
-            }
-        };
-        shutdown.run_until_cancelled(following).await;
+            })
+            .await;
         Ok(())
     }
 }

@@ -6,7 +6,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use hexcab_chassis::Clock;
+use hexcab_chassis::{Clock, Schedule};
 use hexcab_cities::QueueRules;
 use hexcab_proto::location::v1::FindNearbyRequest;
 use hexcab_types::{ProductId, Timestamp};
@@ -51,19 +51,11 @@ impl QueueLoop {
 
     pub async fn run(mut self, shutdown: CancellationToken) -> anyhow::Result<()> {
         let mut saved_at = Timestamp::MIN_UTC;
-        let clock = self.clock.clone();
-        let pause = || clock.sleep(UPDATE_INTERVAL);
-        while shutdown.run_until_cancelled(pause()).await.is_some() {
-            let Some(updated) = shutdown
-                .run_until_cancelled(self.update(&mut saved_at))
-                .await
-            else {
-                break;
-            };
-            if let Err(status) = updated {
+        Schedule::every(UPDATE_INTERVAL).on(&self.clock).delayed().until_mut(&shutdown, async move || {
+if let Err(status) = self.update(&mut saved_at).await {
                 tracing::warn!(city = %self.state.id, code = ?status.code(), error = status.message(), "cannot update the queues of drivers");
             }
-        }
+}).await;
         Ok(())
     }
 

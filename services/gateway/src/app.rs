@@ -9,7 +9,8 @@ use std::{net::SocketAddr, sync::Arc, time::Duration};
 use anyhow::Context as _;
 use hexcab_bus::{Consumer, topic};
 use hexcab_chassis::{
-    App, Clock, GrpcServer, Readiness, Service, Tasks, load::LoadLimit, token::keys::PublicKey,
+    App, Clock, GrpcServer, Readiness, Schedule, Service, Tasks, load::LoadLimit,
+    token::keys::PublicKey,
 };
 use hexcab_cities::RULES_HEALTH;
 use hexcab_proto::gateway::v1::driver_app_service_server::DriverAppServiceServer;
@@ -113,6 +114,15 @@ pub async fn build(config: Config, clock: Clock) -> anyhow::Result<(App, SocketA
     tasks.spawn(
         "sessions",
         close_sessions(gateway.clone(), shutdown.clone()),
+    );
+    let counted = gateway.clone();
+    tasks.every(
+        "session-count",
+        Schedule::every(COUNT_EVERY).delayed(),
+        move || {
+            count_sessions(&counted);
+            async {}
+        },
     );
     let missed = Arc::new(Notify::new());
     let events = Arc::new(TripEvents::new(gateway.clone(), missed.clone()));
@@ -309,24 +319,19 @@ async fn serve_http(
     server::graceful_shutdown::serve(listener, router, config, open, drain, shutdown).await
 }
 
-/// Updates the session metric until shutdown, then closes all sessions.
-async fn close_sessions(gateway: Arc<Gateway>, shutdown: CancellationToken) -> anyhow::Result<()> {
-    let count = || {
-        for (role, many) in [
-            ("rider", gateway.riders.count()),
-            ("driver", gateway.drivers.count()),
-            ("operator", gateway.operators.count()),
-        ] {
-            SESSIONS.set(many as f64, &[KeyValue::new("hexcab.role", role)]);
-        }
-    };
-    while shutdown
-        .run_until_cancelled(tokio::time::sleep(COUNT_EVERY))
-        .await
-        .is_some()
-    {
-        count();
+fn count_sessions(gateway: &Gateway) {
+    for (role, many) in [
+        ("rider", gateway.riders.count()),
+        ("driver", gateway.drivers.count()),
+        ("operator", gateway.operators.count()),
+    ] {
+        SESSIONS.set(many as f64, &[KeyValue::new("hexcab.role", role)]);
     }
+}
+
+/// Closes all sessions at shutdown.
+async fn close_sessions(gateway: Arc<Gateway>, shutdown: CancellationToken) -> anyhow::Result<()> {
+    shutdown.cancelled().await;
     tokio::join!(
         gateway.riders.close(),
         gateway.drivers.close(),

@@ -14,7 +14,7 @@ use std::{sync::Arc, time::Duration};
 use anyhow::Context as _;
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use futures::future::join_all;
-use hexcab_chassis::open_files;
+use hexcab_chassis::{Schedule, open_files};
 use http::{HeaderMap, HeaderValue};
 use parking_lot::RwLock;
 use sha2::{Digest as _, Sha256};
@@ -137,8 +137,8 @@ impl Cells {
             return Ok(());
         };
         let timeout = Duration::from_millis(config.http.deadline_ms);
-        let rounds = async {
-            loop {
+        Schedule::every(Duration::from_millis(config.cell.interval_ms))
+            .until(&shutdown, async || {
                 match directory::parse(path, tokio::fs::read(path).await) {
                     Ok(entries) => self.replace(entries, config),
                     Err(error) if open_files::report_if_exhausted(&error) => {}
@@ -149,10 +149,8 @@ impl Cells {
                 }
                 let others = self.others();
                 join_all(others.iter().map(|cell| cell.read_cities(timeout))).await;
-                tokio::time::sleep(Duration::from_millis(config.cell.interval_ms)).await;
-            }
-        };
-        shutdown.run_until_cancelled(rounds).await;
+            })
+            .await;
         Ok(())
     }
 

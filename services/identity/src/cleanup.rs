@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use hexcab_chassis::Clock;
+use hexcab_chassis::{Clock, Schedule};
 use hexcab_pg::PgError;
 use hexcab_types::Timestamp;
 use tokio_util::sync::CancellationToken;
@@ -39,27 +39,27 @@ pub async fn run(
     rotation: Rotation,
     shutdown: CancellationToken,
 ) -> anyhow::Result<()> {
-    while shutdown
-        .run_until_cancelled(clock.sleep(INTERVAL))
-        .await
-        .is_some()
-    {
-        if let Err(error) = store.delete_expired(clock.now()).await {
-            let error = format!("{:#}", anyhow::Error::new(error));
-            tracing::warn!(error, "old codes, sessions and photos were not deleted");
-        }
-        if let Err(error) = PrivacyStore::new(store.clone())
-            .repeat_erasures(clock.now())
-            .await
-        {
-            let error = format!("{:#}", anyhow::Error::new(error));
-            tracing::warn!(error, "the events of erased accounts were not repeated");
-        }
-        if let Err(error) = rotation.keys.rotate_after(DAY * rotation.days).await {
-            let error = format!("{:#}", anyhow::Error::new(error));
-            tracing::warn!(error, "there is no new key for access tokens");
-        }
-    }
+    Schedule::every(INTERVAL)
+        .on(&clock)
+        .delayed()
+        .until(&shutdown, async || {
+            if let Err(error) = store.delete_expired(clock.now()).await {
+                let error = format!("{:#}", anyhow::Error::new(error));
+                tracing::warn!(error, "old codes, sessions and photos were not deleted");
+            }
+            if let Err(error) = PrivacyStore::new(store.clone())
+                .repeat_erasures(clock.now())
+                .await
+            {
+                let error = format!("{:#}", anyhow::Error::new(error));
+                tracing::warn!(error, "the events of erased accounts were not repeated");
+            }
+            if let Err(error) = rotation.keys.rotate_after(DAY * rotation.days).await {
+                let error = format!("{:#}", anyhow::Error::new(error));
+                tracing::warn!(error, "there is no new key for access tokens");
+            }
+        })
+        .await;
     Ok(())
 }
 

@@ -5,10 +5,11 @@ use std::{sync::Arc, time::Duration};
 use anyhow::Context as _;
 use futures::future::BoxFuture;
 use hexcab_bus::Producer;
-use hexcab_chassis::{App, Clock, GrpcServer, Readiness, Service, Tasks, config::state_directory};
+use hexcab_chassis::{
+    App, Clock, GrpcServer, Readiness, Schedule, Service, Tasks, config::state_directory,
+};
 use hexcab_cities::{AddCity, City, CityList, CurrentRules, RULES_HEALTH};
 use hexcab_proto::FILE_DESCRIPTOR_SET;
-use tokio_util::sync::CancellationToken;
 
 use crate::{
     Config,
@@ -106,9 +107,12 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
             interval: Duration::from_millis(config.supply_interval_ms),
             max_age_ms: config.supply_max_age_ms,
         };
-        tasks.spawn("supply", reporter.run(shutdown.clone()));
+        tasks.spawn("supply", reporter.run(shutdown));
     }
-    tasks.spawn("sweep", sweep(index, clock, shutdown));
+    let schedule = Schedule::every(SWEEP_INTERVAL).on(&clock).delayed();
+    tasks.every("sweep", schedule, move || {
+        sweep(index.clone(), clock.clone())
+    });
     Ok(App::new(server, tasks))
 }
 
@@ -135,36 +139,25 @@ impl AddCity for CityAdder {
     }
 }
 
-async fn sweep(
-    index: Arc<FleetIndex>,
-    clock: Clock,
-    shutdown: CancellationToken,
-) -> anyhow::Result<()> {
-    while shutdown
-        .run_until_cancelled(clock.sleep(SWEEP_INTERVAL))
-        .await
-        .is_some()
-    {
-        let mut evicted = 0;
-        let mut used = UsedNumbers::default();
-        for shard in 0..SHARDS {
-            evicted += index.evict_silent(shard, clock.now());
-            index.add_used_features(shard, &mut used);
-            tokio::task::yield_now().await;
-        }
-        index.drop_empty_blocks();
-        let without_number = index.features().retire(&used);
-        if without_number > 0 {
-            tracing::warn!(
-                without_number,
-                "drivers have too many different sets of features; some count as drivers without features and get no ride that needs them"
-            );
-        }
-        if evicted > 0 {
-            tracing::debug!(evicted, left = index.len(), "removed silent drivers");
-        }
+async fn sweep(index: Arc<FleetIndex>, clock: Clock) {
+    let mut evicted = 0;
+    let mut used = UsedNumbers::default();
+    for shard in 0..SHARDS {
+        evicted += index.evict_silent(shard, clock.now());
+        index.add_used_features(shard, &mut used);
+        tokio::task::yield_now().await;
     }
-    Ok(())
+    index.drop_empty_blocks();
+    let without_number = index.features().retire(&used);
+    if without_number > 0 {
+        tracing::warn!(
+            without_number,
+            "drivers have too many different sets of features; some count as drivers without features and get no ride that needs them"
+        );
+    }
+    if evicted > 0 {
+        tracing::debug!(evicted, left = index.len(), "removed silent drivers");
+    }
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@
 use std::{sync::Arc, time::Duration};
 
 use hexcab_bus::{Outgoing, Producer, topic};
-use hexcab_chassis::Clock;
+use hexcab_chassis::{Clock, Schedule};
 use hexcab_proto::{
     convert::to_timestamp,
     location::v1::{SupplyCell, SupplyCounted},
@@ -44,29 +44,26 @@ impl SupplyReporter {
     /// begins and when it ends.
     pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
         let mut broker_unavailable = false;
-        while shutdown
-            .run_until_cancelled(self.clock.sleep(self.interval))
-            .await
-            .is_some()
-        {
-            let Some(sent) = shutdown.run_until_cancelled(self.report()).await else {
-                break;
-            };
-            match (sent, broker_unavailable) {
-                (Err(error), false) => {
-                    tracing::warn!(
-                        error = format!("{error:#}"),
-                        "cannot publish supply counts to Kafka; pings are still accepted"
-                    );
-                    broker_unavailable = true;
+        Schedule::every(self.interval)
+            .on(&self.clock)
+            .delayed()
+            .until_mut(&shutdown, async move || {
+                match (self.report().await, broker_unavailable) {
+                    (Err(error), false) => {
+                        tracing::warn!(
+                            error = format!("{error:#}"),
+                            "cannot publish supply counts to Kafka; pings are still accepted"
+                        );
+                        broker_unavailable = true;
+                    }
+                    (Ok(()), true) => {
+                        tracing::info!("supply counts are published again");
+                        broker_unavailable = false;
+                    }
+                    (Ok(()), false) | (Err(_), true) => {}
                 }
-                (Ok(()), true) => {
-                    tracing::info!("supply counts are published again");
-                    broker_unavailable = false;
-                }
-                (Ok(()), false) | (Err(_), true) => {}
-            }
-        }
+            })
+            .await;
         Ok(())
     }
 

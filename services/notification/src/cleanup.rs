@@ -7,7 +7,7 @@ use hexcab_bus::{
     BusConfig,
     retention::{self, RetentionPeriods},
 };
-use hexcab_chassis::Clock;
+use hexcab_chassis::{Clock, Schedule};
 use hexcab_pg::{Pg, PgError};
 use tokio_util::sync::CancellationToken;
 
@@ -31,16 +31,16 @@ pub struct Cleanup {
 impl Cleanup {
     /// Runs until shutdown. A run that fails is repeated later.
     pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        loop {
-            if let Err(error) = self.clean().await {
-                let error = format!("{:#}", anyhow::Error::new(error));
-                tracing::warn!(error, "cannot delete old rows; they are deleted later");
-            }
-            let pause = self.clock.sleep(INTERVAL);
-            if shutdown.run_until_cancelled(pause).await.is_none() {
-                return Ok(());
-            }
-        }
+        Schedule::every(INTERVAL)
+            .on(&self.clock)
+            .until(&shutdown, async || {
+                if let Err(error) = self.clean().await {
+                    let error = format!("{:#}", anyhow::Error::new(error));
+                    tracing::warn!(error, "cannot delete old rows; they are deleted later");
+                }
+            })
+            .await;
+        Ok(())
     }
 
     async fn clean(&self) -> Result<(), PgError> {

@@ -3,6 +3,7 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
+use hexcab_chassis::Schedule;
 use hexcab_proto::trip::v1::ListTextOfferDriversRequest;
 use hexcab_types::DriverId;
 use parking_lot::RwLock;
@@ -37,7 +38,7 @@ impl TextDrivers {
     /// Reads them from the trip service at intervals, until shutdown. While that service is down,
     /// there are no offers.
     pub async fn follow(self, mut links: Links, shutdown: CancellationToken) -> anyhow::Result<()> {
-        loop {
+        Schedule::every(ASK_EVERY).until_mut(&shutdown, async move || {
             let request = ListTextOfferDriversRequest {};
             match links.list_text_offer_drivers(request).await {
                 Ok(found) => {
@@ -49,10 +50,7 @@ impl TextDrivers {
                     tracing::debug!(%error, "cannot read which drivers get offers as text messages; retrying");
                 }
             }
-            let pause = tokio::time::sleep(ASK_EVERY);
-            if shutdown.run_until_cancelled(pause).await.is_none() {
-                return Ok(());
-            }
-        }
+}).await;
+        Ok(())
     }
 }

@@ -3,9 +3,10 @@
 
 use std::{sync::Arc, time::Duration};
 
+use hexcab_chassis::Schedule;
 use hexcab_pg::Pg;
 use sqlx::postgres::PgListener;
-use tokio::{sync::broadcast, time::sleep};
+use tokio::sync::broadcast;
 use tokio_util::sync::CancellationToken;
 
 /// The channel in Postgres. Its notifications contain the name of a user.
@@ -41,15 +42,13 @@ impl WakeUps {
     }
 
     pub async fn run(self, pg: Pg, shutdown: CancellationToken) -> anyhow::Result<()> {
-        let listening = async {
-            loop {
+        Schedule::every(RETRY_PAUSE)
+            .until(&shutdown, async || {
                 if let Err(error) = self.listen(&pg).await {
                     tracing::warn!(%error, "Postgres does not report new messages; retrying");
                 }
-                sleep(RETRY_PAUSE).await;
-            }
-        };
-        shutdown.run_until_cancelled(listening).await;
+            })
+            .await;
         Ok(())
     }
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use hexcab_chassis::Schedule;
 use hexcab_pg::Pg;
 use hexcab_telemetry::metrics::Gauge;
 use tokio_util::sync::CancellationToken;
@@ -23,17 +24,13 @@ const AGE_S: &str = "SELECT extract(epoch FROM now() - coalesce(
 /// Reports the age until `shutdown` is cancelled. While Postgres is unavailable the metric keeps
 /// its last value.
 pub async fn report_age(pg: Pg, shutdown: CancellationToken) -> anyhow::Result<()> {
-    let report = async {
-        loop {
-            match age_s(&pg).await {
-                Ok(Some(age)) => AGE.set(age, &[]),
-                Ok(None) => {}
-                Err(error) => tracing::debug!(%error, "cannot read the age of the newest backup"),
-            }
-            tokio::time::sleep(INTERVAL).await;
-        }
-    };
-    let _cancelled: Option<()> = shutdown.run_until_cancelled(report).await;
+    Schedule::every(INTERVAL)
+        .until(&shutdown, async || match age_s(&pg).await {
+            Ok(Some(age)) => AGE.set(age, &[]),
+            Ok(None) => {}
+            Err(error) => tracing::debug!(%error, "cannot read the age of the newest backup"),
+        })
+        .await;
     Ok(())
 }
 

@@ -8,7 +8,7 @@
 
 use std::{collections::HashMap, time::Duration};
 
-use hexcab_chassis::{GrpcServer, crash};
+use hexcab_chassis::{GrpcServer, Schedule, crash};
 use hexcab_proto::payment::v1::invoice_service_server::InvoiceServiceServer;
 use hexcab_types::id::{CustomerId, InvoiceId};
 use tokio::time::Instant;
@@ -78,16 +78,14 @@ impl InvoiceWorker {
 
     /// Works until `shutdown` is cancelled.
     pub async fn run(mut self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        let work = async {
-            loop {
+        Schedule::every(POLL_INTERVAL)
+            .until_mut(&shutdown, async move || {
                 if let Err(error) = self.do_what_is_due().await {
                     let error = format!("{:#}", anyhow::Error::from(error));
                     tracing::warn!(error, "cannot look for due invoices; retrying");
                 }
-                tokio::time::sleep(POLL_INTERVAL).await;
-            }
-        };
-        shutdown.run_until_cancelled(work).await;
+            })
+            .await;
         Ok(())
     }
 

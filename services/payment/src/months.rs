@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hexcab_chassis::Clock;
+use hexcab_chassis::{Clock, Schedule};
 use hexcab_pg::Pg;
 use hexcab_telemetry::with_causes;
 use tokio_util::sync::CancellationToken;
@@ -29,13 +29,12 @@ impl LedgerMonths {
 
     /// Calls [`Self::prepare`] after each pause, until `shutdown` is cancelled.
     pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        let repeat = async {
-            loop {
-                tokio::time::sleep(INTERVAL).await;
+        Schedule::every(INTERVAL)
+            .delayed()
+            .until(&shutdown, async || {
                 self.prepare().await;
-            }
-        };
-        let _cancelled: Option<()> = shutdown.run_until_cancelled(repeat).await;
+            })
+            .await;
         Ok(())
     }
 }

@@ -9,7 +9,7 @@ pub(crate) mod store;
 
 use std::{sync::Arc, time::Duration};
 
-use hexcab_chassis::Clock;
+use hexcab_chassis::{Clock, Schedule};
 use tokio_util::sync::CancellationToken;
 
 use self::store::BalanceStore;
@@ -57,16 +57,15 @@ impl BalanceReader {
     }
 
     pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        let work = Box::pin(async {
-            loop {
-                tokio::time::sleep(self.interval / CHECKS_PER_INTERVAL).await;
+        Schedule::every(self.interval / CHECKS_PER_INTERVAL)
+            .delayed()
+            .until(&shutdown, async || {
                 if let Err(error) = self.read_if_due().await {
                     let error = format!("{error:#}");
                     tracing::warn!(error, "cannot post the processor's fees and payouts");
                 }
-            }
-        });
-        let _cancelled: Option<()> = shutdown.run_until_cancelled(work).await;
+            })
+            .await;
         Ok(())
     }
 

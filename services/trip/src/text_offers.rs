@@ -6,6 +6,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use chrono::TimeDelta;
+use hexcab_chassis::Schedule;
 use hexcab_types::DriverId;
 use parking_lot::RwLock;
 use tokio_util::sync::CancellationToken;
@@ -57,19 +58,17 @@ impl TextOffers {
 
 /// Reads the drivers at intervals until shutdown, and deletes old links.
 pub async fn run(trips: TripStore, shutdown: CancellationToken) -> anyhow::Result<()> {
-    for round in 0_u32.. {
+    let mut round = 0_u32;
+    Schedule::every(LOAD_EVERY).until_mut(&shutdown, async move || {
         if let Err(error) = trips.load_text_offers().await {
             tracing::warn!(%error, "cannot read which drivers get offers as text messages; retrying");
         }
-        if round % ROUNDS_BETWEEN_CLEANUPS == 0
+        if round.is_multiple_of(ROUNDS_BETWEEN_CLEANUPS)
             && let Err(error) = trips.delete_old_links().await
         {
             tracing::warn!(%error, "cannot delete old links; retrying in an hour");
         }
-        tokio::select! {
-            () = tokio::time::sleep(LOAD_EVERY) => {}
-            () = shutdown.cancelled() => break,
-        }
-    }
+round += 1;
+}).await;
     Ok(())
 }

@@ -3,6 +3,7 @@
 
 use std::{convert::Infallible, future::pending, time::Duration};
 
+use hexcab_chassis::Schedule;
 use hexcab_pg::{Pg, PgError};
 
 use crate::measures::{self, OUTBOX_AGE, OUTBOX_WAITING};
@@ -16,12 +17,13 @@ pub async fn outbox(pg: &Pg, every: Duration) -> Infallible {
     if every.is_zero() {
         return pending().await;
     }
-    loop {
-        if let Err(error) = measure(pg).await {
-            tracing::debug!(%error, "cannot measure the outbox");
-        }
-        tokio::time::sleep(every).await;
-    }
+    Schedule::every(every)
+        .forever(async || {
+            if let Err(error) = measure(pg).await {
+                tracing::debug!(%error, "cannot measure the outbox");
+            }
+        })
+        .await
 }
 
 async fn measure(pg: &Pg) -> Result<(), PgError> {

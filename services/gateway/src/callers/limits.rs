@@ -17,6 +17,7 @@ use governor::{
     Quota, RateLimiter, clock::Clock, middleware::NoOpMiddleware,
     state::keyed::DefaultKeyedStateStore,
 };
+use hexcab_chassis::Schedule;
 use hexcab_types::DriverId;
 use http::{HeaderMap, StatusCode};
 use parking_lot::Mutex;
@@ -117,15 +118,14 @@ impl RateLimits {
 
     /// Removes the buckets of inactive callers at a regular interval until shutdown.
     pub async fn remove_idle_buckets(&self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        while shutdown
-            .run_until_cancelled(tokio::time::sleep(CLEANUP_INTERVAL))
-            .await
-            .is_some()
-        {
-            remove_idle(&self.users);
-            remove_idle(&self.drivers);
-            remove_idle(&self.addresses);
-        }
+        Schedule::every(CLEANUP_INTERVAL)
+            .delayed()
+            .until(&shutdown, async || {
+                remove_idle(&self.users);
+                remove_idle(&self.drivers);
+                remove_idle(&self.addresses);
+            })
+            .await;
         Ok(())
     }
 }

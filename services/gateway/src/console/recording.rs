@@ -17,7 +17,7 @@ pub mod route;
 
 use std::{io, sync::Arc, time::Duration};
 
-use hexcab_chassis::Clock;
+use hexcab_chassis::{Clock, Schedule};
 use tokio::time::{MissedTickBehavior, interval, sleep};
 use tokio_util::sync::CancellationToken;
 
@@ -72,8 +72,7 @@ impl Recorder {
             }
             return Ok(());
         }
-        let record = async {
-            loop {
+        Schedule::every(RETRY_AFTER).until(&shutdown, async || {
                 if let Err(error) = self.write_recording(map, &city, &folder).await {
                     let path = folder.path().display();
                     tracing::warn!(%error, folder = %path, "cannot record the live map; this is tried again");
@@ -81,10 +80,7 @@ impl Recorder {
                         make_room(&folder).await;
                     }
                 }
-                sleep(RETRY_AFTER).await;
-            }
-        };
-        shutdown.run_until_cancelled(record).await;
+}).await;
         Ok(())
     }
 

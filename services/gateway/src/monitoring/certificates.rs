@@ -9,7 +9,7 @@ use der::{
     Decode as _, Reader as _, SliceReader, Tag, Tagged as _,
     asn1::{AnyRef, GeneralizedTime, UtcTime},
 };
-use hexcab_chassis::Clock;
+use hexcab_chassis::{Clock, Schedule};
 use hexcab_telemetry::metrics::{Gauge, KeyValue};
 use reqwest::{Client, tls::TlsInfo};
 use rustls::pki_types::{CertificateDer, pem::PemObject as _};
@@ -39,8 +39,8 @@ pub async fn report_ends(
         .tls_danger_accept_invalid_certs(true)
         .timeout(TIMEOUT)
         .build()?;
-    let report = async {
-        loop {
+    Schedule::every(INTERVAL)
+        .until(&shutdown, async || {
             for certificate in &certificates {
                 match end_s(&client, certificate).await {
                     Ok(end_s) => {
@@ -54,10 +54,8 @@ pub async fn report_ends(
                     }
                 }
             }
-            tokio::time::sleep(INTERVAL).await;
-        }
-    };
-    let _cancelled: Option<()> = shutdown.run_until_cancelled(report).await;
+        })
+        .await;
     Ok(())
 }
 

@@ -4,6 +4,7 @@
 use std::{path::PathBuf, time::Duration};
 
 use anyhow::Context as _;
+use hexcab_chassis::Schedule;
 use hexcab_telemetry::metrics::Gauge;
 use nix::sys::statvfs::statvfs;
 use tokio_util::sync::CancellationToken;
@@ -23,18 +24,14 @@ pub async fn report_free(
     shutdown: CancellationToken,
 ) -> anyhow::Result<()> {
     let folder = folder.unwrap_or_else(|| "/".into());
-    let report = async {
-        loop {
-            match free_share(&folder) {
-                Ok(share) => FREE.set(share, &[]),
-                Err(error) => {
-                    tracing::debug!(error = format!("{error:#}"), "cannot measure the disk")
-                }
+    Schedule::every(INTERVAL)
+        .until(&shutdown, async || match free_share(&folder) {
+            Ok(share) => FREE.set(share, &[]),
+            Err(error) => {
+                tracing::debug!(error = format!("{error:#}"), "cannot measure the disk")
             }
-            tokio::time::sleep(INTERVAL).await;
-        }
-    };
-    let _cancelled: Option<()> = shutdown.run_until_cancelled(report).await;
+        })
+        .await;
     Ok(())
 }
 

@@ -7,7 +7,7 @@
 use std::{sync::Arc, time::Duration};
 
 use chrono::TimeDelta;
-use hexcab_chassis::Clock;
+use hexcab_chassis::{Clock, Schedule};
 use hexcab_pg::leased::{LeasedWork, Round, Runner};
 use hexcab_proto::identity::v1::{GetContactRequest, GetDriverRequest};
 use hexcab_sender::{
@@ -86,13 +86,15 @@ impl AlertSender {
     }
 
     async fn delete_old(&self) {
-        loop {
-            let before = self.city.now() - TimeDelta::days(self.keep_days.into());
-            if let Err(error) = self.store.delete_alerts(before).await {
-                tracing::warn!(%error, "cannot delete old alerts; they are deleted later");
-            }
-            self.clock.sleep(CLEANUP_INTERVAL).await;
-        }
+        Schedule::every(CLEANUP_INTERVAL)
+            .on(&self.clock)
+            .forever(async || {
+                let before = self.city.now() - TimeDelta::days(self.keep_days.into());
+                if let Err(error) = self.store.delete_alerts(before).await {
+                    tracing::warn!(%error, "cannot delete old alerts; they are deleted later");
+                }
+            })
+            .await;
     }
 
     async fn deliver(&self, notice: AlertNotice) {

@@ -6,6 +6,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use hexcab_chassis::Schedule;
 use tokio_util::sync::CancellationToken;
 
 use super::store::OnAccountStore;
@@ -29,15 +30,14 @@ impl PlateReader {
     }
 
     pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        let work = Box::pin(async {
-            loop {
-                tokio::time::sleep(POLL_INTERVAL).await;
+        Schedule::every(POLL_INTERVAL)
+            .delayed()
+            .until(&shutdown, async || {
                 if let Err(error) = self.read_missing().await {
                     tracing::warn!(%error, "cannot store the plates of rides on account; retrying");
                 }
-            }
-        });
-        let _cancelled: Option<()> = shutdown.run_until_cancelled(work).await;
+            })
+            .await;
         Ok(())
     }
 

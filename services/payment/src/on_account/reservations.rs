@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use hexcab_chassis::Schedule;
 use hexcab_pg::Pg;
 use hexcab_telemetry::with_causes;
 use tokio_util::sync::CancellationToken;
@@ -28,15 +29,14 @@ pub async fn delete_expired(owner: &Pg) -> sqlx::Result<u64> {
 
 /// Calls [`delete_expired`] after each pause, until `shutdown` is cancelled.
 pub async fn clean_up(owner: Pg, shutdown: CancellationToken) -> anyhow::Result<()> {
-    let repeat = async {
-        loop {
-            tokio::time::sleep(INTERVAL).await;
+    Schedule::every(INTERVAL)
+        .delayed()
+        .until(&shutdown, async || {
             if let Err(error) = delete_expired(&owner).await {
                 let error = with_causes(&error);
                 tracing::warn!(error, "cannot delete expired credit reservations; retrying");
             }
-        }
-    };
-    let _cancelled: Option<()> = shutdown.run_until_cancelled(repeat).await;
+        })
+        .await;
     Ok(())
 }

@@ -7,7 +7,10 @@
 use std::{sync::Arc, time::Duration};
 
 use async_trait::async_trait;
-use hexcab_chassis::client::{Channel, ClientConfig, channel};
+use hexcab_chassis::{
+    Schedule,
+    client::{Channel, ClientConfig, channel},
+};
 use hexcab_proto::identity::v1::{
     GetRidersRequest, Rider, rider_service_client::RiderServiceClient,
 };
@@ -64,9 +67,9 @@ impl RiderNameReader {
     }
 
     pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        let work = Box::pin(async {
-            loop {
-                tokio::time::sleep(POLL_INTERVAL).await;
+        Schedule::every(POLL_INTERVAL)
+            .delayed()
+            .until(&shutdown, async || {
                 if let Err(error) = self.read_missing().await {
                     let error = format!("{error:#}");
                     tracing::warn!(
@@ -74,9 +77,8 @@ impl RiderNameReader {
                         "cannot read the names of riders on account; retrying"
                     );
                 }
-            }
-        });
-        let _cancelled: Option<()> = shutdown.run_until_cancelled(work).await;
+            })
+            .await;
         Ok(())
     }
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use hexcab_chassis::Schedule;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
@@ -26,10 +27,9 @@ impl Reconciler {
     }
 
     async fn update_metrics_regularly(&self) {
-        loop {
-            self.update_metrics().await;
-            tokio::time::sleep(METRICS_INTERVAL).await;
-        }
+        Schedule::every(METRICS_INTERVAL)
+            .forever(|| self.update_metrics())
+            .await;
     }
 
     async fn compare_regularly(&self) {

@@ -11,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-use hexcab_chassis::Tasks;
+use hexcab_chassis::{Schedule, Tasks};
 
 use crate::terminal;
 
@@ -22,15 +22,12 @@ const LINES_SHOWN: usize = 15;
 
 /// Rotates these logs until the tasks are stopped.
 pub(crate) fn rotate_in_task(logs: Vec<PathBuf>, tasks: &Tasks) {
-    let stop = tasks.shutdown();
-    tasks.spawn("logs", async move {
-        while !stop.is_cancelled() {
-            let logs = logs.clone();
-            tokio::task::spawn_blocking(move || rotate_all(&logs)).await?;
-            let pause = tokio::time::sleep(CHECK_INTERVAL);
-            stop.run_until_cancelled(pause).await;
+    tasks.every("logs", Schedule::every(CHECK_INTERVAL), move || {
+        let logs = logs.clone();
+        async move {
+            let rotated = tokio::task::spawn_blocking(move || rotate_all(&logs)).await;
+            rotated.expect("rotating the logs does not panic");
         }
-        Ok(())
     });
 }
 

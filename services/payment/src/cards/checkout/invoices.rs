@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use hexcab_chassis::Schedule;
 use hexcab_stripe::card;
 use hexcab_types::{RequestKey, id::InvoiceId};
 use tokio_util::sync::CancellationToken;
@@ -119,15 +120,13 @@ impl Checkout {
     /// Reads the open pages of invoices until `shutdown` is cancelled. Without this, a customer
     /// whose webhook was lost would get a reminder for an invoice that they have paid.
     pub async fn follow_invoice_pages(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        let work = Box::pin(async {
-            loop {
+        Schedule::every(FOLLOW_INTERVAL)
+            .until(&shutdown, async || {
                 if let Err(error) = self.refresh_invoice_pages().await {
                     tracing::warn!(%error, "cannot read the open pages of invoices; retrying");
                 }
-                tokio::time::sleep(FOLLOW_INTERVAL).await;
-            }
-        });
-        let _cancelled: Option<()> = shutdown.run_until_cancelled(work).await;
+            })
+            .await;
         Ok(())
     }
 
