@@ -3,7 +3,7 @@
 //! **Invariant:** what users have entered stays text. It is on one line, and escaped in HTML.
 
 use hexcab_sender::template::{Values, fill, placeholders};
-use hexcab_types::text_enum;
+use hexcab_types::{html::escape, text_enum};
 use uuid::Uuid;
 
 use super::{channel::Channel, conversation::Sentence, message::Kind, user::User};
@@ -329,21 +329,6 @@ fn html_table(lines: &[(String, String)]) -> String {
         .collect::<Vec<_>>()
         .join("\n");
     format!("<table cellpadding=\"4\">\n{rows}\n</table>")
-}
-
-fn escape(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for character in text.chars() {
-        match character {
-            '&' => escaped.push_str("&amp;"),
-            '<' => escaped.push_str("&lt;"),
-            '>' => escaped.push_str("&gt;"),
-            '"' => escaped.push_str("&quot;"),
-            '\'' => escaped.push_str("&#39;"),
-            other => escaped.push(other),
-        }
-    }
-    escaped
 }
 
 #[cfg(test)]

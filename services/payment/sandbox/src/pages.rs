@@ -18,7 +18,7 @@ use axum::{
     routing::get,
 };
 use hexcab_pg::PgError;
-use hexcab_types::{Money, Timestamp};
+use hexcab_types::{Money, Timestamp, html::escape};
 
 use self::language::{Texts, texts};
 use crate::{
@@ -295,22 +295,6 @@ fn page(status: StatusCode, texts: &Texts, body: &str) -> Response {
     (status, headers, Html(html)).into_response()
 }
 
-/// Escapes text for HTML, in elements and in quoted attributes.
-fn escape(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for letter in text.chars() {
-        match letter {
-            '&' => escaped.push_str("&amp;"),
-            '<' => escaped.push_str("&lt;"),
-            '>' => escaped.push_str("&gt;"),
-            '"' => escaped.push_str("&quot;"),
-            '\'' => escaped.push_str("&#39;"),
-            letter => escaped.push(letter),
-        }
-    }
-    escaped
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -324,13 +308,5 @@ mod tests {
         for wrong in ["", "12", "11/26", "13/30", "0/30", "12/99", "a/b", "12/-5"] {
             assert_eq!(expiry(wrong, now), None, "{wrong}");
         }
-    }
-
-    #[test]
-    fn typed_text_cannot_become_markup() {
-        assert_eq!(
-            escape(r#""><script>alert('1')&"#),
-            "&quot;&gt;&lt;script&gt;alert(&#39;1&#39;)&amp;"
-        );
     }
 }
