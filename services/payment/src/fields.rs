@@ -2,7 +2,7 @@
 
 use chrono::{Datelike as _, NaiveDate};
 use hexcab_proto::convert::{self, FieldError};
-use hexcab_types::Money;
+use hexcab_types::{Money, time::parse_date};
 
 /// Maximum length of a reason in characters.
 const REASON_MAX: usize = 500;
@@ -36,10 +36,10 @@ pub fn some(money: Money) -> WireMoney {
     Some(money.into())
 }
 
+/// A day in the books. One before 1970 is a typing error.
 pub fn day(text: &str, field: &str) -> Result<NaiveDate, FieldError> {
-    text.parse::<NaiveDate>()
-        .ok()
-        .filter(|day| (1970..=9999).contains(&day.year()))
+    parse_date(text)
+        .filter(|day| day.year() >= 1970)
         .ok_or_else(|| FieldError::new(field, "must be a date such as 2026-12-31"))
 }
 

@@ -7,7 +7,7 @@ use hexcab_proto::{
     convert::{FieldError, name, page, parsed, request_key, required},
     identity::v1::{self as pb, orderer_service_server::OrdererService},
 };
-use hexcab_types::{Email, RequestId, Timestamp};
+use hexcab_types::{Email, RequestId, Timestamp, time::parse_date};
 use tonic::{Request, Response, Status};
 use uuid::Uuid;
 
@@ -259,11 +259,7 @@ fn date(text: &str, field: &str) -> Result<Option<NaiveDate>, FieldError> {
     if text.is_empty() {
         return Ok(None);
     }
-    // The length excludes years that Postgres cannot store.
-    match text.parse() {
-        Ok(date) if text.len() == "2026-05-30".len() && !text.starts_with(['-', '+']) => {
-            Ok(Some(date))
-        }
-        Ok(_) | Err(_) => Err(FieldError::new(field, "must be a date, such as 2026-05-30")),
-    }
+    parse_date(text)
+        .map(Some)
+        .ok_or_else(|| FieldError::new(field, "must be a date, such as 2026-05-30"))
 }
