@@ -10,8 +10,8 @@ use hexcab_telemetry::TelemetryConfig;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    drivers::DriversConfig,
-    operators::{OperatorsConfig, openid::SingleSignOnConfig, webauthn::PasskeyConfig},
+    drivers::config::DriversConfig,
+    operators::{config::OperatorsConfig, openid::SingleSignOnConfig, webauthn::PasskeyConfig},
     sign_in::domain::limits::CodeLimits,
 };
 

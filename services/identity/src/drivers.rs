@@ -1,5 +1,6 @@
 //! Drivers: what they submit, what operators decide, and whether they may go online.
 
+pub(crate) mod config;
 pub mod domain;
 pub mod grpc;
 pub mod hooks;
@@ -20,10 +21,10 @@ use hexcab_proto::{
     },
 };
 use hexcab_types::{DriverId, OperatorId, Page, PageToken, RequestId, RequestKey, id::FleetId};
-use serde::{Deserialize, Serialize};
 use tonic::{Code, Status};
 use uuid::Uuid;
 
+pub use self::config::DriversConfig;
 use self::{
     grpc::{
         driver_counts::DriverCountApi, drivers::DriverApi, fleets::FleetApi, photos::PhotoApi,
@@ -36,7 +37,7 @@ use crate::{
     database::Database,
     drivers::{
         domain::{
-            document::{self, DocumentKind},
+            document,
             driver::{Changes, Driver, Refusal},
             online::{Obstacle, obstacles},
             vehicle::Plate,
@@ -68,27 +69,6 @@ pub(crate) fn start(context: &Context, server: GrpcServer, drivers: DriverApi) -
         .add(DriverCountServiceServer::new(DriverCountApi {
             store: db.clone(),
         }))
-}
-
-#[derive(Debug, Clone, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct DriversConfig {
-    /// The kinds of documents without which a driver may not go online. In the environment
-    /// variable, write them as `["driving_licence", "taxi_permit"]`.
-    pub required_documents: Vec<DocumentKind>,
-    /// How many days the photo of a document is kept after an operator has approved it. A change
-    /// counts for later approvals.
-    pub document_photo_days: u16,
-}
-
-impl Default for DriversConfig {
-    fn default() -> Self {
-        let kind = |text: &str| text.parse().expect("the kind is valid");
-        Self {
-            required_documents: vec![kind("driving_licence"), kind("insurance")],
-            document_photo_days: 30,
-        }
-    }
 }
 
 /// Why a request about a driver failed.

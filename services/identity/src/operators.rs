@@ -4,6 +4,7 @@
 //! Invariant: nothing in the answers depends on whether an e-mail address has an account, until the
 //! password and the code are right.
 
+pub(crate) mod config;
 pub mod domain;
 pub mod grpc;
 pub mod hooks;
@@ -16,7 +17,7 @@ pub mod single_sign_on;
 pub mod store;
 pub mod webauthn;
 
-use std::{num::NonZeroU32, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use hexcab_chassis::{Clock, GrpcServer};
 use hexcab_proto::identity::v1::{
@@ -26,9 +27,9 @@ use hexcab_proto::identity::v1::{
     single_sign_on_service_server::SingleSignOnServiceServer,
 };
 use hexcab_types::{OperatorRole, RequestId, Timestamp, id::FleetId};
-use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+pub use self::config::OperatorsConfig;
 use self::{
     grpc::{
         api_keys::ApiKeyApi, audit::AuditApi, operators::OperatorApi, passkeys::PasskeyApi,
@@ -141,22 +142,6 @@ pub(crate) fn start(
             store: db.clone(),
             clock: clock.clone(),
         }))
-}
-
-#[derive(Debug, Clone, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct OperatorsConfig {
-    /// How many hours after the sign-in with a password or passkey a session ends. After a single
-    /// sign-on it is `single_sign_on.session_hours`.
-    pub session_hours: NonZeroU32,
-}
-
-impl Default for OperatorsConfig {
-    fn default() -> Self {
-        Self {
-            session_hours: NonZeroU32::new(30 * 24).expect("it is not 0"),
-        }
-    }
 }
 
 #[derive(Debug, Clone)]

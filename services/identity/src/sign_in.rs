@@ -32,7 +32,11 @@ use self::{
     phones::Phones,
     sender::CodeSender,
     sessions::Sessions,
-    store::SignInStore,
+    store::{
+        SignInStore,
+        accounts::PhoneOwner,
+        attempt::{Attempt, NewSignIn},
+    },
 };
 use crate::{
     context::Context,
@@ -47,10 +51,7 @@ use crate::{
             session::Session,
         },
         sender::{CodeMessage, Sender},
-        store::{
-            code_requests::{NewCode, Requested},
-            codes::{Attempt, NewSignIn, PhoneOwner},
-        },
+        store::code_requests::{NewCode, Requested},
     },
     status::Failure,
 };

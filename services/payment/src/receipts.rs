@@ -24,6 +24,7 @@ use hexcab_types::{BasisPoints, CityId, Money, Timestamp};
 use tokio_util::sync::CancellationToken;
 
 use self::{
+    domain::NewReceipt,
     grpc::Receipts,
     rides::{Ride, RideServices, Rides},
     store::ReceiptStore,
@@ -34,7 +35,7 @@ use crate::{
     database::{Database, StoreError},
     receipts::{
         domain::{Company, Document, RideSummary, charge_lines},
-        store::{DueReceipt, NewReceipt},
+        store::DueReceipt,
     },
 };
 

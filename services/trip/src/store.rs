@@ -37,6 +37,7 @@ mod overdue_ride;
 mod queries;
 mod records;
 mod requests;
+mod rider_lock;
 mod row;
 mod save;
 mod single_statement;

@@ -15,9 +15,10 @@ use chrono::{NaiveDate, NaiveTime, TimeDelta};
 use serde::Serialize;
 
 use crate::{
+    error::EvaluateError,
     forecast::Forecast,
     part::Part,
-    run::{DaySample, EvaluateError, Evaluation, Evaluator, PreparedPolicy, in_parallel},
+    run::{DaySample, Evaluation, Evaluator, PreparedPolicy, in_parallel},
     scenario::Scenario,
 };
 

@@ -14,11 +14,7 @@ use hexcab_cities::{
 use hexcab_types::{BasisPoints, FeatureSet, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    run::{EvaluateError, Evaluator},
-    scenario::Trip,
-    sim::DayResult,
-};
+use crate::{error::EvaluateError, run::Evaluator, scenario::Trip, sim::DayResult};
 
 #[derive(Debug, Clone, Copy)]
 pub struct PriceList<'a> {

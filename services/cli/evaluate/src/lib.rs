@@ -20,6 +20,7 @@
 pub mod bound;
 pub mod cars;
 pub mod compare;
+mod error;
 pub mod experiment;
 pub mod forecast;
 pub mod income;
@@ -33,8 +34,9 @@ pub mod scenario;
 pub mod settings;
 pub mod sim;
 
+pub use crate::error::EvaluateError;
 pub use hexcab_matching::{Arm, PolicyChoice, Switchback};
 pub use measure::Figures;
 pub use part::Part;
-pub use run::{EvaluateError, Evaluation, Evaluator, PerfectKnowledge, Report, ReportLine};
+pub use run::{Evaluation, Evaluator, PerfectKnowledge, Report, ReportLine};
 pub use settings::{Setting, SettingError};

@@ -6,7 +6,7 @@ use chrono::{NaiveTime, TimeDelta, TimeZone as _};
 use chrono_tz::Tz;
 use hexcab_types::Timestamp;
 
-use crate::run::EvaluateError;
+use crate::error::EvaluateError;
 
 /// A part of a day. Cabs whose shift has already begun start at their last recorded position.
 /// Earlier requests are left out.

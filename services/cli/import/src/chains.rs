@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use crate::survey::Line;
+use hexcab_types::Point;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Directions {
@@ -46,3 +46,6 @@ pub(crate) fn join(lines: Vec<Line>, directions: Directions) -> Vec<Line> {
     }
     chains
 }
+
+/// Nodes with their ids, in the order of a way.
+pub type Line = Vec<(i64, Point)>;

@@ -22,8 +22,8 @@ use hexcab_places::{category, list::PlaceList};
 use hexcab_types::Point;
 
 use crate::{
-    chains::{self, Directions},
-    survey::{Element, Line},
+    chains::{self, Directions, Line},
+    survey::Element,
 };
 pub use tags::Drawn;
 use tiles::Feature;

@@ -18,10 +18,12 @@ mod cabs;
 mod clock;
 pub(crate) mod columns;
 mod fields;
+pub(crate) mod header;
 mod plausible;
 mod reading;
 mod rides;
 mod rounded;
+mod rows;
 mod shifts;
 mod skipped;
 pub(crate) mod times;
@@ -36,9 +38,12 @@ use crate::{
     hours::{self, BOARDING_S, FittedFactors, TimedRide, TooFewRides},
 };
 pub use cabs::Cabs;
+
+pub use self::rows::Ride;
+pub use self::rows::Shift;
 pub use reading::{ColumnName, Reading};
-pub use rides::{Ride, Rides, rides};
-pub use shifts::{SHIFT_GAP_S, Shift, Shifts, shifts};
+pub use rides::{Rides, rides};
+pub use shifts::{SHIFT_GAP_S, Shifts, shifts};
 pub use skipped::{RecordingError, SkippedRows};
 pub use times::DateOrder;
 pub use write::write;

@@ -14,6 +14,7 @@
 //! gives the same bytes. Only the nodes of streets within the area are in memory, not the whole
 //! file.
 
+mod arc;
 mod arcs;
 mod collect;
 mod connected;

@@ -14,8 +14,7 @@ use crate::{
     places::PlaceTags,
 };
 
-/// Nodes with their ids, in the order of a way.
-pub type Line = Vec<(i64, Point)>;
+pub use crate::chains::Line;
 
 /// What the tags of an element say.
 #[derive(Debug, Default)]

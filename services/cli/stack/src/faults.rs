@@ -19,10 +19,13 @@ use hexcab_chassis::ClockConfig;
 use super::{
     Stack, health,
     process::Process,
-    running::{Member, READY_POLL, READY_TIMEOUT, Running},
+    running::{READY_POLL, READY_TIMEOUT, Running},
     services::Service,
 };
-use crate::faults::{links::Links, node::Node};
+use crate::{
+    faults::{links::Links, node::Node},
+    running::member::Member,
+};
 
 impl Stack {
     /// Returns every process that can be killed or paused, in the order in which they start.

@@ -15,12 +15,8 @@ use tokio::{
     process::{Child, Command},
 };
 
-use crate::{
-    child, folder::CityFile, services::Service, settings::ServiceSetting, stop::Stop, terminal,
-};
-
-/// The value of a limit that no simulation reaches.
-const UNLIMITED: &str = "1000000";
+pub use crate::settings::settings_for_accounts;
+use crate::{child, folder::CityFile, stop::Stop, terminal};
 
 /// What the simulator does, and for how long.
 #[derive(Debug, Clone)]
@@ -42,27 +38,6 @@ pub struct Load<'a> {
     /// Whether riders and drivers have accounts. The city then needs the [`settings_for_accounts`].
     pub accounts: bool,
     pub extra_arguments: &'a [&'a str],
-}
-
-/// Settings without which a city refuses so many sign-ins from one machine. Its codes cost no
-/// money.
-pub fn settings_for_accounts() -> Vec<ServiceSetting> {
-    let setting = |service, variable: &str| ServiceSetting {
-        service,
-        variable: variable.to_owned(),
-        value: UNLIMITED.to_owned(),
-    };
-    let codes = [
-        "CODES__PER_NUMBER_PER_HOUR",
-        "CODES__PER_NUMBER_PER_DAY",
-        "CODES__PER_ADDRESS_PER_HOUR",
-        "CODES__PER_PREFIX_PER_HOUR",
-        "CODES__PER_DAY",
-    ];
-    let requests = ["RATE__STRANGERS_PER_SECOND", "RATE__STRANGERS_BURST"];
-    let codes = codes.map(|variable| setting(Service::Identity, variable));
-    let requests = requests.map(|variable| setting(Service::Gateway, variable));
-    codes.into_iter().chain(requests).collect()
 }
 
 impl Load<'_> {

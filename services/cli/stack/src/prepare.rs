@@ -28,7 +28,7 @@ use crate::{
     folder::{CityFile, Folder, ServiceEntry, StoreEntry},
     machine::ports::Ports,
     process::Process as _,
-    running::{Member, Running},
+    running::{Running, member::Member},
     services::{PortPlan, Service, ServiceSpecs, hexcab, url},
     stores::{Programs, RunningStores, database::Database, store_processes},
 };

@@ -80,6 +80,30 @@ pub fn duration(text: &str) -> Result<Duration, String> {
     Ok(Duration::from_secs(u64::from(count) * unit_s))
 }
 
+/// The value of a limit that no simulation reaches.
+const UNLIMITED: &str = "1000000";
+
+/// Settings without which a city refuses so many sign-ins from one machine. Its codes cost no
+/// money.
+pub fn settings_for_accounts() -> Vec<ServiceSetting> {
+    let setting = |service, variable: &str| ServiceSetting {
+        service,
+        variable: variable.to_owned(),
+        value: UNLIMITED.to_owned(),
+    };
+    let codes = [
+        "CODES__PER_NUMBER_PER_HOUR",
+        "CODES__PER_NUMBER_PER_DAY",
+        "CODES__PER_ADDRESS_PER_HOUR",
+        "CODES__PER_PREFIX_PER_HOUR",
+        "CODES__PER_DAY",
+    ];
+    let requests = ["RATE__STRANGERS_PER_SECOND", "RATE__STRANGERS_BURST"];
+    let codes = codes.map(|variable| setting(Service::Identity, variable));
+    let requests = requests.map(|variable| setting(Service::Gateway, variable));
+    codes.into_iter().chain(requests).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

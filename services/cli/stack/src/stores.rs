@@ -22,7 +22,7 @@ use crate::{
     child::Child,
     folder::Folder,
     health::Probe,
-    running::Member,
+    running::member::Member,
     services::{PortPlan, listen},
     terminal,
 };

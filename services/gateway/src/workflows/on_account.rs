@@ -10,6 +10,7 @@
 pub mod change;
 pub mod check;
 pub mod credit;
+pub mod ordered_ride;
 
 use hexcab_proto::{
     common::v1::BillingField,

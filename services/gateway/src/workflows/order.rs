@@ -15,8 +15,9 @@ use hexcab_types::TripId;
 
 use super::on_account::{
     AccountOrder,
-    check::{OrderedRide, check_order, check_rider},
+    check::{check_order, check_rider},
     credit::{self, Reservation},
+    ordered_ride::OrderedRide,
 };
 use crate::{
     api::{

@@ -7,6 +7,7 @@ pub mod fleet;
 pub mod image;
 pub mod online;
 pub mod photo;
+mod photo_review;
 pub mod position_key;
 pub mod submitted;
 pub mod vehicle;

@@ -1,3 +1,3 @@
 //! What other capabilities may use of operators: a session has its operator's role.
 
-pub(crate) use super::store::operators::stored_or_administrator;
+pub(crate) use super::store::roles::stored_or_administrator;

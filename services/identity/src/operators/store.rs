@@ -9,6 +9,7 @@ pub mod operator_links;
 pub mod operators;
 pub mod passkeys;
 pub mod recovery_codes;
+pub(super) mod roles;
 pub mod single_sign_on;
 pub mod tries;
 

@@ -15,7 +15,7 @@ use tonic::{Request, Response, Status};
 use super::{
     domain::session::Session,
     sessions::{Sessions, Tokens},
-    store::codes::Attempt,
+    store::attempt::Attempt,
 };
 use crate::{
     fields::{account, device, phone_owner},

@@ -5,8 +5,9 @@ use hexcab_phone::Phone;
 use hexcab_types::{SessionId, Timestamp};
 
 pub(crate) use super::store::{
-    accounts::{find_or_create as find_or_create_account_of_phone, stored_account},
-    codes::{Attempt, PhoneOwner, enter as enter_code},
+    accounts::{PhoneOwner, find_or_create as find_or_create_account_of_phone, stored_account},
+    attempt::Attempt,
+    codes::enter as enter_code,
     sessions::{NewSession, insert as insert_session, session},
 };
 use super::{domain::session::Session, store::SignInStore};

@@ -8,11 +8,13 @@ use hexcab_chassis::Clock;
 use hexcab_phone::Phone;
 use hexcab_types::{OperatorId, RequestKey, SessionId};
 
-use super::{phone_notice::PhoneNotice, store::SignInStore};
+use super::{
+    phone_notice::PhoneNotice,
+    store::{SignInStore, attempt::Attempt, phone_history::PhoneChange},
+};
 use crate::{
     database::Database,
     domain::{account::AccountId, hash_key::HashKey},
-    sign_in::store::{codes::Attempt, phones::PhoneChange},
     status::Failure,
 };
 

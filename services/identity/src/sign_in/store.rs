@@ -8,9 +8,11 @@
 //!   changes of their phone numbers
 
 pub(crate) mod accounts;
+pub(crate) mod attempt;
 pub mod code_requests;
 pub mod codes;
 mod installations;
+pub(crate) mod phone_history;
 pub mod phones;
 pub mod sessions;
 pub mod signing_keys;

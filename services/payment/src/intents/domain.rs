@@ -54,6 +54,7 @@ pub(crate) mod samples;
 pub mod settlement;
 pub mod step;
 pub mod tip;
+mod transition_error;
 
 pub use answer::{AnswerState, FinalAnswer};
 pub use purpose::Purpose;

@@ -20,6 +20,7 @@ use hexcab_types::Timestamp;
 use super::domain::{Intent, Step};
 use crate::{cards::domain::card::ChargedCard, database::Database};
 pub use reads::IntentWithDetails;
+
 pub use work::LeasedStep;
 
 pub(crate) mod adopted_refunds;
@@ -28,6 +29,7 @@ mod confirmations;
 pub(crate) mod disputes;
 mod due;
 pub(crate) mod intents;
+mod open_confirmation;
 pub(crate) mod reads;
 mod refunds_and_tips;
 mod returned_refunds;
@@ -35,10 +37,10 @@ mod steps;
 mod trip_events;
 pub(crate) mod work;
 
+pub use self::open_confirmation::Confirmation;
 pub use self::trip_events::CONSUMER;
 pub use adopted_refunds::ForeignRefund;
 pub use charges_and_refunds::IntentDetails;
-pub use confirmations::Confirmation;
 pub use disputes::DisputeEffect;
 
 /// The intents in the database.

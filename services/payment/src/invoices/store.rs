@@ -18,6 +18,7 @@ pub use issue::UninvoicedRides;
 pub use reads::{InvoiceDetails, InvoiceFilter, InvoiceKey, InvoiceState};
 
 mod bank_entries;
+mod bank_import;
 pub(crate) mod corrections;
 pub(crate) mod credit_notes;
 pub(crate) mod issue;

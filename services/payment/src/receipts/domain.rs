@@ -7,7 +7,8 @@
 //!
 //! Prices are not calculated here: the lines of a fare come from the quote.
 
-use hexcab_types::{BasisPoints, CityId, Money, MoneyError, Timestamp};
+use chrono_tz::Tz;
+use hexcab_types::{BasisPoints, CityId, Money, MoneyError, Timestamp, id::ReceiptId};
 use serde::{Deserialize, Serialize};
 
 pub use self::route::{Place, RideDriver, Route, Stop};
@@ -271,6 +272,20 @@ impl Document {
 /// The number of a receipt, such as `SF-2026-000042`.
 pub fn number(prefix: &str, year: i32, number: i64) -> String {
     format!("{prefix}-{year}-{number:06}")
+}
+
+/// A receipt or credit note that only lacks its number.
+#[derive(Debug, Clone, PartialEq)]
+pub struct NewReceipt {
+    pub id: ReceiptId,
+    pub prefix: String,
+    /// The time zone of the city, which decides about the year of the number.
+    pub time_zone: Tz,
+    pub document: Document,
+    /// Where the ride went; `None` for a credit note and without a ride.
+    pub route: Option<Route>,
+    /// The secret part of the page's address.
+    pub page_key: String,
 }
 
 #[cfg(test)]

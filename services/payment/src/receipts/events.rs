@@ -7,7 +7,7 @@ use hexcab_proto::{
 };
 use hexcab_types::Timestamp;
 
-use super::store::NewReceipt;
+use super::domain::NewReceipt;
 use crate::{
     envelope::{event_id, outgoing},
     fields::some,

@@ -5,20 +5,21 @@
 use std::time::Duration;
 
 use chrono::Datelike as _;
-use chrono_tz::Tz;
 use hexcab_bus::outbox;
 use hexcab_pg::leased::millis;
 use hexcab_types::{Currency, IntentId, Money, Timestamp, id::ReceiptId};
 use sqlx::{PgConnection, types::Json};
 use uuid::Uuid;
 
-use super::domain::{self as receipt, Document, Route};
+use super::domain::{self as receipt, Document};
 use crate::{
     database::{Database, StoreError, numbers::next_number},
     intents::{domain::Intent, hooks::fetch_intent},
     receipts::events::of_receipt,
 };
 pub use reads::{CreditNote, IssuedReceipt, ReceiptKey, ReceiptKind};
+
+pub use super::domain::NewReceipt;
 
 pub(crate) mod reads;
 
@@ -47,20 +48,6 @@ pub struct DueRefund {
     pub referred_number: String,
     /// The content of the trip's receipt.
     pub receipt: Document,
-}
-
-/// A receipt or credit note that only lacks its number.
-#[derive(Debug, Clone, PartialEq)]
-pub struct NewReceipt {
-    pub id: ReceiptId,
-    pub prefix: String,
-    /// The time zone of the city, which decides about the year of the number.
-    pub time_zone: Tz,
-    pub document: Document,
-    /// Where the ride went; `None` for a credit note and without a ride.
-    pub route: Option<Route>,
-    /// The secret part of the page's address.
-    pub page_key: String,
 }
 
 #[derive(sqlx::FromRow)]

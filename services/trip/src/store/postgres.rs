@@ -3,7 +3,7 @@
 //!
 //! A command takes one round trip if possible (see `single_statement`). Otherwise it takes four:
 //! BEGIN, claim and read, write, COMMIT. An order that counts the rider's trips locks the rider
-//! instead of being SERIALIZABLE (see `trip_limit`). The rules are in the domain and in the
+//! instead of being SERIALIZABLE (see `rider_lock`). The rules are in the domain and in the
 //! constraints of the database.
 
 use std::sync::Arc;
@@ -20,10 +20,10 @@ use super::{
     metrics,
     queries::list,
     requests,
+    rider_lock::begin_order,
     save::{self, Change, RowLocation},
     start_codes,
     trip_cache::TripCache,
-    trip_limit,
 };
 use crate::{
     city_rules::CityRules,
@@ -118,7 +118,7 @@ impl TripStore {
         new: &NewTrip,
     ) -> Result<TransactionResult, ExecuteError> {
         let result = self.pg.idempotent("trip.create", |mut tx| async move {
-            let counted = trip_limit::begin_order(&mut tx, new.rider).await?;
+            let counted = begin_order(&mut tx, new.rider).await?;
             match self.claim_and_decide(&mut tx, key, new, &counted).await? {
                 NewTripDecision::Create(trip, event) => {
                     let change = self.change(&trip, &event, Some(key));

@@ -13,8 +13,9 @@ use hexcab_types::Timestamp;
 
 use super::log::{LogLine, RequestEnd};
 use crate::{
+    error::EvaluateError,
     recording::day_time,
-    run::{DaySample, EvaluateError, Evaluation, Evaluator, PreparedPolicy, policy_of},
+    run::{DaySample, Evaluation, Evaluator, PreparedPolicy, policy_of},
     scenario::Trip as Request,
     sim::{RequestResult, trip_id},
 };

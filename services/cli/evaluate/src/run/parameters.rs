@@ -4,11 +4,11 @@ use chrono::NaiveDate;
 use hexcab_cities::{City, DispatchRules, RepositionRules};
 use hexcab_matching::{Options, PolicyChoice, reposition::FlowOptions};
 use hexcab_types::BasisPoints;
+use serde::{Deserialize, Serialize};
 
 use crate::{
     income::{PriceList, whole_weeks},
     part::Part,
-    settings::Setting,
     sim::{Pace, Rules},
 };
 
@@ -151,4 +151,12 @@ impl Evaluation {
             || follow < 1.0;
         if by_chance { self.seeds.max(1) } else { 1 }
     }
+}
+
+/// A setting, such as `rider_worth_s=6000`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Setting {
+    pub name: String,
+    pub value: String,
 }

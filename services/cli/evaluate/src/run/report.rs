@@ -4,6 +4,7 @@ use chrono::NaiveDate;
 use hexcab_matching::PolicyChoice;
 use serde::{Deserialize, Serialize};
 
+pub use super::sample::PerfectKnowledge;
 use super::{
     parameters::Evaluation,
     sample::{DaySample, SampleResult},
@@ -37,20 +38,6 @@ pub struct ReportLine {
     pub gain: Option<Gain>,
     /// The number of rides simulated per second on one core.
     pub rides_a_second: f64,
-}
-
-/// The best possible result with perfect knowledge of the day.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct PerfectKnowledge {
-    /// The share of the cabs.
-    pub fleet: f64,
-    /// The share of requests that can be served if every pickup is on time; see
-    /// [`bound`](crate::bound).
-    pub on_time_share: f64,
-    /// An upper limit for any plan that serves riders in the order of their requests; see
-    /// [`bound`](crate::bound).
-    pub at_most_share: f64,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

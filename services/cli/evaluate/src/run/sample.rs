@@ -6,8 +6,9 @@ use hexcab_matching::{
     Policy, PolicyChoice, PolicyError, policy,
     reposition::{Reposition, reposition},
 };
+use serde::{Deserialize, Serialize};
 
-use super::{Evaluation, Evaluator, PerfectKnowledge};
+use super::{Evaluation, Evaluator};
 use crate::{
     bound,
     forecast::Forecast,
@@ -148,4 +149,18 @@ impl<'a> DaySample<'a> {
             at_most_share: share(self.evaluation.rules.patience_ms),
         }
     }
+}
+
+/// The best possible result with perfect knowledge of the day.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct PerfectKnowledge {
+    /// The share of the cabs.
+    pub fleet: f64,
+    /// The share of requests that can be served if every pickup is on time; see
+    /// [`bound`](crate::bound).
+    pub on_time_share: f64,
+    /// An upper limit for any plan that serves riders in the order of their requests; see
+    /// [`bound`](crate::bound).
+    pub at_most_share: f64,
 }

@@ -14,7 +14,8 @@ use super::{
     header::{Columns, DocumentColumns, VehicleColumns},
 };
 use crate::recording::{
-    DateOrder, columns,
+    DateOrder,
+    header::known,
     times::{self, TimeProblem},
 };
 
@@ -56,7 +57,7 @@ impl Columns {
 impl VehicleColumns {
     /// The vehicle, or none if the line has no plate.
     fn vehicle(&self, row: &Row<'_>) -> Result<Option<VehicleFields>, ReadError> {
-        let Some(plate) = columns::known(row, &self.plate) else {
+        let Some(plate) = known(row, &self.plate) else {
             return Ok(None);
         };
         let expected = "a whole number of seats";
@@ -116,7 +117,7 @@ fn names(row: &Row<'_>, column: Option<&Column>) -> Vec<String> {
 
 /// The text of a field. Unknown values such as N/A are empty.
 fn text(row: &Row<'_>, column: Option<&Column>) -> String {
-    let known = column.and_then(|column| columns::known(row, column));
+    let known = column.and_then(|column| known(row, column));
     known.unwrap_or_default().to_owned()
 }
 
@@ -154,7 +155,7 @@ fn date(
     column: &Column,
     order: Option<DateOrder>,
 ) -> Result<Option<NaiveDate>, ReadError> {
-    let Some(text) = columns::known(row, column) else {
+    let Some(text) = known(row, column) else {
         return Ok(None);
     };
     let read = times::read_date(text, order);

@@ -20,7 +20,8 @@ use hexcab_types::Timestamp;
 
 use super::{
     RecordingError,
-    columns::{self, AcceptedNames, Header},
+    columns::AcceptedNames,
+    header::{Header, known},
     reading::Reading,
     times::{self, DateOrder, ParsedTime, TimeProblem},
 };
@@ -193,7 +194,7 @@ impl<'a> DateOrderDetector<'a> {
                 Err(error) => return Err(error),
             };
             for column in &self.columns {
-                let Some(numbers) = columns::known(&row, column).and_then(times::ordered) else {
+                let Some(numbers) = known(&row, column).and_then(times::ordered) else {
                     continue;
                 };
                 let fits = |order: &DateOrder| numbers.date(*order).is_some();

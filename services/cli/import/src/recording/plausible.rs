@@ -6,7 +6,7 @@ use chrono::TimeDelta;
 use hexcab_cities::Area;
 use hexcab_types::{Point, Timestamp};
 
-use super::{RecordingError, Ride, SkippedRows, columns::CoordinateColumns};
+use super::{RecordingError, Ride, SkippedRows, header::CoordinateColumns};
 
 /// Rows that are separated from all others by more than this time come from a wrong clock.
 const DISTANT: TimeDelta = TimeDelta::days(30);

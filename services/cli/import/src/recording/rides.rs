@@ -10,11 +10,13 @@ use hexcab_road::{
 };
 use hexcab_types::{Point, Timestamp};
 
+pub use super::rows::Ride;
 use super::{
     Cabs, RecordingError, SkippedRows,
     clock::{DateOrderDetector, PossibleTimes, TimeColumn},
-    columns::{self, CoordinateColumns, Header, known},
-    fields, plausible,
+    columns, fields,
+    header::{CoordinateColumns, Header, known},
+    plausible,
     reading::Reading,
     rounded,
 };
@@ -25,20 +27,6 @@ const LONGEST_S: i64 = 86_400;
 
 /// The seconds between two points of a track in the data of Porto.
 const TRACK_STEP_S: i64 = 15;
-
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub struct Ride {
-    pub at: Timestamp,
-    pub from: Point,
-    pub to: Point,
-    /// The recorded duration in seconds, including boarding and payment, if it is known.
-    pub duration_s: Option<u32>,
-    /// The number of the cab. A ride without a known cab has a number of its own.
-    pub cab: u32,
-    /// Whether the cab is known.
-    pub has_cab: bool,
-    pub line: u32,
-}
 
 /// The rides of a file, sorted by pickup time.
 #[derive(Debug)]

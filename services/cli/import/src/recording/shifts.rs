@@ -8,13 +8,14 @@ use hexcab_road::{
     ReadError,
     rows::{Column, Row},
 };
-use hexcab_types::{Point, Timestamp};
 
+pub use super::rows::Shift;
 use super::{
     Cabs, RecordedRide, RecordingError, SkippedRows,
     clock::{DateOrderDetector, TimeColumn},
-    columns::{self, CoordinateColumns, Header, known},
-    fields, plausible,
+    columns, fields,
+    header::{CoordinateColumns, Header, known},
+    plausible,
     reading::Reading,
 };
 use crate::{ImportProgress, ProgressCallback, shown};
@@ -26,17 +27,6 @@ pub const SHIFT_GAP_S: i64 = 3_600;
 /// The maximum length of a shift. Some data combines the shifts of several drivers, up to whole
 /// weeks.
 const LONGEST: TimeDelta = TimeDelta::days(8);
-
-/// The time that a cab was in service.
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub struct Shift {
-    /// The number of the cab, the same as in rides.
-    pub cab: u32,
-    pub start_at: Timestamp,
-    pub start: Point,
-    pub end_at: Timestamp,
-    pub end: Point,
-}
 
 /// The shifts of a file, sorted by start time.
 #[derive(Debug)]

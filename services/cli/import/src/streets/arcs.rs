@@ -2,19 +2,8 @@
 //! can drive. They are sorted by start and end vertex. There is at most one between two vertices,
 //! and none is a loop.
 
+pub(super) use super::arc::Arc;
 use super::{StreetStatistics, collect::Ways};
-
-/// The part of a street between two neighbouring nodes, in one direction.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Arc {
-    pub from: u32,
-    pub to: u32,
-    pub street: u32,
-    /// Whether the direction is opposite to the order of the street's nodes.
-    pub backward: bool,
-    /// Whether it is only for the beginning or end of a ride.
-    pub is_private: bool,
-}
 
 impl Arc {
     /// The great-circle length in metres.

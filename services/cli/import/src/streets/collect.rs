@@ -8,7 +8,7 @@ use std::collections::HashMap;
 use hexcab_cities::Area;
 use hexcab_types::Point;
 
-use super::{StreetStatistics, arcs::Arc, turns::Restriction};
+use super::{StreetStatistics, arc::Arc, turns::Restriction};
 use crate::{
     ImportProgress, ProgressCallback,
     car::{self, Drive, WayExclusion},

@@ -36,7 +36,7 @@ use serde_json::json;
 use crate::{
     health,
     process::{Fault, resident_bytes},
-    running::{Running, wait_until_member_healthy},
+    running::{Running, member::wait_until_member_healthy},
     services::replacement,
 };
 

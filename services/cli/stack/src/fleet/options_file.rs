@@ -16,7 +16,10 @@ use serde::Deserialize;
 
 use super::public_url::PublicUrl;
 use crate::{
-    Stores, load, machine::private_file, services::RequestedPorts, settings::ServiceSetting,
+    Stores,
+    machine::private_file,
+    services::RequestedPorts,
+    settings::{ServiceSetting, settings_for_accounts},
 };
 
 pub const OPTIONS_FILE: &str = "options.toml";
@@ -79,7 +82,7 @@ impl OptionsFile {
                 None => {}
             }
         }
-        let lifted = load::settings_for_accounts();
+        let lifted = settings_for_accounts();
         options.settings.retain(|setting| !lifted.contains(setting));
         options
     }

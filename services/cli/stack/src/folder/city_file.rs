@@ -15,13 +15,13 @@ use std::{
 use anyhow::{Context as _, anyhow, bail};
 use serde::{Deserialize, Serialize};
 
-use super::{CITY_FILE, SERVER_DIR, lock, owner, started::StartedCities};
+use super::{CITY_FILE, SERVER_DIR, lock, owner};
 use crate::fleet::options_file::OPTIONS_FILE;
 
 /// The variable with the folder of a `city.json`, for commands in a cluster.
-const CITY_DIR: &str = "HEXCAB_CITY_DIR";
+pub(super) const CITY_DIR: &str = "HEXCAB_CITY_DIR";
 /// The variable with the clock of a cluster, whose `city.json` is the same for every clock.
-const CLOCK: &str = "HEXCAB_CLOCK";
+pub(super) const CLOCK: &str = "HEXCAB_CLOCK";
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The addresses and other details of a running city.
@@ -93,25 +93,6 @@ impl CityFile {
 
     pub fn database(&self, name: &str) -> String {
         hexcab_verify::database_url(&self.postgres, name)
-    }
-
-    /// Finds a running city: in the given folder, in that of [`CITY_DIR`], the one that this
-    /// user started last of those that run, or that of this server.
-    ///
-    /// # Errors
-    /// Fails when no city is running there.
-    pub fn find(dir: Option<&Path>) -> anyhow::Result<(PathBuf, Self)> {
-        if let Some(dir) = dir {
-            return Self::running_in(dir.to_owned());
-        }
-        if let Some(dir) = std::env::var_os(CITY_DIR) {
-            let (dir, city) = Self::running_in(dir.into())?;
-            return Ok((dir, city.with_clock(std::env::var_os(CLOCK))));
-        }
-        match StartedCities::of_user().map_or_else(|| Err(none_running()), |all| all.last()) {
-            Err(_) if is_server() => Self::running_in(SERVER_DIR.into()),
-            found => found,
-        }
     }
 
     /// Replaces the clock, if there is another one.
@@ -204,7 +185,7 @@ fn how_to_start(dir: &Path) -> String {
 }
 
 /// Whether this machine is a fleet's server. Other users cannot look into the parent of its folder.
-fn is_server() -> bool {
+pub(super) fn is_server() -> bool {
     !matches!(Path::new(SERVER_DIR).try_exists(), Ok(false))
 }
 

@@ -8,11 +8,35 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::{CITY_FILE, CityFile, city_file::none_running};
+use super::{
+    CITY_FILE, CityFile, SERVER_DIR,
+    city_file::{CITY_DIR, CLOCK, is_server, none_running},
+};
 
 /// The file in the user's cache folder with the folders of the cities that were started and have
 /// not ended, one in each line. The last started one is the last line.
 pub(super) struct StartedCities(pub(super) PathBuf);
+
+impl CityFile {
+    /// Finds a running city: in the given folder, in that of [`CITY_DIR`], the one that this
+    /// user started last of those that run, or that of this server.
+    ///
+    /// # Errors
+    /// Fails when no city is running there.
+    pub fn find(dir: Option<&Path>) -> anyhow::Result<(PathBuf, Self)> {
+        if let Some(dir) = dir {
+            return Self::running_in(dir.to_owned());
+        }
+        if let Some(dir) = std::env::var_os(CITY_DIR) {
+            let (dir, city) = Self::running_in(dir.into())?;
+            return Ok((dir, city.with_clock(std::env::var_os(CLOCK))));
+        }
+        match StartedCities::of_user().map_or_else(|| Err(none_running()), |all| all.last()) {
+            Err(_) if is_server() => Self::running_in(SERVER_DIR.into()),
+            found => found,
+        }
+    }
+}
 
 impl StartedCities {
     pub(super) fn of_user() -> Option<Self> {

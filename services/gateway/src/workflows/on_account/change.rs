@@ -7,9 +7,10 @@ use http::StatusCode;
 
 use super::{
     AccountOrder,
-    check::{OrderedRide, check_order, check_rules},
+    check::{check_order, check_rules},
     credit::Reservation,
     find_payer, member,
+    ordered_ride::OrderedRide,
 };
 use crate::{api::problem::Problem, gateway::Gateway, peers::Peers};
 

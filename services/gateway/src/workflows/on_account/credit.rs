@@ -9,7 +9,7 @@ use hexcab_proto::{
     payment::v1::{QuotedRide, ReleaseCreditRequest, ReserveCreditRequest},
 };
 
-use super::check::OrderedRide;
+use super::ordered_ride::OrderedRide;
 use crate::{api::problem::Problem, call, peers::Peers};
 
 /// After this refusal, the first request with the id has a trip, which payment may not know yet.

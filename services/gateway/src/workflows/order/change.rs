@@ -20,8 +20,9 @@ use crate::{
     views::instant,
     workflows::on_account::{
         change::ChangedOrder,
-        check::{OrderedRide, check_rider},
+        check::check_rider,
         credit::{self, Reservation},
+        ordered_ride::OrderedRide,
     },
 };
 

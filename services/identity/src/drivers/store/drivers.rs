@@ -15,7 +15,8 @@ use uuid::Uuid;
 use super::{
     DriverStore,
     fleets::{self, stored_or_house},
-    photos::{self, PhotoRow},
+    photo_rows::{self, PhotoRow},
+    stored,
 };
 use crate::{
     database::requests::check_repeated,
@@ -113,12 +114,6 @@ struct DocumentRow {
     approved: bool,
     number: String,
     expire_date: Option<NaiveDate>,
-}
-
-pub(super) fn stored<T: std::str::FromStr<Err: std::fmt::Display>>(
-    text: &str,
-) -> Result<T, PgError> {
-    text.parse().map_err(invalid_row)
 }
 
 impl DriverRow {
@@ -478,7 +473,7 @@ pub(super) async fn save(
     .bind(Json(documents))
     .execute(&mut *connection)
     .await?;
-    photos::save(connection, id, &application.photos).await
+    photo_rows::save(connection, id, &application.photos).await
 }
 
 impl DriverStore {

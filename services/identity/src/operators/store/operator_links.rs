@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::{
     OperatorStore,
     actions::{self, Action},
-    operators::{stored_or_administrator, stored_role},
+    roles::{stored_or_administrator, stored_role},
 };
 use crate::{
     domain::email::Email,

@@ -1,13 +1,17 @@
 //! How operators sign in. A code is used by one compare-and-set of its time step.
 
-use hexcab_pg::{PgError, invalid_row, push_page};
+use hexcab_pg::{PgError, push_page};
 use hexcab_types::{
     OperatorId, OperatorRole, Page, PageToken, RequestId, SessionId, Timestamp, id::FleetId,
 };
 use sqlx::{PgConnection, PgExecutor, Postgres, QueryBuilder};
 use uuid::Uuid;
 
-use super::{OperatorStore, recovery_codes, tries};
+use super::{
+    OperatorStore, recovery_codes,
+    roles::{stored_or_administrator, stored_role},
+    tries,
+};
 use crate::{
     domain::email::Email,
     drivers::hooks::stored_or_house,
@@ -119,19 +123,6 @@ pub enum Changed<T> {
     NotFound,
     /// Nobody could manage the other operators any more.
     LastAdministrator,
-}
-
-/// The role as a column has it: none for an administrator.
-pub(super) fn stored_role(role: OperatorRole) -> Option<&'static str> {
-    // The operators that an earlier release has stored have no role, and keep all rights.
-    (role != OperatorRole::Administrator).then(|| role.as_str())
-}
-
-pub(crate) fn stored_or_administrator(role: Option<String>) -> Result<OperatorRole, PgError> {
-    let Some(role) = role else {
-        return Ok(OperatorRole::Administrator);
-    };
-    OperatorRole::parse(&role).ok_or_else(|| invalid_row("the role of an operator is unknown"))
 }
 
 impl OperatorStore {

@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::{
     OperatorStore, operator_links,
-    operators::{stored_or_administrator, stored_role},
+    roles::{stored_or_administrator, stored_role},
     tries,
 };
 use crate::{

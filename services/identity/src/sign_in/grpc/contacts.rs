@@ -12,7 +12,7 @@ use crate::{
     fields::person,
     sign_in::{
         phones::Phones,
-        store::codes::{Attempt, PhoneOwner},
+        store::{accounts::PhoneOwner, attempt::Attempt},
     },
     status::{Failure, phone_invalid},
 };

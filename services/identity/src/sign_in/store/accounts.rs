@@ -2,12 +2,13 @@
 
 use hexcab_bus::outbox;
 use hexcab_pg::PgError;
+use hexcab_phone::Phone;
 use hexcab_proto::identity::v1::{AccountCreated, identity_event::Event};
 use hexcab_types::Timestamp;
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{SignInStore, codes::PhoneOwner, invalid_row};
+use super::{SignInStore, invalid_row};
 use crate::{
     domain::account::{AccountId, Role},
     events,
@@ -103,4 +104,10 @@ impl SignInStore {
             .fetch_optional(self.db.pg.pool())
             .await?)
     }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct PhoneOwner {
+    pub phone: Phone,
+    pub role: Role,
 }

@@ -11,7 +11,7 @@ use hexcab_types::{RequestId, Timestamp};
 use sqlx::{Executor as _, PgConnection};
 use uuid::Uuid;
 
-use super::{SignInStore, codes::PhoneOwner};
+use super::{SignInStore, accounts::PhoneOwner};
 use crate::{
     database::read_committed,
     sign_in::domain::{

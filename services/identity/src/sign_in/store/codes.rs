@@ -7,11 +7,12 @@
 use std::time::Duration;
 
 use hexcab_pg::PgError;
-use hexcab_phone::Phone;
 use hexcab_types::{RequestId, SessionId, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
+pub use super::accounts::PhoneOwner;
+pub use super::attempt::Attempt;
 use super::{
     SignInStore, accounts, installations,
     sessions::{self, NewSession},
@@ -19,39 +20,15 @@ use super::{
 };
 use crate::{
     database::read_committed,
-    domain::{account::Role, hash_key::HashKey},
+    domain::hash_key::HashKey,
     sign_in::domain::{
-        code::{self, Code, CodeCheck, SentCode, TRIES_MAX, UsedBy},
+        code::{self, CodeCheck, SentCode, TRIES_MAX, UsedBy},
         installation::Installation,
         session::Session,
     },
 };
 
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct PhoneOwner {
-    pub phone: Phone,
-    pub role: Role,
-}
-
-#[derive(Clone)]
-pub struct Attempt {
-    pub request: RequestId,
-    pub owner: PhoneOwner,
-    pub code: Code,
-    pub device: String,
-    /// The installation of their app; none if it has no id. Only codes that it has requested are
-    /// right.
-    pub installation: Option<Installation>,
-}
-
-/// An attempt to sign in, with the ids of the rows that it may add.
-pub struct NewSignIn {
-    pub attempt: Attempt,
-    /// Used only if the phone has no account.
-    pub new_account: Uuid,
-    pub new_session: SessionId,
-    pub at: Timestamp,
-}
+pub use super::attempt::NewSignIn;
 
 impl SignInStore {
     /// Starts a session for the right code, and creates the account if there is none. A wrong code

@@ -1,9 +1,7 @@
 //! Changes the phone numbers of accounts, and knows their earlier ones.
 
-use hexcab_bus::outbox;
 use hexcab_pg::{PgError, requests};
 use hexcab_phone::Phone;
-use hexcab_proto::identity::v1::{PhoneChanged, identity_event::Event};
 use hexcab_types::{OperatorId, RequestKey, SessionId, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
@@ -11,32 +9,20 @@ use uuid::Uuid;
 use super::{
     SignInStore,
     accounts::stored_account,
-    codes::{self, Attempt},
-    invalid_row, sessions,
+    attempt::Attempt,
+    codes,
+    phone_history::{change, forget, held, is_taken},
 };
 use crate::{
-    customers::hooks::DELETE_MEMBERSHIPS,
     database::requests::check_repeated,
     domain::{account::AccountId, hash_key::HashKey},
-    events,
     sign_in::domain::code::CodeCheck,
 };
 
+pub use super::phone_history::PhoneChange;
+
 /// Maximum number of accounts that are found by a number that they had before.
 const EARLIER_MAX: i64 = 10;
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum PhoneChange {
-    /// The account has the number, and had this one before. None if it had none, or if this was
-    /// done before.
-    Done { earlier: Option<Phone> },
-    /// The code is wrong, used or expired.
-    CodeWrong,
-    /// The number belongs to another account in the same role.
-    Taken,
-    /// There is no account.
-    NoAccount,
-}
 
 impl SignInStore {
     /// Gives an account the number of `attempt`, if its code is right. Ends all sessions of the
@@ -124,20 +110,6 @@ impl SignInStore {
     }
 }
 
-/// The number of an account, which can be none; `None` if there is no such account.
-async fn held(
-    connection: &mut PgConnection,
-    account: AccountId,
-) -> Result<Option<Option<String>>, PgError> {
-    Ok(
-        sqlx::query_scalar("SELECT phone FROM accounts WHERE account_id = $1 AND role = $2")
-            .bind(account.uuid())
-            .bind(account.role().as_str())
-            .fetch_optional(connection)
-            .await?,
-    )
-}
-
 /// Answers a request whose code was used by the same request before. It changes nothing: an
 /// operator can have changed the number in the meantime, and that must last.
 async fn repeat(
@@ -158,82 +130,6 @@ async fn repeat(
     })
 }
 
-/// Whether a number belongs to another account in the role of this one, which does not have it.
-async fn is_taken(
-    connection: &mut PgConnection,
-    account: AccountId,
-    phone: &Phone,
-) -> Result<bool, PgError> {
-    let taken = "SELECT EXISTS (SELECT FROM accounts WHERE role = $1 AND phone = $2)";
-    Ok(sqlx::query_scalar(taken)
-        .bind(account.role().as_str())
-        .bind(phone.as_str())
-        .fetch_one(connection)
-        .await?)
-}
-
-pub(super) async fn change(
-    connection: &mut PgConnection,
-    account: AccountId,
-    new: Option<&Phone>,
-    kept: Option<SessionId>,
-    now: Timestamp,
-) -> Result<PhoneChange, PgError> {
-    let Some(before) = held(connection, account).await? else {
-        return Ok(PhoneChange::NoAccount);
-    };
-    let number = new.map(Phone::as_str);
-    if before.as_deref() == number {
-        return Ok(PhoneChange::Done { earlier: None });
-    }
-    if let Some(new) = new
-        && is_taken(connection, account, new).await?
-    {
-        return Ok(PhoneChange::Taken);
-    }
-    sqlx::query(DELETE_MEMBERSHIPS)
-        .bind(account.uuid())
-        .execute(&mut *connection)
-        .await?;
-    sqlx::query("UPDATE accounts SET phone = $2 WHERE account_id = $1")
-        .bind(account.uuid())
-        .bind(number)
-        .execute(&mut *connection)
-        .await?;
-    sqlx::query("DELETE FROM earlier_phones WHERE account_id = $1 AND phone = $2")
-        .bind(account.uuid())
-        .bind(number)
-        .execute(&mut *connection)
-        .await?;
-    if let Some(before) = &before {
-        sqlx::query("INSERT INTO earlier_phones (account_id, phone, end_time) VALUES ($1, $2, $3)")
-            .bind(account.uuid())
-            .bind(before)
-            .bind(now)
-            .execute(&mut *connection)
-            .await?;
-    }
-    let ended = sqlx::query_scalar(
-        "DELETE FROM sessions WHERE account_id = $1 AND session_id IS DISTINCT FROM $2 RETURNING session_id",
-    )
-    .bind(account.uuid())
-    .bind(kept.map(SessionId::uuid))
-    .fetch_all(&mut *connection)
-    .await?;
-    // Otherwise `signed_out` says that all have ended.
-    if kept.is_some() {
-        sessions::publish_end(connection, account, ended, false, now).await?;
-    }
-    let event = Event::PhoneChanged(PhoneChanged {
-        signed_out: kept.is_none(),
-    });
-    outbox::append(connection, &events::outgoing(account, event, now)).await?;
-    let earlier = before.map(|phone| phone.parse().map_err(invalid_row));
-    Ok(PhoneChange::Done {
-        earlier: earlier.transpose()?,
-    })
-}
-
 /// Records whether the operator who has changed a number belongs to a partner fleet.
 async fn record_operator(
     connection: &mut PgConnection,
@@ -251,14 +147,5 @@ async fn record_operator(
     .bind(now)
     .execute(connection)
     .await?;
-    Ok(())
-}
-
-/// Removes the claim of a request that has changed nothing.
-async fn forget(connection: &mut PgConnection, request: &RequestKey) -> Result<(), PgError> {
-    sqlx::query("DELETE FROM requests WHERE request_id = $1")
-        .bind(request.id.uuid())
-        .execute(connection)
-        .await?;
     Ok(())
 }

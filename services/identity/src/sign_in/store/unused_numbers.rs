@@ -8,7 +8,7 @@ use hexcab_pg::PgError;
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{codes::NewSignIn, phones};
+use super::{attempt::NewSignIn, phone_history};
 use crate::{
     domain::account::{AccountId, Role},
     sign_in::domain::installation::Installation,
@@ -39,7 +39,7 @@ pub(super) async fn release(
     .await?;
     if is_unused {
         let account = AccountId::new(Role::Rider, account);
-        phones::change(connection, account, None, None, sign_in.at).await?;
+        phone_history::change(connection, account, None, None, sign_in.at).await?;
     }
     Ok(is_unused)
 }

@@ -24,7 +24,8 @@ mod apply;
 pub(crate) mod command;
 mod event;
 
-pub use command::{Command, TransitionError};
+pub use super::transition_error::TransitionError;
+pub use command::Command;
 pub use event::Event;
 
 /// Returns the event that `command` causes.

@@ -7,7 +7,7 @@ use hexcab_types::{ChargeId, Currency, IntentId, Money, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{Confirmation, confirmations};
+use super::{Confirmation, open_confirmation::current};
 use crate::{
     database::StoreError,
     intents::domain::{
@@ -166,8 +166,7 @@ fn answer(state: &str, processor_id: Option<String>, code: Option<String>) -> Op
 pub async fn fetch(conn: &mut PgConnection, intent: &Intent) -> Result<IntentDetails, StoreError> {
     let mut all = fetch_all(conn, std::slice::from_ref(intent)).await?;
     let mut details = all.remove(&intent.id.uuid()).unwrap_or_default();
-    details.confirmation =
-        confirmations::current(conn, intent, &details.additional_charges).await?;
+    details.confirmation = current(conn, intent, &details.additional_charges).await?;
     Ok(details)
 }
 

@@ -4,7 +4,6 @@
 use std::time::Duration;
 
 use hexcab_types::Timestamp;
-use sqlx::PgConnection;
 
 use super::{
     Claim, IntentStore,
@@ -16,19 +15,10 @@ use super::{
 use crate::{
     database::StoreError,
     intents::domain::{
-        AdditionalCharge, AnswerState, Intent, State, Step, Unanswered,
+        AdditionalCharge, Step,
         decide::{Command, decide},
     },
 };
-
-/// What a rider has to do to confirm a hold or a tip.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Confirmation {
-    /// The page on which they confirm it.
-    pub url: String,
-    /// Until when.
-    pub expires_at: Timestamp,
-}
 
 impl IntentStore {
     /// Stores that the rider has to confirm a hold or a tip, and schedules the next check after
@@ -137,30 +127,4 @@ impl IntentStore {
             })
             .await
     }
-}
-
-/// Returns what the rider has to do now to confirm the hold of this intent, or one of its charges.
-/// The hold of a trip that can be tipped is confirmed, so there is at most one.
-pub(super) async fn current(
-    conn: &mut PgConnection,
-    intent: &Intent,
-    charges: &[AdditionalCharge],
-) -> Result<Option<Confirmation>, StoreError> {
-    let unanswered = charges
-        .iter()
-        .find(|charge| charge.answer == AnswerState::Unknown);
-    let (sql, id) = match (&intent.state, unanswered) {
-        (State::Unknown(Unanswered::Hold), _) => (
-            "SELECT url, expires_at FROM confirmations WHERE intent = $1",
-            intent.id.uuid(),
-        ),
-        (_, Some(charge)) => (
-            "SELECT url, expires_at FROM charge_confirmations WHERE extra = $1",
-            charge.id.uuid(),
-        ),
-        (_, None) => return Ok(None),
-    };
-    let row: Option<(String, Timestamp)> =
-        sqlx::query_as(sql).bind(id).fetch_optional(conn).await?;
-    Ok(row.map(|(url, expires_at)| Confirmation { url, expires_at }))
 }

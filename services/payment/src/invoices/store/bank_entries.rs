@@ -1,34 +1,19 @@
-//! The incoming transfers in statements of the bank. Each is imported in a transaction of its own,
-//! so that a long statement does not hold up the payments of trips. An import that was interrupted
-//! continues when the file is sent again.
+//! The rows of the table `bank_entries`: the incoming transfers in statements of the bank.
 
 use chrono::NaiveDate;
-use hexcab_invoice::camt::Entry;
-use hexcab_ledger::TransferId;
-use hexcab_pg::{named, push_page};
-use hexcab_types::{
-    Money, OperatorId, Page, PageToken, RequestId, RequestKey, Timestamp,
-    id::{BankEntryId, InvoiceId},
-};
+use hexcab_types::{Money, Timestamp, id::BankEntryId};
 use sqlx::{PgConnection, QueryBuilder, types::Json};
 use uuid::Uuid;
 
-use super::{
-    InvoiceError, InvoiceStore, earlier_answer, payments, reads, store_answer, unreadable,
-};
+use super::{InvoiceError, unreadable};
 use crate::{
     database::StoreError,
-    invoices::domain::{
-        InvoiceRefusal,
-        payment::{
-            BankEntry, InvoicePayment, InvoicePaymentMethod, default_date, paid_by_transfer,
-        },
-    },
+    invoices::domain::{InvoiceRefusal, payment::BankEntry},
     receipts::domain as receipt,
 };
 
 /// The numbers are those of the invoices whose payments from the transfer were not taken back.
-const SELECT: &str = "
+pub(super) const SELECT: &str = "
     SELECT e.id, e.booked_on, e.currency, e.amount_minor, e.payer, e.remittance, e.imported_at, e.unassigned_minor,
            e.dismissed_by IS NOT NULL AS is_dismissed,
            (SELECT coalesce(jsonb_agg(jsonb_build_array(prefix, year, number) ORDER BY prefix, year, number), '[]') FROM invoices
@@ -37,21 +22,21 @@ const SELECT: &str = "
     FROM bank_entries e WHERE true";
 
 #[derive(sqlx::FromRow)]
-struct Row {
-    id: Uuid,
+pub(super) struct Row {
+    pub(super) id: Uuid,
     booked_on: NaiveDate,
     currency: String,
     amount_minor: i64,
     payer: String,
     remittance: String,
-    imported_at: Timestamp,
+    pub(super) imported_at: Timestamp,
     unassigned_minor: i64,
     is_dismissed: bool,
     numbers: Json<Vec<(String, i32, i64)>>,
 }
 
 impl Row {
-    fn entry(self) -> Result<BankEntry, StoreError> {
+    pub(super) fn entry(self) -> Result<BankEntry, StoreError> {
         let currency = self.currency.parse().map_err(unreadable)?;
         let numbers = self.numbers.iter();
         Ok(BankEntry {
@@ -70,156 +55,10 @@ impl Row {
     }
 }
 
-struct NewEntry<'a> {
+pub(super) async fn find(
+    conn: &mut PgConnection,
     id: BankEntryId,
-    entry: &'a Entry,
-    /// The open invoices whose numbers it names.
-    named: Vec<InvoiceId>,
-    operator: OperatorId,
-    now: Timestamp,
-}
-
-impl InvoiceStore {
-    /// Imports incoming transfers, and records those that pay invoices. Returns those that no other
-    /// request has imported.
-    pub async fn import_bank_entries(
-        &self,
-        request: RequestId,
-        entries: &[Entry],
-        operator: OperatorId,
-    ) -> Result<Vec<BankEntry>, StoreError> {
-        let open = reads::open_numbers(&mut *self.db.pg.pool().acquire().await?).await?;
-        let mut imported: Vec<BankEntry> = Vec::new();
-        for entry in entries {
-            // A reversal is money of ours that comes back, and repeats our own text.
-            let mut named: Vec<InvoiceId> = open
-                .iter()
-                .filter(|(_, number)| !entry.is_reversal && entry.mentions(number))
-                .map(|(id, _)| *id)
-                .collect();
-            // A payer can name both an invoice and the one that it replaces.
-            named.dedup();
-            let new = &NewEntry {
-                // A repeated request so recognises its own rows.
-                id: TransferId::derive(request.uuid(), &entry.key).uuid().into(),
-                entry,
-                named,
-                operator,
-                now: self.db.now(),
-            };
-            let stored = self
-                .db
-                .in_turn("payment.import_bank_entry", |mut tx| async move {
-                    import(&mut tx, new).await?;
-                    find(&mut tx, new.id).await
-                });
-            let is_repeated = imported.iter().any(|known| known.id == new.id);
-            imported.extend(stored.await?.filter(|_| !is_repeated));
-            hexcab_chassis::crash::point("payment.bank_entry.recorded");
-        }
-        Ok(imported)
-    }
-
-    /// # Errors
-    /// A refusal if there is no such transfer.
-    pub async fn bank_entry(&self, id: BankEntryId) -> Result<BankEntry, InvoiceError> {
-        required(&mut *self.db.pg.pool().acquire().await?, id).await
-    }
-
-    pub async fn bank_entries(
-        &self,
-        only_unmatched: bool,
-        page: Page,
-    ) -> Result<(Vec<BankEntry>, Option<PageToken>), StoreError> {
-        let mut query = QueryBuilder::new(SELECT);
-        if only_unmatched {
-            query.push(" AND e.unassigned_minor > 0 AND e.dismissed_by IS NULL");
-        }
-        push_page(&mut query, &page, "e.imported_at", "e.id");
-        let mut rows: Vec<Row> = query.build_query_as().fetch_all(self.db.pg.pool()).await?;
-        let next = page.next_token(&mut rows, |last| PageToken {
-            created_at: last.imported_at,
-            id: last.id,
-        });
-        let entries: Result<_, _> = rows.into_iter().map(Row::entry).collect();
-        Ok((entries?, next))
-    }
-
-    /// Records that the rest of a transfer pays no invoice.
-    ///
-    /// # Errors
-    /// A refusal if there is no such transfer.
-    pub async fn dismiss_bank_entry(
-        &self,
-        key: &RequestKey,
-        id: BankEntryId,
-        operator: OperatorId,
-    ) -> Result<BankEntry, InvoiceError> {
-        let now = self.db.now();
-        let answer = self.db.in_turn("payment.dismiss_bank_entry", |mut tx| async move {
-            if let Some(answer) = earlier_answer(&mut tx, key, now).await? {
-                return Ok(answer);
-            }
-            let dismissed: Option<Uuid> = sqlx::query_scalar(
-                "UPDATE bank_entries SET dismissed_by = coalesce(dismissed_by, $2) WHERE id = $1 RETURNING id",
-            )
-            .bind(id.uuid())
-            .bind(operator.uuid())
-            .fetch_optional(&mut *tx)
-            .await?;
-            let result = dismissed.ok_or(InvoiceRefusal::BankEntryNotFound.into());
-            store_answer(&mut tx, key, result).await
-        });
-        answer.await??;
-        self.bank_entry(id).await
-    }
-}
-
-async fn import(conn: &mut PgConnection, new: &NewEntry<'_>) -> Result<(), StoreError> {
-    let entry = new.entry;
-    let inserted = named!(
-        query,
-        "INSERT INTO bank_entries (id, entry_key, booked_on, currency, amount_minor, unassigned_minor, payer, remittance,
-                                   imported_at, imported_by)
-         VALUES ($id, $key, $booked_on, $currency, $amount, $amount, $payer, $remittance, $now, $operator)
-         ON CONFLICT DO NOTHING",
-        id = new.id.uuid(),
-        key = &entry.key,
-        booked_on = entry.booked_on,
-        currency = entry.amount.currency.code(),
-        amount = entry.amount.minor,
-        payer = &entry.counterparty,
-        remittance = &entry.remittance,
-        now = new.now,
-        operator = new.operator.uuid(),
-    )
-    .execute(&mut *conn)
-    .await?;
-    if inserted.rows_affected() == 0 {
-        return Ok(());
-    }
-    let mut named = Vec::new();
-    for id in &new.named {
-        named.push(reads::stored(conn, *id).await?);
-    }
-    for invoice in paid_by_transfer(entry.amount, &named) {
-        let payment = InvoicePayment {
-            id: Uuid::now_v7(),
-            invoice: invoice.id,
-            amount: invoice.open,
-            method: InvoicePaymentMethod::Bank,
-            bank_entry: Some(new.id),
-            note: String::new(),
-            operator: Some(new.operator),
-            paid_on: default_date(Some(entry.booked_on), invoice, new.now),
-            created_at: new.now,
-        };
-        payments::add(conn, &payment).await?;
-    }
-    Ok(())
-}
-
-async fn find(conn: &mut PgConnection, id: BankEntryId) -> Result<Option<BankEntry>, StoreError> {
+) -> Result<Option<BankEntry>, StoreError> {
     let mut query = QueryBuilder::new(SELECT);
     query.push(" AND e.id = ").push_bind(id.uuid());
     let row: Option<Row> = query.build_query_as().fetch_optional(conn).await?;

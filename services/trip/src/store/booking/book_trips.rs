@@ -14,7 +14,8 @@ use crate::{
     store::{
         CommandResult, ExecuteError, guards,
         postgres::{NewTripDecision, TransactionResult, TripStore},
-        save, trip_limit,
+        rider_lock::begin_order,
+        save,
     },
 };
 
@@ -69,7 +70,7 @@ impl TripStore {
             return Ok(Vec::new());
         };
         let created = self.pg.idempotent("trip.book_trips", |mut tx| async move {
-            let mut counted = trip_limit::begin_order(&mut tx, first.rider).await?;
+            let mut counted = begin_order(&mut tx, first.rider).await?;
             let mut results = Vec::with_capacity(new.len());
             for (key, new) in new {
                 let result = self

@@ -15,8 +15,8 @@ use crate::{
         CommandResult, ExecuteError, fetch,
         postgres::TripStore,
         requests,
+        rider_lock::lock_and_count,
         row::{TripRow, columns},
-        trip_limit,
     },
 };
 
@@ -133,7 +133,7 @@ impl TripStore {
             }
             let trip = trip.ok_or(ExecuteError::NoSuchTrip)?;
             trip.order.ensure_quote_is(checked_quote)?;
-            let counted = trip_limit::lock_and_count(&mut tx, trip.order.rider).await?;
+            let counted = lock_and_count(&mut tx, trip.order.rider).await?;
             let driver = booking::promised_driver(&trip);
             let others = match driver {
                 Some(driver) => rides_of(&mut tx, driver).await?,

@@ -12,7 +12,7 @@ use crate::{
     },
     store::{
         CommandResult, ExecuteError, fetch, postgres::TripStore, records::blocks, requests,
-        trip_limit,
+        rider_lock::lock_and_count,
     },
 };
 
@@ -53,7 +53,7 @@ impl TripStore {
             }
             let trip = trip.ok_or(ExecuteError::NoSuchTrip)?;
             trip.order.ensure_quote_is(checked_quote)?;
-            let counted = trip_limit::lock_and_count(&mut tx, trip.order.rider).await?;
+            let counted = lock_and_count(&mut tx, trip.order.rider).await?;
             let start = if let Some(driver) = booking::promised_driver(&trip)
                 && (fetch::engagement(&mut tx, driver).await?.is_some()
                     || blocks::is_blocked(&mut tx, trip.order.rider, driver).await?)

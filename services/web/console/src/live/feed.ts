@@ -4,12 +4,11 @@ import { MercatorCoordinate } from 'maplibre-gl';
 import type { Schemas } from '../../../shared/src/gateway/api';
 import { Connection, type ConnectionState } from '../../../shared/src/gateway/connection';
 import { staleSince } from '../../../shared/src/gateway/freshness';
-import { addNews, type News } from './news';
+import { addNews, type LiveEvent, type LiveTrip, type News } from './news';
 import { Vehicles } from './vehicles';
 
 export type City = Schemas['CityOnMap'];
-export type LiveTrip = Schemas['LiveTrip'];
-export type LiveEvent = Schemas['LiveEvent'];
+export type { LiveEvent, LiveTrip };
 export type SurgeArea = Schemas['SurgeArea'];
 export type CityUpdate = Schemas['CityUpdate'];
 

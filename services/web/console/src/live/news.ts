@@ -1,5 +1,8 @@
 /** The list of what has just happened in a city. */
-import type { LiveEvent, LiveTrip } from './feed';
+import type { Schemas } from '../../../shared/src/gateway/api';
+
+export type LiveTrip = Schemas['LiveTrip'];
+export type LiveEvent = Schemas['LiveEvent'];
 
 export interface News extends LiveEvent {
   /** The trip as it was known then, because it can have ended since. */

@@ -1,6 +1,8 @@
 /** Groups recorded times by day. A day begins at 04:00, so that an evening does not end at midnight. */
+import type { Schemas } from '../../../shared/src/gateway/api';
 import { LOCALE } from '../locale/language';
-import type { Part } from './player';
+
+export type Part = Schemas['PartView'];
 
 const BEGIN_MS = 4 * 3_600_000;
 

@@ -7,10 +7,8 @@
 import { batch, computed, signal } from '@preact/signals';
 import { get, type Schemas } from '../../../shared/src/gateway/api';
 import { LiveCity, type City, type CityUpdate } from '../live/feed';
-import { daysOf } from './days';
+import { daysOf, type Part } from './days';
 import { problemText } from '../locale/problems';
-
-export type Part = Schemas['PartView'];
 
 /** How many seconds of the city pass in one second. */
 export const RATES = [1, 5, 10, 30, 60] as const;

@@ -98,6 +98,6 @@ fn the_summary_has_no_values_of_settings() {
 
 #[test]
 fn the_lifted_limits_of_a_simulation_are_not_taken_over() {
-    let lifted = &load::settings_for_accounts()[0];
+    let lifted = &crate::settings::settings_for_accounts()[0];
     assert!(from_flags(&format!("--set {lifted}")).settings.is_empty());
 }

@@ -1,5 +1,7 @@
 //! Tests of what replaces a photo, and of when it is deleted.
 
+use chrono::TimeDelta;
+
 use super::*;
 use crate::drivers::domain::driver::{
     Changes,
