@@ -1,5 +1,7 @@
 //! Starts the notification service and connects its parts.
 
+mod city_adder;
+
 use std::{sync::Arc, time::Duration};
 
 use anyhow::Context as _;
@@ -23,23 +25,25 @@ use tokio::sync::Notify;
 use crate::{
     Config,
     alerts::{Alerts, Reach, contacts::AlertSender, not_reached::NotReached, watcher::RideWatcher},
+    app::city_adder::CityAdder,
     calls::Calls,
-    city_adder::CityAdder,
+    channels::{
+        invoices::InvoiceSender,
+        notices::configured::Notices,
+        outgoing::Outgoing,
+        push::{PushSender, Senders},
+        webhooks::WebhookSender,
+    },
     cleanup::Cleanup,
     consumer::{CONSUMER, EVENTS_TOGETHER, TripEvents},
     grpc::{
         alerts::AlertApi, conversations::ConversationApi, devices::DeviceApi, messages::MessageApi,
         preferences::PreferenceApi, webhooks::WebhookApi,
     },
-    invoices::InvoiceSender,
     keys::Keys,
-    notices::configured::Notices,
-    outgoing::Outgoing,
     peers,
-    push::{PushSender, Senders},
     store::{Store, schema},
     wake_ups::WakeUps,
-    webhooks::WebhookSender,
 };
 
 /// The process of this service: `hexcab service notification` or `hexcab-notification`.

@@ -3,22 +3,18 @@
 //!
 //! Suggested reading order:
 //! - [`config`]: the settings; [`keys`]: the keys that follow from the service's secret
-//! - [`app`]: starts the service and connects its parts; `city_adder`: loads a city
+//! - [`app`]: starts the service and connects its parts
 //! - [`domain`]: messages, alerts and addresses, without I/O
 //! - [`events`]: which messages and webhook events follow from a trip event; [`consumer`]: records
 //!   them
 //! - [`store`]: logs, devices and webhooks in Postgres; [`cleanup`]: deletes old rows
 //! - [`grpc`]: the gRPC API; [`watch`]: the stream of new messages; [`wake_ups`]: wakes it in all
 //!   replicas
-//! - [`push`]: sends push notifications; [`webhooks`]: sends events to webhooks; `retries`: when
-//!   they try again
-//! - [`notices`]: sends text messages and e-mails, with the [`texts`] of the city; [`peers`]: other
-//!   services that it asks
-//! - [`invoices`]: sends invoices and reminders to customers by e-mail
+//! - [`channels`]: sends push notifications, text messages, e-mails and webhooks, with the [`texts`]
+//!   of the city; [`peers`]: other services that it asks
 //! - [`calls`]: connects riders and drivers by phone
 //! - [`alerts`]: alerts operators about the safety of riders and drivers
 //! - [`text_drivers`]: drivers without the app, who get their offers as text messages
-//! - [`outgoing`]: requests to URLs that users and operators have entered
 //! - [`status`]: converts errors to gRPC statuses
 //!
 //! **Invariant:** a message and its number are written in the transaction that records the event.
@@ -30,26 +26,23 @@
 pub mod alerts;
 pub mod app;
 pub mod calls;
-mod city_adder;
+pub mod channels;
 pub mod cleanup;
 pub mod config;
 pub mod consumer;
 pub mod domain;
 pub mod events;
 pub mod grpc;
-pub mod invoices;
 pub mod keys;
-pub mod notices;
-pub mod outgoing;
 pub mod peers;
-pub mod push;
-mod retries;
 pub mod status;
 pub mod store;
 pub mod text_drivers;
 pub mod texts;
 pub mod wake_ups;
 pub mod watch;
-pub mod webhooks;
+
+// Released paths.
+pub use channels::{invoices, notices, outgoing, push, webhooks};
 
 pub use config::Config;

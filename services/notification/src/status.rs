@@ -7,8 +7,8 @@ use hexcab_pg::PgError;
 use tonic::{Code, Status};
 
 use crate::{
+    channels::outgoing::UrlInvalid,
     domain::conversation::{CALLS_MAX, LINES_MAX},
-    outgoing::UrlInvalid,
     store::webhooks::WEBHOOKS_MAX,
 };
 

@@ -21,14 +21,13 @@ use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
+    channels::{notices::ride_text::car, retries::message_delay},
     domain::{
         alert::{Alert, AlertKind},
         channel::Channel,
         text,
     },
-    notices::sms::car,
     peers::IdentityPeers,
-    retries::message_delay,
     store::{Store, alert_notices::AlertNotice},
     texts::Texts,
 };

@@ -12,9 +12,11 @@ use hexcab_types::RequestId;
 use tonic::{Request, Response, Status};
 
 use crate::{
+    channels::{
+        outgoing::Outgoing,
+        push::{Senders, encryption},
+    },
     domain::title::title,
-    outgoing::Outgoing,
-    push::{Senders, encryption},
     status::Failure,
     store::{
         Store,

@@ -12,9 +12,9 @@ use tokio::sync::Notify;
 use tonic::{Request, Response, Status};
 
 use crate::{
+    channels::outgoing::Outgoing,
     domain::{alert::AlertKind, title::title, webhook_event::WebhookEvent},
     keys::Keys,
-    outgoing::Outgoing,
     status::Failure,
     store::{
         Store,

@@ -20,9 +20,9 @@ use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 use tonic::{Code, Status};
 
+use super::retries::message_delay;
 use crate::{
     peers::Invoices,
-    retries::message_delay,
     store::{Store, invoice_mails::InvoiceMail},
     texts::Texts,
 };

@@ -9,7 +9,7 @@
 
 pub mod configured;
 pub mod receipts;
-mod ride_text;
+pub(crate) mod ride_text;
 pub mod sms;
 
 use std::{sync::Arc, time::Duration};
@@ -26,10 +26,10 @@ use hexcab_types::Timestamp;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
+use super::retries::message_delay;
 use crate::{
     alerts::not_reached::NotReached,
     domain::{channel::Channel, message::Kind, user::User},
-    retries::message_delay,
     store::{Store, notices::Notice, sent_texts::RideText},
 };
 

@@ -24,11 +24,10 @@ use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
 use self::{apns::Apns, fcm::Fcm, web_push::WebPush};
+use super::{outgoing::Outgoing, retries::message_delay};
 use crate::{
     config::PushConfig,
     keys::Keys,
-    outgoing::Outgoing,
-    retries::message_delay,
     store::{
         Store,
         devices::{Address, Provider},

@@ -15,7 +15,7 @@ use reqwest::{
 use serde::Serialize;
 
 use super::{Answer, Notification, encryption};
-use crate::{keys::WebPushKey, outgoing::Outgoing};
+use crate::{channels::outgoing::Outgoing, keys::WebPushKey};
 
 /// How long a token is valid. Push services accept at most 24 hours.
 const TOKEN_VALID: Duration = Duration::from_secs(12 * 3_600);

@@ -18,10 +18,9 @@ use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
+use super::{outgoing::Outgoing, retries::webhook_delay};
 use crate::{
     keys::Keys,
-    outgoing::Outgoing,
-    retries::webhook_delay,
     store::{
         Store,
         deliveries::{Attempt, AttemptResult, State},

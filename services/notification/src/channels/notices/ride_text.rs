@@ -6,7 +6,6 @@ use hexcab_proto::{
     trip::v1::{Place, Trip},
 };
 
-use super::sms::car;
 use crate::{
     domain::{
         channel::Channel,
@@ -85,6 +84,18 @@ fn minutes(seconds: i32) -> String {
 fn price(trip: &Trip) -> String {
     let fare = trip.fare.clone().filter(|_| trip.meter.is_none());
     money(fare, "fare").map_or_else(|_| String::new(), |fare| fare.to_string())
+}
+
+/// The approved vehicle that a driver uses, so that its rider finds it.
+pub fn car(driver: &Driver) -> String {
+    let vehicle = driver
+        .vehicles
+        .iter()
+        .find(|vehicle| vehicle.approved && vehicle.plate == driver.vehicle_in_use);
+    vehicle.map_or_else(String::new, |vehicle| {
+        let words = [&*vehicle.colour, &vehicle.make, &vehicle.model].join(" ");
+        format!("{}, {}", text::one_line(&words), vehicle.plate)
+    })
 }
 
 #[cfg(test)]

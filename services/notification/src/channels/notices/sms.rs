@@ -15,6 +15,7 @@ use hexcab_sender::{
 use hexcab_types::{DriverId, Timestamp};
 use serde_json::json;
 
+pub use super::ride_text::car;
 use super::{
     NotComposed, Transport,
     ride_text::{self, RideFacts},
@@ -187,18 +188,6 @@ impl SmsTransport {
         ];
         Ok(text::message(template, &values))
     }
-}
-
-/// The approved vehicle that a driver uses, so that its rider finds it.
-pub fn car(driver: &Driver) -> String {
-    let vehicle = driver
-        .vehicles
-        .iter()
-        .find(|vehicle| vehicle.approved && vehicle.plate == driver.vehicle_in_use);
-    vehicle.map_or_else(String::new, |vehicle| {
-        let words = [&*vehicle.colour, &vehicle.make, &vehicle.model].join(" ");
-        format!("{}, {}", text::one_line(&words), vehicle.plate)
-    })
 }
 
 #[async_trait]

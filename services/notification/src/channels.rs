@@ -1,0 +1,15 @@
+//! The ways by which messages and events leave the service.
+//!
+//! - [`push`]: push notifications
+//! - [`notices`]: text messages and e-mails to users
+//! - [`invoices`]: e-mails with invoices and reminders
+//! - [`webhooks`]: events for other systems
+//! - [`outgoing`]: requests to URLs that users and operators have entered; `retries`: when a failed
+//!   one is repeated
+
+pub mod invoices;
+pub mod notices;
+pub mod outgoing;
+pub mod push;
+pub(crate) mod retries;
+pub mod webhooks;
