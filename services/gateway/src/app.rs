@@ -4,6 +4,9 @@
 //! UNAVAILABLE), both servers finish their open requests ([`server::graceful_shutdown`]),
 //! background tasks stop.
 
+mod city_adder;
+pub mod monitoring;
+
 use std::{net::SocketAddr, sync::Arc, time::Duration};
 
 use anyhow::Context as _;
@@ -20,13 +23,16 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     Config,
+    app::{
+        city_adder::serve_cities,
+        monitoring::{certificates, disk},
+    },
     callers::{
         api_keys::ApiKeys, audit::AuditLog, browser::BrowserSessions, limits::RateLimits,
         position_keys::PositionKeys, quote_token::QuoteVerifier, user_keys::UserKeys,
     },
     cells::Cells,
     cities::ShownCities,
-    city_adder::serve_cities,
     console::{
         dry_run::DryRuns,
         live::{Follower, LiveMaps},
@@ -36,7 +42,6 @@ use crate::{
     events::TripEvents,
     gateway::Gateway,
     grpc::DriverApp,
-    monitoring::{certificates, disk},
     pages::{street_map::StreetMap, web::WebApps},
     peers::Peers,
     server,

@@ -4,7 +4,6 @@
 //! A module imports only from those below it in this list. `tests/it/layers.rs` checks that.
 //!
 //! - [`app`]: connects the parts, and starts and stops them
-//! - [`city_adder`]: begins to serve a city, at the start or later
 //! - [`server`]: HTTP connections, and the middleware of every request
 //! - [`routes`]: the REST routes and their handlers; begin here to follow a request
 //! - [`grpc`]: a driver's session over gRPC
@@ -13,10 +12,8 @@
 //! - [`lookups`]: what several routes read
 //! - [`rest`]: how a route is declared, and the arguments and results of handlers
 //! - [`gateway`]: all parts together, for the handlers above. Code below takes the parts it needs.
-//! - [`people`]: the export of a person's data, and the check before its erasure
 //! - [`pages`]: the web apps, receipts, and pages for people without an app
 //! - [`console`]: the live map, recordings, alerts and dry runs for operators
-//! - [`monitoring`]: the metrics about the disk and certificates
 //! - [`sessions`]: the connected apps of riders and drivers
 //! - [`spans`]: the trace of a ride
 //! - [`rule_changes`]: saves changed rules in a city's `city.toml`, with their history
@@ -42,17 +39,14 @@ pub mod app;
 pub mod callers;
 pub mod cells;
 pub mod cities;
-mod city_adder;
 pub mod config;
 pub mod console;
 pub mod events;
 pub mod gateway;
 pub mod grpc;
 mod lookups;
-pub mod monitoring;
 pub mod pages;
 pub mod peers;
-pub mod people;
 mod rest;
 pub mod routes;
 pub mod rule_changes;
@@ -61,5 +55,8 @@ pub mod sessions;
 pub mod spans;
 pub mod views;
 mod workflows;
+
+// Released paths.
+pub use crate::{app::monitoring, workflows::people};
 
 pub use config::Config;

@@ -6,6 +6,7 @@ pub mod driven_way;
 pub mod driver;
 pub mod fleets;
 pub mod mapped_cities;
+pub mod memberships;
 pub mod order_forms;
 pub mod places;
 pub mod receipt;

@@ -6,6 +6,7 @@
 pub mod objection;
 pub mod on_account;
 pub mod order;
+pub mod people;
 pub mod phone_rider;
 pub mod quote_request;
 pub mod series;

@@ -2,12 +2,8 @@
 
 use hexcab_types::RiderId;
 
-use crate::{
-    api::problem::Problem,
-    peers::Peers,
-    people::memberships::{confirmed_email, list},
-    views::billing::OrderFormView,
-};
+use super::memberships::{confirmed_email, list};
+use crate::{api::problem::Problem, peers::Peers, views::billing::OrderFormView};
 
 /// The customers on whose account a rider may order. While notification is unavailable, these are
 /// only those that know the rider's phone number.

@@ -30,8 +30,8 @@ use crate::{
         text::Line,
     },
     call,
+    lookups::memberships::confirmed_email,
     peers::Peers,
-    people::memberships::confirmed_email,
 };
 
 /// The reason also for a rider who is no member.

@@ -17,11 +17,7 @@ use crate::{
         auth::User,
     },
     gateway::Gateway,
-    people::{
-        erasure::{self, OBSTACLES},
-        export::{self, file::ExportFile},
-        memberships,
-    },
+    lookups::memberships,
     rest::{
         Shared,
         errors::NOT_CONFIGURED,
@@ -30,6 +26,10 @@ use crate::{
         signed_in::machine_now,
     },
     views::instant,
+    workflows::people::{
+        erasure::{self, OBSTACLES},
+        export::{self, file::ExportFile},
+    },
 };
 
 /// The RPCs of an export. Those of the notification service are left out, because a gateway may

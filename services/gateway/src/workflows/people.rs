@@ -4,4 +4,6 @@
 
 pub mod erasure;
 pub mod export;
-pub mod memberships;
+
+// Released paths.
+pub use crate::lookups::memberships;

@@ -19,8 +19,8 @@ use crate::{
     api::text::non_empty,
     call,
     cells::CellPeers,
+    lookups::memberships::{confirmed_emails, list_all},
     peers::Peers,
-    people::memberships::{confirmed_emails, list_all},
     views::{
         MoneyView, instant,
         money::IntentView,
