@@ -15,19 +15,17 @@ use hexcab_proto::{
 use tokio::sync::Notify;
 
 use crate::{
-    backups, books,
+    books,
     cards::{self, checkout::Checkout},
     cities::{Cities, CityAdder, RulesReader},
     commissions,
     config::Config,
     consumer::TripListener,
     context::Context,
-    database::Database,
+    database::{Database, backups, months::LedgerMonths},
     grpc::Payments,
     intents::{self, store::CONSUMER},
-    invoices,
-    months::LedgerMonths,
-    on_account, payouts,
+    invoices, on_account, payouts,
     processor::http::HttpProcessor,
     processor_balance,
     receipts::{self, rides::RideServices},
@@ -61,7 +59,7 @@ pub async fn migrate(owner: &Pg) -> anyhow::Result<()> {
     hexcab_bus::migrate(owner)
         .await
         .context("cannot migrate outbox and inbox")?;
-    sqlx::raw_sql(include_str!("rights.sql"))
+    sqlx::raw_sql(include_str!("database/rights.sql"))
         .execute(owner.pool())
         .await
         .context("cannot give the service's database role its rights")?;

@@ -5,8 +5,10 @@ mod forwarded;
 
 pub use crate::{
     cards::checkout,
+    database::{backups, months},
     intents::worker,
     on_account::{plates, reservations, rider_names},
+    wire::status,
 };
 
 pub mod domain {

@@ -33,7 +33,12 @@ use super::{
     },
     store::{BookStore, BooksError},
 };
-use crate::{cities::Cities, config::Config, database::Database, fields::day, status::DOMAIN};
+use crate::{
+    cities::Cities,
+    config::Config,
+    database::Database,
+    wire::{fields::day, status::DOMAIN},
+};
 
 /// How many drivers' names are requested at the same time.
 const NAMES_AT_ONCE: usize = 8;

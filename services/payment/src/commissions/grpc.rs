@@ -9,7 +9,7 @@ use hexcab_proto::{
 use tonic::{Request, Response, Status};
 
 use super::store::{CommissionStore, PostedCommission, StatementOf};
-use crate::{database::Database, status::statement_too_long};
+use crate::{database::Database, wire::status::statement_too_long};
 
 const ALL: &str = "fleets/-";
 

@@ -13,9 +13,9 @@ use super::domain::{
 };
 use crate::{
     commissions::hooks::Commission,
-    fields::or_zero,
     on_account::hooks::{AccountRide, read_account_ride, read_customer},
     payouts::hooks::Compensation,
+    wire::fields::or_zero,
 };
 
 pub mod outgoing;

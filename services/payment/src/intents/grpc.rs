@@ -11,7 +11,7 @@ use hexcab_proto::{
 use tonic::{Request, Response, Status};
 
 use super::store::{IntentStore, IntentWithDetails};
-use crate::{cards::hooks::card_of, status};
+use crate::{cards::hooks::card_of, wire::status};
 
 pub(crate) mod parse;
 pub(crate) mod view;

@@ -9,7 +9,7 @@ use hexcab_proto::{
 use hexcab_types::{Money, Timestamp, id::InvoiceId};
 
 use super::domain::{InvoiceKind, IssuedInvoice, draft::Parties};
-use crate::envelope::outgoing;
+use crate::wire::envelope::outgoing;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MailOccasion {

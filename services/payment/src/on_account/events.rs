@@ -8,7 +8,7 @@ use hexcab_proto::{
 use hexcab_types::{BasisPoints, Money, id::CustomerId};
 
 use super::domain::account_ride::{AccountRide, RideField, place_text};
-use crate::fields::or_zero;
+use crate::wire::fields::or_zero;
 
 pub fn customer(trip: &Trip) -> Result<Option<CustomerId>, FieldError> {
     let billing = trip.billing.as_ref();

@@ -8,7 +8,7 @@ use hexcab_proto::{
 use hexcab_types::{Money, Timestamp};
 
 use super::domain::payout::Batch;
-use crate::envelope::outgoing;
+use crate::wire::envelope::outgoing;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PayoutEvent {

@@ -26,7 +26,7 @@ use super::{
 use crate::{
     database::{RequestError, StoreError},
     refusal::RequestRefusal,
-    status,
+    wire::status,
 };
 
 pub mod compensations;

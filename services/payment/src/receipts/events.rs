@@ -9,9 +9,11 @@ use hexcab_types::Timestamp;
 
 use super::domain::NewReceipt;
 use crate::{
-    envelope::{event_id, outgoing},
-    fields::some,
     intents::domain::Intent,
+    wire::{
+        envelope::{event_id, outgoing},
+        fields::some,
+    },
 };
 
 pub fn page_path(key: &str) -> String {

@@ -15,7 +15,7 @@ use super::{
     domain::{Company, Line, Place, PricedBy, RideSummary, Route, Stop},
     store::{CreditNote, IssuedReceipt, ReceiptKey, ReceiptKind, ReceiptStore},
 };
-use crate::{database::Database, receipts::events::page_path, status::DOMAIN};
+use crate::{database::Database, receipts::events::page_path, wire::status::DOMAIN};
 
 /// Implements the gRPC service.
 #[derive(Clone)]

@@ -24,7 +24,7 @@ use super::{
     finding::Kind,
     mismatches::{ResolveError, ResolveRequest, name},
 };
-use crate::{database::StoreError, status::DOMAIN};
+use crate::{database::StoreError, wire::status::DOMAIN};
 
 /// Maximum length of a reason in characters.
 const REASON_MAX: usize = 500;

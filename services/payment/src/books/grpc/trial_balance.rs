@@ -7,7 +7,7 @@ use hexcab_proto::payment::v1::{self as proto, GetTrialBalanceRequest, GetTrialB
 use hexcab_types::{Currency, Money, MoneyError};
 use tonic::{Request, Response, Status};
 
-use crate::{books::store::BookStore, database::StoreError, fields::some};
+use crate::{books::store::BookStore, database::StoreError, wire::fields::some};
 
 pub async fn get_trial_balance(
     store: &BookStore,

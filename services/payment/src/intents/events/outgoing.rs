@@ -8,12 +8,14 @@ use hexcab_proto::{
 use hexcab_types::{Money, Timestamp};
 
 use crate::{
-    envelope::{event_id, outgoing},
-    fields::{WireMoney, some},
     intents::domain::{
         AdditionalCharge, AdditionalChargeKind, Charge, DriverPay, Intent, Method, Refund,
         decide::Event,
         dispute::{Dispute, DisputeState},
+    },
+    wire::{
+        envelope::{event_id, outgoing},
+        fields::{WireMoney, some},
     },
 };
 

@@ -10,8 +10,8 @@ use hexcab_proto::{
 use hexcab_types::{DebtPaymentId, Money, Page, RequestKey, RiderId, TripId};
 
 use crate::{
-    fields::{positive, text},
     intents::domain::refund::{EarlierRefunds, RefundTerms},
+    wire::fields::{positive, text},
 };
 
 pub fn list_intents(request: &ListIntentsRequest) -> Result<(Vec<&'static str>, Page), FieldError> {

@@ -10,7 +10,6 @@ use hexcab_proto::{
 use hexcab_types::Money;
 
 use crate::{
-    fields::some,
     intents::{
         domain::{
             AdditionalCharge, AdditionalChargeKind, AnswerState, FinalAnswer, Intent, Method,
@@ -20,6 +19,7 @@ use crate::{
         },
         store::{Confirmation, IntentDetails},
     },
+    wire::fields::some,
 };
 
 /// An intent with its charges, refunds and disputes.

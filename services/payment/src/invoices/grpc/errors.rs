@@ -5,7 +5,7 @@ use tonic::{Code, Status};
 
 use crate::{
     invoices::{directory::DirectoryError, domain::InvoiceRefusal, store::InvoiceError},
-    status::DOMAIN,
+    wire::status::DOMAIN,
 };
 
 impl From<InvoiceRefusal> for Status {

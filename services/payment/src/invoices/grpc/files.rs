@@ -14,7 +14,7 @@ use tonic::{Code, Status};
 
 use crate::{
     invoices::{domain::IssuedInvoice, events::page_path},
-    status::DOMAIN,
+    wire::status::DOMAIN,
 };
 
 /// The most incoming transfers in a statement. Each needs a transaction within the call's deadline.

@@ -14,7 +14,6 @@ use hexcab_types::Timestamp;
 use uuid::Uuid;
 
 use crate::{
-    fields::day,
     invoices::{
         domain::{
             IssuedInvoice, RIDES_MAX,
@@ -23,6 +22,7 @@ use crate::{
         },
         store::{InvoiceFilter, InvoiceKey, InvoiceState, NewCorrection, NewCreditNote},
     },
+    wire::fields::day,
 };
 
 /// The maximum length of a reason or a note, characters.

@@ -15,7 +15,7 @@ use tonic::{Code, Request, Response, Status};
 use crate::{
     database::Database,
     payouts::{domain::compensation::GrantedCompensation, store::PayoutStore},
-    status::DOMAIN,
+    wire::status::DOMAIN,
 };
 
 pub struct Compensations {

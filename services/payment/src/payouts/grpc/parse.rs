@@ -13,7 +13,6 @@ use hexcab_proto::{
 use hexcab_types::{Currency, DriverId, PayoutId, RequestKey, Timestamp};
 
 use crate::{
-    fields::{positive, text},
     payouts::{
         domain::{
             payout::{AccountRule, Batch, PayoutRefusal},
@@ -21,6 +20,7 @@ use crate::{
         },
         store::{driver_payments::NewDriverPayment, payouts::PayoutRequest},
     },
+    wire::fields::{positive, text},
 };
 
 /// Returns the request key and the parameters of the batch.

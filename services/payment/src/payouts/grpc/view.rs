@@ -12,7 +12,6 @@ use tonic::Status;
 
 use crate::{
     database::StoreError,
-    fields::some,
     payouts::{
         domain::{
             driver_payment::DriverPayment,
@@ -21,6 +20,7 @@ use crate::{
         },
         store::statements::{Statement, StatementLine, StatementSubject},
     },
+    wire::fields::some,
 };
 
 pub fn batch(batch: &Batch) -> Result<proto::PayoutBatch, Status> {
