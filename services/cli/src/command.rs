@@ -1,36 +1,33 @@
 //! The commands, one file each. A command prints its result to stdout and its progress to stderr,
 //! and returns its exit code.
 
-pub mod backup;
-pub mod broker;
+pub mod accounts;
 pub mod chaos;
 pub mod city;
 pub mod cluster;
-pub mod codes;
 pub mod doctor;
-pub mod drivers;
 pub mod env;
 pub mod evaluate;
 pub mod events;
 pub mod explain;
-pub mod ledger;
 pub mod log;
-pub mod operator;
+pub mod money;
 pub mod overload;
-mod payment;
-pub mod postgres;
-pub mod reconcile;
-pub mod recovered;
-pub mod restore;
 pub mod ride;
 pub mod service;
 pub mod setup;
 pub mod status;
-pub mod token;
+pub mod stores;
 pub mod up;
-pub mod upgrade;
 pub mod usage;
 pub mod verify;
+
+// Released paths.
+pub use self::{
+    accounts::{codes, drivers, operator, token},
+    money::{ledger, reconcile},
+    stores::{backup, broker, postgres, recovered, restore, upgrade},
+};
 
 use std::process::ExitCode;
 

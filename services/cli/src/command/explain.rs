@@ -13,7 +13,7 @@ use hexcab_proto::dispatch::v1::{
 };
 use hexcab_stack::folder::CityFile;
 
-use super::payment::channel_to;
+use super::money::payment::channel_to;
 use crate::cli::ExplainArguments;
 
 /// Prints the explanation. The exit code is 1 when dispatch has no decision about the trip.

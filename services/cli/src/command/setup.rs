@@ -56,7 +56,7 @@ pub async fn run(arguments: SetupArguments) -> anyhow::Result<ExitCode> {
     let proxy = start::proxy(&layout, &plan).await;
     account.give(&layout.own_proxy())?;
     let link = match &city {
-        start::CityState::Running(file) => super::operator::invite_first(file).await?,
+        start::CityState::Running(file) => super::accounts::operator::invite_first(file).await?,
         start::CityState::Stopped | start::CityState::Outdated => None,
     };
     let text = next_steps::text(&layout, &plan, &city, &proxy, link.as_deref());

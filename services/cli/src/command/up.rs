@@ -16,7 +16,7 @@ use hexcab_stack::{
     systemd, terminal,
 };
 
-use super::operator;
+use super::accounts::operator;
 use crate::{
     cli::{UpArguments, UpCommand},
     local_time,

@@ -79,7 +79,7 @@ async fn balance(
     let even = totals
         .values()
         .all(|(posted, pending)| (posted.minor, pending.minor) == (0, 0));
-    Ok(super::exit_code(even))
+    Ok(crate::command::exit_code(even))
 }
 
 /// An account in one currency: name, posted balance, pending balance.

@@ -41,13 +41,13 @@ pub async fn run(arguments: ReconcileArguments) -> anyhow::Result<ExitCode> {
                 println!("{}", table(&open));
             }
             let ended = run.state() == ReconciliationState::Done;
-            Ok(super::exit_code(ended && open.is_empty()))
+            Ok(crate::command::exit_code(ended && open.is_empty()))
         }
         Some(ReconcileCommand::List { all }) => {
             let found = list(&mut payment, all).await?;
             println!("{}", table(&found));
             let open = found.iter().any(|one| one.state() == MismatchState::Open);
-            Ok(super::exit_code(!open))
+            Ok(crate::command::exit_code(!open))
         }
         Some(ReconcileCommand::Adopt {
             mismatch,

@@ -16,8 +16,10 @@ use hexcab_stack::folder::CityFile;
 use hexcab_types::id::FleetId;
 use uuid::Uuid;
 
-use super::payment::channel_to;
-use crate::cli::{DriversArguments, DriversCommand, ImportDriversArguments};
+use crate::{
+    cli::{DriversArguments, DriversCommand, ImportDriversArguments},
+    command::money::payment::channel_to,
+};
 
 /// Number of drivers in one request. Identity accepts at most 100.
 const BATCH: usize = 100;
@@ -98,7 +100,7 @@ async fn run_import(
         }
     }
     print(&summary);
-    Ok(super::exit_code(summary.refused.is_empty()))
+    Ok(crate::command::exit_code(summary.refused.is_empty()))
 }
 
 impl ImportSummary {
