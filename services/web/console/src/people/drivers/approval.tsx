@@ -10,7 +10,7 @@ import { useImage } from '../../../../shared/src/photos/use-image';
 import { Ask } from '../../parts/ask';
 import { t, words } from '../../locale/language';
 import { expiryText, looksOf, nameOf, waitingPhotos, type Driver } from './fleet';
-import { fullName } from './photo-names';
+import { fullName } from './photos/photo-names';
 import { obstacleText } from './obstacle';
 import { lastingObstacles } from './status';
 

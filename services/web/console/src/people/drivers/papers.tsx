@@ -6,7 +6,7 @@ import { Ask, textOf } from '../../parts/ask';
 import { Part } from '../../parts/layout';
 import { t, words } from '../../locale/language';
 import { expiryLevel, expiryText, nameOf, type Document, type Driver } from './fleet';
-import { Photos } from './photos';
+import { Photos } from './photos/photos';
 import { submitFor } from './submit';
 
 /** The papers that every driver needs, unless the settings of identity name others. */

@@ -9,7 +9,7 @@ import { ChangePhone } from '../../parts/phone';
 import { t } from '../../locale/language';
 import { dayIn, nameOf, type Driver } from './fleet';
 import { useFleetNames } from './fleet-names';
-import { Photos } from './photos';
+import { Photos } from './photos/photos';
 import { submitFor } from './submit';
 
 export function Person({ driver, city, changed }: { driver: Driver; city: LiveCity; changed: () => void }) {

@@ -11,7 +11,7 @@ import { say } from '../../parts/notice';
 import { t, words } from '../../locale/language';
 import { problemText } from '../../locale/problems';
 import { dayIn, looksOf, nameOf, type Driver } from './fleet';
-import { Photos } from './photos';
+import { Photos } from './photos/photos';
 import { submitFor } from './submit';
 
 type Vehicle = Schemas['VehicleView'];

@@ -1,6 +1,6 @@
 /** The words for what a photo shows. */
-import type { Subject } from '../../../../shared/src/photos/subject';
-import { t, words } from '../../locale/language';
+import type { Subject } from '../../../../../shared/src/photos/subject';
+import { t, words } from '../../../locale/language';
 
 const SHORT = {
   FACE: t('Face', 'Gesicht'),

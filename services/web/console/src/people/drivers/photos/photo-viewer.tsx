@@ -1,17 +1,17 @@
 /** A photo as large as the window allows, beside what the driver has typed. Arrow keys lead through all photos of the driver. */
 import { useState } from 'preact/hooks';
-import { post, remove } from '../../../../shared/src/gateway/api';
-import { useModal } from '../../../../shared/src/page/modal';
-import { FileButton } from '../../../../shared/src/photos/file-button';
-import { plateKey, type Photo, type Subject } from '../../../../shared/src/photos/subject';
-import { photosOfDriver } from '../../../../shared/src/photos/transfer';
-import { useImage } from '../../../../shared/src/photos/use-image';
-import { isOfHouse, may } from '../fleets/me';
-import { Icon } from '../../parts/icon';
-import { Ask, textOf } from '../../parts/ask';
-import { Row } from '../../parts/row';
-import { t } from '../../locale/language';
-import { expiryLevel, expiryText, inWords, looksOf, nameOf, type Driver } from './fleet';
+import { post, remove } from '../../../../../shared/src/gateway/api';
+import { useModal } from '../../../../../shared/src/page/modal';
+import { FileButton } from '../../../../../shared/src/photos/file-button';
+import { plateKey, type Photo, type Subject } from '../../../../../shared/src/photos/subject';
+import { photosOfDriver } from '../../../../../shared/src/photos/transfer';
+import { useImage } from '../../../../../shared/src/photos/use-image';
+import { isOfHouse, may } from '../../fleets/me';
+import { Icon } from '../../../parts/icon';
+import { Ask, textOf } from '../../../parts/ask';
+import { Row } from '../../../parts/row';
+import { t } from '../../../locale/language';
+import { expiryLevel, expiryText, inWords, looksOf, nameOf, type Driver } from '../fleet';
 import { fullName } from './photo-names';
 
 /** The order of the page: the face, the papers, the vehicles. */

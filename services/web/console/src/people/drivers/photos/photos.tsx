@@ -1,20 +1,20 @@
 /** The photos beside a paper, a vehicle or a name, and the places where an operator adds one for the driver. */
 import { useState } from 'preact/hooks';
-import { CameraIcon } from '../../../../shared/src/photos/camera-icon';
-import { FileButton } from '../../../../shared/src/photos/file-button';
-import { photoProblem } from '../../../../shared/src/photos/problems';
-import { photosOf, type Photo, type Subject } from '../../../../shared/src/photos/subject';
-import { photosOfDriver } from '../../../../shared/src/photos/transfer';
-import { dropUpload, upload, uploadOf } from '../../../../shared/src/photos/uploads';
-import { useImage } from '../../../../shared/src/photos/use-image';
-import { may } from '../fleets/me';
-import { say } from '../../parts/notice';
-import { t } from '../../locale/language';
-import { problemText } from '../../locale/problems';
-import type { Driver } from './fleet';
+import { CameraIcon } from '../../../../../shared/src/photos/camera-icon';
+import { FileButton } from '../../../../../shared/src/photos/file-button';
+import { photoProblem } from '../../../../../shared/src/photos/problems';
+import { photosOf, type Photo, type Subject } from '../../../../../shared/src/photos/subject';
+import { photosOfDriver } from '../../../../../shared/src/photos/transfer';
+import { dropUpload, upload, uploadOf } from '../../../../../shared/src/photos/uploads';
+import { useImage } from '../../../../../shared/src/photos/use-image';
+import { may } from '../../fleets/me';
+import { say } from '../../../parts/notice';
+import { t } from '../../../locale/language';
+import { problemText } from '../../../locale/problems';
+import type { Driver } from '../fleet';
 import { fullName, shortName } from './photo-names';
 import { PhotoState, PhotoViewer } from './photo-viewer';
-import { approveOwnChange } from './submit';
+import { approveOwnChange } from '../submit';
 import './photos.css';
 
 interface Props {
