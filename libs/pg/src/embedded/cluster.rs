@@ -29,16 +29,13 @@ const LEFTOVER_POLL: Duration = Duration::from_millis(10);
 const LOG_TAIL_LINES: usize = 12;
 
 /// Settings of a small server, because many of them run on one machine.
-const SETTINGS: [&str; 15] = [
+const SETTINGS: [&str; 14] = [
     "listen_addresses=127.0.0.1",
     "unix_socket_directories=",
     "max_connections=120",
     "shared_buffers=32MB",
     "huge_pages=off",
     "jit=off",
-    // Otherwise each connection loads the library from the disk, where an update of the package
-    // can have put one that does not fit the running server. The migrations need no other library.
-    "shared_preload_libraries=plpgsql",
     "max_pred_locks_per_transaction=256",
     "max_parallel_workers_per_gather=0",
     "wal_level=minimal",
@@ -99,6 +96,25 @@ impl Cluster {
         Ok(cluster)
     }
 
+    /// Without preloading, each connection loads plpgsql from the disk, where an update of the
+    /// package can have put one that does not fit the running server. The command line overrides
+    /// the configuration files, so it repeats the libraries that an administrator has set there.
+    fn preloaded_libraries(&self) -> String {
+        const SETTING: &str = "shared_preload_libraries";
+        let files = ["postgresql.conf", "postgresql.auto.conf"]
+            .map(|file| std::fs::read_to_string(self.data().join(file)).unwrap_or_default());
+        let configured = files
+            .iter()
+            .flat_map(|text| text.lines())
+            .filter_map(|line| line.split('#').next()?.trim().strip_prefix(SETTING))
+            .map(|value| value.trim_matches([' ', '\t', '=', '\'']))
+            .next_back();
+        match configured {
+            None | Some("") => format!("{SETTING}=plpgsql"),
+            Some(libraries) => format!("{SETTING}=plpgsql,{libraries}"),
+        }
+    }
+
     /// Starts a supervised server on this port. `settings` override the defaults.
     pub fn spawn(
         &self,
@@ -114,7 +130,12 @@ impl Cluster {
             Durability::Test => &["fsync=off", "synchronous_commit=on"],
         };
         let port = format!("port={port}");
-        let own = SETTINGS.iter().chain(durable).copied().chain([&*port]);
+        let libraries = self.preloaded_libraries();
+        let own = SETTINGS
+            .iter()
+            .chain(durable)
+            .copied()
+            .chain([&*port, &*libraries]);
         // If a setting occurs twice, Postgres uses the last one.
         for setting in own.chain(settings.iter().map(String::as_str)) {
             arguments.extend(["-c".to_owned(), setting.to_owned()]);

@@ -65,6 +65,24 @@ async fn a_new_connection_has_plpgsql_before_its_first_function_call() {
 }
 
 #[tokio::test]
+async fn libraries_of_the_configuration_files_are_loaded_too() {
+    let dir = tempfile::tempdir().unwrap();
+    let first = started(dir.path()).await;
+    first.create_database("trip").await.unwrap();
+    run(
+        &first,
+        "ALTER SYSTEM SET shared_preload_libraries = 'pg_stat_statements'",
+    )
+    .await;
+    first.stop().await;
+    let second = started(dir.path()).await;
+    let settings = "SELECT count(*)::int FROM pg_settings
+                    WHERE name IN ('plpgsql.check_asserts', 'pg_stat_statements.max')";
+    assert_eq!(number(&second, settings).await, 2);
+    second.stop().await;
+}
+
+#[tokio::test]
 async fn a_server_requires_the_password_and_is_not_root() {
     let dir = tempfile::tempdir().unwrap();
     let postgres = started(dir.path()).await;
