@@ -9,10 +9,11 @@
 //! - Rows that are being handled make progress during a claim. They use the same connections to
 //!   Postgres, so a claim that stopped them could wait for a connection that only they can give
 //!   back.
+//! - A row that ends without a backlog costs one claim and one question for the next due time.
 
-use std::{pin::pin, sync::Arc, time::Duration};
+use std::{future::pending, pin::pin, sync::Arc, time::Duration};
 
-use futures::{StreamExt as _, future::OptionFuture, stream::FuturesUnordered};
+use futures::{StreamExt as _, stream::FuturesUnordered};
 use hexcab_chassis::Clock;
 use hexcab_types::Timestamp;
 use sqlx::PgPool;
@@ -24,6 +25,9 @@ use crate::PgError;
 
 /// The pause after a query for rows has failed.
 const ERROR_PAUSE: Duration = Duration::from_millis(500);
+
+/// How long after the begin of a row the runner asks when the next one is due, if none has ended.
+const WORKING_PAUSE: Duration = Duration::from_millis(250);
 
 /// Rows that one replica at a time handles, for as long as its lease on them lasts.
 pub trait LeasedWork: Sync {
@@ -98,63 +102,92 @@ impl Runner {
             work.handle(row).await;
             receiver
         };
+        let mut cause = Cause::Poll;
         while !shutdown.is_cancelled() {
             running.has_new_room = false;
             let round_began = self.clock.now();
-            let filled = self.fill(work, &mut running, handle).await;
-            let again_at = filled.unwrap_or_else(|error| {
+            let filled = self.fill(work, &mut running, handle, cause).await;
+            let pause = filled.unwrap_or_else(|error| {
                 let error = format!("{error:#}");
                 tracing::warn!(error, "cannot read the {}; retrying", W::ROWS);
-                Some(self.clock.now() + ERROR_PAUSE)
+                Pause::Until(self.clock.now() + ERROR_PAUSE, Cause::Poll)
             });
+            let after_row = match pause {
+                Pause::Full => Cause::Due,
+                Pause::Working | Pause::Until(..) => Cause::RowEnded,
+            };
             if running.has_new_room {
+                cause = after_row;
                 continue;
             }
-            let due: OptionFuture<_> = again_at.map(|at| self.clock.pause(round_began, at)).into();
-            tokio::select! {
-                () = shutdown.cancelled() => {}
-                Some(receiver) = running.rows.next() => running.remove(receiver),
-                () = self.wake.notified() => {}
-                Some(()) = due => {}
-            }
+            cause = tokio::select! {
+                () = shutdown.cancelled() => break,
+                Some(receiver) = running.rows.next() => {
+                    running.remove(receiver);
+                    after_row
+                }
+                () = self.wake.notified() => Cause::Woken,
+                cause = self.wait(round_began, pause) => cause,
+            };
         }
         while running.rows.next().await.is_some() {}
     }
 
-    /// Begins the due rows for which there is room. Returns when to look again, or `None` if that
-    /// is when a row has ended.
+    async fn wait(&self, round_began: Timestamp, pause: Pause) -> Cause {
+        match pause {
+            Pause::Full => pending().await,
+            Pause::Working => {
+                tokio::time::sleep(self.poll_interval.min(WORKING_PAUSE)).await;
+                Cause::RowEnded
+            }
+            Pause::Until(at, cause) => {
+                self.clock.pause(round_began, at).await;
+                cause
+            }
+        }
+    }
+
+    /// Begins the due rows for which there is room.
     async fn fill<W: LeasedWork, F: Future<Output = Uuid>>(
         &self,
         work: &W,
         running: &mut Running<F>,
         handle: impl Fn(W::Row, Uuid) -> F,
-    ) -> anyhow::Result<Option<Timestamp>> {
+        cause: Cause,
+    ) -> anyhow::Result<Pause> {
         // The time is read before the queries, so a clock that jumps during them ends the pause.
         let now = self.clock.now();
         let receivers = running.receivers.clone();
         let Some(round) = self.round(now, &receivers) else {
-            return Ok(None);
+            return Ok(Pause::Full);
         };
-        if W::CHECKS_BEFORE_CLAIM {
+        let checks_first = match cause {
+            Cause::Due => false,
+            Cause::RowEnded => true,
+            Cause::Woken | Cause::Poll => W::CHECKS_BEFORE_CLAIM,
+        };
+        if checks_first {
             let next_due = running.during(work.next_due(round)).await?;
-            if next_due.is_none_or(|due| due > now) {
-                return Ok(Some(self.end_of_pause(now, next_due)));
+            // The time of an overdue row can be that at which the answer has arrived.
+            if next_due.is_none_or(|due| due > self.clock.now()) {
+                return Ok(self.pause(now, next_due));
             }
         }
-        for row in running.during(work.claim(round)).await? {
+        let rows = running.during(work.claim(round)).await?;
+        let claimed = rows.len();
+        for row in rows {
             let receiver = W::receiver(&row);
             running.receivers.push(receiver);
             running.rows.push(handle(row, receiver));
         }
-        if running.has_new_room {
-            return Ok(None);
+        if claimed as i64 >= round.room {
+            return Ok(Pause::Full);
         }
-        let receivers = running.receivers.clone();
-        let Some(round) = self.round(now, &receivers) else {
-            return Ok(None);
-        };
+        if claimed > 0 || running.has_new_room {
+            return Ok(Pause::Working);
+        }
         let next_due = running.during(work.next_due(round)).await?;
-        Ok(Some(self.end_of_pause(now, next_due)))
+        Ok(self.pause(now, next_due))
     }
 
     fn round<'a>(&self, now: Timestamp, receivers: &'a [Uuid]) -> Option<Round<'a>> {
@@ -166,13 +199,34 @@ impl Runner {
         })
     }
 
-    fn end_of_pause(&self, now: Timestamp, next_due: Option<Timestamp>) -> Timestamp {
+    fn pause(&self, now: Timestamp, next_due: Option<Timestamp>) -> Pause {
         let next_poll = now + self.poll_interval;
-        // `clamp` would panic if a setting makes `pause_min` longer than the interval.
-        next_due
-            .map_or(next_poll, |due| due.min(next_poll))
-            .max(now + self.pause_min)
+        let earliest = now + self.pause_min;
+        match next_due.filter(|due| *due < next_poll) {
+            Some(due) => Pause::Until(due.max(earliest), Cause::Due),
+            None => Pause::Until(next_poll.max(earliest), Cause::Poll),
+        }
     }
+}
+
+/// Why the runner looks for rows. This decides whether a claim is likely to find one.
+#[derive(Debug, Clone, Copy)]
+enum Cause {
+    Woken,
+    Poll,
+    /// A row is known to be due.
+    Due,
+    RowEnded,
+}
+
+/// When the runner looks for rows again, unless it is woken or a row ends before.
+#[derive(Debug, Clone, Copy)]
+enum Pause {
+    /// There is no room, and more rows may be due.
+    Full,
+    /// Rows have begun. Most end at once, and asking for the next one before would be wasted.
+    Working,
+    Until(Timestamp, Cause),
 }
 
 /// The rows that are being handled. The future of each returns its receiver.
@@ -335,6 +389,24 @@ mod tests {
         let counts = run(2, ROWS).await;
         assert_eq!(counts.most_leased, 2);
         assert_eq!(counts.handled, ROWS);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_single_row_costs_one_claim() {
+        let work = one_connection(1);
+        work.counts.lock().claimed = ROWS - 2;
+        let runner = Runner {
+            at_once: 8,
+            pause_min: Duration::from_secs(1),
+            poll_interval: Duration::from_secs(3_600),
+            clock: Clock::system(),
+            wake: Arc::default(),
+        };
+        let all = runner.run(&work, &work.shutdown);
+        time::timeout(Duration::from_secs(60), all)
+            .await
+            .unwrap_err();
+        assert_eq!(work.counts.lock().claimed, ROWS - 1);
     }
 
     #[tokio::test(start_paused = true)]
