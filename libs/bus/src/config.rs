@@ -44,9 +44,9 @@ pub struct BusConfig {
     pub fetch_wait_ms: u32,
     /// Maximum number of events that the relay publishes in one batch.
     pub relay_batch_max: u32,
-    /// Milliseconds between two reads of the outbox while it is empty. An outbox that stays empty is
-    /// read less often until this process writes an event: four times per second if the service has
-    /// other replicas, else once.
+    /// Minimum milliseconds between two reads of the outbox. The relay reads when its process has
+    /// committed an event, and otherwise once a second. If the service has other replicas, it polls
+    /// at this interval, and four times a second while the outbox stays empty.
     pub relay_idle_ms: u64,
     /// Milliseconds that a partition pauses when a dependency is unavailable for the first time.
     /// The pause doubles with every further failure.

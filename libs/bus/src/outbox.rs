@@ -5,31 +5,23 @@
 //! insert its event itself, with an id from [`new_id`] and the columns that [`append_with_id`]
 //! sets. The other columns have defaults and belong to the relay.
 
-use std::sync::LazyLock;
+pub(crate) mod expected;
 
 use hexcab_pg::{PgError, named};
 use hexcab_types::EventId;
 use sqlx::PgConnection;
-use tokio::sync::watch;
 use uuid::Uuid;
 
+use self::expected::ExpectedEvents;
 use crate::Outgoing;
-
-/// Changes when this process writes an event, before the event's transaction is committed. It only
-/// tells relays that it is worth looking, so all databases of a process can share it.
-static WRITTEN: LazyLock<watch::Sender<()>> = LazyLock::new(|| watch::Sender::new(()));
-
-/// Reports every event that this process writes.
-pub(crate) fn written() -> watch::Receiver<()> {
-    WRITTEN.subscribe()
-}
 
 /// Creates an event id. It contains the time (UUID version 7), by which the outbox and the inboxes
 /// are partitioned.
 pub fn new_id() -> EventId {
+    let id = Uuid::now_v7();
     // Every writer comes by here, also one that inserts the event in a statement of its own.
-    WRITTEN.send_replace(());
-    Uuid::now_v7().into()
+    ExpectedEvents::of_process().add(id);
+    id.into()
 }
 
 /// Writes an event to the outbox in the open transaction.
@@ -74,10 +66,12 @@ pub async fn append_with_id(
 mod tests {
     use super::*;
 
-    #[test]
-    fn a_writer_that_only_takes_an_id_wakes_a_quiet_relay() {
-        let written = written();
+    #[tokio::test(start_paused = true)]
+    async fn a_writer_that_only_takes_an_id_wakes_a_quiet_relay() {
         new_id();
-        assert!(written.has_changed().unwrap());
+        let expected = ExpectedEvents::of_process().oldest();
+        tokio::time::timeout(expected::EXPECTED_FOR, expected)
+            .await
+            .unwrap();
     }
 }

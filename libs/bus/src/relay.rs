@@ -4,11 +4,11 @@
 //! - A row is read only when no open transaction can still commit a row before it. Otherwise the
 //!   cursor could pass such a transaction's rows. Transactions in other databases and migrations
 //!   write no rows here, so they delay nothing, however long they take.
-//! - The cursor moves after Kafka acknowledged the whole batch, and only if it still stands where
-//!   the batch began, so that a concurrent [`republish`] is kept.
+//! - The cursor moves after Kafka acknowledged the whole batch. It is stored once a second, and only
+//!   if nobody else has written it, so that a concurrent [`republish`] is kept.
 //! - A batch that fails is discarded before the lock is released, so none of its events arrives
 //!   after those of the next relay, or after a [`recall()`].
-//! - A relay that ends before it moves the cursor publishes events twice. The inbox ignores the
+//! - A relay that ends before it stores the cursor publishes events twice. The inbox ignores the
 //!   repetitions.
 //! - The active relay also maintains the partitions ([`retention`]).
 
@@ -19,7 +19,10 @@ mod watch;
 
 use std::{collections::BTreeMap, pin::pin, time::Duration};
 
-use futures::future::{BoxFuture, try_join_all};
+use futures::{
+    FutureExt as _,
+    future::{BoxFuture, try_join_all},
+};
 use hexcab_chassis::crash;
 use hexcab_pg::{MIGRATION_SESSION, Pg, PgError};
 use hexcab_telemetry::with_causes;
@@ -37,6 +40,7 @@ use crate::{
 };
 
 pub use cursor::republish;
+use cursor::{Cursor, Position};
 use polling::Polling;
 pub use recall::recall;
 
@@ -59,16 +63,18 @@ const OWNERS_INTERVAL: Duration = Duration::from_millis(250);
 const DELIVERY_TIMEOUT_MS: u32 = 300_000;
 
 /// Reads the rows after the cursor and before the oldest open transaction. If `$2` is true, those
-/// of other databases and those with the application name `$3` do not count.
+/// of other databases and those with the application name `$3` do not count. `$4` to `$6` are a
+/// [`Position`] that is ahead of the stored cursor, or NULL.
 ///
 /// The lateral subquery lets each partition start its index scan at the cursor; a plain join would
 /// compare the cursor with every row.
 const NEXT_EVENTS: &str = "
-    SELECT c.tx_id::text AS from_tx_id, c.seq AS from_seq, o.*
+    SELECT c.xmin::text AS cursor_version, o.*
     FROM outbox_cursor c CROSS JOIN LATERAL (
         SELECT tx_id::text AS tx_id, seq, event_id, topic, key, kind, source, subject, occur_time, traceparent, payload
         FROM outbox
-        WHERE (outbox.tx_id, outbox.seq) > (c.tx_id, c.seq)
+        WHERE (outbox.tx_id, outbox.seq) > (CASE WHEN c.xmin::text = $4 THEN $5::text::xid8 ELSE c.tx_id END,
+                                            CASE WHEN c.xmin::text = $4 THEN $6 ELSE c.seq END)
           AND outbox.tx_id < (SELECT CASE WHEN $2 THEN coalesce((
                   SELECT open FROM pg_snapshot_xip(s) open WHERE open::xid NOT IN (
                       SELECT backend_xid FROM pg_stat_activity
@@ -105,11 +111,8 @@ impl From<sqlx::Error> for RelayError {
 
 #[derive(FromRow)]
 struct UnpublishedEvent {
-    /// The cursor at the time of the read.
-    from_tx_id: String,
-    from_seq: i64,
-    tx_id: String,
-    seq: i64,
+    #[sqlx(flatten)]
+    position: Position,
     event_id: Uuid,
     topic: String,
     key: String,
@@ -214,9 +217,30 @@ impl Relay {
                 "the database was restored to another server; its outbox events got new transaction ids"
             );
         }
+        let mut cursor = Cursor::new();
+        let ended = self
+            .publish(&mut connection, &mut cursor, producer, shutdown, pause)
+            .await;
+        // Also after an error of Kafka, so that the next relay repeats no acknowledged event.
+        let stored = cursor.store(&mut connection).await;
+        ended?;
+        stored?;
+        let _ = connection.close().await;
+        Ok(())
+    }
+
+    /// Publishes until shutdown or an error.
+    async fn publish(
+        &self,
+        connection: &mut PgConnection,
+        cursor: &mut Cursor,
+        producer: &Producer,
+        shutdown: &CancellationToken,
+        pause: &mut Duration,
+    ) -> Result<(), RelayError> {
         let mut maintain_at = Instant::now();
-        // Created before the first read, so that an event written during a read is not missed.
-        let mut polling = Polling::new(Duration::from_millis(self.config.relay_idle_ms));
+        let shortest_pause = Duration::from_millis(self.config.relay_idle_ms);
+        let mut polling = Polling::new(shortest_pause, self.pg.commits());
         let mut find_owners_at = Instant::now();
         loop {
             if Instant::now() >= maintain_at {
@@ -224,43 +248,61 @@ impl Relay {
                 maintain_at = Instant::now() + MAINTENANCE_INTERVAL;
             }
             let finds_owners = Instant::now() >= find_owners_at;
-            let published = self
-                .publish_batch(&mut connection, producer, finds_owners)
+            polling.begin_read();
+            let events = self
+                .publish_batch(connection, cursor, producer, finds_owners)
                 .await?;
-            // After a full batch, more events can wait behind the same transaction.
-            if finds_owners && published < self.config.relay_batch_max as usize {
-                find_owners_at = Instant::now() + OWNERS_INTERVAL;
+            if let Some(last) = events.last() {
+                cursor.advance(last.position.clone());
+                polling.published(&events.iter().map(|event| event.event_id).collect());
             }
             *pause = BACKOFF.0;
             if shutdown.is_cancelled() {
-                let _ = connection.close().await;
                 return Ok(());
             }
-            if published > 0 {
-                polling.found_events();
+            if cursor.due().now_or_never().is_some() {
+                cursor.store(connection).await?;
+            }
+            // After a full batch, more events can wait behind the same transaction.
+            if events.len() >= self.config.relay_batch_max.max(1) as usize {
                 continue;
             }
-            polling.look_for_standby(&mut connection).await?;
-            shutdown.run_until_cancelled(polling.wait()).await;
+            if finds_owners {
+                find_owners_at = Instant::now() + OWNERS_INTERVAL;
+            }
+            polling.look_for_standby(connection).await?;
+            let mut next_read = pin!(shutdown.run_until_cancelled(polling.wait()));
+            tokio::select! {
+                _ = &mut next_read => {}
+                () = cursor.due() => {
+                    cursor.store(connection).await?;
+                    next_read.await;
+                }
+            }
         }
     }
 
-    /// Publishes the next events and moves the cursor. Returns the number of events.
+    /// Publishes the next events, and returns them.
     async fn publish_batch(
         &self,
         connection: &mut PgConnection,
+        cursor: &Cursor,
         producer: &Producer,
         finds_owners: bool,
-    ) -> Result<usize, RelayError> {
+    ) -> Result<Vec<UnpublishedEvent>, RelayError> {
+        let after = cursor.unstored();
         let events: Vec<UnpublishedEvent> = sqlx::query_as(NEXT_EVENTS)
             .bind(i64::from(self.config.relay_batch_max))
             .bind(finds_owners)
             .bind(MIGRATION_SESSION)
+            .bind(after.map(|after| &after.cursor_version))
+            .bind(after.map(|after| &after.tx_id))
+            .bind(after.map(|after| after.seq))
             .fetch_all(&mut *connection)
             .await?;
-        let Some(last) = events.last() else {
-            return Ok(0);
-        };
+        if events.is_empty() {
+            return Ok(events);
+        }
         crash::point("relay.read");
         if let Err(error) = self.deliver(connection, producer, &events).await {
             producer.discard().await;
@@ -268,20 +310,7 @@ impl Relay {
         }
         self.count(&events);
         crash::point("relay.sent");
-        let moved = sqlx::query(
-            "UPDATE outbox_cursor SET tx_id = $1::text::xid8, seq = $2 WHERE tx_id = $3::text::xid8 AND seq = $4",
-        )
-        .bind(&last.tx_id)
-        .bind(last.seq)
-        .bind(&last.from_tx_id)
-        .bind(last.from_seq)
-        .execute(&mut *connection)
-        .await?;
-        crash::point("relay.moved");
-        if moved.rows_affected() == 0 {
-            tracing::info!("a republish moved the cursor; continuing from there");
-        }
-        Ok(events.len())
+        Ok(events)
     }
 
     /// Sends the events, and waits until Kafka has acknowledged all of them.

@@ -37,6 +37,7 @@ use hexcab_telemetry::metrics::{Gauge, KeyValue};
 use serde::{Deserialize, Serialize};
 use sqlx::{PgConnection, PgPool, postgres::PgPoolOptions};
 
+use tokio::{sync::watch, time::Instant};
 use tracing::{Span, field::Empty};
 
 use breaker::Breaker;
@@ -104,6 +105,7 @@ pub struct Pg {
     pool: PgPool,
     statement_pool: Arc<StatementPool>,
     breaker: Arc<Breaker>,
+    committed: watch::Sender<Instant>,
     database: String,
     name: String,
 }
@@ -183,6 +185,7 @@ impl Pg {
             pool,
             statement_pool,
             breaker,
+            committed: watch::Sender::new(Instant::now()),
             database,
             name,
         })
@@ -191,6 +194,12 @@ impl Pg {
     /// The pool, for reads without a transaction.
     pub fn pool(&self) -> &PgPool {
         &self.pool
+    }
+
+    /// When [`Pg::serializable`], [`Pg::idempotent`] or [`Pg::single_statement`] last
+    /// committed a transaction of this pool.
+    pub fn commits(&self) -> watch::Receiver<Instant> {
+        self.committed.subscribe()
     }
 
     pub(crate) fn statement_pool(&self) -> &StatementPool {
@@ -266,8 +275,11 @@ impl Pg {
     }
 
     async fn check(&self, component: &hexcab_chassis::Component) -> Infallible {
+        let mut commits = self.commits();
         loop {
-            let is_available = self.is_available().await;
+            // A commit since the last check has shown that the server accepts changes.
+            let has_committed = commits.borrow_and_update().has_changed();
+            let is_available = has_committed || self.is_available().await;
             component.set(is_available);
             self.measure();
             if is_available {

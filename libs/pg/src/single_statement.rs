@@ -55,6 +55,7 @@ impl Pg {
             loop {
                 match self.statement_pool().send(name, statement()).await {
                     AttemptResult::Done(row) => {
+                        self.committed.send_replace(Instant::now());
                         Span::current().record("hexcab.db.tries", tries.count());
                         return Ok(row);
                     }

@@ -15,6 +15,7 @@ use std::{
 
 use parking_lot::Mutex;
 use sqlx::{PgConnection, Postgres, Transaction};
+use tokio::time::Instant;
 use tracing::Instrument as _;
 
 use crate::{
@@ -105,6 +106,7 @@ impl Pg {
             loop {
                 match self.attempt(name, &mut body, is_idempotent).await {
                     AttemptResult::Done(value) => {
+                        self.committed.send_replace(Instant::now());
                         tracing::Span::current().record("hexcab.db.tries", tries.count());
                         return Ok(value);
                     }

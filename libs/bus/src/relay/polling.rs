@@ -1,15 +1,19 @@
-//! Decides when a relay reads an empty outbox again. These reads are most of what an idle city does.
+//! Decides when a relay reads the outbox.
 //!
-//! A relay learns at once that its own process writes an event. The events of other replicas it
-//! finds only by reading, so it reads more often while another replica exists. Each replica has a
-//! relay, and a relay on standby shows itself with a shared advisory lock.
+//! It reads when its own process has committed an event. The events of other replicas it finds only
+//! by polling, so it polls more often while another replica exists. Each replica has a relay, and a
+//! relay on standby shows itself with a shared advisory lock.
 
-use std::time::Duration;
+use std::{collections::HashSet, time::Duration};
 
 use sqlx::PgConnection;
-use tokio::{sync::watch, time::Instant};
+use tokio::{
+    sync::watch,
+    time::{Instant, sleep_until, timeout},
+};
+use uuid::Uuid;
 
-use crate::outbox;
+use crate::outbox::expected::ExpectedEvents;
 
 /// The key of the lock that relays on standby share: "hexstand" in ASCII.
 const STANDBY_LOCK: i64 = 0x6865_7873_7461_6e64;
@@ -17,33 +21,42 @@ const STANDBY_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// With other replicas, an outbox that was empty for this long is read less often.
 const QUIET_AFTER: Duration = Duration::from_secs(1);
 const QUIET_PAUSE: Duration = Duration::from_millis(250);
-/// Without other replicas, the pause is this part of the time for which the outbox has been empty.
-/// The signal of an event comes before its commit, so one read after the signal is not enough.
+/// While an event of this process is missing, the pause is this part of its age. An older open
+/// transaction can hide it after its commit.
 const PAUSE_DIVISOR: u32 = 2;
 /// The longest pause. Commands such as `republish` change the outbox without a signal.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 pub struct Polling {
     shortest_pause: Duration,
-    written: watch::Receiver<()>,
+    expected: ExpectedEvents,
+    commits: watch::Receiver<Instant>,
+    last_read: Instant,
     last_event: Instant,
     has_standby: bool,
     check_standby_at: Instant,
 }
 
 impl Polling {
-    pub fn new(shortest_pause: Duration) -> Self {
+    pub fn new(shortest_pause: Duration, commits: watch::Receiver<Instant>) -> Self {
         Self {
             shortest_pause,
-            written: outbox::written(),
+            expected: ExpectedEvents::of_process().clone(),
+            commits,
+            last_read: Instant::now(),
             last_event: Instant::now(),
             has_standby: false,
             check_standby_at: Instant::now(),
         }
     }
 
-    pub fn found_events(&mut self) {
+    pub fn begin_read(&mut self) {
+        self.last_read = Instant::now();
+    }
+
+    pub fn published(&mut self, events: &HashSet<Uuid>) {
         self.last_event = Instant::now();
+        self.expected.remove(|id| events.contains(id));
     }
 
     /// Finds out whether another replica exists, unless that was done a moment ago.
@@ -55,26 +68,30 @@ impl Polling {
         Ok(())
     }
 
-    /// Waits until the next read is due.
+    /// Waits until the next read is due. Reads begin at least the shortest pause apart, so that
+    /// the batches grow with the load.
     pub async fn wait(&mut self) {
-        let pause = self.pause(self.last_event.elapsed());
-        let longer = pause.saturating_sub(self.shortest_pause);
-        let signal = tokio::time::timeout(longer, self.written.changed()).await;
-        if signal.is_ok() {
-            self.last_event = Instant::now();
-        }
-        tokio::time::sleep(self.shortest_pause).await;
+        let poll = self.poll_interval(self.last_event.elapsed());
+        let _ = timeout(poll, self.until_committed()).await;
+        sleep_until(self.last_read + self.shortest_pause).await;
     }
 
-    fn pause(&self, empty_for: Duration) -> Duration {
-        let pause = if !self.has_standby {
-            (empty_for / PAUSE_DIVISOR).min(PAUSE_MAX)
+    /// Returns when an event of this process may have become visible.
+    async fn until_committed(&mut self) {
+        let created = self.expected.oldest().await;
+        let since = created.max(self.last_read);
+        let pause = (created.elapsed() / PAUSE_DIVISOR).max(self.shortest_pause);
+        let _ = timeout(pause, self.commits.wait_for(|at| *at > since)).await;
+    }
+
+    fn poll_interval(&self, empty_for: Duration) -> Duration {
+        if !self.has_standby {
+            PAUSE_MAX
         } else if empty_for > QUIET_AFTER {
             QUIET_PAUSE
         } else {
             Duration::ZERO
-        };
-        pause.max(self.shortest_pause)
+        }
     }
 }
 
@@ -104,41 +121,67 @@ async fn has_standby(connection: &mut PgConnection) -> sqlx::Result<bool> {
 #[cfg(test)]
 mod tests {
     use hexcab_testkit::TestDb;
+    use tokio::time::sleep;
 
     use super::*;
 
     const SHORTEST: Duration = Duration::from_millis(20);
 
-    fn pauses_ms(has_standby: bool) -> [u128; 4] {
+    fn polling() -> (Polling, watch::Sender<Instant>) {
+        let (committed, commits) = watch::channel(Instant::now());
         let polling = Polling {
-            has_standby,
-            ..Polling::new(SHORTEST)
+            expected: ExpectedEvents::default(),
+            ..Polling::new(SHORTEST, commits)
         };
-        [0, 800, 1_500, 60_000].map(|ms| polling.pause(Duration::from_millis(ms)).as_millis())
+        (polling, committed)
     }
 
-    #[test]
-    fn an_empty_outbox_is_read_more_often_while_another_replica_exists() {
-        assert_eq!(pauses_ms(false), [20, 400, 750, 1_000]);
-        assert_eq!(pauses_ms(true), [20, 20, 250, 250]);
+    /// The milliseconds from one read to the next.
+    async fn pause_ms(polling: &mut Polling) -> u128 {
+        polling.begin_read();
+        polling.wait().await;
+        polling.last_read.elapsed().as_millis()
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_event_of_this_process_ends_a_long_pause() {
-        let (signal, written) = watch::channel(());
-        let mut polling = Polling {
-            written,
-            ..Polling::new(SHORTEST)
-        };
-        tokio::time::sleep(Duration::from_secs(60)).await;
-        let began = Instant::now();
-        polling.wait().await;
-        assert_eq!(began.elapsed(), PAUSE_MAX);
+    async fn an_empty_outbox_is_read_more_often_while_another_replica_exists() {
+        let (mut polling, _committed) = polling();
+        assert_eq!(pause_ms(&mut polling).await, 1_000);
+        assert_eq!(pause_ms(&mut polling).await, 1_000);
+        polling.has_standby = true;
+        assert_eq!(pause_ms(&mut polling).await, 250);
+        polling.published(&HashSet::new());
+        assert_eq!(pause_ms(&mut polling).await, 20);
+    }
 
-        signal.send_replace(());
-        polling.wait().await;
-        polling.wait().await;
-        assert_eq!(began.elapsed(), PAUSE_MAX + 2 * SHORTEST);
+    #[tokio::test(start_paused = true)]
+    async fn the_commit_of_an_event_causes_one_read() {
+        let (mut polling, committed) = polling();
+        let expected = polling.expected.clone();
+        let id = Uuid::from_u128(1);
+        let write = async {
+            sleep(Duration::from_millis(100)).await;
+            committed.send_replace(Instant::now());
+            sleep(Duration::from_millis(100)).await;
+            expected.add(id);
+            sleep(Duration::from_millis(3)).await;
+            committed.send_replace(Instant::now());
+        };
+        assert_eq!(tokio::join!(pause_ms(&mut polling), write).0, 203);
+        polling.published(&HashSet::from([id]));
+        assert_eq!(pause_ms(&mut polling).await, 1_000);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_missing_event_is_looked_for_less_and_less_often() {
+        let (mut polling, _committed) = polling();
+        polling.expected.add(Uuid::from_u128(1));
+        let mut pauses = Vec::new();
+        for _ in 0..12 {
+            pauses.push(pause_ms(&mut polling).await);
+        }
+        assert_eq!(pauses[..5], [20, 20, 20, 30, 45]);
+        assert_eq!(pauses[11], 1_000, "it was rolled back");
     }
 
     #[tokio::test]

@@ -34,6 +34,9 @@ async fn a_read_touches_only_unpublished_events() {
             .replace("$1", "500")
             .replace("$2", "true")
             .replace("$3", "''")
+            .replace("$4", "'0'")
+            .replace("$5", "'0'")
+            .replace("$6", "0")
     )))
     .fetch_one(&mut connection)
     .await

@@ -172,3 +172,19 @@ async fn a_republish_during_a_batch_is_not_undone() {
     let subjects = recorder.until(4).await;
     assert_eq!(subjects, ["trips/0", "trips/1", "trips/0", "trips/1"]);
 }
+
+/// The second event is published within a second after the first, so the stored cursor is before it.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_republish_repeats_events_that_are_ahead_of_the_stored_cursor() {
+    let bench = Bench::new().await;
+    let recorder = Arc::new(Recorder::default());
+    bench.read(recorder.clone());
+    bench.write("trips/0").await;
+    bench.relay();
+    bench.until_all_sent().await;
+    let since = bench.ask("SELECT now()").await;
+    bench.write("trips/1").await;
+    recorder.until(2).await;
+    assert_eq!(hexcab_bus::republish(&bench.pg, since).await.unwrap(), 1);
+    assert_eq!(recorder.until(3).await, ["trips/0", "trips/1", "trips/1"]);
+}
