@@ -25,7 +25,7 @@ use std::{
 };
 
 use anyhow::Context as _;
-use rdkafka::{mocking::MockCluster, producer::DefaultProducerContext};
+use rdkafka::{mocking::MockCluster, producer::DefaultProducerContext, types::RDKafkaApiKey};
 use tokio::{net::TcpStream, sync::oneshot};
 
 use super::kafka::topics;
@@ -106,6 +106,14 @@ impl Drop for Broker {
 type Cluster = MockCluster<'static, DefaultProducerContext>;
 
 fn create_topics(cluster: &Cluster, generation: u32) -> anyhow::Result<()> {
+    for (api, version) in [
+        (RDKafkaApiKey::Produce, message::PRODUCE_VERSION),
+        (RDKafkaApiKey::Fetch, message::FETCH_VERSION),
+    ] {
+        cluster
+            .apiversion(api, Some(0), Some(version))
+            .context("cannot limit the versions of requests")?;
+    }
     for (topic, partitions) in topics::all() {
         cluster
             .create_topic(&topic, partitions, 1)

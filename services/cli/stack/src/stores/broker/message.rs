@@ -8,7 +8,7 @@
 //! Invariant: a request that cannot be parsed is [`Request::Other`], and is forwarded without a
 //! change.
 
-use std::ops::Range;
+use std::{collections::HashMap, ops::Range};
 
 /// The size of the length field, which does not count itself.
 pub const LENGTH: usize = size_of::<u32>();
@@ -29,8 +29,20 @@ const OFFSET_COMMIT_MEMBER: u16 = 1;
 /// The first version in which JoinGroup contains a rebalance timeout.
 const JOIN_GROUP_REBALANCE_TIMEOUT: u16 = 1;
 
-/// The size of the API key, the version and the correlation id.
-const FETCH_HEADER: usize = 8;
+/// The latest versions that the broker offers for these requests. Later ones are flexible, and name
+/// topics by ids.
+pub const PRODUCE_VERSION: i16 = 7;
+pub const FETCH_VERSION: i16 = 11;
+/// The size of a fetch's fields before its topics: replica, wait time, sizes, isolation, session.
+const FETCH_OPTIONS: usize = 25;
+/// The size of a record batch's fields before its last offset delta.
+const BATCH_HEADER: usize = 23;
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Partition {
+    pub topic: Vec<u8>,
+    pub index: i32,
+}
 
 /// The correlation id of a request, as in the message.
 pub type CorrelationId = [u8; 4];
@@ -38,9 +50,10 @@ pub type CorrelationId = [u8; 4];
 /// The content of a request. Ranges refer to the message.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Request {
-    /// A producer sends records.
+    /// A producer sends records. librdkafka sends one batch in each request.
     Produce {
         id: CorrelationId,
+        records: i32,
     },
     /// The response will contain addresses of brokers.
     BrokerAddresses {
@@ -70,10 +83,49 @@ pub fn correlation_id(message: &[u8]) -> Option<CorrelationId> {
     message.get(LENGTH..)?.first_chunk().copied()
 }
 
-/// Returns the content of a fetch: everything after the correlation id. `None` for another request.
-pub fn fetch(message: &[u8]) -> Option<&[u8]> {
-    let (header, content) = message.get(LENGTH..)?.split_at_checked(FETCH_HEADER)?;
-    header.starts_with(&FETCH.to_be_bytes()).then_some(content)
+/// The offsets from which a fetch reads. `None` for another request.
+pub fn fetch_offsets(message: &[u8]) -> Option<HashMap<Partition, i64>> {
+    let mut reader = Reader {
+        message,
+        at: LENGTH,
+    };
+    if reader.u16()? != FETCH || i16::from_be_bytes(reader.bytes()?) != FETCH_VERSION {
+        return None;
+    }
+    let _id: CorrelationId = reader.bytes()?;
+    let _client = reader.text()?;
+    reader.skip(FETCH_OPTIONS)?;
+    let mut offsets = HashMap::new();
+    for _ in 0..reader.i32()? {
+        let topic = &message[reader.text()?];
+        for _ in 0..reader.i32()? {
+            let index = reader.i32()?;
+            let _leader_epoch = reader.i32()?;
+            let offset = i64::from_be_bytes(reader.bytes()?);
+            // The start of the log and the size limit.
+            reader.skip(size_of::<i64>() + size_of::<i32>())?;
+            offsets.insert(
+                Partition {
+                    topic: topic.to_vec(),
+                    index,
+                },
+                offset,
+            );
+        }
+    }
+    Some(offsets)
+}
+
+/// The offset of the first record, from the response to a producer. `None` after an error.
+pub fn produced_offset(response: &[u8]) -> Option<(Partition, i64)> {
+    let mut reader = Reader {
+        message: response,
+        at: LENGTH + size_of::<CorrelationId>(),
+    };
+    let partition = reader.first_partition()?;
+    let error = reader.u16()?;
+    let offset = i64::from_be_bytes(reader.bytes()?);
+    (error == 0).then_some((partition, offset))
 }
 
 /// Replaces the empty member id in a JoinGroup request.
@@ -115,7 +167,16 @@ fn try_parse_request(message: &[u8]) -> Option<Request> {
     let version = reader.u16()?;
     let id = reader.bytes()?;
     match key {
-        PRODUCE => Some(Request::Produce { id }),
+        PRODUCE => {
+            let _client = reader.text()?;
+            let _transaction = reader.text()?;
+            // The acknowledgements and the timeout.
+            reader.skip(size_of::<i16>() + size_of::<i32>())?;
+            reader.first_partition()?;
+            reader.skip(size_of::<i32>() + BATCH_HEADER)?;
+            let records = reader.i32()?.checked_add(1)?;
+            Some(Request::Produce { id, records })
+        }
         METADATA | FIND_COORDINATOR => Some(Request::BrokerAddresses { id }),
         JOIN_GROUP => {
             let flexible = version >= JOIN_GROUP_FLEXIBLE;
@@ -158,6 +219,21 @@ impl Reader<'_> {
 
     fn u16(&mut self) -> Option<u16> {
         Some(u16::from_be_bytes(self.bytes()?))
+    }
+
+    fn i32(&mut self) -> Option<i32> {
+        Some(i32::from_be_bytes(self.bytes()?))
+    }
+
+    /// Reads a list of topics up to the index of its first partition.
+    fn first_partition(&mut self) -> Option<Partition> {
+        let _topics = self.i32()?;
+        let topic = self.text()?;
+        let _partitions = self.i32()?;
+        Some(Partition {
+            topic: self.message[topic].to_vec(),
+            index: self.i32()?,
+        })
     }
 
     fn skip(&mut self, count: usize) -> Option<Range<usize>> {

@@ -50,7 +50,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use uuid::Uuid;
 
 use super::{
-    fetch_hold::{FetchHold, Produced},
+    fetch_hold::{FetchHold, PartitionEnds},
     message::{self, CorrelationId, LENGTH, Request},
     replacements::Replacements,
 };
@@ -88,7 +88,7 @@ impl BrokerProxy {
             cluster,
             replacements: Replacements::new(cluster, address),
             joined: Arc::default(),
-            produced: Produced::default(),
+            ends: PartitionEnds::default(),
             close_all: Arc::default(),
         };
         let tasks = Tasks::new();
@@ -121,7 +121,7 @@ struct ProxyState {
     replacements: Replacements,
     /// The groups that a member has joined on this broker.
     joined: Arc<Mutex<BTreeSet<Vec<u8>>>>,
-    produced: Produced,
+    ends: PartitionEnds,
     /// Cancelled to close every connection, and then replaced.
     close_all: Arc<Mutex<CancellationToken>>,
 }
@@ -206,7 +206,7 @@ struct Connection {
 #[derive(Debug)]
 enum ExpectedResponse {
     BrokerAddresses,
-    Produced,
+    Produced { records: i32 },
     Joined { group: Vec<u8>, by: Instant },
 }
 
@@ -214,8 +214,10 @@ impl Connection {
     /// Changes a request, and remembers what to do with its response.
     fn on_request(&self, message: &mut Vec<u8>, state: &ProxyState) {
         match message::parse_request(message) {
-            Request::Produce { id } => {
-                self.pending.lock().insert(id, ExpectedResponse::Produced);
+            Request::Produce { id, records } => {
+                self.pending
+                    .lock()
+                    .insert(id, ExpectedResponse::Produced { records });
             }
             Request::BrokerAddresses { id } => {
                 let expected = ExpectedResponse::BrokerAddresses;
@@ -258,7 +260,11 @@ impl Connection {
         match id.and_then(|id| self.pending.lock().remove(&id)) {
             Some(ExpectedResponse::BrokerAddresses) => state.replacements.replace(message),
             // Counted at the response: at the request, a fetch could not read the records yet.
-            Some(ExpectedResponse::Produced) => state.produced.add(),
+            Some(ExpectedResponse::Produced { records }) => {
+                if let Some((partition, first)) = message::produced_offset(message) {
+                    state.ends.advance(partition, first + i64::from(records));
+                }
+            }
             Some(ExpectedResponse::Joined { group, .. }) => {
                 state.joined.lock().insert(group);
             }
@@ -281,7 +287,7 @@ impl Connection {
     fn join_deadline(&self) -> Option<Instant> {
         let deadline = |expected: &ExpectedResponse| match expected {
             ExpectedResponse::Joined { by, .. } => Some(*by),
-            ExpectedResponse::BrokerAddresses | ExpectedResponse::Produced => None,
+            ExpectedResponse::BrokerAddresses | ExpectedResponse::Produced { .. } => None,
         };
         self.pending.lock().values().filter_map(deadline).min()
     }
@@ -296,7 +302,7 @@ async fn forward_requests(
 ) -> io::Result<()> {
     let mut from = BufReader::with_capacity(READ_BUFFER, from);
     let mut message = Vec::new();
-    let mut hold = FetchHold::new(&state.produced);
+    let mut hold = FetchHold::new(&state.ends);
     loop {
         read_message(&mut from, &mut message).await?;
         let next_request = async {
@@ -454,7 +460,7 @@ mod tests {
             cluster: address,
             replacements: Replacements::new(address, address),
             joined: Arc::default(),
-            produced: Produced::default(),
+            ends: PartitionEnds::default(),
             close_all: Arc::default(),
         };
         let connection = Connection::default();
