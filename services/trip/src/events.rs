@@ -49,9 +49,13 @@ impl Handler for PaymentEvents {
             return erasure::handle(&self.trips, event).await;
         }
         let payment: PaymentEvent = event.decode()?;
+        // An event without an effect needs no record in the inbox.
+        let Some(command) = command_for(&payment)? else {
+            return Ok(());
+        };
         let consumed = self
             .trips
-            .consume(event, command_for(&payment)?)
+            .consume(event, Some(command))
             .await
             .map_err(to_failure)?;
         match consumed {

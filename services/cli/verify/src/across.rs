@@ -127,11 +127,11 @@ static EVENT_FLOWS: [EventFlow; 5] = [
     },
     EventFlow {
         name: "events payment→trip",
-        rule: "trip has processed every event of payment exactly once",
+        rule: "trip has processed every declined hold exactly once",
         from: ServiceDatabase::Payment,
         to: ServiceDatabase::Trip,
-        published: "SELECT event_id FROM outbox WHERE topic = 'hexcab.payment.v1'",
-        processed: "SELECT event_id FROM inbox WHERE consumer = 'trip'",
+        published: "SELECT event_id FROM outbox WHERE kind = 'hexcab.payment.v1.HoldDeclined'",
+        processed: "SELECT event_id FROM inbox WHERE consumer = 'trip' AND kind = 'hexcab.payment.v1.HoldDeclined'",
         since: ALWAYS,
     },
 ];

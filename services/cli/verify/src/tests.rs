@@ -386,7 +386,6 @@ async fn violations_in_a_completed_trip_are_found() {
             "events trip→payment",
             "UPDATE trip_events SET event = gen_random_uuid() WHERE version = 6; UPDATE outbox SET event_id = (SELECT event FROM trip_events WHERE version = 6) WHERE kind LIKE '%Completed'",
         ),
-        ("events payment→trip", "DELETE FROM inbox"),
         ("money of trips", "UPDATE trips SET charge_minor = 900"),
         (
             "money of trips",

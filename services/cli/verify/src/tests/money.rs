@@ -525,7 +525,7 @@ async fn violations_in_payment_are_found() {
         ("events trip→payment", "DELETE FROM inbox"),
         (
             "events payment→trip",
-            "UPDATE outbox SET event_id = gen_random_uuid()",
+            "UPDATE outbox SET kind = 'hexcab.payment.v1.HoldDeclined'",
         ),
     ];
     let mut city = completed_ride("CAPTURED").await;
