@@ -5,5 +5,6 @@ pub(crate) use super::store::{
     adopted_refunds::ForeignRefund,
     charges_and_refunds::{AnswerTarget, DisputeRow, RefundRow, save_answer},
     disputes::DisputeEffect,
+    due::IS_RECORDED,
     intents::fetch as fetch_intent,
 };

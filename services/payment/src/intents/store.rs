@@ -27,7 +27,7 @@ pub(crate) mod adopted_refunds;
 pub(crate) mod charges_and_refunds;
 mod confirmations;
 pub(crate) mod disputes;
-mod due;
+pub(crate) mod due;
 pub(crate) mod intents;
 mod open_confirmation;
 pub(crate) mod reads;

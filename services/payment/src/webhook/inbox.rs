@@ -10,6 +10,7 @@ use hexcab_pg::{
 use hexcab_types::Timestamp;
 
 use super::event::{WebhookEvent, WebhookSubject};
+use crate::intents::hooks::IS_RECORDED;
 
 /// A handle to the table `webhook_events`.
 #[derive(Debug, Clone)]
@@ -61,6 +62,30 @@ impl WebhookInbox {
         .execute(self.pg.pool())
         .await?;
         Ok(inserted.rows_affected() == 1)
+    }
+
+    /// Stores an event about a payment. One that says only what is recorded already is stored as
+    /// processed. Returns whether a worker must process it, or `None` if it was stored before.
+    pub(super) async fn insert_about_payment(
+        &self,
+        event: &WebhookEvent,
+    ) -> Result<Option<bool>, PgError> {
+        let insert = format!(
+            "INSERT INTO webhook_events (object, type, id, about, created_at, followed_at, outcome)
+             SELECT $1, $2, $3, $4, $5, CASE WHEN is_recorded THEN now() END, CASE WHEN is_recorded THEN $6 END
+             FROM (SELECT ({IS_RECORDED}) AS is_recorded OFFSET 0) payment
+             ON CONFLICT ON CONSTRAINT webhook_event_heard_once DO NOTHING
+             RETURNING followed_at IS NULL"
+        );
+        Ok(sqlx::query_scalar(sqlx::AssertSqlSafe(insert))
+            .bind(event.about.object())
+            .bind(&event.kind)
+            .bind(&event.id)
+            .bind(event.about.as_str())
+            .bind(event.created_at)
+            .bind(EventEffect::Nothing.as_str())
+            .fetch_optional(self.pg.pool())
+            .await?)
     }
 
     /// Leases the events that have been due longest.

@@ -27,7 +27,7 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    event::{self, WebhookEvent},
+    event::{self, WebhookEvent, WebhookSubject},
     inbox::WebhookInbox,
     signature::{SignatureError, Verifier},
 };
@@ -35,6 +35,9 @@ use crate::config::WebhookConfig;
 
 /// How long the server waits for the body of a request.
 const BODY_TIMEOUT: Duration = Duration::from_secs(10);
+/// The processor sends its response to a step and the webhook about it at the same time. If the
+/// response is recorded first, the webhook needs no worker and no request to the processor.
+const RESULT_HEAD_START: Duration = Duration::from_millis(50);
 
 static EVENTS: Counter = Counter::new(
     "hexcab.webhook.events",
@@ -204,13 +207,22 @@ impl Shared {
     }
 
     async fn insert(&self, event: &WebhookEvent) -> ReceiveResult {
-        match self.inbox.insert(event).await {
-            Ok(true) => {
+        let stored = if let WebhookSubject::Payment(_) = event.about {
+            tokio::time::sleep(RESULT_HEAD_START).await;
+            self.inbox.insert_about_payment(event).await
+        } else {
+            let is_new = self.inbox.insert(event).await;
+            is_new.map(|is_new| is_new.then_some(true))
+        };
+        match stored {
+            Ok(Some(needs_worker)) => {
                 crash::point("payment.webhook.kept");
-                self.wake.notify_one();
+                if needs_worker {
+                    self.wake.notify_one();
+                }
                 ReceiveResult::Stored
             }
-            Ok(false) => ReceiveResult::Duplicate,
+            Ok(None) => ReceiveResult::Duplicate,
             Err(error) => {
                 tracing::warn!(%error, "a webhook could not be stored; the processor will send it again");
                 ReceiveResult::StoreFailed

@@ -6,24 +6,26 @@ use hexcab_types::IntentId;
 use super::ProcessorReports;
 use crate::{database::StoreError, intents::domain::ProcessorId};
 
-impl ProcessorReports {
-    /// Whether an event of this type about a payment says only what is stored already. Most events
-    /// of a processor do, because its answer arrives first.
-    pub async fn is_recorded(&self, payment: &ProcessorId, kind: &str) -> Result<bool, StoreError> {
-        let is_recorded: Option<bool> = sqlx::query_scalar(
-            "SELECT CASE $2 WHEN 'payment_intent.amount_capturable_updated' THEN true
+/// Selects whether an event of the type `$2` about the payment `$1` says only what is stored already.
+/// There is no row for an unknown payment.
+pub(crate) const IS_RECORDED: &str = "SELECT CASE $2 WHEN 'payment_intent.amount_capturable_updated' THEN true
                             WHEN 'payment_intent.succeeded' THEN state IN ('CAPTURED', 'PARTLY_REFUNDED', 'REFUNDED')
                             WHEN 'payment_intent.canceled' THEN state = 'VOIDED'
                             ELSE false END
                     AND NOT EXISTS (SELECT FROM work WHERE intent = intents.id AND attempts > 0 AND finished_at IS NULL)
              FROM intents WHERE processor_id = $1
              UNION ALL
-             SELECT $2 = 'payment_intent.succeeded' FROM extras WHERE processor_id = $1 LIMIT 1",
-        )
-        .bind(&payment.0)
-        .bind(kind)
-        .fetch_optional(self.db.pg.pool())
-        .await?;
+             SELECT $2 = 'payment_intent.succeeded' FROM extras WHERE processor_id = $1 LIMIT 1";
+
+impl ProcessorReports {
+    /// Whether an event of this type about a payment says only what is stored already. Most events
+    /// of a processor do, because its answer arrives first.
+    pub async fn is_recorded(&self, payment: &ProcessorId, kind: &str) -> Result<bool, StoreError> {
+        let is_recorded: Option<bool> = sqlx::query_scalar(IS_RECORDED)
+            .bind(&payment.0)
+            .bind(kind)
+            .fetch_optional(self.db.pg.pool())
+            .await?;
         Ok(is_recorded.unwrap_or_default())
     }
 

@@ -157,8 +157,18 @@ pub async fn read(pool: &PgPool, row: LeasedStep) -> Result<Claim, StoreError> {
     let mut conn = pool.acquire().await?;
     let intent = intents::fetch(&mut conn, row.intent.into()).await?;
     let step = row.read_step(&mut conn, &intent).await?;
+    let card = match step.kind() {
+        StepKind::Hold | StepKind::Charge | StepKind::Tip => {
+            charged_by(&mut conn, intent.id, &step).await?
+        }
+        // These steps name an existing payment.
+        StepKind::IncrementAuthorization
+        | StepKind::Capture
+        | StepKind::Void
+        | StepKind::Refund => None,
+    };
     Ok(Claim {
-        card: charged_by(&mut conn, intent.id, &step).await?,
+        card,
         is_rider_present: match step.kind() {
             StepKind::Hold => !row.rider_absent,
             // A rider tips in the app, so they can confirm the payment for their bank.
