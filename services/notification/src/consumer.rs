@@ -18,7 +18,7 @@ use tokio::sync::Notify;
 use uuid::Uuid;
 
 use crate::{
-    domain::user::User,
+    domain::{channel::Channel, user::User},
     events::TripNews,
     store::{Store, record::EventNews},
 };
@@ -37,6 +37,13 @@ pub const CONSUMER: &str = "notification";
 /// How many events are recorded in one transaction at most. A statement for this many takes some
 /// ten milliseconds.
 pub const EVENTS_TOGETHER: usize = 256;
+
+/// The frequent kinds of trip events that no event of a payment can wait for.
+const NEVER_PAID_FOR: [&str; 3] = [
+    "hexcab.trip.v1.OfferMade",
+    "hexcab.trip.v1.OfferAccepted",
+    "hexcab.trip.v1.DriverArrived",
+];
 
 /// Handles events of trips, payments and accounts. Events of a city must arrive in order, so that
 /// no message overtakes another. Events of payments can arrive in any order with those of trips.
@@ -88,7 +95,11 @@ impl TripEvents {
             all.extend(news.map(|news| EventNews::new(event, news)));
         }
         self.record(&all).await?;
-        let trips: HashSet<Uuid> = all.iter().map(|event| event.news.trip.uuid()).collect();
+        let trips: HashSet<Uuid> = all
+            .iter()
+            .filter(|event| !NEVER_PAID_FOR.contains(&event.kind))
+            .map(|event| event.news.trip.uuid())
+            .collect();
         self.record_early(trips).await?;
         Ok(())
     }
@@ -117,9 +128,11 @@ impl TripEvents {
             self.deliveries.notify_one();
         }
         if recorded.notices > 0 {
-            // The count does not tell the channel, so both senders look.
             self.texts.notify_one();
-            self.emails.notify_one();
+            let mut messages = all.iter().flat_map(|event| &event.news.messages);
+            if messages.any(|it| Channel::for_message(it.kind, it.user) == Some(Channel::Email)) {
+                self.emails.notify_one();
+            }
         }
         Ok(())
     }

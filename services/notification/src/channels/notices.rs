@@ -43,8 +43,8 @@ static NOTICES: Counter = Counter::new(
 const AT_ONCE: u32 = 16;
 /// Time for the questions to other services before a message is sent, which is a part of its lease.
 const COMPOSING: Duration = Duration::from_secs(20);
-/// How often the database is asked for work that another replica has created.
-const POLL: Duration = Duration::from_secs(1);
+/// How often the database is asked for work that another replica has left.
+const POLL: Duration = Duration::from_secs(5);
 /// Shortest pause between two questions to the database, unless there is something new.
 const PAUSE_MIN: Duration = Duration::from_millis(50);
 
@@ -178,13 +178,18 @@ impl<T: Transport> NoticeSender<T> {
                 return Ok(("retried", retry));
             }
         };
-        // The provider's report can arrive before its answer does.
-        if let Some(text) = &text {
-            self.store.add_sent_text(text, self.clock.now()).await?;
-        }
         // This is committed before the provider is called, so that after a crash the next attempt
-        // knows that the message may have been sent.
-        if !self.store.hand_over(notice).await? {
+        // knows that the message may have been sent. The provider's report can arrive before its
+        // answer does, so the text is remembered at the same time.
+        let is_wanted = match &text {
+            Some(text) => {
+                self.store
+                    .hand_over_text(notice, text, self.clock.now())
+                    .await?
+            }
+            None => self.store.hand_over(notice).await?,
+        };
+        if !is_wanted {
             return Ok(("unwanted", Next::Gone));
         }
         Ok(match self.transport.send(&message).await {

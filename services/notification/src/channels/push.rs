@@ -52,7 +52,7 @@ const CLIENT_TIMEOUT: Duration = Duration::from_secs(60);
 /// for 15 s.
 const LEASE: Duration = Duration::from_secs(5);
 /// How often the database is asked for work that another replica has created.
-const POLL: Duration = Duration::from_secs(1);
+const POLL: Duration = Duration::from_secs(5);
 /// Shortest pause between two questions to the database, unless there is something new.
 const PAUSE_MIN: Duration = Duration::from_millis(50);
 /// For how long a device is kept that seems to be of another app. That can be a mistake in our

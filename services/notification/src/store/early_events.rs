@@ -128,6 +128,13 @@ impl Store {
         trips: &[Uuid],
         now: Timestamp,
     ) -> Result<Vec<EarlyEvent>, PgError> {
+        // Few trips have such events, and planning the query below takes far longer than this one.
+        let any =
+            sqlx::query_scalar("SELECT EXISTS (SELECT FROM early_events WHERE trip_id = ANY ($1))");
+        let has_events: bool = any.bind(trips).fetch_one(self.pg.pool()).await?;
+        if !has_events {
+            return Ok(Vec::new());
+        }
         let stored = sqlx::query_as(concat!(
             "SELECT event_id, trip_id, kind, subject, payload, until_time <= $3 AS is_overdue, NOT ",
             is_missing!(),

@@ -7,7 +7,7 @@ use hexcab_types::{RiderId, Timestamp, TripId};
 use sqlx::Row as _;
 use uuid::Uuid;
 
-use super::Store;
+use super::{Store, notices::Notice};
 
 /// How long a message is remembered. Providers report a landline and an unreachable network with
 /// the same code, so such a number is tried again after this time.
@@ -39,6 +39,35 @@ impl Store {
             })
             .await?;
         Ok(())
+    }
+
+    /// [`Self::hand_over`] and [`Self::add_sent_text`] in one statement.
+    pub(crate) async fn hand_over_text(
+        &self,
+        notice: &Notice,
+        text: &RideText,
+        now: Timestamp,
+    ) -> Result<bool, PgError> {
+        let row = self
+            .pg
+            .single_statement("notification.hand_over", || {
+                sqlx::query(
+                    "WITH notice AS (
+                         UPDATE notices SET handed_over = true WHERE notice_id = $1 AND attempts = $2 RETURNING notice_id
+                     ), sent AS (
+                         INSERT INTO sent_texts (text_id, rider, trip_id, city, send_time)
+                         SELECT notice_id, $3, $4, $5, $6 FROM notice ON CONFLICT DO NOTHING)
+                     SELECT notice_id FROM notice",
+                )
+                .bind(notice.id)
+                .bind(notice.attempt)
+                .bind(text.rider.uuid())
+                .bind(text.trip.uuid())
+                .bind(&text.city)
+                .bind(now)
+            })
+            .await?;
+        Ok(row.is_some())
     }
 
     /// Records that a message has not arrived. Returns none if it is unknown.
