@@ -194,6 +194,7 @@ fn every_mutation_has_a_request_id() {
         "RateTrip",
         "SaveQueues",
         "RecordWork",
+        "RefreshOnlineDrivers",
         "SaveFleet",
         "MoveDriver",
         "EndHandover",

@@ -51,7 +51,7 @@ use crate::{
         message_feed::MessageFeed,
         pings::PingQueues,
         positions::{PositionFeed, Positions},
-        profiles::Profiles,
+        profiles::{Profiles, REFRESH_INTERVAL},
         push::Push,
         registry::Sessions,
         rider::RiderContext,
@@ -119,6 +119,12 @@ pub async fn build(config: Config, clock: Clock) -> anyhow::Result<(App, SocketA
     tasks.spawn(
         "sessions",
         close_sessions(gateway.clone(), shutdown.clone()),
+    );
+    let profiles = gateway.profiles.clone();
+    tasks.every(
+        "online-drivers",
+        Schedule::every(REFRESH_INTERVAL),
+        move || profiles.clone().refresh(),
     );
     let counted = gateway.clone();
     tasks.every(

@@ -11,6 +11,8 @@ mod calls;
 mod clients;
 mod peer;
 
+pub(crate) use calls::work_span;
+
 use std::time::Duration;
 
 use hexcab_chassis::client::{Channel, ClientConfig, channel, pooled_channel};

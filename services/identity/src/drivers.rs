@@ -15,6 +15,7 @@ use hexcab_proto::{
     identity::v1::{
         driver_count_service_server::DriverCountServiceServer,
         driver_service_server::DriverServiceServer, fleet_service_server::FleetServiceServer,
+        online_driver_service_server::OnlineDriverServiceServer,
         photo_service_server::PhotoServiceServer,
         position_key_service_server::PositionKeyServiceServer,
         shift_service_server::ShiftServiceServer,
@@ -27,8 +28,8 @@ use uuid::Uuid;
 pub use self::config::DriversConfig;
 use self::{
     grpc::{
-        driver_counts::DriverCountApi, drivers::DriverApi, fleets::FleetApi, photos::PhotoApi,
-        position_keys::PositionKeyApi, shifts::ShiftApi,
+        driver_counts::DriverCountApi, drivers::DriverApi, fleets::FleetApi,
+        online::OnlineDriverApi, photos::PhotoApi, position_keys::PositionKeyApi, shifts::ShiftApi,
     },
     store::DriverStore,
 };
@@ -53,6 +54,9 @@ pub(crate) fn start(context: &Context, server: GrpcServer, drivers: DriverApi) -
 
     server
         .add(PhotoServiceServer::new(PhotoApi(drivers.clone())))
+        .add(OnlineDriverServiceServer::new(OnlineDriverApi(
+            drivers.clone(),
+        )))
         .add(DriverServiceServer::new(drivers))
         .add(FleetServiceServer::new(FleetApi {
             store: db.clone(),

@@ -124,14 +124,9 @@ impl Peers {
     ) -> Result<Vec<WorkSpan>, Status> {
         let no_identity = || Status::unavailable("the gateway has no identity service");
         let identity = self.identity.as_ref().ok_or_else(no_identity)?;
-        let span = |span: &WorkSpan| proto::WorkSpan {
-            start_time: Some(to_timestamp(span.start)),
-            end_time: Some(to_timestamp(span.end)),
-            driving: span.driving,
-        };
         let request = RecordWorkRequest {
             driver: driver.name(),
-            spans: work.iter().map(span).collect(),
+            spans: work.iter().map(work_span).collect(),
             since_time: Some(to_timestamp(since)),
         };
         let mut shifts = identity.shifts.client.clone();
@@ -283,5 +278,13 @@ async fn serving(channel: Channel, service: &str) -> Result<(), String> {
         ServingStatus::Serving => Ok(()),
         ServingStatus::NotServing => Err(NOT_SERVING.to_owned()),
         ServingStatus::Unknown | ServingStatus::ServiceUnknown => Err("UNKNOWN".to_owned()),
+    }
+}
+
+pub fn work_span(span: &WorkSpan) -> proto::WorkSpan {
+    proto::WorkSpan {
+        start_time: Some(to_timestamp(span.start)),
+        end_time: Some(to_timestamp(span.end)),
+        driving: span.driving,
     }
 }

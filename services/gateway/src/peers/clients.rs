@@ -66,6 +66,7 @@ clients! {
     Reports = trip::report_service_client::ReportServiceClient;
     Riders = identity::rider_service_client::RiderServiceClient;
     Sessions = identity::session_service_client::SessionServiceClient;
+    OnlineDrivers = identity::online_driver_service_client::OnlineDriverServiceClient;
     Shifts = identity::shift_service_client::ShiftServiceClient;
     SigningKeys = identity::signing_key_service_client::SigningKeyServiceClient;
     SingleSignOn = identity::single_sign_on_service_client::SingleSignOnServiceClient;
@@ -105,6 +106,7 @@ pub struct IdentityPeers {
     /// Riders who order by phone.
     pub riders: Peer<Riders>,
     pub sessions: Peer<Sessions>,
+    pub(crate) online_drivers: OnlineDrivers,
     /// Hours of work of drivers.
     pub shifts: Peer<Shifts>,
     pub signing_keys: SigningKeys,
@@ -135,6 +137,7 @@ impl IdentityPeers {
             recovery_codes: Peer::new(channel),
             riders: Peer::new(channel),
             sessions: Peer::new(channel),
+            online_drivers: Client::through(channel.clone()),
             shifts: Peer::new(channel),
             signing_keys: Client::through(channel.clone()),
             single_sign_on: Peer::new(patient),

@@ -6,7 +6,8 @@
 //! expired document. Drivers without an account, whose tokens come from another sign-in service,
 //! are never restricted.
 //!
-//! Invariant: no position waits for identity. A session asks in the background.
+//! Invariant: no position waits for identity. A session asks in the background, and `refresh`
+//! renews the answers about drivers who stay online.
 
 use std::{sync::Arc, time::Duration};
 
@@ -32,7 +33,10 @@ use crate::{
     views::driver::DriverProfileView,
 };
 
+mod refresh;
 mod vehicles;
+
+pub(crate) use refresh::REFRESH_INTERVAL;
 
 /// Age after which an answer is replaced. Positions arrive every few seconds, so no answer is used
 /// for longer than a minute.
@@ -203,6 +207,17 @@ struct Answers {
 struct Known {
     profile: Arc<Profile>,
     replace_at: Instant,
+    /// Names this state of the profile for identity. Only a renewal has one.
+    etag: Option<Arc<str>>,
+}
+
+/// When an answer that has just arrived must be replaced.
+fn replace_at(profile: &Profile) -> Instant {
+    let keep = match profile.refusal {
+        Some(_) => REFUSAL_REPLACED_AFTER,
+        None => REPLACED_AFTER,
+    };
+    Instant::now() + keep
 }
 
 impl Default for Answers {
@@ -223,11 +238,16 @@ impl Answers {
     }
 
     fn store(&self, driver: DriverId, profile: Profile) {
-        let keep = match profile.refusal {
-            Some(_) => REFUSAL_REPLACED_AFTER,
-            None => REPLACED_AFTER,
-        };
-        self.put(driver, Arc::new(profile), keep);
+        let replace_at = replace_at(&profile);
+        self.put(driver, Arc::new(profile), replace_at);
+    }
+
+    /// Stores a renewal, unless another answer has replaced the one that it is based on.
+    fn replace_unchanged(&self, driver: DriverId, before: &Known, renewed: Known) {
+        let current = self.known.get(&driver);
+        if current.is_some_and(|current| Arc::ptr_eq(&current.profile, &before.profile)) {
+            self.known.insert(driver, renewed);
+        }
     }
 
     /// Whether identity should be asked about this driver. The caller must then do so: until the
@@ -248,7 +268,7 @@ impl Answers {
             Some(known) => {
                 // The old answer counts as fresh while the question is open, so the next positions
                 // do not ask, too.
-                self.put(driver, known.profile, OUTAGE_PAUSE);
+                self.put(driver, known.profile, now + OUTAGE_PAUSE);
                 true
             }
             None => true,
@@ -261,11 +281,11 @@ impl Answers {
         self.questions.available_permits() > 0 && self.is_due(driver)
     }
 
-    fn put(&self, driver: DriverId, profile: Arc<Profile>, keep: Duration) {
-        let replace_at = Instant::now() + keep;
+    fn put(&self, driver: DriverId, profile: Arc<Profile>, replace_at: Instant) {
         let known = Known {
             profile,
             replace_at,
+            etag: None,
         };
         self.known.insert(driver, known);
     }

@@ -50,6 +50,8 @@ pub struct Shifts {
 struct Work {
     /// What identity knows. `None` before its first answer.
     stored: Option<Vec<WorkSpan>>,
+    /// When `stored` was last known to be complete.
+    read_at: Option<Timestamp>,
     /// What identity does not know yet.
     unsent: Vec<WorkSpan>,
     /// The time of the last position of the driver who was online then.
@@ -144,6 +146,22 @@ impl Work {
         // A span that has grown since then is sent again. Time that is recorded twice counts once.
         self.unsent.retain(|span| !sent.contains(span));
     }
+
+    /// Handles the confirmation of `sent`, and forgets the work that ended before `since`.
+    fn confirm(&mut self, sent: &[WorkSpan], since: Timestamp) {
+        let mut stored = self.stored.take().unwrap_or_default();
+        stored.retain(|span| span.end > since);
+        for span in sent {
+            let touched = stored.iter_mut().rfind(|known| {
+                known.driving == span.driving && (known.start..=known.end).contains(&span.start)
+            });
+            match touched {
+                Some(known) => known.end = known.end.max(span.end),
+                None => stored.push(*span),
+            }
+        }
+        self.store(sent, stored);
+    }
 }
 
 impl Shifts {
@@ -234,6 +252,34 @@ impl Shifts {
         self.left(driver, city, self.clock.now()).map(Into::into)
     }
 
+    /// Work that ended before this time counts for no limit.
+    pub(super) fn history_start(&self) -> Timestamp {
+        let histories = self.cities.iter().map(|city| city.rules().shifts.history());
+        self.clock.now() - histories.fold(ShiftRules::default().history(), TimeDelta::max)
+    }
+
+    /// The unsent work of a driver who has stayed online here: one span of time online, and at most
+    /// one of driving. After a break they may have worked through another replica, which only
+    /// [`Self::report_work`] finds out.
+    pub(super) fn latest_work(&self, driver: DriverId) -> Option<Vec<WorkSpan>> {
+        let shared = self.work.get(&driver)?;
+        let work = shared.lock();
+        let (online, driving): (Vec<_>, Vec<_>) =
+            work.unsent.iter().partition(|span| !span.driving);
+        let [online]: [&WorkSpan; 1] = online.try_into().ok()?;
+        let is_continued = work
+            .read_at
+            .is_some_and(|at| online.start - at <= self.work_gap_max());
+        (is_continued && driving.len() <= 1).then(|| work.unsent.clone())
+    }
+
+    pub(super) fn confirm_work(&self, driver: DriverId, sent: &[WorkSpan], since: Timestamp) {
+        let shared = self.work(driver);
+        let mut work = shared.lock();
+        work.confirm(sent, since);
+        work.read_at = Some(self.clock.now());
+    }
+
     /// Sends identity the work that it does not know yet, and gets that of other replicas.
     pub async fn report_work(&self, driver: DriverId) {
         let work = self.work(driver);
@@ -245,10 +291,16 @@ impl Shifts {
             }
             work.unsent.clone()
         };
-        let histories = self.cities.iter().map(|city| city.rules().shifts.history());
-        let since = now - histories.fold(ShiftRules::default().history(), TimeDelta::max);
-        match self.peers.record_work(driver, &sent, since).await {
-            Ok(stored) => work.lock().store(&sent, stored),
+        match self
+            .peers
+            .record_work(driver, &sent, self.history_start())
+            .await
+        {
+            Ok(stored) => {
+                let mut work = work.lock();
+                work.store(&sent, stored);
+                work.read_at = Some(now);
+            }
             Err(status) => {
                 tracing::debug!(%driver, code = ?status.code(), error = status.message(), "the work of a driver is not recorded yet");
             }
@@ -297,6 +349,29 @@ mod tests {
             span(310, 320, false),
         ];
         assert_eq!(work.unsent, expected);
+    }
+
+    #[test]
+    fn confirmed_work_extends_the_stored_spans_and_old_ones_are_forgotten() {
+        let mut work = Work {
+            stored: Some(vec![
+                span(0, 10, false),
+                span(50, 60, true),
+                span(40, 100, false),
+            ]),
+            unsent: vec![span(100, 140, false), span(120, 130, true)],
+            ..Work::default()
+        };
+        work.confirm(&work.unsent.clone(), at(20));
+        assert_eq!(
+            work.spans(),
+            [
+                span(50, 60, true),
+                span(40, 140, false),
+                span(120, 130, true)
+            ]
+        );
+        assert!(work.unsent.is_empty());
     }
 
     #[test]

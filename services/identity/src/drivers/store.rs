@@ -7,6 +7,7 @@ use crate::database::Database;
 pub mod driver_counts;
 pub mod drivers;
 pub mod fleets;
+pub(crate) mod online;
 mod photo_rows;
 pub mod photos;
 pub mod position_keys;

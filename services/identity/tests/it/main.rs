@@ -21,6 +21,7 @@ mod invitation_mail;
 mod limits;
 mod national_zero;
 mod office;
+mod online_drivers;
 mod openid_provider;
 mod operators;
 mod orderers;

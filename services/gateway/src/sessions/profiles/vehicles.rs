@@ -45,9 +45,9 @@ pub struct Vehicles {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Report {
-    plate: String,
-    state: VehicleUse,
+pub(super) struct Report {
+    pub plate: String,
+    pub state: VehicleUse,
 }
 
 /// What a driver does with their vehicle, and what identity has answered.
@@ -151,6 +151,28 @@ impl Vehicles {
             });
         }
         claim.refusal.clone().map_or(Ok(()), Err)
+    }
+
+    /// The last report of a driver who has their vehicle, if nothing has changed since.
+    pub(super) fn unchanged_report(&self, driver: DriverId) -> Option<Report> {
+        let shared = self.claims.get(&driver)?;
+        let claim = shared.lock();
+        let is_settled =
+            claim.repeat_at.is_some() && !claim.is_reporting && claim.refusal.is_none();
+        claim
+            .current
+            .clone()
+            .filter(|report| is_settled && report.state != VehicleUse::Offline)
+    }
+
+    /// Identity has renewed this report, and nobody else wants the vehicle.
+    pub(super) fn confirm(&self, driver: DriverId, report: &Report) {
+        if let Some(shared) = self.claims.get(&driver) {
+            let mut claim = shared.lock();
+            if claim.repeat_at.is_some() {
+                claim.finish(report, OWN_EVERY);
+            }
+        }
     }
 
     /// Sends the reports of a driver one after the other, so that identity gets them in order.

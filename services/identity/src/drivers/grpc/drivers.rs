@@ -199,7 +199,7 @@ impl DriverApi {
 
 /// A driver whose account was erased. They may not go online with an access token that has not
 /// expired yet.
-fn erased(id: DriverId) -> pb::Driver {
+pub(super) fn erased(id: DriverId) -> pb::Driver {
     let obstacle = pb::Obstacle {
         reason: "DRIVER_NOT_APPLIED".to_owned(),
         detail: "the account was erased".to_owned(),

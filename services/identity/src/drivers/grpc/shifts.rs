@@ -47,7 +47,7 @@ impl ShiftService for ShiftApi {
             .spans
             .iter()
             .enumerate()
-            .map(|(at, span)| work_span(at, span))
+            .map(|(at, span)| work_span(&format!("spans[{at}]"), span))
             .collect::<Result<Vec<_>, _>>()?;
         let now = self.clock.now();
         let work = self
@@ -98,7 +98,13 @@ impl ShiftApi {
                 online_at: now,
                 reported_at: now,
             };
-            self.store().record_vehicle_use(&report).await?;
+            if self.store().record_sole_use(&report).await? {
+                return Ok(pb::ReportVehicleUseResponse {
+                    holder: driver.name(),
+                    holder_on_trip: report.on_trip,
+                    ..pb::ReportVehicleUseResponse::default()
+                });
+            }
         }
         let uses = self.store().uses_of_vehicle(plate).await?;
         let mut response = pb::ReportVehicleUseResponse {
@@ -114,8 +120,8 @@ impl ShiftApi {
     }
 }
 
-fn work_span(at: usize, span: &pb::WorkSpan) -> Result<WorkSpan, FieldError> {
-    let field = |name: &str| format!("spans[{at}].{name}");
+pub(super) fn work_span(path: &str, span: &pb::WorkSpan) -> Result<WorkSpan, FieldError> {
+    let field = |name: &str| format!("{path}.{name}");
     let start_time = timestamp(span.start_time, &field("start_time"))?;
     let end_time = timestamp(span.end_time, &field("end_time"))?;
     if end_time <= start_time {

@@ -477,6 +477,20 @@ pub(super) async fn save(
 }
 
 impl DriverStore {
+    /// Those of these drivers who have an account.
+    pub(crate) async fn drivers_among(&self, ids: &[Uuid]) -> Result<Vec<Driver>, PgError> {
+        let rows: Vec<DriverRow> = sqlx::query_as(concat!(
+            "SELECT ",
+            columns!(),
+            " FROM accounts a LEFT JOIN drivers d USING (account_id) WHERE a.account_id = ANY ($1) AND a.role = $2"
+        ))
+        .bind(ids)
+        .bind(Role::Driver.as_str())
+        .fetch_all(self.db.pg.pool())
+        .await?;
+        rows.into_iter().map(DriverRow::driver).collect()
+    }
+
     pub async fn is_erased(&self, driver: DriverId) -> Result<bool, PgError> {
         let erased = "SELECT EXISTS (SELECT FROM erasures WHERE account_id = $1 AND role = $2)";
         Ok(sqlx::query_scalar(erased)

@@ -5,6 +5,7 @@
 
 use hexcab_pg::PgError;
 use hexcab_types::{DriverId, Timestamp};
+use sqlx::Row as _;
 use uuid::Uuid;
 
 use super::DriverStore;
@@ -19,17 +20,22 @@ impl DriverStore {
     /// Stores a report. A driver who is still online with the same vehicle keeps the time at which
     /// they went online.
     pub async fn record_vehicle_use(&self, report: &VehicleUse) -> Result<(), PgError> {
-        let stored = self.vehicle_use(report.driver).await?;
-        if stored.is_some_and(|stored| stored.covers(report)) {
-            return Ok(());
-        }
-        self.db.pg
+        self.record_sole_use(report).await.map(drop)
+    }
+
+    /// Like [`Self::record_vehicle_use`]. Returns whether nobody else uses or has chosen the
+    /// vehicle, so that the driver has it.
+    pub(crate) async fn record_sole_use(&self, report: &VehicleUse) -> Result<bool, PgError> {
+        let row = self.db.pg
             .single_statement("identity.record_vehicle_use", || {
                 sqlx::query(
                     "INSERT INTO vehicle_uses AS u (account_id, plate, on_trip, online_time, report_time) \
                      VALUES ($1, $2, $3, $4, $5) ON CONFLICT (account_id) DO UPDATE SET plate = $2, on_trip = $3, \
                      online_time = CASE WHEN u.plate = $2 AND u.report_time > $6 THEN u.online_time ELSE $4 END, \
-                     report_time = $5",
+                     report_time = $5 \
+                     RETURNING NOT EXISTS (SELECT FROM vehicle_uses o WHERE o.plate = $2 AND o.account_id <> $1) \
+                     AND NOT EXISTS (SELECT FROM drivers d WHERE d.account_id <> $1 AND \
+                     regexp_replace(vehicle_in_use, '[^A-Z0-9]', '', 'g') = regexp_replace($2, '[^A-Z0-9]', '', 'g'))",
                 )
                 .bind(report.driver.uuid())
                 .bind(&report.plate)
@@ -39,7 +45,7 @@ impl DriverStore {
                 .bind(report.reported_at - OFFLINE_AFTER)
             })
             .await?;
-        Ok(())
+        Ok(row.ok_or(sqlx::Error::RowNotFound)?.try_get(0)?)
     }
 
     pub async fn end_vehicle_use(&self, driver: DriverId) -> Result<(), PgError> {
