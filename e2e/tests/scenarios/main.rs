@@ -20,6 +20,7 @@ mod cells;
 mod city_list;
 mod clients;
 mod console;
+mod cost;
 mod crashes;
 mod customers;
 mod dashboards;
@@ -184,6 +185,7 @@ fn all() -> Vec<Scenario> {
         OwnCity Launcher Embedded archiving::restores_a_point_in_time_and_finds_the_lost_payment,
         OwnCity Launcher Embedded cells::serve_a_travelling_rider_with_one_account,
         OwnCity Launcher Embedded city_list::adds_a_city_without_a_restart,
+        OwnCity Launcher Embedded cost::of_an_idle_minute_and_a_ride_does_not_grow,
         OwnCity Month Embedded month::of_a_clinic_a_hotel_and_a_school,
         City TwoReplicas Local crashes::of_each_replica_only_delay_rides,
         City Processes Both stores::a_crash_of_the_broker_only_delays_a_ride,

@@ -174,7 +174,7 @@ pub async fn by_phone_works_for_the_imported_drivers_of_a_fleet(city: Arc<City>)
 
 /// Applies as a driver, and is approved by an operator. Until then, the driver's app tries to go
 /// online, and is refused with the reason.
-async fn become_driver(city: &City, session: &Value) -> Driver {
+pub async fn become_driver(city: &City, session: &Value) -> Driver {
     let token = text(session, "access_token");
     let id = text(session, "id");
     let driver = Driver::with_token(city, PICKUP, token, id);
@@ -203,7 +203,7 @@ async fn become_driver(city: &City, session: &Value) -> Driver {
 }
 
 /// Waits until the driver's app was told that it cannot go online for this reason.
-async fn is_refused_online(driver: &Driver, reason: &str) {
+pub async fn is_refused_online(driver: &Driver, reason: &str) {
     eventually("the driver is refused online", || async {
         let messages = driver.received_messages();
         messages
