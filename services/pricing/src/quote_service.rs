@@ -66,12 +66,22 @@ impl QuoteService {
     /// Returns an error when the request is refused or the database is not available.
     pub async fn quote(&self, request: QuoteRequest) -> Result<SignedQuote, QuoteError> {
         let request = self.at_meeting_points(request);
-        // Before all checks: a repeated request gets its quote even if the rules or the time would
-        // refuse it by now.
-        if let Some(known) = self.store.quote_by_request(request.id).await? {
-            return self.sign(known.answer(&request)?);
-        }
-        let city_state = self.city_state(&request)?;
+        let stored = match self.store_quote(&request).await {
+            // A repeated request gets its quote even if the rules or the time refuse it by now.
+            Err(error) => self
+                .store
+                .quote_by_request(request.id)
+                .await?
+                .ok_or(error)?,
+            Ok(stored) => stored,
+        };
+        // An earlier request with the same id may have been for another ride.
+        self.sign(stored.answer(&request)?)
+    }
+
+    /// Computes and stores a quote. If the request already has one, returns that instead.
+    async fn store_quote(&self, request: &QuoteRequest) -> Result<Quote, QuoteError> {
+        let city_state = self.city_state(request)?;
         let rules = city_state.rules();
         let now = self.clock.now();
         let (pickup_at, is_ahead) = request.begins(&rules.city, now)?;
@@ -90,10 +100,7 @@ impl QuoteService {
             now,
         };
         let quote = pricing.quote(request.clone(), pickup_at, Vec::new())?;
-        let stored = self.store.insert_quote(&quote, !is_ahead).await?;
-        // A concurrent request with the same id may have stored its quote first, perhaps for
-        // another ride.
-        self.sign(stored.answer(&request)?)
+        Ok(self.store.insert_quote(&quote, !is_ahead).await?)
     }
 
     /// Returns the quote for the whole ride of a trip with another destination. It has the tariffs
