@@ -4,7 +4,7 @@
 use hexcab_types::IntentId;
 
 pub(crate) use super::store::{
-    cards::{can_pay_tip, charged_by},
+    cards::can_pay_tip,
     debt_payments::{
         insert_refund as insert_debt_refund, lock_by_payment as lock_debt_payment,
         new_refund as new_debt_refund, save_dispute as save_debt_dispute,

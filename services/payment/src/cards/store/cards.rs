@@ -13,7 +13,7 @@ use super::CardStore;
 use crate::{
     cards::domain::card::{Card, ChargedCard},
     database::{RequestError, StoreError, requests},
-    intents::domain::{Intent, Method, Step, StepKind},
+    intents::domain::{Intent, Method},
     processor::checkout::EnteredCard,
 };
 
@@ -301,32 +301,4 @@ pub(crate) async fn can_pay_tip(
     .fetch_one(conn)
     .await?;
     Ok(can_pay)
-}
-
-/// Returns the card that a step is charged to; `None` for the payment method in the configuration.
-pub(crate) async fn charged_by(
-    conn: &mut PgConnection,
-    intent: IntentId,
-    step: &Step,
-) -> Result<Option<ChargedCard>, StoreError> {
-    let tip = match (step, step.kind()) {
-        (Step::Charge(charge), StepKind::Tip) => Some(charge.id.uuid()),
-        (Step::Hold(_) | Step::Charge(_) | Step::Refund(_), _) => None,
-    };
-    let row: Option<(String, String, String)> = sqlx::query_as(
-        "SELECT u.processor_id, c.processor_id, c.return_url FROM cards c JOIN customers u ON u.rider = c.rider
-         WHERE c.id = CASE WHEN $2::uuid IS NULL THEN (SELECT card FROM intents WHERE id = $1)
-                           ELSE (SELECT card FROM extras WHERE id = $2) END",
-    )
-    .bind(intent.uuid())
-    .bind(tip)
-    .fetch_optional(conn)
-    .await?;
-    Ok(
-        row.map(|(customer, payment_method, return_url)| ChargedCard {
-            customer,
-            payment_method,
-            return_url,
-        }),
-    )
 }

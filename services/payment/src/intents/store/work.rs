@@ -13,7 +13,7 @@ use uuid::Uuid;
 
 use super::{Claim, charges_and_refunds, intents};
 use crate::{
-    cards::hooks::charged_by,
+    cards::domain::card::ChargedCard,
     database::StoreError,
     intents::domain::{HoldStep, Intent, Step, StepKind},
 };
@@ -37,6 +37,9 @@ pub struct LeasedStep {
     rejections: i32,
     begun_at: Timestamp,
     rider_absent: bool,
+    /// The customer and the payment method at the processor, and the return URL. A tip has its own
+    /// card; the other steps use that of the intent.
+    card: Option<[String; 3]>,
 }
 
 impl LeasedStep {
@@ -144,7 +147,10 @@ pub async fn lease(pool: &PgPool, most: i64, lease: Duration) -> Result<Vec<Leas
                          begun_at = coalesce(begun_at, now())
          FROM due WHERE work.intent = due.intent AND work.ordinal = due.ordinal
          RETURNING work.intent, work.ordinal, step, raise_to, extra, refund, traceparent, attempts, rejections, begun_at,
-                   (SELECT rider_absent FROM intents WHERE id = work.intent) AS rider_absent",
+                   (SELECT rider_absent FROM intents WHERE id = work.intent) AS rider_absent,
+                   (SELECT ARRAY[u.processor_id, c.processor_id, c.return_url] FROM cards c JOIN customers u ON u.rider = c.rider
+                    WHERE c.id = CASE WHEN step = 'tip' THEN (SELECT card FROM extras WHERE id = work.extra)
+                                      ELSE (SELECT card FROM intents WHERE id = work.intent) END) AS card",
     )
     .bind(millis(lease))
     .bind(most)
@@ -157,16 +163,13 @@ pub async fn read(pool: &PgPool, row: LeasedStep) -> Result<Claim, StoreError> {
     let mut conn = pool.acquire().await?;
     let intent = intents::fetch(&mut conn, row.intent.into()).await?;
     let step = row.read_step(&mut conn, &intent).await?;
-    let card = match step.kind() {
-        StepKind::Hold | StepKind::Charge | StepKind::Tip => {
-            charged_by(&mut conn, intent.id, &step).await?
-        }
-        // These steps name an existing payment.
-        StepKind::IncrementAuthorization
-        | StepKind::Capture
-        | StepKind::Void
-        | StepKind::Refund => None,
-    };
+    let card = row
+        .card
+        .map(|[customer, payment_method, return_url]| ChargedCard {
+            customer,
+            payment_method,
+            return_url,
+        });
     Ok(Claim {
         card,
         is_rider_present: match step.kind() {
