@@ -11,6 +11,7 @@ use hexcab_proto::{
     convert::{name, timestamp},
     identity::v1::{IdentityEvent, identity_event::Event as AccountEvent},
     payment::v1::InvoiceMailRequested,
+    trip::v1::{TripEvent, trip_event::Event as Happened},
 };
 use hexcab_telemetry::metrics::{Counter, KeyValue};
 use hexcab_types::Named as _;
@@ -37,13 +38,6 @@ pub const CONSUMER: &str = "notification";
 /// How many events are recorded in one transaction at most. A statement for this many takes some
 /// ten milliseconds.
 pub const EVENTS_TOGETHER: usize = 256;
-
-/// The frequent kinds of trip events that no event of a payment can wait for.
-const NEVER_PAID_FOR: [&str; 3] = [
-    "hexcab.trip.v1.OfferMade",
-    "hexcab.trip.v1.OfferAccepted",
-    "hexcab.trip.v1.DriverArrived",
-];
 
 /// Handles events of trips, payments and accounts. Events of a city must arrive in order, so that
 /// no message overtakes another. Events of payments can arrive in any order with those of trips.
@@ -90,16 +84,18 @@ impl TripEvents {
     /// Records events of trips, and then the events of payments that have waited for them.
     async fn handle_trip_events(&self, events: &[Incoming]) -> Result<(), Failure> {
         let mut all = Vec::with_capacity(events.len());
+        let mut trips = HashSet::new();
         for event in events {
-            let news = TripNews::read(&event.decode()?).map_err(poison)?;
-            all.extend(news.map(|news| EventNews::new(event, news)));
+            let decoded = event.decode()?;
+            let Some(news) = TripNews::read(&decoded).map_err(poison)? else {
+                continue;
+            };
+            if may_concern_payment(&decoded) {
+                trips.insert(news.trip.uuid());
+            }
+            all.push(EventNews::new(event, news));
         }
         self.record(&all).await?;
-        let trips: HashSet<Uuid> = all
-            .iter()
-            .filter(|event| !NEVER_PAID_FOR.contains(&event.kind))
-            .map(|event| event.news.trip.uuid())
-            .collect();
         self.record_early(trips).await?;
         Ok(())
     }
@@ -219,6 +215,21 @@ impl TripEvents {
             User::Driver(_) => Ok(()),
         }
     }
+}
+
+/// False for the frequent events that payment ignores, so that none of its events waits for them.
+fn may_concern_payment(event: &TripEvent) -> bool {
+    if let Some(Happened::Started(_)) = event.event {
+        let fee = event
+            .after
+            .as_ref()
+            .and_then(|trip| trip.waiting_fee.as_ref());
+        return fee.is_some_and(|fee| fee.amount_minor > 0);
+    }
+    !matches!(
+        event.event,
+        Some(Happened::OfferMade(_) | Happened::OfferAccepted(_) | Happened::DriverArrived(_))
+    )
 }
 
 fn poison(error: impl std::error::Error) -> Failure {

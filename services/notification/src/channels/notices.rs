@@ -157,16 +157,7 @@ impl<T: Transport> NoticeSender<T> {
         let text = Self::ride_text(notice);
         let message = match self.compose(notice, text.as_ref()).await? {
             Ok(message) => message,
-            Err(NotComposed::Landline) => {
-                // An operator who books for a landline knows that it gets no messages. They must
-                // learn only that the caller waits for a car that will not come.
-                if let Some(text) = text
-                    && matches!(notice.kind, Kind::TripCancelled | Kind::NoDriverFound)
-                {
-                    self.not_reached.raise(text).await?;
-                }
-                return Ok(("unwanted", Next::Delete));
-            }
+            Err(NotComposed::Landline) => return self.skip_landline(notice, text).await,
             Err(NotComposed::Unwanted) => return Ok(("unwanted", Next::Delete)),
             Err(NotComposed::Later(error)) => {
                 tracing::info!(notice = %id, channel, error, "a message cannot be written now; retrying");
@@ -190,6 +181,11 @@ impl<T: Transport> NoticeSender<T> {
             None => self.store.hand_over(notice).await?,
         };
         if !is_wanted {
+            if let Some(rider) = text.as_ref().map(|text| text.rider)
+                && self.store.has_landline(rider).await?
+            {
+                return self.skip_landline(notice, text).await;
+            }
             return Ok(("unwanted", Next::Gone));
         }
         Ok(match self.transport.send(&message).await {
@@ -242,12 +238,29 @@ impl<T: Transport> NoticeSender<T> {
         notice: &Notice,
         text: Option<&RideText>,
     ) -> Result<Result<T::Message, NotComposed>, PgError> {
-        if let Some(text) = text
+        let composed = self.transport.compose(notice, self.clock.now()).await;
+        // For a message that is sent, the statement that hands it over checks this.
+        if let (Err(_), Some(text)) = (&composed, text)
             && self.store.has_landline(text.rider).await?
         {
             return Ok(Err(NotComposed::Landline));
         }
-        Ok(self.transport.compose(notice, self.clock.now()).await)
+        Ok(composed)
+    }
+
+    /// An operator who books for a landline knows that it gets no messages. They must learn only
+    /// that the caller waits for a car that will not come.
+    async fn skip_landline(
+        &self,
+        notice: &Notice,
+        text: Option<RideText>,
+    ) -> Result<(&'static str, Next), PgError> {
+        if let Some(text) = text
+            && matches!(notice.kind, Kind::TripCancelled | Kind::NoDriverFound)
+        {
+            self.not_reached.raise(text).await?;
+        }
+        Ok(("unwanted", Next::Delete))
     }
 
     async fn record(&self, notice: &Notice, next: Next) -> Result<(), PgError> {

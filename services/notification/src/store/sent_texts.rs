@@ -41,7 +41,8 @@ impl Store {
         Ok(())
     }
 
-    /// [`Self::hand_over`] and [`Self::add_sent_text`] in one statement.
+    /// [`Self::hand_over`] and [`Self::add_sent_text`] in one statement. Also returns false if the
+    /// rider [has a landline](Self::has_landline).
     pub(crate) async fn hand_over_text(
         &self,
         notice: &Notice,
@@ -53,7 +54,9 @@ impl Store {
             .single_statement("notification.hand_over", || {
                 sqlx::query(
                     "WITH notice AS (
-                         UPDATE notices SET handed_over = true WHERE notice_id = $1 AND attempts = $2 RETURNING notice_id
+                         UPDATE notices SET handed_over = true WHERE notice_id = $1 AND attempts = $2
+                             AND NOT EXISTS (SELECT FROM sent_texts WHERE rider = $3 AND to_landline)
+                         RETURNING notice_id
                      ), sent AS (
                          INSERT INTO sent_texts (text_id, rider, trip_id, city, send_time)
                          SELECT notice_id, $3, $4, $5, $6 FROM notice ON CONFLICT DO NOTHING)

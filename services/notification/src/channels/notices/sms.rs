@@ -100,11 +100,7 @@ impl SmsTransport {
             return Err(NotComposed::Landline);
         }
         let text = match notice.user {
-            // A message is useful without the trip, too.
-            User::Rider(_) => {
-                self.for_rider(notice, self.trip(notice).await.unwrap_or_default())
-                    .await
-            }
+            User::Rider(_) => self.for_rider(notice, None).await,
             User::Driver(driver) => self.for_driver(notice, driver).await?,
         };
         Ok((phone, text))
@@ -124,20 +120,27 @@ impl SmsTransport {
         {
             return Err(NotComposed::Unwanted);
         }
-        Ok((phone, self.for_rider(notice, trip).await))
+        Ok((phone, self.for_rider(notice, Some(trip)).await))
     }
 
-    async fn for_rider(&self, notice: &Notice, trip: Trip) -> String {
-        let (driver, link) = tokio::join!(self.driver(&notice.about), self.follow_link(notice));
+    async fn for_rider(&self, notice: &Notice, trip: Option<Trip>) -> String {
+        let (driver, (link, linked)) =
+            tokio::join!(self.driver(&notice.about), self.follow_link(notice));
+        let trip = match trip.or(linked) {
+            Some(trip) => trip,
+            // A message is useful without the trip, too.
+            None => self.trip(notice).await.unwrap_or_default(),
+        };
         let facts = RideFacts { trip, driver, link };
         ride_text::for_rider(notice, &facts, self.language(notice))
     }
 
-    /// The link to follow the trip, if the message has one. It is useful without the link, too.
-    async fn follow_link(&self, notice: &Notice) -> String {
+    /// The link to follow the trip, if the message has one, and the trip that comes with it. A
+    /// message is useful without the link, too.
+    async fn follow_link(&self, notice: &Notice) -> (String, Option<Trip>) {
         let has_link = Channel::follows_car(notice.kind) && !self.public_url.is_empty();
         let Some(mut links) = self.links.clone().filter(|_| has_link) else {
-            return String::new();
+            return Default::default();
         };
         let request = CreateFollowLinkRequest {
             request_id: notice.id.to_string(),
@@ -145,12 +148,13 @@ impl SmsTransport {
         };
         match links.create_follow_link(request).await {
             Ok(created) => {
-                let key = created.into_inner().link.unwrap_or_default().key;
-                format!("{}/f/{key}", self.public_url)
+                let created = created.into_inner();
+                let key = created.link.unwrap_or_default().key;
+                (format!("{}/f/{key}", self.public_url), created.trip)
             }
             Err(error) => {
                 tracing::info!(notice = %notice.id, %error, "a text message has no link, because the trip service does not answer");
-                String::new()
+                Default::default()
             }
         }
     }
