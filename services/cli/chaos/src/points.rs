@@ -80,7 +80,7 @@ const AFTER_RECORDED: &str =
 
 const AFTER_READ: &str = "events that were read but not sent are sent by the next relay";
 const AFTER_SENT: &str =
-    "events that were sent before the cursor moved are sent again, and the inbox ignores them";
+    "events that were sent after the stored cursor are sent again, and the inbox ignores them";
 const AFTER_MOVED: &str = "the next relay starts at the moved cursor";
 const AFTER_HANDLED: &str = "an event that had its effect, but whose offset was not stored, arrives again and has no second effect";
 const AFTER_STORED: &str = "an offset that was stored but not committed is before its event, which arrives again and has no second effect";
