@@ -9,6 +9,7 @@ use futures::future::BoxFuture;
 use hexcab_bus::{Consumer, topic};
 use hexcab_chassis::{App, Clock, GrpcServer, Readiness, Service, Tasks};
 use hexcab_cities::{CityList, PerCity, RULES_HEALTH};
+use hexcab_pg::Pg;
 use hexcab_proto::{
     FILE_DESCRIPTOR_SET,
     notification::v1::{
@@ -114,150 +115,262 @@ async fn assemble(config: Config, city: Clock, clock: Clock) -> anyhow::Result<A
     // A month whose first message is in the default partition cannot get its own.
     store.prepare_months(clock.now()).await;
 
-    let readiness = Readiness::new();
-    let shutdown = tasks.shutdown();
-    let pushes = Arc::new(Notify::new());
-    let deliveries = Arc::new(Notify::new());
-    let texts = Arc::new(Notify::new());
-    let emails = Arc::new(Notify::new());
-    let invoices = Arc::new(Notify::new());
-    let wake_ups = WakeUps::default();
+    let wake = Wake::default();
     let alerts = Alerts {
         store: store.clone(),
         clock: clock.clone(),
         rules,
         contacts: Arc::new(Notify::new()),
-        deliveries: deliveries.clone(),
+        deliveries: wake.deliveries.clone(),
     };
     let not_reached = NotReached {
         alerts: alerts.clone(),
         city: city.clone(),
     };
-    let server = GrpcServer::new(
-        "notification",
-        &config.server,
-        readiness.clone(),
-        FILE_DESCRIPTOR_SET,
-    )
-    .add(NotificationServiceServer::new(MessageApi {
-        store: store.clone(),
-        clock: clock.clone(),
-        city: city.clone(),
-        pushes: pushes.clone(),
-        wake_ups: wake_ups.clone(),
-        not_reached: not_reached.clone(),
-        shutdown: shutdown.clone(),
-    }))
-    .add(ConversationServiceServer::new(ConversationApi {
-        store: store.clone(),
-        clock: clock.clone(),
-        city: city.clone(),
-        rules: alerts.rules.clone(),
-        trips: peers::trips(&config)?,
-        calls: Calls::new(&config, store.clone())?,
-        pushes: pushes.clone(),
-        texts: texts.clone(),
-    }))
-    .add(WebhookServiceServer::new(WebhookApi {
-        store: store.clone(),
-        clock: clock.clone(),
-        keys: keys.clone(),
-        outgoing: outgoing.clone(),
-        deliveries: deliveries.clone(),
-    }))
-    .add(DeviceServiceServer::new(DeviceApi {
-        store: store.clone(),
-        clock: clock.clone(),
-        outgoing: outgoing.clone(),
-        senders: senders.clone(),
-    }))
-    .add(PreferenceServiceServer::new(PreferenceApi {
-        store: store.clone(),
-        clock: clock.clone(),
-        keys: keys.clone(),
-        texts: notices.texts.clone(),
-        mailer: notices.mailer.clone(),
-    }))
-    .add(AlertServiceServer::new(AlertApi {
-        store: store.clone(),
-        alerts: alerts.clone(),
-        city: city.clone(),
-    }))
-    .extra_health(RULES_HEALTH, rules_in_use)
-    .bind()
-    .await?;
-
-    spawn_alerts(&config, &tasks, &notices, alerts, &city)?;
-    if let Some(links) = peers::links(&config)? {
-        let drivers = store.text_drivers().clone();
-        tasks.spawn("text drivers", drivers.follow(links, shutdown.clone()));
-    }
-
-    let handler = Arc::new(TripEvents {
-        store: store.clone(),
+    let parts = Parts {
+        config,
+        tasks,
+        store,
+        clock,
         city,
-        clock: clock.clone(),
-        pushes: pushes.clone(),
-        deliveries: deliveries.clone(),
-        texts: texts.clone(),
-        emails: emails.clone(),
-        invoices: invoices.clone(),
-    });
-    let overdue = Arc::clone(&handler).record_overdue(shutdown.clone());
-    tasks.spawn("early events", overdue);
-    let kafka = readiness.component("kafka");
-    let topics = [topic::TRIP, topic::PAYMENT, topic::IDENTITY];
-    let consumer = Consumer::new(&config.kafka, CONSUMER, &topics, handler, kafka)
-        .max_together(EVENTS_TOGETHER);
-    tasks.spawn("consumer", consumer.run(shutdown.clone()));
-    tasks.spawn("wake-ups", wake_ups.run(pg.clone(), shutdown.clone()));
-    let sender = PushSender {
-        store: store.clone(),
-        clock: clock.clone(),
-        senders,
-        wake: pushes,
-    };
-    tasks.spawn("pushes", sender.run(shutdown.clone()));
-    let sender = WebhookSender {
-        store: store.clone(),
-        clock: clock.clone(),
         keys,
         outgoing,
-        wake: deliveries,
-        timeout: config.requests.timeout(),
+        senders,
+        notices,
+        alerts,
+        not_reached,
+        wake_ups: WakeUps::default(),
+        wake,
     };
-    tasks.spawn("webhooks", sender.run(shutdown.clone()));
-    if let Some(mailer) = notices.mailer.clone() {
-        let sender = InvoiceSender {
+    let readiness = Readiness::new();
+    let server = GrpcServer::new(
+        "notification",
+        &parts.config.server,
+        readiness.clone(),
+        FILE_DESCRIPTOR_SET,
+    );
+    let server = parts
+        .add_services(server)?
+        .extra_health(RULES_HEALTH, rules_in_use)
+        .bind()
+        .await?;
+    spawn_alerts(
+        &parts.config,
+        &parts.tasks,
+        &parts.notices,
+        parts.alerts.clone(),
+        &parts.city,
+    )?;
+    parts.spawn_consumer(&readiness);
+    parts.spawn_senders()?;
+    parts.spawn_upkeep(pg, &readiness)?;
+    let Wake { texts, emails, .. } = parts.wake;
+    parts
+        .notices
+        .spawn(&parts.tasks, &parts.not_reached, texts, emails);
+    Ok(App::new(server, parts.tasks))
+}
+
+/// What the gRPC services and the tasks share.
+struct Parts {
+    config: Config,
+    tasks: Tasks,
+    store: Store,
+    clock: Clock,
+    city: Clock,
+    keys: Keys,
+    outgoing: Outgoing,
+    senders: Senders,
+    notices: Notices,
+    alerts: Alerts,
+    not_reached: NotReached,
+    wake_ups: WakeUps,
+    wake: Wake,
+}
+
+/// Tells the sender of each channel that it has work.
+#[derive(Default)]
+struct Wake {
+    pushes: Arc<Notify>,
+    deliveries: Arc<Notify>,
+    texts: Arc<Notify>,
+    emails: Arc<Notify>,
+    invoices: Arc<Notify>,
+}
+
+impl Parts {
+    fn add_services(&self, server: GrpcServer) -> anyhow::Result<GrpcServer> {
+        let Self {
+            config,
+            tasks,
+            store,
+            clock,
+            city,
+            keys,
+            outgoing,
+            senders,
+            notices,
+            alerts,
+            not_reached,
+            wake_ups,
+            wake,
+        } = self;
+        Ok(server
+            .add(NotificationServiceServer::new(MessageApi {
+                store: store.clone(),
+                clock: clock.clone(),
+                city: city.clone(),
+                pushes: wake.pushes.clone(),
+                wake_ups: wake_ups.clone(),
+                not_reached: not_reached.clone(),
+                shutdown: tasks.shutdown(),
+            }))
+            .add(ConversationServiceServer::new(ConversationApi {
+                store: store.clone(),
+                clock: clock.clone(),
+                city: city.clone(),
+                rules: alerts.rules.clone(),
+                trips: peers::trips(config)?,
+                calls: Calls::new(config, store.clone())?,
+                pushes: wake.pushes.clone(),
+                texts: wake.texts.clone(),
+            }))
+            .add(WebhookServiceServer::new(WebhookApi {
+                store: store.clone(),
+                clock: clock.clone(),
+                keys: keys.clone(),
+                outgoing: outgoing.clone(),
+                deliveries: wake.deliveries.clone(),
+            }))
+            .add(DeviceServiceServer::new(DeviceApi {
+                store: store.clone(),
+                clock: clock.clone(),
+                outgoing: outgoing.clone(),
+                senders: senders.clone(),
+            }))
+            .add(PreferenceServiceServer::new(PreferenceApi {
+                store: store.clone(),
+                clock: clock.clone(),
+                keys: keys.clone(),
+                texts: notices.texts.clone(),
+                mailer: notices.mailer.clone(),
+            }))
+            .add(AlertServiceServer::new(AlertApi {
+                store: store.clone(),
+                alerts: alerts.clone(),
+                city: city.clone(),
+            })))
+    }
+
+    fn spawn_consumer(&self, readiness: &Readiness) {
+        let Self {
+            config,
+            tasks,
+            store,
+            clock,
+            city,
+            wake,
+            ..
+        } = self;
+        let handler = Arc::new(TripEvents {
+            store: store.clone(),
+            city: city.clone(),
+            clock: clock.clone(),
+            pushes: wake.pushes.clone(),
+            deliveries: wake.deliveries.clone(),
+            texts: wake.texts.clone(),
+            emails: wake.emails.clone(),
+            invoices: wake.invoices.clone(),
+        });
+        let overdue = Arc::clone(&handler).record_overdue(tasks.shutdown());
+        tasks.spawn("early events", overdue);
+        let kafka = readiness.component("kafka");
+        let topics = [topic::TRIP, topic::PAYMENT, topic::IDENTITY];
+        let consumer = Consumer::new(&config.kafka, CONSUMER, &topics, handler, kafka)
+            .max_together(EVENTS_TOGETHER);
+        tasks.spawn("consumer", consumer.run(tasks.shutdown()));
+    }
+
+    fn spawn_senders(&self) -> anyhow::Result<()> {
+        let Self {
+            config,
+            tasks,
+            store,
+            clock,
+            keys,
+            outgoing,
+            senders,
+            notices,
+            wake,
+            ..
+        } = self;
+        let sender = PushSender {
             store: store.clone(),
             clock: clock.clone(),
-            mailer,
-            invoices: peers::invoices(&config)?,
-            texts: notices.texts.clone(),
-            public_url: config.public_url.trim_end_matches('/').to_owned(),
-            // An attempt makes two calls to payment. The third share is for the database.
-            lease: 3 * peers::invoice_timeout(&config)
-                + Duration::from_millis(config.mail.timeout_ms),
-            wake: invoices,
+            senders: senders.clone(),
+            wake: wake.pushes.clone(),
         };
-        tasks.spawn("invoices", sender.run(tasks.shutdown()));
+        tasks.spawn("pushes", sender.run(tasks.shutdown()));
+        let sender = WebhookSender {
+            store: store.clone(),
+            clock: clock.clone(),
+            keys: keys.clone(),
+            outgoing: outgoing.clone(),
+            wake: wake.deliveries.clone(),
+            timeout: config.requests.timeout(),
+        };
+        tasks.spawn("webhooks", sender.run(tasks.shutdown()));
+        if let Some(mailer) = notices.mailer.clone() {
+            let sender = InvoiceSender {
+                store: store.clone(),
+                clock: clock.clone(),
+                mailer,
+                invoices: peers::invoices(config)?,
+                texts: notices.texts.clone(),
+                public_url: config.public_url.trim_end_matches('/').to_owned(),
+                // An attempt makes two calls to payment. The third share is for the database.
+                lease: 3 * peers::invoice_timeout(config)
+                    + Duration::from_millis(config.mail.timeout_ms),
+                wake: wake.invoices.clone(),
+            };
+            tasks.spawn("invoices", sender.run(tasks.shutdown()));
+        }
+        Ok(())
     }
-    notices.spawn(&tasks, &not_reached, texts, emails);
-    let following = pg
-        .clone()
-        .keep_synchronized(clock.clone(), shutdown.clone());
-    tasks.spawn("clock", following);
-    let cleanup = Cleanup {
-        store,
-        pg: pg.clone(),
-        clock,
-        keep: config.keep,
-        bus: config.kafka,
-    };
-    tasks.spawn("cleanup", cleanup.run(shutdown.clone()));
-    let watching = pg.watch(readiness.component("postgres"), shutdown);
-    tasks.spawn("postgres", watching);
-    Ok(App::new(server, tasks))
+
+    fn spawn_upkeep(&self, pg: Pg, readiness: &Readiness) -> anyhow::Result<()> {
+        let Self {
+            config,
+            tasks,
+            store,
+            clock,
+            wake_ups,
+            ..
+        } = self;
+        if let Some(links) = peers::links(config)? {
+            let drivers = store.text_drivers().clone();
+            tasks.spawn("text drivers", drivers.follow(links, tasks.shutdown()));
+        }
+        tasks.spawn(
+            "wake-ups",
+            wake_ups.clone().run(pg.clone(), tasks.shutdown()),
+        );
+        let following = pg
+            .clone()
+            .keep_synchronized(clock.clone(), tasks.shutdown());
+        tasks.spawn("clock", following);
+        let cleanup = Cleanup {
+            store: store.clone(),
+            pg: pg.clone(),
+            clock: clock.clone(),
+            keep: config.keep.clone(),
+            bus: config.kafka.clone(),
+        };
+        tasks.spawn("cleanup", cleanup.run(tasks.shutdown()));
+        let watching = pg.watch(readiness.component("postgres"), tasks.shutdown());
+        tasks.spawn("postgres", watching);
+        Ok(())
+    }
 }
 
 /// Starts the watch over rides, and the messages about an SOS.
