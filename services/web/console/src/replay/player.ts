@@ -5,7 +5,7 @@
  * The city goes on while somebody watches the replay. So the list of parts is loaded again at times, and when its end is reached.
  */
 import { batch, computed, signal } from '@preact/signals';
-import { get, type Schemas } from '../../../shared/src/gateway/api';
+import { get } from '../../../shared/src/gateway/api';
 import { LiveCity, type City, type CityUpdate } from '../live/feed';
 import { daysOf, type Part } from './days';
 import { problemText } from '../locale/problems';
