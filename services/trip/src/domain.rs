@@ -56,28 +56,28 @@ use std::collections::BTreeMap;
 use chrono::TimeDelta;
 use hexcab_types::{BasisPoints, CityId, Money, ProductId, Timestamp};
 
-pub use assignment::Assignment;
-pub use booking::{Booking, NewPromise, Promise, PromiseEnd};
 pub use command::{
-    Actor, Canceller, Command, CurrentDriver, NewOffer, OfferRef, RiderReason, Takeover,
+    Assignment, Canceller, Command, CurrentDriver, Deadline, EnteredExtra, NewDestination,
+    NewOffer, NewPromise, NewTime, OfferRef, RiderReason, Settlement, Takeover,
 };
-pub use deadline::{Deadline, deadline};
+pub use deadline::deadline;
 pub use decide::decide;
-pub use destination::{NewDestination, Redirected};
-pub use event::{Event, Exchanged, FormerDriver, Intervention, ReleasedBy};
+pub use event::{
+    Actor, Event, Exchanged, FormerDriver, Intervention, Moved, PromiseEnd, Redirected, ReleasedBy,
+};
 pub use exchange::{Exchange, ExchangeLeg};
-pub use new_time::{Moved, NewTime};
 pub use order::directions::{Passenger, Place, Places};
 pub use order::search::{NewTrip, request};
 pub use order::trip_limit::{TripLimit, TripLimits};
+pub use order::{Order, PaymentMethod, StartCode};
 pub use refusal::{Refusal, RefusalKind};
-pub use settlement::{Additions, EnteredExtra, Extra, ExtraRule, Settlement};
+pub use settlement::ExtraRule;
 pub use state::{
-    Acceptance, Arrival, Cancellation, CancelledBy, Completion, Exclusion, ExclusionReason, Offer,
-    Progress, Ride, State,
+    Acceptance, Additions, Arrival, Booking, Cancellation, CancelledBy, Completion, Exclusion,
+    ExclusionReason, Extra, Offer, Progress, Promise, Ride, State,
 };
 pub use tax::tax_in_fee;
-pub use trip::{Order, PaymentMethod, StartCode, Trip};
+pub use trip::Trip;
 
 /// An acceptance still counts for this long after the offer's deadline, so that a driver who
 /// answered in time does not lose the trip to network latency. The database has the same limit

@@ -7,17 +7,11 @@
 use hexcab_types::{OperatorId, Timestamp};
 
 use super::{
-    Acceptance, Arrival, Command, Event, Intervention, NewOffer, Offer, Refusal, Rules, State,
-    Trip, offer,
+    Acceptance, Arrival, Command, Event, Intervention, Offer, Refusal, Rules, State, Trip, offer,
 };
 
-/// The driver whom an operator chose.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Assignment {
-    /// The operator, and their reason.
-    pub by: Intervention,
-    pub offer: NewOffer,
-}
+// Released paths.
+pub use super::Assignment;
 
 /// The commands that give the trip to the driver, in order.
 ///

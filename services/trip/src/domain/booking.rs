@@ -18,9 +18,12 @@ use chrono::TimeDelta;
 use hexcab_types::{DriverId, Point, Timestamp};
 
 use super::{
-    Acceptance, Arrival, Command, Deadline, Event, Intervention, NewOffer, Offer, Order, Refusal,
-    Rules, State, Trip,
+    Acceptance, Arrival, Command, Deadline, Event, NewOffer, Offer, Order, Refusal, Rules, State,
+    Trip,
 };
+
+// Released paths.
+pub use super::{Booking, NewPromise, Promise, PromiseEnd};
 
 /// How long before the search the reminders are sent.
 const REMIND_BEFORE: TimeDelta = TimeDelta::minutes(40);
@@ -36,46 +39,6 @@ const OPEN_RIDE_USUAL: TimeDelta = TimeDelta::minutes(30);
 /// The speed at which a driver certainly gets to the next pickup, in metres of the direct line per
 /// second: 18 km/h.
 const DIRECT_SPEED_M_S: f64 = 5.0;
-
-/// What has happened to a trip that is booked ahead.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Booking {
-    /// Whether the reminders were sent, or the trip was booked so late that none are.
-    pub is_reminded: bool,
-    /// The promise of a driver, if there is one.
-    pub promise: Option<Promise>,
-}
-
-/// A driver's promise to drive a trip.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Promise {
-    pub driver: DriverId,
-    /// When the driver promised it, or got it from an operator.
-    pub at: Timestamp,
-    /// Whether the driver has confirmed it after the reminder, or does not have to.
-    pub is_confirmed: bool,
-}
-
-/// A promise that a driver wants to make, or that an operator makes for them.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct NewPromise {
-    pub driver: DriverId,
-    /// The operator who gives the trip to the driver, if one does.
-    pub given_by: Option<Intervention>,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum PromiseEnd {
-    Withdrawn,
-    /// The driver did not confirm it in time.
-    NotConfirmed,
-    /// The driver still had another trip.
-    Busy,
-    /// The trip is moved to a time at which the driver has another ride.
-    Moved,
-    /// An operator took the trip from the driver.
-    Operator(Intervention),
-}
 
 impl Booking {
     pub fn new(order: &Order, now: Timestamp) -> Self {

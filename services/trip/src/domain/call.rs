@@ -9,7 +9,7 @@ use chrono::TimeDelta;
 use hexcab_types::Timestamp;
 
 use super::{
-    Actor, Command, Event, Order, PromiseEnd, Refusal, Rules, Trip,
+    Actor, Command, Event, PromiseEnd, Refusal, Rules, Trip,
     booking::{self, SearchStart},
     cancellation, schedule,
 };
@@ -31,7 +31,7 @@ pub fn commands(trip: &Trip, by: Actor, start: SearchStart) -> Vec<Command> {
     }
 }
 
-pub(super) fn begin(trip: &Trip, rules: &Rules, now: Timestamp) -> Result<Event, Refusal> {
+pub(crate) fn begin(trip: &Trip, rules: &Rules, now: Timestamp) -> Result<Event, Refusal> {
     let pickup_time = trip.order.pickup_time;
     if pickup_time.is_some_and(|at| now < at - CALL_WINDOW) {
         return Err(Refusal::CallTooEarly);
@@ -43,23 +43,11 @@ pub(super) fn begin(trip: &Trip, rules: &Rules, now: Timestamp) -> Result<Event,
 }
 
 /// Cancels a trip whose call has not come.
-pub(super) fn give_up(trip: &Trip, now: Timestamp) -> Result<Event, Refusal> {
+pub(crate) fn give_up(trip: &Trip, now: Timestamp) -> Result<Event, Refusal> {
     let order = &trip.order;
     if order.waits_for_call && order.activates_at.is_some_and(|last| now > last) {
         Ok(cancellation::not_called(trip))
     } else {
         Err(Refusal::NotStalled)
-    }
-}
-
-impl Order {
-    /// The order after a call at this time.
-    pub(super) fn called(self, at: Timestamp) -> Self {
-        Self {
-            pickup_time: Some(at),
-            activates_at: Some(at),
-            waits_for_call: false,
-            ..self
-        }
     }
 }

@@ -1,11 +1,15 @@
 //! The commands to an existing trip, and their data.
 
-use hexcab_types::{DecisionId, DriverId, ExchangeId, OperatorId, Point, RiderId, TripId};
-
-use super::{
-    Assignment, Intervention, NewDestination, NewPromise, NewTime, PromiseEnd, Settlement,
-    StartCode, handover::Acceptor,
+use hexcab_types::{
+    BasisPoints, DecisionId, DriverId, ExchangeId, Money, OperatorId, Point, QuoteClaims, RiderId,
+    Timestamp, TripId,
+    id::{FleetId, HandoverId},
 };
+
+use super::{Intervention, PaymentMethod, Place, PromiseEnd, StartCode};
+
+// Released paths.
+pub use super::Actor;
 
 /// A command to one trip. It includes who sends it, because the decision depends on that.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -219,14 +223,6 @@ pub struct OfferRef {
     pub offer_number: i32,
 }
 
-/// Who sends a command that several kinds of users can send.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Actor {
-    Rider(RiderId),
-    Driver(DriverId),
-    Operator(OperatorId),
-}
-
 /// Who cancels a trip, and why.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Canceller {
@@ -243,4 +239,75 @@ pub enum RiderReason {
     /// The rider does not want the ride any more.
     ChangedMind,
     WaitedTooLong,
+}
+
+/// A promise that a driver wants to make, or that an operator makes for them.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NewPromise {
+    pub driver: DriverId,
+    /// The operator who gives the trip to the driver, if one does.
+    pub given_by: Option<Intervention>,
+}
+
+/// The driver whom an operator chose.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Assignment {
+    /// The operator, and their reason.
+    pub by: Intervention,
+    pub offer: NewOffer,
+}
+
+/// A new pickup time for a booked trip.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NewTime {
+    /// The quote for the same ride at the new time. The caller has verified its signature.
+    pub quote: QuoteClaims,
+    /// The operator who moves the trip; `None` if the rider does.
+    pub operator: Option<OperatorId>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NewDestination {
+    pub by: Actor,
+    /// The caller has verified its signature.
+    pub quote: QuoteClaims,
+    pub place: Option<Place>,
+}
+
+/// What a driver or an operator enters at the end of a ride.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Settlement {
+    /// What the taximeter shows. Without it the rider owes the quoted fare, also if that is an
+    /// estimate.
+    pub metered: Option<Money>,
+    /// The tax rate in `metered`, which can depend on the driven distance. `None` for the rate of
+    /// the quote.
+    pub metered_tax: Option<BasisPoints>,
+    /// Each kind once, with an amount above zero.
+    pub extras: Vec<EnteredExtra>,
+    /// How the passenger has paid in the car.
+    pub paid_with: Option<PaymentMethod>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct EnteredExtra {
+    pub kind: String,
+    pub amount: Money,
+}
+
+/// A hand-over that a fleet accepts.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Acceptor {
+    pub handover: HandoverId,
+    /// The fleet whose cars get the trip; `None` for all cars.
+    pub fleet: Option<FleetId>,
+    /// The part of the charge that it owes.
+    pub commission: BasisPoints,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Deadline {
+    /// The last instant of the state. The command is due after it.
+    pub due_at: Timestamp,
+    pub command: Command,
 }

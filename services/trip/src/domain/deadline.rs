@@ -3,16 +3,10 @@
 //! Postgres computes the same instant (`trips.due_at`, and `trip_booking_due_at` for a booked
 //! trip), and the sweeper executes the command. `decide` can refuse it like any other command.
 
-use hexcab_types::Timestamp;
-
 use super::{ACCEPTANCE_GRACE, Arrival, Command, State, Trip, booking};
 
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Deadline {
-    /// The last instant of the state. The command is due after it.
-    pub due_at: Timestamp,
-    pub command: Command,
-}
+// Released paths.
+pub use super::Deadline;
 
 /// Returns the deadline of a trip, or `None` if the trip has ended.
 pub fn deadline(trip: &Trip) -> Option<Deadline> {

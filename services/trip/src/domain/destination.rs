@@ -4,29 +4,12 @@
 //! The quote must replace the trip's present one. So of two people who change the destination at
 //! the same time, the second is refused and sees the price of the first.
 
-use hexcab_types::{Money, QuoteClaims, Timestamp};
+use hexcab_types::{QuoteClaims, Timestamp};
 
 use super::{
-    Acceptance, Actor, Event, Order, Place, Refusal, Rules, State, Trip, release, unfinished,
+    Acceptance, Actor, Event, NewDestination, Order, Redirected, Refusal, Rules, State, Trip,
+    release, unfinished,
 };
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct NewDestination {
-    pub by: Actor,
-    /// The caller has verified its signature.
-    pub quote: QuoteClaims,
-    pub place: Option<Place>,
-}
-
-/// How the destination of a trip was changed.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Redirected {
-    pub by: Actor,
-    pub former_fare: Money,
-    pub order: Order,
-    /// The same state as before. A ride has the deadline of its new duration.
-    pub state: State,
-}
 
 pub fn change(
     trip: &Trip,

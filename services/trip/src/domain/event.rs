@@ -2,13 +2,13 @@
 //! [`super::Trip::apply`] cannot fail.
 
 use hexcab_types::{
-    BasisPoints, DecisionId, DriverId, ExchangeId, Money, OperatorId, Timestamp, TripId,
+    BasisPoints, DecisionId, DriverId, ExchangeId, Money, OperatorId, RiderId, Timestamp, TripId,
     id::{FleetId, HandoverId},
 };
 
 use super::{
-    Acceptance, Additions, Arrival, Booking, Cancellation, Completion, ExclusionReason, Moved,
-    Offer, PaymentMethod, Progress, PromiseEnd, Redirected, Ride,
+    Acceptance, Additions, Arrival, Booking, Cancellation, Completion, ExclusionReason, Offer,
+    Order, PaymentMethod, Progress, Ride, State,
 };
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -258,4 +258,52 @@ impl Event {
             Self::Expired => "TripExpired",
         }
     }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum PromiseEnd {
+    Withdrawn,
+    /// The driver did not confirm it in time.
+    NotConfirmed,
+    /// The driver still had another trip.
+    Busy,
+    /// The trip is moved to a time at which the driver has another ride.
+    Moved,
+    /// An operator took the trip from the driver.
+    Operator(Intervention),
+}
+
+/// How a trip was moved.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Moved {
+    /// The pickup time until then.
+    pub from: Option<Timestamp>,
+    /// The operator who moved the trip; `None` if the rider did.
+    pub operator: Option<OperatorId>,
+    /// The driver whose open offer ends. They can get the trip again.
+    pub offered_driver: Option<DriverId>,
+    /// See [`Trip::held_since`].
+    pub held_since: Option<Timestamp>,
+    pub order: Order,
+    /// The planned last instant of the search.
+    pub request_expires_at: Timestamp,
+    pub booking: Booking,
+}
+
+/// How the destination of a trip was changed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Redirected {
+    pub by: Actor,
+    pub former_fare: Money,
+    pub order: Order,
+    /// The same state as before. A ride has the deadline of its new duration.
+    pub state: State,
+}
+
+/// Who sends a command that several kinds of users can send.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Actor {
+    Rider(RiderId),
+    Driver(DriverId),
+    Operator(OperatorId),
 }

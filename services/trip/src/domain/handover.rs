@@ -4,38 +4,15 @@
 //! treats it like any other need. A trip keeps it apart from its order, because a hand-over changes
 //! it.
 
-use hexcab_types::{
-    BasisPoints, Feature, FeatureSet, Timestamp,
-    id::{FleetId, HandoverId},
-};
-use serde::{Deserialize, Serialize};
+use hexcab_types::{Feature, FeatureSet, Timestamp, id::FleetId};
 
 use super::{Booking, Event, Refusal, Rules, State, Trip, schedule};
 
+// Released paths.
+pub use super::{command::Acceptor, trip::Commission};
+
 /// How the need for a car of a fleet begins.
 const PREFIX: &str = "fleet:";
-
-/// A hand-over that a fleet accepts.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Acceptor {
-    pub handover: HandoverId,
-    /// The fleet whose cars get the trip; `None` for all cars.
-    pub fleet: Option<FleetId>,
-    /// The part of the charge that it owes.
-    pub commission: BasisPoints,
-}
-
-/// What a fleet that took a trip over owes to the one that had it before. `None` is the house.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Commission {
-    pub handover: HandoverId,
-    /// The fleet that took the trip over.
-    pub debtor: Option<FleetId>,
-    /// The fleet that had it before.
-    pub creditor: Option<FleetId>,
-    /// The part of the trip's charge, above zero.
-    pub rate: BasisPoints,
-}
 
 /// Whose cars a request needs, and its other needs.
 pub fn split_needs(needs: &FeatureSet) -> (Option<FleetId>, FeatureSet) {

@@ -7,42 +7,16 @@
 //! promise first ([`TripStore::move_to`](crate::store::TripStore::move_to)).
 
 use chrono::TimeDelta;
-use hexcab_types::{DriverId, OperatorId, QuoteClaims, Timestamp};
+use hexcab_types::Timestamp;
 
 use super::{
-    Booking, Event, Order, PaymentMethod, Refusal, Rules, State, Trip, call::CALL_WINDOW, handover,
-    schedule,
+    Booking, Event, Moved, NewTime, Order, PaymentMethod, Refusal, Rules, State, Trip,
+    call::CALL_WINDOW, handover, schedule,
 };
 
 /// How long after its hold the pickup of a trip by card can be. A trip has one hold, and payment
 /// reports one that is older than 12 hours.
 const HOLD_MAX: TimeDelta = TimeDelta::hours(10);
-
-/// A new pickup time for a booked trip.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct NewTime {
-    /// The quote for the same ride at the new time. The caller has verified its signature.
-    pub quote: QuoteClaims,
-    /// The operator who moves the trip; `None` if the rider does.
-    pub operator: Option<OperatorId>,
-}
-
-/// How a trip was moved.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Moved {
-    /// The pickup time until then.
-    pub from: Option<Timestamp>,
-    /// The operator who moved the trip; `None` if the rider did.
-    pub operator: Option<OperatorId>,
-    /// The driver whose open offer ends. They can get the trip again.
-    pub offered_driver: Option<DriverId>,
-    /// See [`Trip::held_since`].
-    pub held_since: Option<Timestamp>,
-    pub order: Order,
-    /// The planned last instant of the search.
-    pub request_expires_at: Timestamp,
-    pub booking: Booking,
-}
 
 pub fn move_to(
     trip: &Trip,

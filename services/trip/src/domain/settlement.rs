@@ -4,31 +4,12 @@
 //! rounding to the smallest coin. The driver gets their share of the price and all of the extras.
 //! Extras and rounding contain no tax, and the rounding belongs to the house.
 
-use hexcab_types::{BasisPoints, Money, MoneyError};
-use serde::{Deserialize, Serialize};
+use hexcab_types::{Money, MoneyError};
 
-use super::{Completion, Event, PaymentMethod, Refusal, Ride, Rules, Trip, meter};
-
-/// What a driver or an operator enters at the end of a ride.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Settlement {
-    /// What the taximeter shows. Without it the rider owes the quoted fare, also if that is an
-    /// estimate.
-    pub metered: Option<Money>,
-    /// The tax rate in `metered`, which can depend on the driven distance. `None` for the rate of
-    /// the quote.
-    pub metered_tax: Option<BasisPoints>,
-    /// Each kind once, with an amount above zero.
-    pub extras: Vec<EnteredExtra>,
-    /// How the passenger has paid in the car.
-    pub paid_with: Option<PaymentMethod>,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct EnteredExtra {
-    pub kind: String,
-    pub amount: Money,
-}
+use super::{
+    Additions, Completion, EnteredExtra, Event, Extra, PaymentMethod, Refusal, Ride, Rules,
+    Settlement, Trip, meter,
+};
 
 /// A kind of cost that the city allows.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,30 +18,6 @@ pub struct ExtraRule {
     pub label: String,
     /// The highest amount for one ride, in minor units of the city's currency.
     pub max_minor: i64,
-}
-
-/// A cost that the driver had on the way, such as a toll.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Extra {
-    pub kind: String,
-    /// The name that the city's rules had at the end of the ride.
-    pub label: String,
-    pub amount: Money,
-}
-
-/// What a charge contains besides the price of the ride.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Additions {
-    pub extras: Vec<Extra>,
-    /// What the rounding of cash added, in minor units. It may be negative.
-    pub rounding_minor: i64,
-}
-
-impl Additions {
-    /// The sum of the extras. It cannot overflow, because it is a part of a checked charge.
-    pub fn extras_minor(&self) -> i64 {
-        self.extras.iter().map(|extra| extra.amount.minor).sum()
-    }
 }
 
 /// Checks that the driver has confirmed a payment at the terminal. Nothing else proves it.

@@ -1,8 +1,7 @@
 //! The states of a trip, each with its own data. `decide` has the transitions between them.
 
 use hexcab_types::{DecisionId, DriverId, Money, OperatorId, Timestamp};
-
-use super::{Additions, Booking};
+use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum State {
@@ -280,5 +279,48 @@ impl Progress {
             Self::Searching | Self::Accepted(_) | Self::Arrived(_) => None,
             Self::Started(ride) => Some(ride),
         }
+    }
+}
+
+/// What has happened to a trip that is booked ahead.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Booking {
+    /// Whether the reminders were sent, or the trip was booked so late that none are.
+    pub is_reminded: bool,
+    /// The promise of a driver, if there is one.
+    pub promise: Option<Promise>,
+}
+
+/// A driver's promise to drive a trip.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Promise {
+    pub driver: DriverId,
+    /// When the driver promised it, or got it from an operator.
+    pub at: Timestamp,
+    /// Whether the driver has confirmed it after the reminder, or does not have to.
+    pub is_confirmed: bool,
+}
+
+/// A cost that the driver had on the way, such as a toll.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Extra {
+    pub kind: String,
+    /// The name that the city's rules had at the end of the ride.
+    pub label: String,
+    pub amount: Money,
+}
+
+/// What a charge contains besides the price of the ride.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Additions {
+    pub extras: Vec<Extra>,
+    /// What the rounding of cash added, in minor units. It may be negative.
+    pub rounding_minor: i64,
+}
+
+impl Additions {
+    /// The sum of the extras. It cannot overflow, because it is a part of a checked charge.
+    pub fn extras_minor(&self) -> i64 {
+        self.extras.iter().map(|extra| extra.amount.minor).sum()
     }
 }
