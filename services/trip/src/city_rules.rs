@@ -11,7 +11,7 @@ use hexcab_types::{CityId, ProductId, Timestamp};
 
 use crate::domain::{
     ExchangeRules, ExtraRule, ProductRules, Rules, StartCodeRule, Trip, TripLimit, TripLimits,
-    exchange,
+    reassignment::exchange,
 };
 
 /// See [`Rules::idle_at_pickup`].

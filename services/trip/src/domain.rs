@@ -2,52 +2,44 @@
 //! time and new ids.
 //!
 //! - [`trip`] is the trip, and how an event changes it ([`Trip::apply`]); [`state`] has its states
-//!   and their data.
+//!   and their data. [`order`] has what the rider ordered, and begins a trip.
 //! - [`decide`](mod@decide) is the table of states and commands: it returns an event or a refusal.
-//!   [`command`] has the commands, and [`event`] lists what can happen to a trip.
+//!   [`command`], [`event`] and [`refusal`] list them, and import none of the rules below.
 //! - [`deadline`](mod@deadline) says until when a trip may stay in its state, and which command
 //!   follows.
-//! - [`booking`] has the promises of drivers to drive trips that are booked ahead.
-//! - [`order`] begins a trip. `schedule`, `new_time`, `offer`, `release`, `ride`, `unfinished`,
-//!   `waiting` and `cancellation` have one rule each.
-//! - [`call`] begins a booked trip when its passenger is ready.
-//! - `destination` gives a trip another destination, and `settlement` computes what a ride costs.
-//! - [`handover`] gives a trip to the cars of another fleet.
+//! - `offer`, `ride`, `waiting`, `destination`, `unfinished` and `cancellation` have one rule each.
+//!   `settlement`, [`meter`] and `tax` compute what a ride costs.
+//! - [`booked`] has the rules of trips that are booked ahead.
+//! - [`reassignment`] gives a trip to another driver or fleet.
 //! - [`records`] has the rules for links, objections, the search and erasure.
-//! - [`assignment`] gives a trip to the driver whom an operator chose, [`exchange`] moves trips
-//!   between drivers, and [`refusal`] lists the reasons for which a command is refused.
 
-pub mod assignment;
-pub mod booking;
-pub mod call;
 pub mod command;
 pub mod deadline;
 pub mod decide;
 pub mod event;
-pub mod exchange;
-pub mod handover;
 pub mod meter;
 pub mod refusal;
 pub mod state;
 mod tax;
 pub mod trip;
 
+pub(crate) mod booked;
 mod cancellation;
 mod destination;
-mod new_time;
 mod offer;
 pub(crate) mod order;
+pub(crate) mod reassignment;
 pub(crate) mod records;
-mod release;
 mod ride;
-mod schedule;
 mod settlement;
 mod unfinished;
 mod waiting;
 
 // Released paths.
 pub use crate::domain::{
+    booked::{booking, call},
     order::{street, trip_limit},
+    reassignment::{assignment, exchange, handover},
     records::{erasure, link, objection, search_text},
 };
 
@@ -65,11 +57,11 @@ pub use decide::decide;
 pub use event::{
     Actor, Event, Exchanged, FormerDriver, Intervention, Moved, PromiseEnd, Redirected, ReleasedBy,
 };
-pub use exchange::{Exchange, ExchangeLeg};
 pub use order::directions::{Passenger, Place, Places};
 pub use order::search::{NewTrip, request};
 pub use order::trip_limit::{TripLimit, TripLimits};
 pub use order::{Order, PaymentMethod, StartCode};
+pub use reassignment::exchange::{Exchange, ExchangeLeg};
 pub use refusal::{Refusal, RefusalKind};
 pub use settlement::ExtraRule;
 pub use state::{

@@ -37,7 +37,6 @@ mod overdue_ride;
 mod queries;
 mod records;
 mod requests;
-mod rider_lock;
 mod row;
 mod save;
 mod single_statement;

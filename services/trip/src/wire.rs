@@ -11,7 +11,7 @@ use prost::Message as _;
 use crate::domain::{
     Actor, Booking, Cancellation, CancelledBy, Completion, Event, Exchanged, Exclusion,
     ExclusionReason, Intervention, Offer, PaymentMethod, PromiseEnd, ReleasedBy, State, Trip,
-    booking, handover::Commission,
+    booked::booking, reassignment::handover::Commission,
 };
 
 impl From<&Trip> for proto::Trip {

@@ -8,7 +8,7 @@ use hexcab_types::{Money, OperatorId, Timestamp};
 
 use super::{
     Acceptance, Arrival, Cancellation, CancelledBy, Canceller, Event, Progress, Refusal,
-    RiderReason, Rules, State, Trip, exchange,
+    RiderReason, Rules, State, Trip, reassignment::exchange,
 };
 
 /// Cancels the trip before the ride starts.

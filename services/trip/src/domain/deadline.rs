@@ -3,7 +3,7 @@
 //! Postgres computes the same instant (`trips.due_at`, and `trip_booking_due_at` for a booked
 //! trip), and the sweeper executes the command. `decide` can refuse it like any other command.
 
-use super::{ACCEPTANCE_GRACE, Arrival, Command, State, Trip, booking};
+use super::{ACCEPTANCE_GRACE, Arrival, Command, State, Trip, booked::booking};
 
 // Released paths.
 pub use super::Deadline;

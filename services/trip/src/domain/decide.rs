@@ -14,9 +14,12 @@
 use hexcab_types::Timestamp;
 
 use super::{
-    Arrival, Booking, Command, Event, Refusal, Ride, Rules, State, Trip, assignment, booking, call,
-    cancellation, destination, exchange, handover, new_time, offer, order::search, release, ride,
-    schedule, unfinished, waiting,
+    Arrival, Booking, Command, Event, Refusal, Ride, Rules, State, Trip,
+    booked::{booking, call, new_time, schedule},
+    cancellation, destination, offer,
+    order::search,
+    reassignment::{assignment, exchange, handover, release},
+    ride, unfinished, waiting,
 };
 
 /// Decides what the command does to the trip at this time.

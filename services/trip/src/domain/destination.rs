@@ -8,7 +8,7 @@ use hexcab_types::{QuoteClaims, Timestamp};
 
 use super::{
     Acceptance, Actor, Event, NewDestination, Order, Redirected, Refusal, Rules, State, Trip,
-    release, unfinished,
+    reassignment::release, unfinished,
 };
 
 pub fn change(

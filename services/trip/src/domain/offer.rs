@@ -5,7 +5,9 @@ use hexcab_types::{DriverId, Timestamp};
 
 use super::{
     ACCEPTANCE_GRACE, Acceptance, Event, ExclusionReason, NewOffer, Offer, OfferRef, Refusal,
-    Rules, Trip, booking, exchange, release,
+    Rules, Trip,
+    booked::booking,
+    reassignment::{exchange, release},
 };
 
 /// Offers the trip to a driver, unless they declined or lost it (I8) or the search has ended.

@@ -10,7 +10,7 @@ use hexcab_types::{DriverId, Point, Timestamp};
 
 use super::{
     Acceptance, Arrival, Event, Intervention, Refusal, Ride, Rules, Settlement, StartCode, Trip,
-    meter, release::check_driver, settlement, unfinished, waiting,
+    meter, reassignment::release::check_driver, settlement, unfinished, waiting,
 };
 
 /// The stated accuracy widens the geofence by at most this distance, in metres.

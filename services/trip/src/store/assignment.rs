@@ -5,7 +5,7 @@ use hexcab_types::{RequestKey, TripId};
 use tracing::field::Empty;
 
 use super::{CommandResult, ExecuteError, fetch, postgres::TripStore, requests};
-use crate::domain::{Assignment, assignment};
+use crate::domain::{Assignment, reassignment::assignment};
 
 impl TripStore {
     /// Offers a trip to the driver whom an operator chose. Another driver loses it.

@@ -17,7 +17,7 @@ use super::{
 };
 use crate::domain::{
     Command, Event, Exchange, Refusal, Trip,
-    exchange::{self, has_driver},
+    reassignment::exchange::{self, has_driver},
 };
 
 type TransactionResult = Result<ExchangeTransaction, Refusal>;

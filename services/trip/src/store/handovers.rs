@@ -15,7 +15,7 @@ use super::{
     ExecuteError, TripStore, fetch,
     row::{TripRow, columns},
 };
-use crate::domain::{Command, Refusal, Trip, handover};
+use crate::domain::{Command, Refusal, Trip, reassignment::handover};
 
 /// Who makes or gets an offer.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -20,16 +20,16 @@ use super::{
     metrics,
     queries::list,
     requests,
-    rider_lock::begin_order,
     save::{self, Change, RowLocation},
     start_codes,
     trip_cache::TripCache,
+    trip_limit::rider_lock::begin_order,
 };
 use crate::{
     city_rules::CityRules,
     domain::{
         self, Command, Event, NewTrip, Refusal, Rules, Trip,
-        booking::{self, SearchStart},
+        booked::booking::{self, SearchStart},
         decide,
         order::trip_limit::CountedTrip,
     },

@@ -13,7 +13,7 @@ use super::ExecuteError;
 use crate::domain::{
     Acceptance, Additions, Arrival, Booking, Cancellation, CancelledBy, Completion, Event,
     Exclusion, ExclusionReason, Extra, Offer, Order, Passenger, PaymentMethod, Places, Progress,
-    Promise, Ride, StartCode, State, Trip, handover::Commission,
+    Promise, Ride, StartCode, State, Trip, reassignment::handover::Commission,
 };
 
 /// Declares the columns of the table `trips` in structs, and `columns!()` with the names of all of

@@ -1,5 +1,7 @@
 //! Applies a rider's limit of trips to changes that start a search.
 
+pub(super) mod rider_lock;
+
 use hexcab_types::{CityId, ProductId, Timestamp};
 
 use super::{command_batch::Changes, postgres::TripStore};

@@ -6,7 +6,8 @@ use hexcab_types::{
 
 use crate::domain::{
     Event, Order, Passenger, PaymentMethod, Places, Refusal, Rules, StartCode, StartCodeRule, Trip,
-    call::CALL_WINDOW, handover, schedule,
+    booked::{call::CALL_WINDOW, schedule},
+    reassignment::handover,
 };
 
 /// A request for a trip. The caller has verified the quote's signature and chosen the id and the

@@ -14,8 +14,8 @@ use crate::{
     store::{
         CommandResult, ExecuteError, guards,
         postgres::{NewTripDecision, TransactionResult, TripStore},
-        rider_lock::begin_order,
         save,
+        trip_limit::rider_lock::begin_order,
     },
 };
 

@@ -10,13 +10,13 @@ use sqlx::{PgConnection, Postgres, QueryBuilder};
 use tracing::field::Empty;
 
 use crate::{
-    domain::{Command, NewPromise, NewTime, PromiseEnd, Refusal, Trip, booking},
+    domain::{Command, NewPromise, NewTime, PromiseEnd, Refusal, Trip, booked::booking},
     store::{
         CommandResult, ExecuteError, fetch,
         postgres::TripStore,
         requests,
-        rider_lock::lock_and_count,
         row::{TripRow, columns},
+        trip_limit::rider_lock::lock_and_count,
     },
 };
 

@@ -7,12 +7,14 @@ use tracing::field::Empty;
 use crate::{
     domain::{
         Actor,
-        booking::{self, SearchStart},
-        call,
+        booked::{
+            booking::{self, SearchStart},
+            call,
+        },
     },
     store::{
         CommandResult, ExecuteError, fetch, postgres::TripStore, records::blocks, requests,
-        rider_lock::lock_and_count,
+        trip_limit::rider_lock::lock_and_count,
     },
 };
 

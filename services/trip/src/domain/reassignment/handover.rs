@@ -6,10 +6,10 @@
 
 use hexcab_types::{Feature, FeatureSet, Timestamp, id::FleetId};
 
-use super::{Booking, Event, Refusal, Rules, State, Trip, schedule};
+use crate::domain::{Booking, Event, Refusal, Rules, State, Trip, booked::schedule};
 
 // Released paths.
-pub use super::{command::Acceptor, trip::Commission};
+pub use crate::domain::{command::Acceptor, trip::Commission};
 
 /// How the need for a car of a fleet begins.
 const PREFIX: &str = "fleet:";

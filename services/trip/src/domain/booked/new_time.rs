@@ -9,9 +9,10 @@
 use chrono::TimeDelta;
 use hexcab_types::Timestamp;
 
-use super::{
+use super::{call::CALL_WINDOW, schedule};
+use crate::domain::{
     Booking, Event, Moved, NewTime, Order, PaymentMethod, Refusal, Rules, State, Trip,
-    call::CALL_WINDOW, handover, schedule,
+    reassignment::handover,
 };
 
 /// How long after its hold the pickup of a trip by card can be. A trip has one hold, and payment

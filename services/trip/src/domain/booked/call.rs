@@ -9,10 +9,10 @@ use chrono::TimeDelta;
 use hexcab_types::Timestamp;
 
 use super::{
-    Actor, Command, Event, PromiseEnd, Refusal, Rules, Trip,
     booking::{self, SearchStart},
-    cancellation, schedule,
+    schedule,
 };
+use crate::domain::{Actor, Command, Event, PromiseEnd, Refusal, Rules, Trip, cancellation};
 
 /// How long before and after its pickup time a trip can be called. An earlier call is for the ride
 /// of another day of a series, and the booked price would not be the one of its time.

@@ -6,12 +6,12 @@
 
 use hexcab_types::{OperatorId, Timestamp};
 
-use super::{
+use crate::domain::{
     Acceptance, Arrival, Command, Event, Intervention, Offer, Refusal, Rules, State, Trip, offer,
 };
 
 // Released paths.
-pub use super::Assignment;
+pub use crate::domain::Assignment;
 
 /// The commands that give the trip to the driver, in order.
 ///

@@ -17,13 +17,13 @@
 use chrono::TimeDelta;
 use hexcab_types::{DriverId, Point, Timestamp};
 
-use super::{
+use crate::domain::{
     Acceptance, Arrival, Command, Deadline, Event, NewOffer, Offer, Order, Refusal, Rules, State,
     Trip,
 };
 
 // Released paths.
-pub use super::{Booking, NewPromise, Promise, PromiseEnd};
+pub use crate::domain::{Booking, NewPromise, Promise, PromiseEnd};
 
 /// How long before the search the reminders are sent.
 const REMIND_BEFORE: TimeDelta = TimeDelta::minutes(40);

@@ -8,7 +8,8 @@
 use chrono::TimeDelta;
 use hexcab_types::Timestamp;
 
-use super::{Booking, Command, Deadline, Event, Order, Refusal, Rules, Trip, booking};
+use super::booking;
+use crate::domain::{Booking, Command, Deadline, Event, Order, Refusal, Rules, Trip};
 
 /// How far ahead operators can book, and riders a series. A treatment can take half a year.
 const SERIES_AHEAD: TimeDelta = TimeDelta::days(200);

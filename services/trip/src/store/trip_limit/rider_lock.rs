@@ -9,8 +9,10 @@ use hexcab_types::{CityId, RiderId, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{ExecuteError, requests};
-use crate::domain::order::trip_limit::{CountedTrip, Search};
+use crate::{
+    domain::order::trip_limit::{CountedTrip, Search},
+    store::{ExecuteError, requests},
+};
 
 /// Locks the rider for new trips, and returns those that count. It must be the first call in its
 /// transaction.

@@ -6,7 +6,9 @@
 
 use hexcab_types::{DriverId, OperatorId, Timestamp};
 
-use super::{Acceptance, Event, ExclusionReason, Refusal, ReleasedBy, Rules, Trip, schedule};
+use crate::domain::{
+    Acceptance, Event, ExclusionReason, Refusal, ReleasedBy, Rules, Trip, booked::schedule,
+};
 
 /// A driver can take this many times the ETA to reach the pickup.
 const ETA_FACTOR: i64 = 3;

@@ -17,9 +17,10 @@ use std::collections::HashSet;
 
 use hexcab_types::{DecisionId, DriverId, ExchangeId, Money, OperatorId, Timestamp, TripId};
 
-use super::{
+use super::release;
+use crate::domain::{
     Acceptance, Command, CurrentDriver, Event, Exchanged, FormerDriver, Refusal, Rules, State,
-    Takeover, Trip, release,
+    Takeover, Trip,
 };
 
 pub const TRIPS_MAX: usize = 16;

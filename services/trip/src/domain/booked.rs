@@ -1,0 +1,6 @@
+//! The rules of trips that are booked ahead, until their search begins.
+
+pub mod booking;
+pub mod call;
+pub(super) mod new_time;
+pub(super) mod schedule;
