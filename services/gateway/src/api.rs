@@ -8,6 +8,7 @@
 //! - [`path_parameter`]: the id in the path, which checks and handlers share
 //! - [`scheme`]: whether a client has used HTTPS
 //! - [`operation`]: how arguments and results describe themselves for the API reference
+//! - [`spans`]: the trace of a ride
 
 pub mod billing;
 pub mod encoding;
@@ -18,4 +19,5 @@ pub mod path_parameter;
 pub mod phone;
 pub mod problem;
 pub mod scheme;
+pub mod spans;
 pub mod text;

@@ -4,10 +4,12 @@
 //! - [`alerts`]: calls for help, and alerts about rides
 //! - [`traces`]: the spans of a trip; [`rider_names`]: the names in lists of trips
 //! - [`dry_run`]: tries changed rules on a recorded day
+//! - [`rule_changes`]: saves changed rules in a city's `city.toml`, with their history
 
 pub mod alerts;
 pub mod dry_run;
 pub mod live;
 pub mod recording;
 pub mod rider_names;
+pub mod rule_changes;
 pub mod traces;

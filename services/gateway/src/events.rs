@@ -12,11 +12,11 @@ use hexcab_types::{DriverId, TripId};
 use tokio::sync::Notify;
 
 use crate::{
+    api::spans,
     gateway::Gateway,
     sessions::{
         driver::suggestion, trip_cache::current_driver, trip_state::is_street_ride_before_start,
     },
-    spans,
     views::console::operator::named_driver,
 };
 

@@ -13,16 +13,14 @@
 //! - [`rest`]: how a route is declared, and the arguments and results of handlers
 //! - [`gateway`]: all parts together, for the handlers above. Code below takes the parts it needs.
 //! - [`pages`]: the web apps, receipts, and pages for people without an app
-//! - [`console`]: the live map, recordings, alerts and dry runs for operators
+//! - [`console`]: the live map, recordings, alerts, dry runs and changes of rules for operators
 //! - [`sessions`]: the connected apps of riders and drivers
-//! - [`spans`]: the trace of a ride
-//! - [`rule_changes`]: saves changed rules in a city's `city.toml`, with their history
 //! - [`views`]: the JSON objects of the API
 //! - [`cells`]: the other cells of the installation, with their cities
 //! - [`callers`]: who calls, what they may do, and how often
 //! - [`cities`]: the rules and places of the cities
 //! - [`peers`]: clients for the other services, with the only retries between an app and a service
-//! - [`api`]: errors, and checks on text and ids
+//! - [`api`]: errors, checks on text and ids, and the spans of a ride
 //! - [`config`]: the settings
 //!
 //! **Invariant:** the gateway stores nothing that other services or users depend on, only
@@ -49,14 +47,12 @@ pub mod pages;
 pub mod peers;
 mod rest;
 pub mod routes;
-pub mod rule_changes;
 pub mod server;
 pub mod sessions;
-pub mod spans;
 pub mod views;
 mod workflows;
 
 // Released paths.
-pub use crate::{app::monitoring, workflows::people};
+pub use crate::{api::spans, app::monitoring, console::rule_changes, workflows::people};
 
 pub use config::Config;

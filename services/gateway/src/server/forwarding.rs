@@ -27,13 +27,12 @@ use super::{
     request_middleware::{address, refuse},
 };
 use crate::{
-    api::problem::Problem,
+    api::{problem::Problem, spans},
     callers::browser,
     cells::{PREFIX, other::KEY_HEADER},
     config::HttpConfig,
     gateway::Gateway,
     rest::{Shared, input::ClientAddress, route::Upload},
-    spans,
 };
 
 /// The address of the client, as the first gateway found it.

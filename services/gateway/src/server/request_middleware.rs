@@ -44,6 +44,7 @@ use crate::{
     api::{
         path_parameter::PathParameter,
         problem::{Problem, overloaded},
+        spans,
         text::non_empty,
     },
     callers::{
@@ -61,7 +62,6 @@ use crate::{
         input::{ClientAddress, read_body},
         route::{RideStep, Route, Upload},
     },
-    spans,
 };
 
 /// Rate, errors and durations of all requests, by the OpenTelemetry conventions for HTTP.

@@ -41,11 +41,13 @@ use super::{
     trip_cache::TripCache,
 };
 use crate::{
-    api::problem::{Problem, overloaded},
+    api::{
+        problem::{Problem, overloaded},
+        spans,
+    },
     callers::{auth::User, limits::RateLimits, request_ids},
     cities::ShownCities,
     peers::Peers,
-    spans,
     views::message::{DriverMessage, PingIntervalView, ResultView},
 };
 use command::Command;

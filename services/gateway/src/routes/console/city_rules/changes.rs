@@ -15,18 +15,18 @@ use super::{RulesQuery, tariffs::TariffsView};
 use crate::{
     api::{problem::Problem, text::Label},
     callers::audit::ActionDetails,
+    console::rule_changes::{
+        Change, Editor, Refusal,
+        differences::{self, Differences, ValueDifference},
+        edit::Edit,
+        history::Entry,
+    },
     gateway::Gateway,
     lookups::city::shown_city,
     rest::{
         Shared,
         input::{Body, Operator, Query, RequiredKey},
         output::Created,
-    },
-    rule_changes::{
-        Change, Editor, Refusal,
-        differences::{self, Differences, ValueDifference},
-        edit::Edit,
-        history::Entry,
     },
 };
 

@@ -14,16 +14,16 @@ use serde::{Deserialize, Serialize};
 use super::changes::{blocking, editor};
 use crate::{
     api::{problem::Problem, text::Label},
-    gateway::Gateway,
-    rest::{
-        Shared,
-        input::{Body, Operator},
-    },
-    rule_changes::{
+    console::rule_changes::{
         Change,
         comparison::{self, Length, PriceExample, PriceSums, PricedRide},
         differences::Differences,
         edit::Edit,
+    },
+    gateway::Gateway,
+    rest::{
+        Shared,
+        input::{Body, Operator},
     },
 };
 

@@ -8,12 +8,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     api::{problem::Problem, text::Label},
+    console::rule_changes::tariff::TariffView,
     lookups::city::shown_city,
     rest::{
         Shared,
         input::{Operator, Query},
     },
-    rule_changes::tariff::TariffView,
 };
 
 /// The number of days in an answer.

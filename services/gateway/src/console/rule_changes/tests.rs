@@ -9,7 +9,7 @@ use super::{comparison::Length, *};
 
 mod saving;
 
-const SF: &str = include_str!("../../../../infra/cities/sf/city.toml");
+const SF: &str = include_str!("../../../../../infra/cities/sf/city.toml");
 const BASE: &str = "products.standard.fare.base_minor";
 const TEN_KM: Length = Length {
     distance_m: 10_000,
