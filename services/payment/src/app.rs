@@ -1,6 +1,9 @@
 //! Creates and connects the service's components: database, processor client, consumer, workers,
 //! relay and gRPC server.
 
+pub mod consumer;
+pub mod grpc;
+
 use std::sync::Arc;
 
 use anyhow::Context as _;
@@ -15,15 +18,16 @@ use hexcab_proto::{
 use tokio::sync::Notify;
 
 use crate::{
+    app::{consumer::TripListener, grpc::Payments},
     books,
     cards::{self, checkout::Checkout},
-    cities::{Cities, CityAdder, RulesReader},
     commissions,
-    config::Config,
-    consumer::TripListener,
+    config::{
+        Config,
+        cities::{Cities, CityAdder, RulesReader},
+    },
     context::Context,
     database::{Database, backups, months::LedgerMonths},
-    grpc::Payments,
     intents::{self, store::CONSUMER},
     invoices, on_account, payouts,
     processor::http::HttpProcessor,

@@ -1,5 +1,7 @@
 //! The settings of the payment service.
 
+pub mod cities;
+
 use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
 use hexcab_bus::BusConfig;

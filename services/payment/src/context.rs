@@ -4,7 +4,11 @@ use std::sync::Arc;
 
 use hexcab_chassis::Tasks;
 
-use crate::{cities::Cities, config::Config, database::Database, processor::http::HttpProcessor};
+use crate::{
+    config::{Config, cities::Cities},
+    database::Database,
+    processor::http::HttpProcessor,
+};
 
 pub struct Context {
     pub config: Config,

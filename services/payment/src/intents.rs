@@ -4,6 +4,7 @@
 //! the processor outside of any transaction (phase B), and records the result (phase C). [`domain`]
 //! has the rules, [`journal`] the ledger transfers, and [`store`] the transactions.
 
+pub mod crash;
 pub mod domain;
 pub mod events;
 pub mod grpc;

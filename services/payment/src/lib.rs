@@ -5,23 +5,19 @@
 //! and RPCs (`grpc`), and a function `start`. README.md lists them. Begin with [`intents`], the
 //! payment of a trip. Capabilities use each other's stores only through `hooks`.
 //!
-//! - [`app`]: starts everything; [`config`]: the settings; [`cities`]: the cities' rules and companies
-//! - [`consumer`], [`grpc`]: pass events, and the RPCs of `PaymentService`, to the capabilities
+//! - [`app`]: starts everything, and passes events and the RPCs of `PaymentService` to the
+//!   capabilities
+//! - [`config`]: the settings, and the cities' rules and companies
 //! - [`database`]: what all stores share; [`processor`]: the interface to the payment processor
 //! - [`refusal`]: the reason codes of the service; [`wire`]: the fields and errors of its RPCs
-//! - [`crash`]: the points at which a chaos test can stop the process
 
 pub mod app;
 mod books;
 mod cards;
-pub mod cities;
 mod commissions;
 pub mod config;
-pub mod consumer;
 mod context;
-pub mod crash;
 mod database;
-pub mod grpc;
 mod intents;
 pub mod invoices;
 mod on_account;

@@ -30,7 +30,7 @@ use self::{
     store::ReceiptStore,
 };
 use crate::{
-    cities::Cities,
+    config::cities::Cities,
     context::Context,
     database::{Database, StoreError},
     receipts::{

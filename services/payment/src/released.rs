@@ -4,9 +4,11 @@
 mod forwarded;
 
 pub use crate::{
+    app::{consumer, grpc},
     cards::checkout,
+    config::cities,
     database::{backups, months},
-    intents::worker,
+    intents::{crash, worker},
     on_account::{plates, reservations, rider_names},
     wire::status,
 };

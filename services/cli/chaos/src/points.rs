@@ -358,7 +358,7 @@ mod tests {
     }
 
     /// Returns the names in the code: string literals, and the names that payment builds from its
-    /// steps (`services/payment/src/crash.rs`).
+    /// steps (`services/payment/src/intents/crash.rs`).
     fn in_the_code() -> BTreeSet<String> {
         let mut found = named("crash::point(");
         for step in named("places!(") {

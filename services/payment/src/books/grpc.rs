@@ -34,8 +34,7 @@ use super::{
     store::{BookStore, BooksError},
 };
 use crate::{
-    cities::Cities,
-    config::Config,
+    config::{Config, cities::Cities},
     database::Database,
     wire::{fields::day, status::DOMAIN},
 };

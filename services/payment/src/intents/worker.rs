@@ -22,6 +22,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{Instrument as _, Span};
 
 use super::{
+    crash,
     domain::{
         FinalAnswer, ProcessorId, Purpose,
         decide::Command,
@@ -30,7 +31,6 @@ use super::{
     store::{Claim, IntentStore, LeasedStep},
 };
 use crate::{
-    crash,
     database::{Database, StoreError},
     processor::{PaymentRequest, Processor, RefundRequest},
 };

@@ -17,7 +17,7 @@ use super::domain::{
     draft::{BilledCustomer, Issuer, Parties},
     period::InvoicePeriod,
 };
-use crate::{cities::Cities, config::Config};
+use crate::config::{Config, cities::Cities};
 
 #[async_trait]
 pub trait Customers: Send + Sync {

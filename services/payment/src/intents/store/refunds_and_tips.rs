@@ -13,9 +13,9 @@ use super::{
 };
 use crate::{
     cards::hooks::can_pay_tip,
-    crash,
     database::{RequestError, StoreError, requests, submit},
     intents::{
+        crash,
         domain::{
             AdditionalCharge, AdditionalChargeKind, AnswerState, Intent, Refund, Step, StepKind,
             refund::{self, PaymentHistory, RefundPart, RefundTerms},

@@ -14,9 +14,9 @@ use uuid::Uuid;
 use super::{IntentStore, intents, steps::apply_event, work};
 use crate::{
     commissions::hooks::{Commission, commission_transfers},
-    crash,
     database::{StoreError, submit},
     intents::{
+        crash,
         domain::{
             HoldStep, Intent, Method, State, Step,
             decide::decide,

@@ -12,7 +12,7 @@ use tokio::sync::Notify;
 
 use crate::{
     cards::store::CardStore,
-    cities::Cities,
+    config::cities::Cities,
     database::{Database, StoreError},
     intents::{events, store::IntentStore},
     payouts::store::PayoutStore,

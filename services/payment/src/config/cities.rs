@@ -122,7 +122,7 @@ mod tests {
 
     fn city_folder(id: &str, company: &str) -> tempfile::TempDir {
         let dir = tempfile::tempdir().unwrap();
-        let sf = include_str!("../../../infra/cities/sf/city.toml");
+        let sf = include_str!("../../../../infra/cities/sf/city.toml");
         let text = sf.replacen("id = \"sf\"", &format!("id = \"{id}\""), 1);
         std::fs::write(dir.path().join("city.toml"), format!("{text}\n{company}")).unwrap();
         dir
