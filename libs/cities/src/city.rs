@@ -238,6 +238,4 @@ mod time_zone {
 }
 
 #[cfg(test)]
-mod fleet_tests;
-#[cfg(test)]
 mod tests;

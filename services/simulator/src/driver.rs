@@ -2,6 +2,7 @@
 //! commands of its [`state_machine`]. After any failure it reconnects, asks the platform for the
 //! current offer and trip, and continues.
 
+pub mod drive;
 pub mod ping;
 pub mod state_machine;
 
@@ -23,7 +24,7 @@ use crate::{
         socket::Socket,
         wire::{CommandMessage, CurrentWork, Offer, ServerMessage},
     },
-    drive::Drive,
+    driver::drive::Drive,
     on_call,
     pickup::PickupDetails,
     random::{OfferReaction, Stream, SuggestionAnswer},

@@ -10,7 +10,6 @@
 //! - [`simulation`]: what riders and drivers share
 //! - [`accounts`]: their phone numbers and profiles
 //! - [`rider`], [`driver`]: one task for each person
-//! - [`drive`]: where a driver is along a route
 //! - [`pickup`]: what a rider tells the driver at the pickup
 //! - [`on_call`]: drivers who take the rides that people order
 //! - [`api`]: a client of the gateway
@@ -26,7 +25,6 @@ pub mod api;
 pub mod app;
 pub mod config;
 pub mod demand;
-pub mod drive;
 pub mod driver;
 pub mod limits;
 pub mod on_call;
@@ -40,3 +38,6 @@ pub mod rider;
 pub mod simulation;
 pub mod statistics;
 pub mod supply;
+
+// Released paths.
+pub use driver::drive;

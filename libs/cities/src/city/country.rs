@@ -6,7 +6,7 @@ use super::{
     check::{CheckResult, require},
 };
 
-const COUNTRIES: &str = include_str!("countries.txt");
+const COUNTRIES: &str = include_str!("country/countries.txt");
 
 impl City {
     /// The code of the country (ISO 3166-1 alpha-2): the one in the file, or else that of the time

@@ -1,5 +1,7 @@
 //! Tests which rules are accepted, and that errors name the field.
 
+mod fleet;
+
 use std::error::Error as _;
 
 use chrono::{TimeZone, Utc};

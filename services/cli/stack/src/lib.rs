@@ -22,7 +22,6 @@
 pub mod child;
 mod endpoints;
 mod faults;
-mod flags;
 pub mod fleet;
 pub mod folder;
 pub mod health;

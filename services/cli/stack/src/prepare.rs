@@ -1,6 +1,8 @@
 //! Prepares a city before its services start: the stores, the endpoints of `hexcab up`, the proxies
 //! for fault injection, and the configuration of every service.
 
+mod flags;
+
 use std::{
     collections::BTreeMap,
     net::{Ipv4Addr, SocketAddr},
@@ -24,9 +26,9 @@ use crate::{
         test_drivers::TestDrivers,
     },
     faults::{links::Links, node::Node},
-    flags,
     folder::{CityFile, Folder, ServiceEntry, StoreEntry},
     machine::ports::Ports,
+    prepare::flags,
     process::Process as _,
     running::{Running, member::Member},
     services::{PortPlan, Service, ServiceSpecs, hexcab, url},

@@ -8,8 +8,7 @@ use bytes::{Bytes, BytesMut};
 use chrono::TimeDelta;
 use hexcab_types::Timestamp;
 
-use super::state_machine::Status;
-use crate::drive::Motion;
+use super::{drive::Motion, state_machine::Status};
 
 /// Time between two pings of a driver, in city time, until the platform asks for another one.
 const INTERVAL_MS: i64 = 4_000;

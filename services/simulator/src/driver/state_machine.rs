@@ -21,15 +21,15 @@ use hexcab_road::Origin;
 use hexcab_types::{Point, Timestamp};
 use uuid::Uuid;
 
-pub use messages::CommandResult;
-
+use super::drive::{Drive, Motion};
 use crate::{
     api::wire::{Amount, Command, Offer},
-    drive::{Drive, Motion},
     pickup::PickupDetails,
     random::{OfferAnswer, OfferReaction, SuggestionAnswer},
     statistics::DriverEvent,
 };
+
+pub use messages::CommandResult;
 
 /// How often a driver checks whether the rider has come, in city time.
 const RIDER_CHECK_INTERVAL: TimeDelta = TimeDelta::seconds(5);

@@ -1,8 +1,8 @@
 //! Tests of the country, the home area, extras, and of the rules that published tariffs need.
 
-use super::*;
+use crate::city::*;
 
-const SF: &str = include_str!("../../../../infra/cities/sf/city.toml");
+const SF: &str = include_str!("../../../../../infra/cities/sf/city.toml");
 const ZONE: &str = "[zones.town]\nlat = 37.78\nlon = -122.41\nradius_m = 2000\n";
 
 /// San Francisco with a zone, and with more rules after the first line that begins with `after`.
