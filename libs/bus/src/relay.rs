@@ -23,7 +23,7 @@ use futures::{
     FutureExt as _,
     future::{BoxFuture, try_join_all},
 };
-use hexcab_chassis::crash;
+use hexcab_chassis::{Tasks, crash};
 use hexcab_pg::{MIGRATION_SESSION, Pg, PgError};
 use hexcab_telemetry::with_causes;
 use hexcab_types::Timestamp;
@@ -38,7 +38,6 @@ use crate::{
     measures::{self, OUTBOX_HELD, RELAY_PUBLISHED},
     retention::{self, RetentionPeriods},
 };
-
 pub use cursor::republish;
 use cursor::{Cursor, Position};
 use polling::Polling;
@@ -147,25 +146,29 @@ impl Relay {
         }
     }
 
-    /// Publishes until shutdown. Retries after failures of Postgres and Kafka.
+    /// Publishes, and measures the outbox. Retries after failures of Postgres and Kafka. The task
+    /// fails if the configuration is invalid or the Kafka client cannot be created.
+    pub fn start(self, tasks: &Tasks) {
+        watch::start(&self.pg, &self.config, tasks);
+        let shutdown = tasks.shutdown();
+        tasks.spawn("relay", async move { self.relay(&shutdown).await });
+    }
+
+    /// Does the same until `shutdown`. Dropping the future stops the relay immediately.
     ///
     /// # Errors
     /// If the configuration is invalid or the Kafka client cannot be created.
     pub fn run(self, shutdown: CancellationToken) -> BoxFuture<'static, anyhow::Result<()>> {
-        // A boxed future is compiled once, in this crate, and not again in each service.
-        Box::pin(self.run_until(shutdown))
-    }
-
-    async fn run_until(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        self.config.validate()?;
-        let every = Duration::from_millis(self.config.measure_ms.into());
-        tokio::select! {
-            result = self.relay(&shutdown) => result,
-            never = watch::outbox(&self.pg, every) => match never {},
-        }
+        Box::pin(async move {
+            let watch = |tasks: &Tasks| watch::start(&self.pg, &self.config, tasks);
+            let watching = Tasks::run_until(shutdown.clone(), watch);
+            tokio::try_join!(self.relay(&shutdown), watching)?;
+            Ok(())
+        })
     }
 
     async fn relay(&self, shutdown: &CancellationToken) -> anyhow::Result<()> {
+        self.config.validate()?;
         let mut pause = BACKOFF.0;
         let config = BusConfig {
             acknowledge_timeout_ms: DELIVERY_TIMEOUT_MS,

@@ -35,7 +35,7 @@ pub mod token;
 pub use clock::{Clock, ClockConfig, ManualClock, pace::PaceSetter};
 pub use priority::Priority;
 pub use readiness::{Component, Readiness};
-pub use schedule::Schedule;
+pub use schedule::{Periodic, Schedule};
 pub use secret::Secret;
 pub use server::{BoundServer, GrpcServer, ServerConfig, accept, listen};
 pub use service::{App, Service, shutdown_signal};

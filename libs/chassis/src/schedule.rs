@@ -2,9 +2,23 @@
 
 use std::{convert::Infallible, time::Duration};
 
-use tokio_util::sync::CancellationToken;
-
 use crate::Clock;
+
+/// Work that is repeated: a closure that returns a future, or a type that keeps state between runs.
+pub trait Periodic {
+    /// Handles its own failures, because the next run is the retry.
+    fn run_once(&mut self) -> impl Future<Output = ()> + Send;
+}
+
+impl<Work, Run> Periodic for Work
+where
+    Work: FnMut() -> Run,
+    Run: Future<Output = ()> + Send,
+{
+    fn run_once(&mut self) -> impl Future<Output = ()> + Send {
+        self()
+    }
+}
 
 /// When periodic work runs. The interval is the pause between two runs, so slow runs never overlap
 /// and never follow each other without a pause.
@@ -38,35 +52,12 @@ impl Schedule {
         self
     }
 
-    /// Repeats `work` until `shutdown`, which also interrupts a run.
-    pub async fn until<Run: Future<Output = ()>>(
-        self,
-        shutdown: &CancellationToken,
-        work: impl FnMut() -> Run,
-    ) {
-        shutdown.run_until_cancelled(self.forever(work)).await;
-    }
-
-    /// Like [`Self::until`], for an `async move` closure that changes what it owns. The compiler
-    /// cannot prove that this future is `Send` if the closure borrows.
-    pub async fn until_mut(mut self, shutdown: &CancellationToken, mut work: impl AsyncFnMut()) {
-        let runs = async {
-            loop {
-                self.wait().await;
-                work().await;
-            }
-        };
-        shutdown.run_until_cancelled(runs).await;
-    }
-
-    /// Repeats `work` until the future is dropped.
-    pub async fn forever<Run: Future<Output = ()>>(
-        mut self,
-        mut work: impl FnMut() -> Run,
-    ) -> Infallible {
+    /// Repeats `work` until the future is dropped. Services use [`Tasks::every`](crate::Tasks::every);
+    /// this is for work that borrows.
+    pub async fn forever(mut self, mut work: impl Periodic) -> Infallible {
         loop {
             self.wait().await;
-            work().await;
+            work.run_once().await;
         }
     }
 

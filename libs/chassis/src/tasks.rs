@@ -11,7 +11,7 @@ use tokio::sync::Notify;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tracing::Instrument as _;
 
-use crate::Schedule;
+use crate::{Periodic, Schedule};
 
 /// The tasks of a process. Clones share them.
 #[derive(Debug, Clone, Default)]
@@ -31,6 +31,29 @@ impl Tasks {
         Self::default()
     }
 
+    /// Runs the tasks that `start` begins until `shutdown`, or until the future is dropped. This is
+    /// for callers that run one part of a service by itself.
+    ///
+    /// # Errors
+    /// The first failure of a task.
+    pub async fn run_until(
+        shutdown: CancellationToken,
+        start: impl FnOnce(&Self),
+    ) -> anyhow::Result<()> {
+        let tasks = Self(Arc::new(Inner {
+            shutdown: shutdown.child_token(),
+            ..Inner::default()
+        }));
+        let _stop = tasks.shutdown().drop_guard();
+        start(&tasks);
+        tasks.0.tracker.close();
+        tokio::select! {
+            biased;
+            error = tasks.failed() => Err(error),
+            () = tasks.0.tracker.wait() => tasks.0.failure.lock().take().map_or(Ok(()), Err),
+        }
+    }
+
     /// A token that is cancelled at shutdown. Every task must watch it.
     pub fn shutdown(&self) -> CancellationToken {
         self.0.shutdown.clone()
@@ -46,15 +69,15 @@ impl Tasks {
     }
 
     /// Repeats `work` in the background until shutdown, which also interrupts a run.
-    pub fn every<Run: Future<Output = ()> + Send>(
+    pub fn every(
         &self,
         name: &'static str,
         schedule: Schedule,
-        work: impl FnMut() -> Run + Send + 'static,
+        work: impl Periodic + Send + 'static,
     ) {
         let shutdown = self.shutdown();
         self.spawn(name, async move {
-            schedule.until(&shutdown, work).await;
+            shutdown.run_until_cancelled(schedule.forever(work)).await;
             Ok(())
         });
     }
@@ -134,6 +157,25 @@ mod tests {
         tokio::time::sleep(5 * second).await;
         tasks.stop(60 * second).await;
         assert_eq!(*runs.lock(), 3);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_part_runs_until_shutdown_or_its_first_failure() {
+        let idle = |tasks: &Tasks| {
+            tasks.every("idle", Schedule::every(Duration::from_secs(1)), || async {});
+        };
+        let shutdown = CancellationToken::new();
+        let mut running = Box::pin(Tasks::run_until(shutdown.clone(), idle));
+        let early = tokio::time::timeout(Duration::from_secs(60), &mut running).await;
+        assert!(early.is_err());
+        shutdown.cancel();
+        running.await.unwrap();
+
+        let failed = Tasks::run_until(CancellationToken::new(), |tasks| {
+            idle(tasks);
+            tasks.spawn("bad", async { Err(anyhow!("on purpose")) });
+        });
+        assert!(format!("{:#}", failed.await.unwrap_err()).contains("bad"));
     }
 
     #[tokio::test]

@@ -7,8 +7,7 @@
 
 use std::time::Duration;
 
-use hexcab_chassis::{Clock, Schedule};
-use tokio_util::sync::CancellationToken;
+use hexcab_chassis::{Clock, Schedule, Tasks};
 
 use crate::{Pg, PgError};
 
@@ -25,24 +24,18 @@ impl Pg {
         Ok(clock.synchronize(read).await?)
     }
 
-    /// Repeats [`Pg::synchronize`] until shutdown.
-    ///
-    /// # Errors
-    /// None; the type is that of a task.
-    pub async fn keep_synchronized(
-        self,
-        clock: Clock,
-        shutdown: CancellationToken,
-    ) -> anyhow::Result<()> {
-        Schedule::every(SYNCHRONIZE_INTERVAL)
-            .delayed()
-            .until(&shutdown, async || {
-                // The clock keeps running during an outage, which `Pg::watch` reports.
-                if let Err(error) = self.synchronize(&clock).await {
-                    tracing::debug!(%error, "cannot read the database's clock");
-                }
-            })
-            .await;
-        Ok(())
+    /// Repeats [`Pg::synchronize`] at intervals.
+    pub fn keep_synchronized(self, clock: Clock, tasks: &Tasks) {
+        let schedule = Schedule::every(SYNCHRONIZE_INTERVAL).delayed();
+        tasks.every("clock", schedule, move || {
+            self.clone().try_synchronize(clock.clone())
+        });
+    }
+
+    async fn try_synchronize(self, clock: Clock) {
+        // The clock keeps running during an outage, which `Pg::watch` reports.
+        if let Err(error) = self.synchronize(&clock).await {
+            tracing::debug!(%error, "cannot read the database's clock");
+        }
     }
 }

@@ -98,7 +98,7 @@ impl AddCity for CityAdder {
             self.location.clone(),
         );
         files.rules.follow_in(tasks, &self.rules_in_use);
-        tasks.spawn("queues", queue_loop.run(tasks.shutdown()));
+        queue_loop.start(tasks);
         tasks.spawn("mover", reposition_loop.run(tasks.shutdown()));
         tasks.spawn("dispatcher", dispatcher.run(tasks.shutdown()));
         tasks.spawn("resync", self.resync.clone().run(state, tasks.shutdown()));

@@ -6,7 +6,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use hexcab_chassis::{Clock, Schedule};
+use hexcab_chassis::{Clock, Periodic, Schedule, Tasks};
 use hexcab_cities::QueueRules;
 use hexcab_proto::location::v1::FindNearbyRequest;
 use hexcab_types::{ProductId, Timestamp};
@@ -36,6 +36,7 @@ pub struct QueueLoop {
     location: Location,
     /// Whether the log says that a queue has too many drivers.
     is_full: bool,
+    saved_at: Timestamp,
 }
 
 impl QueueLoop {
@@ -46,20 +47,22 @@ impl QueueLoop {
             trips,
             location,
             is_full: false,
+            saved_at: Timestamp::MIN_UTC,
         }
     }
 
-    pub async fn run(mut self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        let mut saved_at = Timestamp::MIN_UTC;
-        Schedule::every(UPDATE_INTERVAL).on(&self.clock).delayed().until_mut(&shutdown, async move || {
-if let Err(status) = self.update(&mut saved_at).await {
-                tracing::warn!(city = %self.state.id, code = ?status.code(), error = status.message(), "cannot update the queues of drivers");
-            }
-}).await;
-        Ok(())
+    /// Updates the queues at intervals.
+    pub fn start(self, tasks: &Tasks) {
+        let schedule = Schedule::every(UPDATE_INTERVAL).on(&self.clock).delayed();
+        tasks.every("queues", schedule, self);
     }
 
-    async fn update(&mut self, saved_at: &mut Timestamp) -> Result<(), Status> {
+    /// [`Self::start`] until `shutdown`.
+    pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
+        Tasks::run_until(shutdown, |tasks| self.start(tasks)).await
+    }
+
+    async fn update(&mut self) -> Result<(), Status> {
         let state = self.state.clone();
         let now = self.clock.now();
         let rules = state.rules();
@@ -96,12 +99,20 @@ if let Err(status) = self.update(&mut saved_at).await {
             places.update(queues, found, &busy, now);
             wire::to_places(places.places(), queues)
         });
-        if let Some(places) = places.filter(|_| now - *saved_at >= SAVE_INTERVAL) {
+        if let Some(places) = places.filter(|_| now - self.saved_at >= SAVE_INTERVAL) {
             let city = state.id.as_str();
             self.trips.save_queues(city, places, now).await?;
-            *saved_at = now;
+            self.saved_at = now;
         }
         Ok(())
+    }
+}
+
+impl Periodic for QueueLoop {
+    async fn run_once(&mut self) {
+        if let Err(status) = self.update().await {
+            tracing::warn!(city = %self.state.id, code = ?status.code(), error = status.message(), "cannot update the queues of drivers");
+        }
     }
 }
 

@@ -28,8 +28,13 @@ use crate::{
         monitoring::{certificates, disk},
     },
     callers::{
-        api_keys::ApiKeys, audit::AuditLog, browser::BrowserSessions, limits::RateLimits,
-        position_keys::PositionKeys, quote_token::QuoteVerifier, user_keys::UserKeys,
+        api_keys::ApiKeys,
+        audit::AuditLog,
+        browser::BrowserSessions,
+        limits::{self, RateLimits},
+        position_keys::PositionKeys,
+        quote_token::QuoteVerifier,
+        user_keys::UserKeys,
     },
     cells::Cells,
     cities::ShownCities,
@@ -120,21 +125,6 @@ pub async fn build(config: Config, clock: Clock) -> anyhow::Result<(App, SocketA
         "sessions",
         close_sessions(gateway.clone(), shutdown.clone()),
     );
-    let profiles = gateway.profiles.clone();
-    tasks.every(
-        "online-drivers",
-        Schedule::every(REFRESH_INTERVAL),
-        move || profiles.clone().refresh(),
-    );
-    let counted = gateway.clone();
-    tasks.every(
-        "session-count",
-        Schedule::every(COUNT_EVERY).delayed(),
-        move || {
-            count_sessions(&counted);
-            async {}
-        },
-    );
     let missed = Arc::new(Notify::new());
     let events = Arc::new(TripEvents::new(gateway.clone(), missed.clone()));
     let topics = [topic::TRIP, topic::DISPATCH];
@@ -178,15 +168,7 @@ pub async fn build(config: Config, clock: Clock) -> anyhow::Result<(App, SocketA
         "audit-log",
         gateway.audit.clone().record_waiting(shutdown.clone()),
     );
-    tasks.spawn(
-        "rate-limits",
-        remove_idle_buckets(gateway.clone(), shutdown.clone()),
-    );
-    tasks.spawn("cells", follow_cells(gateway.clone(), shutdown.clone()));
-    let recordings = config.recording.dir.clone();
-    tasks.spawn("disk", disk::report_free(recordings, shutdown.clone()));
-    let certificates = certificates::report_ends(config.certificates.clone(), shutdown);
-    tasks.spawn("certificates", certificates);
+    start_upkeep(&gateway)?;
     Ok((App::new(server, tasks), http_addr))
 }
 
@@ -352,13 +334,36 @@ async fn close_sessions(gateway: Arc<Gateway>, shutdown: CancellationToken) -> a
     Ok(())
 }
 
-async fn follow_cells(gateway: Arc<Gateway>, shutdown: CancellationToken) -> anyhow::Result<()> {
-    gateway.cells.follow(&gateway.config, shutdown).await
+/// Starts the periodic work.
+fn start_upkeep(gateway: &Arc<Gateway>) -> anyhow::Result<()> {
+    let Gateway { config, tasks, .. } = &**gateway;
+    let profiles = gateway.profiles.clone();
+    tasks.every(
+        "online-drivers",
+        Schedule::every(REFRESH_INTERVAL),
+        move || profiles.clone().refresh(),
+    );
+    let counted = gateway.clone();
+    tasks.every(
+        "session-count",
+        Schedule::every(COUNT_EVERY).delayed(),
+        move || {
+            count_sessions(&counted);
+            async {}
+        },
+    );
+    let limited = gateway.clone();
+    tasks.every("rate-limits", limits::CLEANUP, move || {
+        limited.limits.remove_idle()
+    });
+    if let Some(schedule) = Cells::schedule(config) {
+        let gateway = gateway.clone();
+        tasks.every("cells", schedule, move || refresh_cells(gateway.clone()));
+    }
+    disk::start(config.recording.dir.clone(), tasks);
+    certificates::start(config.certificates.clone(), tasks)
 }
 
-async fn remove_idle_buckets(
-    gateway: Arc<Gateway>,
-    shutdown: CancellationToken,
-) -> anyhow::Result<()> {
-    gateway.limits.remove_idle_buckets(shutdown).await
+async fn refresh_cells(gateway: Arc<Gateway>) {
+    gateway.cells.refresh(&gateway.config).await;
 }

@@ -131,27 +131,42 @@ impl Cells {
         keys.is_some_and(|(own, sent)| Sha256::digest(own) == Sha256::digest(sent))
     }
 
-    /// Reads the directory and the cities of the other cells again and again, until shutdown.
+    /// When [`Self::refresh`] runs; `None` without a directory.
+    pub fn schedule(config: &Config) -> Option<Schedule> {
+        let interval = Duration::from_millis(config.cell.interval_ms);
+        config
+            .cell
+            .directory
+            .is_some()
+            .then(|| Schedule::every(interval))
+    }
+
+    /// Calls [`Self::refresh`] by [`Self::schedule`] until shutdown.
     pub async fn follow(&self, config: &Config, shutdown: CancellationToken) -> anyhow::Result<()> {
+        if let Some(schedule) = Self::schedule(config) {
+            shutdown
+                .run_until_cancelled(schedule.forever(|| self.refresh(config)))
+                .await;
+        }
+        Ok(())
+    }
+
+    /// Reads the directory and the cities of the other cells.
+    pub async fn refresh(&self, config: &Config) {
         let Some(path) = &config.cell.directory else {
-            return Ok(());
+            return;
         };
         let timeout = Duration::from_millis(config.http.deadline_ms);
-        Schedule::every(Duration::from_millis(config.cell.interval_ms))
-            .until(&shutdown, async || {
-                match directory::parse(path, tokio::fs::read(path).await) {
-                    Ok(entries) => self.replace(entries, config),
-                    Err(error) if open_files::report_if_exhausted(&error) => {}
-                    Err(error) => tracing::warn!(
-                        error = format!("{error:#}"),
-                        "the directory of cells is refused; the last valid one stays in use"
-                    ),
-                }
-                let others = self.others();
-                join_all(others.iter().map(|cell| cell.read_cities(timeout))).await;
-            })
-            .await;
-        Ok(())
+        match directory::parse(path, tokio::fs::read(path).await) {
+            Ok(entries) => self.replace(entries, config),
+            Err(error) if open_files::report_if_exhausted(&error) => {}
+            Err(error) => tracing::warn!(
+                error = format!("{error:#}"),
+                "the directory of cells is refused; the last valid one stays in use"
+            ),
+        }
+        let others = self.others();
+        join_all(others.iter().map(|cell| cell.read_cities(timeout))).await;
     }
 
     /// A cell whose entry is unchanged keeps its connections and its cities.

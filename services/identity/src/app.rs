@@ -125,10 +125,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
 
     let tasks = Tasks::new();
     let shutdown = tasks.shutdown();
-    tasks.spawn(
-        "relay",
-        Relay::new(pg.clone(), &config.kafka).run(shutdown.clone()),
-    );
+    Relay::new(pg.clone(), &config.kafka).start(&tasks);
     tasks.spawn(
         "postgres",
         pg.watch(readiness.component("postgres"), shutdown.clone()),
@@ -137,6 +134,6 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         keys,
         days: config.signing_key_days,
     };
-    tasks.spawn("cleanup", cleanup::run(store, clock, rotation, shutdown));
+    cleanup::start(store, clock, rotation, &tasks);
     Ok(App::new(server, tasks))
 }

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use hexcab_chassis::{Clock, Schedule};
+use hexcab_chassis::{Clock, Periodic, Schedule, Tasks};
 use hexcab_pg::PgError;
 use hexcab_types::Timestamp;
 use tokio_util::sync::CancellationToken;
@@ -32,35 +32,59 @@ pub struct Rotation {
     pub days: u32,
 }
 
-/// Runs until shutdown. A run that fails is repeated an hour later.
+/// Cleans up at intervals. A run that fails is repeated an hour later.
+pub fn start(store: Database, clock: Clock, rotation: Rotation, tasks: &Tasks) {
+    let schedule = Schedule::every(INTERVAL).on(&clock).delayed();
+    tasks.every(
+        "cleanup",
+        schedule,
+        Cleanup {
+            store,
+            clock,
+            rotation,
+        },
+    );
+}
+
+/// [`start`] until `shutdown`.
 pub async fn run(
     store: Database,
     clock: Clock,
     rotation: Rotation,
     shutdown: CancellationToken,
 ) -> anyhow::Result<()> {
-    Schedule::every(INTERVAL)
-        .on(&clock)
-        .delayed()
-        .until(&shutdown, async || {
-            if let Err(error) = store.delete_expired(clock.now()).await {
-                let error = format!("{:#}", anyhow::Error::new(error));
-                tracing::warn!(error, "old codes, sessions and photos were not deleted");
-            }
-            if let Err(error) = PrivacyStore::new(store.clone())
-                .repeat_erasures(clock.now())
-                .await
-            {
-                let error = format!("{:#}", anyhow::Error::new(error));
-                tracing::warn!(error, "the events of erased accounts were not repeated");
-            }
-            if let Err(error) = rotation.keys.rotate_after(DAY * rotation.days).await {
-                let error = format!("{:#}", anyhow::Error::new(error));
-                tracing::warn!(error, "there is no new key for access tokens");
-            }
-        })
-        .await;
-    Ok(())
+    Tasks::run_until(shutdown, |tasks| start(store, clock, rotation, tasks)).await
+}
+
+struct Cleanup {
+    store: Database,
+    clock: Clock,
+    rotation: Rotation,
+}
+
+impl Periodic for Cleanup {
+    async fn run_once(&mut self) {
+        let Self {
+            store,
+            clock,
+            rotation,
+        } = self;
+        if let Err(error) = store.delete_expired(clock.now()).await {
+            let error = format!("{:#}", anyhow::Error::new(error));
+            tracing::warn!(error, "old codes, sessions and photos were not deleted");
+        }
+        if let Err(error) = PrivacyStore::new(store.clone())
+            .repeat_erasures(clock.now())
+            .await
+        {
+            let error = format!("{:#}", anyhow::Error::new(error));
+            tracing::warn!(error, "the events of erased accounts were not repeated");
+        }
+        if let Err(error) = rotation.keys.rotate_after(DAY * rotation.days).await {
+            let error = format!("{:#}", anyhow::Error::new(error));
+            tracing::warn!(error, "there is no new key for access tokens");
+        }
+    }
 }
 
 /// How long a repeated request about a driver is recognised.

@@ -107,7 +107,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
             interval: Duration::from_millis(config.supply_interval_ms),
             max_age_ms: config.supply_max_age_ms,
         };
-        tasks.spawn("supply", reporter.run(shutdown));
+        reporter.start(&tasks);
     }
     let schedule = Schedule::every(SWEEP_INTERVAL).on(&clock).delayed();
     tasks.every("sweep", schedule, move || {

@@ -7,7 +7,7 @@
 use std::{sync::Arc, time::Duration};
 
 use hexcab_bus::{Outgoing, Producer, topic};
-use hexcab_chassis::{Clock, Schedule};
+use hexcab_chassis::{Clock, Periodic, Schedule, Tasks};
 use hexcab_proto::{
     convert::to_timestamp,
     location::v1::{SupplyCell, SupplyCounted},
@@ -40,31 +40,20 @@ pub struct SupplyReporter {
 }
 
 impl SupplyReporter {
-    /// Publishes a count every interval until `shutdown`. An outage of the broker is logged when it
-    /// begins and when it ends.
+    /// Publishes a count every interval. An outage of the broker is logged when it begins and when
+    /// it ends.
+    pub fn start(self, tasks: &Tasks) {
+        let schedule = Schedule::every(self.interval).on(&self.clock).delayed();
+        let reports = Reports {
+            reporter: self,
+            is_broker_unavailable: false,
+        };
+        tasks.every("supply", schedule, reports);
+    }
+
+    /// [`Self::start`] until `shutdown`.
     pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        let mut broker_unavailable = false;
-        Schedule::every(self.interval)
-            .on(&self.clock)
-            .delayed()
-            .until_mut(&shutdown, async move || {
-                match (self.report().await, broker_unavailable) {
-                    (Err(error), false) => {
-                        tracing::warn!(
-                            error = format!("{error:#}"),
-                            "cannot publish supply counts to Kafka; pings are still accepted"
-                        );
-                        broker_unavailable = true;
-                    }
-                    (Ok(()), true) => {
-                        tracing::info!("supply counts are published again");
-                        broker_unavailable = false;
-                    }
-                    (Ok(()), false) | (Err(_), true) => {}
-                }
-            })
-            .await;
-        Ok(())
+        Tasks::run_until(shutdown, |tasks| self.start(tasks)).await
     }
 
     async fn report(&self) -> anyhow::Result<()> {
@@ -88,6 +77,30 @@ impl SupplyReporter {
                 .await?;
         }
         Ok(())
+    }
+}
+
+struct Reports {
+    reporter: SupplyReporter,
+    is_broker_unavailable: bool,
+}
+
+impl Periodic for Reports {
+    async fn run_once(&mut self) {
+        match (self.reporter.report().await, self.is_broker_unavailable) {
+            (Err(error), false) => {
+                tracing::warn!(
+                    error = format!("{error:#}"),
+                    "cannot publish supply counts to Kafka; pings are still accepted"
+                );
+                self.is_broker_unavailable = true;
+            }
+            (Ok(()), true) => {
+                tracing::info!("supply counts are published again");
+                self.is_broker_unavailable = false;
+            }
+            (Ok(()), false) | (Err(_), true) => {}
+        }
     }
 }
 

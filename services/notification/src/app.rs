@@ -349,16 +349,10 @@ impl Parts {
         } = self;
         if let Some(links) = peers::links(config)? {
             let drivers = store.text_drivers().clone();
-            tasks.spawn("text drivers", drivers.follow(links, tasks.shutdown()));
+            drivers.start(links, tasks);
         }
-        tasks.spawn(
-            "wake-ups",
-            wake_ups.clone().run(pg.clone(), tasks.shutdown()),
-        );
-        let following = pg
-            .clone()
-            .keep_synchronized(clock.clone(), tasks.shutdown());
-        tasks.spawn("clock", following);
+        wake_ups.clone().start(pg.clone(), tasks);
+        pg.clone().keep_synchronized(clock.clone(), tasks);
         let cleanup = Cleanup {
             store: store.clone(),
             pg: pg.clone(),
@@ -366,7 +360,7 @@ impl Parts {
             keep: config.keep.clone(),
             bus: config.kafka.clone(),
         };
-        tasks.spawn("cleanup", cleanup.run(tasks.shutdown()));
+        cleanup.start(tasks);
         let watching = pg.watch(readiness.component("postgres"), tasks.shutdown());
         tasks.spawn("postgres", watching);
         Ok(())
@@ -397,7 +391,7 @@ fn spawn_alerts(
         city: city.clone(),
         keep_days: config.keep.alerts_days,
     };
-    tasks.spawn("alert messages", sender.run(tasks.shutdown()));
+    sender.start(tasks);
     if let Some(peers) = peers::rides(config)? {
         let watcher = RideWatcher {
             alerts,

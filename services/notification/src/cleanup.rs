@@ -7,7 +7,7 @@ use hexcab_bus::{
     BusConfig,
     retention::{self, RetentionPeriods},
 };
-use hexcab_chassis::{Clock, Schedule};
+use hexcab_chassis::{Clock, Periodic, Schedule, Tasks};
 use hexcab_pg::{Pg, PgError};
 use tokio_util::sync::CancellationToken;
 
@@ -29,18 +29,15 @@ pub struct Cleanup {
 }
 
 impl Cleanup {
-    /// Runs until shutdown. A run that fails is repeated later.
+    /// Deletes old rows at intervals.
+    pub fn start(self, tasks: &Tasks) {
+        let schedule = Schedule::every(INTERVAL).on(&self.clock);
+        tasks.every("cleanup", schedule, self);
+    }
+
+    /// [`Self::start`] until `shutdown`.
     pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        Schedule::every(INTERVAL)
-            .on(&self.clock)
-            .until(&shutdown, async || {
-                if let Err(error) = self.clean().await {
-                    let error = format!("{:#}", anyhow::Error::new(error));
-                    tracing::warn!(error, "cannot delete old rows; they are deleted later");
-                }
-            })
-            .await;
-        Ok(())
+        Tasks::run_until(shutdown, |tasks| self.start(tasks)).await
     }
 
     async fn clean(&self) -> Result<(), PgError> {
@@ -49,5 +46,14 @@ impl Cleanup {
         self.store.delete_expired(now, &self.keep).await?;
         retention::maintain(&self.pg, RetentionPeriods::new(&self.bus), now).await?;
         Ok(())
+    }
+}
+
+impl Periodic for Cleanup {
+    async fn run_once(&mut self) {
+        if let Err(error) = self.clean().await {
+            let error = format!("{:#}", anyhow::Error::new(error));
+            tracing::warn!(error, "cannot delete old rows; they are deleted later");
+        }
     }
 }

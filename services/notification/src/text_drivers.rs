@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use hexcab_chassis::Schedule;
+use hexcab_chassis::{Schedule, Tasks};
 use hexcab_proto::trip::v1::ListTextOfferDriversRequest;
 use hexcab_types::DriverId;
 use parking_lot::RwLock;
@@ -35,22 +35,30 @@ impl TextDrivers {
         *self.0.write() = drivers.into_iter().collect();
     }
 
-    /// Reads them from the trip service at intervals, until shutdown. While that service is down,
-    /// there are no offers.
-    pub async fn follow(self, mut links: Links, shutdown: CancellationToken) -> anyhow::Result<()> {
-        Schedule::every(ASK_EVERY).until_mut(&shutdown, async move || {
-            let request = ListTextOfferDriversRequest {};
-            match links.list_text_offer_drivers(request).await {
-                Ok(found) => {
-                    let drivers = found.into_inner().drivers;
-                    let ids = drivers.iter().map(|name| DriverId::from_name(name));
-                    self.set(ids.flatten());
-                }
-                Err(error) => {
-                    tracing::debug!(%error, "cannot read which drivers get offers as text messages; retrying");
-                }
+    /// Reads them from the trip service at intervals. While that service is down, there are no
+    /// offers.
+    pub fn start(self, links: Links, tasks: &Tasks) {
+        tasks.every("text drivers", Schedule::every(ASK_EVERY), move || {
+            self.clone().read(links.clone())
+        });
+    }
+
+    /// [`Self::start`] until `shutdown`.
+    pub async fn follow(self, links: Links, shutdown: CancellationToken) -> anyhow::Result<()> {
+        Tasks::run_until(shutdown, |tasks| self.start(links, tasks)).await
+    }
+
+    async fn read(self, mut links: Links) {
+        let request = ListTextOfferDriversRequest {};
+        match links.list_text_offer_drivers(request).await {
+            Ok(found) => {
+                let drivers = found.into_inner().drivers;
+                let ids = drivers.iter().map(|name| DriverId::from_name(name));
+                self.set(ids.flatten());
             }
-}).await;
-        Ok(())
+            Err(error) => {
+                tracing::debug!(%error, "cannot read which drivers get offers as text messages; retrying");
+            }
+        }
     }
 }

@@ -3,7 +3,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use hexcab_chassis::Schedule;
+use hexcab_chassis::{Schedule, Tasks};
 use hexcab_pg::Pg;
 use sqlx::postgres::PgListener;
 use tokio::sync::broadcast;
@@ -41,15 +41,22 @@ impl WakeUps {
         self.0.subscribe()
     }
 
+    /// Listens to Postgres, and begins again after a failure.
+    pub fn start(self, pg: Pg, tasks: &Tasks) {
+        tasks.every("wake-ups", Schedule::every(RETRY_PAUSE), move || {
+            self.clone().listen_until_failure(pg.clone())
+        });
+    }
+
+    /// [`Self::start`] until `shutdown`.
     pub async fn run(self, pg: Pg, shutdown: CancellationToken) -> anyhow::Result<()> {
-        Schedule::every(RETRY_PAUSE)
-            .until(&shutdown, async || {
-                if let Err(error) = self.listen(&pg).await {
-                    tracing::warn!(%error, "Postgres does not report new messages; retrying");
-                }
-            })
-            .await;
-        Ok(())
+        Tasks::run_until(shutdown, |tasks| self.start(pg, tasks)).await
+    }
+
+    async fn listen_until_failure(self, pg: Pg) {
+        if let Err(error) = self.listen(&pg).await {
+            tracing::warn!(%error, "Postgres does not report new messages; retrying");
+        }
     }
 
     async fn listen(&self, pg: &Pg) -> Result<(), sqlx::Error> {

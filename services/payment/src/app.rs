@@ -115,7 +115,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
             .watch(readiness.component(component), tasks.shutdown());
         tasks.spawn("postgres", watching);
     }
-    tasks.spawn("backups", backups::report_age(pg.clone(), tasks.shutdown()));
+    backups::start(pg.clone(), &tasks);
     let currency = cities.values().next().map(|city| city.get().currency);
     let context = &Context {
         processor: Arc::new(HttpProcessor::new(&config.processor)?.with_setup_currency(currency)),
@@ -190,7 +190,7 @@ async fn connect_as_owner(config: &Config, clock: Clock, tasks: &Tasks) -> anyho
     };
     // A month whose first entry is in the default partition cannot get its own.
     months.prepare().await;
-    tasks.spawn("months", months.run(tasks.shutdown()));
+    months.start(tasks);
     Ok(owner)
 }
 
@@ -208,5 +208,5 @@ fn exchange_events(context: &Context, owner: Pg, wake: Arc<Notify>, readiness: &
     .max_together(EVENTS_TOGETHER);
     tasks.spawn("consumer", consumer.run(tasks.shutdown()));
     let relay = Relay::new(owner, &config.kafka);
-    tasks.spawn("relay", relay.run(tasks.shutdown()));
+    relay.start(tasks);
 }

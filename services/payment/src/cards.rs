@@ -21,8 +21,7 @@ pub fn start(context: &Context, server: GrpcServer, checkout: &Checkout) -> Grpc
     let tasks = &context.tasks;
     let refunds = checkout.clone().refund_debt_payments(tasks.shutdown());
     tasks.spawn("debt refunds", refunds);
-    let invoice_pages = checkout.clone().follow_invoice_pages(tasks.shutdown());
-    tasks.spawn("invoice pages", invoice_pages);
+    checkout.clone().start_following_invoice_pages(tasks);
     tasks.spawn("cards", checkout.clone().detach_removed(tasks.shutdown()));
     let service = RiderPayments::new(checkout.clone(), context.db.clone());
     server

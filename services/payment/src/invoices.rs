@@ -8,11 +8,10 @@
 
 use std::{collections::HashMap, time::Duration};
 
-use hexcab_chassis::{GrpcServer, Schedule, crash};
+use hexcab_chassis::{GrpcServer, Periodic, Schedule, Tasks, crash};
 use hexcab_proto::payment::v1::invoice_service_server::InvoiceServiceServer;
 use hexcab_types::id::{CustomerId, InvoiceId};
 use tokio::time::Instant;
-use tokio_util::sync::CancellationToken;
 
 use self::{directory::Directory, grpc::Invoices, store::InvoiceStore};
 use crate::{
@@ -54,7 +53,7 @@ pub(crate) fn start(
     let Context { db, tasks, .. } = context;
     let directory = Directory::connect(&context.config, context.cities.clone())?;
     let worker = InvoiceWorker::new(db.clone(), directory.clone(), reminders.clone());
-    tasks.spawn("invoices", worker.run(tasks.shutdown()));
+    worker.start(tasks);
     let service = Invoices::new(db.clone(), directory, reminders, checkout);
     Ok(server.add(InvoiceServiceServer::new(service)))
 }
@@ -76,17 +75,10 @@ impl InvoiceWorker {
         }
     }
 
-    /// Works until `shutdown` is cancelled.
-    pub async fn run(mut self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        Schedule::every(POLL_INTERVAL)
-            .until_mut(&shutdown, async move || {
-                if let Err(error) = self.do_what_is_due().await {
-                    let error = format!("{:#}", anyhow::Error::from(error));
-                    tracing::warn!(error, "cannot look for due invoices; retrying");
-                }
-            })
-            .await;
-        Ok(())
+    /// Looks for what is due at intervals.
+    pub fn start(self, tasks: &Tasks) {
+        let schedule = Schedule::every(POLL_INTERVAL);
+        tasks.every("invoices", schedule, self);
     }
 
     /// Issues all invoices and sends all reminders that are due. A failure for one customer does
@@ -177,5 +169,14 @@ impl InvoiceWorker {
         tracing::warn!(customer.id = %customer, error = format!("{error:#}"), "{what}");
         self.attempts
             .insert(customer, (LastAttempt::Failed, Instant::now()));
+    }
+}
+
+impl Periodic for InvoiceWorker {
+    async fn run_once(&mut self) {
+        if let Err(error) = self.do_what_is_due().await {
+            let error = format!("{:#}", anyhow::Error::from(error));
+            tracing::warn!(error, "cannot look for due invoices; retrying");
+        }
     }
 }

@@ -27,21 +27,20 @@ pub fn start(
     rides: Option<Arc<RideServices>>,
 ) -> anyhow::Result<GrpcServer> {
     let Context { db, tasks, .. } = context;
-    let cleaning = reservations::clean_up(owner, tasks.shutdown());
-    tasks.spawn("credit reservations", cleaning);
+    reservations::start_cleanup(owner, tasks);
     if let Some(rides) = rides {
         let reader = PlateReader {
             store: db.clone(),
             rides,
         };
-        tasks.spawn("plates", reader.run(tasks.shutdown()));
+        reader.start(tasks);
     }
     if let Some(riders) = rider_names::connect(&context.config)? {
         let reader = RiderNameReader {
             store: db.clone(),
             riders,
         };
-        tasks.spawn("rider names", reader.run(tasks.shutdown()));
+        reader.start(tasks);
     }
     Ok(server.add(CreditServiceServer::new(Credit::new(db.clone()))))
 }

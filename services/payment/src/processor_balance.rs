@@ -9,8 +9,7 @@ pub(crate) mod store;
 
 use std::{sync::Arc, time::Duration};
 
-use hexcab_chassis::{Clock, Schedule};
-use tokio_util::sync::CancellationToken;
+use hexcab_chassis::{Clock, Periodic, Schedule, Tasks};
 
 use self::store::BalanceStore;
 use crate::{
@@ -40,7 +39,7 @@ pub(crate) fn start(context: &Context) {
         interval: Duration::from_secs(interval_s.into()),
     };
     let tasks = &context.tasks;
-    tasks.spawn("processor's balance", reader.run(tasks.shutdown()));
+    reader.start(tasks);
 }
 
 /// Posts the processor's fees and payouts.
@@ -56,17 +55,10 @@ impl BalanceReader {
         BalanceStore::new(self.store.clone())
     }
 
-    pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        Schedule::every(self.interval / CHECKS_PER_INTERVAL)
-            .delayed()
-            .until(&shutdown, async || {
-                if let Err(error) = self.read_if_due().await {
-                    let error = format!("{error:#}");
-                    tracing::warn!(error, "cannot post the processor's fees and payouts");
-                }
-            })
-            .await;
-        Ok(())
+    /// Reads the balance whenever that is due.
+    pub fn start(self, tasks: &Tasks) {
+        let schedule = Schedule::every(self.interval / CHECKS_PER_INTERVAL).delayed();
+        tasks.every("processor's balance", schedule, self);
     }
 
     /// Posts the changes since the last complete reading.
@@ -113,5 +105,14 @@ impl BalanceReader {
             );
         }
         Ok(self.store().post_balance_change(change).await?)
+    }
+}
+
+impl Periodic for BalanceReader {
+    async fn run_once(&mut self) {
+        if let Err(error) = self.read_if_due().await {
+            let error = format!("{error:#}");
+            tracing::warn!(error, "cannot post the processor's fees and payouts");
+        }
     }
 }

@@ -91,7 +91,7 @@ pub(crate) fn start(context: &Context, server: GrpcServer) -> (GrpcServer, Recon
         &context.config.reconciler,
         db.clock.clone(),
     );
-    tasks.spawn("reconciler", reconciler.clone().job(tasks.shutdown()));
+    reconciler.clone().start_job(tasks);
     let service = Reconciliations::new(reconciler.clone(), tasks.clone());
     (
         server.add(ReconciliationServiceServer::new(service)),

@@ -2,6 +2,7 @@
 //! this crate uses them.
 
 mod forwarded;
+mod loops;
 
 pub use crate::{
     app::{consumer, grpc},

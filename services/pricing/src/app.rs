@@ -117,7 +117,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     );
     tasks.spawn("trips", trips.run(shutdown.clone()));
     tasks.spawn("supply", supply.run(shutdown.clone()));
-    tasks.spawn("relay", Relay::new(pg.clone(), kafka).run(shutdown.clone()));
+    Relay::new(pg.clone(), kafka).start(&tasks);
     tasks.spawn(
         "postgres",
         pg.watch(readiness.component("postgres"), shutdown),

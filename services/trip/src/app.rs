@@ -129,17 +129,10 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         pg.clone()
             .watch(readiness.component("postgres"), tasks.shutdown()),
     );
-    tasks.spawn(
-        "clock",
-        pg.clone()
-            .keep_synchronized(clock.clone(), tasks.shutdown()),
-    );
-    tasks.spawn("relay", Relay::new(pg, &config.kafka).run(tasks.shutdown()));
+    pg.clone().keep_synchronized(clock.clone(), &tasks);
+    Relay::new(pg, &config.kafka).start(&tasks);
     tasks.spawn("payment events", payment.run(tasks.shutdown()));
-    tasks.spawn(
-        "text offers",
-        text_offers::run(trips.clone(), tasks.shutdown()),
-    );
+    text_offers::start(trips.clone(), &tasks);
     tasks.spawn("months", months::run(trips.clone(), tasks.shutdown()));
     tasks.spawn("deadlines", sweeper::run(trips, clock, tasks.shutdown()));
     Ok(App::new(server, tasks))

@@ -1,29 +1,35 @@
 //! Measures the age and number of unpublished events. It runs beside the relay in every process
 //! that could publish, so that the metrics continue when a relay is stuck or none is active.
 
-use std::{convert::Infallible, future::pending, time::Duration};
+use std::time::Duration;
 
-use hexcab_chassis::Schedule;
+use hexcab_chassis::{Schedule, Tasks};
 use hexcab_pg::{Pg, PgError};
 
-use crate::measures::{self, OUTBOX_AGE, OUTBOX_WAITING};
+use crate::{
+    BusConfig,
+    measures::{self, OUTBOX_AGE, OUTBOX_WAITING},
+};
 
 /// Highest number of rows that are counted.
 const COUNT_MAX: i64 = 100_000;
 
-/// Measures at this interval, forever. Zero disables the measurement. While Postgres is unavailable
-/// the metrics keep their last values.
-pub async fn outbox(pg: &Pg, every: Duration) -> Infallible {
-    if every.is_zero() {
-        return pending().await;
+/// Measures every `measure_ms`. Zero disables the measurement. While Postgres is unavailable the
+/// metrics keep their last values.
+pub fn start(pg: &Pg, config: &BusConfig, tasks: &Tasks) {
+    let every = Duration::from_millis(config.measure_ms.into());
+    let pg = pg.clone();
+    if !every.is_zero() {
+        tasks.every("outbox", Schedule::every(every), move || {
+            try_measure(pg.clone())
+        });
     }
-    Schedule::every(every)
-        .forever(async || {
-            if let Err(error) = measure(pg).await {
-                tracing::debug!(%error, "cannot measure the outbox");
-            }
-        })
-        .await
+}
+
+async fn try_measure(pg: Pg) {
+    if let Err(error) = measure(&pg).await {
+        tracing::debug!(%error, "cannot measure the outbox");
+    }
 }
 
 async fn measure(pg: &Pg) -> Result<(), PgError> {

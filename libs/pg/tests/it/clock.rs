@@ -50,6 +50,8 @@ async fn a_clock_follows_the_database_until_shutdown() {
         eventually(|| async { is_near(&clock, now).then_some(()) }).await;
         shutdown.cancel();
     };
-    let following = pg.keep_synchronized(clock.clone(), shutdown.clone());
+    let following = hexcab_chassis::Tasks::run_until(shutdown.clone(), |tasks| {
+        pg.keep_synchronized(clock.clone(), tasks)
+    });
     tokio::join!(following, corrected).0.unwrap();
 }

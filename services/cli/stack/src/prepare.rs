@@ -28,7 +28,6 @@ use crate::{
     faults::{links::Links, node::Node},
     folder::{CityFile, Folder, ServiceEntry, StoreEntry},
     machine::ports::Ports,
-    prepare::flags,
     process::Process as _,
     running::{Running, member::Member},
     services::{PortPlan, Service, ServiceSpecs, hexcab, url},

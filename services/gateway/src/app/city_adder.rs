@@ -75,7 +75,7 @@ impl AddCity for CityAdder {
         let live = gateway.live.clone();
         tasks.spawn("live-map", live.follow_city(city.clone(), tasks.shutdown()));
         let recorder = gateway.recorder.clone();
-        tasks.spawn("recording", recorder.record_city(city, tasks.shutdown()));
+        recorder.start(city, tasks);
         Ok(())
     }
 }

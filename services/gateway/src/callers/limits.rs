@@ -6,6 +6,7 @@
 
 use std::{
     collections::HashMap,
+    future::{Ready, ready},
     hash::Hash,
     net::{IpAddr, SocketAddr},
     num::NonZeroU32,
@@ -27,7 +28,7 @@ use super::auth::User;
 use crate::{api::problem::Problem, config::RateConfig};
 
 /// How often full buckets are removed from memory.
-const CLEANUP_INTERVAL: Duration = Duration::from_secs(60);
+pub const CLEANUP: Schedule = Schedule::every(Duration::from_secs(60)).delayed();
 
 /// A limit of concurrent requests is this many times higher for requests that wait.
 pub const WAITING_FACTOR: usize = 8;
@@ -116,15 +117,18 @@ impl RateLimits {
         }
     }
 
-    /// Removes the buckets of inactive callers at a regular interval until shutdown.
+    /// Removes the buckets of inactive callers.
+    pub fn remove_idle(&self) -> Ready<()> {
+        remove_idle(&self.users);
+        remove_idle(&self.drivers);
+        remove_idle(&self.addresses);
+        ready(())
+    }
+
+    /// Calls [`Self::remove_idle`] by [`CLEANUP`] until shutdown.
     pub async fn remove_idle_buckets(&self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        Schedule::every(CLEANUP_INTERVAL)
-            .delayed()
-            .until(&shutdown, async || {
-                remove_idle(&self.users);
-                remove_idle(&self.drivers);
-                remove_idle(&self.addresses);
-            })
+        shutdown
+            .run_until_cancelled(CLEANUP.forever(|| self.remove_idle()))
             .await;
         Ok(())
     }

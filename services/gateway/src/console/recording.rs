@@ -17,7 +17,7 @@ pub mod route;
 
 use std::{io, sync::Arc, time::Duration};
 
-use hexcab_chassis::{Clock, Schedule};
+use hexcab_chassis::{Clock, Schedule, Tasks};
 use tokio::time::{MissedTickBehavior, interval, sleep};
 use tokio_util::sync::CancellationToken;
 
@@ -51,37 +51,44 @@ impl Recorder {
         Some(Folder::new(dir.join(city.id())))
     }
 
-    /// Records a city until shutdown, if recordings are on. If they were switched off with
-    /// `recording.max_days`, deletes them.
+    /// Records a city, if recordings are on. If they were switched off with `recording.max_days`,
+    /// deletes them.
+    pub fn start(self: Arc<Self>, city: ShownCity, tasks: &Tasks) {
+        let Some(folder) = self.recording_folder(&city) else {
+            return;
+        };
+        if self.live.recorded(&city.id()).is_none() {
+            return;
+        }
+        if self.config.max_days == 0 {
+            return tasks.spawn("recording", delete_recording(folder));
+        }
+        tasks.every("recording", Schedule::every(RETRY_AFTER), move || {
+            self.clone()
+                .record_until_failure(city.clone(), folder.clone())
+        });
+    }
+
+    /// [`Self::start`] until `shutdown`.
     pub async fn record_city(
         self: Arc<Self>,
         city: ShownCity,
         shutdown: CancellationToken,
     ) -> anyhow::Result<()> {
-        let Some(folder) = self.recording_folder(&city) else {
-            return Ok(());
-        };
+        Tasks::run_until(shutdown, |tasks| self.start(city, tasks)).await
+    }
+
+    async fn record_until_failure(self: Arc<Self>, city: ShownCity, folder: Folder) {
         let Some(map) = self.live.recorded(&city.id()) else {
-            return Ok(());
+            return;
         };
-        if self.config.max_days == 0 {
-            let old = folder.clone();
-            if let Err(error) = blocking(move || old.delete()).await {
-                let folder = folder.path().display();
-                tracing::warn!(%error, %folder, "cannot delete an old recording; delete the folder yourself");
+        if let Err(error) = self.write_recording(map, &city, &folder).await {
+            let path = folder.path().display();
+            tracing::warn!(%error, folder = %path, "cannot record the live map; this is tried again");
+            if folder::is_disk_full(&error) {
+                make_room(&folder).await;
             }
-            return Ok(());
         }
-        Schedule::every(RETRY_AFTER).until(&shutdown, async || {
-                if let Err(error) = self.write_recording(map, &city, &folder).await {
-                    let path = folder.path().display();
-                    tracing::warn!(%error, folder = %path, "cannot record the live map; this is tried again");
-                    if folder::is_disk_full(&error) {
-                        make_room(&folder).await;
-                    }
-                }
-}).await;
-        Ok(())
     }
 
     async fn write_recording(
@@ -157,6 +164,15 @@ impl Recorder {
             .await?;
         }
     }
+}
+
+async fn delete_recording(folder: Folder) -> anyhow::Result<()> {
+    let old = folder.clone();
+    if let Err(error) = blocking(move || old.delete()).await {
+        let folder = folder.path().display();
+        tracing::warn!(%error, %folder, "cannot delete an old recording; delete the folder yourself");
+    }
+    Ok(())
 }
 
 /// Deletes the oldest parts, so that the newest ones fit on a full disk.

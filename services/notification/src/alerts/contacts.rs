@@ -7,7 +7,7 @@
 use std::{sync::Arc, time::Duration};
 
 use chrono::TimeDelta;
-use hexcab_chassis::{Clock, Schedule};
+use hexcab_chassis::{Clock, Schedule, Tasks};
 use hexcab_pg::leased::{LeasedWork, Round, Runner};
 use hexcab_proto::identity::v1::{GetContactRequest, GetDriverRequest};
 use hexcab_sender::{
@@ -67,9 +67,9 @@ pub struct AlertSender {
 }
 
 impl AlertSender {
-    /// Sends messages until shutdown. Those that have begun are finished. One without an answer
-    /// does not delay the next SOS.
-    pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
+    /// Sends messages, and deletes old alerts. At shutdown, messages that have begun are finished.
+    /// One without an answer does not delay the next SOS.
+    pub fn start(self, tasks: &Tasks) {
         let runner = Runner {
             at_once: AT_ONCE,
             pause_min: POLL,
@@ -77,23 +77,27 @@ impl AlertSender {
             clock: self.clock.clone(),
             wake: self.wake.clone(),
         };
-        tokio::join!(
-            runner.run(&self, &shutdown),
-            shutdown.run_until_cancelled(self.delete_old()),
-        );
-        Ok(())
+        let schedule = Schedule::every(CLEANUP_INTERVAL).on(&self.clock);
+        let sender = Arc::new(self);
+        let cleaner = sender.clone();
+        tasks.every("old alerts", schedule, move || cleaner.clone().delete_old());
+        let shutdown = tasks.shutdown();
+        tasks.spawn("alert messages", async move {
+            runner.run(&*sender, &shutdown).await;
+            Ok(())
+        });
     }
 
-    async fn delete_old(&self) {
-        Schedule::every(CLEANUP_INTERVAL)
-            .on(&self.clock)
-            .forever(async || {
-                let before = self.city.now() - TimeDelta::days(self.keep_days.into());
-                if let Err(error) = self.store.delete_alerts(before).await {
-                    tracing::warn!(%error, "cannot delete old alerts; they are deleted later");
-                }
-            })
-            .await;
+    /// [`Self::start`] until `shutdown`.
+    pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
+        Tasks::run_until(shutdown, |tasks| self.start(tasks)).await
+    }
+
+    async fn delete_old(self: Arc<Self>) {
+        let before = self.city.now() - TimeDelta::days(self.keep_days.into());
+        if let Err(error) = self.store.delete_alerts(before).await {
+            tracing::warn!(%error, "cannot delete old alerts; they are deleted later");
+        }
     }
 
     async fn deliver(&self, notice: AlertNotice) {

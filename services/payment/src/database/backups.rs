@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hexcab_chassis::Schedule;
+use hexcab_chassis::{Schedule, Tasks};
 use hexcab_pg::Pg;
 use hexcab_telemetry::metrics::Gauge;
 use tokio_util::sync::CancellationToken;
@@ -21,17 +21,24 @@ const INTERVAL: Duration = Duration::from_secs(60);
 const AGE_S: &str = "SELECT extract(epoch FROM now() - coalesce(
         (SELECT max(backup_time) FROM backups), (SELECT min(started_at) FROM reconciliations)))::float8";
 
-/// Reports the age until `shutdown` is cancelled. While Postgres is unavailable the metric keeps
-/// its last value.
+/// Reports the age at intervals. While Postgres is unavailable the metric keeps its last value.
+pub fn start(pg: Pg, tasks: &Tasks) {
+    tasks.every("backups", Schedule::every(INTERVAL), move || {
+        report(pg.clone())
+    });
+}
+
+/// [`start`] until `shutdown`.
 pub async fn report_age(pg: Pg, shutdown: CancellationToken) -> anyhow::Result<()> {
-    Schedule::every(INTERVAL)
-        .until(&shutdown, async || match age_s(&pg).await {
-            Ok(Some(age)) => AGE.set(age, &[]),
-            Ok(None) => {}
-            Err(error) => tracing::debug!(%error, "cannot read the age of the newest backup"),
-        })
-        .await;
-    Ok(())
+    Tasks::run_until(shutdown, |tasks| start(pg, tasks)).await
+}
+
+async fn report(pg: Pg) {
+    match age_s(&pg).await {
+        Ok(Some(age)) => AGE.set(age, &[]),
+        Ok(None) => {}
+        Err(error) => tracing::debug!(%error, "cannot read the age of the newest backup"),
+    }
 }
 
 /// The age of the newest backup in seconds. `None` for an installation that has just begun.

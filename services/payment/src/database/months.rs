@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
-use hexcab_chassis::{Clock, Schedule};
+use hexcab_chassis::{Clock, Periodic, Schedule, Tasks};
 use hexcab_pg::Pg;
 use hexcab_telemetry::with_causes;
-use tokio_util::sync::CancellationToken;
 
 /// Pause between two checks, in machine time. It is short because the clock of a simulated city
 /// can pass a month in less than an hour.
@@ -27,14 +26,15 @@ impl LedgerMonths {
         }
     }
 
-    /// Calls [`Self::prepare`] after each pause, until `shutdown` is cancelled.
-    pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        Schedule::every(INTERVAL)
-            .delayed()
-            .until(&shutdown, async || {
-                self.prepare().await;
-            })
-            .await;
-        Ok(())
+    /// Calls [`Self::prepare`] after each pause.
+    pub fn start(self, tasks: &Tasks) {
+        let schedule = Schedule::every(INTERVAL).delayed();
+        tasks.every("months", schedule, self);
+    }
+}
+
+impl Periodic for LedgerMonths {
+    async fn run_once(&mut self) {
+        self.prepare().await;
     }
 }

@@ -6,8 +6,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use hexcab_chassis::Schedule;
-use tokio_util::sync::CancellationToken;
+use hexcab_chassis::{Periodic, Schedule, Tasks};
 
 use super::store::OnAccountStore;
 use crate::{
@@ -29,16 +28,10 @@ impl PlateReader {
         OnAccountStore::new(self.store.clone())
     }
 
-    pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        Schedule::every(POLL_INTERVAL)
-            .delayed()
-            .until(&shutdown, async || {
-                if let Err(error) = self.read_missing().await {
-                    tracing::warn!(%error, "cannot store the plates of rides on account; retrying");
-                }
-            })
-            .await;
-        Ok(())
+    /// Reads missing plates at intervals.
+    pub fn start(self, tasks: &Tasks) {
+        let schedule = Schedule::every(POLL_INTERVAL).delayed();
+        tasks.every("plates", schedule, self);
     }
 
     /// Looks up the plates of rides that have just ended.
@@ -57,5 +50,13 @@ impl PlateReader {
             }
         }
         Ok(())
+    }
+}
+
+impl Periodic for PlateReader {
+    async fn run_once(&mut self) {
+        if let Err(error) = self.read_missing().await {
+            tracing::warn!(%error, "cannot store the plates of rides on account; retrying");
+        }
     }
 }

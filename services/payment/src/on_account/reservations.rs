@@ -3,10 +3,9 @@
 
 use std::time::Duration;
 
-use hexcab_chassis::Schedule;
+use hexcab_chassis::{Schedule, Tasks};
 use hexcab_pg::Pg;
 use hexcab_telemetry::with_causes;
-use tokio_util::sync::CancellationToken;
 
 /// Pause between two deletions, in machine time.
 const INTERVAL: Duration = Duration::from_secs(60);
@@ -27,16 +26,17 @@ pub async fn delete_expired(owner: &Pg) -> sqlx::Result<u64> {
     Ok(deleted.rows_affected())
 }
 
-/// Calls [`delete_expired`] after each pause, until `shutdown` is cancelled.
-pub async fn clean_up(owner: Pg, shutdown: CancellationToken) -> anyhow::Result<()> {
-    Schedule::every(INTERVAL)
-        .delayed()
-        .until(&shutdown, async || {
-            if let Err(error) = delete_expired(&owner).await {
-                let error = with_causes(&error);
-                tracing::warn!(error, "cannot delete expired credit reservations; retrying");
-            }
-        })
-        .await;
-    Ok(())
+/// Calls [`delete_expired`] after each pause.
+pub fn start_cleanup(owner: Pg, tasks: &Tasks) {
+    let schedule = Schedule::every(INTERVAL).delayed();
+    tasks.every("credit reservations", schedule, move || {
+        clean_up(owner.clone())
+    });
+}
+
+async fn clean_up(owner: Pg) {
+    if let Err(error) = delete_expired(&owner).await {
+        let error = with_causes(&error);
+        tracing::warn!(error, "cannot delete expired credit reservations; retrying");
+    }
 }

@@ -8,14 +8,13 @@ use std::{sync::Arc, time::Duration};
 
 use async_trait::async_trait;
 use hexcab_chassis::{
-    Schedule,
+    Periodic, Schedule, Tasks,
     client::{Channel, ClientConfig, channel},
 };
 use hexcab_proto::identity::v1::{
     GetRidersRequest, Rider, rider_service_client::RiderServiceClient,
 };
 use hexcab_types::RiderId;
-use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
 use super::store::OnAccountStore;
@@ -66,20 +65,10 @@ impl RiderNameReader {
         OnAccountStore::new(self.store.clone())
     }
 
-    pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        Schedule::every(POLL_INTERVAL)
-            .delayed()
-            .until(&shutdown, async || {
-                if let Err(error) = self.read_missing().await {
-                    let error = format!("{error:#}");
-                    tracing::warn!(
-                        error,
-                        "cannot read the names of riders on account; retrying"
-                    );
-                }
-            })
-            .await;
-        Ok(())
+    /// Reads missing names at intervals.
+    pub fn start(self, tasks: &Tasks) {
+        let schedule = Schedule::every(POLL_INTERVAL).delayed();
+        tasks.every("rider names", schedule, self);
     }
 
     /// Looks up the riders of new orders.
@@ -95,5 +84,17 @@ impl RiderNameReader {
             self.store().save_rider_name(id, name).await?;
         }
         Ok(())
+    }
+}
+
+impl Periodic for RiderNameReader {
+    async fn run_once(&mut self) {
+        if let Err(error) = self.read_missing().await {
+            let error = format!("{error:#}");
+            tracing::warn!(
+                error,
+                "cannot read the names of riders on account; retrying"
+            );
+        }
     }
 }

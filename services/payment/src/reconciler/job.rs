@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use hexcab_chassis::Schedule;
-use tokio_util::sync::CancellationToken;
+use hexcab_chassis::{Schedule, Tasks};
 use uuid::Uuid;
 
 use super::Reconciler;
@@ -16,20 +15,25 @@ const CHECKS_PER_INTERVAL: u32 = 4;
 const METRICS_INTERVAL: Duration = Duration::from_secs(10);
 
 impl Reconciler {
-    /// Runs comparisons until `shutdown` is cancelled. If the interval is 0, comparisons run only
-    /// on request.
-    pub async fn job(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        let work = Box::pin(async {
-            tokio::join!(self.update_metrics_regularly(), self.compare_regularly())
+    /// Starts the comparisons and their metrics. If the interval is 0, comparisons run only on
+    /// request.
+    pub fn start_job(self, tasks: &Tasks) {
+        let measured = self.clone();
+        tasks.every(
+            "reconciler metrics",
+            Schedule::every(METRICS_INTERVAL),
+            move || {
+                let reconciler = measured.clone();
+                async move { reconciler.update_metrics().await }
+            },
+        );
+        let shutdown = tasks.shutdown();
+        tasks.spawn("reconciler", async move {
+            shutdown
+                .run_until_cancelled(Box::pin(self.compare_regularly()))
+                .await;
+            Ok(())
         });
-        let _ended = shutdown.run_until_cancelled(work).await;
-        Ok(())
-    }
-
-    async fn update_metrics_regularly(&self) {
-        Schedule::every(METRICS_INTERVAL)
-            .forever(|| self.update_metrics())
-            .await;
     }
 
     async fn compare_regularly(&self) {

@@ -1,27 +1,40 @@
 //! Keeps the drivers who get offers as text messages up to date.
 
-use hexcab_chassis::Schedule;
+use std::time::Duration;
+
+use hexcab_chassis::{Schedule, Tasks};
 use tokio_util::sync::CancellationToken;
 
 use super::LOAD_EVERY;
 use crate::store::TripStore;
 
-/// How often old links are deleted, in rounds of [`LOAD_EVERY`]: about once an hour.
-const ROUNDS_BETWEEN_CLEANUPS: u32 = 1_200;
+/// How often old links are deleted, by the machine's clock.
+const CLEANUP_INTERVAL: Duration = Duration::from_secs(3_600);
 
-/// Reads the drivers at intervals until shutdown, and deletes old links.
+/// Reads the drivers at intervals, and deletes old links.
+pub fn start(trips: TripStore, tasks: &Tasks) {
+    let cleaned = trips.clone();
+    tasks.every("text offers", Schedule::every(LOAD_EVERY), move || {
+        load(trips.clone())
+    });
+    tasks.every("old links", Schedule::every(CLEANUP_INTERVAL), move || {
+        delete_old_links(cleaned.clone())
+    });
+}
+
+/// [`start`] until `shutdown`.
 pub async fn run(trips: TripStore, shutdown: CancellationToken) -> anyhow::Result<()> {
-    let mut round = 0_u32;
-    Schedule::every(LOAD_EVERY).until_mut(&shutdown, async move || {
-        if let Err(error) = trips.load_text_offers().await {
-            tracing::warn!(%error, "cannot read which drivers get offers as text messages; retrying");
-        }
-        if round.is_multiple_of(ROUNDS_BETWEEN_CLEANUPS)
-            && let Err(error) = trips.delete_old_links().await
-        {
-            tracing::warn!(%error, "cannot delete old links; retrying in an hour");
-        }
-round += 1;
-}).await;
-    Ok(())
+    Tasks::run_until(shutdown, |tasks| start(trips, tasks)).await
+}
+
+async fn load(trips: TripStore) {
+    if let Err(error) = trips.load_text_offers().await {
+        tracing::warn!(%error, "cannot read which drivers get offers as text messages; retrying");
+    }
+}
+
+async fn delete_old_links(trips: TripStore) {
+    if let Err(error) = trips.delete_old_links().await {
+        tracing::warn!(%error, "cannot delete old links; retrying in an hour");
+    }
 }

@@ -9,7 +9,7 @@ use der::{
     Decode as _, Reader as _, SliceReader, Tag, Tagged as _,
     asn1::{AnyRef, GeneralizedTime, UtcTime},
 };
-use hexcab_chassis::{Clock, Schedule};
+use hexcab_chassis::{Clock, Schedule, Tasks};
 use hexcab_telemetry::metrics::{Gauge, KeyValue};
 use reqwest::{Client, tls::TlsInfo};
 use rustls::pki_types::{CertificateDer, pem::PemObject as _};
@@ -24,39 +24,47 @@ static LEFT: Gauge = Gauge::new(
 const INTERVAL: Duration = Duration::from_secs(3_600);
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Reports the time that is left until `shutdown` is cancelled. A certificate that cannot be read
-/// is logged.
+/// Reports at intervals the time that is left. A certificate that cannot be read is logged.
 ///
 /// # Errors
 /// Fails when the client for HTTPS cannot be created.
-pub async fn report_ends(
-    certificates: Vec<String>,
-    shutdown: CancellationToken,
-) -> anyhow::Result<()> {
+pub fn start(certificates: Vec<String>, tasks: &Tasks) -> anyhow::Result<()> {
     // The connection carries nothing, and an expired certificate must be reported, too.
     let client = Client::builder()
         .tls_info(true)
         .tls_danger_accept_invalid_certs(true)
         .timeout(TIMEOUT)
         .build()?;
-    Schedule::every(INTERVAL)
-        .until(&shutdown, async || {
-            for certificate in &certificates {
-                match end_s(&client, certificate).await {
-                    Ok(end_s) => {
-                        let name = KeyValue::new("hexcab.certificate", certificate.clone());
-                        let left = end_s - Clock::system().now().timestamp();
-                        LEFT.set(left as f64, &[name]);
-                    }
-                    Err(error) => {
-                        let error = format!("{error:#}");
-                        tracing::warn!(certificate, error, "cannot read when a certificate ends");
-                    }
-                }
-            }
-        })
-        .await;
+    tasks.every("certificates", Schedule::every(INTERVAL), move || {
+        report(client.clone(), certificates.clone())
+    });
     Ok(())
+}
+
+/// [`start`] until `shutdown`.
+pub async fn report_ends(
+    certificates: Vec<String>,
+    shutdown: CancellationToken,
+) -> anyhow::Result<()> {
+    let mut started = Ok(());
+    Tasks::run_until(shutdown, |tasks| started = start(certificates, tasks)).await?;
+    started
+}
+
+async fn report(client: Client, certificates: Vec<String>) {
+    for certificate in &certificates {
+        match end_s(&client, certificate).await {
+            Ok(end_s) => {
+                let name = KeyValue::new("hexcab.certificate", certificate.clone());
+                let left = end_s - Clock::system().now().timestamp();
+                LEFT.set(left as f64, &[name]);
+            }
+            Err(error) => {
+                let error = format!("{error:#}");
+                tracing::warn!(certificate, error, "cannot read when a certificate ends");
+            }
+        }
+    }
 }
 
 /// When the certificate of an address or in a PEM file ends, in seconds since 1970.

@@ -4,7 +4,7 @@
 use std::{path::PathBuf, time::Duration};
 
 use anyhow::Context as _;
-use hexcab_chassis::Schedule;
+use hexcab_chassis::{Schedule, Tasks};
 use hexcab_telemetry::metrics::Gauge;
 use nix::sys::statvfs::statvfs;
 use tokio_util::sync::CancellationToken;
@@ -18,21 +18,26 @@ static FREE: Gauge = Gauge::new(
 /// How often the disk is measured.
 const INTERVAL: Duration = Duration::from_secs(30);
 
-/// Reports the free share of the disk with this folder until `shutdown` is cancelled.
-pub async fn report_free(
-    folder: Option<PathBuf>,
-    shutdown: CancellationToken,
-) -> anyhow::Result<()> {
+/// Reports the free share of the disk with this folder at intervals.
+pub fn start(folder: Option<PathBuf>, tasks: &Tasks) {
     let folder = folder.unwrap_or_else(|| "/".into());
-    Schedule::every(INTERVAL)
-        .until(&shutdown, async || match free_share(&folder) {
+    tasks.every("disk", Schedule::every(INTERVAL), move || {
+        match free_share(&folder) {
             Ok(share) => FREE.set(share, &[]),
             Err(error) => {
                 tracing::debug!(error = format!("{error:#}"), "cannot measure the disk")
             }
-        })
-        .await;
-    Ok(())
+        }
+        async {}
+    });
+}
+
+/// [`start`] until `shutdown`.
+pub async fn report_free(
+    folder: Option<PathBuf>,
+    shutdown: CancellationToken,
+) -> anyhow::Result<()> {
+    Tasks::run_until(shutdown, |tasks| start(folder, tasks)).await
 }
 
 fn free_share(folder: &std::path::Path) -> anyhow::Result<f64> {

@@ -5,10 +5,9 @@
 
 use std::time::Duration;
 
-use hexcab_chassis::Schedule;
+use hexcab_chassis::{Schedule, Tasks};
 use hexcab_stripe::card;
 use hexcab_types::{RequestKey, id::InvoiceId};
-use tokio_util::sync::CancellationToken;
 
 use super::{ATTEMPTS_MAX, Checkout, CheckoutError, REFRESH_TIMEOUT};
 use crate::{
@@ -117,17 +116,20 @@ impl Checkout {
         }
     }
 
-    /// Reads the open pages of invoices until `shutdown` is cancelled. Without this, a customer
-    /// whose webhook was lost would get a reminder for an invoice that they have paid.
-    pub async fn follow_invoice_pages(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        Schedule::every(FOLLOW_INTERVAL)
-            .until(&shutdown, async || {
-                if let Err(error) = self.refresh_invoice_pages().await {
-                    tracing::warn!(%error, "cannot read the open pages of invoices; retrying");
-                }
-            })
-            .await;
-        Ok(())
+    /// Reads the open pages of invoices at intervals. Without this, a customer whose webhook was
+    /// lost would get a reminder for an invoice that they have paid.
+    pub fn start_following_invoice_pages(self, tasks: &Tasks) {
+        tasks.every(
+            "invoice pages",
+            Schedule::every(FOLLOW_INTERVAL),
+            move || self.clone().try_refresh_invoice_pages(),
+        );
+    }
+
+    async fn try_refresh_invoice_pages(self) {
+        if let Err(error) = self.refresh_invoice_pages().await {
+            tracing::warn!(%error, "cannot read the open pages of invoices; retrying");
+        }
     }
 
     /// Records the payments on all open pages of invoices.
