@@ -7,6 +7,11 @@ use clap::{CommandFactory as _, FromArgMatches as _};
 use hexcab_cli::{cli::Cli, command, image, version};
 use hexcab_stack::terminal;
 
+/// Services allocate many small objects on several threads. glibc's allocator took an eighth of
+/// their CPU time.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 #[tokio::main]
 async fn main() -> ExitCode {
     if let Some(of_package) = option_env!("HEXCAB_BUILD_VERSION") {
