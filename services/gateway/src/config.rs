@@ -355,7 +355,7 @@ impl Default for PingConfig {
         Self {
             queue_max: 20_000,
             batch_max: 1_000,
-            linger_ms: 20,
+            linger_ms: 100,
             in_flight_max: 8,
             answer_ms: 5_000,
             stream_ms: 300_000,

@@ -7,7 +7,8 @@
 //! - [`push`]: the updates that apps get; [`snapshot`]: the state that they get when they connect;
 //!   [`message_feed`]: the messages of their logs
 //! - [`pings`]: the queue of pings for location; [`profiles`], [`shifts`]: whether a driver may go
-//!   online; [`driver_trips`]: what a driver is doing, for positions that do not say so
+//!   online; [`driver_trips`]: what a driver is doing, for positions that do not say so;
+//!   `per_driver`: the map in which they keep what a position needs
 //! - [`positions`], [`arrival`]: where the car is and when it arrives, for the rider
 //! - [`rider_names`]: whom a driver asks for at the pickup
 //! - [`trip_cache`]: the participants and traces of recent trips; [`trip_state`]: groups of states
@@ -17,6 +18,7 @@ pub mod driver;
 pub mod driver_trips;
 pub mod heartbeat;
 pub mod message_feed;
+mod per_driver;
 pub mod pings;
 pub mod positions;
 pub mod profiles;

@@ -29,6 +29,7 @@ pub fn sized(
         .protocols([heartbeat::SUBPROTOCOL, SUBPROTOCOL])
         .max_message_size(max)
         .max_frame_size(max)
-        .read_buffer_size(4096)
+        // The buffer is cleared before each read, and most messages are positions of 200 bytes.
+        .read_buffer_size(512)
         .write_buffer_size(0))
 }

@@ -15,13 +15,14 @@ use hexcab_proto::{
     trip::v1::Trip,
 };
 use hexcab_types::{DriverId, RiderId, Timestamp, TripId};
-use moka::sync::Cache;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tonic::{Code, Status};
 
-use super::{arrival::NextStop, registry::RiderSessions, trip_state::is_driven};
+use super::{
+    arrival::NextStop, per_driver::PerDriver, registry::RiderSessions, trip_state::is_driven,
+};
 use crate::{
     cities::ShownCities,
     peers::Peers,
@@ -36,8 +37,8 @@ const MIN_SEND_INTERVAL: Duration = Duration::from_secs(1);
 const OUTAGE_PAUSE: Duration = Duration::from_secs(2);
 /// Maximum age of a position from this gateway's own pings, milliseconds by the city's clock.
 const LAST_PING_MAX_AGE_MS: i64 = 6_000;
-/// Maximum number of drivers whose last ping is stored.
-const LAST_PINGS_MAX: u64 = 20_000;
+/// How long the last ping of a driver stays in memory, machine time.
+const LAST_PING_KEPT: Duration = Duration::from_secs(60);
 /// Number of drivers in a call to location, which accepts no more.
 const DRIVERS_PER_CALL: usize = 1_000;
 
@@ -45,7 +46,7 @@ const DRIVERS_PER_CALL: usize = 1_000;
 #[derive(Debug)]
 pub struct Positions {
     followed: Mutex<HashMap<TripId, Followed>>,
-    last_pings: Cache<DriverId, LastPing>,
+    last_pings: PerDriver<LastPing>,
     /// Location is not called before this time.
     unavailable_until: Mutex<Option<Instant>>,
 }
@@ -70,7 +71,7 @@ impl Default for Positions {
     fn default() -> Self {
         Self {
             followed: Mutex::default(),
-            last_pings: Cache::new(LAST_PINGS_MAX),
+            last_pings: PerDriver::new(LAST_PING_KEPT),
             unavailable_until: Mutex::default(),
         }
     }
@@ -120,7 +121,7 @@ impl Positions {
             return;
         }
         let recorded_ms = ping.record_time_ms.min(now.timestamp_millis());
-        let known = self.last_pings.get(&driver);
+        let known = self.last_pings.peek(driver);
         if known.is_some_and(|known| known.recorded_ms >= recorded_ms) {
             return;
         }
@@ -149,7 +150,7 @@ impl Positions {
     }
 
     fn last_ping(&self, driver: DriverId, now_ms: i64) -> Option<DriverPositionView> {
-        let last_ping = self.last_pings.get(&driver)?;
+        let last_ping = self.last_pings.peek(driver)?;
         let age_ms = (now_ms - last_ping.recorded_ms).max(0);
         let age_ms = i32::try_from(age_ms)
             .ok()

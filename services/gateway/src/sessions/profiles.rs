@@ -20,23 +20,21 @@ use hexcab_proto::{
 };
 use hexcab_types::{DriverId, Timestamp};
 use http::StatusCode;
-use moka::sync::Cache;
 use parking_lot::Mutex;
 use tokio::{sync::Semaphore, time::Instant};
 use tonic::{Code, Status};
 
 use self::vehicles::Vehicles;
-use super::{shifts::Shifts, trip_state::is_driven};
+use super::{per_driver::PerDriver, shifts::Shifts, trip_state::is_driven};
 use crate::{
     api::{problem::Problem, text::non_empty},
     peers::Peers,
     views::driver::DriverProfileView,
 };
+pub(crate) use refresh::REFRESH_INTERVAL;
 
 mod refresh;
 mod vehicles;
-
-pub(crate) use refresh::REFRESH_INTERVAL;
 
 /// Age after which an answer is replaced. Positions arrive every few seconds, so no answer is used
 /// for longer than a minute.
@@ -50,8 +48,8 @@ const OUTAGE_PAUSE: Duration = Duration::from_secs(10);
 /// With this many questions to identity in progress, answers are not replaced. After an outage all
 /// of them are old at once. Asking for all would overload identity, and begin the next outage.
 const QUESTIONS_MAX: usize = 12;
-/// Maximum number of drivers whose answer is stored.
-const PROFILES_MAX: u64 = 200_000;
+/// How long an unused answer is kept, in case identity is unavailable when its driver returns.
+const KEPT_IDLE: Duration = Duration::from_secs(30 * 24 * 3_600);
 /// The reason of an obstacle that does not end a shift.
 const DOCUMENT_EXPIRED: &str = "DOCUMENT_EXPIRED";
 /// The product of a position that names none.
@@ -197,7 +195,7 @@ fn expired_at(driver: &Driver) -> Option<Timestamp> {
 
 #[derive(Debug)]
 struct Answers {
-    known: Cache<DriverId, Known>,
+    known: PerDriver<Known>,
     /// Identity is not called before this time.
     unavailable_until: Mutex<Option<Instant>>,
     questions: Semaphore,
@@ -223,7 +221,7 @@ fn replace_at(profile: &Profile) -> Instant {
 impl Default for Answers {
     fn default() -> Self {
         Self {
-            known: Cache::new(PROFILES_MAX),
+            known: PerDriver::new(KEPT_IDLE),
             unavailable_until: Mutex::default(),
             questions: Semaphore::new(QUESTIONS_MAX),
         }
@@ -233,8 +231,9 @@ impl Default for Answers {
 impl Answers {
     /// The last answer about a driver, or the profile of a driver without an account.
     fn last(&self, driver: DriverId) -> Arc<Profile> {
-        let known = self.known.get(&driver);
-        known.map(|known| known.profile).unwrap_or_default()
+        self.known
+            .read(driver, |known| known.profile.clone())
+            .unwrap_or_default()
     }
 
     fn store(&self, driver: DriverId, profile: Profile) {
@@ -244,7 +243,7 @@ impl Answers {
 
     /// Stores a renewal, unless another answer has replaced the one that it is based on.
     fn replace_unchanged(&self, driver: DriverId, before: &Known, renewed: Known) {
-        let current = self.known.get(&driver);
+        let current = self.known.peek(driver);
         if current.is_some_and(|current| Arc::ptr_eq(&current.profile, &before.profile)) {
             self.known.insert(driver, renewed);
         }
@@ -261,14 +260,14 @@ impl Answers {
         {
             return false;
         }
-        match self.known.get(&driver) {
-            Some(known) if now < known.replace_at => false,
+        match self.known.read(driver, |known| known.replace_at) {
+            Some(replace_at) if now < replace_at => false,
             // The driver's next position asks again.
             Some(_) if self.questions.available_permits() == 0 => false,
-            Some(known) => {
+            Some(_) => {
                 // The old answer counts as fresh while the question is open, so the next positions
                 // do not ask, too.
-                self.put(driver, known.profile, now + OUTAGE_PAUSE);
+                self.put(driver, self.last(driver), now + OUTAGE_PAUSE);
                 true
             }
             None => true,

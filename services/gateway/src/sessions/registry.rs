@@ -98,7 +98,7 @@ impl CloseSignal {
 
     /// Whether the session is closed or its token has expired.
     pub fn is_closed(&self) -> bool {
-        self.0.closed.is_cancelled() || Instant::now() >= self.0.until
+        self.0.reason.get().is_some() || Instant::now() >= self.0.until
     }
 }
 

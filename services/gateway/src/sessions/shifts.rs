@@ -17,10 +17,9 @@ use hexcab_chassis::Clock;
 use hexcab_cities::{ShiftLimit, ShiftRules, WorkLeft, WorkSpan};
 use hexcab_proto::location::v1::{DriverStatus, Ping};
 use hexcab_types::{DriverId, Timestamp};
-use moka::sync::Cache;
 use parking_lot::Mutex;
 
-use super::registry::DriverSessions;
+use super::{per_driver::PerDriver, registry::DriverSessions};
 use crate::{
     cities::ShownCities,
     peers::Peers,
@@ -32,14 +31,12 @@ const GAP_MAX: Duration = Duration::from_secs(120);
 /// Maximum number of spans that wait for identity. More than these only follow after hours without
 /// it.
 const UNSENT_MAX: usize = 100;
-/// Maximum number of drivers whose work is in memory.
-const DRIVERS_MAX: u64 = 200_000;
 /// How long the work of a driver who sends no positions stays in memory, machine time.
 const KEPT_IDLE: Duration = Duration::from_secs(3_600);
 
 /// The work of the drivers who use this replica.
 pub struct Shifts {
-    work: Cache<DriverId, Arc<Mutex<Work>>>,
+    work: PerDriver<Arc<Mutex<Work>>>,
     drivers: Arc<DriverSessions>,
     peers: Arc<Peers>,
     cities: ShownCities,
@@ -171,12 +168,8 @@ impl Shifts {
         cities: ShownCities,
         clock: Clock,
     ) -> Self {
-        let work = Cache::builder()
-            .max_capacity(DRIVERS_MAX)
-            .time_to_idle(KEPT_IDLE)
-            .build();
         Self {
-            work,
+            work: PerDriver::new(KEPT_IDLE),
             drivers,
             peers,
             cities,
@@ -189,7 +182,7 @@ impl Shifts {
     }
 
     fn work(&self, driver: DriverId) -> Arc<Mutex<Work>> {
-        self.work.get_with(driver, Arc::default)
+        self.work.get_or_default(driver)
     }
 
     /// What is left of the limits; none without limits.
@@ -262,7 +255,7 @@ impl Shifts {
     /// one of driving. After a break they may have worked through another replica, which only
     /// [`Self::report_work`] finds out.
     pub(super) fn latest_work(&self, driver: DriverId) -> Option<Vec<WorkSpan>> {
-        let shared = self.work.get(&driver)?;
+        let shared = self.work.peek(driver)?;
         let work = shared.lock();
         let (online, driving): (Vec<_>, Vec<_>) =
             work.unsent.iter().partition(|span| !span.driving);

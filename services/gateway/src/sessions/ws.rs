@@ -4,17 +4,25 @@
 //! Reading and writing are independent, so an app that does not read its messages can still send,
 //! and the other way round. [`super::driver`] and [`super::rider`] handle the messages.
 
-use std::time::Duration;
+use std::{
+    convert::Infallible,
+    future::pending,
+    sync::Arc,
+    task::{Poll, ready},
+    time::Duration,
+};
 
 use axum::extract::ws::{CloseFrame, Message, Utf8Bytes, WebSocket};
 use futures::{
     Sink, SinkExt as _, Stream, StreamExt as _,
     future::{Either, select},
+    stream::FuturesUnordered,
 };
+use parking_lot::Mutex;
 use serde::Serialize;
 use tokio::{
     sync::mpsc,
-    time::{Interval, MissedTickBehavior, sleep, timeout},
+    time::{Instant, Interval, MissedTickBehavior, sleep, timeout},
 };
 
 use super::{
@@ -49,8 +57,15 @@ pub async fn run<M: Serialize, F>(
         .protocol()
         .is_some_and(|protocol| protocol == heartbeat::SUBPROTOCOL);
     let (out, incoming) = socket.split();
-    let handled = handle_messages(frames(incoming, close_signal.clone(), config.idle()).boxed());
-    let written = write(out, messages, close_signal.clone(), config, has_heartbeat);
+    let received_at = Arc::new(Mutex::new(Instant::now()));
+    let handled =
+        handle_messages(frames(incoming, close_signal.clone(), received_at.clone()).boxed());
+    let written = with_own_waker(async {
+        tokio::select! {
+        () = write(out, messages, close_signal.clone(), config, has_heartbeat) => {}
+        never = close_when_idle(&close_signal, &received_at, config.idle()) => match never {},
+        }
+    });
     futures::pin_mut!(handled, written);
     match futures::future::select(handled, written).await {
         Either::Left(((), written)) => {
@@ -63,37 +78,54 @@ pub async fn run<M: Serialize, F>(
     }
 }
 
-/// The messages of the app until it disconnects. Pings and pongs reset the idle timeout. Messages
-/// that arrive after the session was closed are discarded.
-fn frames(
-    incoming: impl Stream<Item = Result<Message, axum::Error>> + Unpin + Send + 'static,
-    close_signal: CloseSignal,
+/// Polls a future only when it was woken, and not whenever its task runs. A driver's task runs for
+/// every position, and would otherwise check all the timers and queues of writing each time.
+async fn with_own_waker(future: impl Future<Output = ()>) {
+    FuturesUnordered::from_iter([future]).next().await;
+}
+
+/// Closes the session when the app has sent nothing for `idle`. Reading goes on, for the app's
+/// answer to the close frame.
+async fn close_when_idle(
+    close_signal: &CloseSignal,
+    received_at: &Mutex<Instant>,
     idle: Duration,
+) -> Infallible {
+    loop {
+        let left = idle.saturating_sub(received_at.lock().elapsed());
+        if left.is_zero() {
+            close_signal.close(CloseReason::Idle);
+            return pending().await;
+        }
+        sleep(left).await;
+    }
+}
+
+/// The messages of the app until it disconnects. Pings and pongs count for `received_at`, too.
+/// Messages that arrive after the session was closed are discarded.
+fn frames(
+    mut incoming: impl Stream<Item = Result<Message, axum::Error>> + Unpin + Send + 'static,
+    close_signal: CloseSignal,
+    received_at: Arc<Mutex<Instant>>,
 ) -> impl Stream<Item = Frame> + Send {
-    futures::stream::unfold(
-        (incoming, close_signal),
-        move |(mut incoming, close_signal)| async move {
-            loop {
-                match timeout(idle, incoming.next()).await {
-                    Ok(Some(Ok(_))) if close_signal.is_closed() => {}
-                    Ok(Some(Ok(Message::Text(text)))) => {
-                        return Some((Frame::Text(text), (incoming, close_signal)));
-                    }
-                    Ok(Some(Ok(Message::Binary(_)))) => {
-                        return Some((Frame::Bytes, (incoming, close_signal)));
-                    }
-                    Ok(Some(Ok(Message::Ping(_) | Message::Pong(_)))) => {}
-                    Ok(Some(Err(error))) => {
-                        close_signal.close(read_error_reason(&error));
-                        return None;
-                    }
-                    Ok(Some(Ok(Message::Close(_))) | None) => return None,
-                    // Reading goes on, for the app's answer to the close frame.
-                    Err(_) => close_signal.close(CloseReason::Idle),
+    futures::stream::poll_fn(move |context| {
+        loop {
+            let received = ready!(incoming.poll_next_unpin(context));
+            *received_at.lock() = Instant::now();
+            let frame = match received {
+                Some(Ok(_)) if close_signal.is_closed() => continue,
+                Some(Ok(Message::Ping(_) | Message::Pong(_))) => continue,
+                Some(Ok(Message::Text(text))) => Some(Frame::Text(text)),
+                Some(Ok(Message::Binary(_))) => Some(Frame::Bytes),
+                Some(Ok(Message::Close(_))) | None => None,
+                Some(Err(error)) => {
+                    close_signal.close(read_error_reason(&error));
+                    None
                 }
-            }
-        },
-    )
+            };
+            return Poll::Ready(frame);
+        }
+    })
 }
 
 /// The reason for a read error. axum hides the type of the error, so this checks its text. When the
@@ -210,10 +242,7 @@ pub async fn run_until_signed_out(
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use hexcab_types::RiderId;
-    use tokio::time::Instant;
     use uuid::Uuid;
 
     use super::*;
@@ -267,8 +296,10 @@ mod tests {
             sleep(IDLE * 2 / 3).await;
             Some((Ok(Message::Pong(Default::default())), left - 1))
         });
-        let mut frames = Box::pin(frames(Box::pin(pongs), close_signal.clone(), IDLE));
+        let received_at = Arc::new(Mutex::new(begun));
+        let mut frames = frames(Box::pin(pongs), close_signal.clone(), received_at.clone());
         let reason = tokio::select! {
+            never = close_when_idle(&close_signal, &received_at, IDLE) => match never {},
             reason = close_signal.closed() => reason,
             frames = frames.next() => panic!("{frames:?}"),
         };

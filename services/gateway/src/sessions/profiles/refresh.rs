@@ -70,14 +70,14 @@ impl Profiles {
     fn renewals_due(&self, until: Instant) -> Vec<Renewal> {
         self.answers
             .known
-            .iter()
-            .filter(|(_, known)| known.replace_at <= until && known.profile.refusal.is_none())
+            .filter(|known| known.replace_at <= until && known.profile.refusal.is_none())
+            .into_iter()
             .filter_map(|(driver, known)| {
                 Some(Renewal {
-                    driver: *driver,
+                    driver,
                     known,
-                    work: self.shifts.latest_work(*driver)?,
-                    vehicle: self.vehicles.unchanged_report(*driver),
+                    work: self.shifts.latest_work(driver)?,
+                    vehicle: self.vehicles.unchanged_report(driver),
                 })
             })
             .collect()

@@ -16,13 +16,15 @@ use hexcab_proto::{
     location::v1::{DriverStatus, GetDriverPositionResponse, Ping, ReportPingsRequest},
 };
 use hexcab_types::DriverId;
-use moka::sync::Cache;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::refused;
 use crate::{
-    api::problem::Problem, call, peers::Peers, sessions::registry::DriverSessions,
+    api::problem::Problem,
+    call,
+    peers::Peers,
+    sessions::{per_driver::PerDriver, registry::DriverSessions},
     views::message::DriverMessage,
 };
 
@@ -33,12 +35,10 @@ const SHARED_EVERY: Duration = Duration::from_secs(10);
 const OWN_EVERY: Duration = Duration::from_secs(45);
 /// How long an answer is kept for a driver who sends no positions.
 const KEPT_IDLE: Duration = Duration::from_secs(120);
-/// Maximum number of drivers whose answer is stored.
-const DRIVERS_MAX: u64 = 200_000;
 
 /// The vehicles of the drivers who use this replica.
 pub struct Vehicles {
-    claims: Cache<DriverId, Arc<Mutex<Claim>>>,
+    claims: PerDriver<Arc<Mutex<Claim>>>,
     drivers: Arc<DriverSessions>,
     peers: Arc<Peers>,
     tasks: Tasks,
@@ -112,12 +112,8 @@ impl Claim {
 
 impl Vehicles {
     pub fn new(drivers: Arc<DriverSessions>, peers: Arc<Peers>, tasks: Tasks) -> Self {
-        let claims = Cache::builder()
-            .max_capacity(DRIVERS_MAX)
-            .time_to_idle(KEPT_IDLE)
-            .build();
         Self {
-            claims,
+            claims: PerDriver::new(KEPT_IDLE),
             drivers,
             peers,
             tasks,
@@ -140,7 +136,7 @@ impl Vehicles {
             DriverStatus::Offline => VehicleUse::Offline,
             DriverStatus::Unspecified => return Ok(()),
         };
-        let shared = self.claims.get_with(driver, Arc::default);
+        let shared = self.claims.get_or_default(driver);
         let mut claim = shared.lock();
         if claim.observe(plate, state) {
             let reports = self.clone().report_all(driver, shared.clone());
@@ -155,7 +151,7 @@ impl Vehicles {
 
     /// The last report of a driver who has their vehicle, if nothing has changed since.
     pub(super) fn unchanged_report(&self, driver: DriverId) -> Option<Report> {
-        let shared = self.claims.get(&driver)?;
+        let shared = self.claims.peek(driver)?;
         let claim = shared.lock();
         let is_settled =
             claim.repeat_at.is_some() && !claim.is_reporting && claim.refusal.is_none();
@@ -167,7 +163,7 @@ impl Vehicles {
 
     /// Identity has renewed this report, and nobody else wants the vehicle.
     pub(super) fn confirm(&self, driver: DriverId, report: &Report) {
-        if let Some(shared) = self.claims.get(&driver) {
+        if let Some(shared) = self.claims.peek(driver) {
             let mut claim = shared.lock();
             if claim.repeat_at.is_some() {
                 claim.finish(report, OWN_EVERY);
@@ -232,7 +228,7 @@ impl Vehicles {
 
     /// Refuses the next positions of an available driver on this replica, and tells them why.
     fn refuse(&self, driver: DriverId, refusal: &Problem) {
-        let Some(shared) = self.claims.get(&driver) else {
+        let Some(shared) = self.claims.peek(driver) else {
             return;
         };
         let mut claim = shared.lock();
