@@ -28,7 +28,7 @@ use crate::metrics::Counter;
 /// them, about 400 bytes each.
 const QUEUE_MAX: usize = 8_192;
 /// Interval at which spans and log lines are exported. A killed process loses at most this much.
-const EXPORT_INTERVAL: Duration = Duration::from_millis(200);
+const EXPORT_INTERVAL: Duration = Duration::from_secs(1);
 const METRICS_INTERVAL: Duration = Duration::from_secs(5);
 pub const EXPORT_TIMEOUT: Duration = Duration::from_secs(5);
 
