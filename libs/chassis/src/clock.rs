@@ -172,6 +172,21 @@ impl Clock {
         self.pause(Timestamp::MIN_UTC, end).await;
     }
 
+    /// Like [`Clock::sleep_until`], for a process with thousands of sleepers. It does not wake up
+    /// to check the clock, and so is late if the machine's clock is set forward.
+    pub async fn sleep_until_unchecked(&self, end: Timestamp) {
+        let speed_max = match &self.kind {
+            Kind::Running(segment) => segment.speed,
+            Kind::Paced(pace) => pace.speed_max,
+            Kind::Manual(_) => return self.sleep_until(end).await,
+        };
+        while let Ok(left) = (end - self.now()).to_std()
+            && !left.is_zero()
+        {
+            tokio::time::sleep(left.div_f64(speed_max)).await;
+        }
+    }
+
     /// Sleeps until `end`, or until the clock is set back to before `began`. This is for periodic
     /// work, which would otherwise stop for as long as the clock's step.
     pub async fn pause(&self, began: Timestamp, end: Timestamp) {

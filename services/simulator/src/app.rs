@@ -12,7 +12,7 @@ use hexcab_cities::{
 };
 use hexcab_road::RoadTimes;
 use hexcab_types::{Point, Timestamp};
-use tokio::task::JoinSet;
+use tokio::{process::Child, task::JoinSet};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
@@ -20,7 +20,11 @@ use crate::{
     api::{Api, Role},
     config::Flags,
     demand::{self, Request},
-    driver, limits, on_call, pace,
+    driver::{
+        self,
+        processes::{self, Parent, Share},
+    },
+    limits, on_call, pace,
     pickup::WaitingRiders,
     progress,
     random::SeededRandom,
@@ -56,6 +60,8 @@ pub struct App {
     clock: ClockConfig,
     /// The part of the report that describes the simulation itself.
     header: Report,
+    /// Further processes that share the drivers.
+    children: Vec<Child>,
 }
 
 impl App {
@@ -123,6 +129,7 @@ impl App {
             drain: flags.drain.0,
             clock: flags.clock.clone(),
             header,
+            children: Vec::new(),
         })
     }
 
@@ -154,20 +161,72 @@ impl App {
         Ok(())
     }
 
+    /// Starts further processes for drivers: up to this total, or as many as the open files require.
+    pub(crate) fn spawn_children(&mut self, processes: Option<u8>) -> anyhow::Result<()> {
+        let needed = || limits::processes_needed(self.drivers.len(), self.riders_at_once());
+        for _ in 1..processes.unwrap_or_else(needed) {
+            self.children.push(processes::spawn_child()?);
+        }
+        Ok(())
+    }
+
+    /// Simulates a share of the drivers for the process that has started this one.
+    pub(crate) async fn run_for_parent(mut self) -> anyhow::Result<()> {
+        let Some((parent, share)) = Parent::connect().await else {
+            return Ok(());
+        };
+        limits::raise_open_files(self.drivers.len().div_ceil(share.processes), 0);
+        let simulation = Arc::clone(&self.simulation);
+        Parent::send_counts(&simulation, async {
+            let shutdown = CancellationToken::new();
+            let drivers = self.spawn_drivers(share, &shutdown);
+            parent.follow_pickups(&simulation).await;
+            shutdown.cancel();
+            wait_until_offline(drivers).await;
+        })
+        .await
+    }
+
+    fn spawn_drivers(&mut self, share: Share, shutdown: &CancellationToken) -> JoinSet<()> {
+        supply::begin_before(&mut self.drivers, self.window.start, share.warm_up);
+        share
+            .select(std::mem::take(&mut self.drivers))
+            // With a token for each, thousands of drivers do not share one lock.
+            .map(|plan| {
+                driver::run(
+                    Arc::clone(&self.simulation),
+                    plan,
+                    share.offset,
+                    shutdown.child_token(),
+                )
+            })
+            .collect()
+    }
+
     /// Runs the simulation until it ends or `stop` resolves, and returns the report.
     pub async fn run(mut self, stop: impl Future<Output = ()>) -> Report {
-        limits::raise_open_files(self.drivers.len(), self.riders_at_once());
+        let processes = self.children.len() + 1;
+        limits::raise_open_files(
+            self.drivers.len().div_ceil(processes),
+            self.riders_at_once(),
+        );
         let warm_up = self.warm_up();
-        supply::begin_before(&mut self.drivers, self.window.start, warm_up);
         let begins = window_start(self.simulation.clock.now(), self.window.start, warm_up);
         let offset = begins - self.window.start;
         let shutdown = CancellationToken::new();
-        let mut driver_tasks = JoinSet::new();
-        for plan in self.drivers {
-            driver_tasks.spawn(driver::run(
-                Arc::clone(&self.simulation),
-                plan,
-                offset,
+        let share = |number| Share {
+            number,
+            processes,
+            warm_up,
+            offset,
+        };
+        let mut driver_tasks = self.spawn_drivers(share(0), &shutdown);
+        for (child, number) in self.children.into_iter().zip(1..) {
+            let simulation = Arc::clone(&self.simulation);
+            driver_tasks.spawn(processes::run_child(
+                child,
+                share(number),
+                simulation,
                 shutdown.clone(),
             ));
         }
@@ -194,11 +253,7 @@ impl App {
             ..with_header(self.simulation.statistics.report(), self.header)
         };
         progress::end();
-        // Drivers who take longer are disconnected.
-        let _ = tokio::time::timeout(DISCONNECT_TIMEOUT, async {
-            while driver_tasks.join_next().await.is_some() {}
-        })
-        .await;
+        wait_until_offline(driver_tasks).await;
         report
     }
 
@@ -224,6 +279,12 @@ impl App {
         let share = (RIDER_CONNECTED_S / window_s).min(1.0);
         (self.requests.len() as f64 * share).ceil() as usize
     }
+}
+
+/// Drivers who take longer are disconnected.
+async fn wait_until_offline(mut drivers: JoinSet<()>) {
+    let all = async { while drivers.join_next().await.is_some() {} };
+    let _ = tokio::time::timeout(DISCONNECT_TIMEOUT, all).await;
 }
 
 /// Who rides and drives, and on which streets.

@@ -116,6 +116,13 @@ pub struct Flags {
     /// How long open rides may continue after the window, in city time
     #[arg(long, value_name = "TIME", default_value = "45m")]
     pub drain: CityDuration,
+    /// Number of processes that share the drivers [default: as many as the limit of open files
+    /// requires]
+    #[arg(long, value_name = "N", conflicts_with = "on_call", value_parser = clap::value_parser!(u8).range(1..))]
+    pub processes: Option<u8>,
+    /// Makes this one of the further processes of a simulation, which simulate only drivers
+    #[arg(long, hide = true)]
+    pub drivers_for_parent: bool,
     /// Which log lines are written to stderr, in `tracing` filter syntax
     #[arg(long, value_name = "FILTER", default_value = "warn")]
     pub log: String,

@@ -4,9 +4,10 @@
 
 pub mod drive;
 pub mod ping;
+pub(crate) mod processes;
 pub mod state_machine;
 
-use std::{sync::Arc, time::Duration};
+use std::{pin::pin, sync::Arc, time::Duration};
 
 use chrono::TimeDelta;
 use futures::future::{BoxFuture, FutureExt as _, OptionFuture};
@@ -146,7 +147,7 @@ pub async fn run(
         let from = period.from + offset;
         tokio::select! {
             () = driver.shutdown.cancelled() => return,
-            () = driver.simulation.clock.sleep_until(from) => {}
+            () = driver.simulation.clock.sleep_until_unchecked(from) => {}
         }
         driver.state_machine.go_online_at(period.start);
         driver
@@ -204,6 +205,8 @@ impl Driver {
         // The gateway closes the connection when its token expires. Renew it earlier, while no trip
         // is active.
         let renew_at = self.client.renew_at().unwrap_or_else(Instant::now);
+        let mut renewal = pin!(tokio::time::sleep_until(renew_at));
+        let mut stopped = pin!(shutdown.cancelled());
         let mut next_ping = self.simulation.clock.now();
         loop {
             if self.simulation.on_call {
@@ -245,14 +248,14 @@ impl Driver {
                 .due()
                 .map_or(next_ping, |due| due.min(next_ping));
             tokio::select! {
-                () = shutdown.cancelled() => {}
+                () = &mut stopped => {}
                 message = socket.next() => match message {
                     Some(message) => self.on_message(message),
                     None => return SessionEnd::ConnectionLost,
                 },
                 Some(current) = &mut self.refreshing => self.on_current_work(current),
-                () = self.simulation.clock.sleep_until(wake) => {}
-                () = tokio::time::sleep_until(renew_at), if self.state_machine.is_free() => {
+                () = self.simulation.clock.sleep_until_unchecked(wake) => {}
+                () = &mut renewal, if self.state_machine.is_free() => {
                     socket.close().await;
                     return SessionEnd::ConnectionLost;
                 }

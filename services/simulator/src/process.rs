@@ -24,9 +24,17 @@ pub async fn run(flags: Flags) -> anyhow::Result<()> {
         log: flags.log.clone(),
         ..TelemetryConfig::default()
     };
-    hexcab_chassis::config::exit_with_parent()?;
+    if !flags.drivers_for_parent {
+        hexcab_chassis::config::exit_with_parent()?;
+    }
     let telemetry = hexcab_telemetry::init("simulator", &config)?;
-    let app = tokio::task::block_in_place(|| App::build(&flags))?;
+    let mut app = tokio::task::block_in_place(|| App::build(&flags))?;
+    if flags.drivers_for_parent {
+        return app.run_for_parent().await;
+    }
+    if !flags.on_call {
+        app.spawn_children(flags.processes)?;
+    }
     println!(
         "{} requests, {} drivers",
         app.requests().len(),

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
+use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 /// How long drivers take to answer an offer, in city seconds.
@@ -43,7 +44,7 @@ pub enum OfferAnswer {
 }
 
 /// How a driver answers a suggestion to wait elsewhere.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SuggestionAnswer {
     /// The driver confirms it and drives there.
     Follow,

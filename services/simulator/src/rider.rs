@@ -169,7 +169,7 @@ impl Rider {
             let connecting: OptionFuture<_> = connect_at.map(tokio::time::sleep_until).into();
             let cancelling = self
                 .cancels_at(&tracker)
-                .map(|(at, reason)| clock.sleep_until(at).map(move |()| reason));
+                .map(|(at, reason)| clock.sleep_until_unchecked(at).map(move |()| reason));
             let cancelling = OptionFuture::from(cancelling);
             tokio::select! {
                 Some(message) = receiving => match message {
@@ -206,7 +206,7 @@ impl Rider {
                     tracker.mark_cancelling();
                     self.cancel(&mut tracker, reason).await;
                 }
-                () = self.simulation.clock.sleep_until(poll_at) => {
+                () = self.simulation.clock.sleep_until_unchecked(poll_at) => {
                     self.poll(&mut tracker).await;
                     let pause = if rides && !self.behavior.follows_ride { RIDE_POLL_INTERVAL } else { POLL_AFTER };
                     poll_at = self.later(pause);

@@ -2,10 +2,15 @@
 //! ride changes them about a dozen times and pings do not. A request is in exactly one stage at a
 //! time.
 
-use std::collections::{BTreeMap, HashSet};
+use std::{
+    collections::{BTreeMap, HashSet},
+    sync::OnceLock,
+};
 
 use hdrhistogram::Histogram;
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use uuid::Uuid;
 
 use crate::{
@@ -29,7 +34,10 @@ pub enum Stage {
     Expired,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq)]
+/// Without the alias, serde would borrow this text from its input.
+type CommandName = &'static str;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DriverEvent {
     Offered(Uuid),
     Accepted,
@@ -53,12 +61,14 @@ pub enum DriverEvent {
     /// The driver drove this many metres.
     Drove(DrivePurpose, u64),
     /// A command failed for a temporary reason and is sent again: the command and the reason.
-    Failed(&'static str, String),
+    #[serde(skip)]
+    Failed(CommandName, String),
     /// A command was refused: the command and the reason.
-    Refused(&'static str, String),
+    #[serde(skip)]
+    Refused(CommandName, String),
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DrivePurpose {
     /// To the destination of a suggestion, without a rider.
     Reposition,
@@ -67,9 +77,20 @@ pub enum DrivePurpose {
     WithRider,
 }
 
+/// What a process that simulates only drivers reports to the one that has started it.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) enum Count {
+    Driver(DriverEvent),
+    Online(bool),
+    SignedIn,
+    Reconnected,
+    Error { what: String, reason: String },
+}
+
 #[derive(Debug)]
 pub struct Statistics {
     inner: Mutex<Inner>,
+    forwarded: OnceLock<UnboundedSender<Count>>,
 }
 
 #[derive(Debug)]
@@ -116,11 +137,37 @@ impl Default for Statistics {
                 match_ms: histogram(),
                 pickup_ms: histogram(),
             }),
+            forwarded: OnceLock::new(),
         }
     }
 }
 
 impl Statistics {
+    /// The counts of drivers from now on. Only the first caller gets them.
+    pub(crate) fn subscribe(&self) -> UnboundedReceiver<Count> {
+        let (sender, counts) = unbounded_channel();
+        self.forwarded.get_or_init(|| sender);
+        counts
+    }
+
+    fn forward(&self, count: Count) {
+        if let Some(sender) = self.forwarded.get() {
+            // The receiver is gone when the process is about to end.
+            let _ = sender.send(count);
+        }
+    }
+
+    /// Adds a count of another process.
+    pub(crate) fn add(&self, count: Count) {
+        match count {
+            Count::Driver(event) => self.driver(event),
+            Count::Online(is) => self.online(is),
+            Count::SignedIn => self.signed_in(),
+            Count::Reconnected => self.reconnected(),
+            Count::Error { what, reason } => self.error(&what, &reason),
+        }
+    }
+
     /// A rider wants a ride.
     pub fn wanted(&self) {
         self.inner.lock().report.wanted += 1;
@@ -185,6 +232,7 @@ impl Statistics {
 
     /// A driver came online or went offline.
     pub fn online(&self, is: bool) {
+        self.forward(Count::Online(is));
         let mut inner = self.inner.lock();
         inner.online = if is {
             inner.online + 1
@@ -195,16 +243,22 @@ impl Statistics {
     }
 
     pub fn signed_in(&self) {
+        self.forward(Count::SignedIn);
         self.inner.lock().report.sign_ins += 1;
     }
 
     /// A connection was opened again.
     pub fn reconnected(&self) {
+        self.forward(Count::Reconnected);
         self.inner.lock().report.reconnects += 1;
     }
 
     /// A call failed or was refused. `what` names the person and the call, such as `rider.request`.
     pub fn error(&self, what: &str, reason: &str) {
+        self.forward(Count::Error {
+            what: what.to_owned(),
+            reason: reason.to_owned(),
+        });
         let report = &mut self.inner.lock().report;
         *report
             .errors
@@ -213,6 +267,11 @@ impl Statistics {
     }
 
     pub fn driver(&self, event: DriverEvent) {
+        if let DriverEvent::Failed(verb, reason) | DriverEvent::Refused(verb, reason) = &event {
+            let reason = if reason.is_empty() { "NONE" } else { reason };
+            return self.error(&format!("driver.{verb}"), reason);
+        }
+        self.forward(Count::Driver(event.clone()));
         let mut inner = self.inner.lock();
         let Report {
             offers,
@@ -250,14 +309,7 @@ impl Statistics {
             DriverEvent::Exchanged => inner.report.exchanges += 1,
             DriverEvent::Released => inner.report.trips_released += 1,
             DriverEvent::RiderNoShow => inner.report.no_shows += 1,
-            DriverEvent::Failed(verb, reason) | DriverEvent::Refused(verb, reason) => {
-                let reason = if reason.is_empty() { "NONE" } else { &reason };
-                *inner
-                    .report
-                    .errors
-                    .entry(format!("driver.{verb}: {reason}"))
-                    .or_default() += 1;
-            }
+            DriverEvent::Failed(..) | DriverEvent::Refused(..) => {}
         }
     }
 

@@ -25,6 +25,8 @@ const READ_AFTER: Duration = Duration::from_millis(100);
 #[derive(Debug)]
 pub(super) struct PaceReader {
     file: PathBuf,
+    /// The speed that the user wants. The clock is only slowed down.
+    pub speed_max: f64,
     known: Mutex<Known>,
 }
 
@@ -45,6 +47,7 @@ impl PaceReader {
         };
         Self {
             file,
+            speed_max: start.speed,
             known: Mutex::new(known),
         }
     }

@@ -18,7 +18,8 @@ use super::{Api, error::CallError, wire::ServerMessage};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const SEND_TIMEOUT: Duration = Duration::from_secs(10);
-const READ_BUFFER_BYTES: usize = 4 * 1024;
+/// The buffer is cleared before each read, and most reads find nothing.
+const READ_BUFFER_BYTES: usize = 512;
 const MESSAGE_MAX_BYTES: usize = 64 * 1024;
 
 /// A connection. It cannot be used after an error.
