@@ -134,6 +134,10 @@ pub struct EveningArguments {
     /// recorded shifts]
     #[arg(long, value_name = "N")]
     pub drivers: Option<usize>,
+    /// Number of gateway processes, up to 4 [default: as many as the limit of open files requires
+    /// for --drivers]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=i64::from(hexcab_stack::open_files::GATEWAYS_MAX)))]
+    pub gateways: Option<u8>,
     /// Demand as a multiple of the usual demand, or of the recorded demand with --data
     #[arg(long, value_name = "X", default_value_t = 1.0)]
     pub demand_scale: f64,

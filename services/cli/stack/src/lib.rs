@@ -59,7 +59,7 @@ use crate::{machine::kept_ports, stores::stored_city};
 use fleet::{options_file::OptionsFile, public_url::PublicUrl};
 use folder::{CityFile, Folder};
 use machine::ports::Ports;
-use prepare::prepare_city;
+use prepare::{CityPorts, prepare_city};
 use process::Process as _;
 use services::RequestedPorts;
 use settings::ServiceSetting;
@@ -168,7 +168,20 @@ impl Stack {
     /// # Errors
     /// Fails when a program is missing or a service does not become healthy. The error contains the
     /// end of the service's log.
-    pub async fn start(mut options: Options, stop: &Stop) -> anyhow::Result<Self> {
+    pub async fn start(options: Options, stop: &Stop) -> anyhow::Result<Self> {
+        Self::start_with_gateways(options, 1, stop).await
+    }
+
+    /// Starts a city with up to [`open_files::GATEWAYS_MAX`] gateway processes. They share the port of
+    /// the REST API and the WebSockets.
+    ///
+    /// # Errors
+    /// See [`Self::start`].
+    pub async fn start_with_gateways(
+        mut options: Options,
+        gateways: u8,
+        stop: &Stop,
+    ) -> anyhow::Result<Self> {
         let started_at = Instant::now();
         open_files::raise_soft_limit();
         terminal::title(format_args!("hexcab: starting the city {}", options.city));
@@ -186,6 +199,9 @@ impl Stack {
                 kept_ports::plan(&mut options, &folder, &mut ports),
             )
             .await?;
+        let gateway_replicas = (1..gateways)
+            .map(|_| ports.take(None))
+            .collect::<anyhow::Result<_>>()?;
         terminal::step("preparing postgres");
         let started = start_database(&options, &folder, plan.postgres, stop).await;
         let database = match started {
@@ -196,9 +212,13 @@ impl Stack {
             }
         };
         terminal::step(format_args!("postgres on 127.0.0.1:{}", plan.postgres));
+        let ports = CityPorts {
+            reserved: ports,
+            plan,
+            gateway_replicas,
+        };
         let stack = Self {
-            running: prepare_city(&options, folder, &binaries, ports, plan, database, programs)
-                .await?,
+            running: prepare_city(&options, folder, &binaries, ports, database, programs).await?,
             stop: stop.clone(),
         };
         match stop

@@ -7,10 +7,26 @@ use nix::sys::resource::{Resource, getrlimit};
 /// files.
 const MAX_USEFUL: u64 = 65_536;
 
+pub const GATEWAYS_MAX: u8 = 4;
+
 /// Raises the soft limit of this process as far as allowed and useful. Processes that it starts
 /// later inherit the limit.
 pub fn raise_soft_limit() {
     hexcab_chassis::open_files::raise_soft_limit(MAX_USEFUL);
+}
+
+/// How many gateways a simulation with this many drivers needs.
+pub fn gateways_needed(drivers: usize) -> u8 {
+    gateways_within(
+        hard_limit().map_or(MAX_USEFUL, |hard| hard.min(MAX_USEFUL)),
+        drivers as u64,
+    )
+}
+
+/// Riders, requests and an uneven distribution add up to half of the drivers' connections.
+fn gateways_within(files: u64, drivers: u64) -> u8 {
+    let needed = (drivers + drivers / 2).div_ceil(files.max(1));
+    u8::try_from(needed).map_or(GATEWAYS_MAX, |needed| needed.clamp(1, GATEWAYS_MAX))
 }
 
 /// Returns the hard limit, or `None` when the system does not report it.
@@ -51,5 +67,13 @@ mod tests {
         let (soft, hard) = getrlimit(Resource::RLIMIT_NOFILE).unwrap();
         assert_eq!((soft, hard), (before.min(MAX_USEFUL), before));
         assert_eq!(hard_limit(), Some(before));
+    }
+
+    #[test]
+    fn a_city_gets_more_gateways_only_if_one_has_too_few_files() {
+        assert_eq!(gateways_within(1_024, 500), 1);
+        assert_eq!(gateways_within(65_536, 20_000), 1);
+        assert_eq!(gateways_within(20_000, 20_000), 2);
+        assert_eq!(gateways_within(1_024, 1_000_000), GATEWAYS_MAX);
     }
 }

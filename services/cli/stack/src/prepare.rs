@@ -27,7 +27,9 @@ use crate::{
     },
     faults::{links::Links, node::Node},
     folder::{CityFile, Folder, ServiceEntry, StoreEntry},
+    health::Probe,
     machine::ports::Ports,
+    open_files::GATEWAYS_MAX,
     process::Process as _,
     running::{Running, member::Member},
     services::{PortPlan, Service, ServiceSpecs, hexcab, url},
@@ -39,17 +41,30 @@ use crate::{
 /// checks the traces of all its rides at the end.
 const SPANS_IN_REAL_TIME: usize = 50_000;
 
+const GATEWAY_REPLICAS: [&str; GATEWAYS_MAX as usize - 1] = ["gateway-2", "gateway-3", "gateway-4"];
+
+pub(crate) struct CityPorts {
+    pub reserved: Ports,
+    pub plan: PortPlan,
+    /// The gRPC port of each gateway but the first.
+    pub gateway_replicas: Vec<u16>,
+}
+
 /// Prepares everything except the services' processes. If a step fails, everything that was started
 /// is stopped again.
 pub(crate) async fn prepare_city(
     options: &Options,
     folder: Folder,
     binaries: &Path,
-    ports: Ports,
-    plan: PortPlan,
+    ports: CityPorts,
     database: Arc<Database>,
     programs: Option<Programs>,
 ) -> anyhow::Result<Arc<Running>> {
+    let CityPorts {
+        reserved,
+        plan,
+        gateway_replicas,
+    } = ports;
     let endpoints = Tasks::new();
     let supervisors = Tasks::new();
     let made = store_processes(programs.as_ref(), &folder, binaries, &plan, &database);
@@ -68,6 +83,7 @@ pub(crate) async fn prepare_city(
         &folder,
         binaries,
         plan,
+        &gateway_replicas,
         &running_stores,
         &endpoints,
     )
@@ -90,7 +106,7 @@ pub(crate) async fn prepare_city(
             clock: Mutex::new(clock(options, &folder)),
             folder,
             file: Mutex::new(file),
-            _ports: ports,
+            _ports: reserved,
             options: options.clone(),
             plan,
             access,
@@ -130,6 +146,7 @@ async fn prepare(
     folder: &Folder,
     binaries: &Path,
     ports: PortPlan,
+    gateway_replicas: &[u16],
     running_stores: &RunningStores,
     endpoints: &Tasks,
 ) -> anyhow::Result<Prepared> {
@@ -212,6 +229,23 @@ async fn prepare(
             probe: specs.probe(service),
             log: folder.log(service.name()),
         });
+    }
+    for (name, &port) in GATEWAY_REPLICAS.into_iter().zip(gateway_replicas) {
+        let child = Arc::new(Child::new(specs.gateway_replica(name, port)?));
+        services.push(child.clone());
+        members.push(Member {
+            name,
+            process: child,
+            probe: Probe::Grpc(url(port)),
+            log: folder.log(name),
+        });
+        file.services.insert(
+            name.to_owned(),
+            ServiceEntry {
+                grpc: url(port),
+                pid: None,
+            },
+        );
     }
     Ok(Prepared {
         file,

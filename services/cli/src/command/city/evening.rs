@@ -18,6 +18,7 @@ use hexcab_cities::Profile;
 use hexcab_stack::{
     Options, Stack,
     load::{self, Load},
+    open_files,
     stop::Stop,
     terminal,
 };
@@ -48,8 +49,10 @@ const TRACES_TIMEOUT: Duration = Duration::from_secs(20);
 pub async fn run(arguments: EveningArguments, stop: Stop) -> anyhow::Result<ExitCode> {
     let started = Instant::now();
     let speed = arguments.up.speed.unwrap_or(DEFAULT_SPEED);
+    let needed = || open_files::gateways_needed(arguments.drivers.unwrap_or_default());
+    let gateways = arguments.gateways.unwrap_or_else(needed);
     let options = city_options(&arguments.up, speed)?;
-    let stack = Stack::start(options, &stop).await?;
+    let stack = Stack::start_with_gateways(options, gateways, &stop).await?;
     let result = evening(&arguments, &stack, speed, started, &stop).await;
     if arguments.stay && result.is_ok() && !stop.is_cancelled() {
         stack.fix_clock()?;

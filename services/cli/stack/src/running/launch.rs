@@ -3,11 +3,7 @@
 use super::Running;
 use super::member::{Member, wait_until_member_healthy};
 use crate::{
-    endpoints::control,
-    folder::CityFile,
-    machine::logs,
-    services::{Service, url},
-    stores::RunningStores,
+    endpoints::control, folder::CityFile, machine::logs, services::url, stores::RunningStores,
     terminal,
 };
 use futures::future::join_all;
@@ -18,7 +14,7 @@ impl Running {
     pub(crate) async fn launch(self: &Arc<Self>, started_at: Instant) -> anyhow::Result<()> {
         let (stores, services) = self
             .members
-            .split_at(self.members.len() - Service::ALL.len());
+            .split_at(self.members.len() - self.services.len());
         self.wait_for_members(stores).await?;
         let RunningStores {
             kafka, cassandra, ..

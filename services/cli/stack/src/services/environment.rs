@@ -10,6 +10,12 @@ impl From<Environment> for Vec<(String, String)> {
     }
 }
 
+impl From<Vec<(String, String)>> for Environment {
+    fn from(variables: Vec<(String, String)>) -> Self {
+        Self(variables)
+    }
+}
+
 impl Environment {
     /// Copies only the basic variables from the environment of this process.
     pub fn inherited() -> Self {
@@ -19,6 +25,7 @@ impl Environment {
             "LANG",
             "TMPDIR",
             "TZ",
+            "TOKIO_WORKER_THREADS",
             "RUST_BACKTRACE",
             "RUST_LIB_BACKTRACE",
         ];

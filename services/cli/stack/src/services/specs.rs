@@ -43,6 +43,9 @@ const SANDBOX_WORKERS: u32 = 8;
 const EXPECTED: Duration = Duration::from_secs(4);
 const DEFAULT_EXPECTED: Duration = Duration::from_millis(500);
 
+/// On a fast clock, the default of 100 ms would make positions seconds old.
+const FAST_CLOCK_LINGER_MS: u32 = 20;
+
 /// The texts of identity for a city whose language is German. Identity knows no city.
 const GERMAN_TEXTS: [(&str, &str); 2] = [
     ("SENDER__TEXT", "{code} ist Ihr Code für die Anmeldung."),
@@ -138,6 +141,23 @@ impl ServiceSpecs<'_> {
         })
     }
 
+    /// Returns how to start a further gateway. It shares the port of the REST API with the first,
+    /// and has its own for gRPC, so that its health can be checked.
+    pub(crate) fn gateway_replica(&self, name: &str, grpc_port: u16) -> anyhow::Result<Spec> {
+        let mut spec = self.spec(Service::Gateway)?;
+        let ready = self.folder.ready(name);
+        let mut environment = Environment::from(spec.environment);
+        environment.set("SERVER__LISTEN", listen(grpc_port));
+        environment.set("SERVER__READY_FILE", ready.display());
+        spec.environment = environment.into();
+        Ok(Spec {
+            name: name.to_owned(),
+            log: self.folder.log(name),
+            ready: Some(ready),
+            ..spec
+        })
+    }
+
     fn set_common(&self, service: Service, environment: &mut Environment) {
         environment.set("EXIT_WITH_PARENT", std::process::id());
         environment.set_state_directory(&self.folder.state(service.name()));
@@ -160,6 +180,7 @@ impl ServiceSpecs<'_> {
             environment.set("SERVER__EXPECTED_MS", expected_ms);
             if service == Service::Gateway {
                 environment.set("HTTP__EXPECTED_MS", expected_ms);
+                environment.set("PINGS__LINGER_MS", FAST_CLOCK_LINGER_MS);
             }
         }
         environment.set("TELEMETRY__OTLP_ENDPOINT", &self.otlp);
