@@ -7,6 +7,7 @@
 //!   newer than the listing.
 
 use std::{
+    cmp::Reverse,
     collections::{HashMap, HashSet, VecDeque},
     sync::Arc,
 };
@@ -30,6 +31,10 @@ pub const BUSY_EXCLUSION: TimeDelta = TimeDelta::seconds(5);
 /// How long a request is left out after its offer was refused for a reason that the trip does not
 /// show, city time.
 pub const REQUEST_EXCLUSION: TimeDelta = TimeDelta::seconds(5);
+/// Maximum number of trips with a driver in a window. Each costs a search in every window, and a
+/// city of 20,000 cars has a thousand of them.
+const EXCHANGEABLE_MAX: usize = 100;
+
 /// How long a driver's app may still report the driver as available after an assignment, city time.
 /// The search must exclude the driver until then.
 const APP_STATUS_DELAY: TimeDelta = TimeDelta::seconds(20);
@@ -318,6 +323,11 @@ impl ActiveTrips {
         input.exchangeable = exchangeable
             .filter(|assigned| may(&assigned.request))
             .collect();
+        // A driver who is far from the pickup has the most time to save.
+        input.exchangeable.sort_unstable_by_key(|assigned| {
+            (Reverse(assigned.exchange_until), assigned.request.trip)
+        });
+        input.exchangeable.truncate(EXCHANGEABLE_MAX);
         input
             .exchangeable
             .sort_unstable_by_key(|assigned| assigned.request.trip);

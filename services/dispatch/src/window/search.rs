@@ -76,11 +76,58 @@ impl Window<'_> {
             .chunks(BATCH_MAX)
             .map(|chunk| self.search_assigned(input, chunk).boxed());
         let calls: Vec<_> = batches.chain(apart).chain(exchangeable).collect();
-        let answers: Vec<_> = stream::iter(calls)
+        let mut answers: Vec<_> = stream::iter(calls)
             .buffer_unordered(CALLS_AT_ONCE)
             .collect()
             .await;
+        let mut crowded: Vec<_> = answers
+            .iter_mut()
+            .flatten()
+            .flatten()
+            .filter(|found| self.is_crowded(input, found))
+            .collect();
+        for chunk in crowded.chunks_mut(BATCH_MAX) {
+            self.add_free_drivers(input, chunk).await;
+        }
         self.gather(input, answers.into_iter())
+    }
+
+    /// Whether drivers on their way have taken the places of free ones in a full response. In the
+    /// centre of a large city, the nearest fifty can all have a trip.
+    fn is_crowded(&self, input: &WindowInput, found: &RequestCandidates) -> bool {
+        let with_trip = found.nearby.iter().filter(|near| near.has_trip).count();
+        found.held.is_none()
+            && with_trip > input.exchangeable.len().min(ASSIGNED_EXTRA)
+            && found.nearby.len() >= self.limit(input, &found.request)
+    }
+
+    /// Searches again for free drivers only. If that fails, the first results remain.
+    async fn add_free_drivers(&self, input: &WindowInput, crowded: &mut [&mut RequestCandidates]) {
+        let queries = crowded
+            .iter()
+            .map(|found| FindNearbyRequest {
+                statuses: vec![DriverStatus::Available.into()],
+                ..self.query(input, &found.request)
+            })
+            .collect();
+        let needs = &self.rules.city.needs;
+        let answers = match self.run.location.find_nearby_batch(queries, needs).await {
+            Ok(answers) => answers,
+            Err(status) => {
+                tracing::warn!(city = %self.state.id, code = ?status.code(), error = status.message(), "cannot search for free drivers");
+                return;
+            }
+        };
+        for (found, free) in crowded.iter_mut().zip(answers) {
+            // A driver can have become free between the two searches.
+            found.nearby.retain(|near| {
+                near.has_trip
+                    && !input.busy.contains(&near.driver)
+                    && free.iter().all(|it| it.driver != near.driver)
+            });
+            found.nearby.truncate(ASSIGNED_EXTRA);
+            found.nearby.extend(free);
+        }
     }
 
     fn gather(
@@ -248,24 +295,24 @@ impl Window<'_> {
         asked.await.ok().flatten()
     }
 
-    fn query(&self, input: &WindowInput, request: &Request) -> FindNearbyRequest {
-        let rules = &self.rules.city.dispatch;
+    /// How many drivers a search for this request returns at most.
+    fn limit(&self, input: &WindowInput, request: &Request) -> usize {
+        let candidates = self.rules.city.dispatch.max_candidates;
         let room = EXCLUDED_MAX.saturating_sub(request.excluded.len());
         // Location excludes a limited number of drivers. Each further one can take a place in the
         // response.
         let beyond = input.recently_busy.len().saturating_sub(room);
         // Drivers on the way to a pickup are among the results, so the limit must be higher.
-        let (statuses, beside) = if input.exchangeable.is_empty() {
-            (vec![DriverStatus::Available.into()], 0)
-        } else {
-            let both = [DriverStatus::Available, DriverStatus::EnRoute];
-            (
-                both.map(i32::from).to_vec(),
-                input.exchangeable.len().min(ASSIGNED_EXTRA),
-            )
-        };
-        let limit = (usize::try_from(rules.max_candidates).unwrap_or(LIMIT_MAX) + beyond + beside)
-            .clamp(1, LIMIT_MAX);
+        let beside = input.exchangeable.len().min(ASSIGNED_EXTRA);
+        (usize::try_from(candidates).unwrap_or(LIMIT_MAX) + beyond + beside).clamp(1, LIMIT_MAX)
+    }
+
+    fn query(&self, input: &WindowInput, request: &Request) -> FindNearbyRequest {
+        let rules = &self.rules.city.dispatch;
+        let mut statuses = vec![DriverStatus::Available.into()];
+        if !input.exchangeable.is_empty() {
+            statuses.push(DriverStatus::EnRoute.into());
+        }
         let excluded = request
             .excluded
             .iter()
@@ -275,7 +322,7 @@ impl Window<'_> {
             city: self.state.id.to_string(),
             point: Some(request.pickup.into()),
             radius_m: i32::try_from(rules.radius_m).unwrap_or(i32::MAX),
-            limit: i32::try_from(limit).unwrap_or(i32::MAX),
+            limit: i32::try_from(self.limit(input, request)).unwrap_or(i32::MAX),
             max_age_ms: self.rules.max_position_age_ms(),
             statuses,
             product: request.product.to_string(),

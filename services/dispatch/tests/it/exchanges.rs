@@ -181,3 +181,16 @@ waiting = { lat = 37.7879, lon = -122.4075, radius_m = 250 }
     harness.elsewhere().await;
     assert_eq!(harness.trip.trip(at_rank).driver, first.name());
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_crowd_of_drivers_on_their_way_does_not_hide_a_free_one() {
+    let harness = Harness::with_policy("swaps").await;
+    // With a trip that can be exchanged, a search also returns drivers who are on their way.
+    harness.on_the_way(-30, -20).await;
+    for _ in 0..60 {
+        harness.location.driver_en_route_at(place(11));
+    }
+    let free = harness.location.driver_at(place(16));
+    let trip = harness.trip.request(place(10)).await;
+    assert_eq!(harness.until_offered(trip, 1).await, free.name());
+}

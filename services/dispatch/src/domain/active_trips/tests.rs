@@ -330,6 +330,21 @@ fn exchangeable(trips: &mut ActiveTrips, now: Timestamp) -> Vec<TripId> {
         .collect()
 }
 
+#[test]
+fn a_window_has_room_for_the_exchanges_whose_drivers_are_farthest() {
+    let mut trips = trips((1..=150).map(|id| {
+        let mut update = driver_en_route(trip(id), 3, driver(id));
+        Arc::make_mut(update.assigned.as_mut().unwrap()).exchange_until = at(100 + id as i64);
+        update
+    }));
+    let farthest: Vec<_> = (51..=150).map(trip).collect();
+    assert_eq!(exchangeable(&mut trips, at(1)), farthest);
+
+    let mut input = trips.close_window(at(1));
+    trips.add_exchangeable(&mut input, at(1), |_| true);
+    assert_eq!(input.busy, (1..=50).map(driver).collect());
+}
+
 fn leg(of: TripId, version: i64) -> RequestPlan {
     RequestPlan {
         request: Arc::new(request(of, version)),

@@ -1,4 +1,4 @@
-//! A fake of the location service: free drivers at fixed points.
+//! A fake of the location service: drivers at fixed points.
 
 use std::{collections::HashSet, sync::Arc};
 
@@ -13,6 +13,8 @@ use uuid::Uuid;
 #[derive(Default)]
 struct LocationState {
     drivers: Vec<(DriverId, Point)>,
+    /// The drivers who report that they are on their way to a pickup.
+    en_route: HashSet<DriverId>,
     down: bool,
     unanswered: Option<Point>,
     singles: usize,
@@ -29,6 +31,11 @@ impl FakeLocation {
         let driver = DriverId::from(Uuid::now_v7());
         self.put(driver, point);
         driver
+    }
+
+    pub fn driver_en_route_at(&self, point: Point) {
+        let driver = self.driver_at(point);
+        self.0.lock().en_route.insert(driver);
     }
 
     /// Adds several free drivers at once.
@@ -101,17 +108,27 @@ impl FakeLocation {
         let point = asked.point.unwrap();
         let point = Point::from_e7(point.lat_e7, point.lon_e7).unwrap();
         let excluded: HashSet<_> = asked.excluded_drivers.iter().collect();
+        let status = |driver: &DriverId| {
+            if state.en_route.contains(driver) {
+                i32::from(loc::DriverStatus::EnRoute)
+            } else {
+                i32::from(loc::DriverStatus::Available)
+            }
+        };
         let found = state
             .drivers
             .iter()
-            .filter(|(driver, _)| !excluded.contains(&driver.name()));
+            .filter(|(driver, _)| !excluded.contains(&driver.name()))
+            .filter(|(driver, _)| {
+                asked.statuses.is_empty() || asked.statuses.contains(&status(driver))
+            });
         let mut drivers: Vec<_> = found
             .map(|(driver, at)| loc::NearbyDriver {
                 driver: driver.name(),
                 position: Some((*at).into()),
                 distance_m: at.distance_m(point),
                 age_ms: 1_500,
-                status: loc::DriverStatus::Available.into(),
+                status: status(driver),
                 ..loc::NearbyDriver::default()
             })
             .collect();
