@@ -16,9 +16,12 @@ use crate::api::{UserClient, patience::Patience};
 pub const RIDER_AREAS: Range<u64> = 200..800;
 pub const DRIVER_AREAS: Range<u64> = 800..1_000;
 const NUMBERS_PER_AREA: u64 = 100;
-/// Maximum number of drivers with an account. Riders can be more: after 60,000, the first ones ride
+/// The number of drivers in [`DRIVER_AREAS`]. Riders can be more: after 60,000, the first ones ride
 /// again.
 pub const DRIVERS_MAX: usize = 20_000;
+/// Maximum number of drivers with an account. Further ones have the phone number of a rider, which
+/// the platform allows.
+pub(crate) const DRIVER_ACCOUNTS_MAX: usize = DRIVERS_MAX + 60_000;
 /// Number of drivers in one request. The platform accepts 100, but a busy machine then needs too
 /// long for the answer.
 const BATCH: usize = 25;
@@ -43,6 +46,14 @@ pub fn phone(areas: &Range<u64>, first: u64, number: u64) -> String {
     let area = areas.start + nth / NUMBERS_PER_AREA;
     let line = nth % NUMBERS_PER_AREA;
     format!("+1{area}55501{line:02}")
+}
+
+pub(crate) fn driver_areas(number: u64) -> Range<u64> {
+    if number < DRIVERS_MAX as u64 {
+        DRIVER_AREAS
+    } else {
+        RIDER_AREAS
+    }
 }
 
 #[derive(Deserialize)]
@@ -126,6 +137,10 @@ mod tests {
                 "{phone}"
             );
         }
+        let drivers: BTreeSet<String> = (0..DRIVER_ACCOUNTS_MAX as u64)
+            .map(|nth| phone(&driver_areas(nth), 7, nth))
+            .collect();
+        assert_eq!(drivers.len(), DRIVER_ACCOUNTS_MAX);
         assert_eq!(phone(&RIDER_AREAS, 0, 60_000), "+12005550100");
     }
 }

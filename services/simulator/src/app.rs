@@ -16,7 +16,7 @@ use tokio::{process::Child, task::JoinSet};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    accounts::{self, DRIVER_AREAS},
+    accounts,
     api::{Api, Role},
     config::Flags,
     demand::{self, Request},
@@ -91,9 +91,9 @@ impl App {
             snap_to_streets(|of| roads.kerb(of), &mut requests, &mut drivers);
         }
         ensure!(
-            !flags.accounts || drivers.len() <= accounts::DRIVERS_MAX,
+            !flags.accounts || drivers.len() <= accounts::DRIVER_ACCOUNTS_MAX,
             "--accounts: at most {} drivers can have accounts, and there are {}",
-            accounts::DRIVERS_MAX,
+            accounts::DRIVER_ACCOUNTS_MAX,
             drivers.len()
         );
         let header = Report {
@@ -150,7 +150,9 @@ impl App {
             return Ok(());
         }
         let drivers = self.drivers.iter().map(|plan| {
-            let phone = self.simulation.phone(&DRIVER_AREAS, plan.number);
+            let phone = self
+                .simulation
+                .phone(&accounts::driver_areas(plan.number), plan.number);
             (plan.number, phone)
         });
         let mut operator = self.simulation.client(Role::Operator, 0);

@@ -10,7 +10,7 @@ use rand::RngExt as _;
 use uuid::Uuid;
 
 use crate::{
-    accounts::{self, DRIVER_AREAS, RIDER_AREAS},
+    accounts::{self, RIDER_AREAS},
     api::{Api, Role, UserClient, sign_in::Login},
     pickup::WaitingRiders,
     random::{OfferAnswerRates, RiderRates, SeededRandom, Stream},
@@ -51,7 +51,9 @@ impl Simulation {
     pub fn client(&self, role: Role, number: u64) -> UserClient {
         let login = match role {
             Role::Rider if self.accounts => Login::Phone(self.phone(&RIDER_AREAS, number)),
-            Role::Driver if self.accounts => Login::Phone(self.phone(&DRIVER_AREAS, number)),
+            Role::Driver if self.accounts => {
+                Login::Phone(self.phone(&accounts::driver_areas(number), number))
+            }
             Role::Rider => Login::Id(self.random.id(Stream::RiderId, number, 0)),
             Role::Driver => Login::Id(self.driver_id(number)),
             Role::Operator => Login::Id(self.keys.id(Stream::Key, number, 0)),

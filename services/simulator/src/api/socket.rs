@@ -1,14 +1,14 @@
 //! WebSocket connections to the gateway. Their buffers are small, because there are thousands of
 //! connections.
 
-use std::time::Duration;
+use std::{io, net::Ipv4Addr, time::Duration};
 
 use bytes::Bytes;
 use futures::{SinkExt as _, StreamExt as _};
 use reqwest::header::{AUTHORIZATION, HeaderValue};
-use tokio::net::TcpStream;
+use tokio::net::{TcpSocket, TcpStream};
 use tokio_tungstenite::{
-    MaybeTlsStream, WebSocketStream, connect_async_with_config,
+    WebSocketStream, client_async_with_config,
     tungstenite::{
         self, Message, Utf8Bytes, client::IntoClientRequest as _, protocol::WebSocketConfig,
     },
@@ -20,11 +20,12 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const SEND_TIMEOUT: Duration = Duration::from_secs(10);
 /// The buffer is cleared before each read, and most reads find nothing.
 const READ_BUFFER_BYTES: usize = 512;
+const LOOPBACK_ADDRESSES: u8 = 64;
 const MESSAGE_MAX_BYTES: usize = 64 * 1024;
 
 /// A connection. It cannot be used after an error.
 #[derive(Debug)]
-pub struct Socket(WebSocketStream<MaybeTlsStream<TcpStream>>);
+pub struct Socket(WebSocketStream<TcpStream>);
 
 impl Api {
     /// Opens a WebSocket at a path such as `/v1/rider/ws`.
@@ -43,7 +44,13 @@ impl Api {
             .read_buffer_size(READ_BUFFER_BYTES)
             .write_buffer_size(0)
             .max_message_size(Some(MESSAGE_MAX_BYTES));
-        let connecting = connect_async_with_config(request, Some(config), true);
+        let connecting = async {
+            let uri = request.uri();
+            let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
+            let stream = open(host, uri.port_u16().unwrap_or(80)).await?;
+            stream.set_nodelay(true)?;
+            client_async_with_config(request, stream, Some(config)).await
+        };
         match tokio::time::timeout(CONNECT_TIMEOUT, connecting).await {
             Ok(Ok((socket, _))) => Ok(Socket(socket)),
             Ok(Err(tungstenite::Error::Http(refusal))) => Err(CallError::from_response(
@@ -53,6 +60,20 @@ impl Api {
             Ok(Err(_)) => Err(CallError::Network("CONNECT".to_owned())),
             Err(_) => Err(CallError::Network("NO_ANSWER".to_owned())),
         }
+    }
+}
+
+/// Linux has 28,000 ports for the connections between two addresses, and searches for milliseconds
+/// once half of them are taken. So phones on the gateway's machine use several loopback addresses.
+async fn open(host: &str, port: u16) -> io::Result<TcpStream> {
+    match host.parse::<Ipv4Addr>() {
+        Ok(gateway) if gateway.is_loopback() => {
+            let socket = TcpSocket::new_v4()?;
+            let own = Ipv4Addr::new(127, 0, 1, rand::random_range(1..=LOOPBACK_ADDRESSES));
+            socket.bind((own, 0).into())?;
+            socket.connect((gateway, port).into()).await
+        }
+        Ok(_) | Err(_) => TcpStream::connect((host, port)).await,
     }
 }
 
