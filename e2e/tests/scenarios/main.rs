@@ -31,6 +31,7 @@ mod exchanges;
 mod experiments;
 mod grpc;
 mod invalid_input;
+mod large_fleet;
 mod month;
 mod morning;
 mod notifications;
@@ -186,6 +187,7 @@ fn all() -> Vec<Scenario> {
         OwnCity Launcher Embedded cells::serve_a_travelling_rider_with_one_account,
         OwnCity Launcher Embedded city_list::adds_a_city_without_a_restart,
         OwnCity Launcher Embedded cost::of_an_idle_minute_and_a_ride_does_not_grow,
+        OwnCity Launcher Embedded large_fleet::is_shared_among_gateways_and_simulators,
         OwnCity Month Embedded month::of_a_clinic_a_hotel_and_a_school,
         City TwoReplicas Local crashes::of_each_replica_only_delay_rides,
         City Processes Both stores::a_crash_of_the_broker_only_delays_a_ride,

@@ -1,6 +1,6 @@
 //! `./dev bench city`: measures the machine that a city needs, for each number of cars.
 //!
-//! The simulated phones run on this machine, too, so work and memory are measured separately.
+//! The simulated phones run on this machine, too, but are not counted.
 
 use std::{
     fs::{self, File},
@@ -26,50 +26,25 @@ const ONLINE_TIMEOUT: Duration = Duration::from_secs(900);
 /// What the progress line says while the city's clock is slowed down.
 const SLOWED_DOWN: &str = "instead of";
 const START_POLL: Duration = Duration::from_secs(1);
+/// From the moment at which all drivers are online, until there are rides in all states.
+const WARM_UP: Duration = Duration::from_secs(600);
+const LENGTH: &str = "120s";
 
+/// A whole fleet in real time. Fewer cars on a faster clock would miss the cost of being online.
 struct Measurement {
     cars: u32,
-    clock_speed: f64,
-    /// From the moment at which all drivers are online.
-    warm_up: Duration,
-    length: &'static str,
 }
 
 impl Measurement {
-    /// A tenth of the cars, in a city whose clock runs ten times as fast. In a second it has as
-    /// many positions and requests as the whole fleet. The measurement begins after half an hour of
-    /// the city's time, when there are rides in all states.
-    fn work(cars: u32) -> Self {
-        Self {
-            cars: cars.div_ceil(10),
-            clock_speed: 10.0,
-            warm_up: Duration::from_secs(180),
-            length: "60s",
-        }
-    }
-
-    /// All cars, in a city whose clock runs slowly. It shows the memory, and the work that each
-    /// online driver causes by the machine's clock, such as the check of their documents.
-    fn all_cars(cars: u32) -> Self {
-        Self {
-            cars,
-            clock_speed: 0.2,
-            warm_up: Duration::from_secs(45),
-            length: "90s",
-        }
-    }
-
     fn run(&self, workspace: &Workspace, hexcab: &Path) -> anyhow::Result<()> {
         let folder = unique_folder(&workspace::temporary(), "hexcab-bench")?;
         let _city = self.start_city(workspace, hexcab, &folder)?;
         let log = folder.join(LOG);
         self.wait_until_online(&log)?;
-        sleep(self.warm_up);
+        sleep(WARM_UP);
         let lines_before = fs::read_to_string(&log)?.lines().count();
         let mut usage = environment::command(hexcab);
-        usage
-            .args(["usage", "--for", self.length, "--dir"])
-            .arg(&folder);
+        usage.args(["usage", "--for", LENGTH, "--dir"]).arg(&folder);
         process::run(workspace, &mut usage)?;
         let progress = fs::read_to_string(&log)?;
         let mut measured = progress.lines().skip(lines_before);
@@ -112,7 +87,7 @@ impl Measurement {
         command
             .args(["city", "--for", "120m", "--dir"])
             .arg(folder)
-            .args(["--speed", &self.clock_speed.to_string()])
+            .args(["--speed", "1"])
             .args(["--drivers", &self.cars.to_string()])
             .args(["--demand-scale", &demand_scale.to_string()])
             .stdout(output.try_clone()?)
@@ -144,13 +119,9 @@ pub fn run(workspace: &Workspace, sizes: &[&str]) -> anyhow::Result<()> {
     let hexcab = super::hexcab(workspace)?;
     for cars in fleets {
         terminal::step(format_args!(
-            "{cars} cars: processor time, databases and network"
+            "{cars} cars: measuring for {LENGTH} after a warm-up of {WARM_UP:?}"
         ));
-        Measurement::work(cars).run(workspace, &hexcab)?;
-        terminal::step(format_args!(
-            "{cars} cars: memory, and the work for being online"
-        ));
-        Measurement::all_cars(cars).run(workspace, &hexcab)?;
+        Measurement { cars }.run(workspace, &hexcab)?;
     }
     Ok(())
 }

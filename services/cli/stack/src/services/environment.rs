@@ -25,7 +25,6 @@ impl Environment {
             "LANG",
             "TMPDIR",
             "TZ",
-            "TOKIO_WORKER_THREADS",
             "RUST_BACKTRACE",
             "RUST_LIB_BACKTRACE",
         ];
