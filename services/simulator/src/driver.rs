@@ -14,6 +14,7 @@ use futures::future::{BoxFuture, FutureExt as _, OptionFuture};
 use hexcab_road::Origin;
 use hexcab_types::{Point, Timestamp};
 use reqwest::Method;
+use serde_json::json;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
@@ -40,6 +41,9 @@ use state_machine::{CommandResult, Environment, Phase, StateMachine, Status, Tim
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(4);
 /// The first delay before a retry, in real time.
 const RETRY_DELAY: Duration = Duration::from_millis(150);
+
+/// The shortest time between two renewals of the token, in real time.
+const RENEWAL_RETRY_DELAY: Duration = Duration::from_secs(10);
 
 /// Connects a driver's state machine to the simulation.
 struct DriverEnvironment {
@@ -89,7 +93,7 @@ impl Environment for DriverEnvironment {
 enum SessionEnd {
     /// The driver's shift or the simulation is over.
     ShiftOver,
-    /// The connection failed, or its token must be renewed.
+    /// The connection failed, or its token has expired.
     ConnectionLost,
 }
 
@@ -202,8 +206,7 @@ impl Driver {
     async fn session(&mut self, mut socket: Socket, until: Option<Timestamp>) -> SessionEnd {
         let shutdown = self.shutdown.clone();
         self.state_machine.connected(self.simulation.clock.now());
-        // The gateway closes the connection when its token expires. Renew it earlier, while no trip
-        // is active.
+        // The gateway closes the connection when its token expires.
         let renew_at = self.client.renew_at().unwrap_or_else(Instant::now);
         let mut renewal = pin!(tokio::time::sleep_until(renew_at));
         let mut stopped = pin!(shutdown.cancelled());
@@ -255,12 +258,25 @@ impl Driver {
                 },
                 Some(current) = &mut self.refreshing => self.on_current_work(current),
                 () = self.simulation.clock.sleep_until_unchecked(wake) => {}
-                () = &mut renewal, if self.state_machine.is_free() => {
-                    socket.close().await;
-                    return SessionEnd::ConnectionLost;
-                }
+                () = &mut renewal => match self.renew_token(&mut socket).await {
+                    Ok(next) => renewal.as_mut().reset(next),
+                    Err(error) => {
+                        self.simulation.statistics.error("driver.renew", error.reason());
+                        renewal.as_mut().reset(Instant::now() + RENEWAL_RETRY_DELAY);
+                    }
+                },
             }
         }
+    }
+
+    /// Sends the gateway a new token, and returns when the next one is due. If the gateway refuses
+    /// it, the connection ends with the old token, and the driver connects again.
+    async fn renew_token(&mut self, socket: &mut Socket) -> Result<Instant, CallError> {
+        let token = self.client.token().await?;
+        let message = json!({"type": "renew", "request_id": Uuid::new_v4(), "token": token});
+        socket.send(message.to_string().into()).await?;
+        let soonest = Instant::now() + RENEWAL_RETRY_DELAY;
+        Ok(self.client.renew_at().map_or(soonest, |at| at.max(soonest)))
     }
 
     /// Learns the start code at the pickup. A failed attempt is repeated with the next ping.

@@ -45,7 +45,12 @@ use crate::{
         problem::{Problem, overloaded},
         spans,
     },
-    callers::{auth::User, limits::RateLimits, request_ids},
+    callers::{
+        auth::{self, User},
+        limits::RateLimits,
+        request_ids,
+        user_keys::UserKeys,
+    },
     cities::ShownCities,
     peers::Peers,
     views::message::{DriverMessage, PingIntervalView, ResultView},
@@ -83,6 +88,8 @@ pub struct DriverSession {
     ping_queue: Arc<PingQueue>,
     /// How often the app sends positions, as far as it knows.
     ping_interval_s: AtomicU32,
+    /// Without them, the token cannot be renewed.
+    user_keys: Option<Arc<UserKeys>>,
 }
 
 impl DriverSession {
@@ -113,9 +120,15 @@ impl DriverSession {
                 guard: connected.guard,
                 ping_queue,
                 ping_interval_s: AtomicU32::new(PING_INTERVAL_S),
+                user_keys: None,
             },
             connected.messages,
         ))
+    }
+
+    /// Lets the app send newer tokens, which are verified with these keys.
+    pub(crate) fn allow_renewal(&mut self, keys: Arc<UserKeys>) {
+        self.user_keys = Some(keys);
     }
 
     pub fn close_signal(&self) -> CloseSignal {
@@ -159,6 +172,7 @@ impl DriverSession {
                         Ok(()) => commands.push(self.acknowledge(seq).boxed()),
                         Err(problem) => self.send(DriverMessage::Error(problem.into())),
                     }
+                    Some(DriverInput::Renew { request, token }) => self.send_result(request.to_string(), self.renew(token.expose())),
                     None => is_open = false,
                 },
                 Some(()) = commands.next(), if !commands.is_empty() => {}
@@ -208,6 +222,21 @@ impl DriverSession {
         } else {
             Err(too_many_commands())
         }
+    }
+
+    /// A new connection would cost a snapshot, and on another replica all checks of the driver.
+    fn renew(&self, token: &str) -> Result<(), Problem> {
+        self.context.limits.count(self.user())?;
+        let keys = self.user_keys.as_deref().ok_or_else(|| {
+            message::invalid("this session cannot be renewed; connect again with the new token")
+        })?;
+        let login = auth::login(keys, Some(token))?;
+        if login.user != self.user() {
+            let detail = "the token is that of another user; connect again with it";
+            return Err(Problem::unauthenticated("TOKEN_INVALID", detail));
+        }
+        self.guard.close_signal().extend(login.until);
+        Ok(())
     }
 
     fn user(&self) -> User {

@@ -4,7 +4,7 @@
 //! - A slow app never delays another one. An app whose queue is full is disconnected.
 //! - Per trip, a session gets only newer versions than the last one it got, whether they come from
 //!   events or from snapshots.
-//! - A session ends when the token that opened it expires.
+//! - A session ends when its token expires.
 //!
 //! [`crate::sessions::ws`] and [`crate::grpc`] send the messages.
 
@@ -68,7 +68,7 @@ struct CloseState {
     closed: CancellationToken,
     reason: OnceLock<CloseReason>,
     /// When the token expires.
-    until: Instant,
+    until: Mutex<Instant>,
 }
 
 impl CloseSignal {
@@ -76,8 +76,18 @@ impl CloseSignal {
         Self(Arc::new(CloseState {
             closed: CancellationToken::new(),
             reason: OnceLock::new(),
-            until,
+            until: Mutex::new(until),
         }))
+    }
+
+    fn until(&self) -> Instant {
+        *self.0.until.lock()
+    }
+
+    /// Keeps the session open until a newer token expires.
+    pub(crate) fn extend(&self, until: Instant) {
+        let mut current = self.0.until.lock();
+        *current = until.max(*current);
     }
 
     /// Closes the session. Only the first reason is kept.
@@ -88,17 +98,22 @@ impl CloseSignal {
 
     /// Waits until the session is closed, and returns the reason.
     pub async fn closed(&self) -> CloseReason {
+        let expired = async {
+            while Instant::now() < self.until() {
+                sleep_until(self.until()).await;
+            }
+        };
         tokio::select! {
-            biased;
-            () = self.0.closed.cancelled() => {}
-            () = sleep_until(self.0.until) => self.close(CloseReason::TokenExpired),
+        biased;
+        () = self.0.closed.cancelled() => {}
+        () = expired => self.close(CloseReason::TokenExpired),
         }
         self.0.reason.get().copied().unwrap_or(CloseReason::Left)
     }
 
     /// Whether the session is closed or its token has expired.
     pub fn is_closed(&self) -> bool {
-        self.0.reason.get().is_some() || Instant::now() >= self.0.until
+        self.0.reason.get().is_some() || Instant::now() >= self.until()
     }
 }
 
@@ -467,5 +482,22 @@ mod tests {
         }
         assert_eq!(sent.0.len(), SENT_VERSIONS_MAX);
         assert!(!sent.advance(trip(2 * SENT_VERSIONS_MAX as u128 - 1), version(1)));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_session_lasts_until_its_latest_token_expires() {
+        let minutes = |count: u64| Duration::from_secs(60 * count);
+        let begun = Instant::now();
+        let signal = CloseSignal::at(begun + minutes(10));
+        let renew = async {
+            tokio::time::sleep(minutes(8)).await;
+            signal.extend(begun + minutes(18));
+            signal.extend(begun + minutes(9));
+        };
+        let (reason, ()) = tokio::join!(signal.closed(), renew);
+        assert_eq!(
+            (reason, begun.elapsed()),
+            (CloseReason::TokenExpired, minutes(18))
+        );
     }
 }

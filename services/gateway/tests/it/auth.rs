@@ -122,6 +122,42 @@ async fn only_websockets_accept_a_token_in_the_query_or_a_protocol() {
 }
 
 #[tokio::test]
+async fn only_a_token_of_the_same_driver_renews_a_websocket() {
+    let harness = Harness::open().await;
+    let name = driver();
+    let renewal =
+        |token: String| json!({"type": "renew", "request_id": Uuid::new_v4(), "token": token});
+    let path = "/v1/driver/ws?city=sf";
+    let mut app = harness.user(&name).ws(path).await;
+    for (token, reason) in [
+        (harness.token(&driver()), "TOKEN_INVALID"),
+        (harness.token(&rider()), "TOKEN_INVALID"),
+        (harness.token_for(&name, -600), "TOKEN_EXPIRED"),
+        ("nonsense".to_owned(), "TOKEN_INVALID"),
+    ] {
+        app.send(renewal(token)).await;
+        let result = app.receive().await;
+        assert_eq!(
+            (&result["ok"], &result["reason"]),
+            (&json!(false), &json!(reason))
+        );
+    }
+
+    let mut app = harness.user_for(&name, 15).ws(path).await;
+    app.send(renewal(harness.token(&name))).await;
+    assert_eq!(app.receive().await["ok"], true);
+    // This one is opened later and not renewed, so the first token has expired when it ends.
+    harness
+        .user_for(&name, 15)
+        .ws(path)
+        .await
+        .receive_all()
+        .await;
+    app.send_text("hello").await;
+    assert_eq!(app.receive().await["type"], "error");
+}
+
+#[tokio::test]
 async fn a_websocket_closes_when_its_token_expires() {
     let harness = Harness::open().await;
     for (name, path) in [

@@ -445,13 +445,14 @@ pub async fn ws(
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
 ) -> Result<Upgraded, Problem> {
     let upgrade = sized(upgrade, &gateway)?;
-    let (session, messages) = DriverSession::open(
+    let (mut session, messages) = DriverSession::open(
         gateway.driver_context.clone(),
         driver,
         login.until,
         &query.city,
     )
     .await?;
+    session.allow_renewal(gateway.user_keys.clone());
     let close_signal = session.close_signal();
     let upgraded = upgrade.on_upgrade(async move |socket| {
         let config = &gateway.config.session;

@@ -1,6 +1,7 @@
 //! Parses the JSON messages that driver apps send over a WebSocket. [`crate::grpc`] creates the
 //! same types from protobuf.
 
+use hexcab_chassis::Secret;
 use hexcab_proto::{
     location::v1::{DriverStatus, Ping},
     trip::v1::PaymentMethod,
@@ -36,6 +37,11 @@ pub enum DriverInput {
     Listen(i64),
     /// The driver has all messages up to this one.
     Acknowledge(i64),
+    /// A newer access token, which keeps the session open.
+    Renew {
+        request: RequestId,
+        token: Secret,
+    },
     Invalid(Problem),
 }
 
@@ -285,6 +291,15 @@ pub enum MessageJson {
         #[schemars(example = 12)]
         seq: i64,
     },
+    /// Keeps the connection open until a newer access token of the same driver expires.
+    Renew {
+        /// The id of the command.
+        #[schemars(with = "Uuid")]
+        request_id: RequestId,
+        /// The new access token.
+        #[schemars(with = "String", example = &"eyJ0eXAiOiJhdCtqd3QifQ")]
+        token: Secret,
+    },
 }
 
 pub fn parse(text: &str) -> DriverInput {
@@ -330,6 +345,10 @@ pub fn parse(text: &str) -> DriverInput {
             request_id,
             suggestion,
         }) => answer(request_id, suggestion, false),
+        Ok(MessageJson::Renew { request_id, token }) => DriverInput::Renew {
+            request: request_id,
+            token,
+        },
         Ok(MessageJson::Listen { since }) => DriverInput::Listen(since),
         Ok(MessageJson::Acknowledge { seq }) => DriverInput::Acknowledge(seq),
         Ok(MessageJson::Arrive {

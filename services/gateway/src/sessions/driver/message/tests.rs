@@ -12,6 +12,7 @@ fn step(rest: &str) -> Step {
         | DriverInput::SuggestionReply(_)
         | DriverInput::Listen(_)
         | DriverInput::Acknowledge(_)
+        | DriverInput::Renew { .. }
         | DriverInput::Invalid(_)) => {
             panic!("{text}: {other:?}")
         }
