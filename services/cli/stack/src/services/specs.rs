@@ -24,6 +24,9 @@ use crate::{
 /// All processes of the city share one machine. While it is busy, a new connection to Postgres can
 /// take seconds, and one that is abandoned after the default second has only made it busier.
 const ACQUIRE_TIMEOUT_MS: u32 = 5_000;
+/// On a busy machine, location waits for a CPU longer than the default of 150 ms, and a search that
+/// is abandoned must be repeated in the next window.
+const LOCATION_TIMEOUT_MS: u32 = 1_000;
 /// A payment step takes at most 2 s for the processor and a few seconds for Postgres, so a worker
 /// without an answer after this time has crashed. The value is lower than the default, so that a
 /// city recovers from a killed worker within a minute.
@@ -281,6 +284,7 @@ impl ServiceSpecs<'_> {
             }
             Service::Dispatch => {
                 self.peers(service, environment);
+                environment.set("LOCATION_TIMEOUT_MS", LOCATION_TIMEOUT_MS);
                 self.data(environment);
                 if let Some(forecast) = &self.forecast {
                     environment.set("FORECAST", forecast.display());
