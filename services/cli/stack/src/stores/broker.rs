@@ -17,6 +17,7 @@ mod fetch_hold;
 mod message;
 mod proxy;
 mod replacements;
+mod tails;
 
 use std::{
     net::{Ipv4Addr, SocketAddr},
@@ -79,7 +80,8 @@ impl Broker {
             .parse()
             .context("cannot parse the address of the mock cluster")?;
         wait_until_created(created, cluster).await?;
-        let proxy = BrokerProxy::start((Ipv4Addr::LOCALHOST, port).into(), cluster)
+        let listen = (Ipv4Addr::LOCALHOST, port).into();
+        let proxy = BrokerProxy::start(listen, cluster, generation.try_into()?)
             .await
             .with_context(|| format!("cannot listen on port {port}"))?;
         Ok(Self {

@@ -8,7 +8,9 @@
 //! Invariant: a request that cannot be parsed is [`Request::Other`], and is forwarded without a
 //! change.
 
-use std::{collections::HashMap, ops::Range};
+pub mod fetch;
+
+use std::ops::Range;
 
 /// The size of the length field, which does not count itself.
 pub const LENGTH: usize = size_of::<u32>();
@@ -33,12 +35,12 @@ const JOIN_GROUP_REBALANCE_TIMEOUT: u16 = 1;
 /// topics by ids.
 pub const PRODUCE_VERSION: i16 = 7;
 pub const FETCH_VERSION: i16 = 11;
-/// The size of a fetch's fields before its topics: replica, wait time, sizes, isolation, session.
-const FETCH_OPTIONS: usize = 25;
-/// The size of a record batch's fields before its last offset delta.
-const BATCH_HEADER: usize = 23;
+/// The positions of fields in a record batch. Its checksum covers neither the first offset, which
+/// is at its start, nor the leader epoch.
+const BATCH_LEADER_EPOCH: usize = 12;
+const BATCH_LAST_OFFSET_DELTA: usize = 23;
 
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Partition {
     pub topic: Vec<u8>,
     pub index: i32,
@@ -53,7 +55,7 @@ pub enum Request {
     /// A producer sends records. librdkafka sends one batch in each request.
     Produce {
         id: CorrelationId,
-        records: i32,
+        batch: Range<usize>,
     },
     /// The response will contain addresses of brokers.
     BrokerAddresses {
@@ -83,49 +85,40 @@ pub fn correlation_id(message: &[u8]) -> Option<CorrelationId> {
     message.get(LENGTH..)?.first_chunk().copied()
 }
 
-/// The offsets from which a fetch reads. `None` for another request.
-pub fn fetch_offsets(message: &[u8]) -> Option<HashMap<Partition, i64>> {
-    let mut reader = Reader {
-        message,
-        at: LENGTH,
-    };
-    if reader.u16()? != FETCH || i16::from_be_bytes(reader.bytes()?) != FETCH_VERSION {
-        return None;
-    }
-    let _id: CorrelationId = reader.bytes()?;
-    let _client = reader.text()?;
-    reader.skip(FETCH_OPTIONS)?;
-    let mut offsets = HashMap::new();
-    for _ in 0..reader.i32()? {
-        let topic = &message[reader.text()?];
-        for _ in 0..reader.i32()? {
-            let index = reader.i32()?;
-            let _leader_epoch = reader.i32()?;
-            let offset = i64::from_be_bytes(reader.bytes()?);
-            // The start of the log and the size limit.
-            reader.skip(size_of::<i64>() + size_of::<i32>())?;
-            offsets.insert(
-                Partition {
-                    topic: topic.to_vec(),
-                    index,
-                },
-                offset,
-            );
-        }
-    }
-    Some(offsets)
+/// A record batch in the log of a partition.
+#[derive(Debug)]
+pub struct StoredBatch {
+    pub partition: Partition,
+    pub offsets: Range<i64>,
+    /// The oldest offset that the partition had afterwards.
+    pub log_start: i64,
+    pub bytes: Vec<u8>,
 }
 
-/// The offset of the first record, from the response to a producer. `None` after an error.
-pub fn produced_offset(response: &[u8]) -> Option<(Partition, i64)> {
+/// Completes a producer's batch as the cluster has stored it, according to its response. `None`
+/// after an error, and for a duplicate, which gets no offset.
+pub fn stored_batch(mut bytes: Vec<u8>, response: &[u8], leader_epoch: i32) -> Option<StoredBatch> {
     let mut reader = Reader {
         message: response,
         at: LENGTH + size_of::<CorrelationId>(),
     };
     let partition = reader.first_partition()?;
     let error = reader.u16()?;
-    let offset = i64::from_be_bytes(reader.bytes()?);
-    (error == 0).then_some((partition, offset))
+    let first = reader.i64()?;
+    let _append_time = reader.i64()?;
+    let log_start = reader.i64()?;
+    if error != 0 || first < 0 {
+        return None;
+    }
+    let last_delta = i32::from_be_bytes(*bytes.get(BATCH_LAST_OFFSET_DELTA..)?.first_chunk()?);
+    *bytes.first_chunk_mut()? = first.to_be_bytes();
+    *bytes[BATCH_LEADER_EPOCH..].first_chunk_mut()? = leader_epoch.to_be_bytes();
+    Some(StoredBatch {
+        partition,
+        offsets: first..first + i64::from(last_delta) + 1,
+        log_start,
+        bytes,
+    })
 }
 
 /// Replaces the empty member id in a JoinGroup request.
@@ -173,9 +166,9 @@ fn try_parse_request(message: &[u8]) -> Option<Request> {
             // The acknowledgements and the timeout.
             reader.skip(size_of::<i16>() + size_of::<i32>())?;
             reader.first_partition()?;
-            reader.skip(size_of::<i32>() + BATCH_HEADER)?;
-            let records = reader.i32()?.checked_add(1)?;
-            Some(Request::Produce { id, records })
+            let size = usize::try_from(reader.i32()?).ok()?;
+            let batch = reader.skip(size)?;
+            Some(Request::Produce { id, batch })
         }
         METADATA | FIND_COORDINATOR => Some(Request::BrokerAddresses { id }),
         JOIN_GROUP => {
@@ -223,6 +216,10 @@ impl Reader<'_> {
 
     fn i32(&mut self) -> Option<i32> {
         Some(i32::from_be_bytes(self.bytes()?))
+    }
+
+    fn i64(&mut self) -> Option<i64> {
+        Some(i64::from_be_bytes(self.bytes()?))
     }
 
     /// Reads a list of topics up to the index of its first partition.

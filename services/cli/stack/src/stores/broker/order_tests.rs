@@ -44,7 +44,7 @@ async fn replace_the_broker(failing: Option<&'static str>) {
 
     let address = old.address();
     drop(old);
-    let forward = || async { BrokerProxy::start(address, new.address()).await.ok() };
+    let forward = || async { BrokerProxy::start(address, new.address(), 0).await.ok() };
     let _new_at_old_address = eventually(forward).await;
     let mut subjects = recorder.until(new_subjects.last().unwrap()).await;
     subjects.retain(|subject| new_subjects.contains(subject));

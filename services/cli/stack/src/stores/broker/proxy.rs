@@ -22,7 +22,8 @@
 //!   wait for five minutes (`max.poll.interval.ms`). They handle a closed connection at once and
 //!   join again.
 //!
-//! It also holds back fetches that would find nothing ([`super::fetch_hold`]).
+//! It also holds back fetches that would find nothing ([`super::fetch_hold`]), and answers those
+//! for the newest records itself ([`super::tails`]).
 //!
 //! Invariants: nothing else is changed, messages keep their order, and when one side of a
 //! connection ends, the other side ends, too. [`message`] parses the protocol as far as necessary.
@@ -31,7 +32,10 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     io,
     net::SocketAddr,
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
     time::Duration,
 };
 
@@ -43,16 +47,17 @@ use tokio::{
         TcpListener, TcpStream,
         tcp::{ReadHalf, WriteHalf},
     },
-    sync::Notify,
+    sync::{Mutex as AsyncMutex, Notify},
     time::Instant,
 };
 use tokio_util::sync::{CancellationToken, DropGuard};
 use uuid::Uuid;
 
 use super::{
-    fetch_hold::{FetchHold, PartitionEnds},
-    message::{self, CorrelationId, LENGTH, Request},
+    fetch_hold::FetchHold,
+    message::{self, CorrelationId, LENGTH, Request, fetch::Fetch},
     replacements::Replacements,
+    tails::Tails,
 };
 
 /// The largest message that librdkafka sends or accepts, in bytes.
@@ -77,18 +82,23 @@ pub struct BrokerProxy {
 }
 
 impl BrokerProxy {
-    /// Listens on an address (port 0 for a free port), and forwards connections to the cluster.
+    /// Listens on an address (port 0 for a free port), and forwards connections to the cluster,
+    /// whose partitions have this leader epoch.
     ///
     /// # Errors
     /// Fails when the port is in use.
-    pub async fn start(listen: SocketAddr, cluster: SocketAddr) -> io::Result<Self> {
+    pub async fn start(
+        listen: SocketAddr,
+        cluster: SocketAddr,
+        leader_epoch: i32,
+    ) -> io::Result<Self> {
         let listener = TcpListener::bind(listen).await?;
         let address = listener.local_addr()?;
         let state = ProxyState {
             cluster,
             replacements: Replacements::new(cluster, address),
             joined: Arc::default(),
-            ends: PartitionEnds::default(),
+            tails: Tails::new(leader_epoch),
             close_all: Arc::default(),
         };
         let tasks = Tasks::new();
@@ -121,7 +131,7 @@ struct ProxyState {
     replacements: Replacements,
     /// The groups that a member has joined on this broker.
     joined: Arc<Mutex<BTreeSet<Vec<u8>>>>,
-    ends: PartitionEnds,
+    tails: Tails,
     /// Cancelled to close every connection, and then replaced.
     close_all: Arc<Mutex<CancellationToken>>,
 }
@@ -167,10 +177,11 @@ async fn forward(mut client: TcpStream, state: &ProxyState) -> io::Result<()> {
     let connection = Connection::default();
     let gone = {
         let (from_client, to_client) = client.split();
+        let to_client = AsyncMutex::new(to_client);
         let (from_server, to_server) = server.split();
         tokio::select! {
-            _ended = forward_requests(from_client, to_server, &connection, state) => true,
-            _ended = forward_responses(from_server, to_client, &connection, state) => false,
+            _ended = forward_requests(from_client, to_server, &to_client, &connection, state) => true,
+            _ended = forward_responses(from_server, &to_client, &connection, state) => false,
             () = connection.response_is_late() => false,
         }
     };
@@ -197,6 +208,8 @@ async fn leave_group(cluster: SocketAddr, group: &[u8], member: &[u8]) -> io::Re
 struct Connection {
     /// What to do with the responses to open requests, by correlation id.
     pending: Mutex<BTreeMap<CorrelationId, ExpectedResponse>>,
+    /// The number of forwarded requests whose response the client does not have yet.
+    unanswered: AtomicUsize,
     /// The group and the id of each member that joined over this connection.
     members: Mutex<BTreeSet<(Vec<u8>, Vec<u8>)>>,
     /// Signals a JoinGroup request, so that other connections need no timer.
@@ -206,7 +219,7 @@ struct Connection {
 #[derive(Debug)]
 enum ExpectedResponse {
     BrokerAddresses,
-    Produced { records: i32 },
+    Produced { batch: Vec<u8> },
     Joined { group: Vec<u8>, by: Instant },
 }
 
@@ -214,10 +227,11 @@ impl Connection {
     /// Changes a request, and remembers what to do with its response.
     fn on_request(&self, message: &mut Vec<u8>, state: &ProxyState) {
         match message::parse_request(message) {
-            Request::Produce { id, records } => {
+            Request::Produce { id, batch } => {
+                let batch = message[batch].to_vec();
                 self.pending
                     .lock()
-                    .insert(id, ExpectedResponse::Produced { records });
+                    .insert(id, ExpectedResponse::Produced { batch });
             }
             Request::BrokerAddresses { id } => {
                 let expected = ExpectedResponse::BrokerAddresses;
@@ -259,12 +273,7 @@ impl Connection {
         let id = message::correlation_id(message);
         match id.and_then(|id| self.pending.lock().remove(&id)) {
             Some(ExpectedResponse::BrokerAddresses) => state.replacements.replace(message),
-            // Counted at the response: at the request, a fetch could not read the records yet.
-            Some(ExpectedResponse::Produced { records }) => {
-                if let Some((partition, first)) = message::produced_offset(message) {
-                    state.ends.advance(partition, first + i64::from(records));
-                }
-            }
+            Some(ExpectedResponse::Produced { batch }) => state.tails.append(batch, message),
             Some(ExpectedResponse::Joined { group, .. }) => {
                 state.joined.lock().insert(group);
             }
@@ -297,19 +306,30 @@ impl Connection {
 async fn forward_requests(
     from: ReadHalf<'_>,
     mut to: WriteHalf<'_>,
+    to_client: &AsyncMutex<WriteHalf<'_>>,
     connection: &Connection,
     state: &ProxyState,
 ) -> io::Result<()> {
     let mut from = BufReader::with_capacity(READ_BUFFER, from);
     let mut message = Vec::new();
-    let mut hold = FetchHold::new(&state.ends);
+    let mut hold = FetchHold::new(&state.tails);
     loop {
         read_message(&mut from, &mut message).await?;
-        let next_request = async {
-            // The next read reports an error.
-            let _ = from.fill_buf().await;
-        };
-        hold.wait(&message, next_request).await;
+        if let Some(fetch) = Fetch::parse(&message) {
+            let next_request = async {
+                // The next read reports an error.
+                let _ = from.fill_buf().await;
+            };
+            hold.wait(&fetch, next_request).await;
+            // Clients expect the responses in the order of their requests.
+            if connection.unanswered.load(Ordering::Relaxed) == 0
+                && let Some(response) = state.tails.respond(&fetch)
+            {
+                to_client.lock().await.write_all(&response).await?;
+                continue;
+            }
+        }
+        connection.unanswered.fetch_add(1, Ordering::Relaxed);
         connection.on_request(&mut message, state);
         to.write_all(&message).await?;
     }
@@ -318,7 +338,7 @@ async fn forward_requests(
 /// Forwards responses of the cluster until one side ends.
 async fn forward_responses(
     from: ReadHalf<'_>,
-    mut to: WriteHalf<'_>,
+    to: &AsyncMutex<WriteHalf<'_>>,
     connection: &Connection,
     state: &ProxyState,
 ) -> io::Result<()> {
@@ -327,7 +347,8 @@ async fn forward_responses(
     loop {
         read_message(&mut from, &mut message).await?;
         connection.on_response(&mut message, state);
-        to.write_all(&message).await?;
+        to.lock().await.write_all(&message).await?;
+        connection.unanswered.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
@@ -355,7 +376,7 @@ mod tests {
     async fn connections_are_closed_only_after_this_process_was_paused() {
         let here = || SocketAddr::from(([127, 0, 0, 1], 0));
         let cluster = TcpListener::bind(here()).await.unwrap();
-        let proxy = BrokerProxy::start(here(), cluster.local_addr().unwrap())
+        let proxy = BrokerProxy::start(here(), cluster.local_addr().unwrap(), 0)
             .await
             .unwrap();
         let mut client = TcpStream::connect(proxy.address()).await.unwrap();
@@ -408,7 +429,7 @@ mod tests {
         const SESSION_MS: u32 = u32::MAX;
         let here = || SocketAddr::from(([127, 0, 0, 1], 0));
         let cluster = TcpListener::bind(here()).await.unwrap();
-        let proxy = BrokerProxy::start(here(), cluster.local_addr().unwrap())
+        let proxy = BrokerProxy::start(here(), cluster.local_addr().unwrap(), 0)
             .await
             .unwrap();
         let mut client = TcpStream::connect(proxy.address()).await.unwrap();
@@ -444,7 +465,7 @@ mod tests {
     async fn a_connection_is_closed_when_a_join_request_gets_no_response() {
         let here = || SocketAddr::from(([127, 0, 0, 1], 0));
         let cluster = TcpListener::bind(here()).await.unwrap();
-        let proxy = BrokerProxy::start(here(), cluster.local_addr().unwrap())
+        let proxy = BrokerProxy::start(here(), cluster.local_addr().unwrap(), 0)
             .await
             .unwrap();
         let mut client = TcpStream::connect(proxy.address()).await.unwrap();
@@ -460,7 +481,7 @@ mod tests {
             cluster: address,
             replacements: Replacements::new(address, address),
             joined: Arc::default(),
-            ends: PartitionEnds::default(),
+            tails: Tails::new(0),
             close_all: Arc::default(),
         };
         let connection = Connection::default();

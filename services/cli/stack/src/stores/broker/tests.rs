@@ -9,7 +9,7 @@ use rdkafka::{
     consumer::{BaseConsumer, CommitMode, Consumer as _},
     producer::{FutureProducer, FutureRecord},
 };
-use tokio::io::AsyncWriteExt as _;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::*;
 use crate::machine::ports::Ports;
@@ -163,6 +163,64 @@ async fn a_commit_for_an_earlier_brokers_log_is_not_stored() {
     let _second = next_broker(port).await;
     let _member = commit(member, Offset::Offset(10)).await;
     assert_eq!(committed(&address), Offset::Invalid);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_proxy_answers_a_fetch_exactly_as_the_cluster_does() {
+    let cluster = MockCluster::new(BROKER).unwrap();
+    create_topics(&cluster, 3).unwrap();
+    let direct: SocketAddr = cluster.bootstrap_servers().parse().unwrap();
+    let proxy = BrokerProxy::start((Ipv4Addr::LOCALHOST, 0).into(), direct, 3)
+        .await
+        .unwrap();
+    write(&proxy.address().to_string(), 2).await;
+
+    let last = fetch_payments(direct, 3, 1).await;
+    assert_eq!(fetch_payments(proxy.address(), 3, 1).await, last);
+    // The cluster returns one batch, so the longer response is the proxy's own.
+    assert!(
+        fetch_payments(proxy.address(), 3, 0).await.len()
+            > fetch_payments(direct, 3, 0).await.len()
+    );
+    for (epoch, offset) in [(2, 0), (4, 0), (3, 2), (3, 9)] {
+        let expected = fetch_payments(direct, epoch, offset).await;
+        assert_eq!(
+            fetch_payments(proxy.address(), epoch, offset).await,
+            expected
+        );
+    }
+}
+
+/// Sends a Fetch request, version 11, that does not wait, and returns the response.
+async fn fetch_payments(address: SocketAddr, leader_epoch: i32, offset: i64) -> Vec<u8> {
+    let one = 1_i32.to_be_bytes();
+    let megabyte = 1_000_000_i32.to_be_bytes();
+    let request = [
+        [0, 1, 0, 11, 0, 0, 0, 7, 0xff, 0xff].as_slice(),
+        &[0; 12],
+        &megabyte,
+        &[0; 9],
+        &one,
+        &u16::try_from(topic::PAYMENT.len()).unwrap().to_be_bytes(),
+        topic::PAYMENT.as_bytes(),
+        &one,
+        &[0; 4],
+        &leader_epoch.to_be_bytes(),
+        &offset.to_be_bytes(),
+        &[0; 8],
+        &megabyte,
+        &[0; 6],
+    ]
+    .concat();
+    let mut broker = TcpStream::connect(address).await.unwrap();
+    broker
+        .write_u32(request.len().try_into().unwrap())
+        .await
+        .unwrap();
+    broker.write_all(&request).await.unwrap();
+    let mut response = vec![0; broker.read_u32().await.unwrap().try_into().unwrap()];
+    broker.read_exact(&mut response).await.unwrap();
+    response
 }
 
 /// Without the proxy the lost member would stay in the group for a minute and could become its
