@@ -283,7 +283,7 @@ pub fn exit_with_parent() -> anyhow::Result<()> {
         .name("parent-watch".into())
         .spawn(move || {
             while nix::unistd::getppid().as_raw() == parent {
-                std::thread::sleep(Duration::from_millis(250));
+                std::thread::sleep(Duration::from_secs(1));
             }
             eprintln!("the launcher has exited; this process exits, too");
             std::process::exit(143);

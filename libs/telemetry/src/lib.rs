@@ -23,7 +23,10 @@ use opentelemetry_sdk::{
 };
 use serde::{Deserialize, Serialize};
 use tracing_subscriber::{
-    EnvFilter, Layer as _, layer::SubscriberExt as _, util::SubscriberInitExt as _,
+    EnvFilter, Layer as _,
+    filter::{LevelFilter, Targets},
+    layer::SubscriberExt as _,
+    util::SubscriberInitExt as _,
 };
 
 pub use context::{add_link, current_traceparent, set_parent, trace_id, traceparent_of};
@@ -119,8 +122,10 @@ pub fn init(service: &'static str, config: &TelemetryConfig) -> anyhow::Result<T
         )
     })?;
     // Spans do not depend on the log level, so that a quiet log does not break a trace.
-    let spans =
-        EnvFilter::new("info,h2=off,hyper=off,tower=off,tonic=off,opentelemetry=off,sqlx=off");
+    let spans = Targets::new().with_default(LevelFilter::INFO).with_targets(
+        ["h2", "hyper", "tower", "tonic", "opentelemetry", "sqlx"]
+            .map(|library| (library, LevelFilter::OFF)),
+    );
     tracing_subscriber::registry()
         .with(
             tracing_opentelemetry::layer()

@@ -10,7 +10,10 @@ use tracing::{Event, Subscriber, field::Visit};
 use tracing_opentelemetry::OpenTelemetrySpanExt as _;
 use tracing_subscriber::{
     Layer,
-    fmt::{FmtContext, FormatEvent, FormatFields, format::Writer},
+    fmt::{
+        FmtContext, FormatEvent, FormatFields,
+        format::{Writer, debug_fn},
+    },
     registry::LookupSpan,
 };
 
@@ -49,7 +52,9 @@ where
     };
     let base = tracing_subscriber::fmt::layer().with_writer(std::io::stderr);
     if json {
-        base.event_format(JsonLine).boxed()
+        // The layer would format the fields of every span, which these lines do not show.
+        let no_fields = debug_fn(|_, _, _| Ok(()));
+        base.fmt_fields(no_fields).event_format(JsonLine).boxed()
     } else {
         base.with_target(false)
             .with_ansi(std::io::stderr().is_terminal())
