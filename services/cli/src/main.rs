@@ -4,7 +4,10 @@
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, FromArgMatches as _};
-use hexcab_cli::{cli::Cli, command, image, version};
+use hexcab_cli::{
+    cli::{Cli, Command},
+    command, image, version,
+};
 use hexcab_stack::terminal;
 
 /// Services allocate many small objects on several threads. glibc's allocator took an eighth of
@@ -21,6 +24,8 @@ async fn main() -> ExitCode {
         .version(version::get())
         .get_matches_from(image::arguments());
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    #[cfg(target_os = "linux")]
+    choose_page_size(&cli.command);
     match command::run(cli).await {
         Ok(code) => code,
         Err(error) => {
@@ -28,4 +33,18 @@ async fn main() -> ExitCode {
             ExitCode::FAILURE
         }
     }
+}
+
+/// The allocator asks for transparent huge pages, which cost a process about 40 MB. They pay off
+/// only with thousands of connections, whose memory is all used within seconds: there they save a
+/// quarter of the CPU time.
+#[cfg(target_os = "linux")]
+fn choose_page_size(command: &Command) {
+    let has_many_connections = match command {
+        Command::Service(service) => service.words[0] == "gateway",
+        Command::Simulate(_) => true,
+        _ => false,
+    };
+    // Both values are set, because a process inherits the flag. It works with any page size.
+    let _ = nix::sys::prctl::set_thp_disable(!has_many_connections);
 }
