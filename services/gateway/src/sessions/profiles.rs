@@ -38,7 +38,7 @@ mod vehicles;
 
 /// Age after which an answer is replaced. Positions arrive every few seconds, so no answer is used
 /// for longer than a minute.
-const REPLACED_AFTER: Duration = Duration::from_secs(45);
+const REPLACED_AFTER: Duration = Duration::from_secs(55);
 /// Age after which the answer that a driver may not go online is replaced. It is short, because the
 /// driver waits for the decision of an operator.
 const REFUSAL_REPLACED_AFTER: Duration = Duration::from_secs(5);
@@ -523,7 +523,7 @@ mod tests {
         assert!(profiles.is_due(id));
         profiles.handle(id, Ok(driver(vec![vehicle("7ABC123", &["xl"], true)])));
         assert!(!profiles.is_due(id));
-        pass(45).await;
+        pass(55).await;
         assert!(profiles.is_due(id));
         assert!(!profiles.is_due(id), "the answer is already awaited");
         profiles.handle(id, Err(Status::unavailable("away")));

@@ -20,9 +20,9 @@ use super::{Known, Profile, Profiles, replace_at, vehicles::Report};
 use crate::peers::work_span;
 
 pub const REFRESH_INTERVAL: Duration = Duration::from_secs(5);
-/// How long before its replacement an answer is renewed. It is longer than the interval, so that no
-/// answer falls between two rounds.
-const LEAD: Duration = Duration::from_secs(8);
+/// How long before its replacement an answer is renewed: the interval, and time for a slow round.
+/// If a round came too late, thousands of drivers would ask identity one by one.
+const LEAD: Duration = Duration::from_secs(12);
 const DRIVERS_PER_CALL: usize = 500;
 
 /// What identity is told about a driver.

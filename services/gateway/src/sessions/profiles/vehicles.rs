@@ -19,7 +19,7 @@ use hexcab_types::DriverId;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use super::refused;
+use super::{REPLACED_AFTER, refused};
 use crate::{
     api::problem::Problem,
     call,
@@ -31,8 +31,8 @@ use crate::{
 /// Time between two reports about a vehicle that another driver has chosen too. A driver on another
 /// replica learns within this time that they have lost it. Also the pause after a failed report.
 const SHARED_EVERY: Duration = Duration::from_secs(10);
-/// Time between two reports about other vehicles.
-const OWN_EVERY: Duration = Duration::from_secs(45);
+/// Time between two reports about other vehicles. They are renewed together with the profile.
+const OWN_EVERY: Duration = REPLACED_AFTER;
 /// How long an answer is kept for a driver who sends no positions.
 const KEPT_IDLE: Duration = Duration::from_secs(120);
 
