@@ -1,5 +1,6 @@
 //! Sends riders the position of their driver every [`SEND_INTERVAL`] of the city's clock, from the
-//! acceptance to the end of the ride.
+//! acceptance to the end of the ride. An unchanged position is sent every second time, because
+//! phones report half as often.
 //!
 //! The positions come from the location service, because it filters out wrong ones: pings from a
 //! second phone, with a wrong clock, or without a GPS fix. While location is unavailable, riders
@@ -57,6 +58,8 @@ struct Followed {
     driver: DriverId,
     next_stop: Option<NextStop>,
     version: i64,
+    /// The position of the last round, if it was sent.
+    sent: Option<PointView>,
 }
 
 /// The last ping of a driver that passed through this gateway.
@@ -100,6 +103,7 @@ impl Positions {
                         driver,
                         next_stop: NextStop::from_trip(trip),
                         version: trip.version,
+                        sent: None,
                     },
                 );
             }
@@ -172,6 +176,20 @@ impl Positions {
             .collect()
     }
 
+    /// Whether this round must send a trip's position. Call it once per round.
+    fn is_due(&self, trip: TripId, at: &DriverPositionView) -> bool {
+        let mut followed = self.followed.lock();
+        let Some(followed) = followed.get_mut(&trip) else {
+            return false;
+        };
+        let at = PointView {
+            lat: at.lat,
+            lon: at.lon,
+        };
+        followed.sent = Some(at).filter(|at| followed.sent != Some(*at));
+        followed.sent.is_some()
+    }
+
     fn forget(&self, trip: TripId) {
         self.followed.lock().remove(&trip);
     }
@@ -224,11 +242,13 @@ impl PositionFeed {
         for part in followed.chunks(DRIVERS_PER_CALL) {
             let positions = self.driver_positions(part).await;
             for (trip, followed) in part {
-                if let Some(at) = positions.get(&followed.driver) {
+                if let Some(at) = positions.get(&followed.driver)
+                    && self.positions.is_due(*trip, at)
+                {
                     self.send_position(*trip, followed, at);
+                    // The arrival time takes a while to calculate.
+                    tokio::task::coop::consume_budget().await;
                 }
-                // The arrival time takes a while to calculate.
-                tokio::task::yield_now().await;
             }
         }
     }
@@ -343,6 +363,29 @@ mod tests {
             "an older version changes nothing"
         );
         assert_eq!(followed(trip(6, State::Completed)), 0);
+    }
+
+    #[test]
+    fn a_new_position_is_sent_in_its_round_and_an_unchanged_one_in_every_second() {
+        let positions = Positions::default();
+        let id = TripId::from(Uuid::from_u128(1));
+        let trip = Trip {
+            state: State::EnRoute.into(),
+            driver: DriverId::from(Uuid::from_u128(3)).name(),
+            ..Trip::default()
+        };
+        positions.follow(id, RiderId::from(Uuid::from_u128(2)), &trip);
+        let sent = [1.0, 1.0, 2.0, 3.0, 3.0, 3.0, 3.0].map(|lat| {
+            let at = DriverPositionView {
+                lat,
+                lon: 8.0,
+                heading_deg: 0,
+                age_ms: 0,
+                eta_s: None,
+            };
+            positions.is_due(id, &at)
+        });
+        assert_eq!(sent, [true, false, true, true, false, true, false]);
     }
 
     #[test]
