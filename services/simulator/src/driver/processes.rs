@@ -82,8 +82,16 @@ pub async fn run_child(
     });
     let receive = async {
         let mut lines = BufReader::new(output).lines();
+        let mut online = 0;
         while let Some(count) = read_line::<Count>(&mut lines).await {
+            if let Count::Online(is_online) = count {
+                online += if is_online { 1 } else { -1 };
+            }
             simulation.statistics.add(count);
+        }
+        // A killed child reports none of its drivers as offline.
+        for _ in 0..online {
+            simulation.statistics.online(false);
         }
         if !shutdown.is_cancelled() {
             tracing::error!(share.number, "a process for drivers has ended too early");

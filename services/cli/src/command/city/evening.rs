@@ -203,7 +203,16 @@ async fn check(
 /// A killed process loses its last spans, so traces may have gaps after a restart, but only then.
 fn succeeded(report: &Report) -> bool {
     let whole = report.traces.connected == report.traces.rides || !report.restarts.is_empty();
-    report.verify.violations == 0 && whole
+    report.verify.violations == 0 && whole && simulator_failures(report).is_empty()
+}
+
+/// Failures of the simulator itself. They take riders or drivers away, and so falsify the figures.
+fn simulator_failures(report: &Report) -> Vec<String> {
+    simulated::<BTreeMap<String, u64>>(&report.simulator, "errors")
+        .keys()
+        .filter_map(|error| error.strip_prefix("simulator: "))
+        .map(str::to_owned)
+        .collect()
 }
 
 fn print(report: &Report, results: &[CheckResult]) {
@@ -219,6 +228,11 @@ fn print(report: &Report, results: &[CheckResult]) {
     }
     for ride in &traces.broken {
         terminal::warn(ride);
+    }
+    for failure in simulator_failures(report) {
+        terminal::warn(format_args!(
+            "a part of the simulator failed ({failure}), so riders or drivers are missing from these figures; its output above says why"
+        ));
     }
 }
 
@@ -240,6 +254,16 @@ async fn print_ready_lines(stack: &Stack) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_failure_of_the_simulator_fails_the_evening_and_a_retried_call_does_not() {
+        let with_error = |error: &str| Report {
+            simulator: serde_json::json!({"errors": {error: 1}}),
+            ..Report::default()
+        };
+        assert!(succeeded(&with_error("driver.connect: CONNECT")));
+        assert!(!succeeded(&with_error("simulator: PROCESS_ENDED")));
+    }
 
     #[test]
     fn a_violation_or_a_disconnected_trace_fails_the_evening() {
