@@ -302,7 +302,7 @@ services:
       HEXCAB_MAIL__FROM: "{{ .Values.mail.from }}"
   gateway:
     autoscale: { max: 8, cpu: 60 }
-    resources: { limits: { memory: 768Mi } } # grows with the open sessions and the cities (docs/machine-sizes.md)
+    resources: { limits: { memory: 1Gi } } # grows with the open sessions and the cities (docs/machine-sizes.md)
     keys: [service-token, user-public.pem]
     open: true # for users, who authenticate with their own tokens instead of the services' token
     volumes:
