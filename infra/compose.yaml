@@ -145,7 +145,7 @@ services:
       - postgres:/var/lib/postgresql/data
       - ./postgres/databases.sql:/docker-entrypoint-initdb.d/databases.sql:ro
     shm_size: 128m
-    mem_limit: 512m
+    mem_limit: 1g # two replicas of each service open so many connections that 512m is too little
     stop_signal: SIGINT
     stop_grace_period: 30s
     healthcheck:
