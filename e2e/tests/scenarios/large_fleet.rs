@@ -21,7 +21,8 @@ pub async fn is_shared_among_gateways_and_simulators(_: Arc<City>) {
         ])
         .arg(binary("hexcab"))
         .args(["city", "--stack=embedded", "--no-fsync", "--as-evaluated"])
-        .args(["--for=2m", "--speed=60", &format!("--drivers={DRIVERS}")])
+        // On a faster clock, the positions alone overload a busy machine before anyone can order.
+        .args(["--for=5m", "--speed=15", &format!("--drivers={DRIVERS}")])
         .arg("--dir")
         .arg(&folder)
         .arg("--report")
