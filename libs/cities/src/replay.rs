@@ -307,7 +307,11 @@ fn is_recording(name: &str, prefix: &str) -> bool {
     name.starts_with(prefix) && (name.ends_with(".csv.gz") || name.ends_with(".csv"))
 }
 
-fn time(row: &Row<'_>, column: &Column) -> Result<Timestamp, ReadError> {
+/// Reads a time in the format of the recordings.
+///
+/// # Errors
+/// Fails if the field is not a whole number of seconds since 1970.
+pub fn time(row: &Row<'_>, column: &Column) -> Result<Timestamp, ReadError> {
     let expected = "seconds since 1970-01-01 UTC";
     DateTime::from_timestamp(row.get(column, expected)?, 0)
         .ok_or_else(|| row.field_error(column, expected))

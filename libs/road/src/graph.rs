@@ -12,6 +12,7 @@ mod connected;
 mod departure;
 mod drive;
 mod lines;
+mod links;
 mod read;
 mod street_point;
 mod streets;
@@ -28,11 +29,13 @@ use hexcab_types::Point;
 use crate::{
     hours::HourFactors,
     labels::{Arc, HubLabels},
+    learned::LearnedTimes,
     rows::ReadError,
 };
 use streets::Streets;
 
 pub use lines::StreetLine;
+pub(crate) use links::LinkDrive;
 pub use street_point::{StreetEnd, StreetPoint};
 pub use streets::Snapped;
 
@@ -110,13 +113,22 @@ pub struct RoadGraph {
 }
 
 impl RoadGraph {
-    /// Reads [`NODES_FILE`], [`EDGES_FILE`] and, if they exist, [`TURNS_FILE`] and [`SPEED_FILE`]
-    /// from a folder. Then it builds the hierarchy, which takes about a second for a city.
+    /// Reads [`NODES_FILE`], [`EDGES_FILE`] and, if they exist, [`TURNS_FILE`], [`SPEED_FILE`] and
+    /// the [`LearnedTimes`] from a folder. Then it builds the hierarchy, which takes about a second
+    /// for a city.
     ///
     /// # Errors
     /// Fails if a file is missing or invalid. The error names the file, line and field.
     pub fn read(dir: &Path) -> Result<Self, GraphError> {
-        read::folder(dir)
+        Self::read_with(dir, LearnedTimes::read(dir)?.as_ref())
+    }
+
+    /// Like [`Self::read`], with these learned times instead of the folder's.
+    ///
+    /// # Errors
+    /// Fails for the same reasons as [`Self::read`].
+    pub fn read_with(dir: &Path, learned: Option<&LearnedTimes>) -> Result<Self, GraphError> {
+        read::folder(dir, learned)
     }
 
     pub fn is_in(dir: &Path) -> bool {

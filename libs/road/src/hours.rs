@@ -82,6 +82,10 @@ impl HourFactors {
         Self([1.0; HOURS_PER_WEEK])
     }
 
+    pub(crate) fn from_fn(factor: impl Fn(HourOfWeek) -> f64) -> Self {
+        Self(std::array::from_fn(|hour| factor(HourOfWeek(hour as u8))))
+    }
+
     pub fn at(&self, hour: HourOfWeek) -> f64 {
         self.0[hour.index()]
     }

@@ -8,6 +8,8 @@
 //!   and the line of a route
 //! - [`labels`]: driving times between junctions of the same graph in well under a microsecond, for
 //!   matching and evaluations
+//! - [`learning`]: learns driving times from finished rides; [`learned`] is the result, which a
+//!   street graph applies
 //! - [`table`]: driving times from a small table between H3 cells, for a city without a street
 //!   graph
 //! - [`rows`]: a CSV reader whose errors name file, line and field
@@ -17,6 +19,8 @@
 pub mod graph;
 pub mod hours;
 pub mod labels;
+pub mod learned;
+pub mod learning;
 pub mod route;
 pub mod rows;
 pub mod table;
@@ -24,6 +28,7 @@ pub mod table;
 pub use graph::{GraphError, RoadGraph};
 pub use hours::{HourFactors, HourOfWeek};
 pub use labels::{HubLabels, OneToMany};
+pub use learned::LearnedTimes;
 pub use route::{Leg, Movement, Origin, RoadTimes, Route, RoutePoint};
 pub use rows::ReadError;
 pub use table::{CELL_RESOLUTION, CellTable, TableError};

@@ -30,7 +30,7 @@ use uuid::Uuid;
 pub use backup::{BackupArguments, RestoreArguments};
 pub use city::{
     BuildArguments, CheckArguments, CityArguments, CityCommand, EveningArguments,
-    ForecastArguments, PlacesArguments,
+    ForecastArguments, LearnArguments, PlacesArguments, TimesArguments,
 };
 pub use cluster::ClusterCommand;
 pub use drivers::{DriversArguments, DriversCommand, ImportDriversArguments};

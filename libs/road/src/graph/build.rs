@@ -24,6 +24,7 @@ pub(super) struct NewEdge {
     /// See [`Node::kerb`].
     pub kerb: bool,
     pub boarding: Boarding,
+    pub class: Box<str>,
 }
 
 pub(super) struct GraphBuilder {
@@ -51,7 +52,9 @@ impl GraphBuilder {
         let from = self.node(edge.from, edge.line[0], edge.kerb);
         let to = self.node(edge.to, edge.line[edge.line.len() - 1], edge.kerb);
         let number = self.edges.len() as u32;
-        let (street, along) = self.streets.add(from, to, edge.line, number, edge.boarding);
+        let (street, along) =
+            self.streets
+                .add(from, to, edge.line, number, edge.boarding, edge.class);
         self.edges.push(Edge {
             from,
             to,

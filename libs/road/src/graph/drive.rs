@@ -127,7 +127,7 @@ impl RoadGraph {
     }
 
     /// The parts of edges that form the fastest drive between two points on streets.
-    fn drive(&self, from: &Departure, to: &Snapped) -> Option<Vec<Piece>> {
+    pub(super) fn drive(&self, from: &Departure, to: &Snapped) -> Option<Vec<Piece>> {
         let round = self.drive_by_junctions(from, to);
         let Some(direct) = self.drive_along_street(from, to) else {
             return round;

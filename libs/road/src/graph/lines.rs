@@ -194,6 +194,7 @@ fn edge(street: &StreetLine, [from, to]: [usize; 2], line: Vec<Point>) -> NewEdg
         seconds: (metres / street.speed_m_s).max(0.01),
         metres,
         kerb: street.is_at_grade,
+        class: Box::default(),
         boarding: if street.is_at_grade {
             Boarding::Public
         } else {

@@ -11,13 +11,16 @@ use super::{
 };
 use crate::{
     hours::HourFactors,
+    learned::{LearnedTimes, Link},
     rows::{Column, ReadError, Row, Rows},
 };
 
-pub(super) fn folder(dir: &Path) -> Result<RoadGraph, GraphError> {
+pub(super) fn folder(dir: &Path, learned: Option<&LearnedTimes>) -> Result<RoadGraph, GraphError> {
     let junctions = junctions(Rows::open(&dir.join(NODES_FILE))?)?;
     let speed = dir.join(SPEED_FILE);
-    let factors = if speed.is_file() {
+    let factors = if let Some(learned) = learned {
+        learned.hours.clone()
+    } else if speed.is_file() {
         HourFactors::read(Rows::open(&speed)?)?
     } else {
         HourFactors::flat()
@@ -29,7 +32,7 @@ pub(super) fn folder(dir: &Path) -> Result<RoadGraph, GraphError> {
         Vec::new()
     };
     let edges = Rows::open(&dir.join(EDGES_FILE))?;
-    graph(&junctions, edges, &forbidden, factors)
+    graph(&junctions, edges, &forbidden, factors, learned)
 }
 
 fn forbidden_turns(mut rows: Rows) -> Result<Vec<Vec<u64>>, ReadError> {
@@ -65,6 +68,7 @@ fn graph(
     mut rows: Rows,
     forbidden: &[Vec<u64>],
     factors: HourFactors,
+    learned: Option<&LearnedTimes>,
 ) -> Result<RoadGraph, GraphError> {
     let columns = Columns::find(&rows)?;
     let mut graph = GraphBuilder::new();
@@ -90,14 +94,20 @@ fn graph(
         } else {
             Boarding::Public
         };
+        let link = Link {
+            class,
+            from: from.1,
+            to: to.1,
+        };
         graph.add(NewEdge {
             from: from.0,
             to: to.0,
             line,
-            seconds,
+            seconds: seconds * learned.map_or(1.0, |learned| learned.factor(link)),
             metres,
             kerb: has_kerb(class) && boarding != Boarding::Private,
             boarding,
+            class: class.into(),
         });
     }
     graph
@@ -196,6 +206,7 @@ mod tests {
             Rows::from_text("edges.csv", edges)?,
             &[],
             HourFactors::flat(),
+            None,
         )
     }
 

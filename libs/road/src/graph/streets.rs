@@ -61,7 +61,9 @@ impl Snapped {
     }
 }
 
+#[derive(Clone)]
 struct Street {
+    class: Box<str>,
     line: Box<[Point]>,
     /// The fraction of the length at each point of the line.
     fractions: Box<[f64]>,
@@ -92,6 +94,7 @@ const PUBLIC_PREFERRED_M: f64 = 40.0;
 
 type Segments = RTree<GeomWithData<Line<[f64; 2]>, Segment>>;
 
+#[derive(Clone)]
 pub(super) struct Streets {
     plane: Plane,
     streets: Vec<Street>,
@@ -105,6 +108,14 @@ impl Streets {
             boarding: Vec::new(),
             by_ends: HashMap::new(),
         }
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.streets.len()
+    }
+
+    pub(super) fn class(&self, street: u32) -> &str {
+        &self.streets[street as usize].class
     }
 
     /// Replaces the numbers of all edges.
@@ -229,7 +240,7 @@ impl Streets {
 }
 
 impl Street {
-    fn new(line: Vec<Point>, edge: u32) -> Self {
+    fn new(line: Vec<Point>, edge: u32, class: Box<str>) -> Self {
         let mut metres = 0.0;
         let mut fractions = vec![0.0];
         for pair in line.windows(2) {
@@ -248,6 +259,7 @@ impl Street {
             *last = 1.0;
         }
         Self {
+            class,
             line: line.into(),
             fractions: fractions.into(),
             along: Some(edge),
@@ -289,6 +301,7 @@ impl Builder {
         line: Vec<Point>,
         edge: u32,
         boarding: Boarding,
+        class: Box<str>,
     ) -> (u32, bool) {
         let opposite = self
             .by_ends
@@ -305,7 +318,7 @@ impl Builder {
             return (street, false);
         }
         let street = self.streets.len() as u32;
-        self.streets.push(Street::new(line, edge));
+        self.streets.push(Street::new(line, edge, class));
         self.boarding.push(boarding);
         self.by_ends.entry((from, to)).or_default().push(street);
         (street, true)

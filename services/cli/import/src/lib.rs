@@ -180,7 +180,7 @@ pub fn import(
     // graph, so it must be read without any.
     let flat = hours::flat();
     hours::write(&flat, &request.out).map_err(unwritten)?;
-    let graph = RoadGraph::read(&request.out)?;
+    let graph = RoadGraph::read_with(&request.out, None)?;
     report(ImportProgress::Step("street graph: written and read again"));
     let elements = survey::read(&extract, inside.as_deref(), report)?;
     let (places, unreachable) = places::from_elements(&elements, &graph);

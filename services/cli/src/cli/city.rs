@@ -40,6 +40,35 @@ pub enum CityCommand {
     Places(PlacesArguments),
     /// Check a city.toml, and print its tariffs or what a ride costs at a time
     Prices(PricesArguments),
+    /// Learn driving times from recorded rides. They are used only if they predict the newest rides
+    /// better than the present times
+    Learn(LearnArguments),
+    /// Print the expected duration of each ride in a file, and a duration that holds for nine rides
+    /// of ten, as CSV
+    Times(TimesArguments),
+}
+
+/// Arguments of `hexcab city learn`.
+#[derive(Debug, Args)]
+pub struct LearnArguments {
+    /// Folder with a street graph, recorded rides, and the times that were learned from them
+    #[arg(long, value_name = "DIR", env = "HEXCAB_DATA")]
+    pub data: PathBuf,
+    /// City, for its time zone and boarding time: a built-in city, or a folder with a city.toml
+    /// [default: the --data folder with a city.toml, otherwise sf]
+    #[arg(long, value_name = "CITY")]
+    pub city: Option<String>,
+}
+
+/// Arguments of `hexcab city times`.
+#[derive(Debug, Args)]
+pub struct TimesArguments {
+    #[command(flatten)]
+    pub folder: LearnArguments,
+    /// CSV file with the columns trip_id, pickup_utc (seconds since 1970), pickup_lat, pickup_lon,
+    /// dropoff_lat and dropoff_lon
+    #[arg(long, value_name = "FILE")]
+    pub rides: PathBuf,
 }
 
 /// Arguments of `hexcab city check`.

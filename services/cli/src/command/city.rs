@@ -2,7 +2,8 @@
 //! computes a city's profile, `hexcab city forecast` its expected requests, `hexcab city places`
 //! the places for the address search, `hexcab city check` checks a city's rules,
 //! `hexcab city prices` prints tariffs, and `hexcab city import` creates a new city from map and
-//! ride data.
+//! ride data. `hexcab city learn` learns driving times from rides, and `hexcab city times` predicts
+//! with them.
 //!
 //! Start reading at [`evening`]. [`settle`] waits for outstanding events, and [`result`] prints the
 //! result.
@@ -12,11 +13,13 @@ pub(super) mod check;
 pub mod evening;
 mod forecast;
 mod import;
+mod learn;
 mod next_steps;
 mod places;
 mod prices;
 mod result;
 pub mod settle;
+mod times;
 
 use std::{path::PathBuf, process::ExitCode};
 
@@ -56,5 +59,7 @@ pub async fn run(arguments: CityArguments) -> anyhow::Result<ExitCode> {
         Some(CityCommand::Import(arguments)) => import::run(*arguments),
         Some(CityCommand::Places(arguments)) => places::run(&arguments),
         Some(CityCommand::Prices(arguments)) => prices::run(&arguments),
+        Some(CityCommand::Learn(arguments)) => learn::run(&arguments),
+        Some(CityCommand::Times(arguments)) => times::run(&arguments),
     }
 }

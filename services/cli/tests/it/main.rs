@@ -7,6 +7,7 @@
 mod backups;
 mod compose;
 mod documentation;
+mod driving_times;
 mod embedded;
 mod local;
 mod power_cut;

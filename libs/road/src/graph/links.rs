@@ -1,0 +1,73 @@
+//! Shows a graph as numbered links, for learning, and applies learned times to it.
+//!
+//! Edges are sorted by their time, and a forbidden turn copies some of them. So a link is numbered
+//! by its street and direction, which are the same in a graph with other times.
+
+use hexcab_types::Point;
+
+use super::{ACCESS_SPEED_M_S, Edge, NO_STREET, RoadGraph, departure::Departure};
+use crate::learned::{LearnedTimes, Link};
+
+/// The fastest drive between two points.
+pub(crate) struct LinkDrive {
+    /// The time between the points and their streets, without the factor of the hour.
+    pub access_s: f64,
+    /// The number of each link, and the share of it that is driven.
+    pub links: Box<[(u32, f32)]>,
+}
+
+impl RoadGraph {
+    /// This graph with learned times. It must not have any yet.
+    pub fn with_times(&self, learned: &LearnedTimes) -> Self {
+        let edges = self.edges.iter().map(|edge| Edge {
+            seconds: edge.seconds * self.link(edge).map_or(1.0, |link| learned.factor(link)),
+            ..*edge
+        });
+        Self::new(
+            self.nodes.clone(),
+            edges.collect(),
+            self.streets.clone(),
+            learned.hours.clone(),
+        )
+    }
+
+    /// Each link with its time in seconds, by number. A one-way street leaves one number unused.
+    pub(crate) fn links(&self) -> Vec<Option<(Link<'_>, f64)>> {
+        let mut links = vec![None; 2 * self.streets.len()];
+        for edge in &self.edges {
+            if let Some(link) = self.link(edge) {
+                links[link_number(edge) as usize] = Some((link, edge.seconds));
+            }
+        }
+        links
+    }
+
+    /// Returns `None` if a point is not on the map, or no route exists.
+    pub(crate) fn link_drive(&self, from: Point, to: Point) -> Option<LinkDrive> {
+        let start = Departure {
+            on: self.snap(from)?,
+            edge: None,
+        };
+        let end = self.snap(to)?;
+        let links = self.drive(&start, &end)?.into_iter().filter_map(|piece| {
+            let edge = &self.edges[piece.edge as usize];
+            (edge.street != NO_STREET).then(|| (link_number(edge), (piece.to - piece.from) as f32))
+        });
+        Some(LinkDrive {
+            access_s: (start.access_m() + end.distance_m) / ACCESS_SPEED_M_S,
+            links: links.collect(),
+        })
+    }
+
+    fn link(&self, edge: &Edge) -> Option<Link<'_>> {
+        (edge.street != NO_STREET).then(|| Link {
+            class: self.streets.class(edge.street),
+            from: self.nodes[edge.from as usize].point,
+            to: self.nodes[edge.to as usize].point,
+        })
+    }
+}
+
+fn link_number(edge: &Edge) -> u32 {
+    2 * edge.street + u32::from(edge.along)
+}
