@@ -1,10 +1,12 @@
 //! `hexcab usage`: measures how much processor time, memory, disk and network a running city needs.
 //! docs/machine-sizes.md has results.
 
+mod traffic;
+
 use std::{
     collections::BTreeMap,
     path::Path,
-    process::{Command, ExitCode},
+    process::ExitCode,
     time::{Duration, Instant},
 };
 
@@ -12,10 +14,10 @@ use anyhow::Context as _;
 use comfy_table::Table;
 use hexcab_stack::{control::StatusView, folder::CityFile, terminal};
 use procfs::process::{self, Process, Stat};
-use reqwest::Url;
 use sqlx::{Connection as _, PgConnection};
 
 use crate::{backup::size, cli::UsageArguments};
+use traffic::Connections;
 
 /// What the city has used until now.
 struct Usage {
@@ -26,8 +28,7 @@ struct Usage {
     databases: i64,
     /// The size of the recordings for replays in bytes.
     recordings: u64,
-    /// Bytes that apps have sent and received on the connections that are open.
-    network: Option<(u64, u64)>,
+    connections: Option<Connections>,
     trips: i64,
 }
 
@@ -51,11 +52,12 @@ pub async fn run(arguments: UsageArguments) -> anyhow::Result<ExitCode> {
         per_hour((after.databases - before.databases) as f64),
         per_hour(after.recordings as f64 - before.recordings as f64),
     );
-    if let (Some(before), Some(after)) = (before.network, after.network) {
+    if let (Some(before), Some(after)) = (before.connections, after.connections) {
+        let traffic = after.since(&before);
         println!(
-            "apps received {} and sent {} per hour",
-            per_hour(after.0 as f64 - before.0 as f64),
-            per_hour(after.1 as f64 - before.1 as f64),
+            "apps received at least {} and sent at least {} per hour",
+            per_hour(traffic.to_apps_bytes as f64),
+            per_hour(traffic.from_apps_bytes as f64),
         );
     }
     Ok(ExitCode::SUCCESS)
@@ -108,7 +110,7 @@ async fn read(dir: &Path, city: &CityFile) -> anyhow::Result<Usage> {
         processes: processes.collect(),
         databases,
         recordings: folder_bytes(&dir.join("recordings")),
-        network: network(&city.gateway),
+        connections: Connections::read(&city.gateway),
         trips,
     })
 }
@@ -152,24 +154,10 @@ fn folder_bytes(folder: &Path) -> u64 {
         .sum()
 }
 
-/// What the gateway has sent and received on its open connections. `None` if the program `ss` is
-/// missing.
-fn network(gateway: &str) -> Option<(u64, u64)> {
-    let port = gateway.parse::<Url>().ok()?.port()?;
-    let filter = format!("sport = :{port}");
-    let output = Command::new("ss").args(["-tinH", &filter]).output().ok()?;
-    let text = String::from_utf8_lossy(&output.stdout);
-    let sum = |name: &str| {
-        text.split_whitespace()
-            .filter_map(|word| word.strip_prefix(name))
-            .filter_map(|value| value.parse::<u64>().ok())
-            .sum()
-    };
-    Some((sum("bytes_sent:"), sum("bytes_received:")))
-}
-
 #[cfg(test)]
 mod tests {
+    use std::process::Command;
+
     use super::*;
 
     #[test]
