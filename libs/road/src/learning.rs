@@ -15,7 +15,9 @@ use std::ops::RangeInclusive;
 
 use hexcab_types::{Point, Timestamp};
 
-use crate::{HourOfWeek, LearnedTimes, RoadGraph, RoadTimes as _, learned::USUAL_PROMISE_FACTOR};
+use crate::{
+    HourFactors, HourOfWeek, LearnedTimes, RoadGraph, RoadTimes as _, learned::USUAL_PROMISE_FACTOR,
+};
 use fit::Fit;
 
 /// The minimum number of rides on the map.
@@ -26,6 +28,8 @@ pub const NEW_RIDES_MIN: usize = 100;
 const TESTED_SHARE: f64 = 0.15;
 /// The share of the rides for which the promised time holds.
 const PROMISED_SHARE: f64 = 0.9;
+/// More rides do not make a quantile more exact.
+const CALIBRATION_RIDES_MAX: usize = 20_000;
 /// The ratios of real to expected duration that are believed. Outside of them, a driver forgot to
 /// end the ride, or started it only at the destination.
 const PLAUSIBLE: RangeInclusive<f64> = 0.25..=4.0;
@@ -99,8 +103,8 @@ impl Learner<'_> {
         report(LearningStep::FitOlder { rides: older.len() });
         let mut fit = Fit::new(self.map, self.boarding_s);
         fit.adjust(self.map, older);
-        fit.adjust(&self.map.with_times(&times(&fit, older)), older);
-        let candidate = self.map.with_times(&times(&fit, older));
+        fit.adjust(&self.map.with_times(&fitted_times(&fit, older)), older);
+        let candidate = self.map.with_times(&self.calibrated_times(&fit, older));
 
         report(LearningStep::TestOnNewest {
             rides: newest.len(),
@@ -109,7 +113,7 @@ impl Learner<'_> {
         if result.new_error_s < result.present_error_s {
             report(LearningStep::FitAll { rides: rides.len() });
             fit.adjust(&candidate, &rides);
-            result.better = Some(times(&fit, &rides));
+            result.better = Some(self.calibrated_times(&fit, &rides));
         }
         Ok(result)
     }
@@ -128,6 +132,41 @@ impl Learner<'_> {
             return Err(TooFewRides::New(new));
         }
         Ok((new / 2).min((rides.len() as f64 * TESTED_SHARE) as usize))
+    }
+
+    /// The fastest route prefers the streets whose fitted times happen to be too short, so the
+    /// fitted times predict too little. This corrects that, and finds the promise factor.
+    fn calibrated_times(&self, fit: &Fit, rides: &[FinishedRide]) -> LearnedTimes {
+        let times = fitted_times(fit, rides);
+        let graph = self.map.with_times(&times);
+        let sample: Vec<(f64, f64)> = rides
+            .iter()
+            .step_by(rides.len().div_ceil(CALIBRATION_RIDES_MAX))
+            .filter_map(|ride| {
+                Some((
+                    ride.duration_s,
+                    graph.leg(ride.from, ride.to, ride.hour)?.seconds,
+                ))
+            })
+            .filter(|(real_s, drive_s)| {
+                *drive_s > 0.0 && PLAUSIBLE.contains(&(real_s / (self.boarding_s + drive_s)))
+            })
+            .collect();
+        let drive_ratios = sample
+            .iter()
+            .map(|(real_s, drive_s)| (real_s - self.boarding_s) / drive_s);
+        let scale = quantile(drive_ratios.collect(), 0.5)
+            .filter(|scale| PLAUSIBLE.contains(scale))
+            .unwrap_or(1.0);
+        let ratios = sample
+            .iter()
+            .map(|(real_s, drive_s)| real_s / (self.boarding_s + drive_s * scale));
+        LearnedTimes {
+            hours: HourFactors::from_fn(|hour| times.hours.at(hour) * scale),
+            promise_factor: quantile(ratios.collect(), PROMISED_SHARE)
+                .map_or(USUAL_PROMISE_FACTOR, |factor| factor.max(1.0)),
+            ..times
+        }
     }
 
     fn compare(&self, candidate: &RoadGraph, rides: &[FinishedRide]) -> LearningResult {
@@ -155,14 +194,12 @@ impl Learner<'_> {
     }
 }
 
-/// The result of a fit that was last adjusted to these rides.
-fn times(fit: &Fit, rides: &[FinishedRide]) -> LearnedTimes {
-    let ratios = fit.ratios().filter(|ratio| PLAUSIBLE.contains(ratio));
+/// The times of a fit that was last adjusted to these rides.
+fn fitted_times(fit: &Fit, rides: &[FinishedRide]) -> LearnedTimes {
     LearnedTimes {
         streets: fit.street_factors(),
         hours: fit.hour_factors(),
-        promise_factor: quantile(ratios.collect(), PROMISED_SHARE)
-            .map_or(USUAL_PROMISE_FACTOR, |factor| factor.max(1.0)),
+        promise_factor: USUAL_PROMISE_FACTOR,
         until: rides
             .last()
             .map_or(Timestamp::UNIX_EPOCH, |ride| ride.started_at),

@@ -90,7 +90,7 @@ impl Fit {
     }
 
     /// Real divided by expected duration, for each ride.
-    pub fn ratios(&self) -> impl Iterator<Item = f64> {
+    fn ratios(&self) -> impl Iterator<Item = f64> {
         let times = self.times();
         self.rides
             .iter()
