@@ -185,13 +185,20 @@ fn a_map_whose_times_are_far_too_short_is_corrected() {
 #[test]
 fn the_promised_time_holds_for_nine_later_rides_of_ten() {
     let town = real_town();
-    let learned = learned_from(noisy_rides(&town, 0..3_000));
+    // Real durations have a long tail: the logarithm of this delay is logistic.
+    let delayed = |number| {
+        let mut ride = ride(&town, number);
+        let luck = spread(number, 5.0);
+        ride.duration_s *= (luck / (1.0 - luck)).powf(0.15);
+        ride
+    };
+    let learned = learned_from((1..3_000).map(delayed).collect());
     let graph = map().with_times(&learned);
-    let kept = noisy_rides(&town, 10_000..11_000)
-        .iter()
+    let kept = (10_000..11_000)
+        .map(delayed)
         .filter(|ride| ride.duration_s <= expected_s(&graph, ride) * learned.promise_factor())
         .count();
-    assert!((860..=930).contains(&kept), "{kept}");
+    assert!((870..=930).contains(&kept), "{kept}");
 }
 
 #[test]
