@@ -365,3 +365,21 @@ tests:
               summary: "gateway has too much work, and refuses 10 calls per second"
               runbook: docs/runbooks/overloaded.md
       - { eval_time: 9m, alertname: overloaded, exp_alerts: [] }
+
+  - name: late cars fire only in a city with enough rides
+    interval: 1m
+    input_series:
+      - { series: 'hexcab_trip_arrivals_total{hexcab_city="sf",hexcab_arrival_place="pickup",hexcab_arrival_punctuality="on_time"}', values: "0+3x90" }
+      - { series: 'hexcab_trip_arrivals_total{hexcab_city="sf",hexcab_arrival_place="pickup",hexcab_arrival_punctuality="late"}', values: "0+1x90" }
+      - { series: 'hexcab_trip_arrivals_total{hexcab_city="sf",hexcab_arrival_place="destination",hexcab_arrival_punctuality="on_time"}', values: "0+9x90" }
+      - { series: 'hexcab_trip_arrivals_total{hexcab_city="sf",hexcab_arrival_place="destination",hexcab_arrival_punctuality="early"}', values: "0+1x90" }
+      - { series: 'hexcab_trip_arrivals_total{hexcab_city="krems",hexcab_arrival_place="pickup",hexcab_arrival_punctuality="late"}', values: "0x10 5x80" }
+    alert_rule_test:
+      - { eval_time: 20m, alertname: times-are-off, exp_alerts: [] }
+      - eval_time: 60m
+        alertname: times-are-off
+        exp_alerts:
+          - exp_labels: { severity: ticket, hexcab_city: sf, hexcab_arrival_place: pickup }
+            exp_annotations:
+              summary: "sf: 25% of the cars reach the pickup much earlier or later than announced"
+              runbook: docs/runbooks/times-are-off.md

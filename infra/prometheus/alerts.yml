@@ -106,6 +106,15 @@ groups:
         annotations:
           summary: "{{ $labels.hexcab_city }}: 5 % of riders wait more than {{ $value | humanizeDuration }} until a driver accepts"
           runbook: docs/runbooks/riders-wait.md
+      - alert: times-are-off
+        expr: >
+          sum by (hexcab_city, hexcab_arrival_place) (increase(hexcab_trip_arrivals_total{hexcab_arrival_punctuality!="on_time"}[6h]))
+          / (sum by (hexcab_city, hexcab_arrival_place) (increase(hexcab_trip_arrivals_total[6h])) >= 30) > 0.2
+        for: 30m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.hexcab_city }}: {{ $value | humanizePercentage }} of the cars reach the {{ $labels.hexcab_arrival_place }} much earlier or later than announced"
+          runbook: docs/runbooks/times-are-off.md
       - alert: no-offers
         expr: >
           sum(increase(hexcab_relay_published_total{hexcab_event_type="hexcab.trip.v1.TripRequested"}[5m])) > 5

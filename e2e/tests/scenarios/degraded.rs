@@ -52,7 +52,7 @@ impl ArrivedTrip {
         }
     }
 
-    async fn start(&self) {
+    pub async fn start(&self) {
         self.driver.start(&self.trip, &self.code).await.ok();
     }
 
@@ -89,6 +89,11 @@ impl ArrivedTrip {
     /// Starts and completes the ride, and waits for its payment.
     pub async fn finish(self, city: &City) {
         self.start().await;
+        self.end(city).await;
+    }
+
+    /// Completes the started ride, and waits for its payment.
+    pub async fn end(self, city: &City) {
         self.complete().await;
         self.wait_until_paid(city).await;
     }

@@ -51,6 +51,8 @@ pub async fn of_every_service_fail_no_call(city: Arc<City>) {
 /// no failure.
 pub async fn of_every_replica_fail_no_repeated_call(city: Arc<City>) {
     let ride = ArrivedTrip::new(&city).await;
+    // The restarts take 20 minutes of the city's clock, after which a waiting driver loses the trip.
+    ride.start().await;
     let load = Load::new(&city.gateways(), 4);
     load.run_during(async {
         for service in REPLICATED {
@@ -59,7 +61,7 @@ pub async fn of_every_replica_fail_no_repeated_call(city: Arc<City>) {
         }
     })
     .await;
-    ride.finish(&city).await;
+    ride.end(&city).await;
     city.verify().await;
 }
 

@@ -23,8 +23,12 @@ use self::accepted_copy::AcceptedCopy;
 use crate::City;
 
 mod accepted_copy;
+mod followed;
+mod roads;
 mod rules_file;
 
+pub use followed::Followed;
+pub use roads::{CityRoads, CurrentRoads, StreetFolders};
 pub use rules_file::{RULES_DIRECTORY, RulesFile};
 
 /// The name under which the health service of a server says whether it uses the present files of

@@ -11,7 +11,7 @@ use chrono::{Datelike as _, Duration, NaiveDate, TimeZone as _};
 use hexcab_types::{Cell, CityId, Point, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::{City, folder::Folder};
+use crate::{City, current::RulesFile, folder::Folder};
 
 pub const FORECAST_FILE: &str = "forecast.json";
 /// The local hour at which a day begins.
@@ -148,6 +148,19 @@ impl Forecast {
             Ok(Some(text)) => Self::parse(&file, &text, city).map(Some),
             Ok(None) => Ok(None),
             Err(source) => Err(ForecastError::File { file, source }),
+        }
+    }
+
+    /// Like [`Self::load`], but a built-in city prefers the forecast that it has learned.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be read or belongs to another city.
+    pub fn load_current(folder_or_id: &str, city: &City) -> Result<Option<Self>, ForecastError> {
+        let rules = RulesFile::find(folder_or_id);
+        let learned = rules.folder().map(|folder| folder.join(FORECAST_FILE));
+        match learned.filter(|file| file.is_file()) {
+            Some(file) => Self::read(&file, city).map(Some),
+            None => Self::load(folder_or_id, city),
         }
     }
 

@@ -5,7 +5,8 @@
 //!   hour of the week
 //! - [`city::tariffs`]: prices that depend on time, place and needs
 //! - [`fare`]: the price of a ride
-//! - [`current`]: the rules in a running service, which follow the file
+//! - [`current`]: the rules and the streets in a running service, which follow their files
+//! - [`closures`]: the streets that operators have closed; [`punctuality`]: when a car is late
 //! - [`list`]: the cities of a running service, to which new ones are added; [`per_city`]: what it
 //!   has for each
 //! - [`profile`]: [`Profile`] with the statistics of an average week, from which random rides can
@@ -22,6 +23,7 @@
 
 pub mod build;
 pub mod city;
+pub mod closures;
 pub mod current;
 pub mod fare;
 pub mod folder;
@@ -31,6 +33,7 @@ pub mod map;
 pub mod messages;
 pub mod per_city;
 pub mod profile;
+pub mod punctuality;
 pub mod replay;
 
 use std::{path::Path, sync::Arc};
@@ -45,7 +48,7 @@ pub use city::{
     PickupArea, Product, QueueRules, RepositionPolicy, RepositionRules, Rule, SafetyRules,
     ShiftLimit, ShiftRules, StartCodeRule, SurgeRules, TripRules, WorkLeft, WorkSpan,
 };
-pub use current::{CurrentRules, RULES_HEALTH};
+pub use current::{CityRoads, CurrentRoads, CurrentRules, RULES_HEALTH};
 pub use folder::BUILT_IN;
 pub use forecast::{Forecast, ForecastError, Rates, Zone};
 pub use list::{AddCity, CityList};

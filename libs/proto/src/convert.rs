@@ -143,6 +143,24 @@ pub fn page(size: i32, token: &str) -> Result<Page, FieldError> {
     Ok(Page { after, size })
 }
 
+/// Reads the fields `start_time` and `end_time` of a report. The limit bounds how many rows one
+/// request reads.
+///
+/// # Errors
+/// If one is missing, or the end is not within 8 days after the start.
+pub fn report_period(
+    start: Option<prost_types::Timestamp>,
+    end: Option<prost_types::Timestamp>,
+) -> Result<std::ops::Range<Timestamp>, FieldError> {
+    const PERIOD_MAX_S: i64 = 8 * 86_400;
+    let period = timestamp(start, "start_time")?..timestamp(end, "end_time")?;
+    if period.is_empty() || (period.end - period.start).num_seconds() > PERIOD_MAX_S {
+        let problem = "must be within 8 days after start_time";
+        return Err(FieldError::new("end_time", problem));
+    }
+    Ok(period)
+}
+
 /// Creates the key of an idempotent request from its field `request_id` and a hash of the method
 /// and the request.
 ///

@@ -5,9 +5,11 @@
 //! junction, because a bridge or a long block has none for hundreds of metres. The drive starts
 //! there, in the directions that the street allows, and the way between the point and the street is
 //! a straight line. A moving driver is placed on a street that matches their heading, and drives on
-//! to its end, because they cannot turn before the next junction. [`turns`] removes forbidden turns.
+//! to its end, because they cannot turn before the next junction. [`turns`] removes forbidden turns,
+//! and [`closed`] finds the way around closed streets.
 
 mod build;
+mod closed;
 mod connected;
 mod departure;
 mod drive;
@@ -29,13 +31,15 @@ use hexcab_types::Point;
 use crate::{
     hours::HourFactors,
     labels::{Arc, HubLabels},
-    learned::LearnedTimes,
+    learned::{LearnedTimes, USUAL_PROMISE_FACTOR},
     rows::ReadError,
 };
 use streets::Streets;
 
+pub use closed::{OpenStreets, SECTION_RADIUS_M, StreetSection};
 pub use lines::StreetLine;
 pub(crate) use links::LinkDrive;
+pub use links::MappedStreet;
 pub use street_point::{StreetEnd, StreetPoint};
 pub use streets::Snapped;
 
@@ -106,10 +110,13 @@ pub struct RoadGraph {
     streets: Streets,
     hierarchy: FastGraph,
     factors: HourFactors,
+    promise_factor: f64,
     /// The working memory of queries, about 1 MB each. There are as many as queries that ever ran
     /// at the same time.
     calculators: Mutex<Vec<PathCalculator>>,
     labels: OnceLock<HubLabels>,
+    /// The edges that end at each node. Only detours need them.
+    arriving: OnceLock<Vec<Vec<u32>>>,
 }
 
 impl RoadGraph {
@@ -128,7 +135,10 @@ impl RoadGraph {
     /// # Errors
     /// Fails for the same reasons as [`Self::read`].
     pub fn read_with(dir: &Path, learned: Option<&LearnedTimes>) -> Result<Self, GraphError> {
-        read::folder(dir, learned)
+        Ok(Self {
+            promise_factor: learned.map_or(USUAL_PROMISE_FACTOR, LearnedTimes::promise_factor),
+            ..read::folder(dir, learned)?
+        })
     }
 
     pub fn is_in(dir: &Path) -> bool {
@@ -175,6 +185,8 @@ impl RoadGraph {
             streets,
             hierarchy,
             factors,
+            promise_factor: USUAL_PROMISE_FACTOR,
+            arriving: OnceLock::new(),
             calculators: Mutex::default(),
             labels: OnceLock::new(),
         }

@@ -3,9 +3,9 @@
 //!
 //! A route has at least two points. Its seconds and metres begin at 0 and never decrease.
 
-use hexcab_types::Point;
+use hexcab_types::{Point, Timestamp};
 
-use crate::{RoadGraph, hours::HourOfWeek};
+use crate::{RoadGraph, hours::HourOfWeek, learned::USUAL_PROMISE_FACTOR};
 
 /// The time and distance of a drive.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -181,8 +181,27 @@ pub trait RoadTimes: Send + Sync {
         None
     }
 
-    /// The street graph, if the times come from one.
+    /// The street graph, if the times come from one that never changes.
     fn streets(&self) -> Option<&RoadGraph> {
+        None
+    }
+
+    fn has_streets(&self) -> bool {
+        self.streets().is_some()
+    }
+
+    /// See [`RoadGraph::street_line`]. Sources without streets have none.
+    fn street_line(&self, from: Point, to: Point) -> Option<Vec<Point>> {
+        self.streets()?.street_line(from, to)
+    }
+
+    /// Nine rides of ten take at most their expected duration times this factor.
+    fn promise_factor(&self) -> f64 {
+        USUAL_PROMISE_FACTOR
+    }
+
+    /// The streets that are open at another time. `None` if this source knows no closures.
+    fn at(&self, _time: Timestamp) -> Option<Box<dyn RoadTimes>> {
         None
     }
 

@@ -35,8 +35,8 @@ pub use city::{
 pub use cluster::ClusterCommand;
 pub use drivers::{DriversArguments, DriversCommand, ImportDriversArguments};
 pub use evaluate::{
-    AnswerTime, Arms, CarsArguments, EvaluateArguments, ExperimentArguments, Question,
-    RecordingArguments, RepositioningArguments, TariffArguments, WeekTime, week_time,
+    AnswerTime, Arms, CarsArguments, EvaluateArguments, ExperimentArguments, LearningArguments,
+    Question, RecordingArguments, RepositioningArguments, TariffArguments, WeekTime, week_time,
 };
 pub use events::{EventsArguments, EventsCommand};
 pub use import::{ImportArguments, bbox};

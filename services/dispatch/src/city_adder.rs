@@ -6,9 +6,12 @@ use std::sync::{Arc, OnceLock};
 use anyhow::Context as _;
 use hexcab_bus::Outgoing;
 use hexcab_chassis::{Clock, Readiness, Tasks, client::Channel, config::state_directory};
-use hexcab_cities::{AddCity, City, CurrentRules, Forecast};
+use hexcab_cities::{
+    AddCity, City, CityRoads, CurrentRules, Forecast, RepositionRules,
+    current::{Followed, RulesFile},
+    forecast::FORECAST_FILE,
+};
 use hexcab_proto::location::v1::location_service_client::LocationServiceClient;
-use hexcab_road::RoadTimes;
 use tokio::sync::mpsc;
 
 use crate::{
@@ -42,8 +45,8 @@ pub struct CityAdder {
 /// What dispatch reads from the folder of a city.
 pub struct CityFiles {
     rules: CurrentRules<CityRules>,
-    road: Arc<dyn RoadTimes>,
-    forecast: Option<Forecast>,
+    roads: CityRoads,
+    forecast: Followed<Option<Forecast>>,
 }
 
 impl CityFiles {
@@ -51,12 +54,12 @@ impl CityFiles {
     /// Fails if the rules, the forecast or the driving times cannot be read.
     pub fn read(config: &Config, folder_or_id: &str) -> anyhow::Result<Self> {
         let rules = rules(config, folder_or_id)?;
-        let forecast = forecast(config, folder_or_id, &rules.get().city)?;
-        let road = hexcab_cities::load_road_times(folder_or_id, config.data.as_deref())
+        let forecast = forecast(config, folder_or_id, rules.get().city.clone())?;
+        let roads = CityRoads::load(folder_or_id, config.data.as_deref())
             .context("cannot load the driving times (settings `cities` and `data`)")?;
         Ok(Self {
             rules,
-            road,
+            roads,
             forecast,
         })
     }
@@ -71,16 +74,19 @@ impl AddCity for CityAdder {
 
     async fn start(&self, files: CityFiles) -> anyhow::Result<()> {
         let config = &self.config;
+        let road = files.roads.times();
+        let forecast = Option::clone(&files.forecast.get());
         let state = Arc::new(CityState::new(
             files.rules.clone(),
-            files.road.clone(),
-            Repositioning::new(&files.rules.get().city, files.forecast),
+            road.clone(),
+            Repositioning::new(&files.rules.get().city, forecast),
             DecisionLog::new(config.decisions_kept, config.decisions_kept_bytes),
         ));
+        files.roads.follow_in(&self.tasks, &self.clock);
         self.events.add_city(state.clone()).await?;
         // This only prepares a faster lookup. It needs no shutdown, and the service can start
         // without it, so it runs in a thread of its own.
-        std::thread::spawn(move || files.road.prepare());
+        std::thread::spawn(move || road.prepare());
 
         let tasks = &self.tasks;
         let clock = &self.clock;
@@ -90,7 +96,8 @@ impl AddCity for CityAdder {
             clock.clone(),
             self.location_streams.clone(),
             self.decisions.clone(),
-        );
+        )
+        .following(files.forecast);
         let queue_loop = QueueLoop::new(
             state.clone(),
             clock.clone(),
@@ -113,10 +120,16 @@ fn rules(config: &Config, folder_or_id: &str) -> anyhow::Result<CurrentRules<Cit
         if named.as_ref().is_some_and(|it| it.reposition.is_none()) {
             city.reposition = None;
         }
-        // Open suggestions depend on these rules.
-        let at_start = reposition.get_or_init(|| city.reposition.clone());
-        if *at_start != city.reposition {
-            tracing::warn!(city = %city.id, "the changed rules in [reposition] take effect when dispatch starts again");
+        // Open suggestions depend on these rules. Only the two switches apply at once.
+        if let Some(rules) = &city.reposition {
+            let tuning = RepositionRules {
+                suggestions: true,
+                place_values: true,
+                ..rules.clone()
+            };
+            if *reposition.get_or_init(|| tuning.clone()) != tuning {
+                tracing::warn!(city = %city.id, "the changed rules in [reposition] take effect when dispatch starts again");
+            }
         }
         let policies = policies(named.as_ref(), &city)
             .with_context(|| format!("cannot create the dispatch policy of city {}", city.id))?;
@@ -126,11 +139,20 @@ fn rules(config: &Config, folder_or_id: &str) -> anyhow::Result<CurrentRules<Cit
 }
 
 /// The forecast in the settings, or else the one in the city's folder.
-fn forecast(config: &Config, name: &str, city: &City) -> anyhow::Result<Option<Forecast>> {
-    match &config.forecast {
-        Some(file) => Ok(Some(
-            Forecast::read(file, city).context("cannot read the forecast (setting `forecast`)")?,
-        )),
-        None => Ok(Forecast::load(name, city)?),
+fn forecast(config: &Config, name: &str, city: City) -> anyhow::Result<Followed<Option<Forecast>>> {
+    if let Some(file) = config.forecast.clone() {
+        return Followed::load(vec![file.clone()], move || {
+            let forecast = Forecast::read(&file, &city);
+            Ok(Some(forecast.context(
+                "cannot read the forecast (setting `forecast`)",
+            )?))
+        });
     }
+    let file = RulesFile::find(name)
+        .folder()
+        .map(|folder| folder.join(FORECAST_FILE));
+    let name = name.to_owned();
+    Followed::load(Vec::from_iter(file), move || {
+        Ok(Forecast::load_current(&name, &city)?)
+    })
 }

@@ -5,7 +5,11 @@
 //! no active trips for it, and ignores late responses and listings. A window uses one version of
 //! the rules.
 
-use std::{collections::HashMap, sync::Arc, time::Duration};
+use std::{
+    collections::HashMap,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
 
 use hexcab_cities::{City, CurrentRules, PerCity, QueueRules};
 use hexcab_road::RoadTimes;
@@ -64,8 +68,9 @@ pub struct CityState {
     pub id: CityId,
     rules: CurrentRules<CityRules>,
     pub road: Arc<dyn RoadTimes>,
-    /// The repositioning of idle drivers, or why it is disabled.
+    /// The repositioning at the start. [`Self::current_repositioning`] also has a later one.
     pub repositioning: Result<Repositioning, Disabled>,
+    switched_on: OnceLock<Repositioning>,
     inner: Mutex<OwnedState>,
     decisions: Mutex<DecisionLog>,
     /// The queues at ranks and airports with their ids, while this process owns the city and has
@@ -108,6 +113,7 @@ impl CityState {
     ) -> Self {
         Self {
             repositioning,
+            switched_on: OnceLock::new(),
             id: rules.get().city.id.clone(),
             rules,
             road,
@@ -126,6 +132,17 @@ impl CityState {
 
     pub fn rules(&self) -> Arc<CityRules> {
         self.rules.get()
+    }
+
+    /// The repositioning of idle drivers, or why it was disabled at the start.
+    pub fn current_repositioning(&self) -> Result<&Repositioning, &Disabled> {
+        self.switched_on
+            .get()
+            .map_or(self.repositioning.as_ref(), Ok)
+    }
+
+    pub(crate) fn switch_on(&self, repositioning: Repositioning) -> &Repositioning {
+        self.switched_on.get_or_init(|| repositioning)
     }
 
     /// Takes over the city, without any active trips.
@@ -192,14 +209,14 @@ impl CityState {
 
     /// Ends the suggestion of a driver who has a trip or an offer.
     fn on_engaged(&self, driver: Option<DriverId>, at: Timestamp) {
-        if let (Some(driver), Ok(on)) = (driver, &self.repositioning) {
+        if let (Some(driver), Ok(on)) = (driver, self.current_repositioning()) {
             on.update_suggestions(|registry| registry.driver_engaged(driver, at));
         }
     }
 
     /// The costs of the zones, if repositioning calculates them.
     pub fn zone_costs(&self) -> Option<Arc<ZoneCosts>> {
-        self.repositioning.as_ref().ok()?.zone_costs()
+        self.current_repositioning().ok()?.zone_costs()
     }
 
     /// Applies the result of a look-up. If the trip has changed although no event arrived recently,

@@ -54,7 +54,8 @@ pub struct Repositioning {
     pub rules: RepositionRules,
     policy: Box<dyn Reposition>,
     options: FlowOptions,
-    zone_map: Arc<ZoneMap>,
+    /// `None` after the forecast was removed.
+    zone_map: Mutex<Option<Arc<ZoneMap>>>,
     registry: Mutex<SuggestionRegistry>,
     costs: Mutex<Option<Arc<ZoneCosts>>>,
     rates: Mutex<Option<(NaiveDate, Arc<Rates>)>>,
@@ -82,10 +83,7 @@ impl Repositioning {
     /// # Errors
     /// Why repositioning is disabled.
     pub fn new(city: &City, forecast: Option<Forecast>) -> Result<Self, Disabled> {
-        let rules = city.reposition.clone().ok_or(Disabled::NoRules)?;
-        if !rules.suggestions && !rules.place_values {
-            return Err(Disabled::SwitchedOff);
-        }
+        let rules = enabled_rules(city)?.clone();
         let forecast = forecast.ok_or(Disabled::NoForecast)?;
         let options = FlowOptions {
             value_s: rules.rider_worth_s as f32,
@@ -99,13 +97,25 @@ impl Repositioning {
             rules,
             policy,
             options,
-            zone_map: Arc::new(ZoneMap::new(forecast)),
+            zone_map: Mutex::new(Some(Arc::new(ZoneMap::new(forecast)))),
             costs: Mutex::default(),
             rates: Mutex::default(),
             travel: Mutex::default(),
             off: Mutex::default(),
             pending: Notify::new(),
         })
+    }
+
+    /// Continues with another forecast. Open suggestions and the measured share of followed ones
+    /// stay. No plan may run meanwhile.
+    pub(crate) fn replace_forecast(&self, forecast: Option<Forecast>) {
+        let zone_map = forecast.map(|forecast| Arc::new(ZoneMap::new(forecast)));
+        if let Some(zones) = &zone_map {
+            self.registry.lock().renumber_zones(|at| zones.zone_of(at));
+        }
+        *self.zone_map.lock() = zone_map;
+        *self.rates.lock() = None;
+        *self.travel.lock() = None;
     }
 
     pub fn policy(&self) -> &'static str {
@@ -135,10 +145,7 @@ impl Repositioning {
     /// The costs of the zones for the matching policy; `None` when the rules disable them, or
     /// before the first plan.
     pub fn zone_costs(&self) -> Option<Arc<ZoneCosts>> {
-        self.costs
-            .lock()
-            .clone()
-            .filter(|_| self.rules.place_values)
+        self.costs.lock().clone()
     }
 
     /// Why repositioning is disabled now.
@@ -150,10 +157,22 @@ impl Repositioning {
     /// CPU-bound, so do not call it on an async thread.
     ///
     /// # Errors
-    /// Fails when the forecast includes data of this day or later.
+    /// Fails when the rules or the forecast were removed, or when the forecast includes data of
+    /// this day or later.
     pub fn plan(&self, now: &CitySnapshot<'_>) -> Result<Vec<Suggestion>, Disabled> {
-        let (rates, day_ms) = self.rates(now.city, now.at)?;
-        let travel = self.travel(now.road, now.city.hour_of_week(now.at));
+        let planned = self.try_plan(now);
+        *self.off.lock() = planned.as_ref().err().cloned();
+        if planned.is_err() {
+            *self.costs.lock() = None;
+        }
+        planned
+    }
+
+    fn try_plan(&self, now: &CitySnapshot<'_>) -> Result<Vec<Suggestion>, Disabled> {
+        let switches = enabled_rules(now.city)?;
+        let zone_map = self.zone_map.lock().clone().ok_or(Disabled::NoForecast)?;
+        let (rates, day_ms) = self.rates(&zone_map, now.city, now.at)?;
+        let travel = self.travel(&zone_map, now.road, now.city.hour_of_week(now.at));
         let (idle, share) = self.read(|registry| {
             let idle = now.idle.iter();
             let with = |(driver, at): (&DriverId, &Point)| {
@@ -164,7 +183,7 @@ impl Repositioning {
         });
         let input = PlanInput {
             policy: self.policy.as_ref(),
-            zone_map: &self.zone_map,
+            zone_map: &zone_map,
             travel: &travel,
             rates: rates.at(day_ms),
             idle,
@@ -176,11 +195,13 @@ impl Repositioning {
             drafts,
             place_cost_s,
         } = moves::plan(&input, now.at);
-        *self.costs.lock() = Some(Arc::new(ZoneCosts {
-            zone_map: self.zone_map.clone(),
-            cost_s: place_cost_s,
-        }));
-        if !self.rules.suggestions {
+        *self.costs.lock() = switches.place_values.then(|| {
+            Arc::new(ZoneCosts {
+                zone_map,
+                cost_s: place_cost_s,
+            })
+        });
+        if !switches.suggestions {
             return Ok(Vec::new());
         }
         let suggestion = |draft| self.suggestion(draft, share, now.at);
@@ -208,7 +229,12 @@ impl Repositioning {
         }
     }
 
-    fn rates(&self, city: &City, at: Timestamp) -> Result<(Arc<Rates>, i64), Disabled> {
+    fn rates(
+        &self,
+        zone_map: &ZoneMap,
+        city: &City,
+        at: Timestamp,
+    ) -> Result<(Arc<Rates>, i64), Disabled> {
         let day = day_of(city, at);
         let begun = day_time(city, day).map_or(at, |time| time.start);
         let ms = (at - begun).num_milliseconds();
@@ -218,25 +244,32 @@ impl Repositioning {
         {
             return Ok((rates.clone(), ms));
         }
-        let rates = self
-            .zone_map
+        let rates = zone_map
             .rates(day)
             .map_err(|error| Disabled::NotPast(error.to_string()));
-        *self.off.lock() = rates.as_ref().err().cloned();
         let rates = Arc::new(rates?);
         *known = Some((day, rates.clone()));
         Ok((rates, ms))
     }
 
-    fn travel(&self, road: &dyn RoadTimes, hour: HourOfWeek) -> Arc<Travel> {
+    fn travel(&self, zone_map: &ZoneMap, road: &dyn RoadTimes, hour: HourOfWeek) -> Arc<Travel> {
         let mut known = self.travel.lock();
         match &*known {
             Some((of, travel)) if *of == hour => travel.clone(),
             Some(_) | None => {
-                let travel = Arc::new(self.zone_map.travel(road, hour));
+                let travel = Arc::new(zone_map.travel(road, hour));
                 *known = Some((hour, travel.clone()));
                 travel
             }
         }
+    }
+}
+
+fn enabled_rules(city: &City) -> Result<&RepositionRules, Disabled> {
+    let rules = city.reposition.as_ref().ok_or(Disabled::NoRules)?;
+    if rules.suggestions || rules.place_values {
+        Ok(rules)
+    } else {
+        Err(Disabled::SwitchedOff)
     }
 }

@@ -40,6 +40,7 @@ use crate::{
     cities::ShownCities,
     console::{
         dry_run::DryRuns,
+        learning::Learning,
         live::{Follower, LiveMaps},
         recording::Recorder,
         traces::Traces,
@@ -285,6 +286,7 @@ fn connect(
         live,
         recorder,
         dry_runs: DryRuns::new(&config.dry_run, &config.session),
+        learning: Arc::new(Learning::new(peers.clone(), clock.clone(), tasks.clone())),
         traces: Traces::new(&config.traces)?,
         alerts: Arc::default(),
         web: WebApps::load(config.web.dir.as_deref())?,

@@ -3,16 +3,21 @@
 
 use std::{
     collections::BTreeSet,
+    fmt,
+    path::Path,
     sync::{Arc, OnceLock},
 };
 
 use hexcab_basemap::MapFile;
 use hexcab_chassis::{Clock, config::state_directory};
 use hexcab_cities::{
-    City, CurrentRules, PerCity, Profile, current::RulesFile, messages::ReceiptLanguages,
+    City, CurrentRoads, CurrentRules, PerCity, Profile,
+    current::{RulesFile, StreetFolders},
+    load_road_times,
+    messages::ReceiptLanguages,
 };
 use hexcab_places::Places;
-use hexcab_road::{CellTable, RoadTimes as _};
+use hexcab_road::RoadTimes;
 use hexcab_types::{Cell, Point, Timestamp};
 use http::StatusCode;
 
@@ -27,7 +32,7 @@ const WATCHED_CELLS_MAX: usize = 500;
 const MARGIN_DEG: f64 = 0.09;
 /// The distance of the points that find the cells. It is shorter than the radius of a cell.
 const STEP_DEG: f64 = 0.02;
-/// Without recorded driving times, a driver needs this many seconds for a metre of the straight
+/// Where a city has no driving times, a driver needs this many seconds for a metre of the straight
 /// line: 18 km/h.
 const SECONDS_PER_METRE: f64 = 0.2;
 
@@ -35,7 +40,6 @@ const SECONDS_PER_METRE: f64 = 0.2;
 #[derive(Debug, Clone)]
 pub struct ShownCity(Arc<Data>);
 
-#[derive(Debug)]
 struct Data {
     /// The id cannot change while the gateway runs.
     id: String,
@@ -47,8 +51,15 @@ struct Data {
     receipt_languages: ReceiptLanguages,
     /// Read when somebody searches for the first time. The text is the error.
     places: OnceLock<Result<Option<Places>, String>>,
-    /// The driving times. Read when an operator assigns a trip for the first time.
-    travel: OnceLock<Option<Arc<CellTable>>>,
+    streets: Option<CurrentRoads>,
+    /// The driving times of a city without a street graph. Read when they are first needed.
+    table: OnceLock<Option<Arc<dyn RoadTimes>>>,
+}
+
+impl fmt::Debug for Data {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.folder_or_id)
+    }
 }
 
 /// The rules of a city, and since when they are in effect.
@@ -148,6 +159,18 @@ impl ShownCity {
     /// # Errors
     /// Fails when the rules of the city cannot be read.
     pub fn load(folder_or_id: &str, clock: &Clock) -> anyhow::Result<Self> {
+        Self::load_with_data(folder_or_id, None, clock)
+    }
+
+    /// Like [`Self::load`], with the street graph of a data folder.
+    ///
+    /// # Errors
+    /// Fails when the rules or the street graph cannot be read.
+    pub fn load_with_data(
+        folder_or_id: &str,
+        data_dir: Option<&Path>,
+        clock: &Clock,
+    ) -> anyhow::Result<Self> {
         let clock = clock.clone();
         let rules = CurrentRules::load(folder_or_id, state_directory(), move |city| {
             Ok(ShownRules {
@@ -164,7 +187,10 @@ impl ShownCity {
             folder_or_id: folder_or_id.to_owned(),
             receipt_languages: ReceiptLanguages::load(folder_or_id),
             places: OnceLock::new(),
-            travel: OnceLock::new(),
+            streets: StreetFolders::find(folder_or_id, data_dir)
+                .map(CurrentRoads::load)
+                .transpose()?,
+            table: OnceLock::new(),
         })))
     }
 
@@ -181,13 +207,25 @@ impl ShownCity {
         }
     }
 
-    /// The driving time between two points at this time, in seconds. A city without a profile has
-    /// none.
+    /// The driving time between two points at this time, in seconds, from the source that dispatch
+    /// uses.
     pub fn driving_time_s(&self, from: Point, to: Point, at: Timestamp) -> Option<f64> {
-        let read = || Some(Profile::load(&self.0.folder_or_id).ok()?.travel());
-        let travel = self.0.travel.get_or_init(read).as_ref()?;
+        let read_table = || load_road_times(&self.0.folder_or_id, None).ok();
+        let roads: &dyn RoadTimes = match &self.0.streets {
+            Some(streets) => streets,
+            None => self.0.table.get_or_init(read_table).as_deref()?,
+        };
         let hour = self.rules().hour_of_week(at);
-        Some(travel.leg(from, to, hour)?.seconds)
+        // A position can be far from the street, and there is no route from there.
+        let leg = roads
+            .leg(from, to, hour)
+            .or_else(|| roads.leg(roads.kerb(from), roads.kerb(to), hour))?;
+        Some(leg.seconds)
+    }
+
+    /// `None` if the city has no street graph.
+    pub fn streets(&self) -> Option<&CurrentRoads> {
+        self.0.streets.as_ref()
     }
 
     pub fn map(&self) -> Option<MapFile> {

@@ -59,6 +59,9 @@ pub struct Config {
     /// A file with a JSON array of more cities, each the id of a built-in one or a folder. A city
     /// that is added to the file is served without a restart.
     pub city_list: Option<PathBuf>,
+    /// A data folder with a street graph, if the cities' own folders have none. Set the same one as
+    /// for pricing and dispatch.
+    pub data: Option<PathBuf>,
     /// The cell of these cities, and where the other cells are.
     pub cell: CellConfig,
     /// Maximum number of trips in the cache. The gateway asks the trip service for others.
@@ -91,6 +94,7 @@ impl Default for Config {
             clock: ClockConfig::default(),
             cities: vec!["sf".to_owned()],
             city_list: None,
+            data: None,
             cell: CellConfig::default(),
             rides_remembered: 20_000,
             takes_cards: true,

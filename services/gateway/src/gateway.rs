@@ -15,7 +15,8 @@ use crate::{
     cities::ShownCities,
     config::Config,
     console::{
-        alerts::Alerts, dry_run::DryRuns, live::LiveMaps, recording::Recorder, traces::Traces,
+        alerts::Alerts, dry_run::DryRuns, learning::Learning, live::LiveMaps, recording::Recorder,
+        traces::Traces,
     },
     pages::{street_map::StreetMap, web::WebApps},
     peers::Peers,
@@ -80,6 +81,7 @@ pub struct Gateway {
     pub live: Arc<LiveMaps>,
     pub recorder: Arc<Recorder>,
     pub dry_runs: DryRuns,
+    pub learning: Arc<Learning>,
     pub traces: Traces,
     pub alerts: Arc<Alerts>,
 

@@ -13,7 +13,7 @@
 //! - [`rest`]: how a route is declared, and the arguments and results of handlers
 //! - [`gateway`]: all parts together, for the handlers above. Code below takes the parts it needs.
 //! - [`pages`]: the web apps, receipts, and pages for people without an app
-//! - [`console`]: the live map, recordings, alerts, dry runs and changes of rules for operators
+//! - [`console`]: the live map, recordings, alerts, dry runs, changes of rules, closures and learning
 //! - [`sessions`]: the connected apps of riders and drivers
 //! - [`views`]: the JSON objects of the API
 //! - [`cells`]: the other cells of the installation, with their cities
@@ -24,8 +24,8 @@
 //! - [`config`]: the settings
 //!
 //! **Invariant:** the gateway stores nothing that other services or users depend on, only
-//! recordings for replays, and the changes of `city.toml` that operators make. A restart loses only
-//! its connections.
+//! recordings for replays, and files in the city's folder: changed rules, closures and what the city
+//! has learned. A restart loses only its connections.
 //!
 //! **Invariant:** the user comes from the token, never from a message.
 //!

@@ -71,6 +71,9 @@ pub fn groups() -> Vec<reference::Group> {
         ("Live map", console::live::routes()),
         ("Replay", console::replay::routes()),
         ("Rules of a city", console::city_rules::routes()),
+        ("Closed streets", console::closures::routes()),
+        ("Learning", console::learning::routes()),
+        ("Arrival times and surge", console::quality::routes()),
         ("Dry runs", console::dry_run::routes()),
         ("Dead letters", console::dead_letters::routes()),
         (

@@ -103,6 +103,15 @@ impl From<common::LatLng> for PointView {
     }
 }
 
+impl From<Point> for PointView {
+    fn from(point: Point) -> Self {
+        Self {
+            lat: point.lat(),
+            lon: point.lon(),
+        }
+    }
+}
+
 /// The id in a resource name: the part after the last slash.
 pub fn resource_id(name: &str) -> String {
     name.rsplit('/').next().unwrap_or(name).to_owned()

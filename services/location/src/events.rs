@@ -4,7 +4,7 @@
 //! counts the whole city, including drivers whose pings went to other replicas, as far as the store
 //! knows them. So consumers can simply use the newest count. Pings never wait for this task.
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use hexcab_bus::{Outgoing, Producer, topic};
 use hexcab_chassis::{Clock, Periodic, Schedule, Tasks};
@@ -17,7 +17,10 @@ use hexcab_types::{Cell, Timestamp};
 use prost::Message as _;
 use tokio_util::sync::CancellationToken;
 
-use crate::{domain::FleetIndex, store::Store};
+use crate::{
+    domain::{FleetIndex, index::supply_counter::LastAvailable},
+    store::Store,
+};
 
 static AVAILABLE: Gauge = Gauge::new(
     "hexcab.location.available",
@@ -46,6 +49,7 @@ impl SupplyReporter {
         let schedule = Schedule::every(self.interval).on(&self.clock).delayed();
         let reports = Reports {
             reporter: self,
+            last_available: LastAvailable::default(),
             is_broker_unavailable: false,
         };
         tasks.every("supply", schedule, reports);
@@ -56,16 +60,20 @@ impl SupplyReporter {
         Tasks::run_until(shutdown, |tasks| self.start(tasks)).await
     }
 
-    async fn report(&self) -> anyhow::Result<()> {
+    async fn report(&self, last_available: &mut LastAvailable) -> anyhow::Result<()> {
         for (city, id) in self.index.cities() {
             if let Some(store) = &self.store {
                 store.refresh_city(city).await;
             }
             let now = self.clock.now();
-            let mut counter = self.index.supply_counter(city, self.max_age_ms, now);
+            let mut counter = self
+                .index
+                .supply_counter(city, self.max_age_ms, now)
+                .remembering(last_available, now);
             while counter.step() {
                 tokio::task::yield_now().await;
             }
+            let recent = counter.recent_counts();
             let counts = counter.counts();
             let available: u32 = counts.iter().map(|(_, available)| available).sum();
             AVAILABLE.set(
@@ -73,7 +81,7 @@ impl SupplyReporter {
                 &[KeyValue::new("hexcab.city", id.to_owned())],
             );
             self.producer
-                .publish(supply_counted(id, counts, now))
+                .publish(supply_counted(id, &counts, &recent, now))
                 .await?;
         }
         Ok(())
@@ -82,12 +90,14 @@ impl SupplyReporter {
 
 struct Reports {
     reporter: SupplyReporter,
+    last_available: LastAvailable,
     is_broker_unavailable: bool,
 }
 
 impl Periodic for Reports {
     async fn run_once(&mut self) {
-        match (self.reporter.report().await, self.is_broker_unavailable) {
+        let reported = self.reporter.report(&mut self.last_available).await;
+        match (reported, self.is_broker_unavailable) {
             (Err(error), false) => {
                 tracing::warn!(
                     error = format!("{error:#}"),
@@ -104,11 +114,25 @@ impl Periodic for Reports {
     }
 }
 
-fn supply_counted(city: &str, counts: Vec<(Cell, u32)>, now: Timestamp) -> Outgoing {
-    let cells = counts.into_iter().map(|(cell, available)| SupplyCell {
-        cell: cell.to_u64(),
-        available: i32::try_from(available).unwrap_or(i32::MAX),
-    });
+fn supply_counted(
+    city: &str,
+    available: &[(Cell, u32)],
+    recent: &[(Cell, u32)],
+    now: Timestamp,
+) -> Outgoing {
+    let mut cells: BTreeMap<Cell, [u32; 2]> = BTreeMap::new();
+    for (column, counts) in [available, recent].into_iter().enumerate() {
+        for &(cell, count) in counts {
+            cells.entry(cell).or_default()[column] = count;
+        }
+    }
+    let cells = cells
+        .into_iter()
+        .map(|(cell, [available, recent])| SupplyCell {
+            cell: cell.to_u64(),
+            available: i32::try_from(available).unwrap_or(i32::MAX),
+            recently_available: i32::try_from(recent).unwrap_or(i32::MAX),
+        });
     let event = SupplyCounted {
         city: city.to_owned(),
         occur_time: Some(to_timestamp(now)),

@@ -1,12 +1,14 @@
 //! Alerts operators about the safety of riders and drivers.
 //!
 //! - [`watcher`]: watches all rides, also when no console is open
+//! - `late_pickups`: tells riders that their car is late
 //! - [`contacts`]: sends each SOS to the phones and e-mail addresses of its city
 //! - [`not_reached`]: riders who have not got a text message
 //!
 //! An operator sees alerts in the console, because the gateway reads them from here.
 
 pub mod contacts;
+mod late_pickups;
 pub mod not_reached;
 pub mod watcher;
 

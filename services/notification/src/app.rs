@@ -160,6 +160,7 @@ async fn assemble(config: Config, city: Clock, clock: Clock) -> anyhow::Result<A
         &parts.notices,
         parts.alerts.clone(),
         &parts.city,
+        parts.trip_events(),
     )?;
     parts.spawn_consumer(&readiness);
     parts.spawn_senders()?;
@@ -262,26 +263,23 @@ impl Parts {
             })))
     }
 
-    fn spawn_consumer(&self, readiness: &Readiness) {
-        let Self {
-            config,
-            tasks,
-            store,
-            clock,
-            city,
-            wake,
-            ..
-        } = self;
-        let handler = Arc::new(TripEvents {
-            store: store.clone(),
-            city: city.clone(),
-            clock: clock.clone(),
+    fn trip_events(&self) -> TripEvents {
+        let wake = &self.wake;
+        TripEvents {
+            store: self.store.clone(),
+            city: self.city.clone(),
+            clock: self.clock.clone(),
             pushes: wake.pushes.clone(),
             deliveries: wake.deliveries.clone(),
             texts: wake.texts.clone(),
             emails: wake.emails.clone(),
             invoices: wake.invoices.clone(),
-        });
+        }
+    }
+
+    fn spawn_consumer(&self, readiness: &Readiness) {
+        let Self { config, tasks, .. } = self;
+        let handler = Arc::new(self.trip_events());
         let overdue = Arc::clone(&handler).record_overdue(tasks.shutdown());
         tasks.spawn("early events", overdue);
         let kafka = readiness.component("kafka");
@@ -374,6 +372,7 @@ fn spawn_alerts(
     notices: &Notices,
     alerts: Alerts,
     city: &Clock,
+    messages: TripEvents,
 ) -> anyhow::Result<()> {
     let sender = AlertSender {
         store: alerts.store.clone(),
@@ -398,7 +397,7 @@ fn spawn_alerts(
             city: city.clone(),
             peers,
         };
-        tasks.spawn("rides", watcher.run(tasks.shutdown()));
+        tasks.spawn("rides", watcher.watch(Some(messages), tasks.shutdown()));
     }
     Ok(())
 }

@@ -100,7 +100,7 @@ impl TripEvents {
         Ok(())
     }
 
-    async fn record(&self, all: &[EventNews<'_>]) -> Result<(), Failure> {
+    pub(crate) async fn record(&self, all: &[EventNews<'_>]) -> Result<(), Failure> {
         if all.is_empty() {
             return Ok(());
         }

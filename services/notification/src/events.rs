@@ -105,7 +105,7 @@ impl TripNews {
 /// Anybody can enter any number as that of a passenger in the app. So that orders which nobody
 /// drives cannot send text messages to strangers, such a passenger gets none before a driver has
 /// accepted.
-fn tells_passenger(trip: &Trip) -> bool {
+pub(crate) fn tells_passenger(trip: &Trip) -> bool {
     let has_phone = trip
         .passenger
         .as_ref()

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use hexcab_chassis::{Clock, Readiness, Tasks, config::state_directory};
-use hexcab_cities::{AddCity, CurrentRules, load_road_times};
+use hexcab_cities::{AddCity, CityRoads, CurrentRules};
 
 use crate::{
     city_state::{Cities, CityRules, CityState},
@@ -24,17 +24,18 @@ pub struct CityAdder {
 }
 
 impl AddCity for CityAdder {
-    type Loaded = (CurrentRules<CityRules>, CityState);
+    type Loaded = (CurrentRules<CityRules>, CityRoads, CityState);
 
     fn load(&self, folder_or_id: &str) -> anyhow::Result<Self::Loaded> {
         let derive = |city| Ok(CityRules::new(city));
         let rules = CurrentRules::load(folder_or_id, state_directory(), derive)?;
-        let roads = load_road_times(folder_or_id, self.data.as_deref())
+        let roads = CityRoads::load(folder_or_id, self.data.as_deref())
             .context("cannot load the driving times (settings `cities` and `data`)")?;
-        Ok((rules.clone(), CityState::new(rules, roads, folder_or_id)))
+        let state = CityState::new(rules.clone(), roads.times(), folder_or_id);
+        Ok((rules, roads, state))
     }
 
-    async fn start(&self, (rules, state): Self::Loaded) -> anyhow::Result<()> {
+    async fn start(&self, (rules, roads, state): Self::Loaded) -> anyhow::Result<()> {
         state
             .rules()
             .fare_version(&self.store, self.clock.now())
@@ -50,6 +51,7 @@ impl AddCity for CityAdder {
             store: self.store.clone(),
             clock: self.clock.clone(),
         };
+        roads.follow_in(&self.tasks, &self.clock);
         self.cities.add(&surge.city, state);
         rules.follow_in(&self.tasks, &self.rules_in_use);
         self.tasks.spawn("surge", surge.run(self.tasks.shutdown()));

@@ -136,7 +136,8 @@ impl Handler for SupplyHandler {
         };
         let counted_at = timestamp(counted.occur_time, "occur_time").map_err(invalid_event)?;
         let available = counted.cells.iter().map(|cell| {
-            let available = u32::try_from(cell.available)
+            // Otherwise drivers could raise the price by going offline together.
+            let available = u32::try_from(cell.available.saturating_add(cell.recently_available))
                 .map_err(|error| Failure::Poison(error.to_string()))?;
             Ok((
                 Cell::from_u64(cell.cell).map_err(|error| Failure::Poison(error.to_string()))?,

@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use hexcab_chassis::status::internal;
 use hexcab_proto::{
-    convert::{name, page, parsed, point, timestamp, to_timestamp},
+    convert::{FieldError, name, page, parsed, point, report_period, timestamp, to_timestamp},
     pricing::v1::{self as pb, pricing_service_server::PricingService},
 };
-use hexcab_types::CityId;
+use hexcab_road::learned::USUAL_PROMISE_FACTOR;
+use hexcab_types::{CityId, QuoteId};
 use tonic::{Request, Response, Status};
 
 use crate::{
@@ -17,8 +18,9 @@ use crate::{
         quote::{Driven, Refusal},
     },
     events::surging_cells,
-    quote_service::{QuoteService, SignedQuote},
+    quote_service::{QuoteError, QuoteService, SignedQuote},
     status::{DOMAIN, refused},
+    store::SurgeLevel,
 };
 
 mod requests;
@@ -28,6 +30,7 @@ use requests::{new_destination, not_negative, quote_request};
 /// The first request for a route reads the map, which takes seconds. A call that fails or waits so
 /// long would look like overload, and prices would be refused.
 const ROUTE_PATIENCE: Duration = Duration::from_millis(300);
+const REPORTED_QUOTES_MAX: usize = 10_000;
 
 /// Implements the gRPC service `PricingService`.
 #[derive(Clone)]
@@ -44,6 +47,19 @@ impl PricingApi {
         let city: CityId = parsed(city, "city")?;
         let found = self.quote_service.cities.get(city.as_str());
         found.ok_or_else(|| refused(&Refusal::CityUnknown(city)))
+    }
+
+    /// The promise is not stored, because no price depends on it.
+    fn with_promise(&self, signed: SignedQuote) -> pb::Quote {
+        let request = &signed.quote.request;
+        let city = self.quote_service.cities.get(request.city.as_str());
+        let factor = city.map_or(USUAL_PROMISE_FACTOR, |city| city.roads.promise_factor());
+        let waiting_s: i32 = request.journey.stops.iter().map(|stop| stop.wait_s).sum();
+        let driving_s = f64::from(signed.quote.duration_s - waiting_s);
+        pb::Quote {
+            promised_duration_s: (driving_s * factor).round() as i32 + waiting_s,
+            ..signed.into()
+        }
     }
 }
 
@@ -62,7 +78,7 @@ impl PricingService for PricingApi {
                 .await?
         };
         Ok(Response::new(pb::CreateQuoteResponse {
-            quote: Some(signed.into()),
+            quote: Some(self.with_promise(signed)),
         }))
     }
 
@@ -75,7 +91,7 @@ impl PricingService for PricingApi {
         let tax_rate = self.quote_service.tax_rate(&signed.quote).await?;
         let quote = pb::Quote {
             tax_bp: tax_rate.0.cast_signed(),
-            ..signed.into()
+            ..self.with_promise(signed)
         };
         Ok(Response::new(pb::GetQuoteResponse { quote: Some(quote) }))
     }
@@ -176,6 +192,38 @@ impl PricingService for PricingApi {
             cells: surging_cells(&snapshot),
         }))
     }
+
+    async fn get_surge_report(
+        &self,
+        request: Request<pb::GetSurgeReportRequest>,
+    ) -> Result<Response<pb::GetSurgeReportResponse>, Status> {
+        let request = request.into_inner();
+        let city = &self.city_state(&request.city)?.id;
+        let period = report_period(request.start_time, request.end_time)?;
+        if request.quotes.len() > REPORTED_QUOTES_MAX {
+            let problem = format!("must have at most {REPORTED_QUOTES_MAX} entries");
+            return Err(FieldError::new("quotes", problem).into());
+        }
+        let quotes: Vec<QuoteId> = request
+            .quotes
+            .iter()
+            .map(|quote| name(quote, "quotes"))
+            .collect::<Result<_, _>>()?;
+        let store = &self.quote_service.store;
+        let levels = store
+            .surge_levels(city, period)
+            .await
+            .map_err(QuoteError::from)?;
+        let level = |level: SurgeLevel| pb::SurgeLevel {
+            surge_bp: level.surge_bp,
+            quotes: level.quotes,
+            orders: level.orders,
+        };
+        Ok(Response::new(pb::GetSurgeReportResponse {
+            levels: levels.into_iter().map(level).collect(),
+            quote_surge_bp: store.multipliers(&quotes).await.map_err(QuoteError::from)?,
+        }))
+    }
 }
 
 fn fare_line(line: Line) -> pb::FareLine {
@@ -215,6 +263,7 @@ impl From<SignedQuote> for pb::Quote {
             token,
             lines: quote.fare.lines.into_iter().map(fare_line).collect(),
             tax_bp: 0,
+            promised_duration_s: 0,
             needs: quote.request.needs.names(),
             pickup_time: quote.request.pickup_at.map(to_timestamp),
             meter: quote.meter.map(|terms| pb::Meter {

@@ -274,9 +274,11 @@ impl Pricing<'_> {
     ) -> Result<Quote, QuoteError> {
         let city = &self.rules.city;
         let product = request.check(city)?;
-        // A ride that is booked ahead has the traffic of its pickup time.
+        // A ride that is booked ahead has the traffic and the closures of its pickup time.
         let hour = city.hour_of_week(pickup_at);
-        let way = Way::new(&request, &vias, |from, to| self.roads.leg(from, to, hour));
+        let open = self.roads.at(pickup_at.max(self.now));
+        let roads = open.as_deref().unwrap_or(self.roads);
+        let way = Way::new(&request, &vias, |from, to| roads.leg(from, to, hour));
         let inputs = QuoteInputs {
             id: Uuid::now_v7().into(),
             way: way.ok_or(Refusal::NoRoute)?,

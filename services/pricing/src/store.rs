@@ -3,7 +3,7 @@
 //!
 //! - `quotes`: the quotes; each of them also counts as demand
 //! - `fares`: the dated versions of a city's fare policies
-//! - `surge`: demand from trips, and surge snapshots
+//! - `surge`: demand from trips, and surge snapshots; `surge_report`: quotes by multiplier
 //! - [`upgrade`]: connects, and migrates while earlier replicas serve
 //!
 //! There is no trait in front of this store, because pricing has no other implementation. Its tests
@@ -12,6 +12,7 @@
 mod fares;
 mod quotes;
 mod surge;
+mod surge_report;
 pub mod upgrade;
 
 use std::sync::Arc;
@@ -24,6 +25,7 @@ use tokio::sync::Mutex;
 use uuid::Uuid;
 
 pub use surge::{ComputedSurge, DemandCounts, RequestedTrip, SurgeRun};
+pub use surge_report::SurgeLevel;
 
 pub static DATABASE: ServiceDatabase = ServiceDatabase {
     service: "pricing",

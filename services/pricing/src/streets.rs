@@ -25,8 +25,11 @@ impl Streets {
 
     /// Blocks while the map is read. Returns `None` if there is no way, or the city has no streets.
     pub fn line(&self, from: Point, to: Point, area: Area) -> Option<Vec<Point>> {
-        let of_map = || self.of_map.get_or_init(|| self.read_map(area)).as_ref();
-        self.roads.streets().or_else(of_map)?.street_line(from, to)
+        if self.roads.has_streets() {
+            return self.roads.street_line(from, to);
+        }
+        let of_map = self.of_map.get_or_init(|| self.read_map(area));
+        of_map.as_ref()?.street_line(from, to)
     }
 
     fn read_map(&self, area: Area) -> Option<RoadGraph> {

@@ -55,6 +55,7 @@ use crate::domain::{Event, Refusal, Trip};
 pub use booking::bookings::BookingFilter;
 pub use postgres::TripStore;
 pub use queries::report::{Figures, ReportFilter};
+pub use queries::trip_records::TripRecord;
 pub use queries::trip_search::{TripQuery, TripTotal};
 pub use records::blocks::{Block, BlockedBy};
 pub use records::links::StoredLink;

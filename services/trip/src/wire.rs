@@ -90,6 +90,8 @@ impl From<&Trip> for proto::Trip {
             activate_time: order.search_begins_at().map(to_timestamp),
             stall_time: acceptance.map(|acceptance| to_timestamp(acceptance.state_deadline)),
             no_show_time: arrival.map(|arrival| to_timestamp(arrival.no_show_from)),
+            exchange_limit_time: acceptance
+                .map(|acceptance| to_timestamp(acceptance.exchange_until)),
             exchange_until_time: acceptance
                 .filter(|acceptance| !acceptance.is_kept)
                 .map(|acceptance| to_timestamp(acceptance.exchange_until)),

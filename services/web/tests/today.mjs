@@ -19,5 +19,11 @@ export async function lookAsOwner(page, check) {
   await page.getByText('The books are balanced').first().waitFor();
   await page.getByText('Details for engineers').click();
   await page.getByRole('heading', { name: 'Events that could not be handled' }).waitFor();
+  await page.getByRole('region', { name: 'What higher prices do' }).getByRole('cell', { name: '1.0×' }).waitFor();
   await check('city');
+
+  await page.getByRole('link', { name: 'Driving times' }).click();
+  await page.getByRole('columnheader', { name: 'Week from' }).waitFor();
+  await page.getByRole('region', { name: 'Learning from rides' }).waitFor();
+  await check('driving-times');
 }

@@ -48,6 +48,11 @@ impl RulesFile {
         self.path.as_deref()
     }
 
+    /// The folder for everything else that changes while the city runs.
+    pub fn folder(&self) -> Option<&Path> {
+        self.path()?.parent()
+    }
+
     /// The name of the file in messages.
     pub fn name(&self) -> String {
         self.path().map_or_else(

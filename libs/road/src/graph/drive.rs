@@ -10,7 +10,8 @@ use fast_paths::PathCalculator;
 use hexcab_types::Point;
 
 use super::{
-    ACCESS_SPEED_M_S, MILLIS, NO_STREET, RoadGraph, SNAP_RADIUS_M, Snapped, departure::Departure,
+    ACCESS_SPEED_M_S, MILLIS, NO_STREET, RoadGraph, SNAP_RADIUS_M, Snapped, closed::Closed,
+    departure::Departure,
 };
 use crate::{
     hours::HourOfWeek,
@@ -26,11 +27,19 @@ pub(super) struct Piece {
     pub to: f64,
 }
 
+impl Piece {
+    pub const fn whole(edge: u32) -> Self {
+        Self {
+            edge,
+            from: 0.0,
+            to: 1.0,
+        }
+    }
+}
+
 impl RoadTimes for RoadGraph {
     fn leg(&self, from: Point, to: Point, hour: HourOfWeek) -> Option<Leg> {
-        let factor = self.factors.at(hour);
-        let departure = self.departure(Origin::standing(from), factor)?;
-        self.leg_between((from, &departure), (to, &self.snap(to)?), factor)
+        self.leg_around(&[], from, to, hour)
     }
 
     fn legs_to(&self, from: &[Point], to: Point, hour: HourOfWeek) -> Vec<Option<Leg>> {
@@ -39,15 +48,7 @@ impl RoadTimes for RoadGraph {
     }
 
     fn legs_from(&self, from: &[Origin], to: Point, hour: HourOfWeek) -> Vec<Option<Leg>> {
-        let Some(target) = self.snap(to) else {
-            return vec![None; from.len()];
-        };
-        let factor = self.factors.at(hour);
-        let leg = |&start: &Origin| {
-            let departure = self.departure(start, factor)?;
-            self.leg_between((start.at, &departure), (to, &target), factor)
-        };
-        from.iter().map(leg).collect()
+        self.legs_around(&[], from, to, hour)
     }
 
     fn kerb(&self, of: Point) -> Point {
@@ -64,6 +65,10 @@ impl RoadTimes for RoadGraph {
         Some(self)
     }
 
+    fn promise_factor(&self) -> f64 {
+        self.promise_factor
+    }
+
     fn prepare(&self) {
         self.labels();
     }
@@ -73,13 +78,77 @@ impl RoadTimes for RoadGraph {
     }
 
     fn route_from(&self, from: Origin, to: Point, hour: HourOfWeek) -> Option<Route> {
+        self.route_around(&[], from, to, hour)
+    }
+}
+
+impl RoadGraph {
+    /// The line of the fastest drive on the streets alone, from where a car stops for one point to
+    /// where it stops for the other. It has at least two points.
+    pub fn street_line(&self, from: Point, to: Point) -> Option<Vec<Point>> {
+        self.street_line_around(&[], from, to)
+    }
+
+    pub(super) fn street_line_around(
+        &self,
+        closed: &Closed,
+        from: Point,
+        to: Point,
+    ) -> Option<Vec<Point>> {
+        let start = Departure {
+            on: self.stop_for(from)?,
+            edge: None,
+        };
+        let pieces = self.drive(closed, &start, &self.stop_for(to)?)?;
+        let mut line = RouteLine::new(start.on.point);
+        self.extend(&mut line, &pieces, 1.0);
+        Some(line.finish().points().iter().map(|it| it.point).collect())
+    }
+
+    pub(super) fn leg_around(
+        &self,
+        closed: &Closed,
+        from: Point,
+        to: Point,
+        hour: HourOfWeek,
+    ) -> Option<Leg> {
+        let factor = self.factors.at(hour);
+        let departure = self.departure(Origin::standing(from), factor)?;
+        self.leg_between(closed, (from, &departure), (to, &self.snap(to)?), factor)
+    }
+
+    pub(super) fn legs_around(
+        &self,
+        closed: &Closed,
+        from: &[Origin],
+        to: Point,
+        hour: HourOfWeek,
+    ) -> Vec<Option<Leg>> {
+        let Some(target) = self.snap(to) else {
+            return vec![None; from.len()];
+        };
+        let factor = self.factors.at(hour);
+        let leg = |&start: &Origin| {
+            let departure = self.departure(start, factor)?;
+            self.leg_between(closed, (start.at, &departure), (to, &target), factor)
+        };
+        from.iter().map(leg).collect()
+    }
+
+    pub(super) fn route_around(
+        &self,
+        closed: &Closed,
+        from: Origin,
+        to: Point,
+        hour: HourOfWeek,
+    ) -> Option<Route> {
         let factor = self.factors.at(hour);
         let start = self.departure(from, factor)?;
         let end = self.snap(to)?;
         if let Some(leg) = straight_across((from.at, &start), (to, &end), factor) {
             return Some(Route::straight(from.at, to, leg));
         }
-        let pieces = self.drive(&start, &end)?;
+        let pieces = self.drive(closed, &start, &end)?;
         let mut line = RouteLine::new(from.at);
         let access_m = start.access_m();
         line.push(
@@ -94,21 +163,6 @@ impl RoadTimes for RoadGraph {
             end.distance_m,
         );
         Some(line.finish())
-    }
-}
-
-impl RoadGraph {
-    /// The line of the fastest drive on the streets alone, from where a car stops for one point to
-    /// where it stops for the other. It has at least two points.
-    pub fn street_line(&self, from: Point, to: Point) -> Option<Vec<Point>> {
-        let start = Departure {
-            on: self.stop_for(from)?,
-            edge: None,
-        };
-        let pieces = self.drive(&start, &self.stop_for(to)?)?;
-        let mut line = RouteLine::new(start.on.point);
-        self.extend(&mut line, &pieces, 1.0);
-        Some(line.finish().points().iter().map(|it| it.point).collect())
     }
 
     fn extend(&self, line: &mut RouteLine, pieces: &[Piece], factor: f64) {
@@ -127,8 +181,13 @@ impl RoadGraph {
     }
 
     /// The parts of edges that form the fastest drive between two points on streets.
-    pub(super) fn drive(&self, from: &Departure, to: &Snapped) -> Option<Vec<Piece>> {
-        let round = self.drive_by_junctions(from, to);
+    pub(super) fn drive(
+        &self,
+        closed: &Closed,
+        from: &Departure,
+        to: &Snapped,
+    ) -> Option<Vec<Piece>> {
+        let round = self.drive_by_junctions(closed, from, to);
         let Some(direct) = self.drive_along_street(from, to) else {
             return round;
         };
@@ -153,7 +212,12 @@ impl RoadGraph {
             .find(|piece| piece.from <= piece.to)
     }
 
-    fn drive_by_junctions(&self, from: &Departure, to: &Snapped) -> Option<Vec<Piece>> {
+    fn drive_by_junctions(
+        &self,
+        closed: &Closed,
+        from: &Departure,
+        to: &Snapped,
+    ) -> Option<Vec<Piece>> {
         let starts: Vec<_> = self
             .ways_from(from)
             .map(|(edge, piece)| (edge.to as usize, piece))
@@ -181,13 +245,12 @@ impl RoadGraph {
         let mut pieces = Vec::with_capacity(nodes.len() + 1);
         pieces.push(fastest(&starts, *nodes.first()?)?);
         for pair in nodes.windows(2) {
-            pieces.push(Piece {
-                edge: self.edge_between(pair[0], pair[1])?,
-                from: 0.0,
-                to: 1.0,
-            });
+            pieces.push(Piece::whole(self.edge_between(pair[0], pair[1])?));
         }
         pieces.push(fastest(&ends, *nodes.last()?)?);
+        if !closed.is_empty() && pieces.iter().any(|piece| self.is_closed(closed, piece)) {
+            return self.detour(closed, &starts, &ends);
+        }
         Some(pieces)
     }
 
@@ -244,7 +307,7 @@ impl RoadGraph {
             .find(|&edge| self.edges[edge as usize].to as usize == to)
     }
 
-    fn piece_seconds(&self, piece: &Piece) -> f64 {
+    pub(super) fn piece_seconds(&self, piece: &Piece) -> f64 {
         self.edges[piece.edge as usize].seconds * (piece.to - piece.from)
     }
 
@@ -259,6 +322,7 @@ impl RoadGraph {
     /// The drive between two points whose nearest streets are known.
     fn leg_between(
         &self,
+        closed: &Closed,
         from: (Point, &Departure),
         to: (Point, &Snapped),
         factor: f64,
@@ -267,7 +331,7 @@ impl RoadGraph {
         if let Some(leg) = straight_across(from, to, factor) {
             return Some(leg);
         }
-        let pieces = self.drive(from.1, to.1)?;
+        let pieces = self.drive(closed, from.1, to.1)?;
         let metres: f64 = pieces.iter().map(|piece| self.piece_metres(piece)).sum();
         Some(Leg {
             seconds: (self.seconds(&pieces) + access_m / ACCESS_SPEED_M_S) * factor,

@@ -3,10 +3,24 @@
 //! Edges are sorted by their time, and a forbidden turn copies some of them. So a link is numbered
 //! by its street and direction, which are the same in a graph with other times.
 
+use std::collections::{HashMap, HashSet};
+
 use hexcab_types::Point;
 
 use super::{ACCESS_SPEED_M_S, Edge, NO_STREET, RoadGraph, departure::Departure};
-use crate::learned::{LearnedTimes, Link};
+use crate::{
+    HourFactors,
+    learned::{LearnedTimes, Link},
+};
+
+/// What a map says about one direction of a street between two junctions.
+#[derive(Debug, Clone, Copy)]
+pub struct MappedStreet<'a> {
+    /// A value of OpenStreetMap's `highway`.
+    pub class: &'a str,
+    pub metres: f64,
+    pub ends_at_crossing: bool,
+}
 
 /// The fastest drive between two points.
 pub(crate) struct LinkDrive {
@@ -23,12 +37,37 @@ impl RoadGraph {
             seconds: edge.seconds * self.link(edge).map_or(1.0, |link| learned.factor(link)),
             ..*edge
         });
-        Self::new(
-            self.nodes.clone(),
-            edges.collect(),
-            self.streets.clone(),
-            learned.hours.clone(),
-        )
+        Self {
+            promise_factor: learned.promise_factor,
+            ..self.with_edges(edges.collect(), learned.hours.clone())
+        }
+    }
+
+    /// This graph with times that come from a map alone, and are the same at all hours. The
+    /// junctions keep their numbers.
+    pub fn with_map_times(&self, time_s: impl Fn(MappedStreet<'_>) -> f64) -> Self {
+        let key = |point: Point| (point.lat_e7(), point.lon_e7());
+        let mut neighbours: HashMap<_, HashSet<_>> = HashMap::new();
+        for link in self.edges.iter().filter_map(|edge| self.link(edge)) {
+            for (one, other) in [(link.from, link.to), (link.to, link.from)] {
+                neighbours.entry(key(one)).or_default().insert(key(other));
+            }
+        }
+        let edges = self.edges.iter().map(|edge| Edge {
+            seconds: self.link(edge).map_or(edge.seconds, |link| {
+                time_s(MappedStreet {
+                    class: link.class,
+                    metres: edge.metres,
+                    ends_at_crossing: neighbours[&key(link.to)].len() >= 3,
+                })
+            }),
+            ..*edge
+        });
+        self.with_edges(edges.collect(), HourFactors::flat())
+    }
+
+    fn with_edges(&self, edges: Vec<Edge>, factors: HourFactors) -> Self {
+        Self::new(self.nodes.clone(), edges, self.streets.clone(), factors)
     }
 
     /// Each link with its time in seconds, by number. A one-way street leaves one number unused.
@@ -49,10 +88,14 @@ impl RoadGraph {
             edge: None,
         };
         let end = self.snap(to)?;
-        let links = self.drive(&start, &end)?.into_iter().filter_map(|piece| {
-            let edge = &self.edges[piece.edge as usize];
-            (edge.street != NO_STREET).then(|| (link_number(edge), (piece.to - piece.from) as f32))
-        });
+        let links = self
+            .drive(&[], &start, &end)?
+            .into_iter()
+            .filter_map(|piece| {
+                let edge = &self.edges[piece.edge as usize];
+                (edge.street != NO_STREET)
+                    .then(|| (link_number(edge), (piece.to - piece.from) as f32))
+            });
         Some(LinkDrive {
             access_s: (start.access_m() + end.distance_m) / ACCESS_SPEED_M_S,
             links: links.collect(),

@@ -12,7 +12,7 @@ use rstar::{
     primitives::{GeomWithData, Line},
 };
 
-use super::Edge;
+use super::{Edge, StreetSection};
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Snapped {
@@ -150,6 +150,21 @@ impl Streets {
         let best = within(PUBLIC_PREFERRED_M, |boarding| boarding == Boarding::Public)
             .or_else(|| within(radius_m, |boarding| boarding != Boarding::Forbidden));
         Some(best.map_or(snapped, |(_, snapped)| snapped))
+    }
+
+    /// The nearest street within a radius, whether people can board there or not.
+    pub(super) fn street_at(&self, point: Point, radius_m: f64) -> Option<u32> {
+        let nearest = self.segments.nearest_neighbor(&self.plane.flat(point))?;
+        let snapped = self.snapped(nearest, point);
+        (snapped.distance_m <= radius_m).then_some(snapped.street)
+    }
+
+    pub(super) fn section(&self, street: u32) -> StreetSection {
+        let street = &self.streets[street as usize];
+        StreetSection {
+            line: street.line.to_vec(),
+            middle: street.at(0.5),
+        }
     }
 
     /// The position within a radius that best matches a driver with this heading, if any does.

@@ -402,3 +402,59 @@ proptest! {
         prop_assert!((route.leg().seconds - labelled.seconds).abs() < 1e-6);
     }
 }
+
+fn between(a: Point, b: Point) -> Point {
+    a.toward(b, 0.5)
+}
+
+#[test]
+fn a_drive_goes_around_a_closed_street() {
+    let graph = std::sync::Arc::new(grid(4));
+    let from = corner(1, 0);
+    let to = corner(1, 3);
+    let direct = graph.leg(from, to, HOUR).unwrap();
+    let open = OpenStreets::new(graph.clone(), [between(corner(1, 1), corner(1, 2))]);
+    let detour = open.leg(from, to, HOUR).unwrap();
+    let longer_m = 2.0 * corner(1, 0).distance_m(corner(2, 0));
+    assert!(
+        (detour.metres - direct.metres - longer_m).abs() < 2.0,
+        "{detour:?}"
+    );
+    assert!(
+        (detour.seconds - detour.metres / 10.0).abs() < 0.1,
+        "{detour:?}"
+    );
+    let route = open.route(from, to, HOUR).unwrap();
+    assert!((route.leg().metres - detour.metres).abs() < 0.1);
+    let elsewhere = |roads: &dyn RoadTimes| roads.leg(corner(3, 0), corner(3, 3), HOUR);
+    assert_eq!(elsewhere(&open), elsewhere(&*graph));
+}
+
+#[test]
+fn places_in_and_behind_a_closure_stay_reachable() {
+    let graph = std::sync::Arc::new(grid(4));
+    let closed = [corner(3, 2), corner(2, 3)].map(|next| between(corner(3, 3), next));
+    let open = OpenStreets::new(graph.clone(), closed);
+    for place in [corner(3, 3), closed[0]] {
+        for (from, to) in [(corner(3, 0), place), (place, corner(3, 0))] {
+            let expected = graph.leg(from, to, HOUR).unwrap().metres;
+            let leg = open.leg(from, to, HOUR).unwrap();
+            assert!((leg.metres - expected).abs() < 2.0, "{leg:?}, {expected} m");
+        }
+    }
+}
+
+#[test]
+fn a_section_is_named_by_a_point_near_it() {
+    let graph = grid(4);
+    let section = graph
+        .section_at(corner(1, 1).toward(corner(1, 2), 0.2))
+        .unwrap();
+    assert!(
+        section
+            .middle
+            .distance_m(between(corner(1, 1), corner(1, 2)))
+            < 1.0
+    );
+    assert_eq!(graph.section_at(between(corner(1, 1), corner(2, 2))), None);
+}

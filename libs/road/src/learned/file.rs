@@ -47,7 +47,11 @@ impl LearnedTimes {
         fs::rename(partial, path)
     }
 
-    fn write_rows(&self, out: &mut impl Write) -> io::Result<()> {
+    /// Writes the content of [`LEARNED_FILE`].
+    ///
+    /// # Errors
+    /// Those of `out`.
+    pub fn write_rows(&self, out: &mut impl Write) -> io::Result<()> {
         writeln!(out, "kind,key,value")?;
         writeln!(out, "promise,,{:.4}", self.promise_factor)?;
         for hour in HourOfWeek::all() {

@@ -143,6 +143,7 @@ mod tests {
                 nanos: 0,
             }),
             cells: vec![SupplyCell {
+                recently_available: 0,
                 cell: u64::MAX,
                 available: 4,
             }],

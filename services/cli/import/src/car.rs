@@ -6,7 +6,7 @@
 //! rule of OSRM's profile car.lua is used. [`speed`] computes speed limits.
 //!
 //! Conditional restrictions (`*:conditional`), lanes, surfaces, weight limits and ferries are
-//! ignored. Streets that are open only to residents and visitors (`access=destination`) are used
+//! ignored; the summary lists closures with dates. Streets that are open only to residents and visitors (`access=destination`) are used
 //! like any other street.
 
 pub mod speed;
@@ -158,12 +158,19 @@ impl Class {
         self.name().starts_with("motorway")
     }
 
+    /// The class with this value of `highway`, or that of a road of unknown class.
+    pub(crate) fn find_or_unknown(highway: &str) -> Self {
+        Self::find(highway)
+            .or_else(|| Self::find("road"))
+            .expect("`CLASSES` has `road`")
+    }
+
     fn find(highway: &str) -> Option<Self> {
         let index = CLASSES.iter().position(|(name, _)| *name == highway)?;
         Some(Self(index as u8))
     }
 
-    fn limit_kmh(self) -> f64 {
+    pub(crate) fn limit_kmh(self) -> f64 {
         CLASSES[usize::from(self.0)].1
     }
 }
@@ -234,6 +241,26 @@ fn class_for_taxis(highway: &str, tags: Tags<'_>) -> Option<Class> {
     // cars.
     let is_open = tags.first_of(&ACCESS[..2]).is_some_and(is_open);
     is_open.then(|| Class::find(alike)).flatten()
+}
+
+/// The rule that closes a way between two dates, such as `no @ (2027 Mar 01-2027 Aug 31)`. Rules for
+/// hours or weekdays name no year.
+pub fn dated_closure(tags: Tags<'_>) -> Option<&str> {
+    let is_year = |word: &str| word.len() == 4 && word.starts_with("20");
+    let is_dated = |rule: &&str| {
+        rule.split_once('@').is_some_and(|(access, when)| {
+            !is_open(access.trim()) && when.split(|it: char| !it.is_ascii_digit()).any(is_year)
+        })
+    };
+    tags.0
+        .iter()
+        .filter(|(key, _)| {
+            key.strip_suffix(":conditional")
+                .is_some_and(|key| ACCESS.contains(&key))
+        })
+        .flat_map(|(_, rules)| rules.split(';'))
+        .find(is_dated)
+        .map(str::trim)
 }
 
 /// Whether a way is a ferry that may carry cars.

@@ -89,6 +89,7 @@ fn text(request: &ImportRequest, area: Area) -> String {
     ));
     let [base, km, minute, least, booking, cancelled, waiting, toll] =
         [250, 100, 40, 700, 150, 500, 40, 5_000].map(amount);
+    let [lost, turned] = [250, 100].map(amount);
     format!(
         r#"# {id}: created by `hexcab city import`. Later imports do not change this file.
 # Fares and rules are figures to begin with, no town's. Amounts are minor units of the currency, rates hundredths of a
@@ -140,14 +141,23 @@ neighbour_weight = 3000
 stale_after_s = 120
 
 [dispatch]
-policy = "batched"
+policy = "swaps"
 window_ms = 2000
 offer_ttl_s = 15
 request_ttl_s = 480
-max_candidates = 20
+max_candidates = 30
 radius_m = 6000
 max_position_age_s = 15
-# ride_weight = 2500   # where cabs are scarce: riders bound near first, so that more are served (hexcab evaluate)
+waiting_credit = 0
+ride_weight = 2500   # where cabs are scarce: short rides first, so that more riders are served; 0 treats all rides alike
+
+# A trip can go to another driver, once, if that saves its rider two minutes. Drivers are compensated.
+[dispatch.exchange]
+on = true
+takeover = true
+min_gain_s = 120
+lost_minor = {lost}
+turned_minor = {turned}
 
 [trip]
 pickup_geofence_m = 150

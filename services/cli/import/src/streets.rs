@@ -89,6 +89,17 @@ pub struct StreetStatistics {
     /// Ferries for cars. They are ignored, so streets that can only be reached by ferry are left
     /// out.
     pub ferries: u64,
+    /// They are not in the graph. An operator enters them in the console.
+    pub dated_closures: Vec<DatedClosure>,
+}
+
+/// A street that the map closes between two dates.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct DatedClosure {
+    /// The id of the way in the extract.
+    pub way: i64,
+    pub name: Option<String>,
+    pub rule: String,
 }
 
 impl StreetStatistics {

@@ -219,6 +219,20 @@ impl Summary {
             found.nodes_missing,
             "nodes of streets are not in the extract, so the streets end before them",
         )?;
+        noted(
+            f,
+            found.dated_closures.len() as u64,
+            "streets are closed between two dates; enter those that matter in the console, under City, Closed streets:",
+        )?;
+        for closure in &found.dated_closures {
+            let name = closure.name.as_deref().unwrap_or("a street without a name");
+            // The texts come from the map, so control characters must not reach the terminal.
+            writeln!(
+                f,
+                "           {name:?} (way {}): {:?}",
+                closure.way, closure.rule
+            )?;
+        }
         writeln!(
             f,
             "graph    {} junctions, {} edges, {:.1} km; left out {} parts with {:.1} km ({:.1} %), because they are not \

@@ -64,10 +64,15 @@ pub fn copy_into(from: &Path, to: &Path) -> anyhow::Result<()> {
         }
         let path = entry.path();
         let copied = to.join(name);
-        if path.is_dir() {
-            copy(&path, &copied)?;
+        let result = if path.is_dir() {
+            copy(&path, &copied)
         } else {
-            copy_file(&path, &copied)?;
+            copy_file(&path, &copied)
+        };
+        // A gateway can rename a temporary file of the city's folder meanwhile.
+        let is_gone = |error: std::io::Error| error.kind() == std::io::ErrorKind::NotFound;
+        if !path.symlink_metadata().is_err_and(is_gone) {
+            result?;
         }
     }
     Ok(())

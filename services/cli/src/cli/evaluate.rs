@@ -12,8 +12,8 @@ use super::values::{DaySpan, days, number, share};
 mod questions;
 
 pub use questions::{
-    CarsArguments, Question, RecordingArguments, RepositioningArguments, TariffArguments, WeekTime,
-    week_time,
+    CarsArguments, LearningArguments, Question, RecordingArguments, RepositioningArguments,
+    TariffArguments, WeekTime, week_time,
 };
 
 /// Arguments of `hexcab evaluate`.

@@ -8,6 +8,7 @@
 use std::collections::HashMap;
 
 use chrono::TimeDelta;
+use hexcab_cities::punctuality::reserved_time;
 use hexcab_types::{DriverId, Timestamp, TripId};
 
 use super::{
@@ -17,8 +18,6 @@ use super::{
 
 /// The speed at which a driver certainly gets to a pickup, metres of the direct line per second.
 pub const DIRECT_SPEED_M_S: f64 = 5.0;
-/// Rides can take this much longer than expected.
-const SPARE_TIME: TimeDelta = TimeDelta::minutes(5);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PromisedRide {
@@ -81,7 +80,7 @@ pub fn is_free_in_time(
     };
     let way_ms = near.distance_m / DIRECT_SPEED_M_S * 1_000.0;
     let begins_at = request.not_before_pickup_time(now + TimeDelta::milliseconds(way_ms as i64));
-    begins_at + TimeDelta::seconds(request.ride_s.into()) + SPARE_TIME <= *free_by
+    begins_at + reserved_time(TimeDelta::seconds(request.ride_s.into())) <= *free_by
 }
 
 #[cfg(test)]

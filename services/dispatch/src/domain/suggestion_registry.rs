@@ -225,6 +225,14 @@ impl SuggestionRegistry {
         }
     }
 
+    /// Gives the open suggestions the zones of another forecast.
+    pub fn renumber_zones(&mut self, zone_of: impl Fn(Point) -> u32) {
+        for record in self.open.values_mut() {
+            let suggestion = Arc::make_mut(&mut record.made);
+            suggestion.zone = zone_of(suggestion.to());
+        }
+    }
+
     /// Removes all open suggestions, because another process owns the city now.
     pub fn clear(&mut self) {
         self.open.clear();

@@ -40,7 +40,7 @@ impl Dispatch {
         find: impl Fn(&Repositioning) -> Option<SuggestionRecord>,
     ) -> Result<pb::ExplainSuggestionResponse, Refusal> {
         let found = self.cities.values().find_map(|state| {
-            let record = find(state.repositioning.as_ref().ok()?)?;
+            let record = find(state.current_repositioning().ok()?)?;
             Some(pb::ExplainSuggestionResponse {
                 suggestion: Some(wire::made(&state.id, &record.made)),
                 followed: record.followed_at.is_some(),
@@ -56,7 +56,7 @@ impl Dispatch {
         let request = parsed(&answer.request_id, "request_id")?;
         let now = self.clock.now();
         for state in self.cities.values() {
-            let Ok(on) = &state.repositioning else {
+            let Ok(on) = state.current_repositioning() else {
                 continue;
             };
             return match on.update_suggestions(|registry| {
@@ -74,7 +74,7 @@ impl Dispatch {
 }
 
 pub(super) fn repositioning(state: &crate::city_state::CityState) -> pb::Repositioning {
-    let on = match &state.repositioning {
+    let on = match state.current_repositioning() {
         Ok(on) => on,
         Err(why) => {
             return pb::Repositioning {

@@ -9,6 +9,7 @@ use std::{collections::HashSet, sync::Arc, time::Duration};
 use chrono::TimeDelta;
 use hexcab_bus::Outgoing;
 use hexcab_chassis::{Clock, client::Channel};
+use hexcab_cities::{Forecast, current::Followed};
 use hexcab_proto::location::v1::location_service_client::LocationServiceClient;
 use hexcab_telemetry::metrics::{Counter, Gauge, Histogram, KeyValue};
 use hexcab_types::{DriverId, Timestamp};
@@ -45,6 +46,8 @@ static PLANS: Histogram = Histogram::new(
 
 /// Interval between updates with the drivers' positions, city clock.
 const UPDATE_INTERVAL: Duration = Duration::from_secs(5);
+/// Interval at which a city without repositioning looks for rules and a forecast, real time.
+const ENABLED_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
 pub struct RepositionLoop {
     state: Arc<CityState>,
@@ -52,6 +55,7 @@ pub struct RepositionLoop {
     location: LocationServiceClient<Channel>,
     publish: mpsc::Sender<Outgoing>,
     fleet: Fleet,
+    forecast: Option<Followed<Option<Forecast>>>,
 }
 
 impl RepositionLoop {
@@ -68,28 +72,64 @@ impl RepositionLoop {
             location,
             publish,
             fleet: Fleet::default(),
+            forecast: None,
         }
     }
 
-    /// Runs until shutdown, or returns at once if repositioning is disabled.
+    /// Takes over a changed forecast, and starts to reposition when the city gets what that needs.
+    #[must_use]
+    pub fn following(mut self, forecast: Followed<Option<Forecast>>) -> Self {
+        self.forecast = Some(forecast);
+        self
+    }
+
+    /// Runs until shutdown, or returns at once if repositioning can never be enabled.
     ///
     /// # Errors
     /// Fails when the planning panics, which is a bug.
     pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        let on = match &self.state.repositioning {
-            Ok(on) => on,
-            Err(why) => {
-                tracing::info!(city = %self.state.id, %why, "repositioning is disabled");
-                return Ok(());
-            }
-        };
         let work = async {
+            let Some(on) = self.until_enabled().await else {
+                return Ok(());
+            };
             tokio::select! {
                 () = self.fleet.watch(&self.state, &self.location) => Ok(()),
                 ended = self.run_loop(on) => ended,
             }
         };
         shutdown.run_until_cancelled(work).await.unwrap_or(Ok(()))
+    }
+
+    async fn until_enabled(&self) -> Option<&Repositioning> {
+        match self.state.current_repositioning() {
+            Ok(on) => return Some(on),
+            Err(why) => tracing::info!(city = %self.state.id, %why, "repositioning is disabled"),
+        }
+        let forecast = self.forecast.as_ref()?;
+        loop {
+            tokio::time::sleep(ENABLED_CHECK_INTERVAL).await;
+            let rules = self.state.rules();
+            if rules.city.reposition.is_none() {
+                continue;
+            }
+            forecast.refresh().await;
+            if let Ok(on) = Repositioning::new(&rules.city, Option::clone(&forecast.get())) {
+                tracing::info!(city = %self.state.id, "repositioning is enabled");
+                return Some(self.state.switch_on(on));
+            }
+        }
+    }
+
+    async fn refresh_forecast(&self, on: &Repositioning) {
+        let Some(forecast) = &self.forecast else {
+            return;
+        };
+        let before = forecast.get();
+        forecast.refresh().await;
+        let after = forecast.get();
+        if !Arc::ptr_eq(&before, &after) {
+            on.replace_forecast(Option::clone(&after));
+        }
     }
 
     async fn run_loop(&self, on: &Repositioning) -> anyhow::Result<()> {
@@ -139,6 +179,7 @@ impl RepositionLoop {
 
     /// Creates a plan. Returns false when the drivers' positions are not loaded yet.
     async fn plan(&self, on: &Repositioning, now: Timestamp) -> anyhow::Result<bool> {
+        self.refresh_forecast(on).await;
         let begun = Instant::now();
         let rules = self.state.rules();
         let max_age = TimeDelta::seconds(rules.city.dispatch.max_position_age_s.into());
@@ -158,7 +199,7 @@ impl RepositionLoop {
         let state = self.state.clone();
         let was_off = on.off();
         let planned = tokio::task::spawn_blocking(move || {
-            let Ok(on) = &state.repositioning else {
+            let Ok(on) = state.current_repositioning() else {
                 return Ok(Vec::new());
             };
             on.plan(&CitySnapshot {

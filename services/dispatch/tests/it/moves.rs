@@ -276,6 +276,38 @@ async fn a_city_with_disabled_suggestions_reports_the_reason() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_running_city_follows_its_switches_and_its_forecast() {
+    let off = [
+        ("suggestions = true", "suggestions = false"),
+        ("place_values = true", "place_values = false"),
+    ];
+    let (harness, folder) = Harness::moving(23, &off).await;
+    let replace = |name: &str, other: TempDir| {
+        fs::rename(other.path().join(name), folder.path().join(name)).unwrap();
+    };
+    let until_off = async |why: &str| {
+        eventually(async || {
+            harness
+                .repositioning()
+                .await
+                .off
+                .contains(why)
+                .then_some(())
+        })
+        .await;
+    };
+    let driver = harness.location.driver_at(place(1));
+    replace("city.toml", city(23, &[]));
+    harness.until_suggested(driver).await;
+
+    replace(FORECAST_FILE, city(30, &[]));
+    until_off("use only days before").await;
+    replace("city.toml", city(23, &off));
+    until_off("disable").await;
+    harness.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn errors_about_suggestions_have_a_reason() {
     let (harness, _folder) = Harness::moving(23, &[]).await;
     let nobody = DriverId::from(Uuid::from_u128(1));

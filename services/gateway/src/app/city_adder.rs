@@ -52,7 +52,8 @@ impl AddCity for CityAdder {
     type Loaded = ShownCity;
 
     fn load(&self, folder_or_id: &str) -> anyhow::Result<ShownCity> {
-        ShownCity::load(folder_or_id, &self.gateway.clock)
+        let data = self.gateway.config.data.as_deref();
+        ShownCity::load_with_data(folder_or_id, data, &self.gateway.clock)
     }
 
     async fn start(&self, city: ShownCity) -> anyhow::Result<()> {
@@ -66,6 +67,10 @@ impl AddCity for CityAdder {
             forward_pings(gateway, &id);
             gateway.shown_cities.serve(&id);
         }
+        if let Some(streets) = city.streets() {
+            streets.follow_in(tasks, &gateway.clock);
+        }
+        gateway.learning.start_nightly(&city);
         gateway.live.add_city(&id);
         gateway.street_map.add_city(&city);
         // Last, so that everything works for a city that an app has found in the list.

@@ -185,6 +185,7 @@ ids_in_path! {
     PayoutInPath(PayoutId): "The id of the payout batch.";
     CustomerInPath(CustomerId): "The id of the customer.";
     InvoiceInPath(InvoiceId): "The id of the invoice or credit note.";
+    ClosureInPath(uuid::Uuid): "The id of the closure.";
     BankEntryInPath(BankEntryId): "The id of the imported transfer.";
 }
 

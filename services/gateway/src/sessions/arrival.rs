@@ -68,6 +68,10 @@ impl NextStop {
         })
     }
 
+    pub fn city(&self) -> &str {
+        &self.city
+    }
+
     /// The time from a position to the pickup or the destination, in seconds.
     pub fn eta_s(&self, cities: &ShownCities, from: PointView, now: Timestamp) -> Option<i32> {
         let car = from.point("").ok()?;

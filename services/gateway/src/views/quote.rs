@@ -55,6 +55,9 @@ pub struct QuoteView {
     /// Estimated duration of the ride, seconds.
     #[schemars(example = 840)]
     pub duration_s: i32,
+    /// Nine rides of ten take no longer, seconds. Plan a booked ride with this time.
+    #[schemars(example = 1_200)]
+    pub promised_duration_s: i32,
     /// Estimated distance of the ride, metres.
     #[schemars(example = 5_200)]
     pub distance_m: i32,
@@ -129,6 +132,7 @@ impl From<Quote> for QuoteView {
                 .collect(),
             surge_bp: quote.surge_bp,
             duration_s: quote.trip_duration_s,
+            promised_duration_s: quote.promised_duration_s.max(quote.trip_duration_s),
             distance_m: quote.trip_distance_m,
             expires_at: instant(quote.expire_time),
             token: quote.token,

@@ -23,6 +23,7 @@ mod documentation;
 mod driven;
 mod driver_ws;
 mod drivers;
+mod driving_times;
 mod erasure;
 mod export;
 mod fleets;

@@ -59,9 +59,9 @@ use hexcab_proto::{
         payment_method_service_server::PaymentMethodServiceServer,
         payment_service_server::PaymentServiceServer, receipt_service_server::ReceiptServiceServer,
     },
-    pricing::v1::{Quote, pricing_service_server::PricingServiceServer},
+    pricing::v1::{Quote, SurgeLevel, pricing_service_server::PricingServiceServer},
     trip::v1::{
-        Block, Trip, block_service_server::BlockServiceServer,
+        Block, Trip, TripRecord, block_service_server::BlockServiceServer,
         booking_service_server::BookingServiceServer,
         handover_service_server::HandoverServiceServer, link_service_server::LinkServiceServer,
         objection_service_server::ObjectionServiceServer,
@@ -129,6 +129,9 @@ pub struct Peers {
     /// The conversations by the name of their trip.
     pub lines: Mutex<HashMap<String, Vec<Line>>>,
     pub blocks: Mutex<Vec<Block>>,
+    pub trip_records: Mutex<Vec<TripRecord>>,
+    /// The quotes of the present week. The quotes of all trips have the first level.
+    pub surge_levels: Mutex<Vec<SurgeLevel>>,
     /// The published keys of access tokens, the newest first.
     pub signing_keys: Mutex<Vec<SigningKey>>,
     /// The trips that a fleet may see besides those for its cars, with the fleet.

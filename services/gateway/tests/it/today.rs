@@ -1,6 +1,7 @@
 //! Tests of the figures of a day, and of the numbers of what waits for a decision.
 
 use hexcab_proto::{
+    convert::{report_period, timestamp},
     identity::v1::{self as identity, driver_count_service_server::DriverCountService},
     trip::v1::{self as trip, report_service_server::ReportService},
 };
@@ -36,6 +37,28 @@ impl ReportService for FakeServer {
         Ok(Response::new(trip::GetTripReportResponse {
             periods: vec![figures; request.boundary_times.len() - 1],
         }))
+    }
+
+    async fn list_trip_records(
+        &self,
+        request: Request<trip::ListTripRecordsRequest>,
+    ) -> GrpcResult<trip::ListTripRecordsResponse> {
+        self.0.record("list_trip_records", request)?;
+        Ok(Response::new(trip::ListTripRecordsResponse {
+            records: self.0.trip_records.lock().clone(),
+            next_page_token: String::new(),
+        }))
+    }
+
+    async fn sample_trip_records(
+        &self,
+        request: Request<trip::SampleTripRecordsRequest>,
+    ) -> GrpcResult<trip::SampleTripRecordsResponse> {
+        let request = self.0.record("sample_trip_records", request)?;
+        let period = report_period(request.start_time, request.end_time)?;
+        let mut records = self.0.trip_records.lock().clone();
+        records.retain(|record| period.contains(&timestamp(record.end_time, "").unwrap()));
+        Ok(Response::new(trip::SampleTripRecordsResponse { records }))
     }
 }
 

@@ -1,5 +1,5 @@
 //! Watches the rides of all cities, and raises an alert about a car that stands still for long or a
-//! ride with a large detour.
+//! ride with a large detour. It also finds the cars that are late for a pickup.
 //!
 //! This runs in the service and not in the console, so that nothing is missed while no console is
 //! open. All replicas watch, and the database keeps the first alert of a ride. So there is no gap
@@ -10,9 +10,9 @@ use std::{
     time::Duration,
 };
 
-use futures::{StreamExt as _, stream};
+use futures::{StreamExt as _, future::join_all, stream};
 use hexcab_chassis::Clock;
-use hexcab_cities::SafetyRules;
+use hexcab_cities::{City, SafetyRules};
 use hexcab_proto::{
     convert::{FieldError, name, point, timestamp},
     location::v1::{
@@ -25,8 +25,9 @@ use tokio_util::sync::CancellationToken;
 use tonic::Status;
 use uuid::Uuid;
 
-use super::Alerts;
+use super::{Alerts, late_pickups::DuePickup};
 use crate::{
+    consumer::TripEvents,
     domain::{
         alert::{AlertKind, Measured, NewAlert},
         ride_watch::{CarTrack, WatchedRide, is_jam},
@@ -74,14 +75,30 @@ impl Watched {
     }
 }
 
+#[derive(Default)]
+struct WatchedCity {
+    rides: HashMap<TripId, Watched>,
+    /// The late pickups whose riders were told.
+    told: HashSet<Uuid>,
+}
+
 impl RideWatcher {
     pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        let mut rides: HashMap<String, HashMap<TripId, Watched>> = HashMap::new();
+        self.watch(None, shutdown).await
+    }
+
+    /// Like [`Self::run`]. With `messages`, riders are also told about late cars.
+    pub(crate) async fn watch(
+        self,
+        messages: Option<TripEvents>,
+        shutdown: CancellationToken,
+    ) -> anyhow::Result<()> {
+        let mut rides: HashMap<String, WatchedCity> = HashMap::new();
         loop {
             for (city, rules) in self.alerts.rules.iter() {
                 let watched = rides.entry(city.to_owned()).or_default();
                 let rules = rules.get();
-                let look = self.look(city, &rules.safety, watched);
+                let look = self.look(&rules, watched, messages.as_ref());
                 match shutdown.run_until_cancelled(look).await {
                     None => return Ok(()),
                     Some(Ok(())) => {}
@@ -100,12 +117,62 @@ impl RideWatcher {
 
     async fn look(
         &self,
+        city: &City,
+        watched: &mut WatchedCity,
+        messages: Option<&TripEvents>,
+    ) -> Result<(), Status> {
+        let id = city.id.as_str();
+        let (pickups, rides): (Vec<Trip>, Vec<Trip>) = self
+            .rides(id)
+            .await?
+            .into_iter()
+            .partition(|trip| trip.state() == State::EnRoute);
+        self.check_rides(id, &city.safety, rides, &mut watched.rides)
+            .await;
+        if let Some(messages) = messages {
+            self.check_pickups(city, &pickups, &mut watched.told, messages)
+                .await;
+        }
+        Ok(())
+    }
+
+    async fn check_pickups(
+        &self,
+        city: &City,
+        trips: &[Trip],
+        told: &mut HashSet<Uuid>,
+        messages: &TripEvents,
+    ) {
+        let now = self.city.now();
+        let (known, due): (Vec<_>, Vec<_>) = trips
+            .iter()
+            .filter_map(|trip| DuePickup::new(trip, city, now))
+            .partition(|pickup| told.contains(&pickup.id));
+        *told = known.iter().map(|pickup| pickup.id).collect();
+        let mut late = Vec::new();
+        for some in due.chunks(AT_ONCE) {
+            let cars = join_all(some.iter().map(|pickup| self.position(pickup.driver))).await;
+            for (pickup, car) in some.iter().zip(cars) {
+                if pickup.is_late(car.map(|(_, position)| position), city, now) {
+                    late.extend(pickup.news(now));
+                }
+            }
+        }
+        match messages.record(&late).await {
+            Ok(()) => told.extend(late.iter().map(|news| news.event_id)),
+            Err(error) => tracing::warn!(%error, "cannot tell riders about late cars; retrying"),
+        }
+    }
+
+    async fn check_rides(
+        &self,
         city: &str,
         rules: &SafetyRules,
+        trips: Vec<Trip>,
         watched: &mut HashMap<TripId, Watched>,
-    ) -> Result<(), Status> {
+    ) {
         let mut open = HashSet::new();
-        for trip in self.rides(city).await? {
+        for trip in trips {
             match read(&trip) {
                 Ok((id, ride)) => {
                     open.insert(id);
@@ -123,14 +190,13 @@ impl RideWatcher {
         stream::iter(watched.iter_mut())
             .for_each_concurrent(AT_ONCE, |(id, ride)| self.check(city, rules, *id, ride))
             .await;
-        Ok(())
     }
 
     async fn rides(&self, city: &str) -> Result<Vec<Trip>, Status> {
         let mut trips = Vec::new();
         let mut request = ListTripsRequest {
             city: city.to_owned(),
-            states: vec![State::InProgress.into()],
+            states: vec![State::EnRoute.into(), State::InProgress.into()],
             page_size: PAGE,
             ..ListTripsRequest::default()
         };

@@ -37,7 +37,8 @@ impl Channel {
                 | Kind::PickupReminder
                 | Kind::RideMoved
                 | Kind::LineWritten
-                | Kind::DestinationChanged,
+                | Kind::DestinationChanged
+                | Kind::DriverLate,
                 User::Rider(_),
             ) => Some(Self::Sms),
             (Kind::ReceiptIssued, User::Rider(_)) => Some(Self::Email),
@@ -81,6 +82,7 @@ impl Channel {
             | Kind::DriverFound
             | Kind::DriverLost
             | Kind::DriverArrived
+            | Kind::DriverLate
             | Kind::RideStarted
             | Kind::RideCompleted
             | Kind::NoDriverFound
@@ -143,6 +145,7 @@ mod tests {
             "RIDE_MOVED",
             "LINE_WRITTEN",
             "DESTINATION_CHANGED",
+            "DRIVER_LATE",
         ];
         assert_eq!(kinds(Channel::Sms, rider), expected);
         assert_eq!(kinds(Channel::Email, rider), ["RECEIPT_ISSUED"]);

@@ -58,6 +58,8 @@ text_enum! {
         LineWritten = "LINE_WRITTEN",
         /// To both, but not to the one who changed it.
         DestinationChanged = "DESTINATION_CHANGED",
+        /// To the rider: the car will be at the pickup much later than announced.
+        DriverLate = "DRIVER_LATE",
     }
 }
 
@@ -95,6 +97,7 @@ impl Kind {
             | Self::RideMoved
             | Self::LineWritten
             | Self::DestinationChanged
+            | Self::DriverLate
             | Self::OperatorMessage => Some(expires_in.unwrap_or(PUSH_KEPT.saturating_sub(age))),
             Self::SearchStarted | Self::RideStarted | Self::RideCompleted | Self::ReceiptIssued => {
                 None
@@ -121,6 +124,7 @@ impl Kind {
             | Self::RideMoved
             | Self::LineWritten
             | Self::DestinationChanged
+            | Self::DriverLate
             | Self::OperatorMessage => true,
             Self::SearchStarted
             | Self::RidePromised

@@ -115,6 +115,7 @@ pub fn slots() -> Vec<TextSlot> {
                 Kind::RideMoved,
                 Kind::LineWritten,
                 Kind::DestinationChanged,
+                Kind::DriverLate,
             ]
             .contains(&kind),
             ..slot(

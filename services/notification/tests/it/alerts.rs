@@ -15,10 +15,10 @@ use hexcab_proto::{
     convert::to_timestamp,
     location::v1::{GetDriverPositionResponse, NearbyDriver},
     notification::v1::{
-        Alert, AlertKind, CloseAlertRequest, CreateWebhookRequest, ListAlertsRequest,
+        Alert, AlertKind, CloseAlertRequest, CreateWebhookRequest, ListAlertsRequest, MessageKind,
         RaiseSosRequest, TakeAlertRequest,
     },
-    trip::v1::Trip,
+    trip::v1::{State, Trip},
 };
 use hexcab_testkit::{TestDb, eventually};
 use hexcab_types::{OperatorId, Page, Point};
@@ -358,4 +358,42 @@ async fn a_ride_that_stands_still_is_reported_once_unless_all_cars_do() {
     };
     let listed = service.alerts.clone().list_alerts(request).await.unwrap();
     assert_eq!(listed.into_inner().alerts, [help]);
+}
+
+#[tokio::test]
+async fn a_rider_is_told_once_about_each_late_driver() {
+    let tasks = Tasks::new();
+    let known = Arc::new(Mutex::new(Known::default()));
+    let service = start(&tasks, known.clone()).await;
+    let begin = service.clock.now();
+    let on_the_way = |ride: &Ride, pickup: Point, epoch| Trip {
+        state: State::EnRoute.into(),
+        pickup: Some(pickup.into()),
+        accept_time: Some(to_timestamp(begin)),
+        exchange_limit_time: Some(to_timestamp(begin + Duration::from_secs(100))),
+        epoch,
+        ..ride.accepted()
+    };
+    let late = Ride::new();
+    let at_the_door = Ride::new();
+    for epoch in 1..=2 {
+        known.lock().rides = vec![
+            on_the_way(&at_the_door, place(0.02), 1),
+            on_the_way(&late, place(0.0), epoch),
+        ];
+        let messages = eventually(async || {
+            known.lock().position = Some(GetDriverPositionResponse {
+                position: Some(place(0.02).into()),
+                record_time: Some(to_timestamp(service.clock.now())),
+                ..GetDriverPositionResponse::default()
+            });
+            service.pass(15);
+            let messages = service.list(&late.rider, 0).await.messages;
+            (messages.len() >= epoch as usize).then_some(messages)
+        })
+        .await;
+        let kinds = Vec::from_iter(messages.iter().map(|message| message.kind()));
+        assert_eq!(kinds, vec![MessageKind::DriverLate; epoch as usize]);
+    }
+    assert_eq!(service.list(&at_the_door.rider, 0).await.messages, []);
 }

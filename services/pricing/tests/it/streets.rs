@@ -1,13 +1,24 @@
-//! Routes follow the streets, and a ride from a place without a street begins at the nearest one.
+//! Routes and prices follow the streets, their learned times and their closures. A ride from a place
+//! without a street begins at the nearest one.
 
-use hexcab_cities::City;
+use std::time::Duration;
+
+use hexcab_cities::{
+    City,
+    closures::{CLOSURES_FILE, Closure, Closures},
+};
 use hexcab_proto::{
     common::v1::LatLng,
-    convert::point,
+    convert::{point, to_timestamp},
     pricing::v1::{CreateQuoteRequest, GetRouteRequest},
 };
-use hexcab_road::graph::{EDGES_FILE, NODES_FILE};
+use hexcab_road::{
+    graph::{EDGES_FILE, NODES_FILE},
+    learned::LEARNED_FILE,
+};
 use hexcab_testkit::eventually;
+use hexcab_types::Timestamp;
+use uuid::Uuid;
 
 use crate::test_service::{DROPOFF, PICKUP, TestService, quote_request};
 
@@ -78,4 +89,64 @@ async fn a_ride_from_a_field_begins_at_the_nearest_street() {
         route(&service, field, end).await,
         [meeting_point, corner, end]
     );
+}
+
+#[tokio::test]
+async fn new_quotes_follow_learned_times_and_closures_and_open_ones_stay() {
+    let rules = City::built_in("sf").unwrap().to_toml().unwrap();
+    let nodes = "node,lat,lon\n1,37.76,-122.42\n2,37.76,-122.44\n3,37.77,-122.43\n\
+                 4,37.76,-122.41\n5,37.76,-122.45\n";
+    let edges = "from,to,length_m,time_s\n4,1,880,100\n1,2,1760,200\n2,5,880,100\n\
+                 1,3,1420,300\n3,2,1420,300\n";
+    let files = [(NODES_FILE, nodes), (EDGES_FILE, edges)];
+    let service = TestService::start_with_files(&rules, &files).await;
+    let folder = service.city.as_ref().unwrap().path();
+    let at = |lon_e7| LatLng {
+        lat_e7: 377_600_000,
+        lon_e7,
+    };
+    let now = service.clock.now();
+    let request = |pickup_time: Option<Timestamp>| CreateQuoteRequest {
+        pickup: Some(at(-1_224_100_000)),
+        dropoff: Some(at(-1_224_500_000)),
+        pickup_time: pickup_time.map(to_timestamp),
+        ..quote_request()
+    };
+    let quote = async |request: CreateQuoteRequest| {
+        let created = service.client.clone().create_quote(request).await;
+        created.unwrap().into_inner().quote.unwrap()
+    };
+    let first_request = request(None);
+    let first = quote(first_request.clone()).await;
+
+    let hours: String = (0..168).map(|hour| format!("hour,{hour},2\n")).collect();
+    let learned = format!("kind,key,value\npromise,,1.2\n{hours}until,,2008-05-30T00:00:00Z\n");
+    std::fs::write(folder.join(LEARNED_FILE), learned).unwrap();
+    let slower = eventually(async || {
+        Some(quote(request(None)).await).filter(|it| it.trip_duration_s != first.trip_duration_s)
+    })
+    .await;
+    assert_eq!(slower.trip_duration_s, first.trip_duration_s + 400);
+    let promised_s = f64::from(slower.trip_duration_s) * 1.2;
+    assert_eq!(slower.promised_duration_s, promised_s.round() as i32);
+    assert!(slower.price.unwrap().amount_minor > first.price.as_ref().unwrap().amount_minor);
+    assert_eq!(quote(first_request).await.price, first.price);
+
+    let tomorrow = now + Duration::from_secs(86_400);
+    let closures = vec![Closure {
+        id: Uuid::new_v4(),
+        reason: "road works".to_owned(),
+        from: tomorrow,
+        until: None,
+        sections: vec![point(Some(at(-1_224_300_000)), "").unwrap()],
+    }];
+    let text = serde_json::to_vec(&Closures { closures }).unwrap();
+    std::fs::write(folder.join(CLOSURES_FILE), text).unwrap();
+    let around_m = 2 * (880 + 1_420);
+    eventually(async || {
+        (quote(request(Some(tomorrow))).await.trip_distance_m == around_m).then_some(())
+    })
+    .await;
+    let today = quote(request(None)).await;
+    assert_eq!(today.trip_distance_m, first.trip_distance_m);
 }

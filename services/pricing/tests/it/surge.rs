@@ -15,11 +15,14 @@ use hexcab_pricing::{
 };
 use hexcab_proto::{
     convert::to_timestamp,
-    pricing::v1::{DemandObserved, GetQuoteRequest, GetSurgeResponse, SurgeComputed},
+    pricing::v1::{
+        DemandObserved, GetQuoteRequest, GetSurgeReportRequest, GetSurgeResponse, SurgeComputed,
+        SurgeLevel,
+    },
     trip::v1::{Trip, TripEvent, trip_event::Event},
 };
 use hexcab_testkit::{TestDb, eventually};
-use hexcab_types::{BasisPoints, Cell, CityId, Timestamp};
+use hexcab_types::{BasisPoints, Cell, CityId, QuoteId, Timestamp};
 use parking_lot::Mutex;
 use prost::Message as _;
 use tonic::Code;
@@ -435,4 +438,44 @@ async fn old_demand_is_deleted_faster_than_new_demand_arrives() {
         .await
         .unwrap();
     assert_eq!(left, 1_000);
+}
+
+#[tokio::test]
+async fn drivers_who_have_just_gone_offline_still_count_as_supply() {
+    let mut service = TestService::start().await;
+    let (high, _) = raise_demand(&mut service).await;
+    let service = tokio::sync::Mutex::new(service);
+    eventually(async || {
+        let service = &mut *service.lock().await;
+        service.publish_recent_supply(0, 10_000).await;
+        create_quotes(service, 10).await;
+        (next_surge(service).await < high).then_some(())
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn the_report_counts_quotes_and_orders_by_multiplier() {
+    let mut service = TestService::start().await;
+    let start = service.clock.now();
+    create_quotes(&mut service, 2).await;
+    let ordered = service.quote(quote_request()).await.unwrap().name;
+    let store = Store::new(service.db.connect().await);
+    let id = QuoteId::from_name(&ordered).unwrap();
+    store.quote_was_booked(id).await.unwrap();
+
+    let request = GetSurgeReportRequest {
+        city: "sf".to_owned(),
+        start_time: Some(to_timestamp(start)),
+        end_time: Some(to_timestamp(start + INTERVAL)),
+        quotes: vec![QuoteId::from(Uuid::new_v4()).name(), ordered],
+    };
+    let report = service.client.get_surge_report(request).await.unwrap();
+    let level = SurgeLevel {
+        surge_bp: 10_000,
+        quotes: 3,
+        orders: 1,
+    };
+    assert_eq!(report.get_ref().levels, [level]);
+    assert_eq!(report.get_ref().quote_surge_bp, [0, 10_000]);
 }

@@ -165,7 +165,12 @@ impl TestService {
     /// the pickup. Its time is ahead of the city's clock, so that it is still fresh if the clock
     /// has advanced when the event arrives.
     pub async fn publish_supply(&self, available: i32) {
+        self.publish_recent_supply(available, 0).await;
+    }
+
+    pub async fn publish_recent_supply(&self, available: i32, recently_available: i32) {
         let cells = vec![SupplyCell {
+            recently_available,
             cell: pickup_cell(),
             available,
         }];

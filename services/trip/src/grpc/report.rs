@@ -2,16 +2,18 @@
 
 use chrono::TimeDelta;
 use hexcab_proto::{
-    convert::{FieldError, optional_name, parsed, timestamp},
+    common::v1::LatLng,
+    convert::{FieldError, optional_name, page, parsed, report_period, timestamp, to_timestamp},
     trip::v1::{
-        GetTripReportRequest, GetTripReportResponse, TripFigures,
+        self as proto, GetTripReportRequest, GetTripReportResponse, ListTripRecordsRequest,
+        ListTripRecordsResponse, SampleTripRecordsRequest, SampleTripRecordsResponse, TripFigures,
         report_service_server::ReportService,
     },
 };
-use hexcab_types::{Money, Timestamp};
+use hexcab_types::{DriverId, Money, QuoteId, Timestamp};
 use tonic::{Request, Response, Status};
 
-use crate::store::{Figures, ReportFilter, TripStore};
+use crate::store::{Figures, ReportFilter, TripRecord, TripStore};
 
 const BOUNDARIES_MAX: usize = 100;
 /// Limits how many trips one request reads.
@@ -58,6 +60,57 @@ impl ReportService for ReportApi {
         Ok(Response::new(GetTripReportResponse {
             periods: periods.into_iter().map(to_proto).collect(),
         }))
+    }
+
+    async fn list_trip_records(
+        &self,
+        request: Request<ListTripRecordsRequest>,
+    ) -> Result<Response<ListTripRecordsResponse>, Status> {
+        let request = request.into_inner();
+        let city = parsed(&request.city, "city")?;
+        let from = timestamp(request.start_time, "start_time")?;
+        let page = page(request.page_size, &request.page_token)?;
+        let (records, next) = self.trips.trip_records(&city, from, page).await?;
+        Ok(Response::new(ListTripRecordsResponse {
+            records: records.into_iter().map(Into::into).collect(),
+            next_page_token: next.map(|next| next.to_string()).unwrap_or_default(),
+        }))
+    }
+
+    async fn sample_trip_records(
+        &self,
+        request: Request<SampleTripRecordsRequest>,
+    ) -> Result<Response<SampleTripRecordsResponse>, Status> {
+        let request = request.into_inner();
+        let city = parsed(&request.city, "city")?;
+        let period = report_period(request.start_time, request.end_time)?;
+        let records = self.trips.sample_trip_records(&city, period).await?;
+        Ok(Response::new(SampleTripRecordsResponse {
+            records: records.into_iter().map(Into::into).collect(),
+        }))
+    }
+}
+
+impl From<TripRecord> for proto::TripRecord {
+    fn from(record: TripRecord) -> Self {
+        let point = |lat_e7, lon_e7| Some(LatLng { lat_e7, lon_e7 });
+        let driver = record.driver.map(|driver| DriverId::from(driver).name());
+        Self {
+            quote: QuoteId::from(record.quote).name(),
+            driver: driver.unwrap_or_default(),
+            pickup: point(record.pickup_lat_e7, record.pickup_lon_e7),
+            dropoff: point(record.dropoff_lat_e7, record.dropoff_lon_e7),
+            create_time: Some(to_timestamp(record.created_at)),
+            pickup_time: record.pickup_time.map(to_timestamp),
+            accept_time: record.accepted_at.map(to_timestamp),
+            exchange_limit_time: record.exchange_until.map(to_timestamp),
+            arrive_time: record.arrived_at.map(to_timestamp),
+            start_time: record.started_at.map(to_timestamp),
+            end_time: Some(to_timestamp(record.ended_at)),
+            trip_duration_s: record.duration_s,
+            is_street_ride: record.is_street_ride,
+            is_direct: record.is_direct,
+        }
     }
 }
 

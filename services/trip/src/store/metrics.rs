@@ -1,9 +1,11 @@
-//! Measures how long riders wait. docs/telemetry.md lists the metrics.
+//! Measures how long riders wait, and whether cars are on time. docs/telemetry.md lists the metrics.
 
-use hexcab_telemetry::metrics::{Histogram, KeyValue};
+use chrono::TimeDelta;
+use hexcab_cities::punctuality::Punctuality;
+use hexcab_telemetry::metrics::{Counter, Histogram, KeyValue};
 use hexcab_types::Timestamp;
 
-use crate::domain::{Acceptance, ExclusionReason, State, Trip};
+use crate::domain::{Acceptance, ExclusionReason, Rules, State, Trip, reassignment::exchange};
 
 static MATCHED: Histogram = Histogram::new(
     "hexcab.trip.match.duration",
@@ -15,6 +17,46 @@ static PICKED_UP: Histogram = Histogram::new(
     "s",
     "time from a request until the driver is at the pickup, by the city's clock, per city; booked rides are not counted",
 );
+static ARRIVALS: Counter = Counter::new(
+    "hexcab.trip.arrivals",
+    "{arrival}",
+    "arrivals of completed trips at the pickup and the destination, by city, place, and whether they were early, on time or late",
+);
+
+/// Compares the announced times of a completed trip with the real ones.
+pub fn record_arrivals(trip: &Trip, rules: impl FnOnce() -> Option<Rules>) {
+    let State::Completed {
+        ride,
+        completion,
+        at,
+        ..
+    } = &trip.state
+    else {
+        return;
+    };
+    let order = &trip.order;
+    let count = |place: &'static str, announced, real| {
+        let punctuality = Punctuality::new(announced, real);
+        let attributes = [
+            KeyValue::new("hexcab.city", order.city.to_string()),
+            KeyValue::new("hexcab.arrival.place", place),
+            KeyValue::new("hexcab.arrival.punctuality", punctuality.as_str()),
+        ];
+        ARRIVALS.add(1, &attributes);
+    };
+    let acceptance = &ride.arrival.acceptance;
+    // The driver of a booked ride has no reason to drive at once.
+    if let Some(rules) = rules().filter(|_| order.pickup_time.is_none()) {
+        let announced = exchange::expected_at(acceptance, &rules) - acceptance.at;
+        if announced > TimeDelta::zero() {
+            count("pickup", announced, ride.arrival.at - acceptance.at);
+        }
+    }
+    if completion.is_none() && !order.journey.has_no_destination {
+        let announced = TimeDelta::seconds(order.duration_s.into());
+        count("destination", announced, *at - ride.at);
+    }
+}
 
 /// Records the waiting times that end with this change of a trip.
 pub fn record_change(trip: &Trip) {

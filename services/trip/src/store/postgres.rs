@@ -414,6 +414,7 @@ impl TripStore {
     pub(super) fn after_commit(&self, trip: &Arc<Trip>, location: Option<RowLocation>) {
         if let Some(location) = location {
             metrics::record_change(trip);
+            metrics::record_arrivals(trip, || self.rules_of(trip).ok());
             self.cache.insert(trip.clone(), location);
         }
     }

@@ -2,4 +2,5 @@
 
 pub(crate) mod list;
 pub(crate) mod report;
+pub(crate) mod trip_records;
 pub(crate) mod trip_search;

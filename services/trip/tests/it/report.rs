@@ -10,7 +10,7 @@ use hexcab_trip::{
     grpc::report::ReportApi,
     store::{Figures, ReportFilter},
 };
-use hexcab_types::{CityId, Currency, FeatureSet, QuoteClaims, id::FleetId};
+use hexcab_types::{CityId, Currency, FeatureSet, Page, QuoteClaims, id::FleetId};
 use tonic::{Code, Request};
 
 use crate::fixture::*;
@@ -156,4 +156,36 @@ async fn boundaries_rise_and_are_limited() {
         let status = ask(hours).await.unwrap_err();
         assert_eq!(status.code(), Code::InvalidArgument, "{hours:?}");
     }
+}
+
+#[tokio::test]
+async fn a_city_learns_from_its_rides_and_unserved_requests() {
+    let store = Store::new().await;
+    let ride = store.en_route(1).await;
+    let unserved = store.request(2).await;
+    let cancelled = store.request(3).await;
+    store.en_route(4).await;
+    store.execute_all(cancelled.id, [cancel(rider(3))]).await;
+    store.advance(100);
+    finish(&store, &ride).await;
+    store.advance(3_600);
+    store.execute_all(unserved.id, [waited_too_long(2)]).await;
+
+    let city = CityId::new("sf").unwrap();
+    let trips = &store.trips.0;
+    let first_page = trips.trip_records(&city, start(), Page::first(1)).await;
+    let (newest, after) = first_page.unwrap();
+    assert_eq!((newest[0].id, newest[0].driver), (unserved.id.uuid(), None));
+    let second = Page {
+        after,
+        ..Page::first(10)
+    };
+    let (older, after) = trips.trip_records(&city, start(), second).await.unwrap();
+    assert_eq!((older.len(), after), (1, None));
+    assert_eq!((older[0].id, older[0].is_direct), (ride.id.uuid(), true));
+
+    let hours = |count| start()..start() + TimeDelta::hours(count);
+    let sample = async |count| trips.sample_trip_records(&city, hours(count)).await;
+    assert_eq!(sample(1).await.unwrap(), older);
+    assert_eq!(sample(2).await.unwrap(), [older, newest].concat());
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { waitingTrips } = await load('console/src/trips/trouble.ts');
+const { needsAttention, waitingTrips } = await load('console/src/trips/trouble.ts');
 const { expectedArrival } = await load('console/src/live/expected.ts');
 const { clusters } = await load('console/src/live/map/clusters.ts');
 const { addNews } = await load('console/src/live/news.ts');
@@ -23,6 +23,11 @@ test('everybody who is not in a car waits, but not before the time of their book
   ].map(([id, state, since]) => [id, { id, state, waiting_since: after(since) }]);
   const waiting = waitingTrips({ now: () => NOW, trips: new Map(trips) });
   assert.deepEqual(waiting.map((trip) => trip.id), ['car comes', 'car is there', 'searching', 'offered']);
+});
+
+test('a car that will be late needs attention before it is', () => {
+  const level = (expected, limit) => needsAttention({ state: 'EN_ROUTE', waiting_since: after(-60), expected_at: after(expected), late_after: limit && after(limit) }, NOW).level;
+  assert.deepEqual([level(100, 200), level(300, 200), level(-90, -30), level(300, undefined)], [0, 1, 1, 0]);
 });
 
 test('an arrival is a time of the city, and is never in the past', () => {

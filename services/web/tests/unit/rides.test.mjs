@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { apply, dismiss, ended, running, show, shown } = await load('rider/src/trip/rides.ts');
+const { apply, dismiss, ended, receive, running, show, shown, withLateDriver } = await load('rider/src/trip/rides.ts');
 const { keep, recent, withEarlierNote } = await load('rider/src/places/recent.ts');
 
 let version = 0;
@@ -33,6 +33,15 @@ test('the phone vibrates once when another car comes', () => {
   send('Mei', 'EN_ROUTE', { driver: 'ben', car_changed: true });
   send('Mei', 'ARRIVED', { driver: 'ben', car_changed: true });
   assert.equal(vibrations, 1);
+});
+
+test('the notice of a late driver ends with that driver', () => {
+  globalThis.document ??= { hidden: true };
+  send('Lou', 'EN_ROUTE', { driver: 'ana' });
+  receive({ type: 'notification', seq: 1, kind: 'DRIVER_LATE', trip: 'Lou' });
+  assert.deepEqual(withLateDriver.value, ['Lou']);
+  send('Lou', 'EN_ROUTE', { driver: 'ben' });
+  assert.deepEqual(withLateDriver.value, []);
 });
 
 test('a place keeps its note after many other rides, and its neighbour does not get it', () => {

@@ -256,3 +256,29 @@ fn bridges_and_tunnels_are_levels() {
         assert_eq!(with(tags, way).unwrap().level, expected, "{tags}");
     }
 }
+
+#[test]
+fn only_a_closure_with_a_year_is_dated() {
+    let works = "no @ (2027 Mar 01-2027 Aug 31)";
+    for (key, rule, expected) in [
+        ("motor_vehicle:conditional", works, Some(works)),
+        (
+            "access:conditional",
+            "delivery @ (06:00-11:00); no @ 2027 Mar 01",
+            Some("no @ 2027 Mar 01"),
+        ),
+        ("access:conditional", "no @ (20:00-06:00)", None),
+        (
+            "access:conditional",
+            "yes @ (2027 Mar 01-2027 Aug 31)",
+            None,
+        ),
+        ("bicycle:conditional", works, None),
+    ] {
+        assert_eq!(
+            dated_closure(Tags(&[(key, rule)])),
+            expected,
+            "{key}={rule}"
+        );
+    }
+}

@@ -8,7 +8,7 @@ use std::collections::HashMap;
 use hexcab_cities::Area;
 use hexcab_types::Point;
 
-use super::{StreetStatistics, arc::Arc, turns::Restriction};
+use super::{DatedClosure, StreetStatistics, arc::Arc, turns::Restriction};
 use crate::{
     ImportProgress, ProgressCallback,
     car::{self, Drive, WayExclusion},
@@ -168,6 +168,13 @@ pub(super) fn ways(
                     };
                     *count += 1;
                     found.limits_unread += u64::from(added && car::speed::is_unread(tags));
+                    if let Some(rule) = car::dated_closure(tags).filter(|_| added) {
+                        found.dated_closures.push(DatedClosure {
+                            way: id,
+                            name: tags.first_of(&["name", "ref"]).map(str::to_owned),
+                            rule: rule.to_owned(),
+                        });
+                    }
                 }
             }
         }

@@ -10,6 +10,7 @@
 
 use std::collections::HashSet;
 
+use hexcab_road::graph::MappedStreet;
 use hexcab_types::Point;
 
 use super::{
@@ -38,6 +39,18 @@ impl Default for Times {
             junction_s: 4.5,
             within_junction_m: 25.0,
         }
+    }
+}
+
+impl Times {
+    /// The time that an import gives a street without a tagged limit.
+    pub fn usual_seconds(&self, street: MappedStreet<'_>) -> f64 {
+        let class = Class::find_or_unknown(street.class);
+        let waits = street.ends_at_crossing
+            && class.meets_traffic()
+            && street.metres >= self.within_junction_m;
+        let wait_s = if waits { self.junction_s } else { 0.0 };
+        street.metres / (self.driven_of_limit * class.limit_kmh() / 3.6) + wait_s
     }
 }
 

@@ -24,6 +24,10 @@ pub enum Question {
     /// without it
     #[command(after_help = REPOSITIONING_EXAMPLE)]
     Repositioning(RepositioningArguments),
+    /// How well does a town do that starts from a map alone? Simulates recorded days one after the
+    /// other, with a town that learns each night from its own trips
+    #[command(after_help = LEARNING_EXAMPLE)]
+    Learning(LearningArguments),
 }
 
 const CARS_EXAMPLE: &str =
@@ -32,6 +36,8 @@ const TARIFF_EXAMPLE: &str =
     "Example:\n  hexcab evaluate tariff --data berlin --with new/city.toml";
 const REPOSITIONING_EXAMPLE: &str =
     "Example:\n  hexcab evaluate repositioning --data berlin --fleet 80%";
+const LEARNING_EXAMPLE: &str =
+    "Example:\n  hexcab evaluate learning --data berlin --fleet 10%,60% --demand 0.12,1";
 
 /// Where the recorded days are, and how the answer is printed.
 #[derive(Debug, Args)]
@@ -103,6 +109,22 @@ pub struct RepositioningArguments {
     #[arg(long, value_name = "SHARE", default_value = "100%", value_parser = percentage)]
     pub fleet: f64,
     /// The recorded days.
+    #[command(flatten)]
+    pub recording: RecordingArguments,
+}
+
+/// Arguments of `hexcab evaluate learning`.
+#[derive(Debug, Args)]
+pub struct LearningArguments {
+    /// Share of the recorded cabs that the town has. Separate several towns with commas
+    #[arg(long = "fleet", value_name = "SHARE", default_value = "100%", value_delimiter = ',', value_parser = percentage)]
+    pub fleets: Vec<f64>,
+    /// Demand of each town as a multiple of the recorded demand
+    #[arg(long = "demand", value_name = "X", default_value = "1", value_delimiter = ',', value_parser = demand_factor)]
+    pub demands: Vec<f64>,
+    /// Write a plot for each town to this folder
+    #[arg(long, value_name = "DIR")]
+    pub plots: Option<PathBuf>,
     #[command(flatten)]
     pub recording: RecordingArguments,
 }

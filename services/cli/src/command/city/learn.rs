@@ -59,7 +59,7 @@ pub fn run(arguments: &LearnArguments) -> anyhow::Result<ExitCode> {
             .write(data)
             .with_context(|| format!("cannot write {}", file.display()))?;
         println!(
-            "Wrote {}. A running city uses it after a restart.",
+            "Wrote {}. A running city uses it within a minute.",
             file.display()
         );
     } else {

@@ -2,6 +2,7 @@
 //! figures behind it follow.
 
 mod cars;
+mod learning;
 mod repositioning;
 mod tariff;
 
@@ -31,6 +32,7 @@ pub fn answer(question: &Question) -> anyhow::Result<ExitCode> {
         Question::Cars(arguments) => cars::answer(arguments)?,
         Question::Tariff(arguments) => tariff::answer(arguments)?,
         Question::Repositioning(arguments) => repositioning::answer(arguments)?,
+        Question::Learning(arguments) => learning::answer(arguments)?,
     }
     Ok(ExitCode::SUCCESS)
 }

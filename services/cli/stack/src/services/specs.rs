@@ -323,6 +323,7 @@ impl ServiceSpecs<'_> {
                 if self.is_trial() && is_test_city(&self.settings) {
                     environment.set("WEB__TEST_CITY", listen(self.ports.sign_in));
                 }
+                self.data(environment);
                 environment.set("RECORDING__DIR", self.folder.recordings().display());
                 if let Some(data) = &self.data {
                     if let Ok(program) = hexcab(self.binaries) {

@@ -41,12 +41,19 @@ impl LiveMaps {
         // The first estimate of a city reads its driving times from a file.
         let estimated = spawn_blocking(move || {
             cars.into_iter()
-                .map(|car| (expected_at(&car, &cities, now), car))
+                .map(|car| {
+                    (
+                        expected_at(&car, &cities, now),
+                        late_after(&car, &cities),
+                        car,
+                    )
+                })
                 .collect::<Vec<_>>()
         });
         match estimated.await {
             Ok(arrivals) => map.with(|picture| {
-                for (at, car) in &arrivals {
+                for (at, late_after, car) in &arrivals {
+                    picture.see_late_after(car, *late_after);
                     picture.see_arrival(car, *at);
                 }
             }),
@@ -58,4 +65,9 @@ impl LiveMaps {
 fn expected_at(car: &DrivingCar, cities: &ShownCities, now: Timestamp) -> Option<Timestamp> {
     let eta_s = car.drive.next_stop.eta_s(cities, car.position?, now)?;
     Some(now + TimeDelta::seconds(eta_s.into()))
+}
+
+fn late_after(car: &DrivingCar, cities: &ShownCities) -> Option<Timestamp> {
+    let city = cities.get(car.drive.next_stop.city())?;
+    car.drive.announced?.late_after(&city.rules())
 }

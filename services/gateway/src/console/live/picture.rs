@@ -202,6 +202,7 @@ impl Picture {
         let seen = KnownTrip {
             trip: LiveTrip {
                 expected_at: same_drive.and_then(|known| known.trip.expected_at),
+                late_after: same_drive.and_then(|known| known.trip.late_after),
                 ..LiveTrip::from(trip)
             },
             drive,

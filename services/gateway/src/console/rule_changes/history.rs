@@ -6,26 +6,23 @@
 
 use std::{
     fs::{self, File, Permissions, TryLockError},
-    io::{self, Write as _},
+    io,
     os::unix::fs::PermissionsExt as _,
-    path::{Path, PathBuf},
+    path::PathBuf,
 };
 
 use chrono::NaiveDate;
 use hexcab_cities::current::RulesFile;
 use hexcab_types::{OperatorId, Timestamp};
-use nix::unistd::{AccessFlags, access};
 use serde::{Deserialize, Serialize};
-use tempfile::NamedTempFile;
 use uuid::Uuid;
 
 use super::{Refusal, differences::Differences, edit::Edit};
+use crate::console::city_folder::{READABLE, can_create, rename, written_beside};
 
 const FOLDER: &str = "history";
 const LOCK: &str = "lock";
 const PENDING: &str = "pending.json";
-/// The mode of a new `city.toml`. Other services can run as other users.
-const READABLE: u32 = 0o644;
 
 /// A saved change.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -94,10 +91,6 @@ impl History {
 
     /// Whether this process may create the files of a change.
     pub fn is_writable(&self) -> bool {
-        let can_create = |file: &Path| {
-            let folder = file.ancestors().skip(1).find(|folder| folder.is_dir());
-            folder.is_some_and(|folder| access(folder, AccessFlags::W_OK).is_ok())
-        };
         can_create(&self.target()) && can_create(&self.folder.join(LOCK))
     }
 
@@ -257,26 +250,4 @@ impl Drop for Locked<'_> {
         // Closing is not enough: a child process that is just being started shares the open file.
         let _ = self.lock.unlock();
     }
-}
-
-/// A complete file in the folder of `path`, under another name.
-fn written_beside(path: &Path, bytes: &[u8], mode: Permissions) -> io::Result<NamedTempFile> {
-    // Backups leave out names that begin with two dots.
-    let mut file = tempfile::Builder::new()
-        .prefix("..new-")
-        .tempfile_in(folder_of(path))?;
-    file.write_all(bytes)?;
-    file.as_file().set_permissions(mode)?;
-    file.as_file().sync_all()?;
-    Ok(file)
-}
-
-/// Readers see the old file or the new one, also after a power failure.
-fn rename(file: NamedTempFile, path: &Path) -> io::Result<()> {
-    file.persist(path)?;
-    File::open(folder_of(path))?.sync_all()
-}
-
-fn folder_of(path: &Path) -> &Path {
-    path.parent().unwrap_or(Path::new("."))
 }

@@ -170,6 +170,9 @@ pub struct LiveTrip {
     /// rider's app estimates it. It is missing without a position or a destination.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expected_at: Option<Timestamp>,
+    /// A driver who reaches the pickup after this time is late. It comes with `expected_at`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub late_after: Option<Timestamp>,
     /// The price in the quote.
     pub fare: Option<MoneyView>,
 }
@@ -198,6 +201,7 @@ impl From<&Trip> for LiveTrip {
             arrived_at: instant(trip.arrive_time),
             started_at: instant(trip.start_time),
             expected_at: None,
+            late_after: None,
             fare: trip.fare.clone().map(Into::into),
         }
     }

@@ -71,6 +71,20 @@ fn sign(quote: &pricing::Quote, replaces: &str) -> String {
 
 #[tonic::async_trait]
 impl PricingService for FakeServer {
+    async fn get_surge_report(
+        &self,
+        request: Request<pricing::GetSurgeReportRequest>,
+    ) -> GrpcResult<pricing::GetSurgeReportResponse> {
+        let request = self.0.record("get_surge_report", request)?;
+        let mut levels = self.0.surge_levels.lock().clone();
+        levels.retain(|_| timestamp(request.end_time, "").unwrap() > evening());
+        let surge_bp = levels.first().map_or(0, |level| level.surge_bp);
+        Ok(Response::new(pricing::GetSurgeReportResponse {
+            quote_surge_bp: vec![surge_bp; request.quotes.len()],
+            levels,
+        }))
+    }
+
     async fn create_quote(
         &self,
         request: Request<pricing::CreateQuoteRequest>,

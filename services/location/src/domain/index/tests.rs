@@ -435,3 +435,31 @@ fn a_second_phone_is_detected_by_an_impossible_distance_during_a_trip() {
         );
     }
 }
+
+#[test]
+fn a_driver_who_goes_offline_counts_as_recent_for_three_minutes() {
+    let index = index();
+    let mut last_available = supply_counter::LastAvailable::default();
+    let mut count_after = |seconds| {
+        let at = now() + chrono::TimeDelta::seconds(seconds);
+        let mut counter = index
+            .supply_counter(SF, 15_000, at)
+            .remembering(&mut last_available, at);
+        while counter.step() {}
+        [counter.recent_counts(), counter.counts()]
+            .map(|counts| counts.iter().map(|(_, count)| count).sum::<u32>())
+    };
+    for number in 1..=3 {
+        index.report(SF, position(number, 37.77, 1_000), now());
+    }
+    assert_eq!(count_after(0), [0, 3]);
+    // The third driver falls silent.
+    for (number, status) in [(1, Status::Offline), (2, Status::EnRoute)] {
+        let changed = Position {
+            status,
+            ..position(number, 37.77, 0)
+        };
+        index.report(SF, changed, now());
+    }
+    assert_eq!([5, 170, 181].map(count_after), [[1, 1], [2, 0], [0, 0]]);
+}

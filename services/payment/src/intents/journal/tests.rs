@@ -4,15 +4,24 @@
 mod definition;
 
 use hexcab_ledger::{LedgerState, SubmitStatus};
-use hexcab_types::{Currency, DriverId, RiderId, PayoutId};
+use hexcab_types::{Currency, DriverId, PayoutId, RiderId};
 use proptest::prelude::*;
 use uuid::Uuid;
 
 use super::*;
-use crate::{intents::domain::{AnswerState, DriverPay, FinalAnswer, Hold, HoldStep, Method, ProcessorId, State, decide::{Command, decide}, refund::{self, PaymentHistory, RefundTerms}, samples::{customer, driver, ending, intent, usd}}, payouts::{domain::payout::{LineState, lines}, journal::{paid, payout, sent}}};
+use crate::{
+    intents::domain::{
+        AnswerState, DriverPay, FinalAnswer, Hold, HoldStep, Method, ProcessorId, State,
+        decide::{Command, decide},
+        refund::{self, PaymentHistory, RefundTerms},
+        samples::{customer, driver, ending, intent, usd},
+    },
+    payouts::{
+        domain::payout::{LineState, lines},
+        journal::{paid, payout, sent},
+    },
+};
 use definition::{Balances, Definition, IntentRows};
-
-
 
 /// An intent with its ledger, charges, refunds and disputes.
 struct Life {

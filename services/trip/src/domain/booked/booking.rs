@@ -15,6 +15,7 @@
 //! and gets the first offer when the call comes.
 
 use chrono::TimeDelta;
+use hexcab_cities::punctuality::reserved_time;
 use hexcab_types::{DriverId, Point, Timestamp};
 
 use crate::domain::{
@@ -31,11 +32,8 @@ const REMIND_BEFORE: TimeDelta = TimeDelta::minutes(40);
 const CONFIRM_BEFORE: TimeDelta = TimeDelta::minutes(20);
 /// How long before the search the driver who promised the trip gets the offer.
 const OFFER_BEFORE: TimeDelta = TimeDelta::minutes(5);
-/// A driver has this much time between two rides, besides the way, because rides take longer than
-/// expected.
-const SPARE_TIME: TimeDelta = TimeDelta::minutes(5);
 /// How long a ride without a destination is expected to occupy its driver at least.
-const OPEN_RIDE_USUAL: TimeDelta = TimeDelta::minutes(30);
+const OPEN_RIDE_USUAL: TimeDelta = TimeDelta::minutes(35);
 /// The speed at which a driver certainly gets to the next pickup, in metres of the direct line per
 /// second: 18 km/h.
 const DIRECT_SPEED_M_S: f64 = 5.0;
@@ -312,7 +310,7 @@ pub fn check_time(trip: &Trip, other: &Trip, rules: &Rules) -> Result<(), Refusa
     };
     let way_s = earlier.to_place.distance_m(later.from_place) / DIRECT_SPEED_M_S;
     let way = TimeDelta::milliseconds((way_s * 1000.0).round() as i64);
-    if earlier.until + SPARE_TIME + way.max(rules.schedule_lead) <= later.from {
+    if earlier.until + way.max(rules.schedule_lead) <= later.from {
         Ok(())
     } else {
         Err(Refusal::PromiseOverlaps)
@@ -347,7 +345,9 @@ impl Occupied {
             | State::Cancelled { .. }
             | State::Expired { .. } => return None,
         };
-        let mut duration = TimeDelta::seconds(order.duration_s.into());
+        let waiting_s: i32 = order.journey.stops.iter().map(|stop| stop.wait_s).sum();
+        let driving = TimeDelta::seconds((order.duration_s - waiting_s).into());
+        let mut duration = reserved_time(driving) + TimeDelta::seconds(waiting_s.into());
         if order.journey.has_no_destination {
             duration = duration.max(OPEN_RIDE_USUAL);
         }

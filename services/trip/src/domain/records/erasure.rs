@@ -4,7 +4,7 @@ use hexcab_types::Point;
 
 /// Places are rounded to a tenth of a degree, about 10 km. The trip stays in its city, and leads to
 /// no address.
-const STEP_E7: i32 = 1_000_000;
+pub(crate) const STEP_E7: i32 = 1_000_000;
 
 /// The place that is left.
 pub fn rounded(place: Point) -> Point {

@@ -8,7 +8,19 @@ use crate::store::{ExecuteError, TripStore};
 
 /// A trip that is cancelled after this time without a driver counts as unserved, whatever the
 /// reason says. Callers who give up tell an operator, and riders rarely choose a reason.
-const GAVE_UP_AFTER_S: i32 = 120;
+pub(super) const GAVE_UP_AFTER_S: i32 = 120;
+
+/// Whether the rider of the trip `t` got no car. It needs `waits.since` and `$gave_up_s`.
+macro_rules! is_unserved {
+    () => {
+        "t.state = 'EXPIRED' OR (t.state = 'CANCELLED' AND NOT t.waits_for_call AND CASE
+            WHEN t.cancelled_by = 'RIDER_WAITED_TOO_LONG' THEN t.arrived_at IS NULL AND t.ended_at >= waits.since
+            WHEN t.cancelled_by IN ('RIDER_CHANGED_MIND', 'OPERATOR')
+                THEN t.driver IS NULL AND t.ended_at >= waits.since + $gave_up_s * interval '1 second'
+            ELSE false END)"
+    };
+}
+pub(super) use is_unserved;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReportFilter {
@@ -44,7 +56,7 @@ impl TripStore {
     pub async fn report(&self, filter: &ReportFilter) -> Result<Vec<Figures>, ExecuteError> {
         let rows: Vec<PeriodRow> = named!(
             query_as,
-            "SELECT period,
+            concat!("SELECT period,
                     count(*) FILTER (WHERE is_ride) AS rides,
                     count(*) FILTER (WHERE is_ordered_ride) AS ordered_rides,
                     coalesce(round(sum(wait_s) FILTER (WHERE is_ordered_ride)), 0)::bigint AS wait_s,
@@ -56,17 +68,13 @@ impl TripStore {
                         t.state = 'COMPLETED' AS is_ride,
                         t.state = 'COMPLETED' AND NOT t.is_street_ride AS is_ordered_ride,
                         greatest(extract(epoch FROM t.arrived_at - waits.since), 0) AS wait_s,
-                        t.state = 'EXPIRED' OR (t.state = 'CANCELLED' AND NOT t.waits_for_call AND CASE
-                            WHEN t.cancelled_by = 'RIDER_WAITED_TOO_LONG' THEN t.arrived_at IS NULL AND t.ended_at >= waits.since
-                            WHEN t.cancelled_by IN ('RIDER_CHANGED_MIND', 'OPERATOR')
-                                THEN t.driver IS NULL AND t.ended_at >= waits.since + $gave_up_s * interval '1 second'
-                            ELSE false END) AS is_unserved
+                        ", is_unserved!(), " AS is_unserved
                  FROM trips t, LATERAL (SELECT greatest(t.pickup_time, t.created_at) AS since) waits
                  WHERE t.city = $city AND t.ended_at >= $first AND t.ended_at < $last
                    AND ($fleet::text IS NULL OR (t.driver IS NULL AND t.fleet = $fleet)
                         OR EXISTS (SELECT FROM trip_fleets f WHERE f.trip = t.id AND f.fleet = $fleet AND f.drives))
              ) ended
-             GROUP BY period",
+             GROUP BY period"),
             currency = filter.currency.code(),
             boundaries = &filter.boundaries,
             gave_up_s = GAVE_UP_AFTER_S,

@@ -57,11 +57,12 @@ export function Price({ price: { quote, problem, isWanted } }: { price: ReturnTy
 
 function Quoted({ quote }: { quote: Schemas['QuoteView'] }) {
   const price = money(quote.price);
+  const promised = roughly(quote.promised_duration_s);
   return (
     <>
       {quote.dropoff ? (
         <>
-          <b>{price}</b> {roughly(quote.duration_s)}, {distance(quote.distance_m)}
+          <b>{price}</b> {quote.pickup_at ? t(`allow ${promised}`, `${promised} einplanen`) : roughly(quote.duration_s)}, {distance(quote.distance_m)}
           {quote.is_estimate && t(', an estimate: the taximeter decides', ', geschätzt: Der Taxameter entscheidet')}
         </>
       ) : (

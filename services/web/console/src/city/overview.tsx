@@ -5,6 +5,7 @@ import type { LiveCity } from '../live/feed';
 import { Health } from '../overview/health';
 import { Money } from '../overview/money';
 import { Surge } from '../overview/surge';
+import { SurgeEffect } from '../overview/surge-effect';
 import '../overview/overview.css';
 
 export function CityPage({ city }: { city: LiveCity }) {
@@ -14,6 +15,12 @@ export function CityPage({ city }: { city: LiveCity }) {
       <div class="page-head">
         <h1>{city.city.name}</h1>
         <span class="actions">
+          <a class="button" href="/console/city/closures">
+            {t('Closed streets', 'Gesperrte Straßen')}
+          </a>
+          <a class="button" href="/console/city/times">
+            {t('Driving times', 'Fahrzeiten')}
+          </a>
           <a class="button" href="/console/replay">
             {t('Replay a past time', 'Vergangene Zeit ansehen')}
           </a>
@@ -23,6 +30,7 @@ export function CityPage({ city }: { city: LiveCity }) {
         <div class="stack">
           <Health city={city.city} />
           {seesMoney && <Surge city={city} />}
+          <SurgeEffect city={city.city.id} />
         </div>
         {seesMoney ? <Money /> : <Surge city={city} />}
       </div>

@@ -15,6 +15,13 @@ export const PROBLEMS: Record<string, string> = {
   SCOPE_MISSING: 'Ihr Konto darf das nicht. Bitten Sie die Zentrale darum.',
   CITY_UNKNOWN: 'Diese Stadt gibt es hier nicht. Wählen Sie eine andere.',
 
+  // Closed streets and learning
+  CITY_FOLDER_READ_ONLY: 'Das Gateway kann den Ordner der Stadt nicht beschreiben.',
+  NO_STREET_GRAPH: 'Diese Stadt hat kein Straßennetz. Importieren Sie dafür eine Karte.',
+  LEARNING_IN_PROGRESS: 'Die Stadt lernt gerade. Versuchen Sie es in einigen Minuten noch einmal.',
+  TOO_MANY_CLOSURES: 'Es gibt zu viele Sperrungen. Geben Sie zuerst eine Straße frei.',
+  CLOSURE_NOT_FOUND: 'Diese Sperrung gibt es nicht mehr.',
+
   // Customers and their invoices
   CUSTOMER_NOT_FOUND: 'Diesen Kunden gibt es nicht.',
   CUSTOMER_CHANGED: 'Jemand anderes hat den Kunden inzwischen geändert. Öffnen Sie das Formular noch einmal, und prüfen Sie die Angaben.',

@@ -84,6 +84,8 @@ const PAGE_WORDS: Record<string, string> = {
   '/objections': t('complaints', 'Beschwerden'),
   '/city': t('services status ledger', 'Dienste Zustand Buchhaltung'),
   '/city/rules': t('settings', 'Einstellungen'),
+  '/city/times': t('learning arrival late forecast', 'Lernen Ankunft Verspätung Prognose'),
+  '/city/closures': t('road works closure', 'Baustelle Sperrung'),
   '/account': t('passkeys recovery codes', 'Passkeys Wiederherstellungscodes'),
 };
 

@@ -27,13 +27,20 @@ export function needsAttention(trip: LiveTrip, now: number): Attention {
       return judge(waiting, LIMITS_MIN.search, trip.offers > 0 ? searchingAgain(trip.offers) : stateName(trip.state));
     case 'OFFERED':
       return judge(waiting, LIMITS_MIN.search, trip.offers > 1 ? t(`Asking a driver, offer ${trip.offers}`, `Fahrer wird gefragt, Angebot ${trip.offers}`) : stateName(trip.state));
-    case 'EN_ROUTE':
-      return judge(waiting, LIMITS_MIN.pickup, stateName(trip.state));
+    case 'EN_ROUTE': {
+      const usual = judge(waiting, LIMITS_MIN.pickup, stateName(trip.state));
+      return isLate(trip, now) ? { since: waiting, text: t('Driver is late', 'Fahrer verspätet sich'), level: usual.level || 1 } : usual;
+    }
     case 'ARRIVED':
       return judge(from(trip.arrived_at), LIMITS_MIN.rider, stateName(trip.state));
     default:
       return { level: 0, since: from(trip.started_at), text: stateName(trip.state) };
   }
+}
+
+/** Whether the car will be at the pickup much later than the rider was told. */
+function isLate({ expected_at: expected, late_after: limit }: LiveTrip, now: number): boolean {
+  return !!limit && Math.max(expected ? Date.parse(expected) : now, now) > Date.parse(limit);
 }
 
 function searchingAgain(offers: number): string {

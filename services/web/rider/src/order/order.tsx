@@ -102,7 +102,7 @@ export function OrderPage({ city }: { city: City }) {
       setOwing(error instanceof ApiError && error.reason === 'DEBTS_OPEN');
     }
   };
-  const length = chosen ? `${minutes(chosen.duration_s)} · ${kilometres(chosen.distance_m)}` : '';
+  const length = chosen ? `${chosen.pickup_at ? t().allow(minutes(chosen.promised_duration_s)) : minutes(chosen.duration_s)} · ${kilometres(chosen.distance_m)}` : '';
   const marks = [...carMarks(cars?.slice(0, CARS_SHOWN)), ...stopMarks(stops), ...endMarks('pickup', from, line[0]), ...endMarks('dropoff', to, line.at(-1), length)];
   const options = chosenOptions(city);
   return (

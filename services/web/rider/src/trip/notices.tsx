@@ -1,14 +1,20 @@
-/** What the rider should know on every screen: another car, and messages of the operators. */
+/** What the rider should know on every screen: another car, a late driver, and messages of the operators. */
 import { minutes } from '../../../shared/src/locale/local';
 import { senderHeading } from '../../../shared/src/notifications/operator-message';
-import { officeMessages, positions, running, type Trip } from './rides';
+import { officeMessages, positions, running, withLateDriver, type Trip } from './rides';
 import { t } from '../texts';
 
 export function Notices() {
   const message = officeMessages.value[0];
+  const late = running.value.filter((trip) => trip.state === 'EN_ROUTE' && withLateDriver.value.includes(trip.id));
   return (
     <>
       {running.value.map((trip) => trip.car_changed && trip.state !== 'IN_PROGRESS' && <CarChanged key={trip.id} trip={trip} />)}
+      {late.map(({ id, passenger }) => (
+        <p key={id} class="notice" role="status">
+          <strong>{passenger ? t().driverOfLate(passenger.name) : t().driverLate}</strong>
+        </p>
+      ))}
       {message && (
         <div class="notice office" role="status">
           <strong>{senderHeading(message)}</strong>

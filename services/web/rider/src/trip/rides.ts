@@ -43,6 +43,8 @@ export const shown = computed(() => {
 });
 /** The ids of trips whose driver cannot come, so that another one is searched. */
 export const withLostDriver = signal<readonly string[]>([]);
+/** The ids of trips whose driver is much later than announced. */
+export const withLateDriver = signal<readonly string[]>([]);
 /** The cars, by the ids of their trips. */
 export const positions = signal<Readonly<Record<string, DriverPosition | undefined>>>({});
 /** What an operator has written to the rider, until they have read it. */
@@ -88,6 +90,7 @@ export function apply(sent: Trip): void {
 function goOn(trip: Trip, before: Trip | undefined): void {
   const isOtherDriver = before?.driver !== trip.driver;
   if (isOtherDriver) setPosition(trip.id, undefined);
+  if (before && isOtherDriver) withLateDriver.value = withLateDriver.value.filter((id) => id !== trip.id);
   if (before && isOtherDriver && trip.car_changed) navigator.vibrate?.(CAR_CHANGED_VIBRATION_MS);
   const isLost = isSearching(trip) && (!!before?.driver || withLostDriver.value.includes(trip.id));
   withLostDriver.value = [...withLostDriver.value.filter((id) => id !== trip.id), ...(isLost ? [trip.id] : [])];
@@ -152,6 +155,7 @@ export function receive(message: Incoming): void {
   else if (message.type === 'notification') {
     unread = message.seq;
     noteMessage(message);
+    if (message.kind === 'DRIVER_LATE' && message.trip) withLateDriver.value = [...withLateDriver.value, message.trip];
     // A message that nobody has seen comes again after a new connection.
     const isKnown = officeMessages.value.some((one) => one.seq === message.seq);
     if (isFromOperator(message) && !isKnown) officeMessages.value = [...officeMessages.value, message];

@@ -20,6 +20,12 @@ export interface Mark {
   label?: string;
 }
 
+/** A street between two junctions that is closed, or that an operator has chosen to close. */
+export interface ClosedStreet {
+  line: readonly Place[];
+  isChosen: boolean;
+}
+
 /** What the map needs of a city. */
 type Area = Pick<City, 'id' | 'area' | 'cells' | 'has_map'>;
 
@@ -51,6 +57,7 @@ export class SmallMap {
   private readonly map: MapLibreMap;
   private readonly marks = new Map<string, MovingMarker>();
   private line: readonly Place[] = [];
+  private closedStreets: readonly ClosedStreet[] = [];
   private dark: boolean | undefined;
   private frame = 0;
   private visible = '';
@@ -95,8 +102,11 @@ export class SmallMap {
   setDark(dark: boolean): void {
     if (dark === this.dark) return;
     this.dark = dark;
-    // The line can change while the style is loading.
-    this.map.once('style.load', () => this.setLine(this.line));
+    // The lines can change while the style is loading.
+    this.map.once('style.load', () => {
+      this.setLine(this.line);
+      this.setClosedStreets(this.closedStreets);
+    });
     this.map.setStyle(style(this.city, dark, this.line), { diff: false });
   }
 
@@ -156,6 +166,12 @@ export class SmallMap {
   setLine(places: readonly Place[]): void {
     this.line = places;
     this.map.getSource<GeoJSONSource>('line')?.setData(lineThrough(places));
+  }
+
+  setClosedStreets(closedStreets: readonly ClosedStreet[]): void {
+    this.closedStreets = closedStreets;
+    const features = closedStreets.map(({ line, isChosen }) => Object.assign(lineThrough(line), { properties: { isChosen } }));
+    this.map.getSource<GeoJSONSource>('closed')?.setData({ type: 'FeatureCollection', features });
   }
 
   /** Moves the map so that these places are in its free part. The same places move it once, so that people can look around. */
@@ -230,6 +246,7 @@ function style(city: Area, dark: boolean, line: readonly Place[]): StyleSpecific
     version: 8,
     sources: {
       line: { type: 'geojson', data: lineThrough(line) },
+      closed: { type: 'geojson', data: lineThrough([]) },
       ...(city.has_map ? { map: mapSource(city.id) } : { cells: { type: 'geojson', data: { type: 'FeatureCollection', features: cells } } }),
     },
     layers: [
@@ -241,6 +258,7 @@ function style(city: Area, dark: boolean, line: readonly Place[]): StyleSpecific
             { id: 'cells', type: 'fill' as const, source: 'cells', paint: { 'fill-color': colours.cell, 'fill-opacity': dark ? 0.2 : 0.16, 'fill-antialias': false } },
             { id: 'cell-edges', type: 'line' as const, source: 'cells', paint: { 'line-color': colours.cellEdge, 'line-width': 1.5 } },
           ]),
+      { id: 'closed', type: 'line', source: 'closed', layout: { 'line-cap': 'round' }, paint: { 'line-color': ['case', ['==', ['get', 'isChosen'], true], '#1f6feb', '#d92d20'], 'line-width': 7 } },
       // A wider line in the colour of the land sets the way off from streets and names.
       wayLayer('line-edge', colours.land, 9),
       wayLayer('line', dark ? '#f3f6f9' : '#14202b', 4.5),

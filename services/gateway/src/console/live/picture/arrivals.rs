@@ -6,13 +6,14 @@
 use std::sync::Arc;
 
 use chrono::{SubsecRound as _, TimeDelta};
-use hexcab_proto::trip::v1::Trip;
+use hexcab_cities::punctuality::AnnouncedPickup;
+use hexcab_proto::trip::v1::{State, Trip};
 use hexcab_types::{DriverId, Timestamp, TripId};
 
 use super::{KnownTrip, Picture};
 use crate::{
     sessions::arrival::NextStop,
-    views::{PointView, console::live::LiveArrival},
+    views::{PointView, console::live::LiveArrival, instant},
 };
 
 /// A smaller change of an arrival time is not sent. Operators read minutes, and nearly every
@@ -24,6 +25,8 @@ const CHANGE_MIN: TimeDelta = TimeDelta::seconds(15);
 pub struct Drive {
     driver: DriverId,
     pub next_stop: NextStop,
+    /// Set on the way to the pickup.
+    pub announced: Option<AnnouncedPickup>,
 }
 
 impl Drive {
@@ -31,6 +34,14 @@ impl Drive {
         Some(Self {
             driver: DriverId::from_name(&trip.driver).ok()?,
             next_stop: NextStop::from_trip(trip)?,
+            announced: instant(trip.accept_time)
+                .zip(instant(trip.exchange_limit_time))
+                .filter(|_| trip.state() == State::EnRoute)
+                .map(|(accepted_at, exchange_limit)| AnnouncedPickup {
+                    accepted_at,
+                    exchange_limit,
+                    booked_for: instant(trip.pickup_time),
+                }),
         })
     }
 }
@@ -82,6 +93,17 @@ impl Picture {
         if is_news && known.drive.as_ref() == Some(&car.drive) {
             known.trip.expected_at = expected_at.map(|at| at.trunc_subsecs(0));
             self.changes.arrivals.insert(car.trip);
+        }
+    }
+
+    /// Sets the time after which a car is late, unless the trip has got another driver meanwhile.
+    pub fn see_late_after(&mut self, car: &DrivingCar, late_after: Option<Timestamp>) {
+        if let Some(known) = self.trips.get_mut(&car.trip)
+            && known.drive.as_ref() == Some(&car.drive)
+            && known.trip.late_after != late_after
+        {
+            known.trip.late_after = late_after;
+            self.changes.trips.insert(car.trip);
         }
     }
 

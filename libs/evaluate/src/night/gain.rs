@@ -1,0 +1,192 @@
+//! Simulates the last days of a city with its own rules, and with exchanges and suggestions.
+//!
+//! Each day has the requests that really came, and a forecast from the days before it. Shifts are
+//! estimated from the rides of each driver.
+
+use std::collections::BTreeMap;
+
+use chrono::{NaiveDate, TimeDelta};
+use hexcab_cities::{
+    City, DispatchPolicy, RepositionPolicy, RepositionRules,
+    forecast::day_time,
+    replay::{LastPositions, Ride, Shift},
+};
+use hexcab_road::RoadGraph;
+use hexcab_types::BasisPoints;
+use serde::{Deserialize, Serialize};
+
+use super::{PastTrip, demand::History};
+use crate::{
+    forecast::Forecast,
+    run::CityDay,
+    scenario::{RoadNetwork, Scenario},
+    sim::DayResult,
+};
+
+const HISTORY_DAYS_MIN: usize = 5;
+const SIMULATED_DAYS_MAX: usize = 3;
+/// No further day is simulated after this many requests.
+const REQUESTS_ENOUGH: usize = 20_000;
+/// The indexes of the simulation need about 2 kB for each edge.
+const EDGES_MAX: usize = 100_000;
+/// A driver without a ride for this long has ended their shift.
+const SHIFT_GAP: TimeDelta = TimeDelta::hours(2);
+
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Gain {
+    pub days: usize,
+    pub requests: usize,
+    pub present: Service,
+    pub switched_on: Service,
+}
+
+/// How well the riders of some days were served.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Service {
+    pub served_share: f64,
+    pub wait_mean_s: f64,
+    pub empty_m_a_ride: f64,
+}
+
+impl Gain {
+    /// Whether one more rider of a hundred is served, or as many wait a tenth less.
+    pub fn is_worthwhile(&self) -> bool {
+        let more_served = self.switched_on.served_share - self.present.served_share;
+        let waits_less = self.switched_on.wait_mean_s <= 0.9 * self.present.wait_mean_s;
+        more_served >= 0.01 || (more_served >= 0.0 && waits_less)
+    }
+}
+
+impl Service {
+    pub(crate) fn new(days: &[DayResult]) -> Self {
+        let requests = days.iter().flat_map(|day| &day.request_results);
+        let waits_ms: Vec<i64> = requests.clone().filter_map(|it| it.wait_ms).collect();
+        let rides = waits_ms.len().max(1) as f64;
+        Self {
+            served_share: waits_ms.len() as f64 / requests.count().max(1) as f64,
+            wait_mean_s: waits_ms.iter().sum::<i64>() as f64 / rides / 1_000.0,
+            empty_m_a_ride: days.iter().map(|day| day.empty_m).sum::<f64>() / rides,
+        }
+    }
+}
+
+/// The rules that the console offers. Values that the city has chosen stay, and the others are those
+/// of docs/dispatch-quality.md.
+pub fn with_exchanges_and_suggestions(city: &City) -> City {
+    let mut city = city.clone();
+    city.dispatch.policy = DispatchPolicy::Swaps;
+    let exchange = &mut city.dispatch.exchange;
+    if !exchange.on {
+        exchange.on = true;
+        exchange.takeover = true;
+        exchange.min_gain_s = 120;
+    }
+    let reposition = city.reposition.get_or_insert(RepositionRules {
+        policy: RepositionPolicy::Flow,
+        suggestions: true,
+        place_values: true,
+        rider_worth_s: 5_000,
+        near_s: 120,
+        every_s: 60,
+        answer_s: 120,
+        dismissed_rest_s: 900,
+        assumed_follow: BasisPoints(5_000),
+        measured_from: 200,
+    });
+    reposition.suggestions = true;
+    city
+}
+
+pub(super) fn estimate(history: &History<'_>, graph: RoadGraph) -> Option<Gain> {
+    let city = history.city;
+    let offered = with_exchanges_and_suggestions(city);
+    if offered == *city || history.days.len() < HISTORY_DAYS_MIN || graph.edge_count() > EDGES_MAX {
+        return None;
+    }
+    let network = RoadNetwork::new(graph);
+    let mut present = Vec::new();
+    let mut switched_on = Vec::new();
+    let mut requests = 0;
+    for (position, &day) in history
+        .days
+        .iter()
+        .enumerate()
+        .rev()
+        .take(SIMULATED_DAYS_MAX)
+    {
+        let counted = history.forecast(&network.graph, &history.days[..position])?;
+        let forecast = Forecast::from_counts(&network, &counted, day).ok()?;
+        let scenario = scenario(&network, history, day)?;
+        let simulated = CityDay {
+            network: &network,
+            scenario: &scenario,
+            trips: &scenario.trips,
+            cabs: &scenario.cabs,
+            forecast: Some(&forecast),
+            traffic: None,
+            seed: position as u64,
+        };
+        present.push(simulated.simulate(city));
+        switched_on.push(simulated.simulate(&offered));
+        requests += scenario.trips.len();
+        if requests >= REQUESTS_ENOUGH {
+            break;
+        }
+    }
+    (requests > 0).then(|| Gain {
+        days: present.len(),
+        requests,
+        present: Service::new(&present),
+        switched_on: Service::new(&switched_on),
+    })
+}
+
+fn scenario(network: &RoadNetwork, history: &History<'_>, day: NaiveDate) -> Option<Scenario> {
+    let trips = history.trips_on(day);
+    let request = |(trip, past): (u64, &PastTrip)| Ride {
+        trip,
+        driver: 0,
+        pickup_at: past.wanted_at,
+        pickup: past.pickup,
+        dropoff: past.dropoff,
+        duration_s: past.duration_s,
+        in_graph: true,
+    };
+    let rides: Vec<Ride> = (0..).zip(trips).map(request).collect();
+    let time = day_time(history.city, day)?;
+    let seen = LastPositions::default();
+    Some(Scenario::new(
+        network,
+        history.city,
+        &time,
+        &rides,
+        &shifts(trips),
+        &seen,
+    ))
+}
+
+/// Sorted by their start.
+fn shifts(trips: &[PastTrip]) -> Vec<Shift> {
+    let mut shifts: Vec<Shift> = Vec::new();
+    let mut newest_of_driver: BTreeMap<u32, usize> = BTreeMap::new();
+    for (trip, ride) in trips.iter().filter_map(|trip| Some((trip, trip.ride?))) {
+        let end_at = ride.started_at + TimeDelta::seconds(trip.duration_s.into());
+        let newest = newest_of_driver
+            .get(&ride.driver)
+            .map(|at| &mut shifts[*at]);
+        if let Some(shift) = newest.filter(|shift| trip.wanted_at - shift.end_at <= SHIFT_GAP) {
+            shift.end_at = shift.end_at.max(end_at);
+            shift.end = trip.dropoff;
+        } else {
+            newest_of_driver.insert(ride.driver, shifts.len());
+            shifts.push(Shift {
+                driver: ride.driver,
+                start_at: trip.wanted_at,
+                start: trip.pickup,
+                end_at,
+                end: trip.dropoff,
+            });
+        }
+    }
+    shifts
+}

@@ -1,0 +1,295 @@
+//! Simulates a day: riders request trips, the policy plans, cabs drive, and riders are picked up or
+//! give up.
+//!
+//! The policies are the live ones, with the same input: a [`Window`](hexcab_matching::Window) of
+//! open requests and candidates, and the idle cabs and expected requests for repositioning. Driving
+//! times come from the street graph and the traffic factor, and ride durations from the recording.
+//!
+//! The same scenario, setup and seed always give the same result. A policy gets nothing that it
+//! could not know live, such as the real end of a ride, the end of a shift, or future requests.
+
+mod cabs;
+mod drive;
+mod etas;
+mod moves;
+mod riders;
+mod setup;
+mod window;
+
+use std::{
+    cmp::Reverse,
+    collections::{BinaryHeap, HashMap},
+    time::Instant,
+};
+
+use rand::SeedableRng as _;
+use rand_chacha::ChaCha8Rng;
+
+pub(crate) use self::window::trip_id;
+use self::{cabs::CabState, drive::Target, etas::Etas, riders::TripState};
+use crate::{
+    landmarks::LandmarkTimes,
+    run::CityDay,
+    scenario::{Cab, RoadNetwork, Scenario, Trip},
+};
+
+pub use setup::{Moves, Pace, Rules, Setup};
+
+#[derive(Debug, Clone, Copy, PartialEq, Default)]
+pub struct RequestResult {
+    /// The time from request to pickup, or `None` if the rider was not served.
+    pub wait_ms: Option<i64>,
+    /// How often another driver took over the trip.
+    pub swaps: u32,
+}
+
+#[derive(Debug, Clone, Default)]
+pub struct DayResult {
+    /// The results of all requests, in the order of the requests.
+    pub request_results: Vec<RequestResult>,
+    /// The metres driven without a rider, to pickups and because of suggestions.
+    pub empty_m: f64,
+    /// The metres driven because of suggestions.
+    pub moves_m: f64,
+    /// The metres driven with a rider.
+    pub occupied_m: f64,
+    /// The time with a rider.
+    pub occupied_ms: i64,
+    /// The time on shift.
+    pub online_ms: i64,
+    /// The real time for planning each window, including lookups, in microseconds.
+    pub window_us: Vec<u32>,
+    /// The real time for planning suggestions, in microseconds.
+    pub moves_us: u64,
+    /// The number of suggestions that drivers followed.
+    pub moves: usize,
+    /// How often an exchange left a driver without a trip.
+    pub trips_lost: usize,
+    /// How often an exchange gave a driver another trip instead.
+    pub trips_turned: usize,
+    /// The cab of each request that was served, both by their index.
+    pub cabs: HashMap<usize, usize>,
+}
+
+/// The times by which cabs really drive. The junctions have the same numbers as those of dispatch.
+#[derive(Clone, Copy)]
+pub(crate) struct RealTraffic<'a> {
+    pub network: &'a RoadNetwork,
+    pub scenario: &'a Scenario,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Event {
+    /// A cab arrives at its destination.
+    Arrive {
+        cab: usize,
+        plan_number: u32,
+    },
+    /// A ride ends.
+    Drop {
+        cab: usize,
+    },
+    Start {
+        cab: usize,
+    },
+    End {
+        cab: usize,
+    },
+    Request {
+        trip: usize,
+    },
+    /// The rider gives up if no driver is on the way.
+    GiveUp {
+        trip: usize,
+    },
+    Leave {
+        trip: usize,
+    },
+    /// A driver declines an offer.
+    Refused {
+        cab: usize,
+        trip: usize,
+    },
+    /// A driver accepts an offer.
+    Accepted {
+        cab: usize,
+        trip: usize,
+    },
+    Window,
+    Moves,
+}
+
+struct Sim<'a> {
+    network: &'a RoadNetwork,
+    scenario: &'a Scenario,
+    traffic: Option<RealTraffic<'a>>,
+    trips: &'a [Trip],
+    shifts: &'a [Cab],
+    rules: Rules,
+    setup: &'a Setup<'a>,
+    random: ChaCha8Rng,
+    etas: Etas<'a>,
+    now: i64,
+    queue: BinaryHeap<Reverse<(i64, Event)>>,
+    cabs: Vec<CabState>,
+    trip_states: Vec<TripState>,
+    /// Requests without a cab, sorted by request time.
+    open: Vec<usize>,
+    /// The open requests that were not in a window yet.
+    new_open: Vec<usize>,
+    /// Cabs that became free since the last window.
+    newly_free: Vec<usize>,
+    /// The landmark times of each trip's pickup.
+    pickups: Vec<LandmarkTimes>,
+    /// Working memory: cabs with a lower bound for their driving time to a pickup.
+    bounds: Vec<(f32, usize)>,
+    window_at: Option<i64>,
+    last_window: i64,
+    /// The last time when a window had all open requests.
+    last_whole: i64,
+    /// See `RepositionPlan::place_cost_s`.
+    place_cost_s: Vec<f32>,
+    day_result: DayResult,
+}
+
+pub fn run(
+    network: &RoadNetwork,
+    scenario: &Scenario,
+    trips: &[Trip],
+    shifts: &[Cab],
+    rules: Rules,
+    setup: &Setup<'_>,
+    seed: u64,
+) -> DayResult {
+    let day = CityDay {
+        network,
+        scenario,
+        trips,
+        cabs: shifts,
+        forecast: None,
+        traffic: None,
+        seed,
+    };
+    run_day(day, rules, setup)
+}
+
+pub(crate) fn run_day(day: CityDay<'_>, rules: Rules, setup: &Setup<'_>) -> DayResult {
+    let CityDay {
+        network,
+        scenario,
+        trips,
+        cabs: shifts,
+        traffic,
+        seed,
+        ..
+    } = day;
+    let mut sim = Sim {
+        network,
+        scenario,
+        traffic,
+        trips,
+        shifts,
+        rules,
+        setup,
+        random: ChaCha8Rng::seed_from_u64(seed),
+        etas: Etas::new(network, trips),
+        now: 0,
+        queue: BinaryHeap::new(),
+        cabs: shifts.iter().map(|_| CabState::off()).collect(),
+        trip_states: vec![TripState::default(); trips.len()],
+        open: Vec::new(),
+        new_open: Vec::new(),
+        newly_free: Vec::new(),
+        pickups: trips
+            .iter()
+            .map(|trip| network.landmarks.times_to(&trip.pickup.street_point))
+            .collect(),
+        bounds: Vec::new(),
+        window_at: None,
+        last_window: i64::MIN / 2,
+        last_whole: i64::MIN / 2,
+        place_cost_s: Vec::new(),
+        day_result: DayResult {
+            request_results: vec![RequestResult::default(); trips.len()],
+            ..DayResult::default()
+        },
+    };
+    sim.begin();
+    while let Some(Reverse((at, event))) = sim.queue.pop() {
+        sim.now = at;
+        sim.handle(event);
+    }
+    sim.day_result
+}
+
+impl Sim<'_> {
+    fn begin(&mut self) {
+        for (cab, shift) in self.shifts.iter().enumerate() {
+            self.queue
+                .push(Reverse((shift.start_ms, Event::Start { cab })));
+            self.queue.push(Reverse((shift.end_ms, Event::End { cab })));
+            let until = shift.end_ms.min(self.scenario.length_ms);
+            self.day_result.online_ms += (until - shift.start_ms).max(0);
+        }
+        for (trip, request) in self.trips.iter().enumerate() {
+            self.queue
+                .push(Reverse((request.request_ms, Event::Request { trip })));
+        }
+        if self.setup.moves.is_some() {
+            self.queue.push(Reverse((0, Event::Moves)));
+        }
+    }
+
+    fn handle(&mut self, event: Event) {
+        match event {
+            Event::Arrive { cab, plan_number } => self.arrive(cab, plan_number),
+            Event::Drop { cab } => self.drop_off(cab),
+            Event::Start { cab } => {
+                let start = self.shifts[cab].start;
+                self.set_idle(cab, Target::Location(start));
+            }
+            Event::End { cab } => self.end(cab),
+            Event::Request { trip } => self.request(trip),
+            Event::GiveUp { trip } => {
+                if self.trip_states[trip].cab.is_none() {
+                    self.leave(trip);
+                }
+            }
+            Event::Leave { trip } => self.leave(trip),
+            Event::Refused { cab, trip } => self.refused(cab, trip),
+            Event::Accepted { cab, trip } => self.accepted(cab, trip),
+            Event::Window => self.window(),
+            Event::Moves => {
+                let start = Instant::now();
+                self.suggest_moves();
+                self.day_result.moves_us += start.elapsed().as_micros() as u64;
+            }
+        }
+    }
+
+    fn schedule_window(&mut self) {
+        if self.window_at.is_some() {
+            return;
+        }
+        let at = match self.setup.pace {
+            Pace::AtOnce(gap_ms) => self.now.max(self.last_window + gap_ms),
+            Pace::Every(period_ms) => (self.now + period_ms - 1) / period_ms * period_ms,
+        };
+        self.window_at = Some(at);
+        self.queue.push(Reverse((at, Event::Window)));
+    }
+
+    fn window(&mut self) {
+        self.window_at = None;
+        self.last_window = self.now;
+        let may_swap = self.setup.swaps && !self.newly_free.is_empty();
+        if self.open.is_empty() && !may_swap {
+            self.newly_free.clear();
+            return;
+        }
+        let start = Instant::now();
+        self.plan_window();
+        let took = u32::try_from(start.elapsed().as_micros()).unwrap_or(u32::MAX);
+        self.day_result.window_us.push(took);
+    }
+}
