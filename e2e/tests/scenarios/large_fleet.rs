@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hexcab_e2e::{City, binary};
+use hexcab_e2e::{City, binary, embedded_settings};
 use serde_json::Value;
 use tokio::process::Command;
 
@@ -23,6 +23,7 @@ pub async fn is_shared_among_gateways_and_simulators(_: Arc<City>) {
         .args(["city", "--stack=embedded", "--no-fsync", "--as-evaluated"])
         // On a faster clock, the positions alone overload a busy machine before anyone can order.
         .args(["--for=5m", "--speed=15", &format!("--drivers={DRIVERS}")])
+        .args(embedded_settings().iter().map(|it| format!("--set={it}")))
         .arg("--dir")
         .arg(&folder)
         .arg("--report")

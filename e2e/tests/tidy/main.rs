@@ -172,7 +172,7 @@ fn every_rpc_has_messages_of_its_own() {
 #[test]
 fn every_mutation_has_a_request_id() {
     let reads = [
-        "Get", "List", "Find", "Search", "Check", "Count", "Sum", "Explain", "Watch",
+        "Get", "List", "Find", "Search", "Check", "Count", "Sum", "Explain", "Watch", "Sample",
     ];
     // Only the newest ping counts, so that repeating one is harmless. The messages of a session
     // have their own IDs. A refresh token identifies its request, and a session can end only once.

@@ -23,7 +23,8 @@ export async function lookAsOwner(page, check) {
   await check('city');
 
   await page.getByRole('link', { name: 'Driving times' }).click();
-  await page.getByRole('columnheader', { name: 'Week from' }).waitFor();
-  await page.getByRole('region', { name: 'Learning from rides' }).waitFor();
+  // The drivers of the scenarios wait at the pickup, and finish their rides at once.
+  await page.getByText('Week from').or(page.getByText('The figures appear after the first finished rides')).waitFor();
+  await page.getByText(/A city learns only with a street graph|Every night, the city learns/).waitFor();
   await check('driving-times');
 }

@@ -9,7 +9,7 @@ use hexcab_evaluate::{
 use hexcab_road::RoadGraph;
 use hexcab_types::Point;
 
-use crate::town::{BLOCK_S, Corner, SIDE, Town, coordinates, date, day_start};
+use crate::town::{BLOCK_S, Corner, Town, coordinates, date, day_start};
 
 const STATION: Corner = (2, 2);
 const HOUR_S: i64 = 3_600;
@@ -19,9 +19,10 @@ fn place(corner: Corner) -> Point {
     Point::from_degrees(lat, lon).unwrap()
 }
 
+/// From each of these corners, a cab reaches the station before its rider leaves.
 fn somewhere(number: i64) -> Corner {
-    let corner = (number * 37 + 90) as usize % (SIDE * SIDE);
-    (corner % SIDE, corner / SIDE)
+    let corner = (number * 11) as usize % 25;
+    (4 + corner % 5, 4 + corner / 5)
 }
 
 fn drive_s(from: Corner, to: Corner) -> i64 {
@@ -102,12 +103,13 @@ fn a_forecast_has_neither_the_place_nor_the_time_of_a_single_ride() {
 fn a_town_whose_map_is_too_fast_learns_and_then_uses_suggestions() {
     let mut town = Town::default();
     for day in 19..27 {
-        for cab in 0..6 {
+        for cab in 0..10 {
             town.cab(day, 0, 5 * HOUR_S, somewhere(cab));
         }
         for n in 0..100 {
+            let from = if n % 10 == 0 { (7, 7) } else { STATION };
             let to = somewhere(n + i64::from(day));
-            town.ride(day, HOUR_S + n * 120, STATION, to, drive_s(STATION, to));
+            town.ride(day, HOUR_S + n * 120, from, to, drive_s(from, to) + 60);
         }
     }
     let size = TownSize {

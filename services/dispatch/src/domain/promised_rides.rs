@@ -142,7 +142,7 @@ mod tests {
     #[test]
     fn a_driver_gets_no_ride_that_would_keep_them_from_a_promised_one() {
         let mut promised = PromisedRides::default();
-        for (n, of, minute) in [(1, 1, 60), (2, 1, 21), (3, 2, 22)] {
+        for (n, of, minute) in [(1, 1, 60), (2, 1, 24), (3, 2, 25)] {
             let ride = PromisedRide {
                 driver: driver(of),
                 free_by: at(minute),
@@ -156,7 +156,7 @@ mod tests {
             let near = found.nearby.iter();
             near.map(|near| near.driver).collect::<Vec<_>>()
         };
-        // The ride and the spare time end after 22 minutes.
+        // The ride and the spare time end after 24.5 minutes.
         assert_eq!(left(&promised, None), [driver(2), driver(3)]);
         assert_eq!(left(&promised, Some(driver(1))).len(), 3);
         promised.note(trip(2), None);
@@ -185,7 +185,7 @@ mod tests {
         let mut found = found(None);
         keep_promises(&mut found, &deadlines, at(0));
         assert_eq!(found.nearby.len(), 3);
-        // With the spare time, the ride ends after 35 minutes.
+        // With the spare time, the ride ends after 37.5 minutes.
         Arc::make_mut(&mut found.request).pickup_time = Some(at(15));
         keep_promises(&mut found, &deadlines, at(0));
         assert_eq!(found.nearby.len(), 2);

@@ -187,6 +187,11 @@ async fn a_closed_street_is_avoided_from_its_start_until_it_is_opened() {
     rider_sees(&harness, 150).await;
 
     let id = closed.body["id"].as_str().unwrap();
+    let unknown = format!("{CLOSURES}/{}?city=sf", Uuid::new_v4());
+    owner
+        .delete(&unknown)
+        .await
+        .refused(404, "CLOSURE_NOT_FOUND");
     let opened = owner.delete(&format!("{CLOSURES}/{id}?city=sf")).await;
     assert_eq!(opened.status, 204, "{opened:?}");
     rider_sees(&harness, 100).await;

@@ -257,6 +257,10 @@ async fn a_foreign_object_answers_as_a_missing_one() {
             );
             continue;
         };
+        // These are in the city's folder and have no owner. driving_times.rs tests them.
+        if kind == "closures" {
+            continue;
+        }
         for role in Role::ALL {
             let Some(objects) = route.access.objects(role) else {
                 continue;

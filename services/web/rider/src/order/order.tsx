@@ -23,13 +23,13 @@ import { apply, running, show as showTrip } from '../trip/rides';
 import { t } from '../texts';
 import { addCard, cardName, cards, chooseInCar, defaultCard, loadWallet, paysInCar, waysInCar } from '../payment/wallet';
 import { PlannedWay } from '../places/way';
-import { WhenDialog } from './when-dialog';
 
 const Business = lazy(async () => (await import('../payment/business')).Business);
 const PaymentDialog = lazy(async () => (await import('../payment/payment-dialog')).PaymentDialog);
 const PassengerDialog = lazy(async () => (await import('./passenger-dialog')).PassengerDialog);
 const OptionsDialog = lazy(async () => (await import('./options-dialog')).OptionsDialog);
 const WayDialog = lazy(async () => (await import('./way-dialog')).WayDialog);
+const WhenDialog = lazy(async () => (await import('./when-dialog')).WhenDialog);
 
 /** From this multiplier on, riders are told that prices are higher than usual. */
 const NO_SURGE_BP = 10_000;

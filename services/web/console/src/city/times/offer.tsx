@@ -27,7 +27,7 @@ export function PolicyOffer({ city, offer, reload }: { city: string; offer: Sche
         <table class="arrival-table">
           <thead>
             <tr>
-              <td />
+              <th>{t('Simulated', 'Simuliert')}</th>
               <th class="number">{t('Today', 'Heute')}</th>
               <th class="number">{t('Switched on', 'Eingeschaltet')}</th>
             </tr>
