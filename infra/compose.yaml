@@ -487,7 +487,7 @@ services:
     <<: &gateway
       <<: *service
       image: ${HEXCAB_IMAGE}/gateway:${HEXCAB_VERSION}
-      mem_limit: 512m # grows with the open sessions (docs/machine-sizes.md)
+      mem_limit: 1g # grows with the open sessions, and while the city learns (docs/machine-sizes.md)
       volumes:
         - keys:/keys:ro
         # The console saves changed prices here, if the user 65532 may write the city's folder (docs/compose.md).

@@ -94,7 +94,7 @@ function Effects({ result, rules, length, setLength }: { result: Result; rules: 
   const amount = (minor: number) => money({ amount_minor: minor, currency: rules.currency });
   const lines = differenceLines(differences, rules);
   const isSuspicious = examples.some(({ before_minor: before, after_minor: after }) => after > before * SUSPICIOUS_FACTOR || before > after * SUSPICIOUS_FACTOR);
-  const needsRestart = differences.values.some(({ key }) => key.startsWith('reposition.'));
+  const needsRestart = differences.values.some(({ key, before }) => before != null && /^reposition\.(?!suggestions$|place_values$)/.test(key));
   return (
     <>
       {examples.length > 0 && (

@@ -38,6 +38,7 @@ export function Learning({ city }: { city: City }) {
 function Nightly({ city, learning, reload }: Props) {
   if (!learning.has_streets) return <p class="hint">{t('A city learns only with a street graph. Import a map to get one.', 'Eine Stadt lernt nur mit einem Straßennetz. Importieren Sie dafür eine Karte.')}</p>;
   if (!learning.is_writable) return <p role="alert">{t('The city cannot learn, because the gateway cannot write its folder.', 'Die Stadt kann nicht lernen, weil das Gateway ihren Ordner nicht beschreiben kann.')}</p>;
+  const isListed = learning.last_run?.at === learning.changes[0]?.run.at;
   const send = (request: Promise<unknown>): void => void request.then(reload, (error: unknown) => say(problemText(error)));
   return (
     <div class="learning">
@@ -48,7 +49,7 @@ function Nightly({ city, learning, reload }: Props) {
       </p>
       <div role="status">
         {learning.is_running && <p class="hint">{t('Learning now. This can take some minutes.', 'Die Stadt lernt gerade. Das kann einige Minuten dauern.')}</p>}
-        {!learning.is_running && learning.last_run && <Run city={city} run={learning.last_run} />}
+        {!learning.is_running && learning.last_run && !isListed && <Run city={city} run={learning.last_run} />}
       </div>
       {isAdministrator() && (
         <p class="buttons">
