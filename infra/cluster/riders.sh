@@ -6,6 +6,7 @@ RIDES_AFTER_FAULT=3
 # The ids of the rides that were in progress when a fault began.
 disturbed_rides=()
 
+# Arguments: the number of drivers, and the share of the city's demand.
 start_riders() {
     local seed simulator=("$hexcab" simulate)
     # Apps are upgraded later than the services.
@@ -13,7 +14,7 @@ start_riders() {
     # In a kept cluster, the same seed would bring back the people of the last run.
     seed=$(sql trip <<<"SELECT 7 + count(*) FROM trips")
     start_process simulator "${simulator[@]}" --gateway "http://$GATEWAY" --sign-in "http://$SIGN_IN" --seed "$seed" \
-        --clock "$(jq -r .clock "$state/city.json")" --for 24h --drivers 20 --demand-scale 0.08 --report "$logs/simulator.json"
+        --clock "$(jq -r .clock "$state/city.json")" --for 24h --drivers "$1" --demand-scale "$2" --report "$logs/simulator.json"
 }
 
 stop_riders() {
