@@ -42,6 +42,7 @@ fn main() {
                 .build(),
         )
         .method(default_method("get_driver_track", "GetDriverTrack").build())
+        .method(default_method("list_track_positions", "ListTrackPositions").build())
         .build();
     Builder::new().build_client(false).compile(&[service]);
 }

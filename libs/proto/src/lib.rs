@@ -1,6 +1,6 @@
 //! The code generated from `proto/`, with one module per package, [`convert`] and [`billing`] for
-//! conversions to `hexcab-types`, [`errors`] with the errors of every RPC, and [`erased`] for the
-//! event of an erased account.
+//! conversions to `hexcab-types`, [`track`] for positions, [`errors`] with the errors of every RPC,
+//! and [`erased`] for the event of an erased account.
 
 #![allow(
     missing_docs,
@@ -13,6 +13,7 @@ pub mod billing;
 pub mod convert;
 pub mod erased;
 pub mod errors;
+pub mod track;
 mod unary;
 
 /// Declares the module of each package: `trip::v1` has the code of `hexcab.trip.v1`.

@@ -5,7 +5,7 @@
 //! - [`features`]: what drivers offer, as numbers
 //! - [`position`]: where a driver was at one moment
 //! - [`index`]: the newest position of every driver; [`index::search`] finds the nearest drivers
-//! - [`track`]: the route and distance of a driver's current trip
+//! - [`track`]: the positions of a driver's current trip
 //! - [`watch`]: reports which drivers enter, move in and leave some cells
 
 pub mod features;
@@ -35,6 +35,9 @@ pub const FUTURE_MAX_MS: i64 = 1_000;
 
 /// Positions with a worse accuracy than this are marked as inaccurate. Metres.
 pub const ACCURATE_M: u32 = 50;
+
+/// With a worse accuracy than this, a position does not say in which district the car is. Metres.
+pub const DOUBTFUL_M: u32 = 500;
 
 /// Minimum speed of a moving driver, in centimetres per second. Phones report small speeds even
 /// when they lie still, and the heading means something only when the driver moves.

@@ -126,7 +126,8 @@ impl Locations {
             record_time: Timestamp::from_timestamp_millis(position.recorded_ms).map(to_timestamp),
             age_ms: saturating_i32(position.age_ms(now)),
             status: parse::to_status(position.status).into(),
-            heading_deg: position.heading_deg.into(),
+            heading_deg: position.shown_heading_deg(),
+            doubtful: position.is_doubtful(),
             moving: position.moving,
             features: self.index.features().names(position.features),
         })
@@ -172,7 +173,15 @@ impl Locations {
         buffers: &mut BatchBuffers,
     ) {
         match ping.validate(products, feature_sets) {
-            Ok(position) => buffers.batch.push(number, position),
+            Ok(position) => {
+                // A faked position is evidence, so the track still gets it.
+                buffers
+                    .batch
+                    .push_reported(number, position, ping.quality());
+                if ping.is_mock {
+                    buffers.reject(number, &Rejection::Faked);
+                }
+            }
             Err(rejection) => buffers.reject(number, &rejection),
         }
     }
@@ -336,6 +345,18 @@ impl LocationService for Locations {
         Ok(Response::new(pb::GetDriverTrackResponse {
             driver: driver.name(),
             legs: track.into_legs().iter().map(track_leg).collect(),
+        }))
+    }
+
+    async fn list_track_positions(
+        &self,
+        request: Request<pb::ListTrackPositionsRequest>,
+    ) -> Result<Response<pb::ListTrackPositionsResponse>, Status> {
+        let request = request.get_ref();
+        let driver: DriverId = name(&request.driver, "driver")?;
+        let fixes = self.index.track_positions(driver, request.start_time_ms);
+        Ok(Response::new(pb::ListTrackPositionsResponse {
+            positions: fixes.into_iter().map(Into::into).collect(),
         }))
     }
 

@@ -42,6 +42,7 @@ use std::{
     sync::atomic::{AtomicU32, Ordering},
 };
 
+use hexcab_track::Fix;
 use hexcab_types::{DriverId, ProductId, Timestamp};
 use parking_lot::Mutex;
 
@@ -98,7 +99,8 @@ struct Shard {
     free: Vec<Slot>,
     /// Drivers whose position changed since the last flush, each once.
     changed: Vec<Slot>,
-    tracks: HashMap<Slot, Track>,
+    /// A track outlasts the record of a silent driver, whose ride goes on.
+    tracks: HashMap<DriverId, Track>,
 }
 
 impl FleetIndex {
@@ -172,8 +174,15 @@ impl FleetIndex {
         let shard = self.shards[hash.shard(SHARDS)].lock();
         let slot = shard.drivers.find(hash, driver, &self.records)?;
         let newest_ms = self.records.get(slot).read_as_writer().0.recorded_ms();
-        let track = shard.tracks.get(&slot)?;
+        let track = shard.tracks.get(&driver)?;
         (newest_ms >= oldest_valid_ms(now)).then(|| track.clone())
+    }
+
+    /// The positions of a driver's current trip from this time on, unfiltered.
+    pub fn track_positions(&self, driver: DriverId, start_ms: i64) -> Vec<Fix> {
+        let shard = self.shards[Hash::new(driver).shard(SHARDS)].lock();
+        let fixes = shard.tracks.get(&driver).into_iter().flat_map(Track::fixes);
+        fixes.filter(|fix| fix.recorded_ms >= start_ms).collect()
     }
 
     /// Removes the drivers of one shard who have been silent for [`FORGET_AFTER_S`]. Returns their
@@ -198,7 +207,6 @@ impl FleetIndex {
                 .drivers
                 .remove(Hash::new(record.driver_relaxed()), *slot);
             record.clear();
-            shard.tracks.remove(slot);
             shard.free.push(*slot);
         }
         let oldest_ms = now.timestamp_millis() - TRACK_KEEP_MS;

@@ -5,10 +5,11 @@
 //! pings, duplicates and wrong clocks are handled by the index, which knows the driver's earlier
 //! positions.
 
+use hexcab_track::Quality;
 use hexcab_types::{DriverId, Point, ProductId};
 use uuid::Uuid;
 
-use super::{ACCURATE_M, FeaturesNumber, MOVING_CM_S, Position, ProductNumber, Status};
+use super::{ACCURATE_M, DOUBTFUL_M, FeaturesNumber, MOVING_CM_S, Position, ProductNumber, Status};
 
 /// The product of a driver whose ping names none.
 pub const DEFAULT_PRODUCT: &str = "standard";
@@ -75,6 +76,8 @@ pub struct Ping<'a> {
     /// The driver's entry in the feature sets of the batch, from 1; 0 for a driver without
     /// features.
     pub feature_set: u32,
+    /// Whether the phone has marked the position as faked.
+    pub is_mock: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
@@ -111,6 +114,10 @@ pub enum Rejection {
     /// The heading is above 360 degrees.
     #[error("heading_deg is {0}, but must be at most 360")]
     HeadingInvalid(u32),
+    #[error(
+        "the phone has marked the position as faked; turn off the mock location app in its developer options"
+    )]
+    Faked,
 }
 
 impl Rejection {
@@ -127,6 +134,7 @@ impl Rejection {
             Self::OtherPhone => "OTHER_PHONE",
             Self::FleetFull => "FLEET_FULL",
             Self::HeadingInvalid(_) => "HEADING_INVALID",
+            Self::Faked => "POSITION_FAKED",
         }
     }
 }
@@ -156,7 +164,7 @@ impl Ping<'_> {
         if heading_deg.is_some_and(|heading_deg| heading_deg > 360) {
             return Err(Rejection::HeadingInvalid(self.heading_deg));
         }
-        Ok(Position {
+        let position = Position {
             driver,
             point,
             recorded_ms: self.recorded_ms,
@@ -166,7 +174,16 @@ impl Ping<'_> {
             heading_deg: (heading_deg.unwrap_or_default() % 360) as u16,
             moving: heading_deg.is_some() && (MOVING_CM_S..UNKNOWN).contains(&self.speed_cm_s),
             inaccurate: self.accuracy_m > ACCURATE_M,
+        };
+        Ok(if self.accuracy_m > DOUBTFUL_M {
+            position.doubted()
+        } else {
+            position
         })
+    }
+
+    pub fn quality(&self) -> Quality {
+        Quality::new(self.accuracy_m, self.speed_cm_s, self.is_mock)
     }
 }
 
@@ -217,6 +234,7 @@ mod tests {
             speed_cm_s: 830,
             accuracy_m: 10,
             feature_set: 0,
+            is_mock: false,
         }
     }
 

@@ -71,7 +71,7 @@ pub struct Position {
     pub product: ProductNumber,
     pub features: FeaturesNumber,
     /// The direction of travel: degrees clockwise from north, from 0 to 359. Meaningful only when
-    /// `moving` is set.
+    /// `moving` is set. A [doubtful](Self::doubted) position has 360.
     pub heading_deg: u16,
     /// Whether the driver's speed was at least [`super::MOVING_CM_S`].
     pub moving: bool,
@@ -79,7 +79,31 @@ pub struct Position {
     pub inaccurate: bool,
 }
 
+/// The heading of a doubtful position, whose direction means nothing. Both layouts of the store keep
+/// it without another column, and replicas of earlier releases read it as north.
+pub const DOUBTFUL_HEADING_DEG: u16 = 360;
+
 impl Position {
+    /// Marks the position as one at which the car may well not be.
+    #[must_use]
+    pub const fn doubted(self) -> Self {
+        Self {
+            heading_deg: DOUBTFUL_HEADING_DEG,
+            moving: false,
+            inaccurate: true,
+            ..self
+        }
+    }
+
+    pub const fn is_doubtful(&self) -> bool {
+        self.heading_deg == DOUBTFUL_HEADING_DEG
+    }
+
+    /// The heading for clients, from 0 to 359.
+    pub fn shown_heading_deg(&self) -> u32 {
+        u32::from(self.heading_deg % 360)
+    }
+
     /// The age in milliseconds; never negative.
     pub fn age_ms(&self, now: Timestamp) -> i64 {
         now.timestamp_millis()

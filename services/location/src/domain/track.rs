@@ -1,61 +1,39 @@
-//! Records how a driver drove on the current trip: one leg to the pickup and one with the rider,
-//! each with its distance and a simplified line.
-//!
-//! - Every accurate position is within the leg's tolerance of the line.
-//! - A line has at most [`LINE_MAX`] points. On a long drive the tolerance grows to keep it so.
-//! - The distance is measured between the positions, not along the simplified line.
-//! - Inaccurate positions and steps shorter than [`STEP_MIN_M`] are ignored, because GPS noise
-//!   would otherwise add distance to a waiting car.
-//! - Positions may arrive out of order, for example after a tunnel. The newest [`REORDER_WINDOW`]
-//!   positions are sorted by time before they are added to a leg.
-//! - A step of more than [`GAP_MIN_M`] is a gap: the way between its two positions is unknown.
-//!
-//! The track records what the app sent. The gateway measures it for the price of an open order.
+//! Keeps the positions of a driver's current trip as the phone reported them. A ping only appends
+//! one. [`hexcab_track`] filters them when somebody asks for the legs: one to the pickup, and one
+//! with the rider.
 
-use std::collections::VecDeque;
-
-use hexcab_types::{EARTH_RADIUS_M, Point};
+use hexcab_track::{Fix, Gap, Quality};
+use hexcab_types::Point;
 
 use super::{Position, Status};
 
-/// Maximum number of points in a leg's line.
-pub const LINE_MAX: usize = 200;
-/// Maximum number of positions since the last point of the line.
-const PENDING_MAX: usize = 32;
-/// How far a position may be from the line of a short leg, in metres.
-const TOLERANCE_M: f64 = 10.0;
-/// Shorter steps are ignored, in metres.
-const STEP_MIN_M: f64 = 5.0;
-/// Longer steps are gaps, in metres. A car on a motorway drives less between two positions.
-const GAP_MIN_M: f64 = 400.0;
+pub use hexcab_track::LINE_MAX;
+
+/// With this many positions, a track drops every second one of its older half. At the usual
+/// interval that happens after 4.5 hours.
+const POSITIONS_MAX: usize = 4_096;
 /// Maximum number of gaps of a leg. The longest ones are kept.
 const GAPS_MAX: usize = 8;
 
-/// Number of the newest positions that are held back, so that late ones can be sorted in.
-const REORDER_WINDOW: usize = 32;
-/// Maximum number of positions that are held back while late ones arrive.
-const REORDER_WINDOW_MAX: usize = 1_024;
-
-/// The route of a driver's current trip.
 #[derive(Debug, Clone, Default)]
 pub struct Track {
-    legs: Legs,
-    /// The newest positions, sorted by time. They are not yet part of a leg.
-    recent: VecDeque<TrackPoint>,
+    /// In the order of arrival.
+    positions: Vec<(Fix, Status)>,
+    /// The time and the status of the newest position.
+    newest: Option<(i64, Status)>,
+    /// The time of the last position of the trip before.
+    previous_end_ms: i64,
+    /// By how much the times of the phone were corrected last, in seconds.
+    clock_lag_s: i32,
 }
 
+/// What is known about a position besides [`Position`].
 #[derive(Debug, Clone, Copy)]
-struct TrackPoint {
-    point: Point,
-    recorded_ms: i64,
-    status: Status,
-    inaccurate: bool,
-    /// Whether the driver started a new trip here.
-    starts_trip: bool,
+pub struct PhoneReport {
+    pub quality: Quality,
+    /// What the index has added to the phone's time; `None` for a position from the store.
+    pub clock_lag_s: Option<i32>,
 }
-
-#[derive(Debug, Clone, Default)]
-struct Legs(Vec<Leg>);
 
 /// A part of the track during which the status did not change.
 #[derive(Debug, Clone)]
@@ -67,68 +45,137 @@ pub struct Leg {
     /// The time of the newest position, in milliseconds since 1970 by the city's clock.
     pub end_ms: i64,
     pub distance_m: f64,
-    /// How far a position may be from the line, in metres.
+    /// How far the filtered track may be from the line, in metres.
     pub tolerance_m: f64,
     /// The positions before and after each gap, the longest gap first.
     pub gaps: Vec<[Point; 2]>,
-    vertices: Vec<Point>,
-    /// Positions after the last vertex; the last one is the newest position.
-    pending: Vec<Point>,
+    line: Vec<Point>,
+}
+
+/// The store knows only whether a position was inaccurate.
+pub fn stored_quality(position: &Position) -> Quality {
+    let accuracy_m = if position.inaccurate { u32::MAX } else { 0 };
+    Quality::new(accuracy_m, u32::MAX, false)
+}
+
+impl PhoneReport {
+    fn stored(position: &Position) -> Self {
+        Self {
+            quality: stored_quality(position),
+            clock_lag_s: None,
+        }
+    }
 }
 
 impl Track {
     /// Adds a position that is newer than all others. `before` is the driver's previous status.
     /// Call this only for a status for which [`Track::is_tracked`] is true.
     pub fn add(&mut self, before: Option<Status>, position: &Position) {
+        self.add_reported(before, position, PhoneReport::stored(position));
+    }
+
+    /// Adds a position that is older than the newest one, unless it belongs to an earlier trip.
+    pub fn add_late(&mut self, position: &Position) {
+        self.add_late_reported(position, PhoneReport::stored(position));
+    }
+
+    pub fn add_reported(
+        &mut self,
+        before: Option<Status>,
+        position: &Position,
+        report: PhoneReport,
+    ) {
+        // Without a previous status, the driver was silent for a while.
+        let before = before.or(self.newest.map(|(_, status)| status));
         let starts_trip = match position.status {
-            Status::EnRoute => before != Some(Status::EnRoute),
-            // A ride from the street has no way to the rider. Without a previous status, the driver
-            // was only silent for a while.
+            Status::EnRoute => before.is_some_and(|before| before != Status::EnRoute),
+            // A street hail has no leg to the rider.
             Status::OnTrip => before.is_some_and(|before| !Self::is_tracked(before)),
             Status::Available | Status::Offline => false,
         };
-        self.recent
-            .push_back(TrackPoint::new(position, starts_trip));
-        self.move_to_legs(REORDER_WINDOW);
+        if starts_trip {
+            *self = Self {
+                previous_end_ms: self.end_ms(),
+                ..Self::default()
+            };
+        }
+        let backlog_ms = self.backlog_time_ms(position, report);
+        if backlog_ms.is_none() {
+            self.clock_lag_s = report.clock_lag_s.unwrap_or(self.clock_lag_s);
+        }
+        self.push(position, backlog_ms, report.quality);
     }
 
-    /// Adds a position that is older than the newest one. It is ignored when a leg already covers
-    /// its time.
-    pub fn add_late(&mut self, position: &Position) {
-        let at = self
-            .recent
-            .partition_point(|track_point| track_point.recorded_ms < position.recorded_ms);
-        let next = self.recent.get_mut(at);
-        let is_known = next
-            .as_ref()
-            .is_some_and(|next| next.recorded_ms == position.recorded_ms);
-        if is_known || position.recorded_ms <= self.legs.end_ms() {
-            return;
+    pub fn add_late_reported(&mut self, position: &Position, report: PhoneReport) {
+        if position.recorded_ms > self.previous_end_ms {
+            self.push(
+                position,
+                self.backlog_time_ms(position, report),
+                report.quality,
+            );
         }
-        let mut late = TrackPoint::new(position, false);
-        if let Some(next) = next
-            && position.status == Status::EnRoute
-        {
-            // The trip began with this earlier position. If the mark stayed, it would clear this
-            // one.
-            late.starts_trip = std::mem::take(&mut next.starts_trip);
-        }
-        self.recent.insert(at, late);
-        // The larger limit leaves room for the other positions of a backlog, which arrive one by
-        // one.
-        self.move_to_legs(REORDER_WINDOW_MAX);
     }
 
-    /// The legs, in driving order.
+    /// The real time of a position that the phone had stored. The index takes each position after a
+    /// silence for a current one from a slow clock, and so dates a whole backlog to its arrival.
+    fn backlog_time_ms(&self, position: &Position, report: PhoneReport) -> Option<i64> {
+        let delay_s = i64::from(report.clock_lag_s?) - i64::from(self.clock_lag_s);
+        let time_ms = position.recorded_ms - delay_s * 1_000;
+        (delay_s > 0 && time_ms >= self.newest?.0).then_some(time_ms)
+    }
+
+    fn push(&mut self, position: &Position, backlog_ms: Option<i64>, quality: Quality) {
+        let recorded_ms = backlog_ms.unwrap_or(position.recorded_ms);
+        if self.positions.len() == POSITIONS_MAX {
+            self.thin();
+        }
+        if recorded_ms >= self.end_ms() {
+            self.newest = Some((recorded_ms, position.status));
+        }
+        let fix = Fix {
+            point: position.point,
+            recorded_ms,
+            quality,
+        };
+        self.positions.push((fix, position.status));
+    }
+
+    fn thin(&mut self) {
+        self.positions.sort_by_key(|(fix, _)| fix.recorded_ms);
+        let newer = self.positions.split_off(POSITIONS_MAX / 2);
+        self.positions = self
+            .positions
+            .iter()
+            .step_by(2)
+            .chain(&newer)
+            .copied()
+            .collect();
+    }
+
+    pub fn fixes(&self) -> impl Iterator<Item = Fix> {
+        self.positions.iter().map(|(fix, _)| *fix)
+    }
+
+    /// The legs, in driving order. Each begins where the one before has ended.
     pub fn into_legs(mut self) -> Vec<Leg> {
-        self.move_to_legs(0);
-        self.legs.0
+        self.positions.sort_by_key(|(fix, _)| fix.recorded_ms);
+        let mut legs = Vec::new();
+        let mut from = None;
+        for part in self.positions.chunk_by(|a, b| a.1 == b.1) {
+            let fixes = part.iter().map(|(fix, _)| *fix);
+            let track = hexcab_track::Track::new(from.into_iter().chain(fixes));
+            from = track
+                .points
+                .last()
+                .map(|end| Fix::new(end.point, end.recorded_ms));
+            legs.push(Leg::new(part, track));
+        }
+        legs
     }
 
     /// The time of the newest position in milliseconds since 1970; 0 for an empty track.
     pub fn end_ms(&self) -> i64 {
-        let newest = self.recent.back();
-        newest.map_or_else(|| self.legs.end_ms(), |newest| newest.recorded_ms)
+        self.newest.map_or(0, |(recorded_ms, _)| recorded_ms)
     }
 
     pub const fn is_tracked(status: Status) -> bool {
@@ -137,169 +184,30 @@ impl Track {
             Status::Available | Status::Offline => false,
         }
     }
-
-    /// Moves the oldest positions into legs until `left` of them are held back.
-    fn move_to_legs(&mut self, left: usize) {
-        while self.recent.len() > left {
-            if let Some(oldest) = self.recent.pop_front() {
-                self.legs.add(&oldest);
-            }
-        }
-    }
-}
-
-impl TrackPoint {
-    const fn new(position: &Position, starts_trip: bool) -> Self {
-        Self {
-            point: position.point,
-            recorded_ms: position.recorded_ms,
-            status: position.status,
-            inaccurate: position.inaccurate,
-            starts_trip,
-        }
-    }
-}
-
-impl Legs {
-    fn add(&mut self, track_point: &TrackPoint) {
-        if track_point.starts_trip {
-            self.0.clear();
-        }
-        match self.0.last_mut() {
-            Some(leg) if leg.status == track_point.status => leg.add(track_point),
-            Some(_) | None => {
-                let from = self.0.last().and_then(Leg::end);
-                let mut leg = Leg::new(track_point, from);
-                leg.add(track_point);
-                self.0.push(leg);
-            }
-        }
-    }
-
-    fn end_ms(&self) -> i64 {
-        self.0.last().map_or(0, |leg| leg.end_ms)
-    }
 }
 
 impl Leg {
-    /// Starts a leg at `from`, where the previous leg ended.
-    fn new(position: &TrackPoint, from: Option<Point>) -> Self {
+    fn new(positions: &[(Fix, Status)], mut track: hexcab_track::Track) -> Self {
+        let line = track.line();
+        track
+            .gaps
+            .sort_by(|a, b| b.straight_m().total_cmp(&a.straight_m()));
+        let ends = |gap: &Gap| [gap.from.point, gap.to.point];
         Self {
-            status: position.status,
-            start_ms: position.recorded_ms,
-            end_ms: position.recorded_ms,
-            distance_m: 0.0,
-            tolerance_m: TOLERANCE_M,
-            gaps: Vec::new(),
-            vertices: from.into_iter().collect(),
-            pending: Vec::new(),
+            status: positions[0].1,
+            start_ms: positions[0].0.recorded_ms,
+            end_ms: positions[positions.len() - 1].0.recorded_ms,
+            distance_m: track.distance_m,
+            tolerance_m: line.tolerance_m,
+            gaps: track.gaps.iter().take(GAPS_MAX).map(ends).collect(),
+            line: line.points,
         }
     }
 
     /// The simplified line, up to the newest position.
     pub fn line(&self) -> Vec<Point> {
-        let end = self.pending.last();
-        self.vertices.iter().chain(end).copied().collect()
+        self.line.clone()
     }
-
-    fn end(&self) -> Option<Point> {
-        self.pending.last().or(self.vertices.last()).copied()
-    }
-
-    fn add(&mut self, position: &TrackPoint) {
-        self.end_ms = position.recorded_ms;
-        if position.inaccurate {
-            return;
-        }
-        let Some(end) = self.end() else {
-            self.vertices.push(position.point);
-            return;
-        };
-        let step_m = end.distance_m(position.point);
-        if step_m < STEP_MIN_M {
-            return;
-        }
-        self.distance_m += step_m;
-        if step_m > GAP_MIN_M {
-            let place = self
-                .gaps
-                .partition_point(|gap| gap[0].distance_m(gap[1]) >= step_m);
-            self.gaps.insert(place, [end, position.point]);
-            self.gaps.truncate(GAPS_MAX);
-        }
-        self.extend(position.point);
-        if self.vertices.len() >= LINE_MAX {
-            self.simplify();
-        }
-    }
-
-    fn extend(&mut self, point: Point) {
-        let anchor = self.vertices[self.vertices.len() - 1];
-        let straight = self.pending.len() < PENDING_MAX
-            && self
-                .pending
-                .iter()
-                .all(|track_point| distance_to_line_m(*track_point, anchor, point) <= TOLERANCE_M);
-        if !straight && let Some(turn) = self.pending.pop() {
-            self.vertices.push(turn);
-            self.pending.clear();
-        }
-        self.pending.push(point);
-    }
-
-    /// Removes points with a growing tolerance until the line has at most half of its maximum
-    /// length.
-    fn simplify(&mut self) {
-        let mut step_m = self.tolerance_m;
-        while self.vertices.len() > LINE_MAX / 2 {
-            self.vertices = simplified(&self.vertices, step_m);
-            // The errors of successive simplifications add up.
-            self.tolerance_m += step_m;
-            step_m *= 2.0;
-        }
-    }
-}
-
-/// The line without the points that are within `tolerance_m` of the remaining line.
-fn simplified(line: &[Point], tolerance_m: f64) -> Vec<Point> {
-    let mut left = vec![line[0]];
-    let mut from = 0;
-    for to in 1..line.len() {
-        let straight = line[from + 1..to].iter().all(|track_point| {
-            distance_to_line_m(*track_point, line[from], line[to]) <= tolerance_m
-        });
-        if !straight {
-            from = to - 1;
-            left.push(line[from]);
-        }
-    }
-    left.push(line[line.len() - 1]);
-    left
-}
-
-/// The distance of a point from the segment between two others, in metres. It is calculated on a
-/// plane; over a few kilometres the error is a few decimetres.
-fn distance_to_line_m(point: Point, from: Point, to: Point) -> f64 {
-    let cos = from.lat().to_radians().cos();
-    let plane = |other: Point| {
-        let mut lon = other.lon() - from.lon();
-        // Across the 180th meridian, the short way round.
-        if lon.abs() > 180.0 {
-            lon -= 360.0_f64.copysign(lon);
-        }
-        let x = lon.to_radians() * cos * EARTH_RADIUS_M;
-        let y = (other.lat() - from.lat()).to_radians() * EARTH_RADIUS_M;
-        (x, y)
-    };
-    let (px, py) = plane(point);
-    let (tx, ty) = plane(to);
-    let length2 = tx * tx + ty * ty;
-    let along = if length2 > 0.0 {
-        ((px * tx + py * ty) / length2).clamp(0.0, 1.0)
-    } else {
-        0.0
-    };
-    (px - tx * along).hypot(py - ty * along)
 }
 
 #[cfg(test)]

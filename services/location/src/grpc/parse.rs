@@ -246,6 +246,7 @@ pub fn ping(ping: &pb::Ping) -> Ping<'_> {
         speed_cm_s: ping.speed_cm_s,
         accuracy_m: ping.accuracy_m,
         feature_set: ping.feature_set,
+        is_mock: ping.is_mock,
     }
 }
 

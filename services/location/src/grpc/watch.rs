@@ -81,7 +81,7 @@ fn watched(position: &Position) -> WatchedDriver {
         driver: position.driver.name(),
         position: Some(position.point.into()),
         status: parse::to_status(position.status).into(),
-        heading_deg: position.heading_deg.into(),
+        heading_deg: position.shown_heading_deg(),
         record_time_ms: position.recorded_ms,
     }
 }

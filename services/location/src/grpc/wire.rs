@@ -101,6 +101,7 @@ fn ping(bytes: &[u8]) -> Result<Ping<'_>, Malformed> {
         speed_cm_s: 0,
         accuracy_m: 0,
         feature_set: 0,
+        is_mock: false,
     };
     while let Some((field, kind)) = fields.field()? {
         match (field, kind) {
@@ -115,7 +116,8 @@ fn ping(bytes: &[u8]) -> Result<Ping<'_>, Malformed> {
             (9, VARINT) => ping.accuracy_m = fields.varint()? as u32,
             (10, BYTES) => id = fields.bytes()?,
             (11, VARINT) => ping.feature_set = fields.varint()? as u32,
-            (1..=11, _) => return Err(Malformed("a field has the wrong wire type")),
+            (12, VARINT) => ping.is_mock = fields.varint()? != 0,
+            (1..=12, _) => return Err(Malformed("a field has the wrong wire type")),
             _ => fields.skip(field, kind, 0)?,
         }
     }
@@ -258,7 +260,7 @@ fn nearby_driver(answer: &NearbyDriver, features: &mut FeatureReader<'_>, into: 
     }
     put_number(into, 4, super::saturating_i32(answer.age_ms).max(0) as u64);
     put_number(into, 5, parse::to_status(position.status) as u64);
-    put_number(into, 6, position.heading_deg.into());
+    put_number(into, 6, position.shown_heading_deg().into());
     put_number(into, 7, position.inaccurate.into());
     put_number(into, 8, position.moving.into());
     for feature in features.get(position.features) {
@@ -266,6 +268,7 @@ fn nearby_driver(answer: &NearbyDriver, features: &mut FeatureReader<'_>, into: 
         into.extend_from_slice(&[key(9, BYTES), name.len() as u8]);
         into.extend_from_slice(name);
     }
+    put_number(into, 10, position.is_doubtful().into());
     let length = into.len() - length_at - 1;
     into[length_at] = length as u8;
     if length >= 0x80 {

@@ -435,7 +435,11 @@ const fn heading_column(position: &Position) -> i16 {
 
 /// The heading, and whether the driver moved.
 const fn heading_from_column(column: i16) -> (u16, bool) {
-    (column.unsigned_abs() % 360, column < 0)
+    if column < 0 {
+        (column.unsigned_abs() % 360, true)
+    } else {
+        (column.unsigned_abs(), false)
+    }
 }
 
 #[cfg(test)]
@@ -444,7 +448,13 @@ mod tests {
 
     #[test]
     fn the_heading_column_also_stores_whether_the_driver_moves() {
-        for (heading_deg, moving) in [(0, false), (0, true), (90, false), (359, true)] {
+        for (heading_deg, moving) in [
+            (0, false),
+            (0, true),
+            (90, false),
+            (359, true),
+            (360, false),
+        ] {
             let position = Position {
                 driver: DriverId::from(Uuid::from_u128(1)),
                 point: Point::from_e7(1, 1).unwrap(),
@@ -458,7 +468,7 @@ mod tests {
             };
             let column = heading_column(&position);
             assert_eq!(heading_from_column(column), (heading_deg, moving));
-            assert_eq!(column.unsigned_abs() % 360, heading_deg);
+            assert_eq!(column.unsigned_abs() % 360, heading_deg % 360);
         }
     }
 

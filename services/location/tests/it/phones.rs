@@ -6,7 +6,8 @@ use std::time::Duration;
 use hexcab_proto::{
     common::v1::LatLng,
     location::v1::{
-        DriverStatus, GetDriverPositionRequest, GetDriverTrackRequest, Ping, ReportPingsRequest,
+        DriverStatus, GetDriverPositionRequest, GetDriverTrackRequest, ListTrackPositionsRequest,
+        Ping, ReportPingsRequest,
     },
 };
 
@@ -125,7 +126,7 @@ async fn positions_sent_after_a_tunnel_are_part_of_the_track() {
     service.report(vec![before]).await;
     service.manual_clock.advance(Duration::from_secs(45));
     // The newest position comes first, followed by those that the phone had stored.
-    let sent = [(0, 0), (-30, 500), (-20, 1_000), (-10, 500)];
+    let sent = [(0, 0), (-30, 150), (-20, 300), (-10, 150)];
     let pings = sent.map(|(recorded_s, metres)| {
         ping(&service, north(metres), recorded_s, DriverStatus::EnRoute)
     });
@@ -134,5 +135,48 @@ async fn positions_sent_after_a_tunnel_are_part_of_the_track() {
     let asked = GetDriverTrackRequest { driver: driver(1) };
     let track = service.client.get_driver_track(asked).await.unwrap();
     let distance_m = track.into_inner().legs[0].distance_m;
-    assert!((1_990.0..2_010.0).contains(&distance_m), "{distance_m}");
+    assert!((570.0..630.0).contains(&distance_m), "{distance_m}");
+}
+
+#[tokio::test]
+async fn a_position_is_doubtful_after_a_jump_or_with_the_accuracy_of_a_radio_mast() {
+    let mut service = Service::start().await;
+    for (metres, accuracy_m, is_doubtful) in [
+        (0, 5, false),
+        (40, 200, false),
+        (3_000, 5, true),
+        (80, 5, false),
+        (120, 5_000, true),
+    ] {
+        service.manual_clock.advance(Duration::from_secs(4));
+        let sent = Ping {
+            accuracy_m,
+            ..ping(&service, north(metres), 0, DriverStatus::Available)
+        };
+        service.report(vec![sent]).await;
+        let found = service.client.find_nearby(around_centre()).await.unwrap();
+        let near = found.into_inner().drivers.remove(0);
+        assert_eq!(
+            near.doubtful, is_doubtful,
+            "{metres} m within {accuracy_m} m"
+        );
+        assert!(near.heading_deg < 360);
+    }
+}
+
+#[tokio::test]
+async fn a_faked_position_is_rejected_and_kept_as_evidence() {
+    let mut service = Service::start().await;
+    let faked = Ping {
+        is_mock: true,
+        ..ping(&service, north(0), 0, DriverStatus::EnRoute)
+    };
+    assert_eq!(service.report(vec![faked]).await, (0, 0, 1));
+    assert_eq!(position(&mut service).await, None);
+    let asked = ListTrackPositionsRequest {
+        driver: driver(1),
+        start_time_ms: 0,
+    };
+    let listed = service.client.list_track_positions(asked).await.unwrap();
+    assert!(listed.into_inner().positions[0].is_mock);
 }

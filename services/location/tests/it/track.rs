@@ -2,13 +2,15 @@
 
 use std::time::Duration;
 
-use hexcab_proto::location::v1::{DriverStatus, GetDriverTrackRequest, Ping};
+use hexcab_proto::location::v1::{
+    DriverStatus, GetDriverTrackRequest, ListTrackPositionsRequest, Ping,
+};
 
 use crate::service::{CENTRE, Service, driver, refusal};
 
-/// Reports a ping of driver 1 north of the centre, four seconds after the previous one.
+/// Reports a ping of driver 1 north of the centre, eight seconds after the previous one.
 async fn drive(service: &mut Service, north_e7: i32, status: DriverStatus) {
-    service.manual_clock.advance(Duration::from_secs(4));
+    service.manual_clock.advance(Duration::from_secs(8));
     let ping = Ping {
         lat_e7: CENTRE.lat_e7 + north_e7,
         status: status.into(),
@@ -33,9 +35,9 @@ async fn the_track_of_a_trip_has_two_legs() {
     for (north_e7, status) in [
         (0, DriverStatus::EnRoute),
         (10_000, DriverStatus::EnRoute),
-        (10_000, DriverStatus::OnTrip),
         (20_000, DriverStatus::OnTrip),
         (30_000, DriverStatus::OnTrip),
+        (40_000, DriverStatus::OnTrip),
         (90_000, DriverStatus::Available),
     ] {
         drive(&mut service, north_e7, status).await;
@@ -51,7 +53,10 @@ async fn the_track_of_a_trip_has_two_legs() {
         .legs
         .iter()
         .map(|leg| {
-            let line = leg.line.iter().map(|point| point.lat_e7 - CENTRE.lat_e7);
+            let line = leg
+                .line
+                .iter()
+                .map(|point| (point.lat_e7 - CENTRE.lat_e7 + 500) / 1_000);
             (
                 leg.status,
                 (leg.distance_m / 10.0).round() * 10.0,
@@ -62,13 +67,13 @@ async fn the_track_of_a_trip_has_two_legs() {
     assert_eq!(
         legs,
         [
-            (DriverStatus::EnRoute.into(), 110.0, vec![0, 10_000]),
-            (DriverStatus::OnTrip.into(), 220.0, vec![10_000, 30_000]),
+            (DriverStatus::EnRoute.into(), 110.0, vec![0, 10]),
+            (DriverStatus::OnTrip.into(), 330.0, vec![10, 40]),
         ]
     );
     let seconds = |time: Option<prost_types::Timestamp>| time.unwrap().seconds;
     let leg = track.legs[1].clone();
-    assert_eq!(seconds(leg.end_time) - seconds(leg.start_time), 8);
+    assert_eq!(seconds(leg.end_time) - seconds(leg.start_time), 16);
 }
 
 #[tokio::test]
@@ -78,4 +83,10 @@ async fn the_track_of_a_silent_driver_is_not_returned() {
     service.manual_clock.advance(Duration::from_secs(181));
     let (reason, ..) = refusal(service.client.get_driver_track(asked()).await);
     assert_eq!(reason, "DRIVER_NOT_SEEN");
+    let listed = ListTrackPositionsRequest {
+        driver: driver(1),
+        start_time_ms: 0,
+    };
+    let listed = service.client.list_track_positions(listed).await.unwrap();
+    assert_eq!(listed.into_inner().positions.len(), 1, "the ride goes on");
 }

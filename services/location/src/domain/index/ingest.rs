@@ -10,6 +10,7 @@
 
 use std::collections::HashMap;
 
+use hexcab_track::{Fix, Quality, can_drive};
 use hexcab_types::{DriverId, Point, Timestamp};
 
 use super::{
@@ -20,7 +21,10 @@ use super::{
     records::{Attributes, Slot},
     tiles::{self, Blocks},
 };
-use crate::domain::{Position, Status, Track};
+use crate::domain::{
+    Position, Status, Track,
+    track::{PhoneReport, stored_quality},
+};
 
 /// A second phone within this distance of the phone on the trip may be in the same car. Metres.
 const SAME_CAR_M: f64 = 500.0;
@@ -43,6 +47,16 @@ struct Entry {
     position: Position,
     /// How many seconds the phone's clock is behind.
     clock_lag_s: i32,
+    quality: Quality,
+}
+
+impl Entry {
+    fn report(&self, source: Source) -> PhoneReport {
+        PhoneReport {
+            quality: self.quality,
+            clock_lag_s: (source == Source::Ping).then_some(self.clock_lag_s),
+        }
+    }
 }
 
 /// Where a position comes from.
@@ -69,11 +83,17 @@ pub struct BatchOutcome {
 impl PositionBatch {
     /// Adds a position. The result refers to it by `number`.
     pub fn push(&mut self, number: u32, position: Position) {
+        self.push_reported(number, position, stored_quality(&position));
+    }
+
+    /// Adds a position with what its phone says about it. A faked one only extends the track.
+    pub fn push_reported(&mut self, number: u32, position: Position, quality: Quality) {
         self.entries.push(Entry {
             hash: Hash::new(position.driver),
             number,
             position,
             clock_lag_s: 0,
+            quality,
         });
     }
 
@@ -162,8 +182,12 @@ impl FleetIndex {
             let mut writer = CityWriter::new(self, city, source);
             writer.prefetch(entries().zip(&batch.slots));
             for (entry, slot) in entries().zip(&batch.slots) {
+                if entry.quality.is_faked {
+                    extend_track_late(&mut shard, entry, source);
+                    continue;
+                }
                 let outcome = if entry.position.recorded_ms < oldest_ms {
-                    extend_track_late(&mut shard, *slot, &entry.position, source);
+                    extend_track_late(&mut shard, entry, source);
                     UpdateOutcome::Stale
                 } else {
                     self.update(&mut shard, &mut writer, entry, *slot)
@@ -200,14 +224,15 @@ impl FleetIndex {
         &self,
         shard: &mut Shard,
         writer: &mut CityWriter<'_>,
-        Entry {
+        entry: &Entry,
+        slot: Option<Slot>,
+    ) -> UpdateOutcome {
+        let Entry {
             hash,
             position,
             clock_lag_s,
             ..
-        }: &Entry,
-        slot: Option<Slot>,
-    ) -> UpdateOutcome {
+        } = entry;
         // A driver who was unknown in the first pass may have been added by an earlier entry of
         // this batch.
         let known = slot.or_else(|| shard.drivers.find(*hash, position.driver, &self.records));
@@ -217,7 +242,7 @@ impl FleetIndex {
             };
             shard.drivers.insert(*hash, slot);
             self.add_to_tile(shard, writer, slot, position);
-            extend_track(shard, slot, None, position);
+            extend_track(shard, None, entry, writer.source);
             if writer.source == Source::Ping {
                 self.records.get(slot).set_clock_lag_s(*clock_lag_s);
             }
@@ -226,7 +251,7 @@ impl FleetIndex {
         let record = self.records.get(slot);
         let (attributes, point) = record.read_as_writer();
         if attributes.recorded_ms() >= position.recorded_ms {
-            extend_track_late(shard, Some(slot), position, writer.source);
+            extend_track_late(shard, entry, writer.source);
             return UpdateOutcome::Stale;
         }
         if is_other_phone(attributes, point, position) {
@@ -239,7 +264,12 @@ impl FleetIndex {
         let to = GridPoint::from(position.point);
         let old_city = record.city_relaxed();
         let before = Status::from_bits(attributes.status_bits());
-        extend_track(shard, slot, Some(before), position);
+        extend_track(shard, Some(before), entry, writer.source);
+        let position = &if writer.source == Source::Ping && is_jump(attributes, point, entry) {
+            position.doubted()
+        } else {
+            *position
+        };
         if old_city == writer.city && from.tile() == to.tile() {
             let mut is_first_change = false;
             let source = writer.source;
@@ -295,22 +325,29 @@ fn is_other_phone(known: Attributes, at: Point, position: &Position) -> bool {
     at.distance_m(position.point) > SAME_CAR_M + SPEED_MAX_M_S * later_s
 }
 
-/// Adds a position to the track that arrived after a newer one.
-fn extend_track_late(shard: &mut Shard, slot: Option<Slot>, position: &Position, source: Source) {
-    if source == Source::Ping
-        && Track::is_tracked(position.status)
-        && let Some(track) = slot.and_then(|slot| shard.tracks.get_mut(&slot))
-    {
-        track.add_late(position);
+/// Whether no car can have come from the known position. The return from a doubtful one is no jump.
+fn is_jump(known: Attributes, at: Point, entry: &Entry) -> bool {
+    let new = Fix {
+        quality: entry.quality,
+        ..Fix::new(entry.position.point, entry.position.recorded_ms)
+    };
+    !can_drive(&Fix::new(at, known.recorded_ms()), &new) && !known.is_doubtful()
+}
+
+/// Adds a position to the track that has not become the driver's newest.
+fn extend_track_late(shard: &mut Shard, entry: &Entry, source: Source) {
+    if source == Source::Ping && Track::is_tracked(entry.position.status) {
+        let track = shard.tracks.entry(entry.position.driver).or_default();
+        track.add_late_reported(&entry.position, entry.report(source));
     }
 }
 
 /// Positions from the store count, too: any replica can be asked for a track, and a driver's pings
 /// move to another replica during a ride.
-fn extend_track(shard: &mut Shard, slot: Slot, before: Option<Status>, position: &Position) {
-    if Track::is_tracked(position.status) {
-        let track = shard.tracks.entry(slot).or_default();
-        track.add(before, position);
+fn extend_track(shard: &mut Shard, before: Option<Status>, entry: &Entry, source: Source) {
+    if Track::is_tracked(entry.position.status) {
+        let track = shard.tracks.entry(entry.position.driver).or_default();
+        track.add_reported(before, &entry.position, entry.report(source));
     }
 }
 

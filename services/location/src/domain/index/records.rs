@@ -19,7 +19,9 @@ use hexcab_types::{DriverId, Point};
 use uuid::Uuid;
 
 use super::{CityNumber, ingest::Source};
-use crate::domain::{FeaturesNumber, Position, ProductNumber, Status};
+use crate::domain::{
+    FeaturesNumber, Position, ProductNumber, Status, position::DOUBTFUL_HEADING_DEG,
+};
 
 const CHUNK: usize = 4_096;
 const CHUNKS: usize = 4_096;
@@ -335,6 +337,10 @@ impl Attributes {
 
     pub const fn status_bits(self) -> u8 {
         (self.0 >> STATUS_SHIFT) as u8 & 3
+    }
+
+    pub const fn is_doubtful(self) -> bool {
+        (self.0 >> HEADING_SHIFT) as u16 & 511 == DOUBTFUL_HEADING_DEG
     }
 
     pub const fn product(self) -> ProductNumber {

@@ -44,6 +44,7 @@ fn pings() -> impl Strategy<Value = pb::StreamPingsRequest> {
                     accuracy_m,
                     driver_id,
                     feature_set,
+                    is_mock: false,
                 }
             },
         );
@@ -143,7 +144,8 @@ proptest! {
                 distance_m: found.distance_m,
                 age_ms: i32::try_from(found.age_ms).unwrap_or(i32::MAX),
                 status: parse::to_status(found.position.status).into(),
-                heading_deg: found.position.heading_deg.into(),
+                heading_deg: found.position.shown_heading_deg(),
+                doubtful: found.position.is_doubtful(),
                 inaccurate: found.position.inaccurate,
                 moving: found.position.moving,
                 features: known.names(found.position.features),

@@ -85,6 +85,7 @@ proptest! {
                 heading_deg: 0,
                 speed_cm_s: 0,
                 accuracy_m: 5, feature_set: 0,
+                is_mock: false,
             };
             let position = ping.validate(&products, &[]).unwrap();
             let mut batch = PositionBatch::default();
