@@ -29,7 +29,9 @@ use tonic::{Code, Status};
 
 use crate::{
     config::Config,
-    domain::{PickupCandidate, queues::WaitingDriver, reserved_vehicles::NeedBits},
+    domain::{
+        PickupCandidate, plan::PositionTrust, queues::WaitingDriver, reserved_vehicles::NeedBits,
+    },
     wire,
 };
 
@@ -273,7 +275,7 @@ pub fn location_streams(config: &Config) -> anyhow::Result<LocationServiceClient
 
 impl Location {
     /// Gets a driver's position as a candidate for a pickup; `None` when the position is older than
-    /// `max_age_ms`.
+    /// `max_age_ms`, or doubtful.
     ///
     /// # Errors
     /// The error of the location service; NOT_FOUND when it has no position of the driver.
@@ -295,7 +297,7 @@ impl Location {
         let position = convert::point(at.position, "position");
         Ok(position
             .ok()
-            .filter(|_| at.age_ms <= max_age_ms)
+            .filter(|_| at.age_ms <= max_age_ms && !at.doubtful)
             .map(|position| PickupCandidate {
                 driver,
                 position,
@@ -304,6 +306,7 @@ impl Location {
                 heading_deg: wire::heading_deg(at.moving, at.heading_deg),
                 has_trip: at.status() == DriverStatus::EnRoute,
                 offers: NeedBits::new(at.features.iter().map(String::as_str), needs),
+                trust: PositionTrust::Good,
             }))
     }
 }

@@ -19,6 +19,7 @@ use crate::domain::{
     AssignedTrip, Considered, Decision, PickupCandidate, Request, Rival, Trial, TripStatus,
     TripUpdate,
     missed_offers::OFFERS_MAX,
+    plan::PositionTrust,
     promised_rides::PromisedRide,
     queues::WaitingDriver,
     reserved_vehicles::NeedBits,
@@ -214,6 +215,13 @@ pub fn nearby(
         heading_deg: heading_deg(from.moving, from.heading_deg),
         has_trip: from.status() == location::DriverStatus::EnRoute,
         offers: NeedBits::new(from.features.iter().map(String::as_str), needs),
+        trust: if from.doubtful {
+            PositionTrust::Doubtful
+        } else if from.inaccurate {
+            PositionTrust::Inaccurate
+        } else {
+            PositionTrust::Good
+        },
     })
 }
 

@@ -77,6 +77,8 @@ pub struct Considered {
     pub cost_ms: i64,
     /// The need for whose riders the vehicle is kept, by its number in the city's rules.
     pub reserved_for: Option<u8>,
+    /// Whether the cost has a surcharge for an inaccurate or doubtful position.
+    pub is_position_unsure: bool,
 }
 
 impl Decision {

@@ -129,6 +129,9 @@ fn describe_rival(rival: &Rival, made: &Decision) -> String {
     let considered = made.considered.iter().find(|it| it.driver == rival.driver);
     let is_reserved = considered.is_some_and(|it| it.reserved_for.is_some());
     let Some((trip, trip_eta_s)) = rival.trip else {
+        if considered.is_some_and(|it| it.is_position_unsure) {
+            return format!("{nearer} was not chosen: the position of their phone is unsure.");
+        }
         if is_reserved {
             return format!(
                 "{nearer} was not chosen: the vehicle is kept for riders who need its equipment."

@@ -121,6 +121,7 @@ mod tests {
             position_age_ms: 0,
             cost_ms: 0,
             reserved_for: None,
+            is_position_unsure: false,
         }
     }
 

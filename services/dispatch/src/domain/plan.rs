@@ -45,6 +45,29 @@ pub struct PickupCandidate {
     pub has_trip: bool,
     /// Which of the city's needs the vehicle satisfies.
     pub offers: NeedBits,
+    pub trust: PositionTrust,
+}
+
+/// How sure it is that a car is where its phone says.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PositionTrust {
+    Good,
+    /// The car is within some blocks.
+    Inaccurate,
+    /// The position comes from a radio mast, or is a jump.
+    Doubtful,
+}
+
+impl PositionTrust {
+    /// How much longer another driver may need and still be preferred, seconds. A driver with a
+    /// doubtful position still gets a ride for which there is nobody else.
+    const fn surcharge_s(self) -> f64 {
+        match self {
+            Self::Good => 0.0,
+            Self::Inaccurate => 30.0,
+            Self::Doubtful => 900.0,
+        }
+    }
 }
 
 impl PickupCandidate {
@@ -199,7 +222,7 @@ pub fn plan(
         .collect();
     for ((_, candidates), reserved) in window.requests.iter_mut().zip(&reserved) {
         for (candidate, reservation) in candidates.iter_mut().zip(reserved) {
-            candidate.reserve_s = reservation.map_or(0.0, |it| it.wait_s.into());
+            candidate.reserve_s += reservation.map_or(0.0, |it| it.wait_s.into());
         }
     }
     if let Some(costs) = costs {
@@ -216,7 +239,7 @@ pub fn plan(
         .zip(&window.requests)
         .zip(&reserved)
         .map(|((found, (request, candidates)), reserved)| {
-            let considered = rank_by_cost(policy, request, candidates, reserved);
+            let considered = rank_by_cost(policy, request, candidates, reserved, &found.nearby);
             let chosen = drivers
                 .get(&request.trip)
                 .and_then(|driver| considered.iter().find(|it| it.driver == *driver))
@@ -242,11 +265,13 @@ fn rank_by_cost(
     request: &OpenRequest,
     candidates: &[Candidate],
     reserved: &[Option<Reservation>],
+    nearby: &[PickupCandidate],
 ) -> Vec<Considered> {
     let mut ranked: Vec<_> = candidates
         .iter()
         .zip(reserved)
-        .filter_map(|(candidate, reservation)| {
+        .zip(nearby)
+        .filter_map(|((candidate, reservation), near)| {
             Some(Considered {
                 driver: candidate.driver,
                 eta_s: candidate.eta_s,
@@ -254,6 +279,7 @@ fn rank_by_cost(
                 position_age_ms: (candidate.position_age_s * 1_000.0) as i32,
                 cost_ms: policy.cost_ms(request, candidate)?,
                 reserved_for: reservation.map(|it| it.need),
+                is_position_unsure: near.trust != PositionTrust::Good,
             })
         })
         .collect();
@@ -332,7 +358,12 @@ fn etas(found: &RequestCandidates, road: &dyn RoadTimes, hour: HourOfWeek) -> Ve
         position_age_s: f64::from(near.age_ms) / 1_000.0,
         free_in_s: 0.0,
         here_cost_s: 0.0,
-        reserve_s: 0.0,
+        // No driver loses their trip because of a bad position.
+        reserve_s: if found.held == Some(near.driver) {
+            0.0
+        } else {
+            near.trust.surcharge_s()
+        },
     };
     found.nearby.iter().zip(legs).map(candidate).collect()
 }

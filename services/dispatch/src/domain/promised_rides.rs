@@ -115,6 +115,7 @@ mod tests {
             heading_deg: None,
             has_trip: false,
             offers: Default::default(),
+            trust: crate::domain::plan::PositionTrust::Good,
         };
         RequestCandidates {
             request: Arc::new(Request {

@@ -20,7 +20,9 @@ use super::Window;
 use crate::{
     domain::{
         AssignedTrip, PickupCandidate, Request, RequestCandidates, WindowInput, WindowRequest,
-        missed_offers, plan, promised_rides,
+        missed_offers,
+        plan::{self, PositionTrust},
+        promised_rides,
     },
     peers::CallResults,
 };
@@ -274,6 +276,9 @@ impl Window<'_> {
             };
             nearby.extend(own);
         }
+        // Without a position, the driver keeps the trip.
+        nearby
+            .retain(|near| near.driver != assigned.driver || near.trust != PositionTrust::Doubtful);
         RequestCandidates {
             request: assigned.request.clone(),
             nearby,

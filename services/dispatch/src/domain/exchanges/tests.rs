@@ -27,6 +27,7 @@ fn planned(n: u128, held: Option<u128>, chosen: Option<u128>, etas: &[(u128, f64
         position_age_ms: 0,
         cost_ms: 0,
         reserved_for: None,
+        is_position_unsure: false,
     };
     RequestPlan {
         request: Arc::new(Request {

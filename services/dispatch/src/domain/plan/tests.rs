@@ -73,6 +73,7 @@ fn near(n: u128, lat: f64) -> PickupCandidate {
         heading_deg: None,
         has_trip: false,
         offers: NeedBits::default(),
+        trust: PositionTrust::Good,
     }
 }
 
@@ -207,6 +208,27 @@ fn a_single_driver_gets_the_shorter_ride_if_the_ride_time_has_a_weight() {
     };
     assert_eq!(served(0.25), [false, true]);
     assert_eq!(served(0.0), [true, false]);
+}
+
+#[test]
+fn a_position_that_can_be_trusted_is_preferred() {
+    use PositionTrust::{Doubtful, Good, Inaccurate};
+    // A thousandth of a degree takes 11 s.
+    for (trust, other_lat, expected) in [
+        (Good, Some(37.771), 1),
+        (Inaccurate, Some(37.771), 2),
+        (Inaccurate, Some(37.775), 1),
+        (Doubtful, Some(37.80), 2),
+        (Doubtful, None, 1),
+    ] {
+        let mut nearby = vec![PickupCandidate {
+            trust,
+            ..near(1, 37.77)
+        }];
+        nearby.extend(other_lat.map(|lat| near(2, lat)));
+        let chosen = planned(vec![found(1, 37.77, nearby)])[0].chosen.unwrap();
+        assert_eq!(chosen.driver, driver(expected), "{trust:?}, {other_lat:?}");
+    }
 }
 
 #[test]

@@ -58,6 +58,7 @@ fn cab(number: u128, position: Point, offers: &str, pickup: Point) -> PickupCand
         heading_deg: None,
         has_trip: false,
         offers: NeedBits::new(offers.split(','), &NEEDS),
+        trust: crate::domain::plan::PositionTrust::Good,
     }
 }
 
