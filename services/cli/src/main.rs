@@ -40,11 +40,8 @@ async fn main() -> ExitCode {
 /// quarter of the CPU time.
 #[cfg(target_os = "linux")]
 fn choose_page_size(command: &Command) {
-    let has_many_connections = match command {
-        Command::Service(service) => service.words[0] == "gateway",
-        Command::Simulate(_) => true,
-        _ => false,
-    };
+    let has_many_connections = matches!(command, Command::Simulate(_))
+        || matches!(command, Command::Service(service) if service.words[0] == "gateway");
     // Both values are set, because a process inherits the flag. It works with any page size.
     let _ = nix::sys::prctl::set_thp_disable(!has_many_connections);
 }

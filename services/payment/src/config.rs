@@ -174,7 +174,7 @@ pub struct ProcessorConfig {
     /// account share its limit.
     pub requests_per_s: u32,
     /// How long a rider can confirm a hold if their bank wants that (3-D Secure), in seconds of
-    /// real time. After that the hold counts as declined, and the trip is cancelled.
+    /// real time. After that the hold counts as declined. The trip is cancelled, unless it is booked.
     pub confirm_within_s: u32,
     /// How often the processor's fees and its payouts to the bank are posted to the ledger, in
     /// seconds of real time. 0 posts nothing, for those who enter them with SQL.

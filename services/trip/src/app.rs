@@ -13,7 +13,8 @@ use hexcab_proto::trip::v1::{
     handover_service_server::HandoverServiceServer, link_service_server::LinkServiceServer,
     objection_service_server::ObjectionServiceServer, queue_service_server::QueueServiceServer,
     rating_service_server::RatingServiceServer, report_service_server::ReportServiceServer,
-    trip_search_service_server::TripSearchServiceServer, trip_service_server::TripServiceServer,
+    track_service_server::TrackServiceServer, trip_search_service_server::TripSearchServiceServer,
+    trip_service_server::TripServiceServer,
 };
 
 use crate::{
@@ -23,7 +24,7 @@ use crate::{
     grpc::{
         TripApi, blocks::BlockApi, bookings::BookingApi, handovers::HandoverApi, links::LinkApi,
         objections::ObjectionApi, queues::QueueApi, ratings::RatingApi, report::ReportApi,
-        trip_search::TripSearchApi,
+        tracks::TrackApi, trip_search::TripSearchApi,
     },
     months,
     store::TripStore,
@@ -110,6 +111,10 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     )))
     .add(ObjectionServiceServer::new(ObjectionApi::new(
         trips.clone(),
+    )))
+    .add(TrackServiceServer::new(TrackApi::start(
+        trips.clone(),
+        &tasks,
     )))
     .add(LinkServiceServer::new(LinkApi::new(trips.clone())))
     .add(HandoverServiceServer::new(HandoverApi::new(trips.clone())))

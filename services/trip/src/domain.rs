@@ -8,7 +8,8 @@
 //! - [`deadline`](mod@deadline) says until when a trip may stay in its state, and which command
 //!   follows.
 //! - `offer`, `ride`, `waiting`, `destination`, `unfinished` and `cancellation` have one rule each.
-//!   `settlement`, [`meter`] and `tax` compute what a ride costs.
+//!   `settlement`, [`meter`] and `tax` compute what a ride costs, and `evidence` what the
+//!   driver's positions change about it.
 //! - [`booked`] has the rules of trips that are booked ahead.
 //! - [`reassignment`] gives a trip to another driver or fleet.
 //! - [`records`] has the rules for links, objections, the search and erasure.
@@ -26,6 +27,7 @@ pub mod trip;
 pub(crate) mod booked;
 mod cancellation;
 mod destination;
+mod evidence;
 mod offer;
 pub(crate) mod order;
 pub(crate) mod reassignment;
@@ -57,6 +59,7 @@ pub use decide::decide;
 pub use event::{
     Actor, Event, Exchanged, FormerDriver, Intervention, Moved, PromiseEnd, Redirected, ReleasedBy,
 };
+pub use evidence::{Evidence, Finding};
 pub use order::directions::{Passenger, Place, Places};
 pub use order::search::{NewTrip, request};
 pub use order::trip_limit::{TripLimit, TripLimits};

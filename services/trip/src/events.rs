@@ -1,5 +1,5 @@
 //! Encodes the events of topic `hexcab.trip.v1`, and consumes the events of payment and identity. A
-//! declined hold cancels its trip, an erased account removes personal data from its trips
+//! declined hold usually cancels its trip, an erased account removes personal data from its trips
 //! ([`erasure`]), and drivers move between fleets.
 //!
 //! An event and its effect are one transaction, so a repeated event has no effect. An event that
@@ -60,7 +60,7 @@ impl Handler for PaymentEvents {
             .map_err(to_failure)?;
         match consumed {
             ConsumeResult::Executed(trip) => {
-                tracing::info!(trip.id = %trip.id, "cancelled the trip because its hold was declined")
+                tracing::info!(trip.id = %trip.id, state = trip.state.name(), "the hold of the trip was declined")
             }
             ConsumeResult::Refused(refusal) => {
                 tracing::info!(
@@ -92,10 +92,15 @@ async fn move_driver(trips: &TripStore, event: &Incoming) -> Result<(), Failure>
 /// The command that follows from an event of payment, if any.
 fn command_for(payment: &PaymentEvent) -> Result<Option<(TripId, Command)>, Failure> {
     match &payment.event {
-        Some(Happened::HoldDeclined(_)) => {
+        Some(Happened::HoldDeclined(declined)) => {
             let trip =
                 name(&payment.trip, "trip").map_err(|error| Failure::Poison(error.to_string()))?;
-            Ok(Some((trip, Command::Cancel(Canceller::PaymentDeclined))))
+            let command = if declined.is_unconfirmed {
+                Command::NoteUnconfirmedHold
+            } else {
+                Command::Cancel(Canceller::PaymentDeclined)
+            };
+            Ok(Some((trip, command)))
         }
         Some(
             Happened::HoldPlaced(_)

@@ -9,6 +9,7 @@ mod parse;
 pub mod queues;
 pub mod ratings;
 pub mod report;
+pub mod tracks;
 mod trip_limit;
 pub mod trip_search;
 
@@ -94,11 +95,27 @@ macro_rules! execute {
         let key = request_key($rpc, &$request.request_id, &$request)?;
         let command = $command;
         let trip = parse::trip(&$request.name)?;
-        log_operator(trip, &command);
+        log_operator(trip, command.without_evidence());
         let answered = $self.trips.execute(key, trip, command).await?;
         Ok(Response::new(proto::$response {
             trip: answer(&answered)?,
         }))
+    }};
+}
+
+/// Like `execute!`, for a request with evidence. The car moves on between a request and its retry,
+/// so the evidence is no part of what the request id stands for.
+macro_rules! execute_with_evidence {
+    ($self:ident, $request:ident, $rpc:literal, $response:ident, $command:expr) => {{
+        let mut $request = $request;
+        let evidence = $request.get_mut().evidence.take();
+        execute!(
+            $self,
+            $request,
+            $rpc,
+            $response,
+            wire::evidence::with_evidence($command, evidence)?
+        )
     }};
 }
 
@@ -245,7 +262,7 @@ impl TripService for TripApi {
         &self,
         request: Request<proto::StartTripRequest>,
     ) -> Result<Response<proto::StartTripResponse>, Status> {
-        execute!(
+        execute_with_evidence!(
             self,
             request,
             "StartTrip",
@@ -312,9 +329,10 @@ impl TripService for TripApi {
         request: Request<proto::CompleteTripRequest>,
     ) -> Result<Response<proto::CompleteTripResponse>, Status> {
         let request = request.into_inner();
-        // The rate follows from the driven way at the first request, so a repeated one has none.
+        // The rate and the evidence follow from the track at the first request, so a retry has none.
         let without_rate = proto::CompleteTripRequest {
             metered_tax_bp: None,
+            evidence: None,
             ..request.clone()
         };
         let key = request_key("CompleteTrip", &request.request_id, &without_rate)?;
@@ -327,6 +345,7 @@ impl TripService for TripApi {
             driver: name(&request.driver, "driver")?,
             settlement: parse::driver_settlement(&request)?,
         };
+        let command = wire::evidence::with_evidence(command, request.evidence)?;
         let trip = parse::trip(&request.name)?;
         let answered = self.trips.execute(key, trip, command).await?;
         Ok(Response::new(proto::CompleteTripResponse {
@@ -338,7 +357,7 @@ impl TripService for TripApi {
         &self,
         request: Request<proto::CancelTripRequest>,
     ) -> Result<Response<proto::CancelTripResponse>, Status> {
-        execute!(
+        execute_with_evidence!(
             self,
             request,
             "CancelTrip",
@@ -366,7 +385,7 @@ impl TripService for TripApi {
         &self,
         request: Request<proto::ReportNoShowRequest>,
     ) -> Result<Response<proto::ReportNoShowResponse>, Status> {
-        execute!(
+        execute_with_evidence!(
             self,
             request,
             "ReportNoShow",
@@ -418,7 +437,7 @@ impl TripService for TripApi {
         &self,
         request: Request<proto::ForceCompleteTripRequest>,
     ) -> Result<Response<proto::ForceCompleteTripResponse>, Status> {
-        execute!(
+        execute_with_evidence!(
             self,
             request,
             "ForceCompleteTrip",

@@ -1,6 +1,7 @@
 //! Converts trips and their events to protos, for responses and for published events.
 
 mod details;
+pub(crate) mod evidence;
 
 use hexcab_proto::{convert::to_timestamp, trip::v1 as proto};
 use hexcab_types::{
@@ -84,6 +85,8 @@ impl From<&Trip> for proto::Trip {
             promise: promise(trip),
             meter: meter(trip),
             fleet: fleet_name(trip.fleet.as_ref()),
+            evidence: trip.evidence.map(Into::into),
+            is_payment_unconfirmed: trip.is_payment_unconfirmed,
             commissions: trip.commissions.iter().map(commission).collect(),
             waiting_fee: ride.map(|ride| ride.waiting_fee.into()),
             driver_due: trip.driver_due().map(Money::into),
@@ -261,6 +264,12 @@ fn event_body(event: &Event) -> proto::trip_event::Event {
         Event::Released { driver, by, .. } => Proto::Released(release_body(*driver, by)),
         Event::Exchanged(exchanged) => Proto::Exchanged(exchange_body(exchanged)),
         Event::Expired => Proto::Expired(proto::TripExpired {}),
+        Event::PaymentUnconfirmed => Proto::PaymentUnconfirmed(proto::PaymentUnconfirmed {}),
+        Event::PaymentMethodChanged { operator, .. } => {
+            Proto::PaymentMethodChanged(proto::PaymentMethodChanged {
+                operator: operator.name(),
+            })
+        }
     }
 }
 

@@ -120,6 +120,7 @@ impl HistoryChecks {
             }
             Event::Exchanged(by) => self.exchange(message, by),
             Event::Cancelled(_) => self.open = None,
+            Event::PaymentUnconfirmed(_) | Event::PaymentMethodChanged(_) => {}
             Event::Moved(moved)
                 if self
                     .open

@@ -288,6 +288,8 @@ fn notified_of_order(event: &TripEvent, what: &Event, after: &Trip) -> Vec<(Stri
         | Event::OfferDeclined(_)
         | Event::PromiseConfirmed(_)
         | Event::DriverKept(_)
+        | Event::PaymentUnconfirmed(_)
+        | Event::PaymentMethodChanged(_)
         | Event::HandedOver(_) => Vec::new(),
         Event::DestinationChanged(changed) => [&after.rider, &after.driver]
             .into_iter()

@@ -115,6 +115,10 @@ fn trips(records: &MoneyRecords) -> CheckResult {
 }
 
 fn compare_money(trip: &Trip, intent: &Intent) -> Option<String> {
+    // Payment learns of a change to a payment in the car when the trip ends.
+    if trip.was_unconfirmed && is_open(&trip.state) && intent.state == "DECLINED" {
+        return None;
+    }
     let same = (trip.rider, &trip.currency, &trip.payment_method)
         == (intent.rider, &intent.currency, &intent.method);
     if !same {

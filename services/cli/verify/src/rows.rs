@@ -153,7 +153,8 @@ pub const MONEY: &[SqlCheck] = &[
         count_sql: "SELECT count(*) FROM intents",
         violations_sql: "WITH due (intent, kind, times) AS (
                   SELECT id, 'HoldPlaced', 1 FROM intents WHERE held_minor > 0
-                  UNION ALL SELECT id, 'HoldDeclined', 1 FROM intents WHERE state = 'DECLINED'
+                  UNION ALL SELECT id, 'HoldDeclined', 1 FROM intents
+                            WHERE state = 'DECLINED' OR (method <> 'CARD' AND id IN (SELECT intent FROM work WHERE step = 'hold'))
                   UNION ALL SELECT intent, 'ConfirmationRequired', 1 FROM confirmations
                   UNION ALL SELECT id, 'Captured', 1 FROM intents WHERE captured_minor > 0
                   UNION ALL SELECT id, 'CaptureFailed', 1 FROM intents WHERE state = 'CAPTURE_FAILED'

@@ -32,4 +32,16 @@
 ('ARRIVED',     'TripReleased',  'REQUESTED'),
 ('ARRIVED',     'TripCancelled', 'CANCELLED'),
 ('IN_PROGRESS', 'TripCompleted', 'COMPLETED'),
-('IN_PROGRESS', 'TripCancelled', 'CANCELLED')
+('IN_PROGRESS', 'TripCancelled', 'CANCELLED'),
+('SCHEDULED',   'PaymentUnconfirmed',   'SCHEDULED'),
+('REQUESTED',   'PaymentUnconfirmed',   'REQUESTED'),
+('OFFERED',     'PaymentUnconfirmed',   'OFFERED'),
+('EN_ROUTE',    'PaymentUnconfirmed',   'EN_ROUTE'),
+('ARRIVED',     'PaymentUnconfirmed',   'ARRIVED'),
+('IN_PROGRESS', 'PaymentUnconfirmed',   'IN_PROGRESS'),
+('SCHEDULED',   'PaymentMethodChanged', 'SCHEDULED'),
+('REQUESTED',   'PaymentMethodChanged', 'REQUESTED'),
+('OFFERED',     'PaymentMethodChanged', 'OFFERED'),
+('EN_ROUTE',    'PaymentMethodChanged', 'EN_ROUTE'),
+('ARRIVED',     'PaymentMethodChanged', 'ARRIVED'),
+('IN_PROGRESS', 'PaymentMethodChanged', 'IN_PROGRESS')

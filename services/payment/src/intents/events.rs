@@ -182,6 +182,8 @@ fn phase(event: trip_event::Event) -> Option<TripPhase> {
         | E::HandedOver(_)
         | E::Moved(_)
         | E::DriverKept(_)
+        | E::PaymentUnconfirmed(_)
+        | E::PaymentMethodChanged(_)
         | E::OfferMade(_)
         | E::OfferAccepted(_)
         | E::OfferDeclined(_)

@@ -46,7 +46,7 @@ const PENDING_CHECK_DELAY: Duration = Duration::from_secs(300);
 /// reports it earlier.
 const CONFIRMATION_CHECK_DELAY: Duration = Duration::from_secs(10);
 /// The decline code for a hold or a tip that the rider did not confirm in time.
-const NOT_CONFIRMED: &str = "not_confirmed";
+pub(super) const NOT_CONFIRMED: &str = "not_confirmed";
 /// The maximum difference that is assumed between the processor's clock and the database's clock.
 const CLOCK_SKEW_MAX: Duration = Duration::from_secs(60);
 /// How often the database is checked for steps of processes that stopped before they could carry

@@ -21,8 +21,9 @@ use hexcab_proto::{
     },
     pricing::v1::{GetQuoteRequest, Quote, pricing_service_client::PricingServiceClient},
     trip::v1::{
-        Extra, GetCarrierRequest, GetTripRequest, Meter, Trip,
-        handover_service_client::HandoverServiceClient, trip_service_client::TripServiceClient,
+        Extra, GetCarrierRequest, GetSavedTrackRequest, GetTripRequest, Meter, Trip,
+        handover_service_client::HandoverServiceClient, track_service_client::TrackServiceClient,
+        trip_service_client::TripServiceClient,
     },
 };
 use hexcab_types::{BasisPoints, CityId, DriverId, Money, ProductId, Timestamp, TripId};
@@ -70,6 +71,7 @@ pub trait Rides: Send + Sync {
 pub struct RideServices {
     trip: TripServiceClient<Channel>,
     handovers: HandoverServiceClient<Channel>,
+    tracks: TrackServiceClient<Channel>,
     fleets: Option<FleetServiceClient<Channel>>,
     drivers: Option<DriverServiceClient<Channel>>,
     pricing: Option<PricingServiceClient<Channel>>,
@@ -98,6 +100,7 @@ impl RideServices {
         let identity = configured(&peers.identity)?;
         Ok(Some(Self {
             handovers: HandoverServiceClient::new(trip.clone()),
+            tracks: TrackServiceClient::new(trip.clone()),
             trip: TripServiceClient::new(trip),
             fleets: identity.clone().map(FleetServiceClient::new),
             drivers: identity.map(DriverServiceClient::new),
@@ -174,6 +177,9 @@ impl RideServices {
     /// The driver's track. Location forgets it after some minutes, so a receipt does not wait for a
     /// service that is down.
     async fn track(&self, trip: &Trip) -> Vec<TrackLeg> {
+        if let Some(leg) = self.saved_track(trip).await {
+            return vec![leg];
+        }
         let Some(mut location) = self.location.clone() else {
             return Vec::new();
         };
@@ -187,6 +193,16 @@ impl RideServices {
                 Vec::new()
             }
         }
+    }
+
+    /// The track by which a ride was priced. Location may have lost a part of it.
+    async fn saved_track(&self, trip: &Trip) -> Option<TrackLeg> {
+        trip.meter.as_ref().filter(|meter| meter.is_by_way)?;
+        let request = GetSavedTrackRequest {
+            trip: trip.name.clone(),
+        };
+        let saved = self.tracks.clone().get_saved_track(request).await.ok()?;
+        route::saved_leg(saved.into_inner().positions)
     }
 }
 

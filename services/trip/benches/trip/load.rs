@@ -151,6 +151,7 @@ pub async fn run_trip(
             request_id: id(),
             driver: driver(),
             start_code: trip_ids.start_code.clone(),
+            evidence: None,
         }
     );
     call!(
@@ -164,6 +165,7 @@ pub async fn run_trip(
             extras: Vec::new(),
             paid_with: 0,
             metered_tax_bp: None,
+            evidence: None,
         }
     );
     Ok(())

@@ -200,6 +200,8 @@ impl Monitor {
             | Event::Called { .. }
             | Event::DriverKept { .. }
             | Event::DestinationChanged(_)
+            | Event::PaymentUnconfirmed
+            | Event::PaymentMethodChanged { .. }
             | Event::HandedOver { .. } => self.expect(I3, false),
         }
     }

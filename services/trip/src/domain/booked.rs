@@ -4,3 +4,4 @@ pub mod booking;
 pub mod call;
 pub(super) mod new_time;
 pub(super) mod schedule;
+pub mod unconfirmed;

@@ -128,5 +128,6 @@ fn cancelled(trip: &Trip, cancellation: Cancellation) -> Event {
         cancellation,
         progress: trip.state.progress(),
         offered_driver,
+        evidence: None,
     }
 }

@@ -6,7 +6,7 @@ use hexcab_types::{
     id::{FleetId, HandoverId},
 };
 
-use super::{Intervention, PaymentMethod, Place, PromiseEnd, StartCode};
+use super::{Evidence, Intervention, PaymentMethod, Place, PromiseEnd, StartCode};
 
 // Released paths.
 pub use super::Actor;
@@ -119,9 +119,29 @@ pub enum Command {
         operator: OperatorId,
         note: String,
     },
+    /// The rider has not confirmed the hold for their bank in time.
+    NoteUnconfirmedHold,
+    /// An operator has the ride paid in the car, because its hold was not confirmed.
+    PayInCar {
+        operator: OperatorId,
+        method: PaymentMethod,
+    },
+    /// A command that can cost the rider money, with what the driver's positions show.
+    WithEvidence {
+        command: Box<Command>,
+        evidence: Evidence,
+    },
 }
 
 impl Command {
+    pub const fn without_evidence(&self) -> &Self {
+        if let Self::WithEvidence { command, .. } = self {
+            command
+        } else {
+            self
+        }
+    }
+
     /// The rider who sends the command, if one does.
     pub fn rider(&self) -> Option<RiderId> {
         if let Self::Cancel(Canceller::Rider { rider, .. }) | Self::Call(Actor::Rider(rider)) = self
@@ -170,6 +190,9 @@ impl Command {
             Self::Assign(_) => "assign",
             Self::HandOver(_) => "hand over",
             Self::ForceEnd { .. } => "force end",
+            Self::NoteUnconfirmedHold => "note unconfirmed hold",
+            Self::PayInCar { .. } => "pay in car",
+            Self::WithEvidence { command, .. } => command.name(),
         }
     }
 }

@@ -15,8 +15,8 @@ use hexcab_types::Timestamp;
 
 use super::{
     Arrival, Booking, Command, Event, Refusal, Ride, Rules, State, Trip,
-    booked::{booking, call, new_time, schedule},
-    cancellation, destination, offer,
+    booked::{booking, call, new_time, schedule, unconfirmed},
+    cancellation, destination, evidence, offer,
     order::search,
     reassignment::{assignment, exchange, handover, release},
     ride, unfinished, waiting,
@@ -35,8 +35,9 @@ pub fn decide(
     use Command::{
         Accept, Activate, Arrive, Assign, Call, Cancel, ChangeDestination, CloseRide, Complete,
         ConfirmPromise, Decline, EndPromise, Exchange, ExpireOffer, ExpireRequest, ForceComplete,
-        ForceEnd, ForceStart, GiveUpCall, HandOver, KeepDriver, Move, NoShow, Offer, OrderAgain,
-        PickupTimeout, Promise, Reassign, Release, Remind, Start, Withdraw,
+        ForceEnd, ForceStart, GiveUpCall, HandOver, KeepDriver, Move, NoShow, NoteUnconfirmedHold,
+        Offer, OrderAgain, PayInCar, PickupTimeout, Promise, Reassign, Release, Remind, Start,
+        WithEvidence, Withdraw,
     };
     use State::{
         Arrived, Cancelled, Completed, EnRoute, Expired, InProgress, Offered, Requested, Scheduled,
@@ -50,6 +51,11 @@ pub fn decide(
         return Err(Refusal::NotYourTrip);
     }
     match (&trip.state, command) {
+        (_, WithEvidence { command, evidence }) => {
+            let event = decide(trip, command, rules, now)?;
+            evidence::weigh(trip, event, *evidence, rules, now)
+        }
+
         (Scheduled(booked), Activate) => schedule::activate(trip, booked, rules, now),
         (Scheduled(booked), Remind) => booking::remind(trip, booked, now),
         (Scheduled(booked), Promise(new)) => booking::promise(trip, booked, new, now),
@@ -282,6 +288,14 @@ pub fn decide(
             Scheduled(_) | Requested | Offered(_) | EnRoute(_) | Arrived(_) | InProgress(_),
             ForceEnd { operator, note },
         ) => Ok(cancellation::by_operator(trip, *operator, note)),
+        (
+            Scheduled(_) | Requested | Offered(_) | EnRoute(_) | Arrived(_) | InProgress(_),
+            NoteUnconfirmedHold,
+        ) => unconfirmed::note(trip, rules, now),
+        (
+            Scheduled(_) | Requested | Offered(_) | EnRoute(_) | Arrived(_) | InProgress(_),
+            PayInCar { operator, method },
+        ) => unconfirmed::pay_in_car(trip, *operator, *method, rules),
 
         (
             Completed { .. } | Cancelled { .. } | Expired { .. },
@@ -316,6 +330,8 @@ pub fn decide(
             | Withdraw { .. }
             | Assign(_)
             | HandOver(_)
+            | NoteUnconfirmedHold
+            | PayInCar { .. }
             | ForceEnd { .. },
         ) => Err(refusal_after_end(&trip.state)),
     }

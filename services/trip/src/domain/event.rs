@@ -7,8 +7,8 @@ use hexcab_types::{
 };
 
 use super::{
-    Acceptance, Additions, Arrival, Booking, Cancellation, Completion, ExclusionReason, Offer,
-    Order, PaymentMethod, Progress, Ride, State,
+    Acceptance, Additions, Arrival, Booking, Cancellation, Completion, Evidence, ExclusionReason,
+    Offer, Order, PaymentMethod, Progress, Ride, State,
 };
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -114,6 +114,7 @@ pub enum Event {
         waiting_fee: Money,
         /// The operator who started the ride without the code, if one did.
         forced_by: Option<Intervention>,
+        evidence: Option<Evidence>,
     },
     /// The ride reached its destination.
     Completed {
@@ -129,6 +130,7 @@ pub enum Event {
         meter_tax: Option<BasisPoints>,
         /// The operator who completed the ride instead of the driver, if one did.
         completion: Option<Completion>,
+        evidence: Option<Evidence>,
     },
     Cancelled {
         /// Who cancelled the trip and why, and the fee.
@@ -137,6 +139,7 @@ pub enum Event {
         progress: Progress,
         /// The driver who had an open offer or had promised the trip, if there was one.
         offered_driver: Option<DriverId>,
+        evidence: Option<Evidence>,
     },
     /// The driver gave the trip back, or lost it. The search begins again.
     Released {
@@ -152,6 +155,13 @@ pub enum Event {
     Exchanged(Box<Exchanged>),
     /// No driver was found in time.
     Expired,
+    /// The booked ride goes on without a hold.
+    PaymentUnconfirmed,
+    /// The ride is paid in the car instead.
+    PaymentMethodChanged {
+        method: PaymentMethod,
+        operator: OperatorId,
+    },
 }
 
 /// What an operator did, and why.
@@ -220,6 +230,7 @@ impl Event {
             Self::Moved(_)
                 | Self::Called { .. }
                 | Self::DestinationChanged(_)
+                | Self::PaymentMethodChanged { .. }
                 | Self::Completed {
                     paid_otherwise: Some(_),
                     ..
@@ -256,6 +267,8 @@ impl Event {
             Self::Released { .. } => "TripReleased",
             Self::Exchanged(_) => "TripExchanged",
             Self::Expired => "TripExpired",
+            Self::PaymentUnconfirmed => "PaymentUnconfirmed",
+            Self::PaymentMethodChanged { .. } => "PaymentMethodChanged",
         }
     }
 }

@@ -114,6 +114,7 @@ pub fn started(
             ..arrival.clone()
         },
         forced_by: forced_by.cloned(),
+        evidence: None,
     })
 }
 

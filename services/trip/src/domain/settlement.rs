@@ -66,6 +66,7 @@ pub fn completed(
         paid_otherwise: Some(method).filter(|method| *method != trip.order.payment_method),
         meter_tax: settlement.metered.and(settlement.metered_tax),
         completion,
+        evidence: None,
     })
 }
 

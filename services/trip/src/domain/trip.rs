@@ -9,7 +9,9 @@ use hexcab_types::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{Acceptance, Additions, Arrival, Event, Exclusion, ExclusionReason, Ride, State};
+use super::{
+    Acceptance, Additions, Arrival, Event, Evidence, Exclusion, ExclusionReason, Ride, State,
+};
 
 // Released paths.
 pub use super::{Order, PaymentMethod, StartCode};
@@ -39,6 +41,10 @@ pub struct Trip {
     pub request_expires_at: Timestamp,
     /// When payment placed the hold on the card, if the trip was moved afterwards.
     pub held_since: Option<Timestamp>,
+    /// What the driver's positions showed when a fee or the price was decided.
+    pub evidence: Option<Evidence>,
+    /// Whether the trip is to be paid by card, but has no hold, because the rider did not confirm it.
+    pub is_payment_unconfirmed: bool,
     /// When the trip was requested or booked, by the city's clock.
     pub created_at: Timestamp,
     /// When the last event happened, by the city's clock.
@@ -61,6 +67,8 @@ impl Trip {
             excluded: Vec::new(),
             request_expires_at: at,
             held_since: None,
+            evidence: None,
+            is_payment_unconfirmed: false,
             created_at: at,
             updated_at: at,
         }
@@ -176,12 +184,16 @@ impl Trip {
                 arrival,
                 waiting_fee,
                 forced_by,
-            } => State::InProgress(Ride {
-                arrival: arrival.clone(),
-                at,
-                waiting_fee: *waiting_fee,
-                started_by: forced_by.as_ref().map(|by| by.operator),
-            }),
+                evidence,
+            } => {
+                self.evidence = *evidence;
+                State::InProgress(Ride {
+                    arrival: arrival.clone(),
+                    at,
+                    waiting_fee: *waiting_fee,
+                    started_by: forced_by.as_ref().map(|by| by.operator),
+                })
+            }
             Event::Completed {
                 ride,
                 charge,
@@ -190,7 +202,9 @@ impl Trip {
                 paid_otherwise,
                 meter_tax,
                 completion,
+                evidence,
             } => {
+                self.evidence = evidence.or(self.evidence);
                 self.order.payment_method = paid_otherwise.unwrap_or(self.order.payment_method);
                 if let (Some(terms), Some(tax)) = (&mut self.order.meter, meter_tax) {
                     terms.tax = *tax;
@@ -208,11 +222,15 @@ impl Trip {
                 cancellation,
                 progress,
                 offered_driver: _,
-            } => State::Cancelled {
-                cancellation: cancellation.clone(),
-                progress: progress.clone(),
-                at,
-            },
+                evidence,
+            } => {
+                self.evidence = *evidence;
+                State::Cancelled {
+                    cancellation: cancellation.clone(),
+                    progress: progress.clone(),
+                    at,
+                }
+            }
             Event::Exchanged(exchanged) => {
                 self.offer_number = exchanged.acceptance.offer_number;
                 if let Some(former) = exchanged.former {
@@ -225,6 +243,16 @@ impl Trip {
                 State::EnRoute(exchanged.acceptance.clone())
             }
             Event::Expired => State::Expired { at },
+            Event::PaymentUnconfirmed => {
+                self.is_payment_unconfirmed = true;
+                self.state
+            }
+            Event::PaymentMethodChanged { method, .. } => {
+                self.is_payment_unconfirmed = false;
+                self.order.payment_method = *method;
+                self.order.card = None;
+                self.state
+            }
         };
         self
     }

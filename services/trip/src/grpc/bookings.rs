@@ -13,7 +13,9 @@ use tonic::{Request, Response, Status};
 
 use super::{answer, log_operator, parse, trip_limit};
 use crate::{
-    domain::{Actor, Command, Intervention, NewPromise, NewTime, NewTrip, PromiseEnd},
+    domain::{
+        Actor, Command, Intervention, NewPromise, NewTime, NewTrip, PaymentMethod, PromiseEnd,
+    },
     store::{BookingFilter, ExecuteError, TripStore},
 };
 
@@ -138,6 +140,29 @@ impl BookingService for BookingApi {
             Err(error) => return Err(trip_limit::change_error(error, &self.trips, trip).await),
         };
         Ok(Response::new(proto::CallTripResponse {
+            trip: answer(&answered)?,
+        }))
+    }
+
+    async fn pay_in_car(
+        &self,
+        request: Request<proto::PayInCarRequest>,
+    ) -> Result<Response<proto::PayInCarResponse>, Status> {
+        let request = request.into_inner();
+        let key = request_key("PayInCar", &request.request_id, &request)?;
+        let method =
+            convert::enum_text::<proto::PaymentMethod>(request.payment_method, "payment_method")?;
+        let command = Command::PayInCar {
+            operator: name(&request.operator, "operator")?,
+            method: PaymentMethod::parse(method)
+                .filter(|method| method.is_in_car())
+                .ok_or_else(|| FieldError::new("payment_method", "must be CASH or TERMINAL"))?,
+        };
+        let answered = self
+            .trips
+            .execute(key, parse::trip(&request.name)?, command)
+            .await?;
+        Ok(Response::new(proto::PayInCarResponse {
             trip: answer(&answered)?,
         }))
     }

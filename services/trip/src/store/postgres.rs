@@ -183,7 +183,7 @@ impl TripStore {
             }
             let mut trip = trip.ok_or(ExecuteError::NoSuchTrip)?;
             // The wrong codes are in a table of their own, and only this command needs them.
-            if let Command::Start { .. } = command {
+            if let Command::Start { .. } = command.without_evidence() {
                 trip.wrong_codes = start_codes::wrong_codes(&mut tx, id).await?;
             }
             let wrong_codes = trip.wrong_codes;
@@ -195,7 +195,10 @@ impl TripStore {
                 // A refusal is committed and not rolled back, so the wrong code counts. A repeated
                 // request gets the stored refusal above and does not count again.
                 Err(refusal) => {
-                    let is_guess = matches!(command, Command::Start { code: Some(_), .. });
+                    let is_guess = matches!(
+                        command.without_evidence(),
+                        Command::Start { code: Some(_), .. }
+                    );
                     if is_guess && refusal == Refusal::WrongStartCode {
                         start_codes::count_wrong_code(&mut tx, id, wrong_codes).await?;
                     }

@@ -8,3 +8,4 @@ mod months;
 pub(crate) mod objections;
 pub(crate) mod queues;
 pub(crate) mod ratings;
+mod tracks;

@@ -12,8 +12,8 @@ use uuid::Uuid;
 use super::ExecuteError;
 use crate::domain::{
     Acceptance, Additions, Arrival, Booking, Cancellation, CancelledBy, Completion, Event,
-    Exclusion, ExclusionReason, Extra, Offer, Order, Passenger, PaymentMethod, Places, Progress,
-    Promise, Ride, StartCode, State, Trip, reassignment::handover::Commission,
+    Evidence, Exclusion, ExclusionReason, Extra, Offer, Order, Passenger, PaymentMethod, Places,
+    Progress, Promise, Ride, StartCode, State, Trip, reassignment::handover::Commission,
 };
 
 /// Declares the columns of the table `trips` in structs, and `columns!()` with the names of all of
@@ -125,6 +125,8 @@ trip_columns! {
         updated_at: Timestamp,
         fleet: Option<String>,
         commissions: Option<Json<Vec<Commission>>>,
+        evidence: Option<Json<Evidence>>,
+        payment_unconfirmed: bool,
     }
 }
 
@@ -160,6 +162,8 @@ impl TripRow {
             excluded: self.state.excluded()?,
             request_expires_at: self.state.request_expires_at,
             held_since: self.state.held_since,
+            evidence: self.state.evidence.map(|json| json.0),
+            is_payment_unconfirmed: self.state.payment_unconfirmed,
             created_at: self.order.created_at,
             updated_at: self.state.updated_at,
         })
@@ -339,6 +343,8 @@ impl StateColumns {
             updated_at: after.updated_at,
             fleet: after.fleet.as_ref().map(ToString::to_string),
             commissions: unless_default(&after.commissions),
+            evidence: after.evidence.map(Json),
+            payment_unconfirmed: after.is_payment_unconfirmed,
         }
     }
 

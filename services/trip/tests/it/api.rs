@@ -222,6 +222,7 @@ async fn repeated_requests_do_not_change_a_ride() {
         request_id: id(),
         driver: driver.clone(),
         start_code: trip.start_code,
+        evidence: None,
     };
     twice!(service, start_trip, start, InProgress);
     let complete = proto::CompleteTripRequest {
@@ -233,6 +234,7 @@ async fn repeated_requests_do_not_change_a_ride() {
         extras: Vec::new(),
         paid_with: 0,
         metered_tax_bp: None,
+        evidence: None,
     };
     let done = twice!(service, complete_trip, complete, Completed);
     assert_eq!(done.charge, done.fare);
@@ -272,6 +274,7 @@ async fn a_rider_and_an_operator_can_cancel_a_trip() {
         request_id: id(),
         reason: proto::CancelReason::ChangedMind.into(),
         by: Some(proto::cancel_trip_request::By::Rider(rider(1).name())),
+        evidence: None,
     };
     let cancelled = twice!(service, cancel_trip, cancel, Cancelled)
         .cancellation

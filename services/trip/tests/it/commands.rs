@@ -3,8 +3,8 @@
 
 use chrono::TimeDelta;
 use hexcab_trip::domain::{
-    Actor, Canceller, Command, NewOffer, NewPromise, OfferRef, PromiseEnd, RiderReason, StartCode,
-    Trip, decide, handover::Acceptor,
+    Actor, Canceller, Command, Finding, NewOffer, NewPromise, OfferRef, PaymentMethod, PromiseEnd,
+    RiderReason, StartCode, Trip, decide, handover::Acceptor,
 };
 use hexcab_types::{BasisPoints, DriverId, RiderId, id::FleetId};
 use uuid::Uuid;
@@ -139,6 +139,12 @@ commands! {
         ["TripHandedOver",   "TripHandedOver",  "OFFER_PENDING",      "TRIP_TAKEN",    "TRIP_TAKEN",        "TRIP_TAKEN"];
     ForceEnd { .. }, |_| force_end(),
         ["TripCancelled",    "TripCancelled",   "TripCancelled",      "TripCancelled", "TripCancelled",     "TripCancelled"];
+    NoteUnconfirmedHold, |_| Command::NoteUnconfirmedHold,
+        ["PaymentUnconfirmed", "TripCancelled", "TripCancelled",      "TripCancelled", "TripCancelled",     "TRIP_STARTED"];
+    PayInCar { .. }, |_| pay_in_car(PaymentMethod::Cash),
+        ["PAYMENT_METHOD_FIXED", "PAYMENT_METHOD_FIXED", "PAYMENT_METHOD_FIXED", "PAYMENT_METHOD_FIXED", "PAYMENT_METHOD_FIXED", "PAYMENT_METHOD_FIXED"];
+    WithEvidence { .. }, |it| with_finding(cancel(it.rider), Finding::DidNotApproach),
+        ["TripCancelled",    "TripCancelled",   "TripCancelled",      "TripCancelled", "TripCancelled",     "TRIP_STARTED"];
 }
 
 /// The terminal states (I3), and their refusal of every command.

@@ -395,6 +395,8 @@ fn operations_of_the_sweeper(events: &[TripEvent]) -> Vec<Operation> {
             | Event::Moved(_)
             | Event::DestinationChanged(_)
             | Event::DriverKept(_)
+            | Event::PaymentUnconfirmed(_)
+            | Event::PaymentMethodChanged(_)
             | Event::Activated(_) => return None,
         };
         Some(Operation {

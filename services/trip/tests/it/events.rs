@@ -39,6 +39,7 @@ fn declined(trip: TripId) -> PaymentEvent {
         &trip.name(),
         Payment::HoldDeclined(HoldDeclined {
             code: "card_declined".into(),
+            is_unconfirmed: false,
         }),
     )
 }
@@ -177,6 +178,7 @@ async fn events_are_published_in_order_and_a_declined_hold_is_consumed() {
         &trip.name,
         Payment::HoldDeclined(HoldDeclined {
             code: "card_declined".into(),
+            is_unconfirmed: false,
         }),
     );
     let outgoing = Outgoing {

@@ -4,7 +4,7 @@
 use std::{fmt::Write as _, path::PathBuf};
 
 use chrono::TimeDelta;
-use hexcab_trip::domain::{Canceller, Command, Trip, decide};
+use hexcab_trip::domain::{Canceller, Command, Finding, Trip, decide};
 use hexcab_types::Money;
 
 use crate::fixture::*;
@@ -65,6 +65,35 @@ fn cases() -> Vec<Case> {
             "the driver",
             "the rider does not come to a driver who was late",
             vec![offer(), accept(), arrive(500), (900, no_show(driver(1)))],
+        ),
+        case(
+            "the driver",
+            "the rider cancels, and the car has not come nearer",
+            vec![
+                offer(),
+                accept(),
+                (180, with_finding(cancel(180).1, Finding::DidNotApproach)),
+            ],
+        ),
+        case(
+            "the driver",
+            "the driver reports a no-show, and has not waited at the pickup",
+            vec![
+                offer(),
+                accept(),
+                arrive(200),
+                (600, with_finding(no_show(driver(1)), Finding::DidNotWait)),
+            ],
+        ),
+        case(
+            "unknown",
+            "the driver reports a no-show, and their phone has sent no positions",
+            vec![
+                offer(),
+                accept(),
+                arrive(200),
+                (600, with_finding(no_show(driver(1)), Finding::NoPositions)),
+            ],
         ),
         case(
             "the driver",

@@ -4,10 +4,10 @@ mod database;
 
 use chrono::TimeDelta;
 use hexcab_trip::domain::{
-    Actor, Assignment, Command, CurrentDriver, Event, Exchange, ExchangeLeg, ExchangeRules,
-    ExtraRule, Intervention, NewDestination, NewOffer, NewTime, NewTrip, OfferRef, PaymentMethod,
-    Places, Refusal, Rules, Settlement, StartCode, StartCodeRule, Takeover, Trip, TripLimit,
-    TripLimits, decide, request,
+    Actor, Assignment, Command, CurrentDriver, Event, Evidence, Exchange, ExchangeLeg,
+    ExchangeRules, ExtraRule, Finding, Intervention, NewDestination, NewOffer, NewTime, NewTrip,
+    OfferRef, PaymentMethod, Places, Refusal, Rules, Settlement, StartCode, StartCodeRule,
+    Takeover, Trip, TripLimit, TripLimits, decide, request,
 };
 use hexcab_types::{
     BasisPoints, Billing, BillingField, CityId, Currency, DriverId, ExchangeId, FeatureSet,
@@ -319,6 +319,28 @@ pub fn cancel(rider: RiderId) -> Command {
 
 pub fn no_show(driver: DriverId) -> Command {
     Command::NoShow { driver }
+}
+
+pub fn with_evidence(command: Command, evidence: Evidence) -> Command {
+    Command::WithEvidence {
+        command: Box::new(command),
+        evidence,
+    }
+}
+
+pub fn with_finding(command: Command, finding: Finding) -> Command {
+    let evidence = Evidence {
+        finding,
+        ..Evidence::default()
+    };
+    with_evidence(command, evidence)
+}
+
+pub fn pay_in_car(method: PaymentMethod) -> Command {
+    Command::PayInCar {
+        operator: operator(),
+        method,
+    }
 }
 
 pub fn pickup_timeout(offer_number: i32) -> Command {

@@ -181,6 +181,7 @@ pub async fn send(
         Command::Start { driver, code } => call!(
             start_trip,
             StartTripRequest {
+                evidence: None,
                 driver: driver.name(),
                 start_code: code.unwrap().as_str().to_owned(),
             }
@@ -188,6 +189,7 @@ pub async fn send(
         Command::Complete { driver, .. } => call!(
             complete_trip,
             CompleteTripRequest {
+                evidence: None,
                 driver: driver.name(),
                 position: None,
                 metered: None,
@@ -199,6 +201,7 @@ pub async fn send(
         Command::NoShow { driver } => call!(
             report_no_show,
             ReportNoShowRequest {
+                evidence: None,
                 driver: driver.name(),
             }
         ),
@@ -218,6 +221,7 @@ pub async fn send(
         Command::ForceComplete { operator, note, .. } => call!(
             force_complete_trip,
             ForceCompleteTripRequest {
+                evidence: None,
                 operator: operator.name(),
                 note: note,
                 metered: None,
@@ -238,6 +242,7 @@ pub async fn send(
             call!(
                 cancel_trip,
                 CancelTripRequest {
+                    evidence: None,
                     reason: proto::CancelReason::ChangedMind.into(),
                     by: Some(proto::cancel_trip_request::By::Rider(rider.name())),
                 }

@@ -29,6 +29,7 @@ fn no_show_request(name: &str, n: u128) -> proto::ReportNoShowRequest {
         name: name.to_owned(),
         request_id: id(),
         driver: driver(n).name(),
+        evidence: None,
     }
 }
 
@@ -97,6 +98,7 @@ async fn the_search_for_a_booked_trip_begins_at_its_time() {
         request_id: id(),
         reason: proto::CancelReason::ChangedMind.into(),
         by: Some(proto::cancel_trip_request::By::Rider(rider(1).name())),
+        evidence: None,
     };
     twice!(service, cancel_trip, cancel, Cancelled);
 
@@ -202,6 +204,7 @@ async fn an_operator_completes_a_ride_for_its_driver() {
         note: " the phone is dead ".into(),
         metered: None,
         extras: Vec::new(),
+        evidence: None,
     };
     assert_eq!(
         code_and_reason(service.client.force_complete_trip(complete()).await),
@@ -212,6 +215,7 @@ async fn an_operator_completes_a_ride_for_its_driver() {
         request_id: id(),
         driver: driver(1).name(),
         start_code: service.get(&name).await.start_code,
+        evidence: None,
     };
     service.client.start_trip(start).await.unwrap();
     let done = twice!(service, force_complete_trip, complete(), Completed);
@@ -238,6 +242,7 @@ async fn a_late_rider_pays_for_the_waiting() {
         request_id: id(),
         driver: driver(1).name(),
         start_code: code,
+        evidence: None,
     };
     let riding = twice!(service, start_trip, start, InProgress);
     assert_eq!(riding.waiting_fee, Some(usd(450).into()));
@@ -251,6 +256,7 @@ async fn a_late_rider_pays_for_the_waiting() {
         extras: Vec::new(),
         paid_with: 0,
         metered_tax_bp: None,
+        evidence: None,
     };
     let done = twice!(service, complete_trip, complete, Completed);
     assert_eq!(done.charge, Some(usd(1840 + 450).into()));

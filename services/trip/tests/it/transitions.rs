@@ -75,11 +75,17 @@ pub fn all() -> Vec<Transition> {
     transitions
 }
 
-/// The state, whether a driver has promised the trip, and whether it waits for a call. Both allow
-/// other commands.
-fn kind(trip: &Trip) -> (&'static str, bool, bool) {
+/// The state, and the properties of a trip that allow other commands.
+fn kind(trip: &Trip) -> (&'static str, [bool; 4]) {
     let is_promised = matches!(&trip.state, State::Scheduled(booking) if booking.promise.is_some());
-    (trip.state.name(), is_promised, trip.order.waits_for_call)
+    let is_booked = trip.order.activates_at.is_some();
+    let properties = [
+        is_promised,
+        is_booked,
+        trip.order.waits_for_call,
+        trip.is_payment_unconfirmed,
+    ];
+    (trip.state.name(), properties)
 }
 
 fn cause(before: &Trip, after: &Trip) -> &'static str {

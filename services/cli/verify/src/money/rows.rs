@@ -26,6 +26,8 @@ pub struct Trip {
     pub rounding_minor: i64,
     /// Whether it is scheduled, and has got another pickup time.
     pub was_moved: bool,
+    /// Whether the trip is open, and goes on although its hold was not confirmed.
+    pub was_unconfirmed: bool,
 }
 
 impl Trip {
@@ -281,7 +283,8 @@ impl MoneyRecords {
                 &mut databases.trip,
                 "SELECT id, rider, state, driver, currency, payment_method, fare_minor, coalesce(metered_tax_minor, tax_minor) AS tax_minor,
                  waiting_fee_minor, charge_minor, driver_due_minor, extras_minor, rounding_minor,
-                 state = 'SCHEDULED' AND EXISTS (SELECT FROM trip_events e WHERE e.trip = t.id AND e.kind = 'TripMoved') AS was_moved
+                 state = 'SCHEDULED' AND EXISTS (SELECT FROM trip_events e WHERE e.trip = t.id AND e.kind = 'TripMoved') AS was_moved,
+                 ended_at IS NULL AND EXISTS (SELECT FROM trip_events e WHERE e.trip = t.id AND e.kind = 'PaymentUnconfirmed') AS was_unconfirmed
                  FROM trips t",
             )
             .await?,

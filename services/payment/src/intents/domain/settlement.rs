@@ -269,7 +269,12 @@ fn settle(
         return Ok(SettlementSteps::default());
     }
     let charge = ending.charge.amount;
-    let method = known.map_or(notice.method, |intent| intent.method);
+    // An operator can have a booked ride paid in the car once its hold is declined.
+    let is_moved_to_car = notice.method.is_in_car()
+        && known.is_some_and(|intent| matches!(intent.state, State::Declined { .. }));
+    let method = known
+        .filter(|_| !is_moved_to_car)
+        .map_or(notice.method, |intent| intent.method);
     // The trip's charge is known here, so the hold uses it instead of the quoted fare.
     let open = known.is_none().then_some(match method {
         Method::Card if charge.minor > 0 => hold_amount(charge),
@@ -292,7 +297,7 @@ fn settle(
     let has_changed = method != notice.method && method.is_in_car() && notice.method.is_in_car();
     Ok(SettlementSteps {
         open,
-        other_method: has_changed.then_some(notice.method),
+        other_method: (has_changed || is_moved_to_car).then_some(notice.method),
         ending: Some(ending),
         steps,
         command,

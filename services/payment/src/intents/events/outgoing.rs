@@ -19,6 +19,13 @@ use crate::{
     },
 };
 
+/// The decline codes of a hold whose rider has not answered their bank, or has failed to.
+const UNCONFIRMED_CODES: [&str; 3] = [
+    crate::intents::worker::NOT_CONFIRMED,
+    hexcab_stripe::card::AUTHENTICATION_REQUIRED,
+    "payment_intent_authentication_failure",
+];
+
 /// Creates the message for an event of an intent. `after` is the intent after the event. Returns
 /// `None` for events that are not published.
 pub fn of_intent(after: &Intent, event: &Event, now: Timestamp) -> Option<Outgoing> {
@@ -47,8 +54,10 @@ fn body(after: &Intent, event: &Event) -> Option<(&'static str, Body)> {
             ("HoldPlaced", Body::HoldPlaced(proto::HoldPlaced { amount }))
         }
         Event::HoldDeclined { code } => {
-            let code = code.clone();
-            let declined = proto::HoldDeclined { code };
+            let declined = proto::HoldDeclined {
+                code: code.clone(),
+                is_unconfirmed: UNCONFIRMED_CODES.contains(&code.as_str()),
+            };
             ("HoldDeclined", Body::HoldDeclined(declined))
         }
         Event::ConfirmationRequired { url, until } => {

@@ -353,7 +353,8 @@ pub async fn save_ending(
          SET ended_as = $ended_as, ended_at = $ended_at, charge_minor = $charge_minor, driver = $driver,
              driver_due_minor = $driver_due_minor, tax_minor = $tax_minor, extras_minor = $extras_minor,
              rounding_minor = $rounding_minor, trip_event = $trip_event, method = $method,
-             state = CASE WHEN method = $method THEN state ELSE $state END
+             state = CASE WHEN method = $method THEN state ELSE $state END,
+             decline_code = CASE WHEN method = $method THEN decline_code END
          WHERE id = $id",
         id = intent.id.uuid(),
         ended_as = ending.kind.as_str(),

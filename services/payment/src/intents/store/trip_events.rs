@@ -119,7 +119,10 @@ impl IntentStore {
             (None, None) => return Ok((None, Vec::new())),
         };
         if let Some(ending) = required.ending {
-            intent.method = required.other_method.unwrap_or(intent.method);
+            if let Some(method) = required.other_method {
+                intent.method = method;
+                intent.state = State::AwaitsPaymentInCar;
+            }
             intents::save_ending(conn, &intent, &ending, notice.event).await?;
             let price = ending.charge.price();
             let owed = commission_transfers(notice.trip, price, commissions, now)?;

@@ -1,11 +1,14 @@
 //! Builds the route of a receipt from the trip and from the track of its driver.
 
 use hexcab_proto::{
-    convert::{FieldError, point},
+    common::v1::TrackPosition,
+    convert::{FieldError, point, to_timestamp},
     location::v1::{DriverStatus, TrackLeg},
+    track::fixes,
     trip::v1::{self as trip, Trip},
 };
-use hexcab_types::Point;
+use hexcab_track::{Track, TrackPoint};
+use hexcab_types::{Point, Timestamp};
 
 use crate::receipts::domain::{Place, Route, Stop};
 
@@ -42,6 +45,19 @@ pub(super) fn route(trip: &Trip, legs: Vec<TrackLeg>) -> Result<Route, FieldErro
         stops: stops.collect::<Result<_, _>>()?,
         passenger_name: passenger.name,
         driver: None,
+    })
+}
+
+/// The leg of the positions that were saved during a ride, if there are some.
+pub(super) fn saved_leg(positions: Vec<TrackPosition>) -> Option<TrackLeg> {
+    let track = Track::new(fixes(positions));
+    let time = |at: &TrackPoint| Timestamp::from_timestamp_millis(at.recorded_ms).map(to_timestamp);
+    Some(TrackLeg {
+        status: DriverStatus::OnTrip.into(),
+        start_time: time(track.points.first()?),
+        end_time: time(track.points.last()?),
+        line: track.line().points.into_iter().map(Into::into).collect(),
+        ..TrackLeg::default()
     })
 }
 

@@ -77,6 +77,7 @@ async fn every_error_has_its_reason_code() {
         name: name.clone(),
         request_id: id(),
         driver: driver(1).name(),
+        evidence: None,
     };
     assert_eq!(
         code_and_reason(client.report_no_show(no_show).await),
@@ -101,6 +102,7 @@ async fn every_error_has_its_reason_code() {
         request_id: id(),
         reason: proto::CancelReason::ChangedMind.into(),
         by: Some(proto::cancel_trip_request::By::Rider(rider(2).name())),
+        evidence: None,
     };
     assert_eq!(
         code_and_reason(client.cancel_trip(foreign).await),
@@ -297,6 +299,7 @@ async fn an_invalid_field_is_named_in_the_error() {
         request_id: id(),
         driver: driver(1).name(),
         start_code: "12a4".into(),
+        evidence: None,
     };
     assert_eq!(bad!(start_trip, start), "start_code");
     let cancel = |by, reason: i32| proto::CancelTripRequest {
@@ -304,6 +307,7 @@ async fn an_invalid_field_is_named_in_the_error() {
         request_id: id(),
         by,
         reason,
+        evidence: None,
     };
     let by_rider = || Some(proto::cancel_trip_request::By::Rider(rider(1).name()));
     assert_eq!(bad!(cancel_trip, cancel(None, 1)), "by");

@@ -59,6 +59,8 @@ impl EventChecker {
                 self.promised = false;
             }
             Event::HandedOver { .. } => assert!(!self.promised),
+            Event::PaymentUnconfirmed => assert!(after.is_payment_unconfirmed),
+            Event::PaymentMethodChanged { .. } => assert!(after.order.payment_method.is_in_car()),
             Event::Activated { .. } => {
                 // Only a driver who has promised the trip gets it before the search for others.
                 let activates_at = after.order.activates_at.unwrap();

@@ -222,6 +222,16 @@ fn only_a_trip_that_is_paid_in_the_car_can_end_with_another_method() {
 }
 
 #[test]
+fn a_trip_whose_hold_has_failed_can_end_in_the_car() {
+    let code = "authentication_required".to_owned();
+    let declined = intent(State::Declined { code, owed: None }, None);
+    let asked = cash(Some(&declined), ended(2_000));
+    assert_eq!(asked.other_method, Some(Method::Cash));
+    assert_eq!(asked.command, Some(Command::CollectInCar));
+    assert_eq!(asked.steps, []);
+}
+
+#[test]
 fn a_trip_on_account_has_no_steps_and_its_fare_or_fee_is_billed() {
     let begun = Intent {
         method: Method::Account,
