@@ -4,12 +4,14 @@
 //! - `late_pickups`: tells riders that their car is late
 //! - [`contacts`]: sends each SOS to the phones and e-mail addresses of its city
 //! - [`not_reached`]: riders who have not got a text message
+//! - `reviews`: fees, prices and payments about which an operator should decide
 //!
 //! An operator sees alerts in the console, because the gateway reads them from here.
 
 pub mod contacts;
 mod late_pickups;
 pub mod not_reached;
+pub(crate) mod reviews;
 pub mod watcher;
 
 use std::sync::Arc;
@@ -31,7 +33,7 @@ use crate::{
 static ALERTS: Counter = Counter::new(
     "hexcab.notification.alerts",
     "{alert}",
-    "alerts about the safety of riders and drivers, by kind: SOS, LONG_STOP, DETOUR or NOT_REACHED",
+    "alerts for operators, by kind, such as SOS, DETOUR or ENDED_FAR",
 );
 
 /// Raises alerts. Clones share everything.
@@ -50,9 +52,10 @@ pub struct Alerts {
 impl Alerts {
     /// Writes an alert, and returns it, or the one that exists.
     pub async fn raise(&self, new: &NewAlert) -> Result<Alert, PgError> {
-        let contacts = match new.kind {
-            AlertKind::Sos => self.contacts_of(&new.city),
-            AlertKind::LongStop | AlertKind::Detour | AlertKind::NotReached => Vec::new(),
+        let contacts = if new.kind == AlertKind::Sos {
+            self.contacts_of(&new.city)
+        } else {
+            Vec::new()
         };
         let now = self.clock.now();
         let (alert, is_new) = self.store.raise_alert(new, &contacts, now).await?;

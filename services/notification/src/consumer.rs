@@ -6,6 +6,7 @@ use std::{collections::HashSet, sync::Arc};
 use async_trait::async_trait;
 use hexcab_bus::{Failure, Handler, Incoming, topic};
 use hexcab_chassis::Clock;
+use hexcab_cities::PerCity;
 use hexcab_pg::PgError;
 use hexcab_proto::{
     convert::{name, timestamp},
@@ -19,6 +20,7 @@ use tokio::sync::Notify;
 use uuid::Uuid;
 
 use crate::{
+    alerts::{Alerts, reviews},
     domain::{channel::Channel, user::User},
     events::TripNews,
     store::{Store, record::EventNews},
@@ -90,6 +92,10 @@ impl TripEvents {
             let Some(news) = TripNews::read(&decoded).map_err(poison)? else {
                 continue;
             };
+            // Before the event is recorded, so that a crash repeats it. A trip gets it only once.
+            if let Some(alert) = reviews::alert(&decoded) {
+                self.alerts().raise(&alert).await.map_err(dependency)?;
+            }
             if may_concern_payment(&decoded) {
                 trips.insert(news.trip.uuid());
             }
@@ -98,6 +104,17 @@ impl TripEvents {
         self.record(&all).await?;
         self.record_early(trips).await?;
         Ok(())
+    }
+
+    /// Raises alerts other than an SOS, which need no contacts.
+    fn alerts(&self) -> Alerts {
+        Alerts {
+            store: self.store.clone(),
+            clock: self.clock.clone(),
+            rules: PerCity::default(),
+            contacts: Arc::default(),
+            deliveries: self.deliveries.clone(),
+        }
     }
 
     pub(crate) async fn record(&self, all: &[EventNews<'_>]) -> Result<(), Failure> {

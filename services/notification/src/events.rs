@@ -39,8 +39,8 @@ pub struct TripNews {
     pub body: Value,
     /// The id of the city, or empty if the event does not name it.
     pub city: String,
-    /// What text messages and e-mails are about besides the trip: its driver, or a receipt.
-    /// Otherwise empty.
+    /// What text messages and e-mails are about besides the trip: its driver, a receipt, or the
+    /// page of the rider's bank. Otherwise empty.
     pub about: String,
     /// Whether a passenger with a phone gets the rider's text messages, too.
     pub tells_passenger: bool,
@@ -147,6 +147,8 @@ fn webhook_event(event: &Event) -> WebhookEvent {
         Event::Started(_) => WebhookEvent::Started,
         Event::DestinationChanged(_) => WebhookEvent::DestinationChanged,
         Event::DriverKept(_) => WebhookEvent::DriverKept,
+        Event::PaymentUnconfirmed(_) => WebhookEvent::PaymentUnconfirmed,
+        Event::PaymentMethodChanged(_) => WebhookEvent::PaymentMethodChanged,
         Event::Completed(_) => WebhookEvent::Completed,
         Event::Cancelled(_) => WebhookEvent::Cancelled,
         Event::Expired(_) => WebhookEvent::Expired,
@@ -171,6 +173,8 @@ fn ends_offer(event: &Event) -> bool {
         | Event::HandedOver(_)
         | Event::DestinationChanged(_)
         | Event::DriverKept(_)
+        | Event::PaymentUnconfirmed(_)
+        | Event::PaymentMethodChanged(_)
         | Event::OfferMade(_)
         | Event::Exchanged(_)
         | Event::Released(_)
@@ -195,6 +199,8 @@ fn messages(event: &Event, after: &Trip, at: Timestamp) -> Result<Vec<NewMessage
         Event::PromiseConfirmed(_) | Event::HandedOver(_) => Vec::new(),
         // An operator has told the rider which car comes.
         Event::DriverKept(_) => Vec::new(),
+        // An operator gets an alert, and calls the rider.
+        Event::PaymentUnconfirmed(_) | Event::PaymentMethodChanged(_) => Vec::new(),
         Event::DestinationChanged(changed) => of_new_destination(changed, after, rider)?,
         Event::Promised(promised) => bookings::of_promised(promised, rider)?,
         Event::PromiseEnded(ended) => bookings::of_promise_ended(ended, rider)?,

@@ -17,9 +17,12 @@ use hexcab_proto::{
     convert::{FieldError, name, point, timestamp},
     location::v1::{
         DriverStatus, FindNearbyRequest, GetDriverPositionRequest, GetDriverTrackRequest,
+        ListTrackPositionsRequest,
     },
+    track::fixes,
     trip::v1::{ListTripsRequest, State, Trip},
 };
+use hexcab_track::Track;
 use hexcab_types::{DriverId, Point, RiderId, Timestamp, TripId};
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
@@ -46,6 +49,8 @@ const PAGE: i32 = 1_000;
 /// Cars within this distance of a standing one show whether there is a traffic jam.
 const JAM_RADIUS_M: i32 = 700;
 const JAM_CARS_MAX: i32 = 30;
+/// A track that begins later in its ride is incomplete.
+const TRACK_LATE_MS: i64 = 120_000;
 
 pub struct RideWatcher {
     pub alerts: Alerts,
@@ -62,11 +67,24 @@ struct Watched {
     /// The name of the quote, which changes with the destination.
     quote: String,
     ride: WatchedRide,
+    /// When the ride began, in milliseconds since 1970.
+    start_ms: i64,
     track: Option<CarTrack>,
     reported: HashSet<&'static str>,
 }
 
 impl Watched {
+    /// What is not reported yet.
+    fn findings(&self, track: &CarTrack, rules: &SafetyRules) -> Vec<(AlertKind, Measured)> {
+        let stop = track.long_stop(&self.ride, rules);
+        let detour = track.detour(&self.ride, rules);
+        [(AlertKind::LongStop, stop), (AlertKind::Detour, detour)]
+            .into_iter()
+            .filter(|(kind, _)| !self.reported.contains(kind.as_str()))
+            .filter_map(|(kind, found)| Some((kind, found?)))
+            .collect()
+    }
+
     fn update(&mut self, new: Self) {
         if new.quote != self.quote {
             self.quote = new.quote;
@@ -221,7 +239,7 @@ impl RideWatcher {
         let Some((at, position)) = self.position(watched.driver).await else {
             return;
         };
-        let track = match &mut watched.track {
+        let mut track = match &mut watched.track {
             Some(track) => {
                 track.see(at, position);
                 *track
@@ -231,12 +249,15 @@ impl RideWatcher {
                 *watched.track.insert(CarTrack::new(at, position, driven_m))
             }
         };
-        let stop = track.long_stop(&watched.ride, rules);
-        let detour = track.detour(&watched.ride, rules);
-        for (kind, found) in [(AlertKind::LongStop, stop), (AlertKind::Detour, detour)] {
-            let Some(measured) = found.filter(|_| !watched.reported.contains(kind.as_str())) else {
-                continue;
-            };
+        if watched.findings(&track, rules).is_empty() {
+            return;
+        }
+        if let Some(filtered) = self.whole_track(watched).await {
+            track.correct(&filtered);
+            watched.track = Some(track);
+        }
+        let position = track.position();
+        for (kind, measured) in watched.findings(&track, rules) {
             // Without the other cars it is unknown whether there is a traffic jam. The next check
             // decides.
             if kind == AlertKind::LongStop
@@ -294,6 +315,22 @@ impl RideWatcher {
         Some((at, point(found.position, "position").ok()?))
     }
 
+    /// The filtered track of a ride, unless location has lost its beginning.
+    async fn whole_track(&self, watched: &Watched) -> Option<Track> {
+        let request = ListTrackPositionsRequest {
+            driver: watched.driver.name(),
+            start_time_ms: watched.start_ms,
+        };
+        let listed = self
+            .peers
+            .location
+            .clone()
+            .list_track_positions(request)
+            .await;
+        let track = Track::new(fixes(listed.ok()?.into_inner().positions));
+        (track.points.first()?.recorded_ms - watched.start_ms < TRACK_LATE_MS).then_some(track)
+    }
+
     /// The distance that a ride had when this process saw it for the first time. Without an answer,
     /// the ride counts from here, and a detour is found later or not at all.
     async fn driven_m(&self, driver: DriverId) -> f64 {
@@ -347,6 +384,7 @@ fn read(trip: &Trip) -> Result<(TripId, Watched), FieldError> {
         rider: name(&trip.rider, "rider").ok(),
         quote: trip.quote.clone(),
         ride,
+        start_ms: trip.start_time.map_or(0, |at| at.seconds * 1_000),
         track: None,
         reported: HashSet::new(),
     };

@@ -17,6 +17,16 @@ text_enum! {
         Detour = "DETOUR",
         /// A text message about the trip has not reached the rider.
         NotReached = "NOT_REACHED",
+        /// A driver's phone has marked a position as faked.
+        FakedPosition = "FAKED_POSITION",
+        /// The driver's positions do not support the fee for a no-show or a cancellation.
+        FeeWaived = "FEE_WAIVED",
+        /// A ride was charged by its distance, and a part of it has no positions.
+        DistanceEstimated = "DISTANCE_ESTIMATED",
+        /// A ride with a fixed price has ended far from its destination.
+        EndedFar = "ENDED_FAR",
+        /// The rider of a booked ride has not confirmed its payment for their bank.
+        PaymentUnconfirmed = "PAYMENT_UNCONFIRMED",
     }
 }
 
@@ -29,6 +39,11 @@ impl AlertKind {
             Self::LongStop => "alert.long_stop",
             Self::Detour => "alert.detour",
             Self::NotReached => "alert.not_reached",
+            Self::FakedPosition => "alert.faked_position",
+            Self::FeeWaived => "alert.fee_waived",
+            Self::DistanceEstimated => "alert.distance_estimated",
+            Self::EndedFar => "alert.ended_far",
+            Self::PaymentUnconfirmed => "alert.payment_unconfirmed",
         }
     }
 }

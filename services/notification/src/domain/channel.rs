@@ -38,6 +38,7 @@ impl Channel {
                 | Kind::RideMoved
                 | Kind::LineWritten
                 | Kind::DestinationChanged
+                | Kind::ConfirmationRequired
                 | Kind::DriverLate,
                 User::Rider(_),
             ) => Some(Self::Sms),
@@ -51,7 +52,6 @@ impl Channel {
                 | Kind::RideStarted
                 | Kind::RideCompleted
                 | Kind::PaymentRefused
-                | Kind::ConfirmationRequired
                 | Kind::Refunded
                 | Kind::RefundReturned
                 | Kind::RidePromised
@@ -141,6 +141,7 @@ mod tests {
             "DRIVER_ARRIVED",
             "TRIP_CANCELLED",
             "NO_DRIVER_FOUND",
+            "CONFIRMATION_REQUIRED",
             "PICKUP_REMINDER",
             "RIDE_MOVED",
             "LINE_WRITTEN",

@@ -6,6 +6,7 @@
 
 use chrono::TimeDelta;
 use hexcab_cities::SafetyRules;
+use hexcab_track::{Fix, Track};
 use hexcab_types::{BasisPoints, Point, Timestamp};
 
 use super::alert::Measured;
@@ -14,9 +15,6 @@ use super::alert::Measured;
 /// are off by tens of metres. So in a traffic jam, these errors are not added to the driven
 /// distance.
 const STANDING_M: f64 = 80.0;
-/// No taxi drives faster, metres per second. A phone that has jumped farther shows a wrong
-/// position.
-const SPEED_MAX_M_S: f64 = 70.0;
 /// A car that stands this close to the pickup, a planned stop or the destination waits there,
 /// metres. At the ends, its driver has only forgotten to complete the ride, or started it before
 /// the rider was ready.
@@ -76,6 +74,24 @@ impl CarTrack {
             last_at: at,
             jump: None,
         }
+    }
+
+    /// Takes the distance and the place from the filtered track of the whole ride. Single positions
+    /// are cheap to read, but can only raise a suspicion.
+    pub fn correct(&mut self, track: &Track) {
+        let Some(end) = track.points.last() else {
+            return;
+        };
+        let moved = track
+            .points
+            .iter()
+            .rfind(|it| !it.is_near(end.point, 2.0 * STANDING_M));
+        let moved_at = moved.and_then(|it| Timestamp::from_timestamp_millis(it.recorded_ms));
+        self.standing_since = self.standing_since.max(moved_at.unwrap_or_default());
+        self.last_at = Timestamp::from_timestamp_millis(end.recorded_ms).unwrap_or(self.last_at);
+        self.driven_m = track.distance_m;
+        self.stand = end.point;
+        self.last = end.point;
     }
 
     /// Adds a position. One that is not newer changes nothing.
@@ -153,8 +169,8 @@ impl CarTrack {
 
 /// Whether a car can drive from one position to another in the time between them.
 fn can_drive(from: (Timestamp, Point), to: (Timestamp, Point)) -> bool {
-    let seconds = (to.0 - from.0).as_seconds_f64();
-    from.1.distance_m(to.1) <= STANDING_M + SPEED_MAX_M_S * seconds
+    let [from, to] = [from, to].map(|(at, point)| Fix::new(point, at.timestamp_millis()));
+    hexcab_track::can_drive(&from, &to)
 }
 
 /// Whether traffic holds a car up: of the other cars around it with a trip, most stand, too.
@@ -263,6 +279,20 @@ mod tests {
         }
         assert!(track.driven_m < 200.0, "{track:?}");
         assert_eq!(track.position(), point(450.0));
+    }
+
+    #[test]
+    fn a_detour_that_the_filtered_track_does_not_have_is_not_reported() {
+        let east_m =
+            |second: i64| second as f64 * 5.0 + if second % 60 == 30 { 700.0 } else { 0.0 };
+        let mut track = CarTrack::new(time(0), point(0.0), 0.0);
+        for second in (15..=900).step_by(15) {
+            track.see(time(second), point(east_m(second)));
+        }
+        assert_eq!(alerts(&track, &ride()), [false, true]);
+        let fix = |second| Fix::new(point(east_m(second)), time(second).timestamp_millis());
+        track.correct(&Track::new((0..=900).step_by(5).map(fix)));
+        assert_eq!(alerts(&track, &ride()), [false, false]);
     }
 
     #[test]

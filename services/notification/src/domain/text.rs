@@ -116,6 +116,7 @@ pub fn slots() -> Vec<TextSlot> {
                 Kind::LineWritten,
                 Kind::DestinationChanged,
                 Kind::DriverLate,
+                Kind::ConfirmationRequired,
             ]
             .contains(&kind),
             ..slot(
@@ -181,10 +182,12 @@ pub fn slots() -> Vec<TextSlot> {
     slots
 }
 
-/// A text message about a line must contain the line.
+/// A text message about a line must contain the line, and one about the bank its link.
 fn required_words(kind: Kind) -> &'static [&'static str] {
     if kind == Kind::LineWritten {
         &["text"]
+    } else if kind == Kind::ConfirmationRequired {
+        &[LINK]
     } else {
         &[]
     }

@@ -36,6 +36,10 @@ text_enum! {
         DestinationChanged = "trip.destination_changed",
         /// Somebody was told which car comes, so no exchange takes the trip from its driver.
         DriverKept = "trip.driver_kept",
+        /// The booked ride goes on, although its rider has not confirmed the hold for their bank.
+        PaymentUnconfirmed = "trip.payment_unconfirmed",
+        /// It is paid in the car instead.
+        PaymentMethodChanged = "trip.payment_method_changed",
         Completed = "trip.completed",
         Cancelled = "trip.cancelled",
         /// Nobody took the trip.

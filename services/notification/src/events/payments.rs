@@ -45,7 +45,7 @@ pub fn read(
         webhook_event: None,
         body: Value::Null,
         city: message.city,
-        about: message.receipt,
+        about: message.about,
         tells_passenger: false,
         pickup_eta_s: 0,
     }))
@@ -71,7 +71,7 @@ struct PaymentMessage {
     amount: Option<Money>,
     expires_at: Option<Timestamp>,
     city: String,
-    receipt: String,
+    about: String,
 }
 
 impl PaymentMessage {
@@ -81,7 +81,7 @@ impl PaymentMessage {
             amount,
             expires_at: None,
             city: String::new(),
-            receipt: String::new(),
+            about: String::new(),
         }
     }
 }
@@ -103,6 +103,7 @@ fn message(
             let until = timestamp(required.expire_time, "confirmation_required.expire_time")?;
             Some(PaymentMessage {
                 expires_at: Some(in_city(until)),
+                about: required.url.clone(),
                 ..PaymentMessage::new(Kind::ConfirmationRequired, None)
             })
         }
@@ -118,7 +119,7 @@ fn message(
             let total = money(issued.total.clone(), "receipt_issued.total")?;
             Some(PaymentMessage {
                 city: issued.city.clone(),
-                receipt: issued.receipt.clone(),
+                about: issued.receipt.clone(),
                 ..PaymentMessage::new(Kind::ReceiptIssued, Some(total))
             })
         }

@@ -56,6 +56,17 @@ impl AlertService for AlertApi {
         }))
     }
 
+    async fn report_faked_position(
+        &self,
+        request: Request<pb::ReportFakedPositionRequest>,
+    ) -> Result<Response<pb::ReportFakedPositionResponse>, Status> {
+        let new = self.faked_position(request.into_inner())?;
+        let alert = self.alerts.raise(&new).await.map_err(Failure::from)?;
+        Ok(Response::new(pb::ReportFakedPositionResponse {
+            alert: Some(alert.into()),
+        }))
+    }
+
     async fn list_alerts(
         &self,
         request: Request<pb::ListAlertsRequest>,
@@ -113,6 +124,31 @@ impl AlertService for AlertApi {
 }
 
 impl AlertApi {
+    fn faked_position(
+        &self,
+        request: pb::ReportFakedPositionRequest,
+    ) -> Result<NewAlert, FieldError> {
+        // All reports of a day find the same alert, so the id is only checked.
+        let _: Uuid = parsed(&request.request_id, "request_id")?;
+        let driver: DriverId = name(&request.driver, "driver")?;
+        let at = self.city.now();
+        let day = u128::from(at.timestamp().unsigned_abs() / 86_400);
+        let bits = (driver.uuid().as_u128() ^ day).to_be_bytes();
+        Ok(NewAlert {
+            id: uuid::Builder::from_custom_bytes(bits).into_uuid().into(),
+            kind: AlertKind::FakedPosition,
+            city: request.city,
+            trip: None,
+            user: None,
+            driver: Some(driver),
+            rider: None,
+            position: Some(point(request.position, "position")?),
+            accuracy_m: 0,
+            measured: Measured::default(),
+            at,
+        })
+    }
+
     fn sos(&self, request: pb::RaiseSosRequest) -> Result<NewAlert, FieldError> {
         let user: User = name(&request.user, "user")?;
         let mut driver: Option<DriverId> = optional_name(&request.driver, "driver")?;

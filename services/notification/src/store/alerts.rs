@@ -124,9 +124,10 @@ impl Store {
         now: Timestamp,
     ) -> Result<(Alert, bool), PgError> {
         let raise = |mut tx: Tx| async move {
-            let open: Option<AlertRow> = match new.kind {
-                AlertKind::Sos => add_to_open_sos(&mut tx, new).await?,
-                AlertKind::LongStop | AlertKind::Detour | AlertKind::NotReached => None,
+            let open: Option<AlertRow> = if new.kind == AlertKind::Sos {
+                add_to_open_sos(&mut tx, new).await?
+            } else {
+                None
             };
             if let Some(open) = open {
                 return Ok((open.try_into()?, false));

@@ -138,7 +138,7 @@ WITH event AS (
         SELECT trip_id FROM unnest($event_ids::uuid[], $ended_offers::uuid[]) AS e (event_id, trip_id)
         WHERE trip_id IS NOT NULL AND (event_id IN (SELECT event_id FROM event)) IS TRUE)
 ), outdated AS (
-    DELETE FROM notices WHERE channel IN ('SMS', 'PASSENGER_SMS') AND NOT handed_over AND kind <> 'LINE_WRITTEN'
+    DELETE FROM notices WHERE channel IN ('SMS', 'PASSENGER_SMS') AND NOT handed_over AND kind NOT IN ('LINE_WRITTEN', 'CONFIRMATION_REQUIRED')
                               AND (trip_id, user_name) IN (SELECT trip_id, user_name FROM new WHERE outdates)
 ), push AS (
     INSERT INTO pushes (device_id, log_id, seq, kind, trip_id, offer_number, expire_time, due_time)

@@ -131,13 +131,22 @@ impl SmsTransport {
             // A message is useful without the trip, too.
             None => self.trip(notice).await.unwrap_or_default(),
         };
-        let facts = RideFacts { trip, driver, link };
-        ride_text::for_rider(notice, &facts, self.language(notice))
+        // The events of payments do not name the city.
+        let city = if notice.city.is_empty() {
+            &trip.city
+        } else {
+            &notice.city
+        };
+        let language = self.texts.language(city, &notice.preferences.language);
+        ride_text::for_rider(notice, &RideFacts { trip, driver, link }, language)
     }
 
-    /// The link to follow the trip, if the message has one, and the trip that comes with it. A
-    /// message is useful without the link, too.
+    /// The link to the bank or to follow the trip, if the message has one, and the trip that comes
+    /// with it. A message is useful without the link, too.
     async fn follow_link(&self, notice: &Notice) -> (String, Option<Trip>) {
+        if notice.kind == Kind::ConfirmationRequired {
+            return (notice.about.clone(), None);
+        }
         let has_link = Channel::follows_car(notice.kind) && !self.public_url.is_empty();
         let Some(mut links) = self.links.clone().filter(|_| has_link) else {
             return Default::default();

@@ -236,6 +236,16 @@ pub fn samples() -> Vec<(TripEvent, Vec<(String, &'static str)>)> {
         all.push((Event::DestinationChanged(changed), trip(true), expected));
     }
     all.push((Event::DriverKept(Default::default()), trip(true), vec![]));
+    all.push((
+        Event::PaymentUnconfirmed(Default::default()),
+        trip(true),
+        vec![],
+    ));
+    all.push((
+        Event::PaymentMethodChanged(Default::default()),
+        trip(true),
+        vec![],
+    ));
     let moved_during_offer = TripMoved {
         offered_driver: driver.clone(),
         ..TripMoved::default()
