@@ -4,11 +4,12 @@ use std::{sync::Arc, time::Duration};
 
 use hexcab_e2e::{City, Driver, TEST_TIMEOUT, eventually};
 use hexcab_proto::payment::v1::IntentState;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::{
-    DROPOFF, OfferedTrip, PICKUP, offered_trip, offered_trip_with_driver_at, start_code,
-    wait_for_payment,
+    DROPOFF, OfferedTrip, PICKUP, offered_trip, offered_trip_with_driver_at,
+    positions::{ping, send_pings},
+    start_code, wait_for_payment,
     websocket::{connect_rider, next_message},
 };
 
@@ -82,6 +83,16 @@ async fn offered_trip_with_distant_driver(city: &City) -> OfferedTrip {
     offered_trip_with_driver_at(city, PICKUP.north(-5_000.0)).await
 }
 
+/// Waits until the driver's positions show this.
+async fn wait_for_evidence(driver: &Driver, trip: &str, shows: impl Fn(&Value) -> bool) {
+    let path = format!("/v1/trips/{trip}/no-show");
+    eventually("the positions have arrived", || async {
+        let preview = driver.api.get(&driver.token, &path).await.ok();
+        shows(&preview["evidence"]).then_some(())
+    })
+    .await;
+}
+
 pub async fn after_the_free_time_cost_a_fee(city: Arc<City>) {
     let OfferedTrip {
         rider,
@@ -90,7 +101,17 @@ pub async fn after_the_free_time_cost_a_fee(city: Arc<City>) {
         offer,
     } = offered_trip_with_distant_driver(&city).await;
     driver.accept(&trip, &offer).await.ok();
+    driver.set_status("en_route");
+    wait_for_evidence(&driver, &trip, |evidence| {
+        evidence["distance_m"].is_number()
+    })
+    .await;
     city.advance_clock(FREE_CANCELLATION).await;
+    driver.move_to(PICKUP.north(-3_500.0));
+    wait_for_evidence(&driver, &trip, |evidence| {
+        evidence["finding"] == "APPROACHED"
+    })
+    .await;
     let cancelled = rider.cancel(&trip).await.ok();
     let fee = cancelled["charge"]["amount_minor"]
         .as_i64()
@@ -145,9 +166,20 @@ pub async fn after_a_no_show_cost_a_fee(city: Arc<City>) {
         .command(&trip, "no-show", json!({}))
         .await
         .expect_error(409, "NO_SHOW_TOO_EARLY");
-    city.advance_clock(city.no_show_after()).await;
+    driver.set_status("en_route");
+    // A position holds for 90 s, so the clock cannot jump to the end.
+    for _ in 0..city.no_show_after().as_secs() / 60 {
+        city.advance_clock(Duration::from_secs(60)).await;
+        send_pings(
+            &city,
+            &driver.token,
+            &[ping(PICKUP, city.clock().now(), "en_route")],
+        )
+        .await;
+    }
     let ended = driver.command(&trip, "no-show", json!({})).await.ok();
     assert_eq!(ended["cancellation"]["reason"], "NO_SHOW", "{ended}");
+    assert_eq!(ended["evidence"]["finding"], "WAITED", "{ended}");
     let cancelled = rider.wait_for_state(&trip, "CANCELLED").await;
     let fee = cancelled["charge"]["amount_minor"]
         .as_i64()

@@ -2,11 +2,17 @@
 
 use std::sync::Arc;
 
-use hexcab_e2e::{City, Driver, Rider, eventually, new_key};
+use hexcab_e2e::{City, Driver, Rider, binary, embedded_settings, eventually, new_key};
+use hexcab_proto::payment::v1::IntentState;
 use reqwest::{Client, Url, redirect::Policy};
 use serde_json::{Value, json};
 
-use crate::{DROPOFF, OfferedTrip, PICKUP};
+use crate::{
+    DROPOFF, OfferedTrip, PICKUP,
+    customers::Office,
+    sign_in::{Phone, rider},
+    start_code, wait_for_payment,
+};
 
 /// The test card whose payments the cardholder has to confirm.
 const MUST_CONFIRM: &str = "4000002760003184";
@@ -91,4 +97,55 @@ pub async fn of_riders_pay_for_their_rides(city: Arc<City>) {
     let cards = city.api.get(token, "/v1/cards").await.ok();
     assert_eq!(cards, json!({"cards": [default]}));
     ride.driver.go_offline(&city).await;
+}
+
+pub async fn that_need_a_confirmation_do_not_lose_a_booked_ride(_: Arc<City>) {
+    let folder = tempfile::tempdir().unwrap();
+    let settings = embedded_settings();
+    let mut arguments = vec!["--no-fsync", "--city", "sf"];
+    arguments.extend(settings.iter().flat_map(|it| ["--set", it]));
+    arguments.extend(["--set", "payment.processor.confirm_within_s=10"]);
+    let city = City::start_in(folder.path(), &binary("hexcab"), &arguments).await;
+    let phone = Phone::new("rider");
+    let caller = rider(&city, &phone.sign_in(&city).await);
+    add_card(&city, &caller, MUST_CONFIRM).await;
+
+    let (token, _) = city.api.sign_in("operator").await;
+    let office = Office { city: &city, token };
+    let ride = json!({"phone": phone.number, "city": "sf", "pickup": PICKUP.json(), "dropoff": DROPOFF.json()});
+    let quote = office.post("quotes", ride).await;
+    let order =
+        json!({"phone": phone.number, "quote_token": quote["token"], "payment_method": "card"});
+    let booked = office.post("trips", order).await;
+    let trip = booked["id"].as_str().unwrap();
+    let texts = format!(
+        "{}/v1/texts/{}",
+        city.file["sign_in"].as_str().unwrap(),
+        phone.number
+    );
+    eventually("an SMS has the bank's link", || async {
+        let sent = reqwest::get(&texts).await.ok()?.text().await.ok()?;
+        (sent.contains("onfirm") && sent.contains("http")).then_some(())
+    })
+    .await;
+    eventually("operators are told", || async {
+        let first = office.get("alerts").await["alerts"][0].clone();
+        (first["kind"] == "PAYMENT_UNCONFIRMED" && first["trip"] == trip).then_some(())
+    })
+    .await;
+
+    let path = format!("trips/{trip}/payment-method");
+    let changed = office.post(&path, json!({"payment_method": "cash"})).await;
+    assert_eq!(changed["payment_method"], "CASH");
+    let driver = Driver::new(&city, PICKUP).await;
+    let offer = driver.wait_for_offer(trip).await;
+    driver.accept(trip, &offer).await.ok();
+    driver
+        .drive(trip, &start_code(&booked), PICKUP, DROPOFF)
+        .await;
+    wait_for_payment(&city, trip, IntentState::CashCollected).await;
+    let debts = city.api.get(&caller.token, "/v1/debts").await.ok();
+    assert_eq!(debts, json!({"debts": []}));
+    city.verify().await;
+    city.stop().await;
 }

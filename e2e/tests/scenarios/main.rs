@@ -37,6 +37,7 @@ mod morning;
 mod notifications;
 mod offers;
 mod payments;
+mod positions;
 mod privacy;
 mod readme;
 mod restarts;
@@ -170,6 +171,8 @@ fn all() -> Vec<Scenario> {
         Pickup Services Local morning::an_open_order_gets_a_destination_and_a_toll,
         Pickup Services Local morning::a_ride_from_the_street_is_paid_at_the_terminal,
         City Services Local cancellations::after_a_no_show_cost_a_fee,
+        City Services Embedded positions::that_are_missing_waive_the_fee_of_a_no_show,
+        City Processes Both positions::of_a_bad_phone_give_the_distance_after_crashes,
         City Launcher Embedded evening::has_series_promises_links_and_an_sos,
         Pickup Metrics Local exchanges::give_a_trip_to_a_nearer_driver,
         Pickup Services Local payments::declined_release_the_driver,
@@ -184,6 +187,7 @@ fn all() -> Vec<Scenario> {
         OwnCity Metrics Embedded experiments::are_explained_logged_and_analysed,
         OwnCity Launcher Embedded backups::bring_back_a_city_whose_machine_was_lost,
         OwnCity Launcher Embedded archiving::restores_a_point_in_time_and_finds_the_lost_payment,
+        OwnCity Launcher Embedded cards::that_need_a_confirmation_do_not_lose_a_booked_ride,
         OwnCity Launcher Embedded cells::serve_a_travelling_rider_with_one_account,
         OwnCity Launcher Embedded city_list::adds_a_city_without_a_restart,
         OwnCity Launcher Embedded cost::of_an_idle_minute_and_a_ride_does_not_grow,

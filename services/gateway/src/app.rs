@@ -51,6 +51,7 @@ use crate::{
     pages::{street_map::StreetMap, web::WebApps},
     peers::Peers,
     server,
+    sessions::tracks::faked::FakedPositions,
     sessions::{
         driver::DriverContext,
         driver_trips::DriverTrips,
@@ -128,6 +129,15 @@ pub async fn build(config: Config, clock: Clock) -> anyhow::Result<(App, SocketA
     );
     let missed = Arc::new(Notify::new());
     let events = Arc::new(TripEvents::new(gateway.clone(), missed.clone()));
+    let saver = gateway.track_saver.clone();
+    tasks.spawn(
+        "tracks",
+        saver.run(
+            gateway.peers.clone(),
+            gateway.clock.clone(),
+            shutdown.clone(),
+        ),
+    );
     let topics = [topic::TRIP, topic::DISPATCH];
     let consumer = Consumer::tail(&config.kafka, "gateway", &topics, events, kafka);
     tasks.spawn("trip-events", consumer.run(shutdown.clone()));
@@ -241,6 +251,7 @@ fn connect(
         load: load.clone(),
         cities: cities.clone(),
         clock: clock.clone(),
+        faked: FakedPositions::default(),
         commands_max: config.session.commands_max,
     });
 
@@ -289,6 +300,7 @@ fn connect(
         learning: Arc::new(Learning::new(peers.clone(), clock.clone(), tasks.clone())),
         traces: Traces::new(&config.traces)?,
         alerts: Arc::default(),
+        track_saver: Arc::default(),
         web: WebApps::load(config.web.dir.as_deref())?,
         street_map: Arc::new(StreetMap::new(config.web.map.as_deref())),
         cells: Cells::load(&config)?,

@@ -113,6 +113,7 @@ impl Handler for TripEvents {
             Failure::Poison("the event has no field `after` with the trip".to_owned())
         })?;
         let known = self.gateway.trip_cache.observe(id, trip);
+        self.gateway.track_saver.observe(trip);
         if is_street_ride_before_start(trip) {
             return Ok(());
         }
@@ -154,6 +155,7 @@ impl Handler for TripEvents {
         // missed.
         self.missed.notify_one();
         self.gateway.live.reload();
+        self.gateway.track_saver.reload();
         Ok(())
     }
 }

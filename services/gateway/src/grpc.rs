@@ -303,6 +303,7 @@ fn parse_ping(ping: DriverPing) -> Result<PingMessage, Problem> {
         speed_cm_s: known(ping.speed_cm_s),
         accuracy_m: known(ping.accuracy_m),
         product,
+        is_mock: ping.is_mock,
     })
 }
 

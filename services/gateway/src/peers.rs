@@ -42,6 +42,8 @@ pub struct Peers {
     /// What customers owe and have ordered, in the payment service.
     pub credit: Peer<Credit>,
     pub links: Peer<Links>,
+    /// The saved positions of metered rides, in the trip service.
+    pub tracks: Peer<Tracks>,
     /// Ratings in the trip service.
     pub ratings: Peer<Ratings>,
     pub reports: Peer<Reports>,
@@ -139,6 +141,7 @@ impl Peers {
         Ok(Self {
             trip: Peer::new(&trip),
             links: Peer::new(&trip),
+            tracks: Peer::new(&trip),
             ratings: Peer::new(&trip),
             reports: Peer::new(&trip),
             trip_search: Peer::new(&trip),

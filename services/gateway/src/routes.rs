@@ -35,6 +35,8 @@ pub fn groups() -> Vec<reference::Group> {
         ("Riders", ride::rider::routes()),
         ("Cards and debts", money::cards::routes()),
         ("Drivers", ride::driver::routes()),
+        ("No-shows", ride::no_show::routes()),
+        ("Unconfirmed payments", booking::pay_in_car::routes()),
         ("Rides from the street", ride::street_rides::routes()),
         ("Destinations", ride::destination::routes()),
         ("Conversations", ride::conversation::routes()),

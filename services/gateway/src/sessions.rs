@@ -10,6 +10,7 @@
 //!   online; [`driver_trips`]: what a driver is doing, for positions that do not say so;
 //!   `per_driver`: the map in which they keep what a position needs
 //! - [`positions`], [`arrival`]: where the car is and when it arrives, for the rider
+//! - [`tracks`]: what the car's positions say about fees and prices
 //! - [`rider_names`]: whom a driver asks for at the pickup
 //! - [`trip_cache`]: the participants and traces of recent trips; [`trip_state`]: groups of states
 
@@ -28,6 +29,7 @@ pub mod rider;
 pub mod rider_names;
 pub mod shifts;
 pub mod snapshot;
+pub(crate) mod tracks;
 pub mod trip_cache;
 pub mod trip_state;
 pub mod ws;

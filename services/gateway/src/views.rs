@@ -32,6 +32,7 @@ pub mod billing;
 pub(crate) mod console;
 pub mod cost;
 pub mod driver;
+pub mod evidence;
 pub mod fleet;
 pub mod message;
 pub mod money;

@@ -165,10 +165,14 @@ impl Month<'_> {
         let city = self.office.city;
         let way = Way::new(hotel(), station());
         let trip = self.customers.order_at_desk(self.office, 201, &way).await;
-        let driver = self.fleet.send_driver(&trip, &way).await;
+        self.fleet.send_driver(&trip, &way).await;
         let later = city.clock().now() + NO_SHOW_AFTER;
         city.advance_clock_to(later).await;
-        driver.command(id(&trip), "no-show", json!({})).await.ok();
+        // The clock has jumped, so no positions support the fee.
+        let path = format!("trips/{}/no-show", id(&trip));
+        self.office
+            .post(&path, json!({"note": "the porter saw the cab wait"}))
+            .await;
     }
 
     /// Payment finds the car of a ride only in the minutes after it, so the clock must not jump yet.

@@ -4,6 +4,7 @@ use hexcab_proto::{
     location::v1::{DriverStatus, GetDriverTrackRequest, TrackLeg},
     trip::v1::Trip as TripState,
 };
+use hexcab_track::{Fix, Track};
 use hexcab_types::{Point, Timestamp, TripId};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -88,40 +89,40 @@ async fn recorded(
 pub fn legs(seen: &[route::RecordedPosition]) -> Vec<Leg> {
     const TO_RIDER: i32 = DriverStatus::EnRoute as i32;
     const WITH_RIDER: i32 = DriverStatus::OnTrip as i32;
-    let mut legs: Vec<Leg> = Vec::new();
-    for seen in seen {
-        let with_rider = match seen.status {
-            TO_RIDER => false,
-            WITH_RIDER => true,
-            _ => continue,
-        };
-        let at = [f64::from(seen.lon_e6) / 1e6, f64::from(seen.lat_e6) / 1e6];
-        let before = legs.last().and_then(|leg| leg.line.last()).copied();
-        if legs.last().is_none_or(|leg| leg.with_rider != with_rider) {
-            legs.push(Leg {
-                with_rider,
-                from: seen.at,
-                until: seen.at,
-                distance_m: 0.0,
-                // The lines of two parts touch.
-                line: before.into_iter().collect(),
-            });
-        }
-        if let Some(leg) = legs.last_mut() {
-            leg.distance_m += before.map_or(0.0, |before| distance_m(before, at)).round();
-            leg.until = seen.at;
-            leg.line.push(at);
-        }
+    let mut legs = Vec::new();
+    let mut from = None;
+    let on_trip: Vec<_> = seen
+        .iter()
+        .filter(|seen| [TO_RIDER, WITH_RIDER].contains(&seen.status))
+        .collect();
+    for part in on_trip.chunk_by(|a, b| a.status == b.status) {
+        let fixes = part.iter().filter_map(|seen| {
+            let point = Point::from_e7(
+                seen.lat_e6.saturating_mul(10),
+                seen.lon_e6.saturating_mul(10),
+            );
+            Some(Fix::new(point.ok()?, seen.at.timestamp_millis()))
+        });
+        // The lines of two parts touch.
+        let track = Track::new(from.into_iter().chain(fixes));
+        from = track
+            .points
+            .last()
+            .map(|end| Fix::new(end.point, end.recorded_ms));
+        legs.push(Leg {
+            with_rider: part[0].status == WITH_RIDER,
+            from: part[0].at,
+            until: part[part.len() - 1].at,
+            distance_m: track.distance_m.round(),
+            line: track
+                .line()
+                .points
+                .iter()
+                .map(|at| [at.lon(), at.lat()])
+                .collect(),
+        });
     }
     legs
-}
-
-fn distance_m([lon, lat]: [f64; 2], to: [f64; 2]) -> f64 {
-    let points = Point::from_degrees(lat, lon).and_then(|from| {
-        let to = Point::from_degrees(to[1], to[0])?;
-        Ok(from.distance_m(to))
-    });
-    points.unwrap_or_default()
 }
 
 pub fn leg(leg: &TrackLeg) -> Option<Leg> {

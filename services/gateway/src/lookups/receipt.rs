@@ -5,6 +5,7 @@ use hexcab_proto::{
     common::v1::LatLng,
     convert,
     payment::v1::{GetReceiptRequest, Receipt},
+    trip::v1::TrackEvidence,
 };
 use hexcab_types::{Point, RiderId, TripId};
 
@@ -42,6 +43,26 @@ pub fn newest_receipt(trip: TripId) -> GetReceiptRequest {
 
 /// The addresses of the ride. A city without places has none.
 pub async fn addresses(gateway: &Gateway, receipt: &Receipt) -> Addresses {
+    let (addresses, evidence) = tokio::join!(
+        route_addresses(gateway, receipt),
+        evidence(gateway, receipt)
+    );
+    Addresses {
+        evidence,
+        ..addresses
+    }
+}
+
+/// A trip that has ended never changes, so the receipt needs no copy. It is useful without it, too.
+async fn evidence(gateway: &Gateway, receipt: &Receipt) -> Option<TrackEvidence> {
+    let is_credit_note = !receipt.receipt_number.is_empty();
+    let id = TripId::from_name(&receipt.trip)
+        .ok()
+        .filter(|_| !is_credit_note)?;
+    gateway.peers.get_trip(id).await.ok()?.evidence
+}
+
+async fn route_addresses(gateway: &Gateway, receipt: &Receipt) -> Addresses {
     let Some(route) = &receipt.route else {
         return Addresses::default();
     };

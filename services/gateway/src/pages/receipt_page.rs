@@ -16,6 +16,7 @@ use hexcab_proto::common::v1::LatLng;
 use hexcab_proto::{
     common::v1::Money,
     payment::v1::{PaymentMethod, PricedBy, Receipt, ReceiptCompany, ReceiptKind, ReceiptLine},
+    trip::v1::TrackEvidence,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -26,6 +27,7 @@ use super::html::escaped;
 pub mod evidence;
 mod locale;
 mod map;
+mod positions;
 mod ride;
 
 pub const PATH: &str = "/receipts/{key}";
@@ -79,6 +81,8 @@ pub struct Addresses {
     pub fastest_way: Vec<LatLng>,
     /// Those of the drawing's [`tiles`] that the city's map has. Without any, it has a grid.
     pub tiles: Vec<TileId>,
+    /// What the car's positions showed, from the trip.
+    pub evidence: Option<TrackEvidence>,
 }
 
 /// The page of a receipt or credit note.
@@ -130,6 +134,9 @@ fn receipt_content(receipt: &Receipt, addresses: &Addresses, locale: &Locale) ->
         content += &ride::details(receipt, ride, addresses, locale, zone);
     }
     content += &amounts(receipt, locale);
+    if let Some(evidence) = &addresses.evidence {
+        content += &positions::paragraph(evidence, locale);
+    }
     content += &later(receipt, locale, zone);
     content += &footer(&company, addresses, locale);
     content

@@ -7,6 +7,7 @@ pub mod conversation;
 pub mod destination;
 pub mod driver;
 pub mod links;
+pub mod no_show;
 pub mod places;
 pub mod ratings;
 pub mod rider;

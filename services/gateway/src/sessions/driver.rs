@@ -53,6 +53,7 @@ use crate::{
     },
     cities::ShownCities,
     peers::Peers,
+    sessions::tracks::faked::FakedPositions,
     views::message::{DriverMessage, PingIntervalView, ResultView},
 };
 use command::Command;
@@ -78,6 +79,7 @@ pub struct DriverContext {
     pub load: Arc<LoadLimit>,
     pub cities: ShownCities,
     pub clock: Clock,
+    pub(crate) faked: FakedPositions,
     /// Maximum number of commands in progress per session.
     pub commands_max: usize,
 }
@@ -150,7 +152,7 @@ impl DriverSession {
             tokio::select! {
                 message = messages.next(), if is_open => match message {
                     Some(DriverInput::Ping(ping)) => {
-                        self.ping(ping);
+                        commands.extend(self.ping(ping));
                         if let Some(update) = self.context.profiles.update(self.guard.user()) {
                             commands.push(update.boxed());
                         }
@@ -180,7 +182,8 @@ impl DriverSession {
         }
     }
 
-    fn ping(&self, ping: message::PingMessage) {
+    /// Returns the report to operators if one is due.
+    fn ping(&self, ping: message::PingMessage) -> Option<BoxFuture<'_, ()>> {
         let driver = self.guard.user();
         self.adjust_ping_interval();
         let counted = self.context.limits.count_pings(driver, 1);
@@ -194,9 +197,18 @@ impl DriverSession {
             Ok((ping, features)) => {
                 let now = self.context.clock.now();
                 self.context.positions.record_ping(driver, &ping, now);
+                let city = self.ping_queue.city();
+                let report = self
+                    .context
+                    .faked
+                    .report(&self.context.peers, driver, city, &ping);
                 self.ping_queue.push(driver, ping, features);
+                report.map(|report| report.boxed())
             }
-            Err(problem) => self.send(DriverMessage::Error(problem.into())),
+            Err(problem) => {
+                self.send(DriverMessage::Error(problem.into()));
+                None
+            }
         }
     }
 

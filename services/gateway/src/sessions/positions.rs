@@ -121,7 +121,7 @@ impl Positions {
             DriverStatus::Unspecified | DriverStatus::Available | DriverStatus::Offline => false,
         };
         // Phones without a GPS fix send 0, 0.
-        if !is_driving || (ping.lat_e7, ping.lon_e7) == (0, 0) {
+        if !is_driving || ping.is_mock || (ping.lat_e7, ping.lon_e7) == (0, 0) {
             return;
         }
         let recorded_ms = ping.record_time_ms.min(now.timestamp_millis());
@@ -137,7 +137,11 @@ impl Positions {
             driver,
             LastPing {
                 at,
-                heading_deg: ping.heading_deg,
+                heading_deg: if ping.heading_deg > 360 {
+                    0
+                } else {
+                    ping.heading_deg
+                },
                 recorded_ms,
             },
         );

@@ -1,15 +1,15 @@
 //! A cache of trips: their trace and their participants.
 //!
 //! Trip events fill it. It is bounded and may be out of date, so the gateway uses it only for
-//! tracing and notifications. The trip service is asked for trips that are missing here.
+//! tracing and notifications, and to skip checks. The trip service is asked for trips that are missing here.
 
 use std::sync::Arc;
 
 use hexcab_proto::trip::v1::Trip;
-use hexcab_types::{DriverId, RiderId, TripId};
+use hexcab_types::{DriverId, RiderId, Timestamp, TripId};
 use moka::sync::Cache;
 
-use crate::{api::text::non_empty, callers::auth::User, peers::Peers};
+use crate::{api::text::non_empty, callers::auth::User, peers::Peers, views::instant};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CachedTrip {
@@ -19,6 +19,8 @@ pub struct CachedTrip {
     /// The driver who has the trip or its open offer.
     pub driver: Option<DriverId>,
     pub version: i64,
+    /// When the driver reported their arrival at the pickup.
+    pub arrived_at: Option<Timestamp>,
 }
 
 impl CachedTrip {
@@ -54,6 +56,7 @@ impl TripCache {
                 rider: RiderId::from_name(&trip.rider).ok(),
                 driver: current_driver(trip),
                 version: trip.version,
+                arrived_at: instant(trip.arrive_time),
             };
             self.0.insert(id, Arc::new(ride));
         }

@@ -18,6 +18,7 @@ use super::{
     billing::BillingView,
     cost::ExtraView,
     driver::DriverProfileView,
+    evidence::EvidenceView,
     instant, optional_resource_id,
     place::{OrderView, PassengerView, destination},
     resource_id,
@@ -123,6 +124,12 @@ pub struct TripView {
     pub start_code: Option<String>,
     /// Who cancelled the trip, and why.
     pub cancellation: Option<CancellationView>,
+    /// What the driver's positions showed when a fee or the price was decided.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub evidence: Option<EvidenceView>,
+    /// Whether the ride is booked, and its rider has not confirmed the payment for their bank in time.
+    /// An operator can then have it paid in the car.
+    pub is_payment_unconfirmed: bool,
     /// When the trip was requested.
     pub created_at: Option<Timestamp>,
     /// When the trip last changed.
@@ -321,6 +328,8 @@ impl TripView {
                 limit: terms.limit.map(Into::into),
                 is_by_way: terms.is_by_way,
             }),
+            evidence: trip.evidence.as_ref().map(Into::into),
+            is_payment_unconfirmed: trip.is_payment_unconfirmed,
             waiting_fee: trip.waiting_fee.clone().map(Into::into),
             extras: trip.extras.iter().map(Into::into).collect(),
             rounding: trip.rounding.clone().map(Into::into),

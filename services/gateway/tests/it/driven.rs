@@ -4,9 +4,10 @@ use chrono::TimeDelta;
 use hexcab_proto::{
     common::v1::LatLng,
     convert::to_timestamp,
-    location::v1::{DriverStatus, GetDriverTrackResponse, TrackLeg},
     trip::v1::{Meter, State, Trip},
 };
+use hexcab_track::Fix;
+use hexcab_types::Point;
 use serde_json::json;
 use tonic::Code;
 use uuid::Uuid;
@@ -42,24 +43,24 @@ async fn rider_and_driver_see_the_price_of_the_way_there_and_back() {
     let car = driver();
     let ride = by_way(&car);
     harness.peers.put(&ride);
-    let leg = TrackLeg {
-        status: DriverStatus::OnTrip.into(),
-        start_time: ride.start_time,
-        end_time: Some(to_timestamp(evening())),
-        line: vec![PICKUP, NORTH, PICKUP],
-        ..TrackLeg::default()
-    };
-    let track = GetDriverTrackResponse {
-        driver: car.clone(),
-        legs: vec![leg],
-    };
-    harness.peers.tracks.lock().insert(car.clone(), track);
+    let started_ms = (evening() - TimeDelta::minutes(5)).timestamp_millis();
+    let there_and_back = (0..=100).map(|step: i32| {
+        let lat_e7 = PICKUP.lat_e7 + (NORTH.lat_e7 - PICKUP.lat_e7) * step.min(100 - step) / 50;
+        let point = Point::from_e7(lat_e7, PICKUP.lon_e7).unwrap();
+        Fix::new(point, started_ms + i64::from(step) * 3_000)
+    });
+    let positions = &harness.peers.track_positions;
+    positions
+        .lock()
+        .insert(car.clone(), there_and_back.collect());
     let path = format!("/v1/trips/{}/driven-price", id(&ride.name));
     for user in [&car, &ride.rider] {
         let answer = harness.user(user).get(&path).await.body;
-        assert_eq!(answer["distance_m"], 2_000, "{answer}");
+        let distance_m = answer["distance_m"].as_i64().unwrap();
+        assert!((1_960..=2_000).contains(&distance_m), "{answer}");
         assert_eq!(answer["duration_s"], 300);
-        assert_eq!(answer["price"]["amount_minor"], 800);
+        assert_eq!(answer["price"]["amount_minor"], 600 + distance_m / 10);
+        assert_eq!(answer["estimated_m"], 0);
     }
     let stranger = harness.user(&rider()).get(&path).await;
     stranger.refused(404, "TRIP_NOT_FOUND");
@@ -78,7 +79,7 @@ async fn a_ride_without_a_track_costs_its_route_and_a_repetition_sends_the_same(
     let mut ride = by_way(&car);
     harness.peers.put(&ride);
     let down = refuse(Code::Internal, "INTERNAL");
-    harness.peers.fail_next("get_driver_track", down);
+    harness.peers.fail_next("list_track_positions", down);
     let path = format!("/v1/trips/{}/complete", id(&ride.name));
     let key = Uuid::now_v7().to_string();
     let body = json!({

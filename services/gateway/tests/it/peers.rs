@@ -115,6 +115,8 @@ pub struct Peers {
     /// The addresses from which streams of pings were opened.
     pub ping_senders: Mutex<HashSet<std::net::SocketAddr>>,
     pub tracks: Mutex<HashMap<String, GetDriverTrackResponse>>,
+    /// The positions of drivers' trips by driver.
+    pub track_positions: Mutex<HashMap<String, Vec<hexcab_track::Fix>>>,
     pub watched: Mutex<WatchAreaResponse>,
     /// The open suggestions by driver.
     pub suggestions: Mutex<HashMap<String, SuggestionMade>>,

@@ -39,6 +39,14 @@ pub struct Texts {
     pub item: String,
     pub by_taximeter: String,
     pub by_driven_way: String,
+    /// These seven have the placeholders of `positions::paragraph`.
+    pub track_measured: String,
+    pub track_estimated: String,
+    pub track_ended_far: String,
+    pub track_approached: String,
+    pub track_waited: String,
+    pub track_away: String,
+    pub track_overruled: String,
     pub includes: String,
     /// With `{amount}`, the base of the tax.
     pub taxed: String,

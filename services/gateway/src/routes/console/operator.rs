@@ -5,7 +5,7 @@ use hexcab_proto::{
     dispatch::v1::{ExplainOfferRequest, GetCityStatusRequest, explain_offer_request::What},
     trip::v1::{
         ForceCompleteTripRequest, ForceEndTripRequest, ListTripEventsRequest, ListTripsRequest,
-        ReassignTripRequest,
+        ReassignTripRequest, State as TripState,
     },
 };
 use hexcab_types::{DriverId, RiderId};
@@ -34,6 +34,7 @@ use crate::{
         route::{Route, get, post},
     },
     sessions::driver::driven,
+    sessions::tracks::ride,
     views::{
         console::operator::{CityView, DecisionView, EventView, PeerView, StatusView},
         cost::{CostParam, extras},
@@ -204,9 +205,21 @@ pub async fn complete(
     let note = OperatorNote { note: body.note }.note()?;
     let mut request_id = key.or_generate();
     let mut metered = body.metered.map(Into::into);
+    let mut evidence = None;
     if metered.is_none() {
         let trip = gateway.peers.get_trip(id).await?;
-        metered = driven::amount(&gateway.peers, &trip, None, gateway.clock.now()).await?;
+        let now = gateway.clock.now();
+        if driven::is_by_way(&trip) && trip.state() == TripState::InProgress {
+            let measured = ride::measure(&gateway.peers, &trip, None, now).await;
+            metered = Some(
+                driven::price_for(&gateway.peers, &trip, &measured, now)
+                    .await?
+                    .price,
+            );
+            evidence = Some(measured);
+        } else {
+            metered = driven::amount(&gateway.peers, &trip, None, now).await?;
+        }
         if let Some(amount) = &metered {
             request_id = driven::request_id(request_id, amount);
         }
@@ -218,6 +231,7 @@ pub async fn complete(
         note,
         metered,
         extras: extras(body.toll, body.costs),
+        evidence,
     };
     let response = call!(gateway.peers.trip, force_complete_trip(request)).await?;
     Ok(Json(OperatorTripView::from(&required_trip(response.trip)?)))

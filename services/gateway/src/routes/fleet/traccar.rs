@@ -159,6 +159,14 @@ async fn store(
     gateway.profiles.get(driver).await;
     let features = gateway.profiles.admit_ping(driver, &key.city, &mut ping)?;
     gateway.positions.record_ping(driver, &ping, now);
+    if let Some(report) =
+        gateway
+            .driver_context
+            .faked
+            .report(&gateway.peers, driver, &key.city, &ping)
+    {
+        report.await;
+    }
     let feature_sets = number_features(std::iter::once((&mut ping, &features)));
     let request = ReportPingsRequest {
         city: key.city.clone(),

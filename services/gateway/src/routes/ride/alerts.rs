@@ -113,7 +113,9 @@ pub struct AlertView {
     id: String,
     /// SOS: somebody calls for help. LONG_STOP: the car stands still with the rider, while others
     /// around it drive. DETOUR: the ride is much longer than the way to its destination.
-    /// NOT_REACHED: a text message has not reached the rider.
+    /// NOT_REACHED: a text message has not reached the rider. FAKED_POSITION: a driver's phone has
+    /// marked a position as faked. FEE_WAIVED, DISTANCE_ESTIMATED, ENDED_FAR: see the trip's `evidence`.
+    /// PAYMENT_UNCONFIRMED: the rider of a booked ride has not confirmed its payment for their bank.
     #[schemars(with = "EnumName<AlertKind>")]
     kind: &'static str,
     /// The id of the city, if it is known.
@@ -144,13 +146,15 @@ pub struct AlertView {
     /// LONG_STOP: for how long the car had not moved, seconds.
     #[schemars(example = 600)]
     stopped_s: Option<i32>,
-    /// DETOUR: the distance of the ride until then, metres.
+    /// DETOUR, ENDED_FAR: the distance of the ride until then, metres. DISTANCE_ESTIMATED: its part
+    /// with positions.
     #[schemars(example = 9_000)]
     driven_m: Option<i32>,
-    /// DETOUR: the estimated distance to the destination, metres.
+    /// DETOUR, ENDED_FAR: the estimated distance to the destination, metres.
     #[schemars(example = 6_000)]
     remaining_m: Option<i32>,
-    /// DETOUR: the distance of the whole ride in its quote, metres.
+    /// DETOUR, ENDED_FAR: the distance of the whole ride in its quote, metres. DISTANCE_ESTIMATED: the
+    /// charged one.
     #[schemars(example = 6_000)]
     expected_m: Option<i32>,
     /// When it was raised, by the city's clock.

@@ -31,6 +31,7 @@ use crate::{
         output::Created,
         route::{Route, get, post},
     },
+    sessions::tracks,
     sessions::{
         driver::driven,
         trip_state::{is_driven, is_terminal},
@@ -245,6 +246,13 @@ pub struct DrivenPriceView {
     /// The time since the start of the ride, seconds.
     #[schemars(example = 840)]
     duration_s: i32,
+    /// The part of the distance without positions, for which the route along the streets counts,
+    /// metres.
+    #[schemars(example = 0)]
+    estimated_m: i32,
+    /// The time without positions, seconds.
+    #[schemars(example = 0)]
+    missing_s: i32,
 }
 
 /// `GET /v1/trips/{id}/driven-price`
@@ -263,11 +271,15 @@ pub async fn driven_price(
         let detail = "the ride has not started; ask again during the ride";
         return Err(Problem::new(StatusCode::CONFLICT, NOT_STARTED, detail));
     }
-    let driven = driven::price(&gateway.peers, &trip, None, gateway.clock.now()).await?;
+    let now = gateway.clock.now();
+    let measured = tracks::ride::measure(&gateway.peers, &trip, None, now).await;
+    let driven = driven::price_for(&gateway.peers, &trip, &measured, now).await?;
     Ok(Json(DrivenPriceView {
         price: driven.price.into(),
         distance_m: driven.distance_m,
         duration_s: driven.duration_s,
+        estimated_m: measured.estimated_m,
+        missing_s: measured.missing_s,
     }))
 }
 

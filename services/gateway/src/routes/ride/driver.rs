@@ -71,7 +71,7 @@ pub fn routes() -> Vec<Route> {
         post("/v1/trips/{id}/release", DRIVER, release, "Give the trip back before the ride starts")
             .calls(&["TripService/ReleaseTrip"]),
         post("/v1/trips/{id}/no-show", DRIVER, no_show, "Report that the rider did not come")
-            .details("This is possible from `no_show_at` of the trip. The rider pays a fee.")
+            .details("This is possible from `no_show_at` of the trip. The rider pays a fee if the driver's positions show that they waited.")
             .calls(&["TripService/ReportNoShow"]),
         post("/v1/driver/pings", DRIVER, pings, "Send up to 1,000 positions")
             .details("An invalid position is rejected with its `index`, and the others are accepted.")
@@ -351,6 +351,16 @@ pub async fn pings(
                 pings.push(ping);
             }
             Err(refused) => rejected.push(RejectedPing { index, ..refused }),
+        }
+    }
+    for (ping, _) in &pings {
+        if let Some(report) =
+            gateway
+                .driver_context
+                .faked
+                .report(&gateway.peers, driver, &city, ping)
+        {
+            report.await;
         }
     }
     let feature_sets = number_features(pings.iter_mut().map(|(ping, features)| (ping, &*features)));

@@ -46,6 +46,7 @@ use crate::{
         route::{Route, get, post},
         websocket::sized,
     },
+    sessions::tracks::pickup::{Occasion, check},
     sessions::{
         arrival::NextStop, rider::RiderSession, trip_cache::current_driver, trip_state::is_driven,
         ws,
@@ -246,6 +247,7 @@ pub async fn cancel(
         request_id: key.or_generate().to_string(),
         by: Some(By::Rider(rider.name())),
         reason: reason.into(),
+        evidence: check(&gateway.driver_context, id, Occasion::Cancellation).await,
     };
     let response = call!(gateway.peers.trip, cancel_trip(request)).await?;
     Ok(Json(TripView::for_rider(&required_trip(response.trip)?)))

@@ -17,6 +17,10 @@ use crate::{
     api::problem::Problem,
     call,
     peers::{Peers, required_trip},
+    sessions::tracks::{
+        pickup::{self, Occasion},
+        ride,
+    },
     sessions::trip_cache::{TripCache, current_driver},
     views::console::operator::named_driver,
 };
@@ -179,6 +183,7 @@ async fn send(
                 request_id,
                 driver,
                 start_code: code,
+                evidence: pickup::check_waiting(context, command.trip).await,
             };
             call!(trips, start_trip(request)).await?.trip
         }
@@ -192,6 +197,7 @@ async fn send(
                 metered_tax_bp: None,
                 extras: completion.extras,
                 paid_with: completion.paid_with.into(),
+                evidence: None,
             };
             complete(context, command.trip, command.request, request).await?
         }
@@ -208,6 +214,7 @@ async fn send(
                 name,
                 request_id,
                 driver,
+                evidence: pickup::check(context, command.trip, Occasion::NoShow).await,
             };
             call!(trips, report_no_show(request)).await?.trip
         }
@@ -228,9 +235,16 @@ async fn complete(
     let is_by_way = driven::is_by_way(&trip);
     let mut by_way = driven::charged(&trip).filter(|_| is_by_way);
     let is_riding = trip.state() == State::InProgress && trip.driver == request.driver;
-    if is_riding && (is_by_way || trip.has_no_destination) {
+    if is_riding {
         let position = convert::point(request.position, "position").ok();
-        let driven = driven::price(peers, &trip, position, context.clock.now()).await;
+        request.evidence = Some(ride::measure(peers, &trip, position, context.clock.now()).await);
+    }
+    if let Some(evidence) = request
+        .evidence
+        .as_ref()
+        .filter(|_| ride::is_metered_by_track(&trip))
+    {
+        let driven = driven::price_for(peers, &trip, evidence, context.clock.now()).await;
         // The tax can depend on the distance. A ride with a taximeter ends also without pricing.
         request.metered_tax_bp = driven.as_ref().ok().map(|driven| driven.tax_bp);
         if is_by_way {

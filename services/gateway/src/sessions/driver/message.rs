@@ -75,6 +75,10 @@ pub struct PingMessage {
     /// The product that the driver serves. Empty means standard.
     #[serde(default)]
     pub product: Label,
+    /// Whether the operating system has marked the position as faked. It is then rejected, and
+    /// operators get an alert.
+    #[serde(default, alias = "mock")]
+    pub is_mock: bool,
 }
 
 /// Some phones send fractions of a millisecond.
@@ -89,9 +93,11 @@ pub fn round_to_u32(measured: Option<f64>) -> u32 {
     measured.map_or(0, |value| value.max(0.0).round() as u32)
 }
 
-/// Whether the phone does not know the value. iPhones send -1 for that.
-fn is_unknown(measured: Option<f64>) -> bool {
-    measured.is_none_or(|value| value < 0.0)
+/// A heading or a speed for location, where the largest number means unknown. iPhones send -1.
+fn round_or_unknown(measured: Option<f64>) -> u32 {
+    measured
+        .filter(|value| *value >= 0.0)
+        .map_or(u32::MAX, |value| value.round() as u32)
 }
 
 impl PingMessage {
@@ -114,9 +120,6 @@ impl PingMessage {
                 detail,
             ));
         }
-        // Location uses the heading only when the speed is above 0, so an unknown heading is sent
-        // with speed 0.
-        let speed = self.speed_cm_s.filter(|_| !is_unknown(self.heading_deg));
         Ok(Ping {
             driver: String::new(),
             lat_e7: point.lat_e7(),
@@ -124,11 +127,12 @@ impl PingMessage {
             record_time_ms: self.recorded_at_ms,
             status: self.status.into(),
             product: self.product.into(),
-            heading_deg: round_to_u32(self.heading_deg),
-            speed_cm_s: round_to_u32(speed),
+            heading_deg: round_or_unknown(self.heading_deg),
+            speed_cm_s: round_or_unknown(self.speed_cm_s),
             accuracy_m: round_to_u32(self.accuracy_m),
             driver_id: driver.uuid().into_bytes().to_vec(),
             feature_set: 0,
+            is_mock: self.is_mock,
         })
     }
 }

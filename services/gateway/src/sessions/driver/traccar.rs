@@ -47,6 +47,9 @@ struct TraccarLocation {
     timestamp: Option<String>,
     /// Where it was.
     coords: TraccarCoordinates,
+    /// Whether the operating system has marked the position as faked.
+    #[serde(default)]
+    mock: Option<bool>,
 }
 
 /// Where the phone was. Negative values mean unknown.
@@ -83,6 +86,7 @@ pub struct TraccarPosition {
     speed_cm_s: Option<f64>,
     accuracy_m: Option<f64>,
     is_invalid: bool,
+    is_mock: bool,
 }
 
 impl TraccarPosition {
@@ -119,7 +123,11 @@ impl TraccarPosition {
     fn from_json(body: &[u8]) -> Result<Self, Problem> {
         let report: TraccarReport = serde_json::from_slice(body)
             .map_err(|error| Problem::field("location", error.to_string()))?;
-        let TraccarLocation { timestamp, coords } = report.location;
+        let TraccarLocation {
+            timestamp,
+            coords,
+            mock,
+        } = report.location;
         let recorded_at_ms = timestamp.as_deref().map(milliseconds).transpose()?;
         Ok(Self {
             lat: coords.latitude,
@@ -129,6 +137,7 @@ impl TraccarPosition {
             speed_cm_s: coords.speed.map(|speed| speed * 100.0),
             accuracy_m: coords.accuracy,
             is_invalid: false,
+            is_mock: mock.unwrap_or_default(),
         })
     }
 
@@ -151,6 +160,7 @@ impl TraccarPosition {
             "bearing" | "heading" => self.heading_deg = number(value)?,
             "accuracy" => self.accuracy_m = number(value)?,
             "valid" => self.is_invalid = !["true", "1"].contains(&value),
+            "mock" => self.is_mock = ["true", "1"].contains(&value),
             _ => {}
         }
         Ok(())
@@ -180,6 +190,7 @@ impl TraccarPosition {
             speed_cm_s: self.speed_cm_s,
             accuracy_m: self.accuracy_m,
             product: Label::default(),
+            is_mock: self.is_mock,
         })
     }
 }
@@ -230,6 +241,7 @@ mod tests {
             speed_cm_s: Some(1_000.0),
             accuracy_m: Some(4.7),
             product: Label::default(),
+            is_mock: false,
         }
     }
 
@@ -276,6 +288,15 @@ mod tests {
         ] {
             assert_eq!(is_sos(query, body.as_bytes()), expected, "{query}{body}");
         }
+    }
+
+    #[test]
+    fn the_mark_of_a_faked_position_is_read_in_both_forms() {
+        let json =
+            r#"{"location": {"mock": true, "coords": {"latitude": 48.1, "longitude": 11.5}}}"#;
+        assert!(read("", json).unwrap().is_mock);
+        assert!(read("lat=48.1&lon=11.5&mock=true", "").unwrap().is_mock);
+        assert!(!read("lat=48.1&lon=11.5&mock=false", "").unwrap().is_mock);
     }
 
     #[test]

@@ -60,6 +60,11 @@ impl From<&TripEvent> for EventView {
             Some(Event::Moved(moved)) => (moved.operator.as_str(), ""),
             Some(Event::Started(started)) => (started.operator.as_str(), started.note.as_str()),
             Some(Event::DriverKept(kept)) => (kept.operator.as_str(), ""),
+            Some(Event::PaymentMethodChanged(changed)) => (changed.operator.as_str(), ""),
+            Some(Event::Cancelled(_)) => {
+                let evidence = event.after.as_ref().and_then(|trip| trip.evidence.as_ref());
+                (evidence.map_or("", |evidence| &evidence.operator), "")
+            }
             Some(Event::DestinationChanged(changed)) if changed.by.starts_with("operators/") => {
                 (changed.by.as_str(), "")
             }
@@ -99,6 +104,8 @@ fn parts(event: Option<&Event>) -> (&'static str, Option<&str>, Option<i32>) {
         Some(Event::Started(_)) => ("TripStarted", None, None),
         Some(Event::DestinationChanged(_)) => ("DestinationChanged", None, None),
         Some(Event::DriverKept(_)) => ("DriverKept", None, None),
+        Some(Event::PaymentUnconfirmed(_)) => ("PaymentUnconfirmed", None, None),
+        Some(Event::PaymentMethodChanged(_)) => ("PaymentMethodChanged", None, None),
         Some(Event::Completed(_)) => ("TripCompleted", None, None),
         Some(Event::Cancelled(e)) => ("TripCancelled", Some(&e.driver), None),
         Some(Event::Released(e)) => ("TripReleased", Some(&e.driver), None),

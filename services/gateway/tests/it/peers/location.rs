@@ -113,6 +113,17 @@ impl LocationService for FakeServer {
         ))
     }
 
+    async fn list_track_positions(
+        &self,
+        request: Request<location::ListTrackPositionsRequest>,
+    ) -> GrpcResult<location::ListTrackPositionsResponse> {
+        let request = self.0.record("list_track_positions", request)?;
+        let known = self.0.track_positions.lock().get(&request.driver).cloned();
+        Ok(Response::new(location::ListTrackPositionsResponse {
+            positions: known.into_iter().flatten().map(Into::into).collect(),
+        }))
+    }
+
     async fn get_driver_track(
         &self,
         request: Request<location::GetDriverTrackRequest>,

@@ -30,6 +30,7 @@ use crate::{
         output::Created,
         secret_page::PageKey,
     },
+    sessions::tracks::pickup::{Occasion, check},
     views::{instant, trip::TripView},
     workflows::{
         on_account::AccountOrder,
@@ -169,6 +170,7 @@ pub async fn cancel(
         request_id: desk.request_id(id).to_string(),
         by: Some(By::Rider(desk.rider.name())),
         reason: CancelReason::ChangedMind.into(),
+        evidence: check(&gateway.driver_context, body.trip, Occasion::Cancellation).await,
     };
     let response = call!(gateway.peers.trip, cancel_trip(request)).await?;
     Ok(Json(TripView::for_rider(&required_trip(response.trip)?)))

@@ -15,7 +15,12 @@ use serde::Serialize;
 use uuid::Uuid;
 
 use crate::{
-    api::problem::Problem, call, gateway::Gateway, peers::required_trip, views::resource_id,
+    api::problem::Problem,
+    call,
+    gateway::Gateway,
+    peers::required_trip,
+    sessions::tracks::pickup::{Occasion, check_trip},
+    views::resource_id,
     workflows::series::plan::RIDES_MAX,
 };
 
@@ -154,6 +159,7 @@ pub(super) async fn cancel_trip(
         request_id: request_id.to_string(),
         by: Some(by),
         reason: CancelReason::ChangedMind.into(),
+        evidence: check_trip(&gateway.driver_context, trip, Occasion::Cancellation).await,
     };
     let trips = &gateway.peers.trip;
     let cancelled = call!(trips, cancel_trip(request));

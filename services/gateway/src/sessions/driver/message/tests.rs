@@ -146,11 +146,11 @@ fn fractions_and_unknown_values_of_phones_are_accepted() {
     let fractions = ping(r#""heading_deg":271.4,"speed_cm_s":310.5,"accuracy_m":4.7"#);
     assert_eq!(fractions, Ok((271, 311, 5)));
     let still = ping(r#""heading_deg":-1,"speed_cm_s":-1"#);
-    assert_eq!(still, Ok((0, 0, 0)));
+    assert_eq!(still, Ok((u32::MAX, u32::MAX, 0)));
     let unknown = ping(r#""heading_deg":null,"speed_cm_s":900,"accuracy_m":null"#);
     assert_eq!(
         unknown,
-        Ok((0, 0, 0)),
+        Ok((u32::MAX, 900, 0)),
         "an unknown heading is not sent as north"
     );
     let none = ping(r#""accuracy_m":-1"#).unwrap_err();
