@@ -28,6 +28,8 @@ export const EVENTS: Record<string, [text: string, kind: 'good' | 'bad' | 'new' 
   TripStarted: [t('Ride began', 'Fahrt hat begonnen'), 'plain'],
   DriverKept: [t('The caller was told the car', 'Dem Anrufer wurde das Auto genannt'), 'plain'],
   DestinationChanged: [t('New destination', 'Neues Ziel'), 'plain'],
+  PaymentUnconfirmed: [t('Card payment not confirmed', 'Kartenzahlung nicht bestätigt'), 'bad'],
+  PaymentMethodChanged: [t('Changed to payment in the car', 'Auf Zahlung im Auto umgestellt'), 'plain'],
   TripCompleted: [t('Ride completed', 'Fahrt beendet'), 'good'],
   TripCancelled: [t('Trip cancelled', 'Fahrt storniert'), 'bad'],
   TripReleased: [t('The trip lost its driver', 'Fahrt hat ihren Fahrer verloren'), 'bad'],

@@ -92,6 +92,7 @@ export const PROBLEMS: Record<string, string> = {
   TRIP_CANCELLED: 'Die Fahrt ist schon storniert.',
   TRIP_EXPIRED: 'Für diese Fahrt wurde kein Fahrer gefunden. Bestellen Sie sie neu.',
   TRIP_STARTED: 'Die Fahrt hat schon begonnen. Sie können sie beenden oder stornieren.',
+  PAYMENT_METHOD_FIXED: 'Nur eine Vorbestellung, deren Kartenzahlung nicht rechtzeitig bestätigt wurde, kann im Auto bezahlt werden.',
   TRIP_TAKEN: 'Ein Fahrer hat die Fahrt schon angenommen.',
   TRIP_SCHEDULED: 'Die Fahrt ist vorbestellt, und die Suche hat noch nicht begonnen. Bis dahin kann ein Fahrer sie zusagen.',
   OFFER_PENDING: 'Die Fahrt ist gerade einem anderen Fahrer angeboten. Warten Sie auf seine Antwort.',

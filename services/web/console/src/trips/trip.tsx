@@ -18,6 +18,7 @@ import { t } from '../locale/language';
 import { Actions } from './actions/actions';
 import { Block } from './actions/block';
 import { WhyThisDriver } from './decision';
+import { EvidenceRows } from './evidence';
 import { OfferedToFleet } from './offered';
 import { Payment } from './payment';
 import { WhyThisPrice } from './price';
@@ -146,6 +147,9 @@ function Parts({ loaded, city, changed, children }: { loaded: LoadedTrip; city: 
     <>
       <OfferedToFleet trip={trip} zone={zone} loads={loaded.loads} />
       {trip.note && <p class="note">{t(`Operator’s note: ${trip.note}`, `Notiz der Zentrale: ${trip.note}`)}</p>}
+      {trip.is_payment_unconfirmed && !trip.ended_at && (
+        <p class="note">{t('The rider has not confirmed the card payment for their bank. Unless the ride is paid in the car, its price becomes their debt.', 'Der Fahrgast hat die Kartenzahlung bei seiner Bank nicht bestätigt. Wird die Fahrt nicht im Auto bezahlt, bleibt er ihren Preis schuldig.')}</p>
+      )}
       <div class="columns">
         <div class="stack">
           {children}
@@ -169,6 +173,11 @@ function Parts({ loaded, city, changed, children }: { loaded: LoadedTrip; city: 
         <div class="stack">
           <Part title={t('The way', 'Der Weg')}>
             <DrivenWay key={trip.quote} trip={trip} city={city.city} />
+            {trip.evidence && (
+              <dl class="facts">
+                <EvidenceRows evidence={trip.evidence} hasRidden={!!trip.started_at} />
+              </dl>
+            )}
           </Part>
           {isOfHouse() && trip.state !== 'SCHEDULED' && !trip.is_street_ride && (
             <Part title={trip.driver || trip.offer ? t('Why this driver', 'Warum dieser Fahrer') : t('Why there is no driver', 'Warum es keinen Fahrer gibt')}>

@@ -18,6 +18,7 @@ const t = texts(
     shown: (currency: string) => `Amount on the taximeter (${currency})`,
     estimate: (sum: string) => `The estimate was ${sum}.`,
     soFar: 'Price so far',
+    estimated: (distance: string) => `Positions are missing, so ${distance} are estimated along the streets.`,
     costs: 'Toll and other costs',
     toll: 'Toll',
     atMost: (sum: string) => `At most ${sum}`,
@@ -34,6 +35,7 @@ const t = texts(
     shown: (currency) => `Betrag auf dem Taxameter (${currency})`,
     estimate: (sum) => `Geschätzt waren ${sum}.`,
     soFar: 'Preis bisher',
+    estimated: (distance) => `Es fehlen Positionen. ${distance} sind deshalb entlang der Straßen geschätzt.`,
     costs: 'Maut und Auslagen',
     toll: 'Maut',
     atMost: (sum) => `Höchstens ${sum}`,
@@ -118,6 +120,7 @@ export function Complete({ shift, trip, look }: { shift: Shift; trip: Trip; look
             <strong>{amount(driven.price)}</strong>
           </p>
         )}
+        {!!driven?.estimated_m && <p class="hint">{t().estimated(kilometres(driven.estimated_m))}</p>}
         {hasTaximeter && (
           <label>
             {t().shown(currency)}

@@ -1,5 +1,5 @@
 /** The end of a trip: what the driver has earned and collects, or why the trip is gone. */
-import { amount } from '../../../shared/src/locale/local';
+import { amount, minutes } from '../../../shared/src/locale/local';
 import { ObjectionTo } from '../../../shared/src/trip/objection';
 import { texts } from '../../../shared/src/locale/texts';
 import { costName } from './complete';
@@ -22,6 +22,9 @@ const t = texts(
     RIDER: 'The rider cancelled it.',
     OPERATOR: 'The office ended it.',
     fee: (sum: string) => `The rider pays a fee of ${sum}.`,
+    waived: (sum: string) => `The rider does not pay ${sum}, because your positions do not show that you came and waited.`,
+    estimated: (time: string) => `Your positions are missing for ${time}. That part of the distance is estimated.`,
+    endedFar: 'The ride ended far from its destination. The office checks the price.',
     next: 'Continue',
   },
   {
@@ -39,6 +42,9 @@ const t = texts(
     RIDER: 'Der Fahrgast hat ihn storniert.',
     OPERATOR: 'Die Zentrale hat ihn beendet.',
     fee: (sum) => `Der Fahrgast zahlt eine Gebühr von ${sum}.`,
+    waived: (sum) => `Der Fahrgast zahlt ${sum} nicht, weil Ihre Positionen nicht zeigen, dass Sie gekommen sind und gewartet haben.`,
+    estimated: (time) => `Für ${time} fehlen Ihre Positionen. Dieser Teil der Strecke ist geschätzt.`,
+    endedFar: 'Die Fahrt endete weit vom Ziel entfernt. Die Zentrale prüft den Preis.',
     next: 'Weiter',
   },
 );
@@ -47,7 +53,7 @@ const isPaidInCar = ({ payment_method: method }: Trip) => method === 'CASH' || m
 
 export function Ended({ shift, trip }: { shift: Shift; trip: Trip }) {
   const isCompleted = trip.state === 'COMPLETED';
-  const { cancellation } = trip;
+  const { cancellation, evidence } = trip;
   const title = isCompleted ? t().completed : cancellation ? t().cancelled : t().taken;
   const pay = shift.pay.value;
   const by = cancellation?.by;
@@ -67,6 +73,9 @@ export function Ended({ shift, trip }: { shift: Shift; trip: Trip }) {
       )}
       {(by === 'RIDER' || by === 'OPERATOR') && <p>{t()[by]}</p>}
       {!!cancellation?.fee?.amount_minor && <p>{t().fee(amount(cancellation.fee))}</p>}
+      {evidence?.waived && <p>{t().waived(amount(evidence.waived))}</p>}
+      {evidence?.finding === 'ESTIMATED' && <p class="hint">{t().estimated(minutes(evidence.missing_s))}</p>}
+      {evidence?.finding === 'ENDED_FAR' && <p class="hint">{t().endedFar}</p>}
       {!isCompleted && !cancellation && <p>{t().takenText}</p>}
       {isCompleted && isPaidInCar(trip) && <Receipt trip={trip.id} />}
       {isCompleted && !trip.is_street_ride && <Conversation trip={trip.id} me="driver" name={trip.passenger_name} />}

@@ -1,5 +1,6 @@
 /** The trip that the driver has, from the way to the rider to the end of the ride. One large button leads to the next step. */
 import { useEffect, useState } from 'preact/hooks';
+import { get } from '../../../shared/src/gateway/api';
 import { cityNow } from '../../../shared/src/gateway/cities';
 import { duration } from '../../../shared/src/locale/format';
 import { amount, minutes, when } from '../../../shared/src/locale/local';
@@ -41,6 +42,7 @@ const t = texts(
     noShow: 'The rider did not come',
     noShowIn: (time: string) => `Possible in ${time}`,
     noShowQuestion: 'Did the rider not come? They pay a fee, and the trip ends.',
+    noShowWithoutFee: 'Your positions do not show that you waited at the pickup, so the rider pays no fee. If you did wait, call the office first.',
     giveBack: 'Give the trip back',
     giveBackQuestion: 'Another driver gets this trip. You cannot get it again.',
     pickupAt: (time: string) => `Pickup at ${time}`,
@@ -69,6 +71,7 @@ const t = texts(
     noShow: 'Fahrgast nicht erschienen',
     noShowIn: (time) => `Möglich in ${time}`,
     noShowQuestion: 'Ist der Fahrgast nicht erschienen? Er zahlt eine Gebühr, und der Auftrag endet.',
+    noShowWithoutFee: 'Ihre Positionen zeigen nicht, dass Sie am Abholort gewartet haben. Der Fahrgast zahlt deshalb keine Gebühr. Wenn Sie gewartet haben, rufen Sie zuerst die Zentrale an.',
     giveBack: 'Auftrag zurückgeben',
     giveBackQuestion: 'Ein anderer Fahrer bekommt diesen Auftrag. Sie können ihn nicht wieder bekommen.',
     pickupAt: (time) => `Abholung um ${time}`,
@@ -228,7 +231,14 @@ function WaysOut({ shift, trip }: { shift: Shift; trip: Trip }) {
   useEverySecond();
   const { isBusy, problem, run } = useAction();
   const [asked, setAsked] = useState<'release' | 'no_show'>();
+  const [hasWaited, setWaited] = useState(true);
   const wait = trip.no_show_at ? Date.parse(trip.no_show_at) - cityNow() : Infinity;
+  const askNoShow = async () => {
+    const { evidence } = await get('/v1/trips/{id}/no-show', { id: trip.id });
+    setWaited(evidence?.finding === 'WAITED');
+    setAsked('no_show');
+  };
+  const noShowQuestion = hasWaited ? t().noShowQuestion : t().noShowWithoutFee;
   const confirmed = () => {
     const type = asked!;
     setAsked(undefined);
@@ -238,7 +248,7 @@ function WaysOut({ shift, trip }: { shift: Shift; trip: Trip }) {
     <div class="ways-out">
       {problem && <p role="alert">{problem}</p>}
       {trip.state === 'ARRIVED' && (
-        <button disabled={isBusy || wait > 0} onClick={() => setAsked('no_show')}>
+        <button disabled={isBusy || wait > 0} onClick={() => run(askNoShow)}>
           {t().noShow}
           {wait > 0 && Number.isFinite(wait) && <small>{t().noShowIn(duration(wait))}</small>}
         </button>
@@ -248,7 +258,7 @@ function WaysOut({ shift, trip }: { shift: Shift; trip: Trip }) {
       </button>
       {asked && (
         <Confirm
-          question={asked === 'release' ? t().giveBackQuestion : t().noShowQuestion}
+          question={asked === 'release' ? t().giveBackQuestion : noShowQuestion}
           answer={asked === 'release' ? t().giveBack : t().noShow}
           yes={confirmed}
           no={() => setAsked(undefined)}

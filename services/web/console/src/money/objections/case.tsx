@@ -9,6 +9,7 @@ import { Part, Waiting } from '../../parts/layout';
 import { useLoaded } from '../../parts/data/load';
 import { DriverName, RiderName } from '../../parts/name';
 import { Row } from '../../parts/row';
+import { EvidenceRows } from '../../trips/evidence';
 import { DrivenWay } from '../../trips/route';
 import { Decide } from './decide';
 import { Pending } from './pending';
@@ -83,6 +84,7 @@ function Evidence({ city, trip: id }: { city: LiveCity; trip: string }) {
             {words(trip.cancellation.by)}: {wordsWithin(trip.cancellation.reason)}
           </Row>
         )}
+        {trip.evidence && <EvidenceRows evidence={trip.evidence} hasRidden={!!trip.started_at} />}
       </dl>
       <DrivenWay trip={trip} city={city.city} />
     </div>

@@ -8,15 +8,17 @@ import type { LiveCity } from '../../live/feed';
 import { Ask, Reason, textOf } from '../../parts/ask';
 import { SendMessage } from '../../parts/message';
 import { t } from '../../locale/language';
+import { NoShowEvidence } from '../evidence';
 import { Assign } from './assign';
 import { Complete, COMPLETE } from './complete';
 import { ChangeDestination } from './destination';
+import { PAY_IN_CAR, PayInCar } from './pay-in-car';
 import { callTrip, canBeCalled, READY } from './ready';
 import { Refund } from './refund';
 import './actions.css';
 
 /** A trip of the list, of the live map, or of the trip's page. */
-export type ActionTrip = Pick<Trip, 'id' | 'state' | 'driver' | 'fare' | 'dropoff'> & Partial<Pick<Trip, 'payment_method' | 'pickup_at' | 'is_street_ride' | 'waits_for_call'>> & { rider?: string | null };
+export type ActionTrip = Pick<Trip, 'id' | 'state' | 'driver' | 'fare' | 'dropoff'> & Partial<Pick<Trip, 'payment_method' | 'pickup_at' | 'is_street_ride' | 'waits_for_call' | 'is_payment_unconfirmed'>> & { rider?: string | null };
 
 type Trip = Schemas['OperatorTripView'];
 type State = Trip['state'];
@@ -40,6 +42,13 @@ const WITH_REASON = {
     effect: t('The ride begins at once. Use this when the right person is in the car and cannot tell the code.', 'Die Fahrt beginnt sofort. Benutzen Sie das, wenn die richtige Person im Auto sitzt und den Code nicht nennen kann.'),
     done: t('The ride has begun.', 'Die Fahrt hat begonnen.'),
   },
+  noShow: {
+    path: '/v1/operator/trips/{id}/no-show',
+    states: ['ARRIVED'],
+    title: t('Report a no-show', 'Nichterscheinen melden'),
+    effect: t('The trip ends. The rider pays the fee even if the car’s positions do not support it, unless the driver was late.', 'Die Fahrt endet. Der Fahrgast zahlt die Gebühr, auch wenn die Positionen des Autos sie nicht belegen, außer der Fahrer kam zu spät.'),
+    done: t('The trip has ended as a no-show.', 'Die Fahrt ist wegen Nichterscheinens beendet.'),
+  },
   end: {
     path: '/v1/operator/trips/{id}/end',
     states: ['SCHEDULED', ...BEFORE_RIDE, 'IN_PROGRESS'],
@@ -49,7 +58,7 @@ const WITH_REASON = {
   },
 } as const satisfies Record<string, { path: string; states: readonly State[]; title: string; effect: string; done: string }>;
 
-type Chosen = keyof typeof WITH_REASON | 'ready' | 'assign' | 'handover' | 'move' | 'destination' | 'complete' | 'refund' | 'driver' | 'rider';
+type Chosen = keyof typeof WITH_REASON | 'ready' | 'assign' | 'handover' | 'move' | 'destination' | 'complete' | 'payInCar' | 'refund' | 'driver' | 'rider';
 
 export function Actions({ trip, city, changed }: { trip: ActionTrip; city: LiveCity; changed: () => void }) {
   const [chosen, setChosen] = useState<Chosen>();
@@ -67,6 +76,8 @@ export function Actions({ trip, city, changed }: { trip: ActionTrip; city: LiveC
     ['move', t('Move to another time', 'Auf andere Zeit verschieben'), dispatches && !!trip.pickup_at && (state === 'REQUESTED' || state === 'OFFERED')],
     withReason('reassign'),
     withReason('start'),
+    withReason('noShow'),
+    ['payInCar', PAY_IN_CAR, dispatches && isOpen && !!trip.is_payment_unconfirmed],
     ['destination', destination, dispatches && isOpen && !!driver],
     ['complete', COMPLETE, dispatches && state === 'IN_PROGRESS'],
     ['refund', t('Refund', 'Erstatten'), isOfHouse() && may('payments:write') && trip.payment_method === 'CARD' && (state === 'COMPLETED' || state === 'CANCELLED')],
@@ -86,7 +97,7 @@ export function Actions({ trip, city, changed }: { trip: ActionTrip; city: LiveC
             ),
         )}
       </span>
-      {(chosen === 'reassign' || chosen === 'start' || chosen === 'end') && <WithReason trip={trip.id} chosen={chosen} changed={changed} close={close} />}
+      {(chosen === 'reassign' || chosen === 'start' || chosen === 'noShow' || chosen === 'end') && <WithReason trip={trip.id} chosen={chosen} changed={changed} close={close} />}
       {chosen === 'ready' && (
         <Ask title={READY} action={t('Search for a driver', 'Fahrer suchen')} submit={() => callTrip(trip.id).finally(changed)} close={close}>
           <p>{t('The search begins at once. The booked price stays.', 'Die Suche beginnt sofort. Der gebuchte Preis bleibt.')}</p>
@@ -97,6 +108,7 @@ export function Actions({ trip, city, changed }: { trip: ActionTrip; city: LiveC
       {chosen === 'complete' && <Complete trip={trip.id} city={city.city.id} changed={changed} close={close} />}
       {chosen === 'assign' && <Assign trip={trip.id} driver={driver} city={city} changed={changed} close={close} />}
       {chosen === 'handover' && <HandOver trip={trip.id} changed={changed} close={close} />}
+      {chosen === 'payInCar' && <PayInCar trip={trip.id} city={city.city} changed={changed} close={close} />}
       {chosen === 'refund' && <Refund trip={trip.id} changed={changed} close={close} />}
       {chosen === 'driver' && driver && <SendMessage to="driver" id={driver} trip={trip.id} close={close} />}
       {chosen === 'rider' && rider && <SendMessage to="rider" id={rider} trip={trip.id} close={close} />}
@@ -121,6 +133,7 @@ function WithReason({ trip, chosen, changed, close }: WithReasonProps) {
   return (
     <Ask title={action.title} action={action.title} submit={submit} close={close}>
       <p>{action.effect}</p>
+      {chosen === 'noShow' && <NoShowEvidence trip={trip} />}
       <Reason name="note" />
     </Ask>
   );
