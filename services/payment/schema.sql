@@ -734,7 +734,8 @@ BEGIN
     END IF;
     was := OLD.state || coalesce(':' || OLD.asked, '');
     is_paid_otherwise := OLD.ended_at IS NULL AND NEW.ended_at IS NOT NULL
-        AND (was, becomes) IN (('AWAITS_CASH', 'AWAITS_TERMINAL'), ('AWAITS_TERMINAL', 'AWAITS_CASH'));
+        AND (was, becomes) IN (('AWAITS_CASH', 'AWAITS_TERMINAL'), ('AWAITS_TERMINAL', 'AWAITS_CASH'),
+                               ('DECLINED', 'AWAITS_CASH'), ('DECLINED', 'AWAITS_TERMINAL'));
     IF (NEW.id, NEW.trip, NEW.rider, NEW.currency, NEW.amount_minor, NEW.created_at)
         IS DISTINCT FROM (OLD.id, OLD.trip, OLD.rider, OLD.currency, OLD.amount_minor, OLD.created_at)
         OR (NEW.method <> OLD.method AND NOT is_paid_otherwise)

@@ -229,6 +229,10 @@ BEGIN
         OLD.pickup_time := NEW.pickup_time;
         OLD.activates_at := NEW.activates_at;
         OLD.waits_for_call := false;
+    ELSIF NEW.last_event = 'PaymentMethodChanged' AND OLD.payment_unconfirmed AND NEW.payment_method IN ('CASH', 'TERMINAL') THEN
+        -- The card has no hold, so the rider cannot pay twice.
+        OLD.payment_method := NEW.payment_method;
+        OLD.card := NULL;
     ELSIF NEW.last_event = 'TripCompleted' THEN
         -- The tax rate can depend on the driven distance.
         OLD.meter_tax_bp := NEW.meter_tax_bp;
@@ -637,7 +641,9 @@ CREATE TABLE public.trips (
     held_since timestamp with time zone,
     billing jsonb,
     tax_bp integer,
-    taxed_fees boolean
+    taxed_fees boolean,
+    evidence jsonb,
+    payment_unconfirmed boolean DEFAULT false NOT NULL
 )
 WITH (fillfactor='80');
 
@@ -839,6 +845,17 @@ CREATE TABLE public.text_offer_drivers (
     driver uuid NOT NULL
 );
 
+CREATE TABLE public.track_positions (
+    trip uuid NOT NULL,
+    recorded_ms bigint NOT NULL,
+    lat_e7 integer NOT NULL,
+    lon_e7 integer NOT NULL,
+    accuracy_m integer NOT NULL,
+    speed_cm_s integer,
+    is_faked boolean NOT NULL,
+    saved_at timestamp with time zone DEFAULT now() NOT NULL
+);
+
 CREATE TABLE public.trip_events (
     trip uuid NOT NULL,
     version bigint NOT NULL,
@@ -943,6 +960,9 @@ ALTER TABLE ONLY public.start_code_attempts
 
 ALTER TABLE ONLY public.text_offer_drivers
     ADD CONSTRAINT text_offer_drivers_pkey PRIMARY KEY (driver);
+
+ALTER TABLE ONLY public.track_positions
+    ADD CONSTRAINT track_positions_pkey PRIMARY KEY (trip, recorded_ms);
 
 ALTER TABLE ONLY public.trip_events
     ADD CONSTRAINT trip_events_pkey PRIMARY KEY (trip, version);

@@ -181,7 +181,8 @@ fn every_mutation_has_a_request_id() {
     // once. A fleet replaces its earlier data, a driver who is moved twice is in the same fleet,
     // and an offer between fleets ends only once, like the claim of an objection. Trips that are
     // booked together have a request id each. A block exists or not, and a report about a vehicle
-    // replaces the last one. Authorizing an order and exporting the books only read.
+    // replaces the last one. Authorizing an order and exporting the books only read. A position is
+    // saved once.
     let others = [
         "StreamPings",
         "ReportPings",
@@ -193,6 +194,7 @@ fn every_mutation_has_a_request_id() {
         "StartSingleSignOn",
         "RateTrip",
         "SaveQueues",
+        "SaveTracks",
         "RecordWork",
         "RefreshOnlineDrivers",
         "SaveFleet",

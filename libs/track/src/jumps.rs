@@ -55,7 +55,7 @@ fn follows(fixes: &[Fix], from: usize, to: usize) -> bool {
 }
 
 /// The median, which the two steps of a jump do not change.
-fn speed_around_m_s(fixes: &[Fix], at: usize) -> f64 {
+pub fn speed_around_m_s(fixes: &[Fix], at: usize) -> f64 {
     let around = &fixes[at.saturating_sub(STEPS_AROUND)..fixes.len().min(at + STEPS_AROUND + 1)];
     let mut speeds_m_s: Vec<f64> = around
         .windows(2)

@@ -4,7 +4,9 @@
 //! Rauch, Tung and Striebel. Both axes have the same errors, so they share one covariance.
 
 use crate::{
-    Fix, TrackPoint, noise,
+    Fix, TrackPoint,
+    jumps::speed_around_m_s,
+    noise,
     plane::{Plane, Vector},
 };
 
@@ -16,6 +18,10 @@ const FIRST_VELOCITY: f64 = 400.0;
 /// and at least this far. A car that turns sharply is closer.
 const JUMP_DEVIATIONS: f64 = 4.5;
 const JUMP_MIN_M: f64 = 60.0;
+/// A car can turn back between positions that are this far apart in time. The one at the turn is
+/// then up to this many of its usual steps from where the others put it.
+const TURN_S: f64 = 9.0;
+const TURN_STEPS: f64 = 1.5;
 /// A pass drops only the worst of neighbouring jumps, because a jump also distorts its neighbours.
 const PASSES_MAX: usize = 12;
 
@@ -28,7 +34,13 @@ pub fn smooth(mut fixes: Vec<Fix>) -> Vec<TrackPoint> {
         let deviations_m = noise::deviations_m(&fixes, &places);
         let estimates = estimate(&fixes, &places, &deviations_m);
         let surprises: Vec<f64> = (0..fixes.len())
-            .map(|at| estimates[at].surprise(places[at], deviations_m[at]))
+            .map(|at| {
+                let surprise = |min_m| estimates[at].surprise(places[at], deviations_m[at], min_m);
+                match surprise(JUMP_MIN_M) {
+                    high if high > JUMP_DEVIATIONS => surprise(turn_m(&fixes, at)),
+                    low => low,
+                }
+            })
             .collect();
         if pass == PASSES_MAX || surprises.iter().all(|it| *it <= JUMP_DEVIATIONS) {
             let smoothed = |(fix, estimate): (&Fix, &Estimate)| TrackPoint {
@@ -45,6 +57,13 @@ pub fn smooth(mut fixes: Vec<Fix>) -> Vec<TrackPoint> {
             .collect();
         pass += 1;
     }
+}
+
+fn turn_m(fixes: &[Fix], at: usize) -> f64 {
+    let steps = fixes[at.saturating_sub(1)..].windows(2).take(at.min(1) + 1);
+    let steps_s = steps.map(|step| step[1].seconds_since(&step[0]));
+    let step_s = steps_s.reduce(f64::min).unwrap_or_default();
+    TURN_STEPS * (step_s / TURN_S).min(1.0) * step_s * speed_around_m_s(fixes, at)
 }
 
 fn is_worst_jump(surprises: &[f64], at: usize) -> bool {
@@ -154,12 +173,12 @@ impl Estimate {
     }
 
     /// How many standard deviations a position is from the estimate without it; 0 if it is closer
-    /// than [`JUMP_MIN_M`]. This follows from the estimate with it, so no second pass is needed.
-    fn surprise(&self, measured: Vector, deviation_m: f64) -> f64 {
+    /// than `min_m`. This follows from the estimate with it, so no second pass is needed.
+    fn surprise(&self, measured: Vector, deviation_m: f64, min_m: f64) -> f64 {
         let others_share = 1.0 - self.place_variance / deviation_m.powi(2);
         let error_m = (measured - self.place).length();
         // After a long silence, the share is below the precision of the arithmetic.
-        if others_share < 1e-6 || error_m < JUMP_MIN_M * others_share {
+        if others_share < 1e-6 || error_m < min_m * others_share {
             return 0.0;
         }
         error_m / (deviation_m * others_share.sqrt())

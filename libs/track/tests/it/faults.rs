@@ -135,3 +135,14 @@ fn a_drive_across_the_180th_meridian_has_its_length() {
     });
     assert_eq!((Track::new(fixes).distance_m / 10.0).round(), 440.0);
 }
+
+#[test]
+fn a_turn_between_sparse_positions_is_no_jump() {
+    for step_m in [80.0, 150.0, 445.0] {
+        let there_and_back = [(0, 0.0), (15, 1.0), (25, 2.0), (35, 1.0), (45, 0.0)];
+        let fixes =
+            there_and_back.map(|(second, steps)| Fix::new(at(0.0, steps * step_m), second * 1_000));
+        let share = Track::new(fixes).distance_m / (4.0 * step_m);
+        assert!((0.95..1.05).contains(&share), "{step_m} m: {share}");
+    }
+}

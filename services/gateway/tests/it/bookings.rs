@@ -92,6 +92,18 @@ impl pb::booking_service_server::BookingService for FakeServer {
         Ok(Response::new(pb::CallTripResponse { trip: Some(trip) }))
     }
 
+    async fn pay_in_car(
+        &self,
+        request: Request<pb::PayInCarRequest>,
+    ) -> GrpcResult<pb::PayInCarResponse> {
+        let request = self.0.record("pay_in_car", request)?;
+        let trip = pb::Trip {
+            payment_method: request.payment_method,
+            ..found(&self.0, &request.name)?
+        };
+        Ok(Response::new(pb::PayInCarResponse { trip: Some(trip) }))
+    }
+
     async fn promise_trip(
         &self,
         request: Request<pb::PromiseTripRequest>,

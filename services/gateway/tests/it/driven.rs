@@ -57,7 +57,7 @@ async fn rider_and_driver_see_the_price_of_the_way_there_and_back() {
     for user in [&car, &ride.rider] {
         let answer = harness.user(user).get(&path).await.body;
         let distance_m = answer["distance_m"].as_i64().unwrap();
-        assert!((1_960..=2_000).contains(&distance_m), "{answer}");
+        assert!((1_980..=2_020).contains(&distance_m), "{answer}");
         assert_eq!(answer["duration_s"], 300);
         assert_eq!(answer["price"]["amount_minor"], 600 + distance_m / 10);
         assert_eq!(answer["estimated_m"], 0);

@@ -87,8 +87,8 @@ async fn a_command_continues_the_trace_of_its_trip() {
     }
     assert_eq!(
         harness.peers.calls("get_trip").len(),
-        1,
-        "the trip is cached after the first call"
+        3,
+        "the trace is cached after the first call, and each cancellation reads the trip for its evidence"
     );
     for call in harness.peers.calls("cancel_trip") {
         assert_eq!(trace_of(&call), RIDE_TRACE);

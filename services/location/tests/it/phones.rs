@@ -172,7 +172,9 @@ async fn a_faked_position_is_rejected_and_kept_as_evidence() {
         ..ping(&service, north(0), 0, DriverStatus::EnRoute)
     };
     assert_eq!(service.report(vec![faked]).await, (0, 0, 1));
-    assert_eq!(position(&mut service).await, None);
+    let asked = GetDriverPositionRequest { driver: driver(1) };
+    let unknown = service.client.get_driver_position(asked).await.unwrap_err();
+    assert_eq!(unknown.code(), tonic::Code::NotFound);
     let asked = ListTrackPositionsRequest {
         driver: driver(1),
         start_time_ms: 0,

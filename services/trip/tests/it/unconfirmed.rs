@@ -7,9 +7,12 @@ use crate::fixture::*;
 #[tokio::test]
 async fn a_booked_ride_goes_on_and_can_be_paid_in_the_car() {
     let store = Store::new().await;
-    let trip = store.book(1, 600).await.id;
+    let trip = store.book(1, 1_000).await.id;
+    store.advance(101);
     let [offer, accept, arrive, start] = to_ride(driver(1));
-    store.execute_all(trip, [offer, accept]).await;
+    store
+        .execute_all(trip, [Command::Activate, offer, accept])
+        .await;
     let too_early = store.execute(trip, pay_in_car(PaymentMethod::Cash)).await;
     assert_eq!(state_or_reason(&too_early), "PAYMENT_METHOD_FIXED");
 

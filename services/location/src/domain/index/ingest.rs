@@ -48,6 +48,8 @@ struct Entry {
     /// How many seconds the phone's clock is behind.
     clock_lag_s: i32,
     quality: Quality,
+    /// Whether a jump makes it doubtful.
+    is_checked: bool,
 }
 
 impl Entry {
@@ -83,17 +85,23 @@ pub struct BatchOutcome {
 impl PositionBatch {
     /// Adds a position. The result refers to it by `number`.
     pub fn push(&mut self, number: u32, position: Position) {
-        self.push_reported(number, position, stored_quality(&position));
+        self.push_entry(number, position, stored_quality(&position), false);
     }
 
-    /// Adds a position with what its phone says about it. A faked one only extends the track.
+    /// Adds a position with what its phone says about it. A faked one only extends the track, and
+    /// a jump becomes doubtful.
     pub fn push_reported(&mut self, number: u32, position: Position, quality: Quality) {
+        self.push_entry(number, position, quality, true);
+    }
+
+    fn push_entry(&mut self, number: u32, position: Position, quality: Quality, is_checked: bool) {
         self.entries.push(Entry {
             hash: Hash::new(position.driver),
             number,
             position,
             clock_lag_s: 0,
             quality,
+            is_checked,
         });
     }
 
@@ -265,7 +273,7 @@ impl FleetIndex {
         let old_city = record.city_relaxed();
         let before = Status::from_bits(attributes.status_bits());
         extend_track(shard, Some(before), entry, writer.source);
-        let position = &if writer.source == Source::Ping && is_jump(attributes, point, entry) {
+        let position = &if entry.is_checked && is_jump(attributes, point, entry) {
             position.doubted()
         } else {
             *position

@@ -173,12 +173,14 @@ function Parts({ loaded, city, changed, children }: { loaded: LoadedTrip; city: 
         <div class="stack">
           <Part title={t('The way', 'Der Weg')}>
             <DrivenWay key={trip.quote} trip={trip} city={city.city} />
-            {trip.evidence && (
+          </Part>
+          {trip.evidence && (
+            <Part title={t('Evidence', 'Nachweis')}>
               <dl class="facts">
                 <EvidenceRows evidence={trip.evidence} hasRidden={!!trip.started_at} />
               </dl>
-            )}
-          </Part>
+            </Part>
+          )}
           {isOfHouse() && trip.state !== 'SCHEDULED' && !trip.is_street_ride && (
             <Part title={trip.driver || trip.offer ? t('Why this driver', 'Warum dieser Fahrer') : t('Why there is no driver', 'Warum es keinen Fahrer gibt')}>
               <WhyThisDriver key={trip.epoch} trip={trip.id} events={events} />

@@ -108,7 +108,7 @@ export function Actions({ trip, city, changed }: { trip: ActionTrip; city: LiveC
       {chosen === 'complete' && <Complete trip={trip.id} city={city.city.id} changed={changed} close={close} />}
       {chosen === 'assign' && <Assign trip={trip.id} driver={driver} city={city} changed={changed} close={close} />}
       {chosen === 'handover' && <HandOver trip={trip.id} changed={changed} close={close} />}
-      {chosen === 'payInCar' && <PayInCar trip={trip.id} city={city.city} changed={changed} close={close} />}
+      {chosen === 'payInCar' && <PayInCar trip={trip.id} city={city.city.id} changed={changed} close={close} />}
       {chosen === 'refund' && <Refund trip={trip.id} changed={changed} close={close} />}
       {chosen === 'driver' && driver && <SendMessage to="driver" id={driver} trip={trip.id} close={close} />}
       {chosen === 'rider' && rider && <SendMessage to="rider" id={rider} trip={trip.id} close={close} />}
