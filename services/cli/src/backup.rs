@@ -8,6 +8,7 @@
 //! - [`restore`] writes it into a new folder or server, and [`continuation`] changes what must not
 //!   simply continue where the backup ends, such as the numbers of receipts.
 //! - [`fleet_server`] puts a restored city in the place of that of a fleet's server.
+//! - `failure` remembers a failed backup of that server.
 //! - [`retention`] decides which old backups are deleted. [`installation`] makes sure that they are
 //!   of the same city.
 //! - [`server`] runs PostgreSQL's own programs, which copy the data.
@@ -16,6 +17,7 @@
 //! Only the owner of its files can read them. A restore never replaces data unless it was told to.
 
 pub mod continuation;
+pub(crate) mod failure;
 pub mod files;
 pub mod fleet_server;
 pub mod installation;

@@ -27,3 +27,4 @@ pub mod server;
 mod supervision;
 mod table;
 pub mod version;
+mod watch;

@@ -33,6 +33,8 @@ pub struct Config {
     /// Certificates whose end is reported, for an alert: addresses such as `https://rides.example`,
     /// and PEM files.
     pub certificates: Vec<String>,
+    /// The file in which `hexcab up` lists the problems of a fleet's server, for the console.
+    pub problems_file: Option<PathBuf>,
     /// Rate limits per user, driver and address.
     pub rate: RateConfig,
     /// Limits and timeouts of sessions.
@@ -82,6 +84,7 @@ impl Default for Config {
             dry_run: DryRunConfig::default(),
             traces: TracesConfig::default(),
             certificates: Vec::new(),
+            problems_file: None,
             rate: RateConfig::default(),
             session: SessionConfig::default(),
             pings: PingConfig::default(),

@@ -78,6 +78,7 @@ pub fn groups() -> Vec<reference::Group> {
         ("Arrival times and surge", console::quality::routes()),
         ("Dry runs", console::dry_run::routes()),
         ("Dead letters", console::dead_letters::routes()),
+        ("Problems of the server", console::server_problems::routes()),
         (
             "Accounts of operators",
             accounts::operator_account::routes(),

@@ -87,6 +87,8 @@ async fn assemble(config: Config, city: Clock, clock: Clock) -> anyhow::Result<A
         .context("secret_file must name a file with the service's secret")?;
     let outgoing = Outgoing::new(&config.requests)?;
     let senders = Senders::new(&config.push, &keys, outgoing.clone(), &clock)?;
+    // A mistake in these settings must fail the start, and not the first call for help.
+    crate::channels::owner::Owner::new(&config)?;
     let notices = Notices::new(&config, &clock)?;
     let tasks = Tasks::new();
     let rules = PerCity::default();

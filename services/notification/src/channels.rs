@@ -4,12 +4,14 @@
 //! - [`notices`]: text messages and e-mails to users
 //! - [`invoices`]: e-mails with invoices and reminders
 //! - [`webhooks`]: events for other systems
+//! - [`owner`]: messages about the server itself
 //! - [`outgoing`]: requests to URLs that users and operators have entered; `retries`: when a failed
 //!   one is repeated
 
 pub mod invoices;
 pub mod notices;
 pub mod outgoing;
+pub mod owner;
 pub mod push;
 pub(crate) mod retries;
 pub mod webhooks;

@@ -41,6 +41,8 @@ pub struct Config {
     pub calls: VoiceConfig,
     /// The server for e-mail with receipts and invoices. Without it, none are sent.
     pub mail: MailConfig,
+    /// Whom a fleet's server tells when it needs help. Only `hexcab up` sends these messages.
+    pub owner: OwnerConfig,
     /// The cities whose texts are used: names of built-in cities, or folders. Events of other
     /// cities have the built-in texts.
     pub cities: Vec<String>,
@@ -77,6 +79,7 @@ impl Default for Config {
             sms: SenderConfig::default(),
             calls: VoiceConfig::default(),
             mail: MailConfig::default(),
+            owner: OwnerConfig::default(),
             cities: Vec::new(),
             city_list: None,
             language: String::new(),
@@ -86,6 +89,18 @@ impl Default for Config {
             peers_timeout_ms: 2_000,
         }
     }
+}
+
+/// The person who looks after the server.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct OwnerConfig {
+    /// Their e-mail address. It needs `mail`.
+    pub email: String,
+    /// Their phone number, such as `+14155550100`. It needs `sms`.
+    pub phone: String,
+    /// A URL that gets a GET request every minute, for a service that notices when they end.
+    pub heartbeat_url: Secret,
 }
 
 /// The addresses of other services.

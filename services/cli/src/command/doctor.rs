@@ -1,14 +1,15 @@
 //! `hexcab doctor`: says what is wrong, and how to fix it. It changes nothing.
 //!
-//! On a fleet's server it checks the `city`, its `storage` and its public `address`. Elsewhere it
-//! checks whether the `machine` can start a city.
+//! On a fleet's server it checks the `city`, its `storage`, its public `address`, and work that is
+//! `stuck`. Elsewhere it checks whether the `machine` can start a city.
 
-mod address;
+pub(crate) mod address;
 mod city;
-mod finding;
+pub(crate) mod finding;
 mod machine;
-mod postgres;
-mod storage;
+pub(crate) mod postgres;
+pub(crate) mod storage;
+pub(crate) mod stuck;
 
 use std::process::ExitCode;
 

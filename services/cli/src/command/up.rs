@@ -19,7 +19,7 @@ use hexcab_stack::{
 use super::accounts::operator;
 use crate::{
     cli::{UpArguments, UpCommand},
-    local_time,
+    local_time, watch,
 };
 
 /// Starts the city, keeps it running until a stop is requested, and stops it.
@@ -28,10 +28,17 @@ use crate::{
 /// Fails when the city does not start.
 pub async fn run(command: UpCommand, stop: Stop) -> anyhow::Result<ExitCode> {
     let options = options_of_up(&command)?;
+    let is_fleet = options.public_url.is_some();
     let stack = Stack::start(options, &stop).await?;
     print_first_link(&stack).await;
     terminal::title("hexcab: the city is up; Ctrl-C stops it");
     systemd::notify_ready();
+    if is_fleet {
+        tokio::select! {
+            () = stop.cancelled() => {}
+            () = watch::run(stack.dir(), stack.file()) => {}
+        }
+    }
     stop.cancelled().await;
     systemd::notify_stopping();
     stack.stop().await;

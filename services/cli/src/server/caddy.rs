@@ -18,6 +18,7 @@ use super::{Domain, Layout, files, programs};
 pub const USER: &str = "caddy";
 /// The path at which phones download the root certificate of the local authority.
 pub const ROOT_CERTIFICATE_PATH: &str = "/root.crt";
+const GRPC_UPSTREAM: &str = "h2c://127.0.0.1";
 const LOCAL_AUTHORITY: &str = "tls internal";
 
 /// Where the certificate of a server comes from.
@@ -54,6 +55,8 @@ pub struct Site {
     pub has_local_authority: bool,
     pub gateway_port: u16,
     pub webhook_port: u16,
+    /// The gateway's port for gRPC. Sites of earlier releases have none.
+    pub grpc_port: Option<u16>,
 }
 
 impl Site {
@@ -70,7 +73,9 @@ impl Site {
         let site_path = layout.caddy_site();
         let old_site = files::read_optional(&site_path)?;
         let old_caddyfile = files::read_optional(&layout.caddyfile())?;
-        let is_current = old_site.as_deref().is_some_and(|old| self.is_in(old));
+        let is_current = old_site
+            .as_deref()
+            .is_some_and(|old| self.is_in(old) && !self.lacks_grpc(layout, old));
         let is_imported = old_caddyfile
             .as_deref()
             .is_some_and(|old| old.lines().any(|line| imports(line, &site_path)));
@@ -118,6 +123,21 @@ impl Site {
             && forwards_to(self.webhook_port)
     }
 
+    /// Whether the text has another port for gRPC, or is the unedited site of an earlier release.
+    fn lacks_grpc(&self, layout: &Layout, text: &str) -> bool {
+        let Some(port) = self.grpc_port else {
+            return false;
+        };
+        let earlier = Self {
+            grpc_port: None,
+            ..self.clone()
+        };
+        let upstream = format!("{GRPC_UPSTREAM}:{port}");
+        text == earlier.text(layout)
+            || (text.contains(GRPC_UPSTREAM)
+                && text.split_whitespace().all(|word| word != upstream))
+    }
+
     fn text(&self, layout: &Layout) -> String {
         let Self {
             domain,
@@ -131,6 +151,16 @@ impl Site {
             authority = format!("\t{LOCAL_AUTHORITY}\n");
             download = self.download_of_root_certificate(layout);
         }
+        let grpc = self.grpc_port.map_or_else(String::new, |port| {
+            format!(
+                "\t# Driver apps that use gRPC.
+\t@grpc path /hexcab.gateway.v1.* /grpc.reflection.*
+\thandle @grpc {{
+\t\treverse_proxy {GRPC_UPSTREAM}:{port}
+\t}}
+"
+            )
+        });
         format!(
             "\
 # Written by `hexcab setup`. Your changes stay until the domain, the authority or a port changes.
@@ -139,7 +169,7 @@ https://{domain} {{
 \thandle /webhooks {{
 \t\treverse_proxy 127.0.0.1:{webhook_port}
 \t}}
-\t# The apps, the API and their WebSockets.
+{grpc}\t# The apps, the API and their WebSockets.
 \thandle {{
 \t\treverse_proxy 127.0.0.1:{gateway_port} {{
 \t\t\t# Requests wait while hexcab restarts.
@@ -268,6 +298,7 @@ mod tests {
             has_local_authority: true,
             gateway_port: 8080,
             webhook_port: 7081,
+            grpc_port: Some(7082),
         }
     }
 
@@ -317,6 +348,26 @@ mod tests {
         let working = read(layout.caddy_site());
         site("shop.test").install(&layout, refuse).unwrap_err();
         assert_eq!(read(layout.caddy_site()), working);
+    }
+
+    #[test]
+    fn the_site_of_an_earlier_release_gets_grpc_unless_it_was_edited() {
+        let earlier = Site {
+            grpc_port: None,
+            ..site("a.test")
+        };
+        for (wait, gets_grpc) in [("15s", true), ("20s", false)] {
+            let (_root, layout) = machine_with("");
+            earlier.install(&layout, || Ok(())).unwrap();
+            fs::write(
+                layout.caddy_site(),
+                read(layout.caddy_site()).replace("15s", wait),
+            )
+            .unwrap();
+            site("a.test").install(&layout, || Ok(())).unwrap();
+            let has_grpc = read(layout.caddy_site()).contains("h2c://127.0.0.1:7082");
+            assert_eq!(has_grpc, gets_grpc);
+        }
     }
 
     #[test]

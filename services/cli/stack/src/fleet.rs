@@ -10,6 +10,9 @@ pub mod systemd;
 
 use crate::{fleet::public_url::PublicUrl, services::Service, settings::ServiceSetting};
 
+/// The file in a city's folder that lists what its server needs help with.
+pub const PROBLEMS_FILE: &str = "problems.json";
+
 /// Whether sign-in codes go to real phones.
 pub fn has_sms_provider(settings: &[ServiceSetting]) -> bool {
     sends(settings, Service::Identity, "SENDER")
@@ -34,6 +37,10 @@ pub fn notices(settings: &[ServiceSetting]) -> Vec<String> {
         (
             has_processor(settings),
             "riders pay in the car only, because payment.processor.url is not set (docs/processor.md)",
+        ),
+        (
+            ["OWNER__EMAIL", "OWNER__PHONE"].iter().any(|name| value(settings, Service::Notification, name).is_some()),
+            "only the console shows when this server needs help, because notification.owner is not set (docs/server.md)",
         ),
     ]
     .into_iter()
@@ -105,11 +112,12 @@ mod tests {
 
     #[test]
     fn a_notice_ends_when_its_provider_is_set() {
-        assert_eq!(notices(&[]).len(), 3);
-        assert_eq!(notices(&parsed(&["identity.sender.kind=log"])).len(), 3);
+        assert_eq!(notices(&[]).len(), 4);
+        assert_eq!(notices(&parsed(&["identity.sender.kind=log"])).len(), 4);
         let all = parsed(&[
             "identity.sender.kind=http",
             "notification.sms.kind=http",
+            "notification.owner.phone=+14155550100",
             "payment.processor.url=https://processor.example",
         ]);
         assert!(notices(&all).is_empty());

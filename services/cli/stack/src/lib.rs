@@ -67,6 +67,7 @@ use stop::Stop;
 pub use stores::Programs;
 use stores::database::Database;
 
+pub use machine::{disk, private_file};
 pub use running::Running;
 
 /// The longest time for open requests to the endpoints of `hexcab up` at shutdown.

@@ -1,6 +1,7 @@
 //! Ports and files on this machine.
 
+pub mod disk;
 pub(crate) mod kept_ports;
 pub(crate) mod logs;
 pub mod ports;
-pub(crate) mod private_file;
+pub mod private_file;

@@ -19,7 +19,7 @@ use crate::{
     faults::links::Links,
     fleet,
     folder::{CityFile, Folder},
-    machine::ports::Ports,
+    machine::{disk, ports::Ports},
     services::{PortPlan, replacement},
     stores::RunningStores,
 };
@@ -63,6 +63,7 @@ impl Running {
         if self.options.public_url.is_some() {
             notices = fleet::notices(&self.options.settings);
         }
+        notices.extend(disk::fullness(self.folder.path()));
         notices.extend(replacement().map(|program| {
             format!(
                 "{} was replaced, but the city runs the earlier program ({}) until you restart it",

@@ -12,6 +12,7 @@ pub mod operator;
 pub mod pending;
 pub mod quality;
 pub mod replay;
+pub mod server_problems;
 pub mod today;
 pub mod trip_details;
 pub mod trip_search;

@@ -10,6 +10,7 @@ import { isStranger } from '../../shared/src/gateway/visit';
 import { t } from './locale/language';
 import { problemText } from './locale/problems';
 import { AlertBanner } from './alerts/banner';
+import { ServerProblems } from './alerts/server-problems';
 import { followOtherCells } from './alerts/other-cells';
 import { useCityUnit } from './frame/city-unit';
 import { Header } from './frame/header';
@@ -90,6 +91,7 @@ export function App() {
       <Header city={city} cities={cities.value ?? []} />
       <Content city={city} />
       <Notice />
+      <ServerProblems zone={city.city.time_zone} />
       <AlertBanner city={city} />
       <Shortcuts city={city} />
     </>

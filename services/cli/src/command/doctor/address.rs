@@ -6,12 +6,17 @@ use std::{
 };
 
 use anyhow::Context as _;
+use hexcab_chassis::Clock;
+use hexcab_gateway::app::monitoring::certificates::not_after_s;
 use hexcab_stack::options_file::OptionsFile;
-use reqwest::{Certificate, Client, StatusCode, Url, redirect::Policy};
+use reqwest::{Certificate, Client, StatusCode, Url, redirect::Policy, tls::TlsInfo};
 use tokio::net::{TcpStream, lookup_host};
 
 use super::finding::{Finding, Severity};
-use crate::server::{Https, Layout, by_hand, caddy::ROOT_CERTIFICATE_PATH};
+use crate::{
+    backup::age,
+    server::{Https, Layout, by_hand, caddy::ROOT_CERTIFICATE_PATH},
+};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Longer than Caddy waits for a gateway that is down.
@@ -41,10 +46,63 @@ pub async fn check(layout: &Layout, options: &OptionsFile) -> Vec<Finding> {
         is_served = of_caddy.iter().all(|one| one.severity != Severity::Fault);
         findings.extend(of_caddy);
     }
+    findings.extend(certificate_end(layout, options).await);
     if has_address && is_served {
         findings.push(site.through_network().await);
     }
     findings
+}
+
+/// Whether the certificate is renewed in time. There is no finding if no proxy answers.
+pub async fn certificate_end(layout: &Layout, options: &OptionsFile) -> Option<Finding> {
+    let url = Url::parse(&options.public_url.as_ref()?.to_string()).ok()?;
+    let here = SocketAddr::from((Ipv4Addr::LOCALHOST, url.port().unwrap_or(HTTPS_PORT)));
+    let https = Https::read(layout);
+    // The request carries nothing, and an expired certificate must be read, too.
+    let mut client = Client::builder()
+        .no_proxy()
+        .redirect(Policy::none())
+        .tls_info(true)
+        .tls_danger_accept_invalid_certs(true)
+        .connect_timeout(CONNECT_TIMEOUT)
+        .timeout(REQUEST_TIMEOUT);
+    if https != Https::OwnProxy {
+        client = client.resolve(url.host_str()?, here);
+    }
+    let response = client
+        .build()
+        .ok()?
+        .head(url.join("/healthz").ok()?)
+        .send()
+        .await
+        .ok()?;
+    let certificate = response.extensions().get::<TlsInfo>()?.peer_certificate()?;
+    let left_s = not_after_s(certificate).ok()? - Clock::system().now().timestamp();
+    Some(renewal(https, left_s))
+}
+
+fn renewal(https: Https, left_s: i64) -> Finding {
+    const SUBJECT: &str = "renewal";
+    // Caddy renews when a third of the time is left. Its local authority issues for 12 hours.
+    let (needed_s, remedy) = match https {
+        Https::Local => (3_600, "restart Caddy: sudo systemctl restart caddy"),
+        Https::LetsEncrypt => (
+            10 * 86_400,
+            "the domain must point to this machine, and the ports 80 and 443 must be open. \
+             `sudo journalctl -e -u caddy` says why Caddy has not renewed it",
+        ),
+        Https::OwnProxy => (10 * 86_400, "renew it in your proxy"),
+    };
+    let state = if left_s < 0 {
+        "the certificate has expired".to_owned()
+    } else {
+        format!("the certificate expires in {}", age(left_s))
+    };
+    if left_s < needed_s {
+        Finding::fault(SUBJECT, format!("{state}; {remedy}"))
+    } else {
+        Finding::good(SUBJECT, state)
+    }
 }
 
 struct Site<'a> {
@@ -195,5 +253,23 @@ impl Site<'_> {
         }
         let request = client.build()?.get(self.url.join("/healthz")?);
         Ok(request.send().await?.status())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_certificate_is_a_fault_when_its_renewal_is_overdue() {
+        for (https, left_h, expected) in [
+            (Https::LetsEncrypt, 15 * 24, Severity::Good),
+            (Https::LetsEncrypt, 9 * 24, Severity::Fault),
+            (Https::Local, 4, Severity::Good),
+            (Https::Local, -1, Severity::Fault),
+        ] {
+            let finding = renewal(https, left_h * 3_600);
+            assert_eq!(finding.severity, expected, "{finding}");
+        }
     }
 }

@@ -8,7 +8,7 @@ use hexcab_stack::{
     options_file::{OPTIONS_FILE, OptionsFile},
 };
 
-use super::{finding::Finding, machine, postgres};
+use super::{finding::Finding, machine, postgres, stuck};
 use crate::{
     backup::age,
     command::city::check::rules_in,
@@ -29,6 +29,7 @@ pub async fn check(layout: &Layout, options: &anyhow::Result<Option<OptionsFile>
     match CityFile::find(Some(&layout.data())) {
         Ok((_, city)) => {
             findings.extend(services(layout, &city).await);
+            findings.extend(stuck::check(&city).await);
             findings.push(version(layout, &city).await);
             findings.extend(postgres::check(layout, &city.postgres).await);
         }

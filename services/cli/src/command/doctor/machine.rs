@@ -3,14 +3,12 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
 use hexcab_pg::embedded::{self, Account, Binaries, EmbeddedError, Postgres};
 use hexcab_stack::{
-    Programs,
+    Programs, disk,
     ports::Ports,
     services::{PortPlan, RequestedPorts},
 };
-use nix::sys::statvfs::statvfs;
 
 use super::finding::Finding;
 use crate::cli::DoctorArguments;
@@ -122,7 +120,7 @@ fn ports() -> Finding {
 
 fn disk(dir: &Path) -> Finding {
     const WHAT: &str = "disk";
-    match free_disk_bytes(dir) {
+    match disk::free_bytes(dir) {
         Ok(free) if free < DISK_BYTES => Finding::fault(
             WHAT,
             format!(
@@ -137,17 +135,6 @@ fn disk(dir: &Path) -> Finding {
         ),
         Err(error) => Finding::note(WHAT, format!("{error:#}")),
     }
-}
-
-/// The free space on the disk that has this folder, or would have it.
-pub fn free_disk_bytes(dir: &Path) -> anyhow::Result<u64> {
-    let existing = dir
-        .ancestors()
-        .find(|ancestor| ancestor.exists())
-        .unwrap_or(Path::new("."));
-    let stat = statvfs(existing)
-        .with_context(|| format!("cannot read the free space of {}", existing.display()))?;
-    Ok(stat.blocks_available() * stat.fragment_size())
 }
 
 /// Notes when less memory is free than `needed_bytes`, and adds the advice then.

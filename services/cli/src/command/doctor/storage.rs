@@ -9,15 +9,12 @@ use std::{
 use chrono::TimeDelta;
 use hexcab_chassis::Clock;
 use hexcab_pg::embedded::Binaries;
-use hexcab_stack::options_file::OPTIONS_FILE;
+use hexcab_stack::{disk::free_bytes, options_file::OPTIONS_FILE};
 use hexcab_types::Timestamp;
 
-use super::{
-    finding::Finding,
-    machine::{free_disk_bytes, gib},
-};
+use super::{finding::Finding, machine::gib};
 use crate::{
-    backup::{age, fleet_server::REPLACED, manifest},
+    backup::{age, failure, fleet_server::REPLACED, manifest},
     server::{
         Account, BACKUP_SERVICE, BACKUP_TIMER, Layout, SERVICE, USER, postgres::data_version,
     },
@@ -40,12 +37,7 @@ pub fn check(layout: &Layout) -> Vec<Finding> {
         Err(error) => Finding::fault("folders", format!("{error:#}")),
     }];
     findings.extend(replaced_data(layout));
-    for dir in [layout.data(), layout.backups()] {
-        findings.push(match free_disk_bytes(&dir) {
-            Ok(free) => disk(&dir, free),
-            Err(error) => Finding::note("disk", format!("{error:#}")),
-        });
-    }
+    findings.extend([layout.data(), layout.backups()].map(|dir| check_disk(&dir)));
     let installed: Vec<u32> = Binaries::installed()
         .iter()
         .filter_map(|binaries| binaries.major.parse().ok())
@@ -137,6 +129,13 @@ fn replaced_data(layout: &Layout) -> Vec<Finding> {
         .collect()
 }
 
+pub fn check_disk(dir: &Path) -> Finding {
+    match free_bytes(dir) {
+        Ok(free) => disk(dir, free),
+        Err(error) => Finding::note("disk", format!("{error:#}")),
+    }
+}
+
 fn disk(dir: &Path, free_bytes: u64) -> Finding {
     const SUBJECT: &str = "disk";
     let free = format!("{:.1} GiB free in {}", gib(free_bytes), dir.display());
@@ -184,7 +183,32 @@ pub fn check_backups(layout: &Layout) -> Vec<Finding> {
         .and_then(|unit| unit.modified())
         .map_or(now, Timestamp::from);
     let newest = backups.last().map(|(time, _)| *time);
-    vec![newest_backup(newest, set_up_at, now), timer(layout)]
+    let failed = failure::read(layout).map(|cause| {
+        let message = format!(
+            "the last one has failed: {cause}\nCorrect that, and retry: sudo hexcab backup"
+        );
+        Finding::fault("backup", message)
+    });
+    let last = failed.or_else(|| unwritable_backups(layout));
+    vec![
+        last.unwrap_or_else(|| newest_backup(newest, set_up_at, now)),
+        timer(layout),
+    ]
+}
+
+/// Looks at owner and mode, because the unit of the city may not write there.
+fn unwritable_backups(layout: &Layout) -> Option<Finding> {
+    let uid = layout.home().metadata().ok()?.uid();
+    let folder = layout.backups();
+    let is_writable = folder
+        .metadata()
+        .is_ok_and(|it| it.uid() == uid && it.mode() & 0o700 == 0o700);
+    let shown = folder.display();
+    let message = format!(
+        "{USER} cannot write to {shown}, so the next one will fail. Mount its disk if it has one, \
+         and run: sudo install -d -o {USER} -g {USER} -m 750 {shown}"
+    );
+    (!is_writable).then(|| Finding::fault("backup", message))
 }
 
 fn newest_backup(newest: Option<Timestamp>, set_up_at: Timestamp, now: Timestamp) -> Finding {
@@ -226,7 +250,8 @@ fn timer(layout: &Layout) -> Finding {
         let message = format!("it is switched off: sudo systemctl enable --now {BACKUP_TIMER}");
         return Finding::fault(SUBJECT, message);
     }
-    if unit_property(BACKUP_SERVICE, "ActiveState") == "failed" {
+    // A backup that has recorded its failure is reported with the cause.
+    if unit_property(BACKUP_SERVICE, "ActiveState") == "failed" && failure::read(layout).is_none() {
         let message = format!(
             "the last one has failed. `sudo journalctl -e -u {BACKUP_SERVICE}` says why, and \
              `sudo systemctl start {BACKUP_SERVICE}` tries again"
@@ -262,6 +287,24 @@ mod tests {
         assert!(folders(&layout, uid + 1).message.contains("sudo chown -R"));
         set_mode(layout.data().join("postgres/data"), 0o755);
         assert!(folders(&layout, uid).message.contains("sudo chmod 700"));
+    }
+
+    #[test]
+    fn a_backup_is_a_fault_when_it_cannot_be_written_and_until_one_succeeds() {
+        let root = tempfile::tempdir().unwrap();
+        let layout = Layout::under(root.path());
+        let backup = || check_backups(&layout).remove(0);
+        fs::create_dir_all(layout.data()).unwrap();
+        fs::create_dir_all(layout.backups()).unwrap();
+        assert_eq!(backup().severity, Note);
+        fs::set_permissions(layout.backups(), fs::Permissions::from_mode(0o550)).unwrap();
+        assert!(backup().message.contains("cannot write to"));
+        fs::set_permissions(layout.backups(), fs::Permissions::from_mode(0o750)).unwrap();
+
+        failure::record(&layout, Some(&anyhow::anyhow!("no space left")));
+        assert!(backup().message.contains("has failed: no space left"));
+        failure::record(&layout, None);
+        assert_eq!(backup().severity, Note);
     }
 
     #[test]

@@ -43,6 +43,7 @@ impl Plan {
             has_local_authority: self.https == Https::Local,
             gateway_port: self.gateway_port,
             webhook_port: self.webhook_port,
+            grpc_port: self.options.ports.gateway_grpc_port,
         }
     }
 

@@ -78,12 +78,24 @@ pub fn plan(
     let gateway_port = arguments
         .gateway_port
         .or(options.ports.gateway_port)
-        .map_or_else(|| free_port(options.ports.webhook_port), Ok)?;
+        .map_or_else(
+            || free_port([options.ports.webhook_port, options.ports.gateway_grpc_port]),
+            Ok,
+        )?;
     let webhook_port = options
         .ports
         .webhook_port
         .filter(|port| *port != gateway_port)
-        .map_or_else(|| free_port(Some(gateway_port)), Ok)?;
+        .map_or_else(
+            || free_port([Some(gateway_port), options.ports.gateway_grpc_port]),
+            Ok,
+        )?;
+    let grpc_port = options
+        .ports
+        .gateway_grpc_port
+        .filter(|port| *port != gateway_port)
+        .map_or_else(|| free_port([Some(gateway_port), Some(webhook_port)]), Ok)?;
+    options.ports.gateway_grpc_port = Some(grpc_port);
     options.ports.gateway_port = Some(gateway_port);
     options.ports.webhook_port = Some(webhook_port);
     options.city = Some(layout.town().to_string_lossy().into_owned());
@@ -146,9 +158,9 @@ fn https(
     Ok(https)
 }
 
-fn free_port(except: Option<u16>) -> anyhow::Result<u16> {
+fn free_port(except: [Option<u16>; 2]) -> anyhow::Result<u16> {
     (FIRST_PORT..u16::MAX)
-        .filter(|port| Some(*port) != except)
+        .filter(|port| !except.contains(&Some(*port)))
         .find(|port| TcpListener::bind((Ipv4Addr::LOCALHOST, *port)).is_ok())
         .context("cannot listen on any port of 127.0.0.1; is the loopback interface up?")
 }

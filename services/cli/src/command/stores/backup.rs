@@ -15,7 +15,7 @@ use hexcab_stack::{
 
 use crate::{
     backup::{
-        age,
+        age, failure,
         manifest::{self, CityStart, Manifest},
         server::Server,
         size,
@@ -39,7 +39,8 @@ struct Origin {
 /// Fails when a database cannot be read or the backup cannot be written. Then no backup was made.
 pub async fn run(mut arguments: BackupArguments, stop: Stop) -> anyhow::Result<ExitCode> {
     let layout = Layout::system();
-    if is_for_server(&arguments, &layout) {
+    let is_for_server = is_for_server(&arguments, &layout);
+    if is_for_server {
         use_server(&mut arguments, &layout)?;
     }
     let to = arguments.to.clone().context(
@@ -49,19 +50,27 @@ pub async fn run(mut arguments: BackupArguments, stop: Stop) -> anyhow::Result<E
         list(&to)?;
         return Ok(ExitCode::SUCCESS);
     }
+    let made = back_up(&arguments, &to, &stop).await;
+    if is_for_server && to == layout.backups() {
+        failure::record(&layout, made.as_ref().err());
+    }
+    made.map(|()| ExitCode::SUCCESS)
+}
+
+async fn back_up(arguments: &BackupArguments, to: &Path, stop: &Stop) -> anyhow::Result<()> {
     let started_at = Instant::now();
-    let mut origin = origin(&arguments).await?;
+    let mut origin = origin(arguments).await?;
     origin.sources.is_before_upgrade = arguments.before_upgrade;
     let work = async {
         let server = Server::open(&origin.postgres_url).await?;
-        take::run(&server, &origin.sources, &to).await
+        take::run(&server, &origin.sources, to).await
     };
     let made = stop.or("the backup was complete", work).await;
     if let Some(postgres) = origin.started {
         postgres.stop().await;
     }
     let (backup, manifest) = made?;
-    let (left, deleted) = take::delete_expired(&to, &manifest, arguments.keep_days)?;
+    let (left, deleted) = take::delete_expired(to, &manifest, arguments.keep_days)?;
     if !manifest.is_one_moment {
         terminal::warn(
             "the server was so busy that the databases were copied at slightly different moments; \
@@ -75,7 +84,7 @@ pub async fn run(mut arguments: BackupArguments, stop: Stop) -> anyhow::Result<E
         size(manifest.bytes()),
         started_at.elapsed().as_secs_f64(),
     );
-    Ok(ExitCode::SUCCESS)
+    Ok(())
 }
 
 fn is_for_server(arguments: &BackupArguments, layout: &Layout) -> bool {

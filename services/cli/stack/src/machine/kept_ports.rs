@@ -5,7 +5,12 @@
 //! because the proxy would then send its riders to another program.
 
 use super::ports::{self, Ports};
-use crate::{Options, folder::Folder, services::PortPlan, terminal};
+use crate::{
+    Options,
+    folder::Folder,
+    services::{PortPlan, Service},
+    terminal,
+};
 
 /// Chooses the ports, and notes those to keep in the options.
 pub(crate) async fn plan(
@@ -34,6 +39,7 @@ pub(crate) async fn plan(
     let plan = PortPlan::find(wanted, ports)?;
     if options.public_url.is_some() {
         options.ports.gateway_port = Some(plan.http);
+        options.ports.gateway_grpc_port = Some(plan.port(Service::Gateway));
         options.ports.webhook_port = Some(plan.webhook);
     }
     if let Some(remembered) = &mut options.remembered {

@@ -334,6 +334,10 @@ impl ServiceSpecs<'_> {
                         format!("[{:?}]", data.display().to_string()),
                     );
                 }
+                if self.public_url.is_some() {
+                    let problems = self.folder.path().join(fleet::PROBLEMS_FILE);
+                    environment.set("PROBLEMS_FILE", problems.display());
+                }
                 environment.set("TRACES__JAEGER", self.access.url(self.ports.control));
                 environment.set("AUTH__PUBLIC_KEY_FILE", self.keys.user.public.display());
                 self.peers(service, environment);

@@ -15,6 +15,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     child::STOP_TIMEOUT,
+    machine::disk,
     process::{Fault, Process, ProcessStatus, signal},
     services::Service,
     stop::Stop,
@@ -209,6 +210,7 @@ impl Supervisor {
     /// Starts the server on the same folder and port, and retries until it succeeds. Returns `None`
     /// when a stop is requested.
     async fn restart_server(&mut self) -> Option<Postgres> {
+        let mut logged = String::new();
         loop {
             tokio::select! {
                 () = self.stop.cancelled() => return None,
@@ -226,7 +228,12 @@ impl Supervisor {
                 }
                 Some(Ok(postgres)) => return Some(postgres),
                 Some(Err(error)) => {
-                    terminal::warn(format_args!("postgres does not start: {error}; retrying"))
+                    let cause =
+                        disk::fullness(&self.options.dir).unwrap_or_else(|| error.to_string());
+                    if cause != logged {
+                        terminal::warn(format_args!("postgres does not start: {cause}; retrying"));
+                        logged = cause;
+                    }
                 }
             }
             tokio::select! {
@@ -259,9 +266,11 @@ async fn start_unless_stopped(stop: &Stop, options: &Options) -> anyhow::Result<
 }
 
 async fn start_with_databases(options: Options) -> anyhow::Result<Postgres> {
-    let postgres = Postgres::start(options)
-        .await
-        .context("cannot start Postgres")?;
+    let dir = options.dir.clone();
+    let postgres = Postgres::start(options).await.with_context(|| {
+        let cause = disk::fullness(&dir).map(|cause| format!(": {cause}"));
+        format!("cannot start Postgres{}", cause.unwrap_or_default())
+    })?;
     for name in Service::ALL.into_iter().filter_map(Service::database) {
         postgres.create_database(name).await?;
     }

@@ -81,7 +81,7 @@ async fn end_s(client: &Client, certificate: &str) -> anyhow::Result<i64> {
 }
 
 /// Reads the end of the validity from a certificate in DER format (RFC 5280, section 4.1).
-fn not_after_s(certificate: &[u8]) -> anyhow::Result<i64> {
+pub fn not_after_s(certificate: &[u8]) -> anyhow::Result<i64> {
     let read = || {
         let certificate = AnyRef::from_der(certificate)?;
         let content = AnyRef::decode(&mut SliceReader::new(certificate.value())?)?;
