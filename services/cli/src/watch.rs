@@ -19,11 +19,13 @@ use hexcab_stack::{
     services::Service, terminal,
 };
 use reqwest::{Client, Url};
-use tokio::time::MissedTickBehavior;
+use tokio::time::{Instant, MissedTickBehavior};
 
 use self::{checks::Checks, problems::Problems};
 
 const INTERVAL: Duration = Duration::from_secs(60);
+/// `hexcab setup` and `hexcab upgrade` start the timer of the backups only when the city is ready.
+const FIRST_DELAY: Duration = Duration::from_secs(20);
 const HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Runs until it is dropped. It returns only if the settings cannot be used.
@@ -45,7 +47,7 @@ async fn watch(dir: &Path, city: CityFile) -> anyhow::Result<()> {
     let mut problems: Problems = serde_json::from_str(&saved).unwrap_or_default();
     problems.set_addresses(owner.addresses());
     let mut beats = true;
-    let mut rounds = tokio::time::interval(INTERVAL);
+    let mut rounds = tokio::time::interval_at(Instant::now() + FIRST_DELAY, INTERVAL);
     rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         rounds.tick().await;
