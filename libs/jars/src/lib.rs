@@ -3,7 +3,8 @@
 //!
 //! `./dev setup local` downloads the jars to the cache and checks them against
 //! `infra/local/<store>/jars.sha256`. Only the listed jars are used, even if the folder contains
-//! others. This crate downloads and starts nothing.
+//! others. The package `hexcab-kafka` installs Kafka's jars for all users. This crate downloads and
+//! starts nothing.
 
 pub mod cassandra;
 
@@ -31,6 +32,8 @@ pub const CASSANDRA: &str = include_str!(concat!(
 pub const SINCE_17: RangeInclusive<u32> = 17..=u32::MAX;
 /// What the user should do when something is missing.
 const REMEDY: &str = "run `./dev setup local`";
+/// Where the Debian package and the `.tar.gz` put their jars, below the root folder.
+const PACKAGE_FOLDERS: [&str; 2] = ["usr/share/hexcab", "usr/local/share/hexcab"];
 
 #[derive(Debug, Clone)]
 pub struct Jars {
@@ -42,12 +45,19 @@ pub struct Jars {
 }
 
 impl Jars {
-    /// Finds the jars of this list in the cache.
+    /// Finds the jars of this list in a package, or in the cache.
     ///
     /// # Errors
     /// If some are missing.
     pub fn find(list: &'static str) -> anyhow::Result<Self> {
-        Self::find_in(&cache()?, list)
+        Self::packaged(Path::new("/"), list).map_or_else(|| Self::find_in(&cache()?, list), Ok)
+    }
+
+    /// Finds the jars that a package has installed below this root folder.
+    pub fn packaged(root: &Path, list: &'static str) -> Option<Self> {
+        PACKAGE_FOLDERS
+            .into_iter()
+            .find_map(|folder| Self::find_in(&root.join(folder), list).ok())
     }
 
     fn find_in(cache: &Path, list: &'static str) -> anyhow::Result<Self> {
@@ -113,7 +123,7 @@ impl Jars {
                 std::fs::read(&path).with_context(|| format!("cannot read {}", path.display()))?;
             if hex::encode(Sha256::digest(content)) != *sum {
                 bail!(
-                    "{} does not match the checksum of {file} in infra/local: remove it and {REMEDY}",
+                    "{} does not match the checksum of {file}: install its package again, or in a checkout remove it and {REMEDY}",
                     path.display()
                 );
             }

@@ -254,7 +254,7 @@ pub struct RideArguments {
     /// With --gateway: the endpoint that issues tokens
     #[arg(long, value_name = "URL")]
     pub sign_in: Option<String>,
-    /// How to run Postgres and Kafka, if a city must be started for this ride
+    /// Which broker and position store to run, if a city must be started for this ride
     #[arg(
         long = "stack",
         value_name = "STACK",

@@ -348,8 +348,11 @@ impl Run<'_> {
             restarts: self.stack.restarts(),
             convergence_s: recovery.took.map(|took| took.as_secs_f64()),
             left: recovery.left,
-            dead_letters: dead_letters::summaries(&file.brokers, inject::events::INVALID_SUBJECT)
-                .await?,
+            dead_letters: dead_letters::summaries(
+                &file.brokers_with_password(),
+                inject::events::INVALID_SUBJECT,
+            )
+            .await?,
             verify: CheckSummary::new(&results),
             traces,
             notified,

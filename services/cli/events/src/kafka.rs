@@ -1,18 +1,34 @@
 //! Reads and writes Kafka records for the commands, which get the broker as an argument. The
 //! functions that read take topics without the prefix of the cell, and return records with it.
+//!
+//! `brokers` is `HOST:PORT`, after `USER:PASSWORD@` for the Kafka of a fleet's server.
 
 use anyhow::Context as _;
 pub use hexcab_bus::records::Record;
 use hexcab_bus::{
-    BusConfig,
+    BusConfig, SecurityProtocol,
     records::{BROKER_TIMEOUT, fold_newest, partitions, settings},
 };
+use hexcab_chassis::Secret;
 use rdkafka::{
     Offset, TopicPartitionList,
     consumer::{BaseConsumer, Consumer as _, StreamConsumer},
     message::{Header, OwnedHeaders},
     producer::{FutureProducer, FutureRecord},
 };
+
+fn config(brokers: &str) -> anyhow::Result<BusConfig> {
+    let Some((login, brokers)) = brokers.rsplit_once('@') else {
+        return BusConfig::for_command(brokers);
+    };
+    let (user, password) = login.split_once(':').unwrap_or((login, ""));
+    Ok(BusConfig {
+        security_protocol: SecurityProtocol::SaslPlaintext,
+        sasl_username: user.to_owned(),
+        sasl_password: Secret::new(password.to_owned()),
+        ..BusConfig::for_command(brokers)?
+    })
+}
 
 pub async fn read_all(brokers: &str, topics: Vec<String>) -> anyhow::Result<Vec<Record>> {
     read_newest(brokers, topics, usize::MAX).await
@@ -24,7 +40,7 @@ pub async fn read_newest(
     topics: Vec<String>,
     newest: usize,
 ) -> anyhow::Result<Vec<Record>> {
-    let config = BusConfig::for_command(brokers)?;
+    let config = config(brokers)?;
     fold_newest(&config, topics, newest, Vec::new(), Vec::push).await
 }
 
@@ -36,13 +52,13 @@ pub async fn fold_all<T: Send + 'static>(
     into: T,
     each: fn(&mut T, Record),
 ) -> anyhow::Result<T> {
-    let config = BusConfig::for_command(brokers)?;
+    let config = config(brokers)?;
     fold_newest(&config, topics, usize::MAX, into, each).await
 }
 
 /// Creates a consumer that receives only new records of these topics.
 pub async fn follow(brokers: &str, topics: Vec<String>) -> anyhow::Result<StreamConsumer> {
-    let config = BusConfig::for_command(brokers)?;
+    let config = config(brokers)?;
     let settings = settings(&config);
     let with_prefix = |topic: String| config.prefix.topic(&topic);
     let topics: Vec<String> = topics.into_iter().map(with_prefix).collect();
@@ -71,7 +87,7 @@ impl Writer {
     /// # Errors
     /// Fails when librdkafka refuses the settings.
     pub fn new(brokers: &str) -> anyhow::Result<Self> {
-        let mut settings = BusConfig::for_command(brokers)?.client();
+        let mut settings = config(brokers)?.client();
         settings
             .set("enable.idempotence", "true")
             .set("message.timeout.ms", "10000");

@@ -6,17 +6,12 @@ use anyhow::Context as _;
 use hexcab_chassis::Clock;
 use hexcab_stack::outboxes;
 use hexcab_types::Timestamp;
-use hexcab_verify::{Databases, across};
 use sqlx::Connection as _;
 
 use super::{
     manifest::Manifest,
     server::{Server, has_table},
 };
-
-/// Events of this time before the backup are always published again. Consumers without an inbox may
-/// have missed some.
-const REPUBLISH_BEFORE: chrono::TimeDelta = chrono::TimeDelta::hours(1);
 
 /// Continues the numbers of messages after `$1`, which is higher than any number that a phone has.
 /// Accounts without messages get a log, too: theirs can have begun after the backup.
@@ -62,7 +57,8 @@ pub async fn prepare(server: &Server, manifest: &Manifest) -> anyhow::Result<()>
         };
         continue_messages(server, &accounts, now).await?;
     }
-    republish(server, manifest).await
+    outboxes::republish_after_loss(server.url(), manifest.time).await?;
+    Ok(())
 }
 
 /// Reads the accounts for a cell with a name, whose backup has none, from the server of identity.
@@ -157,19 +153,4 @@ async fn continue_messages(
             .context("cannot continue the numbers of messages")?;
     }
     Ok(notification.close().await?)
-}
-
-/// Publishes the events again that a consumer had not handled at the time of the backup. Consumers
-/// ignore the others.
-async fn republish(server: &Server, manifest: &Manifest) -> anyhow::Result<()> {
-    let url = server.url();
-    let unhandled = async {
-        let mut databases = Databases::open(url).await?;
-        across::oldest_undelivered(&mut databases).await
-    };
-    // Without all databases, it is unknown what was handled.
-    let oldest = unhandled.await.unwrap_or(Some(Timestamp::UNIX_EPOCH));
-    let since = (manifest.time - REPUBLISH_BEFORE).min(oldest.unwrap_or(manifest.time));
-    outboxes::republish(url, since).await?;
-    Ok(())
 }

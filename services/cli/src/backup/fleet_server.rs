@@ -1,7 +1,8 @@
 //! Restores a backup as the city of a fleet's server.
 //!
 //! Invariants: the city that is there runs until the restored one is complete, and its folders are
-//! moved aside, never deleted. The server keeps its address and ports, which the proxy uses.
+//! moved aside, never deleted. The server keeps its address and ports, which the proxy uses, and
+//! its broker.
 
 use std::{
     fs,
@@ -121,6 +122,7 @@ fn adapt_options(layout: &Layout, restored: &Path) -> anyhow::Result<()> {
     if let Some(present) = present.filter(|present| present.public_url.is_some()) {
         options.public_url = present.public_url;
         options.ports = present.ports;
+        options.stack = present.stack;
     }
     for path in [&options.data, &options.forecast].into_iter().flatten() {
         terminal::warn(format_args!(

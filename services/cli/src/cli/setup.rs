@@ -9,7 +9,7 @@ use hexcab_stack::settings::ServiceSetting;
 use hexcab_types::Currency;
 
 use super::bbox;
-use crate::server::{Domain, Https};
+use crate::server::{Broker, Domain, Https};
 
 /// The examples at the end of `hexcab setup --help`.
 pub(super) const EXAMPLES: &str = "\
@@ -38,6 +38,10 @@ pub struct SetupArguments {
     /// taxi.test, otherwise lets-encrypt]
     #[arg(long, value_name = "SOURCE", value_enum)]
     pub https: Option<Https>,
+    /// What carries the events between the services. A change loses none [default for a new server:
+    /// kafka, if its package is installed]
+    #[arg(long, value_name = "BROKER", value_enum)]
+    pub broker: Option<Broker>,
     /// Set a configuration value of one service, such as identity.sender.kind=http. Repeat the flag
     /// for several values
     #[arg(long = "set", value_name = "SERVICE.KEY=VALUE")]

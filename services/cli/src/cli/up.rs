@@ -31,7 +31,7 @@ pub struct UpCommand {
 /// Arguments for starting a city.
 #[derive(Debug, Clone, Args)]
 pub struct UpArguments {
-    /// How to run Postgres and Kafka [default: embedded]
+    /// Which broker and position store to run [default: embedded]
     #[arg(long = "stack", value_name = "STACK", value_enum, env = "HEXCAB_STACK")]
     pub stores: Option<Stores>,
     /// Keep all data, logs, keys and city.json in this folder [default: a temporary folder, deleted

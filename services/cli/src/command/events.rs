@@ -31,10 +31,11 @@ pub async fn run(arguments: EventsArguments, stop: Stop) -> anyhow::Result<ExitC
                 (true, false) => OutputFormat::Brief,
                 (false, false) => OutputFormat::Lines,
             };
-            tail::run(&city.brokers, &topics, all, format, &stop).await?;
+            tail::run(&city.brokers_with_password(), &topics, all, format, &stop).await?;
         }
         EventsCommand::Dlq(command) => {
-            let work = dead_letters::run(&city.brokers, command);
+            let brokers = city.brokers_with_password();
+            let work = dead_letters::run(&brokers, command);
             stop.or("the command was completed", work).await?;
         }
         EventsCommand::Republish { since } => {

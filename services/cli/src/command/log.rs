@@ -41,7 +41,7 @@ pub async fn run(arguments: LogArguments) -> anyhow::Result<ExitCode> {
         .id
         .to_string();
     let decisions = fold_all(
-        &city.brokers,
+        &city.brokers_with_password(),
         vec![topic::DISPATCH.to_owned()],
         ExperimentDecisions::for_city(&id),
         add_decision,

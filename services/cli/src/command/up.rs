@@ -1,5 +1,7 @@
 //! `hexcab up`: runs a whole city until Ctrl-C.
 
+mod dead_letters;
+
 use std::{path::Path, process::ExitCode};
 
 use anyhow::{Context as _, anyhow, bail, ensure};
@@ -21,6 +23,7 @@ use crate::{
     cli::{UpArguments, UpCommand},
     local_time, watch,
 };
+use dead_letters::LetterFile;
 
 /// Starts the city, keeps it running until a stop is requested, and stops it.
 ///
@@ -29,7 +32,10 @@ use crate::{
 pub async fn run(command: UpCommand, stop: Stop) -> anyhow::Result<ExitCode> {
     let options = options_of_up(&command)?;
     let is_fleet = options.public_url.is_some();
+    let is_kept = options.dir.is_some();
     let stack = Stack::start(options, &stop).await?;
+    let letters = LetterFile::new(stack.dir(), &stack.file());
+    letters.restore().await;
     print_first_link(&stack).await;
     terminal::title("hexcab: the city is up; Ctrl-C stops it");
     systemd::notify_ready();
@@ -41,6 +47,12 @@ pub async fn run(command: UpCommand, stop: Stop) -> anyhow::Result<ExitCode> {
     }
     stop.cancelled().await;
     systemd::notify_stopping();
+    if is_kept {
+        tokio::select! {
+            () = letters.save() => {}
+            () = stop.immediate_stop_requested() => {}
+        }
+    }
     stack.stop().await;
     Ok(ExitCode::SUCCESS)
 }

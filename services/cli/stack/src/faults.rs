@@ -66,7 +66,7 @@ impl Stack {
         None
     }
 
-    /// Returns `embedded` or `local`.
+    /// Returns the value of `--stack`.
     pub fn kind(&self) -> &'static str {
         self.running.options.stores.name()
     }

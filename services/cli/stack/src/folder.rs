@@ -211,6 +211,11 @@ impl Folder {
         Keys::create_missing(&self.path.join("keys"))
     }
 
+    /// Returns Kafka's password, and creates it if it is missing.
+    pub(crate) fn kafka_password(&self) -> anyhow::Result<String> {
+        keys::kafka_password(&self.path.join("keys"))
+    }
+
     /// Writes `city.json` for other commands, and remembers this folder as the last started city.
     ///
     /// # Errors

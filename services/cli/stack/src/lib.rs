@@ -55,7 +55,10 @@ use hexcab_pg::embedded::Durability;
 use hexcab_verify::trace_index::TraceIndex;
 use parking_lot::Mutex;
 
-use crate::{machine::kept_ports, stores::stored_city};
+use crate::{
+    machine::kept_ports,
+    stores::{kafka::change, stored_city},
+};
 use fleet::{options_file::OptionsFile, public_url::PublicUrl};
 use folder::{CityFile, Folder};
 use machine::ports::Ports;
@@ -88,6 +91,8 @@ pub enum Stores {
     /// Apache Kafka and Apache Cassandra on this machine, as in production (a checkout of hexcab
     /// installs them)
     Local,
+    /// Apache Kafka with a password, as on a fleet's server (the package hexcab-kafka installs it)
+    Kafka,
 }
 
 impl Stores {
@@ -96,6 +101,7 @@ impl Stores {
         match self {
             Self::Embedded => "embedded",
             Self::Local => "local",
+            Self::Kafka => "kafka",
         }
     }
 }
@@ -189,6 +195,7 @@ impl Stack {
         let programs = match options.stores {
             Stores::Embedded => None,
             Stores::Local => Some(Programs::find()?),
+            Stores::Kafka => Some(Programs::only_kafka()?),
         };
         let folder = Folder::open(options.dir.as_deref())?;
         let binaries = folder.binaries();
@@ -305,7 +312,8 @@ impl Stack {
     }
 }
 
-/// Starts Postgres, and stops it again if it has the data of another city.
+/// Starts Postgres and prepares its outboxes for the broker. Stops it again if that fails, or if it
+/// has the data of another city.
 async fn start_database(
     options: &Options,
     folder: &Folder,
@@ -322,7 +330,11 @@ async fn start_database(
         id: &id,
         is_default: options.is_default_city,
     };
-    if let Err(error) = stored_city::check(database.url(), folder.path(), wanted).await {
+    let prepare = async {
+        stored_city::check(database.url(), folder.path(), wanted).await?;
+        change::prepare(options.stores, folder, database.url()).await
+    };
+    if let Err(error) = stop.or("postgres was ready", prepare).await {
         database.stop().await;
         return Err(error);
     }

@@ -67,7 +67,14 @@ pub(crate) async fn prepare_city(
     } = ports;
     let endpoints = Tasks::new();
     let supervisors = Tasks::new();
-    let made = store_processes(programs.as_ref(), &folder, binaries, &plan, &database);
+    let made = store_processes(
+        programs.as_ref(),
+        options,
+        &folder,
+        binaries,
+        &plan,
+        &database,
+    );
     let running_stores = match made {
         Ok(store_processes) => {
             RunningStores::start(database, store_processes, &folder, &plan, &supervisors)
@@ -196,6 +203,7 @@ async fn prepare(
         links: &links,
         postgres: running_stores.database.url().to_owned(),
         brokers: running_stores.kafka.bootstrap().to_owned(),
+        kafka_password: running_stores.kafka.password().map(str::to_owned),
         stores: options.stores,
         otlp: url(links.collector_port(ports.otlp)),
         lines: options.otlp.is_some(),
@@ -272,6 +280,7 @@ fn city_file(specs: &ServiceSpecs<'_>, stores: BTreeMap<String, StoreEntry>) -> 
         control: specs.access.url(ports.control),
         postgres: specs.postgres.clone(),
         brokers: specs.brokers.clone(),
+        kafka_password: specs.kafka_password.clone(),
         otlp: url(ports.otlp),
         clock: specs.clock.clone(),
         city: specs.city.clone(),

@@ -19,6 +19,7 @@ use self::{
     kafka::{Kafka, Topics},
 };
 use crate::{
+    Options, Stores,
     child::Child,
     folder::Folder,
     health::Probe,
@@ -27,15 +28,15 @@ use crate::{
     terminal,
 };
 
-/// The programs of the local stack, as found on this machine.
+/// Apache Kafka and, for the local stack, Cassandra, as found on this machine.
 #[derive(Debug, Clone)]
 pub struct Programs {
     kafka: kafka::local::Installed,
-    cassandra: cassandra::Installed,
+    cassandra: Option<cassandra::Installed>,
 }
 
 impl Programs {
-    /// Finds the programs.
+    /// Finds the programs of the local stack.
     ///
     /// # Errors
     /// Fails when a program is missing, and says how to install it.
@@ -44,7 +45,16 @@ impl Programs {
             "--stack local needs Kafka and Cassandra, which only a checkout of hexcab installs";
         Ok(Self {
             kafka: kafka::local::Installed::find().context(NEEDS)?,
-            cassandra: cassandra::Installed::find().context(NEEDS)?,
+            cassandra: Some(cassandra::Installed::find().context(NEEDS)?),
+        })
+    }
+
+    pub(crate) fn only_kafka() -> anyhow::Result<Self> {
+        const NEEDS: &str = "this city runs Apache Kafka: install the package hexcab-kafka, or choose \
+            the built-in broker with `--stack embedded` (on a fleet's server: `sudo hexcab setup --broker built-in`)";
+        Ok(Self {
+            kafka: kafka::local::Installed::find().context(NEEDS)?,
+            cassandra: None,
         })
     }
 
@@ -54,15 +64,19 @@ impl Programs {
     /// # Errors
     /// Fails when a jar file has the wrong content, and names it.
     pub fn check(&self) -> anyhow::Result<String> {
-        let each = [self.kafka.jars(), self.cassandra.jars()].map(|jars| {
-            jars.check()?;
-            anyhow::Ok(format!(
-                "{} is complete in {}",
-                jars.name(),
-                jars.folder().display()
-            ))
-        });
-        let descriptions: anyhow::Result<Vec<String>> = each.into_iter().collect();
+        let of_cassandra = self.cassandra.as_ref().map(cassandra::Installed::jars);
+        let each = [self.kafka.jars()]
+            .into_iter()
+            .chain(of_cassandra)
+            .map(|jars| {
+                jars.check()?;
+                anyhow::Ok(format!(
+                    "{} is complete in {}",
+                    jars.name(),
+                    jars.folder().display()
+                ))
+            });
+        let descriptions: anyhow::Result<Vec<String>> = each.collect();
         Ok(descriptions?.join(", "))
     }
 }
@@ -70,6 +84,7 @@ impl Programs {
 /// The processes of Kafka and Cassandra, before they are started.
 pub(crate) struct StoreProcesses {
     kafka: Child,
+    kafka_password: Option<String>,
     topics: Topics,
     cassandra: Option<Child>,
 }
@@ -78,6 +93,7 @@ pub(crate) struct StoreProcesses {
 /// broker.
 pub(crate) fn store_processes(
     programs: Option<&Programs>,
+    options: &Options,
     folder: &Folder,
     binaries: &Path,
     ports: &PortPlan,
@@ -88,24 +104,33 @@ pub(crate) fn store_processes(
         let child = kafka::embedded::child(binaries, ports.kafka, database.url(), &log)?;
         return Ok(StoreProcesses {
             kafka: child,
+            kafka_password: None,
             topics: Topics::CreatedByBroker,
             cassandra: None,
         });
     };
-    terminal::step(format_args!(
-        "starting {} and {}",
-        kafka.name(),
-        cassandra.name()
-    ));
-    let kafka_ports = kafka::local::Ports {
-        clients: ports.kafka,
-        controller: ports.kafka_controller,
+    let names: Vec<&str> = [kafka.name()]
+        .into_iter()
+        .chain(cassandra.as_ref().map(cassandra::Installed::name))
+        .collect();
+    terminal::step(format_args!("starting {}", names.join(" and ")));
+    let has_password = options.stores == Stores::Kafka;
+    let node = kafka::local::Node {
+        ports: kafka::local::Ports {
+            clients: ports.kafka,
+            controller: ports.kafka_controller,
+        },
+        password: has_password.then(|| folder.kafka_password()).transpose()?,
+        durability: options.durability,
     };
-    let home = folder.path().join(kafka::NAME);
     Ok(StoreProcesses {
-        kafka: kafka.child(&home, kafka_ports, &log)?,
+        kafka: kafka.node(&folder.path().join(kafka::NAME), &node, &log)?,
+        kafka_password: node.password,
         topics: Topics::CreatedByLauncher,
-        cassandra: Some(cassandra::child(cassandra, folder, ports)?),
+        cassandra: cassandra
+            .as_ref()
+            .map(|cassandra| cassandra::child(cassandra, folder, ports))
+            .transpose()?,
     })
 }
 
@@ -133,7 +158,8 @@ impl RunningStores {
                 listen(ports.kafka),
                 log,
                 tasks,
-            ),
+            )
+            .with_password(processes.kafka_password),
             cassandra: processes.cassandra.map(|child| {
                 let log = folder.log(cassandra::NAME);
                 Cassandra::start(child, listen(ports.cassandra), log, tasks)

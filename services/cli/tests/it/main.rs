@@ -5,10 +5,12 @@
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 mod backups;
+mod broker_change;
 mod compose;
 mod documentation;
 mod driving_times;
 mod embedded;
+mod launcher;
 mod local;
 mod power_cut;
 mod schemas;

@@ -3,48 +3,12 @@
 use std::{
     net::{Ipv4Addr, UdpSocket},
     path::Path,
-    process::{Output, Stdio},
-    time::Duration,
+    process::Output,
 };
 
-use hexcab_stack::{folder::CityFile, options_file::OptionsFile, services::url};
-use tokio::process::{Child, Command};
+use hexcab_stack::{options_file::OptionsFile, services::url};
 
-const HEXCAB: &str = env!("CARGO_BIN_EXE_hexcab");
-const POLL: Duration = Duration::from_millis(100);
-
-fn command(program: &Path, dir: &Path, line: &str) -> Command {
-    let mut command = Command::new(program);
-    command
-        .args(line.split(' '))
-        .arg("--dir")
-        .arg(dir)
-        .env_remove("HEXCAB_STACK")
-        .env_remove("HEXCAB_DATA")
-        // Other tests must not find this city as the one that was started last.
-        .env_remove("HOME")
-        .env("HEXCAB_EXIT_WITH_PARENT", std::process::id().to_string())
-        .stdin(Stdio::null())
-        .kill_on_drop(true);
-    command
-}
-
-async fn run(dir: &Path, line: &str) -> Output {
-    let mut command = command(Path::new(HEXCAB), dir, line);
-    command.output().await.unwrap()
-}
-
-/// `hexcab up` has its own time limit, and ends when it is over.
-async fn start(program: &Path, dir: &Path, line: &str) -> (Child, CityFile) {
-    let mut launcher = command(program, dir, line).spawn().unwrap();
-    loop {
-        if let Ok((_, city)) = CityFile::find(Some(dir)) {
-            return (launcher, city);
-        }
-        assert_eq!(launcher.try_wait().unwrap(), None, "hexcab up has ended");
-        tokio::time::sleep(POLL).await;
-    }
-}
+use crate::launcher::{HEXCAB, command, run, start};
 
 /// Reserves the ports to which a killed city comes back, as `Ports` does. Otherwise a city of
 /// another test could take one of them meanwhile.

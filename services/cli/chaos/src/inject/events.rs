@@ -22,7 +22,7 @@ pub const INVALID_SUBJECT: &str = "chaos/poison";
 
 /// Publishes the latest events of each topic again, in random order.
 pub async fn redeliver(stack: &Stack, newest: usize, seed: u64) -> anyhow::Result<String> {
-    let brokers = stack.file().brokers;
+    let brokers = stack.file().brokers_with_password();
     let topics = TOPICS.map(str::to_owned).to_vec();
     let mut records = kafka::read_newest(&brokers, topics, newest).await?;
     records.retain(|record| record.header("ce_subject") != INVALID_SUBJECT);
@@ -43,7 +43,7 @@ pub async fn publish_again(stack: &Stack, since_s: u64) -> anyhow::Result<String
 /// Publishes an invalid record on each topic. Its headers describe an event, but its payload cannot
 /// be decoded.
 pub async fn publish_invalid(stack: &Stack) -> anyhow::Result<String> {
-    let writer = kafka::Writer::new(&stack.file().brokers)?;
+    let writer = kafka::Writer::new(&stack.file().brokers_with_password())?;
     for (topic, kind) in TOPICS
         .into_iter()
         .zip(["trip.v1.TripRequested", "payment.v1.Captured"])

@@ -12,7 +12,7 @@ use super::{finding::Finding, machine, postgres, stuck};
 use crate::{
     backup::age,
     command::city::check::rules_in,
-    server::{Layout, SERVICE, by_hand, units::Program},
+    server::{Broker, Layout, SERVICE, broker, by_hand, units::Program},
     supervision::{self, unit_property},
 };
 
@@ -74,9 +74,28 @@ fn settings(layout: &Layout, options: &anyhow::Result<Option<OptionsFile>>) -> V
         Err(error) => return vec![Finding::fault(SUBJECT, format!("{error:#}"))],
     };
     let mut findings: Vec<Finding> = options.city.as_deref().map(rules).into_iter().collect();
+    findings.push(broker(layout, options));
     let notices = fleet::notices(&options.settings).into_iter();
     findings.extend(notices.map(|notice| Finding::note(SUBJECT, notice)));
     findings
+}
+
+fn broker(layout: &Layout, options: &OptionsFile) -> Finding {
+    const SUBJECT: &str = "broker";
+    if let Err(error) = broker::ensure_installed(layout, options) {
+        return Finding::fault(SUBJECT, format!("{error:#}"));
+    }
+    if Broker::chosen(options) == Broker::Kafka {
+        return Finding::good(SUBJECT, "Apache Kafka");
+    }
+    let missing = broker::find_kafka(layout).err();
+    let first = missing.map(|error| format!("\nFirst, {error:#}"));
+    let message = format!(
+        "the built-in one keeps events in memory, and every local user can read and publish them.\n\
+         Move to Apache Kafka: sudo hexcab setup --broker kafka{}",
+        first.unwrap_or_default()
+    );
+    Finding::note(SUBJECT, message)
 }
 
 fn rules(folder_or_id: &str) -> Finding {

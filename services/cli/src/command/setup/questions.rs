@@ -18,7 +18,7 @@ use super::{
 use crate::{
     cli::SetupArguments,
     server::{
-        Domain, Https, Layout,
+        Broker, Domain, Https, Layout, broker,
         town::{Town, rules_with_company},
         units::Program,
     },
@@ -51,6 +51,14 @@ pub fn plan(
     let old_options = OptionsFile::read(&layout.data())?;
     let mut options = old_options.clone().unwrap_or_default();
     change_settings(&mut options, arguments)?;
+    let is_new_with_kafka = old_options.is_none() && broker::find_kafka(layout).is_ok();
+    if let Some(chosen) = arguments
+        .broker
+        .or(is_new_with_kafka.then_some(Broker::Kafka))
+    {
+        options.stack = chosen.stack();
+    }
+    broker::ensure_installed(layout, &options)?;
     let mut interview = Interview {
         layout,
         arguments,

@@ -6,14 +6,14 @@
 use std::{path::Path, process::ExitCode};
 
 use anyhow::{Context as _, anyhow, ensure};
-use hexcab_stack::{folder::CityFile, terminal};
+use hexcab_stack::{folder::CityFile, options_file::OptionsFile, terminal};
 
 use crate::{
     backup::manifest,
     cli::UpgradeArguments,
     server::{
-        Account, BACKUP_TIMER, Layout, SERVICE, USER, by_hand, is_root, postgres, systemctl,
-        units::Program,
+        Account, BACKUP_TIMER, Layout, SERVICE, USER, broker, by_hand, is_root, postgres,
+        systemctl, units::Program,
     },
     supervision::{self, THIS_PROGRAM, documentation, unit_property},
 };
@@ -51,6 +51,10 @@ pub async fn run(arguments: UpgradeArguments) -> anyhow::Result<ExitCode> {
             terminal::title(format_args!("changing from {old} to {new}"));
         }
         None => terminal::title(format_args!("changing to {new}")),
+    }
+    // A mistake in the options is reported by the start, with the way back.
+    if let Ok(Some(options)) = OptionsFile::read(&layout.data()) {
+        broker::ensure_installed(&layout, &options).context("hexcab was not restarted")?;
     }
     let notes = documentation("upgrades.md");
     terminal::step(format_args!("the notes for each version are in {notes}"));

@@ -56,7 +56,7 @@ impl Links {
         links.add(webhooks, ports.webhook).await?;
         links.collector = Some(proxy(ports.otlp, COLLECTOR).await?);
         match stores {
-            Stores::Embedded => {}
+            Stores::Embedded | Stores::Kafka => {}
             Stores::Local => {
                 let link = Link::new(Node::Service(Service::Location), Node::Cassandra);
                 links.add(link, ports.cassandra).await?;

@@ -16,7 +16,7 @@ use anyhow::{Context as _, anyhow, bail};
 use serde::{Deserialize, Serialize};
 
 use super::{CITY_FILE, SERVER_DIR, lock, owner};
-use crate::fleet::options_file::OPTIONS_FILE;
+use crate::{fleet::options_file::OPTIONS_FILE, stores::kafka};
 
 /// The variable with the folder of a `city.json`, for commands in a cluster.
 pub(super) const CITY_DIR: &str = "HEXCAB_CITY_DIR";
@@ -39,6 +39,9 @@ pub struct CityFile {
     pub postgres: String,
     /// Kafka's bootstrap servers.
     pub brokers: String,
+    /// The password of the user `hexcab`, if Kafka requires one.
+    #[serde(default)]
+    pub kafka_password: Option<String>,
     /// The URL that receives spans, metrics and log lines (OTLP over gRPC).
     pub otlp: String,
     /// The city's clock, in the format of `HEXCAB_CLOCK`.
@@ -47,7 +50,7 @@ pub struct CityFile {
     pub city: String,
     /// The process id of `hexcab up`.
     pub pid: u32,
-    /// The kind of stores: `embedded` or `local`.
+    /// The kind of stores: `embedded`, `local` or `kafka`.
     pub stack: String,
     pub stores: BTreeMap<String, StoreEntry>,
     pub services: BTreeMap<String, ServiceEntry>,
@@ -93,6 +96,14 @@ impl CityFile {
 
     pub fn database(&self, name: &str) -> String {
         hexcab_verify::database_url(&self.postgres, name)
+    }
+
+    /// The brokers as `hexcab-events` takes them: `USER:PASSWORD@HOST:PORT` if they have a password.
+    pub fn brokers_with_password(&self) -> String {
+        match &self.kafka_password {
+            Some(password) => format!("{}:{password}@{}", kafka::USER, self.brokers),
+            None => self.brokers.clone(),
+        }
     }
 
     /// Replaces the clock, if there is another one.

@@ -41,7 +41,6 @@ impl Keys {
     /// # Errors
     /// Fails when a file cannot be written.
     pub fn create_missing(dir: &Path) -> anyhow::Result<Self> {
-        let random = || hex::encode(rand::random::<[u8; 24]>());
         Ok(Self {
             user: pair(dir, "user")?,
             quote: pair(dir, "quote")?,
@@ -53,6 +52,24 @@ impl Keys {
             sender_secret: secret(dir, "sender-secret", &format!("whsec_{}", random()))?,
         })
     }
+}
+
+/// Kafka's settings have the password between quotes, so it may contain only letters and digits.
+pub(super) fn kafka_password(dir: &Path) -> anyhow::Result<String> {
+    let path = secret(dir, "kafka-password", &random())?;
+    let text = std::fs::read_to_string(&path)
+        .with_context(|| format!("cannot read {}", path.display()))?;
+    let password = text.trim();
+    anyhow::ensure!(
+        !password.is_empty() && password.chars().all(|c| c.is_ascii_alphanumeric()),
+        "{} may contain only letters and digits; delete it to get a new password",
+        path.display()
+    );
+    Ok(password.to_owned())
+}
+
+fn random() -> String {
+    hex::encode(rand::random::<[u8; 24]>())
 }
 
 fn secret(dir: &Path, name: &str, content: &str) -> anyhow::Result<PathBuf> {

@@ -12,7 +12,7 @@ pub fn arguments(options: &Options) -> Vec<String> {
     let path = |path: &Path| path.display().to_string();
     let stores = match options.stores {
         Stores::Embedded => None,
-        Stores::Local => Some(options.stores.name().to_owned()),
+        Stores::Local | Stores::Kafka => Some(options.stores.name().to_owned()),
     };
     let with_value = [
         ("--stack", stores),

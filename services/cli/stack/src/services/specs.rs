@@ -19,6 +19,7 @@ use crate::{
     folder::{Folder, keys::Keys},
     health::Probe,
     settings::ServiceSetting,
+    stores::kafka,
 };
 
 /// All processes of the city share one machine. While it is busy, a new connection to Postgres can
@@ -67,6 +68,8 @@ pub struct ServiceSpecs<'a> {
     /// The URL of Postgres without a database name.
     pub postgres: String,
     pub brokers: String,
+    /// The password of the user [`kafka::USER`], if Kafka requires one.
+    pub kafka_password: Option<String>,
     /// Which Kafka and position store the city uses.
     pub stores: Stores,
     /// The URL for spans, metrics and log lines.
@@ -195,6 +198,11 @@ impl ServiceSpecs<'_> {
         if service != Service::Sandbox {
             environment.set("KAFKA__BROKERS", &self.brokers);
             environment.set("KAFKA__FETCH_WAIT_MS", fetch_wait_ms(self.stores));
+            if let Some(password) = &self.kafka_password {
+                environment.set("KAFKA__SECURITY_PROTOCOL", "sasl_plaintext");
+                environment.set("KAFKA__SASL_USERNAME", kafka::USER);
+                environment.set("KAFKA__SASL_PASSWORD", password);
+            }
         }
         if self.faults {
             environment.set("CLOCK_SKEW", self.folder.clock(service.name()).display());
@@ -234,7 +242,7 @@ impl ServiceSpecs<'_> {
     fn set_own(&self, service: Service, environment: &mut Environment) {
         match service {
             Service::Location => match self.stores {
-                Stores::Embedded => {}
+                Stores::Embedded | Stores::Kafka => {}
                 Stores::Local => {
                     let own = Node::Service(service);
                     let port = self.links.port(own, Node::Cassandra, self.ports.cassandra);
@@ -426,7 +434,7 @@ fn peer_key(peer: Service) -> String {
 const fn fetch_wait_ms(stores: Stores) -> u32 {
     match stores {
         Stores::Embedded => 25,
-        Stores::Local => 500,
+        Stores::Local | Stores::Kafka => 500,
     }
 }
 

@@ -2,22 +2,25 @@
 //!
 //! - [`topics`] creates the topics.
 //! - [`embedded`] runs `hexcab broker`, which loses its data at each restart; [`local`] runs Apache
-//!   Kafka.
+//!   Kafka. `change` moves a city from one to the other.
 //!
 //! Invariant: the address stays the same after a restart, so clients only need to reconnect.
 
+pub(crate) mod change;
 pub mod embedded;
 pub mod local;
 pub mod topics;
 
 use std::{path::PathBuf, sync::Arc};
 
-use hexcab_bus::BusConfig;
-use hexcab_chassis::Tasks;
+use hexcab_bus::{BusConfig, SecurityProtocol};
+use hexcab_chassis::{Secret, Tasks};
 
 use crate::{child::Child, health::Probe};
 
 pub const NAME: &str = "kafka";
+/// The only user of a Kafka with a password.
+pub const USER: &str = "hexcab";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Topics {
@@ -32,6 +35,7 @@ pub struct Kafka {
     child: Arc<Child>,
     topics: Topics,
     bootstrap: String,
+    password: Option<Secret>,
     log: PathBuf,
 }
 
@@ -50,7 +54,16 @@ impl Kafka {
             child,
             topics,
             bootstrap,
+            password: None,
             log,
+        }
+    }
+
+    #[must_use]
+    pub(crate) fn with_password(self, password: Option<String>) -> Self {
+        Self {
+            password: password.map(Secret::new),
+            ..self
         }
     }
 
@@ -62,10 +75,15 @@ impl Kafka {
         match self.topics {
             Topics::CreatedByBroker => Ok(()),
             Topics::CreatedByLauncher => {
-                let kafka = BusConfig {
+                let mut kafka = BusConfig {
                     brokers: self.bootstrap.clone(),
                     ..BusConfig::default()
                 };
+                if let Some(password) = &self.password {
+                    kafka.security_protocol = SecurityProtocol::SaslPlaintext;
+                    USER.clone_into(&mut kafka.sasl_username);
+                    kafka.sasl_password = password.clone();
+                }
                 topics::create_missing(&kafka, topics::NewTopics::LOCAL).await
             }
         }
@@ -78,6 +96,10 @@ impl Kafka {
     /// Returns the `host:port` for clients.
     pub fn bootstrap(&self) -> &str {
         &self.bootstrap
+    }
+
+    pub(crate) fn password(&self) -> Option<&str> {
+        self.password.as_ref().map(Secret::expose)
     }
 
     pub fn probe(&self) -> Probe {

@@ -3,7 +3,7 @@
 //! This module only moves the position from which each service's relay publishes. The relay sends
 //! the events.
 
-use std::fmt;
+use std::{fmt, time::Duration};
 
 use anyhow::Context as _;
 use futures::future::try_join_all;
@@ -11,10 +11,14 @@ use hexcab_bus::retention::{self, Table};
 use hexcab_chassis::Secret;
 use hexcab_pg::{Pg, PgConfig, PgError};
 use hexcab_types::Timestamp;
-use hexcab_verify::database_url;
+use hexcab_verify::{Databases, across, database_url};
 
 /// The databases with an outbox. A cluster in which nobody signs in has no database `identity`.
 const OUTBOXES: [&str; 4] = ["trip", "payment", "pricing", "identity"];
+
+/// After a loss, the events of this time are always published again. Consumers without an inbox may
+/// have missed some.
+const REPUBLISH_BEFORE: Duration = Duration::from_secs(3_600);
 
 /// The events of one outbox that will be published again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,6 +47,27 @@ impl fmt::Display for Republished {
 /// Lets every relay publish all events again that were written since this time (real time).
 /// `server` is the URL of the Postgres server.
 pub async fn republish(server: &str, since: Timestamp) -> anyhow::Result<Vec<Republished>> {
+    republish_each(server, |_| since).await
+}
+
+/// Like [`republish`], from the oldest event of a ride that a consumer has not handled. Nobody
+/// compares identity's events with inboxes, and an erasure must not be lost, so those go further
+/// back.
+pub(crate) async fn republish_unhandled(
+    server: &str,
+    oldest: Timestamp,
+) -> anyhow::Result<Vec<Republished>> {
+    let since = |outbox: &str| match outbox {
+        "identity" => oldest - REPUBLISH_BEFORE,
+        _ => oldest,
+    };
+    republish_each(server, since).await
+}
+
+async fn republish_each(
+    server: &str,
+    since: impl Fn(&str) -> Timestamp,
+) -> anyhow::Result<Vec<Republished>> {
     let first = open(server, OUTBOXES[0]).await?;
     let databases: Vec<String> = sqlx::query_scalar("SELECT datname::text FROM pg_database")
         .fetch_all(first.pool())
@@ -54,7 +79,7 @@ pub async fn republish(server: &str, since: Timestamp) -> anyhow::Result<Vec<Rep
             continue;
         }
         let pg = open(server, outbox).await?;
-        let (count, oldest_available) = rewind(&pg, since)
+        let (count, oldest_available) = rewind(&pg, since(outbox))
             .await
             .with_context(|| format!("cannot publish the events of {outbox} again"))?;
         all.push(Republished {
@@ -64,6 +89,18 @@ pub async fn republish(server: &str, since: Timestamp) -> anyhow::Result<Vec<Rep
         });
     }
     Ok(all)
+}
+
+/// Publishes again what a consumer had not handled when the broker's events were lost, at this time
+/// (real time). Consumers ignore the others.
+pub async fn republish_after_loss(server: &str, at: Timestamp) -> anyhow::Result<Vec<Republished>> {
+    let unhandled = async {
+        let mut databases = Databases::open(server).await?;
+        across::oldest_undelivered(&mut databases).await
+    };
+    // Without all databases, it is unknown what was handled.
+    let oldest = unhandled.await.unwrap_or(Some(Timestamp::UNIX_EPOCH));
+    republish(server, (at - REPUBLISH_BEFORE).min(oldest.unwrap_or(at))).await
 }
 
 /// Waits until the relays have discarded the events that they queued before [`republish`] returned

@@ -20,6 +20,7 @@ fn configuration(public_url: Option<&str>, settings: &[&str]) -> BTreeMap<String
         links: &Links::default(),
         postgres: "postgres://127.0.0.1/".to_owned(),
         brokers: String::new(),
+        kafka_password: None,
         stores: Stores::Embedded,
         otlp: String::new(),
         lines: false,

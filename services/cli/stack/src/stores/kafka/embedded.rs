@@ -24,7 +24,8 @@ use crate::{
     terminal,
 };
 
-const REPUBLISH_TIMEOUT: Duration = Duration::from_secs(10);
+/// Comparing the events of a week with the inboxes can take long.
+const REPUBLISH_TIMEOUT: Duration = Duration::from_secs(300);
 /// A service that hangs must not keep the broker from starting.
 const RECALL_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -70,7 +71,8 @@ impl Prepare for RepublishOutboxes {
     async fn prepare(&self, previous_starts: u32) -> anyhow::Result<Vec<String>> {
         let republish = async {
             let since = self.oldest_unprocessed().await;
-            outboxes::republish(&self.postgres, since.unwrap_or(Timestamp::UNIX_EPOCH)).await
+            outboxes::republish_unhandled(&self.postgres, since.unwrap_or(Timestamp::UNIX_EPOCH))
+                .await
         };
         let sent = tokio::time::timeout(REPUBLISH_TIMEOUT, republish)
             .await

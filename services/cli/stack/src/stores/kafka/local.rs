@@ -1,11 +1,11 @@
-//! Runs Apache Kafka in the local stack: one node in KRaft mode, on Java.
+//! Runs Apache Kafka: one node in KRaft mode, on Java.
 //!
 //! Its folder is a part of the city's folder. It contains `server.properties` and
 //! `log4j2.properties` (from `infra/local/kafka`, with the ports and folders of this city), `data/`
 //! and `tmp/`.
 //!
-//! Invariants: an interrupted formatting is repeated at the next start. The data stays as long as
-//! the city's folder exists.
+//! Invariants: an interrupted formatting is repeated at the next start. Only the city's user can read
+//! the settings, which may have the password.
 
 use std::{
     ffi::OsString,
@@ -17,12 +17,14 @@ use anyhow::{Context as _, bail};
 use async_trait::async_trait;
 use base64::{Engine as _, prelude::BASE64_URL_SAFE_NO_PAD};
 use hexcab_jars::{self as jars, Jars};
+use hexcab_pg::embedded::Durability;
 use tokio::process::Command;
 use uuid::Uuid;
 
-use super::NAME;
+use super::{NAME, USER};
 use crate::{
     child::{Child, Prepare, Spec},
+    machine::private_file,
     services::Environment,
 };
 
@@ -59,8 +61,24 @@ impl Installed {
     /// # Errors
     /// Fails when a program is missing, and says how to install it.
     pub fn find() -> anyhow::Result<Self> {
-        let jars = Jars::find(jars::KAFKA).context("the local stack runs Kafka from its jars")?;
-        let java = jars::java(jars::SINCE_17).context("the local stack runs Kafka on Java")?;
+        let jars = Jars::find(jars::KAFKA).context("Kafka runs from its jars")?;
+        let java = jars::java(jars::SINCE_17).context("Kafka runs on Java")?;
+        Ok(Self { java, jars })
+    }
+
+    /// Finds the programs that every user of the system below `root` can run, and compares the
+    /// checksums of the jars. This call blocks the thread.
+    ///
+    /// # Errors
+    /// Fails when a program is missing or damaged, and says how to install it.
+    pub fn packaged(root: &Path) -> anyhow::Result<Self> {
+        let jars = Jars::packaged(root, jars::KAFKA).context(
+            "this version's package hexcab-kafka is not installed: sudo apt install ./hexcab-kafka_*.deb",
+        )?;
+        jars.check()?;
+        let Ok(java) = jars::java(jars::SINCE_17) else {
+            bail!("Kafka needs Java 17 or newer as `java`: sudo apt install default-jre-headless");
+        };
         Ok(Self { java, jars })
     }
 
@@ -73,12 +91,25 @@ impl Installed {
         &self.jars
     }
 
-    /// Prepares Kafka with these ports without starting it. `home` is its folder.
+    /// Like [`Self::node`], without a password and without waiting for the disk.
     ///
     /// # Errors
     /// Fails when the folder cannot be prepared.
     pub fn child(&self, home: &Path, ports: Ports, log: &Path) -> anyhow::Result<Child> {
-        let home = KafkaFolder::create(home, ports)?;
+        let node = Node {
+            ports,
+            password: None,
+            durability: Durability::Test,
+        };
+        self.node(home, &node, log)
+    }
+
+    /// Prepares Kafka without starting it. `home` is its folder.
+    ///
+    /// # Errors
+    /// Fails when the folder cannot be prepared.
+    pub fn node(&self, home: &Path, node: &Node, log: &Path) -> anyhow::Result<Child> {
+        let home = KafkaFolder::create(home, node)?;
         let mut arguments = Vec::new();
         for argument in self.java_arguments(&home, "kafka.Kafka") {
             let text = argument.into_string();
@@ -124,25 +155,45 @@ pub struct Ports {
     pub controller: u16,
 }
 
+/// What differs between the Kafka nodes of two cities.
+pub struct Node {
+    pub ports: Ports,
+    /// The password of [`USER`] on both ports: letters and digits.
+    pub password: Option<String>,
+    pub durability: Durability,
+}
+
+/// The folder with the events, in Kafka's folder `home`.
+pub(super) fn data_folder(home: &Path) -> PathBuf {
+    KafkaFolder(home.to_owned()).data()
+}
+
+/// Deletes the events. An interrupted call leaves all of them or none.
+pub(super) fn delete_data(home: &Path) -> std::io::Result<()> {
+    let home = KafkaFolder(home.to_owned());
+    if home.unfinished_data().exists() {
+        std::fs::remove_dir_all(home.unfinished_data())?;
+    }
+    std::fs::rename(home.data(), home.unfinished_data())?;
+    std::fs::remove_dir_all(home.0)
+}
+
 #[derive(Debug, Clone)]
 struct KafkaFolder(PathBuf);
 
 impl KafkaFolder {
     /// Creates the folder. The settings are written at each start, because the ports may have
     /// changed.
-    fn create(dir: &Path, ports: Ports) -> anyhow::Result<Self> {
+    fn create(dir: &Path, node: &Node) -> anyhow::Result<Self> {
         let home = Self(dir.to_owned());
         let tmp = dir.join("tmp");
         std::fs::create_dir_all(&tmp)
             .with_context(|| format!("cannot create the folder {}", tmp.display()))?;
-        let write = |path: PathBuf, text: &str| {
-            std::fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))
-        };
-        write(home.logging(), LOGGING)?;
-        write(home.settings(), &settings(ports, &home.data())?)?;
-        write(
-            home.format_settings(),
-            &settings(ports, &home.unfinished_data())?,
+        private_file::write(&home.logging(), LOGGING)?;
+        private_file::write(&home.settings(), &settings(node, &home.data())?)?;
+        private_file::write(
+            &home.format_settings(),
+            &settings(node, &home.unfinished_data())?,
         )?;
         Ok(home)
     }
@@ -169,24 +220,52 @@ impl KafkaFolder {
     }
 }
 
-fn settings(ports: Ports, data: &Path) -> anyhow::Result<String> {
+fn settings(node: &Node, data: &Path) -> anyhow::Result<String> {
     let Ports {
         clients,
         controller,
-    } = ports;
+    } = node.ports;
     let data = data.to_str().context(
         "the path of Kafka's folder is not valid UTF-8; choose another folder with --dir",
     )?;
     if data.contains(['\\', ',', '\n']) {
         bail!("Kafka cannot use the folder {data:?}; choose a path without backslashes and commas");
     }
+    let access = access_settings(node.password.as_deref());
+    // Kafka relies on replicas instead of fsync, and this node has none. A relay never repeats an
+    // event that was acknowledged, so a power cut would lose it.
+    let flush = match node.durability {
+        Durability::Durable => "log.flush.interval.messages=1\n",
+        Durability::Test => "",
+    };
     Ok(format!(
         "{SETTINGS}\n\
          # Settings of this city.\n\
-         listeners=PLAINTEXT://127.0.0.1:{clients},CONTROLLER://127.0.0.1:{controller}\n\
+         listeners=CLIENTS://127.0.0.1:{clients},CONTROLLER://127.0.0.1:{controller}\n\
          controller.quorum.voters=1@127.0.0.1:{controller}\n\
-         log.dirs={data}\n"
+         log.dirs={data}\n\
+         {access}{flush}"
     ))
+}
+
+/// The controller's port gets the password, too, because it accepts changes of topics and settings.
+fn access_settings(password: Option<&str>) -> String {
+    let Some(password) = password else {
+        return "listener.security.protocol.map=CLIENTS:PLAINTEXT,CONTROLLER:PLAINTEXT\n"
+            .to_owned();
+    };
+    let login = format!(
+        "org.apache.kafka.common.security.plain.PlainLoginModule required \
+         username=\"{USER}\" password=\"{password}\" user_{USER}=\"{password}\";"
+    );
+    format!(
+        "listener.security.protocol.map=CLIENTS:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT\n\
+         sasl.enabled.mechanisms=PLAIN\n\
+         sasl.mechanism.inter.broker.protocol=PLAIN\n\
+         sasl.mechanism.controller.protocol=PLAIN\n\
+         listener.name.clients.plain.sasl.jaas.config={login}\n\
+         listener.name.controller.plain.sasl.jaas.config={login}\n"
+    )
 }
 
 /// Formats the data folder before the first start.
@@ -253,20 +332,25 @@ mod tests {
     #[test]
     fn the_settings_contain_the_citys_ports_and_folder() {
         let dir = tempfile::tempdir().unwrap();
-        let ports = Ports {
-            clients: 17_001,
-            controller: 17_002,
+        let node = Node {
+            ports: Ports {
+                clients: 17_001,
+                controller: 17_002,
+            },
+            password: None,
+            durability: Durability::Durable,
         };
-        let home = KafkaFolder::create(&dir.path().join("kafka"), ports).unwrap();
+        let home = KafkaFolder::create(&dir.path().join("kafka"), &node).unwrap();
         let text = std::fs::read_to_string(home.settings()).unwrap();
         for line in [
             "auto.create.topics.enable=false",
-            "listeners=PLAINTEXT://127.0.0.1:17001,CONTROLLER://127.0.0.1:17002",
+            "log.flush.interval.messages=1",
+            "listeners=CLIENTS://127.0.0.1:17001,CONTROLLER://127.0.0.1:17002",
             &format!("log.dirs={}", home.data().display()),
         ] {
             assert!(text.lines().any(|own| own == line), "{line} in {text}");
         }
-        let error = settings(ports, Path::new("/a,b")).unwrap_err().to_string();
+        let error = settings(&node, Path::new("/a,b")).unwrap_err().to_string();
         assert!(error.contains("commas"), "{error}");
     }
 }
