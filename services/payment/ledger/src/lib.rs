@@ -75,7 +75,7 @@ pub use balance::Totals;
 pub use error::LedgerError;
 pub use fleet_name::FleetName;
 pub use purpose::TransferPurpose;
-pub use reads::{Balance, balances, trial_balance};
+pub use reads::{Balance, balances, trial_balance, unsettled_balances};
 pub use refusal::Refusal;
 pub use state::{AccountKey, LedgerState};
 pub use statement::{Period, Statement, StatementLine, statement};

@@ -380,4 +380,9 @@ impl BookStore {
         let conn = &mut *self.db.pg.pool().acquire().await?;
         Ok(hexcab_ledger::trial_balance(conn).await?)
     }
+
+    pub async fn unsettled_balances(&self) -> Result<Vec<Balance>, StoreError> {
+        let conn = &mut *self.db.pg.pool().acquire().await?;
+        Ok(hexcab_ledger::unsettled_balances(conn).await?)
+    }
 }

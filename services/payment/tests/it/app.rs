@@ -493,7 +493,25 @@ async fn refunds_tips_and_payouts_can_be_requested_over_grpc() {
     assert_eq!(kinds.len(), 4);
     assert_eq!(statements[0].closing, usd(0));
 
-    let summed = GetTrialBalanceRequest { summed: true };
+    for without_settled in [false, true] {
+        let request = GetTrialBalanceRequest {
+            summed: false,
+            without_settled,
+        };
+        let accounts = client
+            .get_trial_balance(request)
+            .await
+            .unwrap()
+            .into_inner()
+            .accounts;
+        let has = |kind| accounts.iter().any(|one| one.account.starts_with(kind));
+        assert_eq!(has("riders/"), !without_settled);
+        assert!(has("drivers/") && has("processor"));
+    }
+    let summed = GetTrialBalanceRequest {
+        summed: true,
+        without_settled: false,
+    };
     let accounts = client
         .get_trial_balance(summed)
         .await

@@ -61,7 +61,10 @@ async fn balance(
     all: bool,
     json: bool,
 ) -> anyhow::Result<ExitCode> {
-    let request = GetTrialBalanceRequest { summed: !all };
+    let request = GetTrialBalanceRequest {
+        summed: !all,
+        ..GetTrialBalanceRequest::default()
+    };
     let response = client
         .get_trial_balance(request)
         .await

@@ -268,16 +268,26 @@ pub struct Balances {
     accounts: Vec<BalanceView>,
 }
 
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BalanceQuery {
+    /// Leaves out the riders who owe nothing and are owed nothing. A city with more than about
+    /// 40,000 riders needs this.
+    #[serde(default)]
+    without_settled: bool,
+}
+
 /// `GET /v1/operator/balance`: all accounts of the ledger. Per currency, the balances sum to zero.
 pub async fn balance(
     State(gateway): Shared,
     Operator(_): Operator,
+    Query(query): Query<BalanceQuery>,
 ) -> Result<Json<Balances>, Problem> {
-    let response = call!(
-        gateway.peers.payment,
-        get_trial_balance(GetTrialBalanceRequest::default())
-    )
-    .await?;
+    let request = GetTrialBalanceRequest {
+        summed: false,
+        without_settled: query.without_settled,
+    };
+    let response = call!(gateway.peers.payment, get_trial_balance(request)).await?;
     let accounts = response.accounts.into_iter().map(Into::into).collect();
     Ok(Json(Balances { accounts }))
 }

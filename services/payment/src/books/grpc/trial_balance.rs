@@ -13,8 +13,13 @@ pub async fn get_trial_balance(
     store: &BookStore,
     request: Request<GetTrialBalanceRequest>,
 ) -> Result<Response<GetTrialBalanceResponse>, Status> {
-    let balances = store.trial_balance().await?;
-    let accounts = if request.into_inner().summed {
+    let request = request.into_inner();
+    let balances = if request.without_settled {
+        store.unsettled_balances().await?
+    } else {
+        store.trial_balance().await?
+    };
+    let accounts = if request.summed {
         summed(&balances).map_err(StoreError::from)?
     } else {
         balances.iter().map(balance).collect()

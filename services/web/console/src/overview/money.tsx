@@ -7,7 +7,7 @@ import { usePolled } from '../parts/data/load';
 import { Row } from '../parts/row';
 import { positionsOf, type Group, type Position } from './accounts';
 
-/** The balance reads all accounts. */
+/** The balance reads all accounts, also those of riders whom it leaves out. */
 const RELOAD_MS = 30_000;
 
 const GROUPS: readonly (readonly [Group, string])[] = [
@@ -17,7 +17,7 @@ const GROUPS: readonly (readonly [Group, string])[] = [
   ['owes', t('You owe', 'Sie schulden')],
 ];
 
-const loadBalance = (signal: AbortSignal) => get('/v1/operator/balance', { signal });
+const loadBalance = (signal: AbortSignal) => get('/v1/operator/balance', { query: { without_settled: true }, signal });
 
 export function Money() {
   const { value, problem, reload } = usePolled('', loadBalance, RELOAD_MS);
