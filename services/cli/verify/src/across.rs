@@ -8,9 +8,10 @@
 use std::collections::HashSet;
 
 use anyhow::Context as _;
+use futures::TryStreamExt as _;
 use hexcab_chassis::Clock;
 use hexcab_types::Timestamp;
-use sqlx::PgConnection;
+use sqlx::{AssertSqlSafe, PgConnection};
 use uuid::Uuid;
 
 use super::{CheckResult, Databases, Finding, money};
@@ -35,7 +36,7 @@ struct EventFlow {
     to: ServiceDatabase,
     /// Selects the ids of the events that have an effect in the consuming service.
     published: &'static str,
-    /// Selects the ids of the events that it has processed.
+    /// Selects the ids of the events that it has processed. Another condition can be appended.
     processed: &'static str,
     /// Selects the smallest id that an event can have that this service must process. It does not
     /// know events that were deleted from Kafka before the service was added to the city.
@@ -84,11 +85,13 @@ static EVENT_FLOWS: [EventFlow; 5] = [
         rule: "payment has processed every request, activation, exchange, change of destination and end of a trip, every start with a waiting fee, and every booking on account, exactly once",
         from: ServiceDatabase::Trip,
         to: ServiceDatabase::Payment,
-        published: "SELECT o.event_id FROM outbox o JOIN trip_events e ON e.event = o.event_id JOIN trips t ON t.id = e.trip
-               WHERE e.kind IN ('TripRequested', 'TripActivated', 'TripExchanged', 'DestinationChanged', 'TripCompleted', 'TripCancelled',
-                                'TripExpired')
-                  OR (e.kind = 'TripStarted' AND t.waiting_fee_minor > 0)
-                  OR (e.kind IN ('TripScheduled', 'TripMoved') AND t.payment_method = 'ACCOUNT')",
+        published: "SELECT event_id FROM outbox, substr(kind, length('hexcab.trip.v1.') + 1) AS event
+               WHERE topic = 'hexcab.trip.v1' AND CASE
+                   WHEN event = 'TripStarted' THEN (SELECT waiting_fee_minor > 0 FROM trips WHERE id = right(subject, 36)::uuid LIMIT 1)
+                   WHEN event IN ('TripScheduled', 'TripMoved')
+                       THEN (SELECT payment_method = 'ACCOUNT' FROM trips WHERE id = right(subject, 36)::uuid LIMIT 1)
+                   ELSE event IN ('TripRequested', 'TripActivated', 'TripExchanged', 'DestinationChanged', 'TripCompleted',
+                                  'TripCancelled', 'TripExpired') END",
         processed: "SELECT event_id FROM inbox WHERE consumer = 'payment'",
         since: ALWAYS,
     },
@@ -162,18 +165,6 @@ pub async fn oldest_undelivered(databases: &mut Databases) -> anyhow::Result<Opt
     Ok(oldest)
 }
 
-async fn ids(
-    database: &mut PgConnection,
-    sql: &'static str,
-    name: &'static str,
-) -> anyhow::Result<HashSet<Uuid>> {
-    let ids: Vec<Uuid> = sqlx::query_scalar(sql)
-        .fetch_all(database)
-        .await
-        .context(name)?;
-    Ok(ids.into_iter().collect())
-}
-
 struct FlowEvents {
     processed: HashSet<Uuid>,
     published: HashSet<Uuid>,
@@ -190,16 +181,31 @@ impl FlowEvents {
         by: Timestamp,
     ) -> anyhow::Result<Self> {
         const WRITTEN: &str = "SELECT event_id, write_time FROM outbox WHERE event_id = ANY ($1) AND write_time <= $2";
+        // An inbox remembers six times as long as an outbox, and older events cannot be compared.
+        let oldest: Uuid = sqlx::query_scalar(OLDEST)
+            .fetch_one(flow.from.get(databases)?)
+            .await
+            .context(flow.name)?;
         // The inbox must be read first. In the other order, an event that is published and
         // processed in between would look processed but never published.
         let to = flow.to.get(databases)?;
-        let processed = ids(to, flow.processed, flow.name).await?;
+        let recent = format!("{} AND event_id >= $1", flow.processed);
+        let processed: HashSet<Uuid> = sqlx::query_scalar::<_, Uuid>(AssertSqlSafe(recent))
+            .bind(oldest)
+            .fetch(&mut *to)
+            .try_collect()
+            .await
+            .context(flow.name)?;
         let since: Uuid = sqlx::query_scalar(flow.since)
             .fetch_one(to)
             .await
             .context(flow.name)?;
         let from = flow.from.get(databases)?;
-        let published = ids(from, flow.published, flow.name).await?;
+        let published: HashSet<Uuid> = sqlx::query_scalar::<_, Uuid>(flow.published)
+            .fetch(&mut *from)
+            .try_collect()
+            .await
+            .context(flow.name)?;
         let missing: Vec<Uuid> = published
             .difference(&processed)
             .filter(|id| **id >= since)
@@ -222,6 +228,11 @@ impl FlowEvents {
 /// Selects the oldest event id that the outbox still stores. Older events were deleted, but may
 /// still be in inboxes.
 pub const KEPT_FROM: &str = "SELECT kept_from FROM bus_tables WHERE name = 'outbox'";
+
+/// Selects an id that is not above that of any event in the outbox, or above [`KEPT_FROM`].
+pub(crate) const OLDEST: &str =
+    "SELECT least(kept_from, (SELECT event_id FROM outbox ORDER BY event_id LIMIT 1))
+     FROM bus_tables WHERE name = 'outbox'";
 
 /// Checks that every published event was processed, and that every processed event was published.
 /// The primary key of the inbox already excludes a second processing.

@@ -77,21 +77,24 @@ async fn only_older_open_work_is_found() {
     let event = write_event(&trip).await;
     assert_eq!(left(before).await, [], "the event is newer");
     let waits = ("events in the outbox of trip".to_owned(), 1);
-    let missing = ("undelivered events trip→pricing".to_owned(), 1);
-    assert_eq!(left(now()).await, [waits.clone(), missing.clone()]);
+    let missing = ["payment", "pricing"].map(|to| (format!("undelivered events trip→{to}"), 1));
+    assert_eq!(left(now()).await, [&[waits][..], &missing].concat());
 
     change(
         &trip,
         "UPDATE outbox_cursor SET tx_id = o.tx_id, seq = o.seq FROM outbox o",
     )
     .await;
-    assert_eq!(left(now()).await, [missing]);
+    assert_eq!(left(now()).await, missing);
 
-    sqlx::query("INSERT INTO inbox (consumer, event_id, kind, subject) VALUES ('pricing', $1, 'hexcab.trip.v1.TripRequested', '')")
-        .bind(event)
-        .execute(pricing.pool())
-        .await
-        .unwrap();
+    for (consumer, pg) in [("payment", &payment), ("pricing", &pricing)] {
+        sqlx::query("INSERT INTO inbox (consumer, event_id, kind, subject) VALUES ($1, $2, 'hexcab.trip.v1.TripRequested', '')")
+            .bind(consumer)
+            .bind(event)
+            .execute(pg.pool())
+            .await
+            .unwrap();
+    }
     assert_eq!(left(now()).await, []);
 
     // Payment has its own tests for the triggers of its tables.
