@@ -41,13 +41,18 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
             overload.arg("overload");
             overload
         }
+        "year" => {
+            let mut year = environment::command(workspace.root.join("e2e/year/run"));
+            year.arg(hexcab(workspace)?);
+            year
+        }
         "" => {
             build_gateway(workspace)?;
             cargo(&["bench", "--locked", "--workspace"])
         }
         _ => bail!(
             "there is no benchmark {name}: use trip, sign-in, notification, payment, location, \
-             matching, console, city or overload"
+             matching, console, city, overload or year"
         ),
     };
     process::exec(command.args(options))
