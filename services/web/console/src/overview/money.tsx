@@ -17,7 +17,7 @@ const GROUPS: readonly (readonly [Group, string])[] = [
   ['owes', t('You owe', 'Sie schulden')],
 ];
 
-const loadBalance = (signal: AbortSignal) => get('/v1/operator/balance', { query: { without_settled: true }, signal });
+const loadBalance = (signal: AbortSignal) => get('/v1/operator/balance', { query: { without_settled: 'true' }, signal });
 
 export function Money() {
   const { value, problem, reload } = usePolled('', loadBalance, RELOAD_MS);
