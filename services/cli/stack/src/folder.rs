@@ -105,8 +105,7 @@ impl Folder {
             }
         };
         owner::check(&path)?;
-        let lock = lock_unless_running(&path)?;
-        let was_interrupted = remove_leftovers(&path)?;
+        let (lock, was_interrupted) = take_over(&path)?;
         // Other users may enter the folder but not list it, because Postgres may have to run as
         // another user.
         std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o711))
@@ -263,14 +262,19 @@ pub(crate) fn state_of(dir: &Path, service: &str) -> PathBuf {
     dir.join("state").join(service)
 }
 
-/// Locks the folder. A city of an older release runs without the lock.
-fn lock_unless_running(dir: &Path) -> anyhow::Result<File> {
+/// Locks the folder, and returns whether a killed city has left its files. They are removed before
+/// the lock is taken, because with the lock other commands would take that city for a running one.
+fn take_over(dir: &Path) -> anyhow::Result<(File, bool)> {
     let other = CityFile::read(dir)?.filter(|other| other.is_running(dir));
+    let cannot_lock = || format!("cannot lock {}", dir.display());
+    // A city of an older release runs without the lock.
     if other.as_ref().is_none_or(|other| other.holds_lock)
-        && let Some(lock) =
-            lock::acquire(dir).with_context(|| format!("cannot lock {}", dir.display()))?
+        && let Some(unused) = lock::keep_unused(dir).with_context(cannot_lock)?
     {
-        return Ok(lock);
+        let was_interrupted = remove_leftovers(dir)?;
+        if let Some(lock) = lock::acquire(unused).with_context(cannot_lock)? {
+            return Ok((lock, was_interrupted));
+        }
     }
     let process = other.map(|other| format!(" (process {})", other.pid));
     bail!(

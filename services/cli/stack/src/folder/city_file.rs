@@ -120,7 +120,10 @@ impl CityFile {
     pub(super) fn running_in(dir: PathBuf) -> anyhow::Result<(PathBuf, Self)> {
         let file = Self::read(&dir)?;
         match file {
-            Some(file) if file.is_running(&dir) => Ok((dir, file)),
+            // The lock can be that of the next city, which has removed this file meanwhile.
+            Some(file) if file.is_running(&dir) && Self::read(&dir)?.as_ref() == Some(&file) => {
+                Ok((dir, file))
+            }
             Some(_) | None if lock::is_in_use(&dir) => bail!(
                 "the city in {} is starting or stopping; try again in a moment",
                 dir.display()

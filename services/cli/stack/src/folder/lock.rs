@@ -20,15 +20,28 @@ pub fn is_in_use(dir: &Path) -> bool {
         .is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))
 }
 
-/// Locks the folder until the file is closed. Returns none if another city has the lock.
-pub(super) fn acquire(dir: &Path) -> io::Result<Option<File>> {
+/// Keeps cities from starting in the folder until the file is closed, while [`is_in_use`] stays
+/// false. Returns none if a city has the lock.
+pub(super) fn keep_unused(dir: &Path) -> io::Result<Option<File>> {
     let file = File::options()
+        .read(true)
         .append(true)
         .create(true)
         .mode(0o600)
         .open(dir.join(LOCK_FILE))?;
+    retry(file, File::try_lock_shared)
+}
+
+/// Locks the folder of [`keep_unused`] until the file is closed. Returns none if another city was
+/// faster.
+pub(super) fn acquire(unused: File) -> io::Result<Option<File>> {
+    unused.unlock()?;
+    retry(unused, File::try_lock)
+}
+
+fn retry(file: File, lock: fn(&File) -> Result<(), TryLockError>) -> io::Result<Option<File>> {
     for _ in 0..ATTEMPTS {
-        match file.try_lock() {
+        match lock(&file) {
             Ok(()) => return Ok(Some(file)),
             Err(TryLockError::WouldBlock) => std::thread::sleep(ATTEMPT_DELAY),
             Err(TryLockError::Error(error)) => return Err(error),

@@ -101,6 +101,20 @@ fn a_reused_process_id_is_no_running_city() {
     }
 }
 
+#[test]
+fn a_killed_city_is_not_found_while_the_next_one_starts() {
+    for _ in 0..50 {
+        let dir = tempfile::tempdir().unwrap();
+        leave_city_file(dir.path(), true);
+        std::thread::scope(|scope| {
+            let next = scope.spawn(|| Folder::open(Some(dir.path())).unwrap());
+            while !next.is_finished() {
+                assert!(CityFile::find(Some(dir.path())).is_err());
+            }
+        });
+    }
+}
+
 #[tokio::test]
 async fn a_folder_has_one_city_from_the_beginning_of_its_start() {
     let dir = tempfile::tempdir().unwrap();
