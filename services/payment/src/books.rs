@@ -1,6 +1,7 @@
-//! Reports and files for the bookkeeper, and the trial balance. They only read.
+//! Reports and files for the bookkeeper, and the trial balance.
 
 pub mod domain;
+mod earlier_sales;
 pub mod grpc;
 pub mod store;
 
@@ -14,6 +15,7 @@ pub fn start(context: &Context, server: GrpcServer) -> anyhow::Result<GrpcServer
     let Context {
         config, db, cities, ..
     } = context;
+    earlier_sales::start(db.pg.clone(), &context.tasks);
     let service = Books::new(db.clone(), cities.clone(), db.clock.clone(), config)?;
     Ok(server.add(BooksServiceServer::new(service)))
 }

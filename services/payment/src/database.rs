@@ -18,6 +18,9 @@ use sqlx::PgConnection;
 use tokio::sync::Mutex;
 
 pub use self::errors::{RequestError, StoreError};
+
+/// For a transaction that reads a month of the books, or changes the receipts of a person's years.
+pub(crate) const LONG_STATEMENTS: &str = "SET LOCAL statement_timeout = '60s'";
 use crate::intents::domain::tip::TipRules;
 
 #[derive(Debug, Clone, Copy)]

@@ -14,15 +14,13 @@ use super::domain::{
     reports::{DocumentKind, DocumentPart, OpenItem, Sales, Takings, Taxed},
 };
 use crate::{
-    database::{Database, StoreError},
+    database::{Database, LONG_STATEMENTS, StoreError},
     intents::domain::Method,
     receipts::domain::number,
 };
 
 /// The statements of a report see the same data.
 const BEGIN: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
-/// They read a month, which takes longer than those of a payment may.
-const TIMEOUT: &str = "SET LOCAL statement_timeout = '60s'";
 
 /// Completes a statement, which finds its parameters in the table `asked`.
 macro_rules! statement {
@@ -75,7 +73,7 @@ impl BookStore {
         period: Period,
     ) -> Result<BooksReader<'a>, BooksError> {
         let mut tx = self.db.pg.pool().begin_with(BEGIN).await?;
-        sqlx::raw_sql(TIMEOUT).execute(&mut *tx).await?;
+        sqlx::raw_sql(LONG_STATEMENTS).execute(&mut *tx).await?;
         Ok(BooksReader { tx, city, period })
     }
 }

@@ -294,6 +294,44 @@ async fn the_reports_show_each_ride_and_document_on_its_day_in_the_city() {
     }
 }
 
+/// The rows of `daily_sales`, and what they must be.
+async fn sums_and_receipts(rig: &Rig) -> [Vec<String>; 2] {
+    let sums = "SELECT s::text FROM daily_sales s ORDER BY 1";
+    let receipts = "SELECT (city, currency, day, tax_bp, method, plate,
+                            count(*), count(*) FILTER (WHERE is_ride), sum(gross_minor), sum(tax_minor))::text
+                    FROM receipt_parts, summed_sales WHERE issued_at >= summed_since
+                    GROUP BY city, currency, day, tax_bp, method, plate ORDER BY 1";
+    let read = |sql| sqlx::query_scalar(sql).fetch_all(rig.pg.pool());
+    [read(sums).await.unwrap(), read(receipts).await.unwrap()]
+}
+
+#[tokio::test]
+async fn the_daily_sales_equal_the_receipts_during_an_upgrade_and_after_an_erasure() {
+    let (rig, driver) = two_months().await;
+    let sales = async || lines(&rig, "sf", BooksFile::Sales, MAY).await.unwrap();
+    let sum_one_more = async || -> bool {
+        let step = sqlx::query_scalar("SELECT sum_earlier_sales(1)");
+        step.fetch_one(rig.pg.pool()).await.unwrap()
+    };
+    let before = sales().await;
+    let [sums, receipts] = sums_and_receipts(&rig).await;
+    assert_eq!((sums.len(), &sums), (2, &receipts));
+
+    let as_migrated = "TRUNCATE daily_sales; UPDATE summed_sales SET summed_since = 'infinity'";
+    let upgraded = sqlx::raw_sql(as_migrated).execute(rig.pg.pool()).await;
+    upgraded.unwrap();
+    assert_eq!(sales().await, before);
+    while sum_one_more().await {
+        assert_eq!(sales().await, before);
+    }
+    assert_eq!(sums_and_receipts(&rig).await, [sums, receipts]);
+
+    rig.store.erase_driver(driver).await.unwrap();
+    let [sums, receipts] = sums_and_receipts(&rig).await;
+    assert_eq!(sums, receipts);
+    assert!(!sums.concat().contains("7ABC123"), "{sums:?}");
+}
+
 #[tokio::test]
 async fn the_journal_ends_with_the_balances_of_the_ledger() {
     let (rig, _) = two_months().await;

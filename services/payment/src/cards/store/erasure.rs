@@ -5,7 +5,7 @@ use hexcab_types::RiderId;
 use uuid::Uuid;
 
 use super::CardStore;
-use crate::database::StoreError;
+use crate::database::{LONG_STATEMENTS, StoreError};
 
 impl CardStore {
     /// Removes all cards of a rider, and the routes on their receipts with their places and
@@ -15,6 +15,7 @@ impl CardStore {
     pub async fn erase_rider(&self, rider: RiderId) -> Result<(), StoreError> {
         self.db.pg
             .idempotent("payment.erase_rider", |mut tx| async move {
+                sqlx::raw_sql(LONG_STATEMENTS).execute(&mut *tx).await?;
                 for statement in [
                     "UPDATE customers SET erased_at = now() WHERE rider = $1 AND erased_at IS NULL",
                     "UPDATE cards SET removed_at = now(), is_default = false WHERE rider = $1 AND removed_at IS NULL",

@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use super::PayoutStore;
 use crate::{
-    database::{RequestError, StoreError, requests},
+    database::{LONG_STATEMENTS, RequestError, StoreError, requests},
     payouts::domain::payout_account::{
         AccountNumber, ERASED_HOLDER, Editor, PayoutAccount, SavedAccount,
     },
@@ -188,6 +188,7 @@ impl PayoutStore {
         let now = self.db.clock.now();
         self.db.pg
             .idempotent("payment.erase_driver", |mut tx| async move {
+                sqlx::raw_sql(LONG_STATEMENTS).execute(&mut *tx).await?;
                 sqlx::query("UPDATE receipts SET route = route - 'driver' WHERE route #>> '{driver,id}' = $1")
                     .bind(driver.to_string())
                     .execute(&mut *tx)
