@@ -20,6 +20,16 @@ use super::{CheckResult, Databases, Finding, money};
 /// still be on their way.
 pub async fn run(databases: &mut Databases, by: Timestamp) -> anyhow::Result<Vec<CheckResult>> {
     let mut results = money::run(databases).await?;
+    results.extend(events(databases, by).await?);
+    Ok(results)
+}
+
+/// The checks of [`run`] that compare outboxes with inboxes.
+pub(crate) async fn events(
+    databases: &mut Databases,
+    by: Timestamp,
+) -> anyhow::Result<Vec<CheckResult>> {
+    let mut results = Vec::new();
     for flow in flows(databases) {
         results.push(delivered(flow, databases, by).await?);
     }

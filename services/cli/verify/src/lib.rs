@@ -11,6 +11,7 @@
 //! - [`messages`]: compares the messages to riders and drivers with the events of their trips.
 //! - [`trace_index`] stores the received spans; [`rides`] checks that each ride is one connected
 //!   trace.
+//! - [`round`] runs the checks in order, and repeats them.
 //! - [`funnel`] counts what happened to the requests; [`summary`] prints the results.
 //!
 //! Invariants: every database session is read-only. A check reports how many rows it read, so that
@@ -26,23 +27,19 @@ mod messages;
 mod money;
 mod receipts;
 pub mod rides;
+mod round;
 pub mod rows;
 pub mod summary;
 pub mod trace_index;
 
-use std::time::Duration;
-
 use anyhow::Context as _;
-use hexcab_chassis::Clock;
-use hexcab_types::Timestamp;
 use serde::Serialize;
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection, Row as _, postgres::PgConnectOptions};
-use tokio::time::Instant;
+
+pub use self::round::{run_checks, run_checks_until_settled, run_checks_with_progress};
 
 /// The largest number of violations that a check lists.
 pub const MAX_FINDINGS: usize = 20;
-/// Time between two runs of the checks while events are still outstanding.
-const SETTLE_POLL: Duration = Duration::from_millis(500);
 
 /// Read-only sessions to the databases of a city.
 #[derive(Debug)]
@@ -77,6 +74,17 @@ impl Databases {
             sandbox,
             notification: open_if_used(&url("notification"), "inbox").await?,
         })
+    }
+
+    /// Gives statements the time and the memory for years of rides.
+    pub async fn allow_long_statements(&mut self) -> anyhow::Result<()> {
+        const SETTINGS: &str = "SET statement_timeout = '2h'; SET work_mem = '64MB'";
+        let all = [&mut self.trip, &mut self.payment, &mut self.pricing];
+        for database in all.into_iter().chain(&mut self.notification) {
+            let set = sqlx::raw_sql(SETTINGS).execute(database).await;
+            set.context("cannot prepare a database session")?;
+        }
+        Ok(())
     }
 }
 
@@ -178,6 +186,14 @@ impl CheckResult {
             findings,
         }
     }
+
+    /// Adds the result of more rows.
+    fn add(&mut self, rows_checked: usize, findings: Vec<Finding>) {
+        self.rows_checked += rows_checked;
+        self.violations += findings.len();
+        self.findings.extend(findings);
+        self.findings.truncate(MAX_FINDINGS);
+    }
 }
 
 #[derive(Debug)]
@@ -230,57 +246,6 @@ impl SqlCheck {
             violations: usize::try_from(violations)?,
             findings,
         })
-    }
-}
-
-/// Runs every check once. `now` is the time of the city's clock. A deadline may have passed for up
-/// to `slack_s` city seconds. Events that were written after `by` (real time) may still be on their
-/// way to other services.
-pub async fn run_checks(
-    databases: &mut Databases,
-    now: Timestamp,
-    slack_s: f64,
-    by: Timestamp,
-) -> anyhow::Result<Vec<CheckResult>> {
-    let mut results = Vec::new();
-    for check in rows::TRIP {
-        results.push(check.run(&mut databases.trip).await?);
-    }
-    results.extend(history::run(&mut databases.trip).await?);
-    results.push(rows::deadlines_are_kept(&mut databases.trip, now, slack_s).await?);
-    for check in rows::MONEY {
-        results.push(check.run(&mut databases.payment).await?);
-    }
-    results.extend(receipts::run(&mut databases.payment, by).await?);
-    results.extend(invoices::run(databases, now).await?);
-    results.extend(credit::run(&mut databases.payment).await?);
-    results.extend(across::run(databases, by).await?);
-    results.extend(messages::run(databases).await?);
-    results.sort_by_key(|result| result.name);
-    Ok(results)
-}
-
-/// Repeats all checks until none finds a violation or until `settle` has passed, because events
-/// between services may still be on their way. Newer events do not count, so this also works in a
-/// city with rides.
-pub async fn run_checks_until_settled(
-    databases: &mut Databases,
-    clock: &Clock,
-    settle: Duration,
-) -> anyhow::Result<Vec<CheckResult>> {
-    let deadline = Instant::now() + settle;
-    // Read once. If it moved with each round, a city with rides would always have events on their
-    // way.
-    let begun = Clock::system().now();
-    loop {
-        // A deadline may be late by the sweeper's interval and by the grace period of an
-        // acceptance.
-        let slack_s = 5.0 * clock.speed().max(1.0);
-        let results = run_checks(databases, clock.now(), slack_s, begun).await?;
-        if violations(&results) == 0 || Instant::now() >= deadline {
-            return Ok(results);
-        }
-        tokio::time::sleep(SETTLE_POLL).await;
     }
 }
 

@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, HashMap};
 use uuid::Uuid;
 
 use super::{CheckResult, Databases, Finding, SqlCheck};
-use rows::{Intent, MoneyRecords, Trip};
+use rows::{DriverRecords, Intent, ProcessorRecords, Trip, TripBatch};
 
 /// Finds the objects whose rows give an account another amount than the ledger has. `$story` is the
 /// function in the database that computes it from the rows.
@@ -60,19 +60,35 @@ pub async fn run(databases: &mut Databases) -> anyhow::Result<Vec<CheckResult>> 
     let shares = SHARES.run(&mut databases.payment).await?;
     let debt_payments = DEBT_PAYMENTS.run(&mut databases.payment).await?;
     let commissions = commissions::run(databases).await?;
-    let records = MoneyRecords::read(databases).await?;
-    let mut results = vec![
-        shares,
-        debt_payments,
-        commissions,
-        trips(&records),
-        holds(&records),
-        drivers_owed(&records),
-    ];
-    if databases.sandbox.is_some() {
+    let mut results = vec![shares, debt_payments, commissions];
+    results.extend(trips_and_holds(databases).await?);
+    results.push(drivers_owed(&DriverRecords::read(databases).await?));
+    if let Some(sandbox) = &mut databases.sandbox {
+        let records = ProcessorRecords::read(sandbox, &mut databases.payment).await?;
         results.extend(processor::run(&records));
     }
     Ok(results)
+}
+
+/// Compares the trips with their intents in batches, so that the memory does not depend on their
+/// number.
+async fn trips_and_holds(databases: &mut Databases) -> anyhow::Result<[CheckResult; 2]> {
+    let mut of_trips = CheckResult::new(
+        "money of trips",
+        "every trip has one intent; it captured the fare, recorded it as the rider's debt or as paid in the car, or billed it to a customer",
+        0,
+        Vec::new(),
+    );
+    let rule = "every hold is captured or released when its trip has ended";
+    let mut of_holds = CheckResult::new("holds", rule, 0, Vec::new());
+    let mut next = Some(Uuid::nil());
+    while let Some(first) = next {
+        let batch = TripBatch::read(databases, first).await?;
+        of_trips.add(batch.trips.len(), wrong_trips(&batch));
+        of_holds.add(batch.intents.len(), wrong_holds(&batch));
+        next = batch.next;
+    }
+    Ok([of_trips, of_holds])
 }
 
 fn is_open(state: &str) -> bool {
@@ -86,7 +102,7 @@ fn finding(id: impl ToString, detail: impl Into<String>) -> Finding {
     }
 }
 
-fn trips(records: &MoneyRecords) -> CheckResult {
+fn wrong_trips(records: &TripBatch) -> Vec<Finding> {
     let by_trip: HashMap<Uuid, &Intent> = records
         .intents
         .iter()
@@ -106,12 +122,7 @@ fn trips(records: &MoneyRecords) -> CheckResult {
         };
         detail.map(|detail| finding(trip.id, detail))
     });
-    CheckResult::new(
-        "money of trips",
-        "every trip has one intent; it captured the fare, recorded it as the rider's debt or as paid in the car, or billed it to a customer",
-        records.trips.len(),
-        wrong.collect(),
-    )
+    wrong.collect()
 }
 
 fn compare_money(trip: &Trip, intent: &Intent) -> Option<String> {
@@ -185,7 +196,7 @@ fn compare_money(trip: &Trip, intent: &Intent) -> Option<String> {
     (!fits).then_some(detail)
 }
 
-fn holds(records: &MoneyRecords) -> CheckResult {
+fn wrong_holds(records: &TripBatch) -> Vec<Finding> {
     let states: HashMap<Uuid, &str> = records
         .trips
         .iter()
@@ -204,24 +215,19 @@ fn holds(records: &MoneyRecords) -> CheckResult {
         };
         Some(finding(intent.id, detail))
     });
-    CheckResult::new(
-        "holds",
-        "every hold is captured or released when its trip has ended",
-        records.intents.len(),
-        findings.collect(),
-    )
+    findings.collect()
 }
 
 /// Compares the account of each driver with what the intents give to them, their compensations,
 /// payouts and payments.
-fn drivers_owed(records: &MoneyRecords) -> CheckResult {
+fn drivers_owed(records: &DriverRecords) -> CheckResult {
     let mut owed: BTreeMap<(&str, &str), i64> = BTreeMap::new();
     for (amounts, sign) in [
-        (&records.driver_shares, 1),
+        (&records.shares, 1),
         (&records.compensations, 1),
         (&records.payouts, -1),
-        (&records.driver_payments, 1),
-        (&records.driver_balances, -1),
+        (&records.payments, 1),
+        (&records.balances, -1),
     ] {
         for amount in amounts {
             let account = (&*amount.account, &*amount.currency);

@@ -1,6 +1,7 @@
 //! Inserts a violation for every check and expects the check to find it. The tests use copies of
 //! the services' tables without constraints and triggers.
 
+use hexcab_chassis::Clock;
 use hexcab_pg::Pg;
 use hexcab_testkit::TestDb;
 use serde_json::{Value, json};

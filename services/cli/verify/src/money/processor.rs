@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use super::{
     finding,
-    rows::{AdditionalCharge, Intent, MoneyRecords, ProcessorPayment},
+    rows::{AdditionalCharge, Intent, ProcessorPayment, ProcessorRecords},
 };
 use crate::{CheckResult, Finding};
 
-pub fn run(records: &MoneyRecords) -> Vec<CheckResult> {
+pub fn run(records: &ProcessorRecords) -> Vec<CheckResult> {
     vec![
         payments(records),
         keys(records),
@@ -19,7 +19,7 @@ pub fn run(records: &MoneyRecords) -> Vec<CheckResult> {
     ]
 }
 
-fn payments(records: &MoneyRecords) -> CheckResult {
+fn payments(records: &ProcessorRecords) -> CheckResult {
     let by_id: HashMap<&str, &ProcessorPayment> = records
         .payments
         .iter()
@@ -120,7 +120,7 @@ fn check_extra(
 
 /// Checks that each idempotency key produced one payment or refund, however often a request was
 /// repeated.
-fn keys(records: &MoneyRecords) -> CheckResult {
+fn keys(records: &ProcessorRecords) -> CheckResult {
     let mut made: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for payment in &records.payments {
         if let Some(key) = &payment.key {
@@ -145,7 +145,7 @@ fn keys(records: &MoneyRecords) -> CheckResult {
     )
 }
 
-fn refunds(records: &MoneyRecords) -> CheckResult {
+fn refunds(records: &ProcessorRecords) -> CheckResult {
     let mut differences: BTreeMap<&str, i64> = BTreeMap::new();
     let mut ours = HashSet::new();
     for refund in records
@@ -189,7 +189,7 @@ fn refunds(records: &MoneyRecords) -> CheckResult {
     )
 }
 
-fn disputes(records: &MoneyRecords) -> CheckResult {
+fn disputes(records: &ProcessorRecords) -> CheckResult {
     let ours: HashMap<&str, _> = records
         .disputes
         .iter()
@@ -229,7 +229,7 @@ fn disputes(records: &MoneyRecords) -> CheckResult {
     )
 }
 
-fn account(records: &MoneyRecords) -> CheckResult {
+fn account(records: &ProcessorRecords) -> CheckResult {
     let mut differences: BTreeMap<&str, i64> = BTreeMap::new();
     let mut currencies: HashMap<&str, &str> = HashMap::new();
     for payment in &records.payments {

@@ -4,7 +4,7 @@ use anyhow::Context as _;
 use hexcab_proto::trip::v1::{TripEvent, trip_event::Event};
 use hexcab_types::{DriverId, Money};
 use prost::Message as _;
-use sqlx::{FromRow, PgConnection, postgres::PgRow};
+use sqlx::{Connection as _, FromRow, PgConnection, postgres::PgRow};
 use uuid::Uuid;
 
 use crate::Databases;
@@ -163,65 +163,147 @@ pub struct ProcessorDispute {
     pub status: String,
 }
 
-#[derive(Debug, Clone)]
-pub struct MoneyRecords {
+/// How many trips are in memory at once.
+const BATCH_TRIPS: i64 = if cfg!(test) { 1 } else { 20_000 };
+
+macro_rules! intents {
+    () => {
+        "SELECT id, trip, rider, method, state, currency, held_minor, captured_minor, rest_minor, owed_minor,
+                        processor_id, charge_minor, driver, driver_due_minor, tax_minor, extras_minor, rounding_minor FROM intents"
+    };
+}
+
+/// The trips with a range of ids, and the intents that name one of these ids.
+pub struct TripBatch {
     pub trips: Vec<Trip>,
-    /// The compensations of drivers, from the events of the trips and from objections.
+    pub intents: Vec<Intent>,
+    /// The first id of the next batch.
+    pub next: Option<Uuid>,
+}
+
+impl TripBatch {
+    pub async fn read(databases: &mut Databases, first: Uuid) -> anyhow::Result<Self> {
+        const NEXT: &str = "SELECT id FROM trips WHERE id > $1 ORDER BY id OFFSET $2 - 1 LIMIT 1";
+        const INTENTS: &str = concat!(intents!(), " WHERE trip BETWEEN $1 AND $2");
+        const TRIPS: &str = "SELECT id, rider, state, driver, currency, payment_method, fare_minor, coalesce(metered_tax_minor, tax_minor) AS tax_minor,
+                 waiting_fee_minor, charge_minor, driver_due_minor, extras_minor, rounding_minor,
+                 state = 'SCHEDULED' AND EXISTS (SELECT FROM trip_events e WHERE e.trip = t.id AND e.kind = 'TripMoved') AS was_moved,
+                 ended_at IS NULL AND EXISTS (SELECT FROM trip_events e WHERE e.trip = t.id AND e.kind = 'PaymentUnconfirmed') AS was_unconfirmed
+                 FROM trips t WHERE id BETWEEN $1 AND $2";
+        let next: Option<Uuid> = sqlx::query_scalar(NEXT)
+            .bind(first)
+            .bind(BATCH_TRIPS)
+            .fetch_optional(&mut databases.trip)
+            .await
+            .context("cannot read the ids of trips")?;
+        let last = next.map_or(Uuid::max(), |next| Uuid::from_u128(next.as_u128() - 1));
+        // The intents are read first, because a trip exists before its intent.
+        let intents = sqlx::query_as(INTENTS).bind(first).bind(last);
+        let intents = intents
+            .fetch_all(&mut databases.payment)
+            .await
+            .context("cannot read the intents")?;
+        let trips = sqlx::query_as(TRIPS).bind(first).bind(last);
+        let trips = trips
+            .fetch_all(&mut databases.trip)
+            .await
+            .context("cannot read the trips")?;
+        Ok(Self {
+            trips,
+            intents,
+            next,
+        })
+    }
+}
+
+/// What drivers were given, and what their accounts have.
+pub struct DriverRecords {
+    /// From the events of the trips and from objections.
     pub compensations: Vec<DriverAmount>,
+    /// What the rows of the intents give to the drivers.
+    pub shares: Vec<DriverAmount>,
+    pub payouts: Vec<DriverAmount>,
+    /// What drivers paid to the platform.
+    pub payments: Vec<DriverAmount>,
+    pub balances: Vec<DriverAmount>,
+}
+
+impl DriverRecords {
+    /// Reads those of payment from one snapshot, because the sums of years take minutes.
+    pub async fn read(databases: &mut Databases) -> anyhow::Result<Self> {
+        let compensations = compensations(&mut databases.trip).await?;
+        let mut snapshot = databases
+            .payment
+            .begin_with("BEGIN ISOLATION LEVEL REPEATABLE READ")
+            .await
+            .context("cannot read the amounts of drivers")?;
+        let payment = &mut *snapshot;
+        let records = Self {
+            compensations,
+            shares: all(
+                payment,
+                "SELECT s.account, i.currency, sum(s.posted)::bigint AS minor FROM intents i CROSS JOIN intent_story(i.id) s
+                 WHERE s.account LIKE 'drivers/%' GROUP BY s.account, i.currency",
+            )
+            .await?,
+            payouts: all(
+                payment,
+                "SELECT 'drivers/' || driver AS account, currency, amount_minor AS minor FROM payout_lines WHERE state = 'PAID'",
+            )
+            .await?,
+            payments: all(
+                payment,
+                "SELECT 'drivers/' || driver AS account, currency, sum(amount_minor)::bigint AS minor FROM driver_payments
+                 GROUP BY driver, currency",
+            )
+            .await?,
+            balances: all(
+                payment,
+                "SELECT account::text, currency::text, sum(CASE side WHEN 'credit' THEN posted_minor ELSE -posted_minor END)::bigint AS minor
+                 FROM ledger.entries WHERE account LIKE 'drivers/%' GROUP BY account, currency",
+            )
+            .await?,
+        };
+        snapshot.rollback().await?;
+        Ok(records)
+    }
+}
+
+/// The payments, refunds and disputes of the sandbox, and our records of them.
+pub struct ProcessorRecords {
     pub intents: Vec<Intent>,
     pub extras: Vec<AdditionalCharge>,
     pub refunds: Vec<Refund>,
     pub disputes: Vec<Dispute>,
-    /// What the rows of the intents give to the drivers.
-    pub driver_shares: Vec<DriverAmount>,
-    pub payouts: Vec<DriverAmount>,
-    /// What drivers paid to the platform.
-    pub driver_payments: Vec<DriverAmount>,
-    pub driver_balances: Vec<DriverAmount>,
     /// The processor's ids of payments with which riders paid a debt.
     pub debt_payments: Vec<(String,)>,
     /// The balance of the processor's account for each currency.
     pub processor_balances: Vec<(String, i64)>,
-    /// The payments, refunds and disputes of the sandbox. There are none if the city uses another
-    /// processor.
     pub payments: Vec<ProcessorPayment>,
     pub processor_refunds: Vec<ProcessorRefund>,
     pub processor_disputes: Vec<ProcessorDispute>,
 }
 
-impl MoneyRecords {
-    /// Reads all records. The processor is read first, because payment records a change after the
-    /// processor has made it.
-    pub async fn read(databases: &mut Databases) -> anyhow::Result<Self> {
-        let (mut payments, mut processor_refunds, mut processor_disputes) = Default::default();
-        if let Some(sandbox) = &mut databases.sandbox {
-            payments = all(
+impl ProcessorRecords {
+    /// The processor is read first, because payment records a change after the processor has made
+    /// it.
+    pub async fn read(
+        sandbox: &mut PgConnection,
+        payment: &mut PgConnection,
+    ) -> anyhow::Result<Self> {
+        Ok(Self {
+            payments: all(
                 sandbox,
                 "SELECT id, status, upper(currency) AS currency, amount, amount_received, metadata->>'key' AS key FROM payment_intents",
             )
-            .await?;
-            processor_refunds = all(
+            .await?,
+            processor_refunds: all(
                 sandbox,
                 "SELECT id, payment_intent, amount, status, metadata->>'key' AS key FROM refunds",
             )
-            .await?;
-            processor_disputes = all(
-                sandbox,
-                "SELECT id, payment_intent, amount, status FROM disputes",
-            )
-            .await?;
-        }
-        let payment = &mut databases.payment;
-        Ok(Self {
-            payments,
-            processor_refunds,
-            processor_disputes,
-            intents: all(
-                payment,
-                "SELECT id, trip, rider, method, state, currency, held_minor, captured_minor, rest_minor, owed_minor,
-                        processor_id, charge_minor, driver, driver_due_minor, tax_minor, extras_minor, rounding_minor FROM intents",
-            )
             .await?,
+            processor_disputes: all(sandbox, "SELECT id, payment_intent, amount, status FROM disputes").await?,
+            intents: all(payment, intents!()).await?,
             extras: all(payment, "SELECT id, kind, amount_minor, state, processor_id FROM extras").await?,
             refunds: all(
                 payment,
@@ -239,24 +321,6 @@ impl MoneyRecords {
                  SELECT d.id, s.payment, d.amount_minor, d.state FROM debt_disputes d JOIN checkout_sessions s ON s.id = d.debt_payment",
             )
             .await?,
-            driver_shares: all(
-                payment,
-                "SELECT s.account, i.currency, sum(s.posted)::bigint AS minor FROM intents i CROSS JOIN intent_story(i.id) s
-                 WHERE s.account LIKE 'drivers/%' GROUP BY s.account, i.currency",
-            )
-            .await?,
-            driver_payments: all(
-                payment,
-                "SELECT 'drivers/' || driver AS account, currency, sum(amount_minor)::bigint AS minor FROM driver_payments
-                 GROUP BY driver, currency",
-            )
-            .await?,
-            driver_balances: all(
-                payment,
-                "SELECT account::text, currency::text, sum(CASE side WHEN 'credit' THEN posted_minor ELSE -posted_minor END)::bigint AS minor
-                 FROM ledger.entries WHERE account LIKE 'drivers/%' GROUP BY account, currency",
-            )
-            .await?,
             debt_payments: all(
                 payment,
                 "SELECT payment FROM checkout_sessions WHERE payment IS NOT NULL",
@@ -271,21 +335,6 @@ impl MoneyRecords {
                  WHERE e.account = 'processor' AND (EXISTS (SELECT FROM intents WHERE id = t.reference)
                                                     OR EXISTS (SELECT FROM checkout_sessions WHERE id = t.reference))
                  GROUP BY e.currency",
-            )
-            .await?,
-            payouts: all(
-                payment,
-                "SELECT 'drivers/' || driver AS account, currency, amount_minor AS minor FROM payout_lines WHERE state = 'PAID'",
-            )
-            .await?,
-            compensations: compensations(&mut databases.trip).await?,
-            trips: all(
-                &mut databases.trip,
-                "SELECT id, rider, state, driver, currency, payment_method, fare_minor, coalesce(metered_tax_minor, tax_minor) AS tax_minor,
-                 waiting_fee_minor, charge_minor, driver_due_minor, extras_minor, rounding_minor,
-                 state = 'SCHEDULED' AND EXISTS (SELECT FROM trip_events e WHERE e.trip = t.id AND e.kind = 'TripMoved') AS was_moved,
-                 ended_at IS NULL AND EXISTS (SELECT FROM trip_events e WHERE e.trip = t.id AND e.kind = 'PaymentUnconfirmed') AS was_unconfirmed
-                 FROM trips t",
             )
             .await?,
         })

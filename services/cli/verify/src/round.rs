@@ -1,0 +1,139 @@
+//! Runs the checks in steps, and repeats them while events between services are on their way.
+
+use std::time::Duration;
+
+use hexcab_chassis::Clock;
+use hexcab_types::Timestamp;
+use tokio::time::Instant;
+
+use crate::{
+    CheckResult, Databases, SqlCheck, across, credit, history, invoices, messages, money, receipts,
+    rows, violations,
+};
+
+/// Time between two rounds while events are still outstanding.
+const SETTLE_POLL: Duration = Duration::from_millis(500);
+/// If the first round takes longer, only the steps with violations are repeated.
+const SLOW_ROUND: Duration = Duration::from_secs(30);
+
+/// One or several checks that read the same rows.
+#[derive(Clone, Copy)]
+enum Step {
+    OfTrip(&'static SqlCheck),
+    OfPayment(&'static SqlCheck),
+    History,
+    Deadlines,
+    Receipts,
+    Invoices,
+    Credit,
+    Money,
+    Events,
+    Messages,
+}
+
+/// See [`run_checks`].
+#[derive(Clone, Copy)]
+struct Times {
+    now: Timestamp,
+    slack_s: f64,
+    by: Timestamp,
+}
+
+impl Step {
+    fn all() -> Vec<Self> {
+        let mut steps: Vec<Self> = rows::TRIP.iter().map(Self::OfTrip).collect();
+        steps.extend([Self::History, Self::Deadlines]);
+        steps.extend(rows::MONEY.iter().map(Self::OfPayment));
+        steps.extend([Self::Receipts, Self::Invoices, Self::Credit]);
+        steps.extend([Self::Money, Self::Events, Self::Messages]);
+        steps
+    }
+
+    async fn run(self, databases: &mut Databases, at: Times) -> anyhow::Result<Vec<CheckResult>> {
+        match self {
+            Self::OfTrip(check) => Ok(vec![check.run(&mut databases.trip).await?]),
+            Self::OfPayment(check) => Ok(vec![check.run(&mut databases.payment).await?]),
+            Self::History => history::run(&mut databases.trip).await,
+            Self::Deadlines => {
+                let kept = rows::deadlines_are_kept(&mut databases.trip, at.now, at.slack_s);
+                Ok(vec![kept.await?])
+            }
+            Self::Receipts => receipts::run(&mut databases.payment, at.by).await,
+            Self::Invoices => invoices::run(databases, at.now).await,
+            Self::Credit => credit::run(&mut databases.payment).await,
+            Self::Money => money::run(databases).await,
+            Self::Events => across::events(databases, at.by).await,
+            Self::Messages => messages::run(databases).await,
+        }
+    }
+}
+
+/// Runs every check once. `now` is the time of the city's clock. A deadline may have passed for up
+/// to `slack_s` city seconds. Events that were written after `by` (real time) may still be on their
+/// way to other services.
+pub async fn run_checks(
+    databases: &mut Databases,
+    now: Timestamp,
+    slack_s: f64,
+    by: Timestamp,
+) -> anyhow::Result<Vec<CheckResult>> {
+    let mut results = Vec::new();
+    for step in Step::all() {
+        results.push(step.run(databases, Times { now, slack_s, by }).await?);
+    }
+    Ok(sorted(results))
+}
+
+/// Repeats the checks until none finds a violation or until `settle` has passed after the first
+/// round, because events between services may still be on their way. Newer events do not count, so
+/// this also works in a city with rides.
+pub async fn run_checks_until_settled(
+    databases: &mut Databases,
+    clock: &Clock,
+    settle: Duration,
+) -> anyhow::Result<Vec<CheckResult>> {
+    run_checks_with_progress(databases, clock, settle, |_, _| {}).await
+}
+
+/// Like [`run_checks_until_settled`]. During the first round, `progress` gets the number of finished
+/// steps and that of all steps.
+pub async fn run_checks_with_progress(
+    databases: &mut Databases,
+    clock: &Clock,
+    settle: Duration,
+    mut progress: impl FnMut(usize, usize),
+) -> anyhow::Result<Vec<CheckResult>> {
+    let started = Instant::now();
+    // Read once. If it moved with each round, a city with rides would always have events on their
+    // way.
+    let by = Clock::system().now();
+    let times = || Times {
+        now: clock.now(),
+        // A deadline may be late by the sweeper's interval and by the grace period of an acceptance.
+        slack_s: 5.0 * clock.speed().max(1.0),
+        by,
+    };
+    let steps = Step::all();
+    let mut results = Vec::new();
+    for step in &steps {
+        results.push(step.run(databases, times()).await?);
+        progress(results.len(), steps.len());
+    }
+    let repeats_all = started.elapsed() < SLOW_ROUND;
+    let deadline = Instant::now() + settle;
+    while results.iter().any(|of_step| violations(of_step) > 0) && Instant::now() < deadline {
+        tokio::time::sleep(SETTLE_POLL).await;
+        for (step, of_step) in steps.iter().zip(&mut results) {
+            if repeats_all || violations(of_step) > 0 {
+                *of_step = step.run(databases, times()).await?;
+            }
+        }
+    }
+    Ok(sorted(results))
+}
+
+fn sorted(by_step: Vec<Vec<CheckResult>>) -> Vec<CheckResult> {
+    let mut results: Vec<CheckResult> = by_step.into_iter().flatten().collect();
+    results.sort_by_key(|result| result.name);
+    results
+}
