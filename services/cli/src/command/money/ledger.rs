@@ -57,7 +57,7 @@ pub async fn run(arguments: LedgerArguments) -> anyhow::Result<ExitCode> {
 }
 
 async fn balance(
-    mut client: PaymentServiceClient<Channel>,
+    client: PaymentServiceClient<Channel>,
     all: bool,
     json: bool,
 ) -> anyhow::Result<ExitCode> {
@@ -66,6 +66,8 @@ async fn balance(
         ..GetTrialBalanceRequest::default()
     };
     let response = client
+        // There is an account for each rider.
+        .max_decoding_message_size(usize::MAX)
         .get_trial_balance(request)
         .await
         .map_err(payment::refused)?;

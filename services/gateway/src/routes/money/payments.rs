@@ -271,11 +271,14 @@ pub struct Balances {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BalanceQuery {
-    /// Leaves out the riders who owe nothing and are owed nothing. A city with more than about
-    /// 40,000 riders needs this.
+    /// Leaves out the riders who owe nothing and are owed nothing. This is much faster in a city with
+    /// many riders, and necessary with more than a million.
     #[serde(default)]
     without_settled: bool,
 }
+
+/// Enough for a million accounts.
+const TRIAL_BALANCE_MAX_BYTES: usize = 100 << 20;
 
 /// `GET /v1/operator/balance`: all accounts of the ledger. Per currency, the balances sum to zero.
 pub async fn balance(
@@ -287,7 +290,12 @@ pub async fn balance(
         summed: false,
         without_settled: query.without_settled,
     };
-    let response = call!(gateway.peers.payment, get_trial_balance(request)).await?;
+    let payment = &gateway.peers.payment;
+    let response = payment.call(request, |client, request| async move {
+        let mut client = client.max_decoding_message_size(TRIAL_BALANCE_MAX_BYTES);
+        client.get_trial_balance(request).await
+    });
+    let response = response.await?;
     let accounts = response.accounts.into_iter().map(Into::into).collect();
     Ok(Json(Balances { accounts }))
 }
