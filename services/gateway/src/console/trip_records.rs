@@ -50,7 +50,7 @@ pub async fn history(peers: &Peers, city: &City, now: Timestamp) -> Result<Vec<P
     Ok(trips)
 }
 
-/// At most 50 records of each hour of a period of up to 8 days.
+/// At most 20 records of each hour of a period of up to 8 days.
 pub async fn sample(
     peers: &Peers,
     city: &City,

@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::Store;
 
-const QUOTES_PER_HOUR_MAX: i64 = 50;
+const QUOTES_PER_HOUR_MAX: i64 = 20;
 
 /// The quotes with one multiplier.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, sqlx::FromRow)]

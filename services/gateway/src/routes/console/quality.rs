@@ -25,11 +25,11 @@ pub fn routes() -> Vec<Route> {
     const READ: Access = Access::Operator(Scope::TripsRead);
     vec![
         get("/v1/operator/arrival-report", READ, arrivals::report, "Compare announced and real times")
-            .details("By week, hour and district, from at most 50 trips of each hour.")
+            .details("By week, hour and district, from at most 20 trips of each hour.")
             .calls(&["ReportService/SampleTripRecords"])
             .fails(&[(StatusCode::BAD_REQUEST, "CITY_UNKNOWN")]),
         get("/v1/operator/surge-report", READ, surge::report, "Get the effect of surge")
-            .details("Orders, waits and unserved riders by multiplier, from at most 50 quotes and 50 trips of each hour. It has this week and the three before it.")
+            .details("Orders, waits and unserved riders by multiplier, from at most 20 quotes and 20 trips of each hour. It has this week and the three before it.")
             .calls(&["ReportService/SampleTripRecords", "PricingService/GetSurgeReport"])
             .fails(&[(StatusCode::BAD_REQUEST, "CITY_UNKNOWN")]),
     ]

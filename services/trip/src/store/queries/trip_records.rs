@@ -13,7 +13,7 @@ use crate::{
     store::{ExecuteError, TripStore},
 };
 
-const RECORDS_PER_HOUR_MAX: i64 = 50;
+const RECORDS_PER_HOUR_MAX: i64 = 20;
 
 /// The fields of `TripRecord` in the proto, which describes them.
 #[derive(Debug, Clone, PartialEq, Eq, FromRow)]
