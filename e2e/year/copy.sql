@@ -1,5 +1,5 @@
--- Copies the rows of one evening into the past. psql runs this before the file of each database, with the variables `copies`, and
--- `step_ms`, the time between two copies.
+-- Copies the rows of one evening into the past. psql runs this before the file of each database, with the variables `copies`,
+-- `step_ms`, the time between two copies, and `thin`: of so many copies that are older than 45 days, one is made.
 --
 -- A copy has its own ids and earlier times. All copies share the drivers, and every hundredth has the same riders. The services' triggers
 -- are off, because they refuse rows that no transition has made. `hexcab verify` checks the result instead.
@@ -14,7 +14,7 @@ SELECT k, k::bigint * :step_ms AS ms, k % 100 AS riders, age,
 FROM generate_series(1, :copies) AS k,
      LATERAL (SELECT k::bigint * :step_ms * interval '1 millisecond' AS age) AS shift,
      LATERAL (SELECT extract(year FROM now() - age + interval '1 day') AS year) AS its
-WHERE year = extract(year FROM now() - age - interval '3 days');
+WHERE year = extract(year FROM now() - age - interval '3 days') AND (age < '45 days' OR k % :thin = 0);
 
 -- Ids of version 7 begin with their time, by which outboxes and inboxes are divided.
 CREATE FUNCTION pg_temp.copy_id(id uuid, ms bigint) RETURNS uuid LANGUAGE sql IMMUTABLE RETURN

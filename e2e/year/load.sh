@@ -37,22 +37,37 @@ bill_a_customer() {
 
 # copy_database DATABASE COPIES STEP_MS
 copy_database() {
-    sql "$1" --set copies="$2" --set step_ms="$3" --file "$here/copy.sql" --file "$here/$1.sql" 2>&1 | sed -u "s/^psql:.*INFO: /    $1:/" >&2
+    sql "$1" --set copies="$2" --set step_ms="$3" --set thin="$thin" --file "$here/copy.sql" --file "$here/$1.sql" 2>&1 | sed -u "s/^psql:.*INFO: /    $1:/" >&2
     sql "$1" --command 'VACUUM ANALYZE'
 }
 
-# copy_evening DAYS RIDES_A_DAY
 copy_evening() {
     local rides step_ms database copier copiers=()
     rides=$(sql trip --command 'SELECT count(*) FROM trips')
-    step_ms=$((86400000 * rides / $2))
+    step_ms=$((86400000 * rides / rides_a_day))
+    sql postgres --command 'ALTER SYSTEM SET full_page_writes = off' --command 'SELECT pg_reload_conf()' >/dev/null
     for database in trip payment pricing notification identity; do
-        copy_database $database $(($1 * $2 / rides)) $step_ms &
+        copy_database $database $((days * rides_a_day / rides)) $step_ms &
         copiers+=($!)
     done
     for copier in "${copiers[@]}"; do
         wait "$copier" || die "a copy has failed"
     done
+    sql postgres --command 'ALTER SYSTEM RESET full_page_writes'
     # A fleet's server has no sandbox, and `hexcab verify` ignores an empty one.
     sql sandbox --command 'SET client_min_messages = warning' --command 'TRUNCATE payment_intents CASCADE'
+}
+
+load_history() {
+    say "simulating an evening"
+    simulate_evening
+    start_city
+    bill_a_customer
+    stop_city
+    cp --archive "$city" "$folder/evening"
+    say "copying it to $days days with $rides_a_day rides each"
+    start_city --no-fsync
+    copy_evening
+    stop_city
+    touch "$folder/loaded"
 }

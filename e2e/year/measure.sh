@@ -33,6 +33,10 @@ order_ms() {
     done | median
 }
 
+until_sales_are_summed() {
+    until [ "$(sql payment --command 'TABLE summed_sales')" = -infinity ]; do sleep 1; done
+}
+
 sizes() {
     local database
     for database in trip payment pricing notification identity; do

@@ -46,3 +46,12 @@ INSERT INTO ledger.balances (account, currency, debits_posted, credits_posted, d
 
 CALL pg_temp.copy_events('outbox');
 CALL pg_temp.copy_events('inbox');
+
+-- As after an upgrade, payment sums the receipts at its next start.
+DO $$
+BEGIN
+    IF to_regclass('daily_sales') IS NOT NULL THEN
+        TRUNCATE daily_sales;
+        UPDATE summed_sales SET summed_since = (SELECT max(issued_at) + interval '1 microsecond' FROM receipts);
+    END IF;
+END $$;
