@@ -1,6 +1,7 @@
 //! Makes a backup: the dumps of all databases, the keys, and the folder of the city.
 
 use std::{
+    fs::DirEntry,
     io::ErrorKind,
     path::{Path, PathBuf},
     time::Duration,
@@ -241,15 +242,29 @@ pub fn delete_expired(
     Ok((backups.len() - expired.len(), expired.len()))
 }
 
+/// The space that the next backup in this folder will need: that of the newest one. It is 0 while
+/// one is being written, which is taking that space.
+pub fn next_backup_bytes(folder: &Path) -> u64 {
+    let mut entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+    if entries.any(|entry| is_unfinished(&entry)) {
+        return 0;
+    }
+    let newest = manifest::list(folder).unwrap_or_default().pop();
+    newest
+        .and_then(|(_, backup)| Manifest::read(&backup).ok())
+        .map_or(0, |manifest| manifest.bytes())
+}
+
+fn is_unfinished(entry: &DirEntry) -> bool {
+    let name = entry.file_name();
+    name.as_encoded_bytes().starts_with(UNFINISHED.as_bytes())
+}
+
 fn delete_abandoned(folder: &Path) -> anyhow::Result<()> {
     for entry in std::fs::read_dir(folder)? {
         let entry = entry?;
-        let is_unfinished = entry
-            .file_name()
-            .as_encoded_bytes()
-            .starts_with(UNFINISHED.as_bytes());
         let age = entry.metadata()?.modified()?.elapsed().unwrap_or_default();
-        if is_unfinished && age > ABANDONED_AFTER {
+        if is_unfinished(&entry) && age > ABANDONED_AFTER {
             std::fs::remove_dir_all(entry.path())
                 .with_context(|| format!("cannot delete {}", entry.path().display()))?;
         }

@@ -69,7 +69,7 @@ impl Checks {
 fn check_storage(dir: &Path, server: Option<&Layout>) -> Vec<Finding> {
     let mut findings = vec![note_as_fault(storage::check_disk(dir))];
     if let Some(layout) = server {
-        findings.push(note_as_fault(storage::check_disk(&layout.backups())));
+        findings.push(note_as_fault(storage::check_backup_disk(layout)));
         findings.extend(storage::check_backups(layout));
     }
     findings

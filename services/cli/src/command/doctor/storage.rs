@@ -14,7 +14,7 @@ use hexcab_types::Timestamp;
 
 use super::{finding::Finding, machine::gib};
 use crate::{
-    backup::{age, failure, fleet_server::REPLACED, manifest},
+    backup::{age, failure, fleet_server::REPLACED, manifest, take::next_backup_bytes},
     server::{
         Account, BACKUP_SERVICE, BACKUP_TIMER, Layout, SERVICE, USER, postgres::data_version,
     },
@@ -37,7 +37,7 @@ pub fn check(layout: &Layout) -> Vec<Finding> {
         Err(error) => Finding::fault("folders", format!("{error:#}")),
     }];
     findings.extend(replaced_data(layout));
-    findings.extend([layout.data(), layout.backups()].map(|dir| check_disk(&dir)));
+    findings.extend([check_disk(&layout.data()), check_backup_disk(layout)]);
     let installed: Vec<u32> = Binaries::installed()
         .iter()
         .filter_map(|binaries| binaries.major.parse().ok())
@@ -130,18 +130,31 @@ fn replaced_data(layout: &Layout) -> Vec<Finding> {
 }
 
 pub fn check_disk(dir: &Path) -> Finding {
+    check_room(dir, 0)
+}
+
+/// A backup is written before an old one is deleted, and that of a large fleet has several GiB.
+pub fn check_backup_disk(layout: &Layout) -> Finding {
+    let folder = layout.backups();
+    check_room(&folder, next_backup_bytes(&folder))
+}
+
+fn check_room(dir: &Path, backup_bytes: u64) -> Finding {
     match free_bytes(dir) {
-        Ok(free) => disk(dir, free),
+        Ok(free) => disk(dir, free, backup_bytes),
         Err(error) => Finding::note("disk", format!("{error:#}")),
     }
 }
 
-fn disk(dir: &Path, free_bytes: u64) -> Finding {
+fn disk(dir: &Path, free_bytes: u64, backup_bytes: u64) -> Finding {
     const SUBJECT: &str = "disk";
     let free = format!("{:.1} GiB free in {}", gib(free_bytes), dir.display());
     let remedy = "enlarge the disk, or move old backups to another one";
     if free_bytes < DISK_FAULT_BYTES {
         Finding::fault(SUBJECT, format!("{free}; {remedy}"))
+    } else if (DISK_NOTE_BYTES..DISK_NOTE_BYTES + backup_bytes).contains(&free_bytes) {
+        let needed = format!("the next backup needs {:.1} GiB", gib(backup_bytes));
+        Finding::note(SUBJECT, format!("{free}, and {needed}; {remedy}"))
     } else if free_bytes < DISK_NOTE_BYTES {
         Finding::note(SUBJECT, format!("{free}; soon {remedy}"))
     } else {
@@ -341,7 +354,14 @@ mod tests {
     #[test]
     fn a_disk_gets_a_note_before_it_is_a_fault() {
         let severities = [DISK_FAULT_BYTES - 1, DISK_FAULT_BYTES, DISK_NOTE_BYTES]
-            .map(|free| disk(Path::new("/"), free).severity);
+            .map(|free| disk(Path::new("/"), free, 0).severity);
         assert_eq!(severities, [Fault, Note, Good]);
+    }
+
+    #[test]
+    fn the_disk_of_the_backups_needs_room_for_the_next_one() {
+        let severities =
+            [14, 15].map(|free_gib| disk(Path::new("/"), free_gib << 30, 10 << 30).severity);
+        assert_eq!(severities, [Note, Good]);
     }
 }
