@@ -52,12 +52,14 @@ pub async fn trial_balance(conn: &mut PgConnection) -> Result<Vec<Balance>, Ledg
 /// Like [`trial_balance`], without the riders whose posted and pending balances are zero.
 pub async fn unsettled_balances(conn: &mut PgConnection) -> Result<Vec<Balance>, LedgerError> {
     // The account of a rider is one row, so it can be left out before the rows are grouped.
+    // Without MATERIALIZED, Postgres reads all riders through the index to save the sort.
     let rows: Vec<(String, String, [i64; 4])> = sqlx::query_as(
-        "SELECT account::text, currency::text,
+        "WITH unsettled AS MATERIALIZED (
+             SELECT * FROM ledger.balances
+             WHERE debits_posted <> credits_posted OR debits_pending <> credits_pending OR account NOT LIKE 'riders/%')
+         SELECT account::text, currency::text,
                 ARRAY[sum(debits_posted), sum(credits_posted), sum(debits_pending), sum(credits_pending)]::bigint[]
-         FROM ledger.balances
-         WHERE account NOT LIKE 'riders/%' OR debits_posted <> credits_posted OR debits_pending <> credits_pending
-         GROUP BY 1, 2 ORDER BY 1, 2",
+         FROM unsettled GROUP BY 1, 2 ORDER BY 1, 2",
     )
     .fetch_all(conn)
     .await?;

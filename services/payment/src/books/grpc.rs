@@ -7,7 +7,6 @@ use std::{
     sync::Arc,
 };
 
-use futures::{StreamExt as _, stream};
 use hexcab_chassis::{
     Clock,
     client::{Channel, ClientConfig, channel},
@@ -17,7 +16,7 @@ use hexcab_cities::{City, CurrentRules};
 use hexcab_invoice::Language;
 use hexcab_proto::{
     convert::{FieldError, optional_name, parsed, required, to_timestamp},
-    identity::v1::{GetDriverRequest, driver_service_client::DriverServiceClient},
+    identity::v1::{GetAccountSummariesRequest, directory_service_client::DirectoryServiceClient},
     payment::v1::{self as proto, BooksFile, books_service_server::BooksService},
 };
 use hexcab_types::{CityId, DriverId};
@@ -39,8 +38,8 @@ use crate::{
     wire::{fields::day, status::DOMAIN},
 };
 
-/// How many drivers' names are requested at the same time.
-const NAMES_AT_ONCE: usize = 8;
+/// Identity's limit for one request.
+const NAMES_PER_REQUEST: usize = 1_000;
 const CSV: &str = "text/csv; charset=utf-8";
 
 pub struct Books {
@@ -48,7 +47,7 @@ pub struct Books {
     cities: Cities,
     clock: Clock,
     /// `None` if identity is not configured.
-    drivers: Option<DriverServiceClient<Channel>>,
+    directory: Option<DirectoryServiceClient<Channel>>,
 }
 
 impl Books {
@@ -64,15 +63,15 @@ impl Books {
             service_token: config.peers_token.clone(),
             ..ClientConfig::default()
         };
-        let drivers = match config.peers.identity.as_str() {
+        let directory = match config.peers.identity.as_str() {
             "" => None,
-            endpoint => Some(DriverServiceClient::new(channel(endpoint, &client)?)),
+            endpoint => Some(DirectoryServiceClient::new(channel(endpoint, &client)?)),
         };
         Ok(Self {
             store: BookStore::new(store),
             cities,
             clock,
-            drivers,
+            directory,
         })
     }
 
@@ -100,27 +99,31 @@ impl Books {
         driver: Option<DriverId>,
     ) -> Result<Vec<Takings>, BooksError> {
         let mut shifts = self.store.books(city, period).await?.shifts(driver).await?;
-        let drivers: BTreeSet<DriverId> = shifts.iter().map(|shift| shift.driver).collect();
-        let names: HashMap<DriverId, Option<String>> = stream::iter(drivers)
-            .map(|driver| async move { (driver, self.driver_name(driver).await) })
-            .buffer_unordered(NAMES_AT_ONCE)
-            .collect()
-            .await;
+        let drivers: BTreeSet<String> = shifts.iter().map(|shift| shift.driver.name()).collect();
+        let names = self.full_names(&Vec::from_iter(drivers)).await;
         for shift in &mut shifts {
-            shift.driver_name = names[&shift.driver].clone().unwrap_or_default();
+            shift.driver_name = names.get(&shift.driver.name()).cloned().unwrap_or_default();
         }
         Ok(shifts)
     }
 
     /// A report also has the id of each driver, so it does not fail for a missing name.
-    async fn driver_name(&self, driver: DriverId) -> Option<String> {
-        let request = GetDriverRequest {
-            name: driver.name(),
+    async fn full_names(&self, drivers: &[String]) -> HashMap<String, String> {
+        let mut names = HashMap::new();
+        let Some(mut directory) = self.directory.clone() else {
+            return names;
         };
-        let found = self.drivers.clone()?.get_driver(request).await.ok()?;
-        let driver = found.into_inner().driver?;
-        let name = format!("{} {}", driver.first_name, driver.last_name);
-        Some(name.trim().to_owned())
+        for some in drivers.chunks(NAMES_PER_REQUEST) {
+            let request = GetAccountSummariesRequest {
+                names: some.to_vec(),
+                fleet: String::new(),
+            };
+            if let Ok(found) = directory.get_account_summaries(request).await {
+                let accounts = found.into_inner().accounts;
+                names.extend(accounts.into_iter().map(|it| (it.name, it.full_name)));
+            }
+        }
+        names
     }
 
     /// The first part of the file's name, and its content.

@@ -7,7 +7,7 @@ globalThis.addEventListener = () => undefined;
 
 const { detailsIn, fitsPattern } = await load('shared/src/billing/billing.ts');
 const { assignedTransfers, candidates } = await load('console/src/money/invoices/open-items.ts');
-const { monthOf, sumsBy } = await load('console/src/money/books/sums.ts');
+const { dayOf, monthOf, sumsBy } = await load('console/src/money/books/sums.ts');
 const { orderFields, quoteFields } = await load('rider/src/order/request.ts');
 
 const usd = (amount_minor) => ({ amount_minor, currency: 'USD' });
@@ -56,6 +56,7 @@ test('only what is left of a transfer can be taken back', () => {
 test('the month before has all its days, also across a year and in a leap year', () => {
   assert.deepEqual(monthOf('2027-01-31', -1), { from: '2026-12-01', to: '2026-12-31' });
   assert.deepEqual(monthOf('2028-03-31', -1), { from: '2028-02-01', to: '2028-02-29' });
+  assert.deepEqual(dayOf('2028-03-01', -1), { from: '2028-02-29', to: '2028-02-29' });
 });
 
 test('sales are added up by one of their properties, the largest first', () => {

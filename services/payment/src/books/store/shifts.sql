@@ -1,11 +1,11 @@
 -- An intent knows neither its city nor its vehicle; its receipt or its ride on account does.
-, trips AS (
+-- Without MATERIALIZED, the sort by driver carries the receipts' routes along.
+, trips AS MATERIALIZED (
     SELECT i.driver, i.ended_at, i.charge_minor, i.driver_due_minor,
            -- A fee without a ride is not collected in the car.
            CASE WHEN i.state = 'OWED' THEN 'CARD' ELSE i.method END AS method,
            coalesce(r.route #>> '{driver,plate}', a.plate, '') AS plate,
-           (SELECT amount_minor FROM extras WHERE intent = i.id AND kind = 'TIP' AND state = 'DONE') AS tip_minor,
-           i.ended_at - lag(i.ended_at) OVER (PARTITION BY i.driver ORDER BY i.ended_at) >= interval '5 hours' AS begins_shift
+           (SELECT amount_minor FROM extras WHERE intent = i.id AND kind = 'TIP' AND state = 'DONE') AS tip_minor
     FROM asked, intents i
     LEFT JOIN receipts r ON r.intent = i.id AND r.refund IS NULL
     LEFT JOIN account_rides a ON a.trip = i.trip
@@ -14,8 +14,10 @@
         AND i.ended_at >= since AND i.ended_at < until
         AND i.charge_minor > 0 AND i.driver = coalesce(asked.driver, i.driver)
         AND i.currency = asked.currency AND coalesce(a.city, r.document ->> 'city') = asked.city
+), marked AS (
+    SELECT *, ended_at - lag(ended_at) OVER (PARTITION BY driver ORDER BY ended_at) >= interval '5 hours' AS begins_shift FROM trips
 ), numbered AS (
-    SELECT *, count(*) FILTER (WHERE begins_shift) OVER (PARTITION BY driver ORDER BY ended_at) AS shift FROM trips
+    SELECT *, count(*) FILTER (WHERE begins_shift) OVER (PARTITION BY driver ORDER BY ended_at) AS shift FROM marked
 )
 SELECT driver, plate, min(ended_at) AS first_at, max(ended_at) AS last_at, count(*) AS rides,
        coalesce(sum(charge_minor) FILTER (WHERE method = 'CASH'), 0)::bigint AS cash_minor,

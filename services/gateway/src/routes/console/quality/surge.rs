@@ -1,11 +1,16 @@
 //! Joins the multipliers of quotes, which pricing has, with what became of their trips.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, ops::Range};
 
 use axum::{Json, extract::State};
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use hexcab_cities::City;
 use hexcab_proto::{
-    convert::to_timestamp, pricing::v1::GetSurgeReportRequest, trip::v1::TripRecord,
+    convert::to_timestamp,
+    pricing::v1::{GetSurgeReportRequest, GetSurgeReportResponse},
+    trip::v1::TripRecord,
 };
+use hexcab_types::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -14,6 +19,7 @@ use crate::{
     call,
     console::trip_records,
     lookups::city::shown_city,
+    peers::Peers,
     rest::{
         Shared,
         input::{Operator, Query},
@@ -23,6 +29,8 @@ use crate::{
 
 /// Pricing keeps the quotes without an order for 30 days.
 const WEEKS: u8 = 4;
+/// Each takes a database connection that rides could use.
+const WEEKS_AT_ONCE: usize = 2;
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -73,16 +81,10 @@ pub async fn report(
 ) -> Result<Json<SurgeReportView>, Problem> {
     let city = shown_city(&gateway, query.city.as_str())?.rules();
     let mut levels: BTreeMap<i32, SurgeLevelView> = BTreeMap::new();
-    for (_, period) in super::weeks(&city, gateway.clock.now(), WEEKS) {
-        let mut records = trip_records::sample(&gateway.peers, &city, &period).await?;
-        records.retain(|record| record.pickup_time.is_none() && !record.is_street_ride);
-        let request = GetSurgeReportRequest {
-            city: city.id.to_string(),
-            start_time: Some(to_timestamp(period.start)),
-            end_time: Some(to_timestamp(period.end)),
-            quotes: records.iter().map(|record| record.quote.clone()).collect(),
-        };
-        let quotes = call!(gateway.peers.pricing, get_surge_report(request)).await?;
+    let mut weeks = stream::iter(super::weeks(&city, gateway.clock.now(), WEEKS))
+        .map(|(_, period)| read_week(&gateway.peers, &city, period))
+        .buffer_unordered(WEEKS_AT_ONCE);
+    while let Some((records, quotes)) = weeks.try_next().await? {
         for counted in quotes.levels {
             let level = levels.entry(counted.surge_bp).or_default();
             level.quotes += counted.quotes;
@@ -102,6 +104,24 @@ pub async fn report(
     Ok(Json(SurgeReportView {
         levels: levels.into_iter().map(view).collect(),
     }))
+}
+
+/// The sampled trips of a week, and what pricing knows about them and about the week's quotes.
+async fn read_week(
+    peers: &Peers,
+    city: &City,
+    period: Range<Timestamp>,
+) -> Result<(Vec<TripRecord>, GetSurgeReportResponse), Problem> {
+    let mut records = trip_records::sample(peers, city, &period).await?;
+    records.retain(|record| record.pickup_time.is_none() && !record.is_street_ride);
+    let request = GetSurgeReportRequest {
+        city: city.id.to_string(),
+        start_time: Some(to_timestamp(period.start)),
+        end_time: Some(to_timestamp(period.end)),
+        quotes: records.iter().map(|record| record.quote.clone()).collect(),
+    };
+    let quotes = call!(peers.pricing, get_surge_report(request)).await?;
+    Ok((records, quotes))
 }
 
 impl SurgeLevelView {

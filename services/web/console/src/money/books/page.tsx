@@ -9,7 +9,7 @@ import { saveAndTell } from '../../parts/data/file';
 import { Part, Switch } from '../../parts/layout';
 import { Sales } from './sales';
 import { Shifts } from './shifts';
-import { monthOf, type Period } from './sums';
+import { dayOf, monthOf, type Period } from './sums';
 import './books.css';
 
 const VIEWS = [
@@ -35,9 +35,11 @@ export function BooksPage({ city: live }: { city: LiveCity }) {
   const asked = (end: keyof Period) => [query.value.get(end)].find(isDay);
   // The city's clock is known with its first message.
   void live.connection.value;
-  const month = monthOf(asked('from') ?? dayAt(live.now(), city.time_zone));
-  const period = { from: asked('from') ?? month.from, to: asked('to') ?? month.to };
   const view = VIEWS.find(([key]) => key === query.value.get('show'))?.[0] ?? '';
+  const day = asked('from') ?? dayAt(live.now(), city.time_zone);
+  // Shifts are settled day by day, and those of a month take seconds in a large fleet.
+  const usual = view === 'shifts' ? dayOf(day) : monthOf(day);
+  const period = { from: asked('from') ?? usual.from, to: asked('to') ?? usual.to };
   const key = `${period.from} ${period.to}`;
   return (
     <main class="page">
@@ -58,17 +60,18 @@ function PeriodFields({ period }: { period: Period }) {
   const field = (end: keyof Period, label: string) => (
     <input type="date" aria-label={label} value={period[end]} onChange={({ currentTarget: { value } }) => isDay(value) && setQuery({ ...period, [end]: value }, true)} />
   );
-  const move = (months: number, icon: 'before' | 'after', label: string) => (
-    <button class="quiet icon" aria-label={label} title={label} onClick={() => setQuery({ ...monthOf(period.from, months) })}>
+  const isOneDay = period.from === period.to;
+  const move = (steps: number, icon: 'before' | 'after', label: string) => (
+    <button class="quiet icon" aria-label={label} title={label} onClick={() => setQuery({ ...(isOneDay ? dayOf : monthOf)(period.from, steps) })}>
       <Icon name={icon} />
     </button>
   );
   return (
     <span class="filter books-period">
-      {move(-1, 'before', t('Previous month', 'Voriger Monat'))}
+      {move(-1, 'before', isOneDay ? t('Previous day', 'Voriger Tag') : t('Previous month', 'Voriger Monat'))}
       {field('from', t('First day', 'Erster Tag'))}
       {field('to', t('Last day', 'Letzter Tag'))}
-      {move(1, 'after', t('Next month', 'Nächster Monat'))}
+      {move(1, 'after', isOneDay ? t('Next day', 'Nächster Tag') : t('Next month', 'Nächster Monat'))}
     </span>
   );
 }

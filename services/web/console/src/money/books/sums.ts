@@ -23,6 +23,14 @@ export function monthOf(day: string, later = 0): Period {
   return { from: at(later, 1), to: at(later + 1, 0) };
 }
 
+/** A day, or one that many days later. */
+export function dayOf(day: string, later = 0): Period {
+  const date = new Date(day);
+  date.setUTCDate(date.getUTCDate() + later);
+  const moved = date.toISOString().slice(0, 10);
+  return { from: moved, to: moved };
+}
+
 export function sumOf(rows: readonly SalesRow[]): Sum {
   const add = (value: (row: SalesRow) => number) => rows.reduce((sum, row) => sum + value(row), 0);
   return { rides: add((row) => row.rides), net: add((row) => row.net.amount_minor), tax: add((row) => row.tax.amount_minor), gross: add((row) => row.gross.amount_minor) };
