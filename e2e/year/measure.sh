@@ -94,9 +94,10 @@ END
 }
 
 slowest_pages() {
-    local operator path body
+    local operator path body times
     operator=$(token operator)
     console_requests | while read -r path body; do
-        echo "$(for _ in $(seq $PAGE_REQUESTS); do request_ms "$operator" "operator/$path" "$body"; done | median) $path${body:+ $body}"
-    done | sort -rn | head -n $SLOWEST_PAGES | sed -E 's/[0-9a-f-]{36}/ID/; s/^([^ ]*) (.*)/| `\2` | \1 ms |/'
+        times=$(for _ in $(seq $PAGE_REQUESTS); do request_ms "$operator" "operator/$path" "$body"; done)
+        echo "$(median <<<"$times") $(head -n 1 <<<"$times") $path${body:+ $body}"
+    done | sort -rn | head -n $SLOWEST_PAGES | sed -E 's/[0-9a-f-]{36}/ID/; s/^([^ ]*) ([^ ]*) (.*)/| `\3` | \1 ms, at first \2 ms |/'
 }
