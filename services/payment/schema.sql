@@ -298,49 +298,6 @@ BEGIN
     RETURN NEW;
 END $$;
 
-CREATE FUNCTION public.answer_is_kept() RETURNS trigger
-    LANGUAGE plpgsql
-    AS $$
-BEGIN
-    IF EXISTS (SELECT FROM extras WHERE id = NEW.extra AND state IN ('AWAITED', 'UNKNOWN'))
-        OR EXISTS (SELECT FROM refunds WHERE id = NEW.refund AND state IN ('AWAITED', 'UNKNOWN'))
-    THEN
-        PERFORM refuse('answer_kept', format('a %s of intent %s is done and not answered', NEW.step, NEW.intent));
-    END IF;
-    RETURN NULL;
-END $$;
-
-CREATE FUNCTION public.answers_are_final() RETURNS trigger
-    LANGUAGE plpgsql
-    AS $$
-DECLARE
-    answer text[] := '{state,processor_id,code,returned_at}';
-    is_returned boolean;
-BEGIN
-    IF TG_OP = 'INSERT' THEN
-        IF NEW.state <> 'AWAITED' THEN
-            PERFORM refuse('answer_begins_awaited', 'nothing is answered before it is asked');
-        END IF;
-        RETURN NEW;
-    END IF;
-    is_returned := TG_TABLE_NAME <> 'extras' AND OLD.state = 'DONE' AND NEW.state = 'REFUSED' AND NEW.processor_id = OLD.processor_id;
-    IF to_jsonb(NEW) - answer <> to_jsonb(OLD) - answer
-        OR (OLD.state IN ('DONE', 'REFUSED') AND NEW IS DISTINCT FROM OLD AND is_returned IS NOT TRUE)
-        OR (OLD.state = 'UNKNOWN' AND NEW.state = 'AWAITED')
-    THEN
-        PERFORM refuse('answer_final', format('%s of %s is answered once and never changed otherwise', OLD.id, TG_TABLE_NAME));
-    END IF;
-    RETURN NEW;
-END $$;
-
-CREATE FUNCTION public.are_kept() RETURNS trigger
-    LANGUAGE plpgsql
-    AS $$
-BEGIN
-    PERFORM refuse(TG_ARGV[0], format('%s are kept', TG_TABLE_NAME));
-    RETURN NULL;
-END $$;
-
 CREATE TABLE public.intents (
     id uuid NOT NULL,
     trip uuid NOT NULL,
@@ -402,6 +359,125 @@ CASE
     ELSE (asked IS NULL)
 END)
 );
+
+CREATE TABLE public.receipts (
+    id uuid NOT NULL,
+    intent uuid NOT NULL,
+    refund uuid,
+    settled_at timestamp with time zone DEFAULT now() NOT NULL,
+    due_at timestamp with time zone DEFAULT now() NOT NULL,
+    attempts integer DEFAULT 0 NOT NULL,
+    last_error text,
+    issued_at timestamp with time zone,
+    prefix text,
+    year integer,
+    number bigint,
+    page_key text,
+    document jsonb,
+    route jsonb,
+    is_debit_note boolean DEFAULT false NOT NULL,
+    CONSTRAINT receipt_in_its_year CHECK (((year)::numeric = EXTRACT(year FROM (issued_at AT TIME ZONE (document ->> 'time_zone'::text))))),
+    CONSTRAINT receipt_issued_whole CHECK ((num_nonnulls(issued_at, prefix, year, number, page_key, document) = ANY (ARRAY[0, 6])))
+);
+
+CREATE VIEW public.receipt_parts AS
+ SELECT
+        CASE
+            WHEN (r.refund IS NULL) THEN 'receipt'::text
+            WHEN r.is_debit_note THEN 'debit_note'::text
+            ELSE 'refund'::text
+        END AS kind,
+    r.id,
+    r.intent,
+    r.prefix,
+    r.year,
+    r.number,
+    r.issued_at,
+    ((r.issued_at AT TIME ZONE (r.document ->> 'time_zone'::text)))::date AS day,
+    (r.document ->> 'city'::text) AS city,
+    i.currency,
+    i.method,
+    COALESCE((COALESCE(r.route, ( SELECT o.route
+           FROM public.receipts o
+          WHERE ((r.refund IS NOT NULL) AND (o.intent = r.intent) AND (o.refund IS NULL)))) #>> '{driver,plate}'::text[]), ''::text) AS plate,
+    part.tax_bp,
+    part.gross_minor,
+    part.tax_minor,
+    (part.is_fare AND (r.refund IS NULL)) AS is_ride
+   FROM (((public.receipts r
+     JOIN public.intents i ON ((i.id = r.intent)))
+     CROSS JOIN LATERAL ( SELECT ((r.document #>> '{total,minor}'::text[]))::bigint AS total_minor,
+            (COALESCE((r.document #>> '{taxed,minor}'::text[]), (r.document #>> '{total,minor}'::text[])))::bigint AS taxed_minor) sums)
+     CROSS JOIN LATERAL ( VALUES (((r.document ->> 'tax_rate'::text))::integer,sums.taxed_minor,((r.document #>> '{tax,minor}'::text[]))::bigint,true), (0,(sums.total_minor - sums.taxed_minor),0,false)) part(tax_bp, gross_minor, tax_minor, is_fare))
+  WHERE ((r.issued_at IS NOT NULL) AND (part.gross_minor <> 0));
+
+CREATE FUNCTION public.add_to_daily_sales(part public.receipt_parts, sign integer) RETURNS void
+    LANGUAGE plpgsql
+    AS $$
+DECLARE
+    emptied tid;
+BEGIN
+    IF part.issued_at < (SELECT summed_since FROM summed_sales) THEN
+        -- The lock keeps sum_earlier_sales from reading this receipt as it was before this transaction.
+        IF part.issued_at < (SELECT summed_since FROM summed_sales FOR SHARE) THEN
+            RETURN;
+        END IF;
+    END IF;
+    INSERT INTO daily_sales AS s
+    VALUES (part.city, part.currency, part.day, part.tax_bp, part.method, part.plate,
+            sign, sign * part.is_ride::integer, sign * part.gross_minor, sign * part.tax_minor)
+    ON CONFLICT (city, currency, day, tax_bp, method, plate) DO UPDATE SET
+        parts = s.parts + excluded.parts, rides = s.rides + excluded.rides,
+        gross_minor = s.gross_minor + excluded.gross_minor, tax_minor = s.tax_minor + excluded.tax_minor
+    RETURNING CASE WHEN s.parts = 0 THEN s.ctid END INTO emptied;
+    -- An erased plate must not stay.
+    IF emptied IS NOT NULL THEN
+        DELETE FROM daily_sales WHERE ctid = emptied;
+    END IF;
+END $$;
+
+CREATE FUNCTION public.answer_is_kept() RETURNS trigger
+    LANGUAGE plpgsql
+    AS $$
+BEGIN
+    IF EXISTS (SELECT FROM extras WHERE id = NEW.extra AND state IN ('AWAITED', 'UNKNOWN'))
+        OR EXISTS (SELECT FROM refunds WHERE id = NEW.refund AND state IN ('AWAITED', 'UNKNOWN'))
+    THEN
+        PERFORM refuse('answer_kept', format('a %s of intent %s is done and not answered', NEW.step, NEW.intent));
+    END IF;
+    RETURN NULL;
+END $$;
+
+CREATE FUNCTION public.answers_are_final() RETURNS trigger
+    LANGUAGE plpgsql
+    AS $$
+DECLARE
+    answer text[] := '{state,processor_id,code,returned_at}';
+    is_returned boolean;
+BEGIN
+    IF TG_OP = 'INSERT' THEN
+        IF NEW.state <> 'AWAITED' THEN
+            PERFORM refuse('answer_begins_awaited', 'nothing is answered before it is asked');
+        END IF;
+        RETURN NEW;
+    END IF;
+    is_returned := TG_TABLE_NAME <> 'extras' AND OLD.state = 'DONE' AND NEW.state = 'REFUSED' AND NEW.processor_id = OLD.processor_id;
+    IF to_jsonb(NEW) - answer <> to_jsonb(OLD) - answer
+        OR (OLD.state IN ('DONE', 'REFUSED') AND NEW IS DISTINCT FROM OLD AND is_returned IS NOT TRUE)
+        OR (OLD.state = 'UNKNOWN' AND NEW.state = 'AWAITED')
+    THEN
+        PERFORM refuse('answer_final', format('%s of %s is answered once and never changed otherwise', OLD.id, TG_TABLE_NAME));
+    END IF;
+    RETURN NEW;
+END $$;
+
+CREATE FUNCTION public.are_kept() RETURNS trigger
+    LANGUAGE plpgsql
+    AS $$
+BEGIN
+    PERFORM refuse(TG_ARGV[0], format('%s are kept', TG_TABLE_NAME));
+    RETURN NULL;
+END $$;
 
 CREATE FUNCTION public.charge_is_settled(i public.intents) RETURNS boolean
     LANGUAGE plpgsql IMMUTABLE
@@ -1023,6 +1099,28 @@ BEGIN
     RETURN NEW;
 END $$;
 
+CREATE FUNCTION public.receipts_are_summed() RETURNS trigger
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path TO 'public', 'pg_temp'
+    AS $$
+DECLARE
+    part receipt_parts;
+BEGIN
+    IF OLD.issued_at IS NULL THEN
+        FOR part IN SELECT * FROM receipt_parts WHERE id = NEW.id LOOP
+            PERFORM add_to_daily_sales(part, 1);
+        END LOOP;
+        RETURN NULL;
+    END IF;
+    -- An erasure has removed the plate from the receipt, and so from its credit notes.
+    FOR part IN SELECT * FROM receipt_parts WHERE intent = NEW.intent LOOP
+        PERFORM add_to_daily_sales(part, 1);
+        part.plate := OLD.route #>> '{driver,plate}';
+        PERFORM add_to_daily_sales(part, -1);
+    END LOOP;
+    RETURN NULL;
+END $$;
+
 CREATE FUNCTION public.refunds_are_within_taken() RETURNS trigger
     LANGUAGE plpgsql
     AS $$
@@ -1162,6 +1260,29 @@ BEGIN
         PERFORM refuse('settlement_kept', format('the charge of intent %s is neither taken nor owed', NEW.intent));
     END IF;
     RETURN NULL;
+END $$;
+
+CREATE FUNCTION public.sum_earlier_sales(most integer) RETURNS boolean
+    LANGUAGE plpgsql
+    SET plan_cache_mode TO 'force_custom_plan'
+    AS $$
+DECLARE
+    until timestamptz := (SELECT summed_since FROM summed_sales FOR UPDATE);
+    since timestamptz;
+BEGIN
+    IF until = '-infinity' THEN
+        RETURN false;
+    END IF;
+    since := coalesce((SELECT issued_at FROM receipts WHERE issued_at < until ORDER BY issued_at DESC OFFSET most - 1 LIMIT 1), '-infinity');
+    INSERT INTO daily_sales AS s
+    SELECT city, currency, day, tax_bp, method, plate, count(*), count(*) FILTER (WHERE is_ride), sum(gross_minor), sum(tax_minor)
+    FROM receipt_parts WHERE issued_at >= since AND issued_at < until
+    GROUP BY city, currency, day, tax_bp, method, plate
+    ON CONFLICT (city, currency, day, tax_bp, method, plate) DO UPDATE SET
+        parts = s.parts + excluded.parts, rides = s.rides + excluded.rides,
+        gross_minor = s.gross_minor + excluded.gross_minor, tax_minor = s.tax_minor + excluded.tax_minor;
+    UPDATE summed_sales SET summed_since = since;
+    RETURN since > '-infinity';
 END $$;
 
 CREATE FUNCTION public.transfers_agree() RETURNS trigger
@@ -1561,6 +1682,19 @@ CREATE TABLE public.customers (
     CONSTRAINT deleted_customer_was_erased CHECK (((deleted_at IS NULL) OR (erased_at IS NOT NULL)))
 );
 
+CREATE TABLE public.daily_sales (
+    city text NOT NULL,
+    currency text NOT NULL,
+    day date NOT NULL,
+    tax_bp integer NOT NULL,
+    method text NOT NULL,
+    plate text NOT NULL,
+    parts bigint NOT NULL,
+    rides bigint NOT NULL,
+    gross_minor bigint NOT NULL,
+    tax_minor bigint NOT NULL
+);
+
 CREATE TABLE public.debt_disputes (
     id text NOT NULL,
     debt_payment uuid NOT NULL,
@@ -1633,56 +1767,7 @@ CREATE TABLE public.invoices (
     CONSTRAINT only_invoices_are_due CHECK ((num_nonnulls(corrects, due_on) = 1))
 );
 
-CREATE TABLE public.receipts (
-    id uuid NOT NULL,
-    intent uuid NOT NULL,
-    refund uuid,
-    settled_at timestamp with time zone DEFAULT now() NOT NULL,
-    due_at timestamp with time zone DEFAULT now() NOT NULL,
-    attempts integer DEFAULT 0 NOT NULL,
-    last_error text,
-    issued_at timestamp with time zone,
-    prefix text,
-    year integer,
-    number bigint,
-    page_key text,
-    document jsonb,
-    route jsonb,
-    is_debit_note boolean DEFAULT false NOT NULL,
-    CONSTRAINT receipt_in_its_year CHECK (((year)::numeric = EXTRACT(year FROM (issued_at AT TIME ZONE (document ->> 'time_zone'::text))))),
-    CONSTRAINT receipt_issued_whole CHECK ((num_nonnulls(issued_at, prefix, year, number, page_key, document) = ANY (ARRAY[0, 6])))
-);
-
-CREATE VIEW public.document_parts AS
- SELECT
-        CASE
-            WHEN (r.refund IS NULL) THEN 'receipt'::text
-            WHEN r.is_debit_note THEN 'debit_note'::text
-            ELSE 'refund'::text
-        END AS kind,
-    r.prefix,
-    r.year,
-    r.number,
-    r.issued_at,
-    (r.document ->> 'city'::text) AS city,
-    i.currency,
-    i.method,
-    COALESCE((COALESCE(r.route, ( SELECT o.route
-           FROM public.receipts o
-          WHERE ((r.refund IS NOT NULL) AND (o.intent = r.intent) AND (o.refund IS NULL)))) #>> '{driver,plate}'::text[]), ''::text) AS plate,
-    ''::text AS customer_number,
-    ''::text AS customer_name,
-    part.tax_bp,
-    part.gross_minor,
-    part.tax_minor,
-    (part.is_fare AND (r.refund IS NULL)) AS is_ride
-   FROM (((public.receipts r
-     JOIN public.intents i ON ((i.id = r.intent)))
-     CROSS JOIN LATERAL ( SELECT ((r.document #>> '{total,minor}'::text[]))::bigint AS total_minor,
-            (COALESCE((r.document #>> '{taxed,minor}'::text[]), (r.document #>> '{total,minor}'::text[])))::bigint AS taxed_minor) sums)
-     CROSS JOIN LATERAL ( VALUES (((r.document ->> 'tax_rate'::text))::integer,sums.taxed_minor,((r.document #>> '{tax,minor}'::text[]))::bigint,true), (0,(sums.total_minor - sums.taxed_minor),0,false)) part(tax_bp, gross_minor, tax_minor, is_fare))
-  WHERE ((r.issued_at IS NOT NULL) AND (part.gross_minor <> 0))
-UNION ALL
+CREATE VIEW public.invoice_parts AS
  SELECT
         CASE
             WHEN (v.corrects IS NULL) THEN 'invoice'::text
@@ -1701,7 +1786,7 @@ UNION ALL
     part.rate AS tax_bp,
     (direction.sign * part.gross_minor) AS gross_minor,
     (direction.sign * part.tax_minor) AS tax_minor,
-    false AS is_ride
+    ((v.corrects IS NOT NULL) OR (v.replaces IS NOT NULL)) AS is_correction
    FROM ((public.invoices v
      CROSS JOIN LATERAL ( SELECT
                 CASE
@@ -1710,6 +1795,41 @@ UNION ALL
                 END AS sign) direction)
      CROSS JOIN LATERAL jsonb_to_recordset((v.document -> 'rates'::text)) part(rate integer, gross_minor bigint, tax_minor bigint))
   WHERE (part.gross_minor <> 0);
+
+CREATE VIEW public.document_parts AS
+ SELECT receipt_parts.kind,
+    receipt_parts.prefix,
+    receipt_parts.year,
+    receipt_parts.number,
+    receipt_parts.issued_at,
+    receipt_parts.city,
+    receipt_parts.currency,
+    receipt_parts.method,
+    receipt_parts.plate,
+    ''::text AS customer_number,
+    ''::text AS customer_name,
+    receipt_parts.tax_bp,
+    receipt_parts.gross_minor,
+    receipt_parts.tax_minor,
+    receipt_parts.is_ride
+   FROM public.receipt_parts
+UNION ALL
+ SELECT invoice_parts.kind,
+    invoice_parts.prefix,
+    invoice_parts.year,
+    invoice_parts.number,
+    invoice_parts.issued_at,
+    invoice_parts.city,
+    invoice_parts.currency,
+    invoice_parts.method,
+    invoice_parts.plate,
+    invoice_parts.customer_number,
+    invoice_parts.customer_name,
+    invoice_parts.tax_bp,
+    invoice_parts.gross_minor,
+    invoice_parts.tax_minor,
+    false AS is_ride
+   FROM public.invoice_parts;
 
 CREATE TABLE public.driver_payments (
     id uuid NOT NULL,
@@ -1938,6 +2058,10 @@ CREATE TABLE public.restores (
     backup_time timestamp with time zone NOT NULL
 );
 
+CREATE TABLE public.summed_sales (
+    summed_since timestamp with time zone NOT NULL
+);
+
 CREATE TABLE public.webhook_events (
     id text NOT NULL,
     type text NOT NULL,
@@ -2042,6 +2166,9 @@ ALTER TABLE ONLY public.checkout_sessions
 
 ALTER TABLE ONLY public.credited_rides
     ADD CONSTRAINT credited_rides_pkey PRIMARY KEY (credit_note, trip);
+
+ALTER TABLE ONLY public.daily_sales
+    ADD CONSTRAINT daily_sales_pkey PRIMARY KEY (city, currency, day, tax_bp, method, plate);
 
 ALTER TABLE ONLY public.debt_disputes
     ADD CONSTRAINT debt_disputes_pkey PRIMARY KEY (id);
@@ -2230,6 +2357,9 @@ CASE
     WHEN (rider IS NULL) THEN (num_nonnulls(customer, invoice, amount_minor) = 3)
     ELSE (num_nonnulls(customer, invoice) = 0)
 END) NOT VALID;
+
+ALTER TABLE ONLY public.summed_sales
+    ADD CONSTRAINT summed_sales_pkey PRIMARY KEY (summed_since);
 
 ALTER TABLE ONLY public.webhook_events
     ADD CONSTRAINT webhook_event_heard_once PRIMARY KEY (id);
@@ -2503,6 +2633,8 @@ CREATE CONSTRAINT TRIGGER receipt_series_have_no_gaps AFTER INSERT OR UPDATE ON 
 CREATE TRIGGER receipts_are_final BEFORE UPDATE ON public.receipts FOR EACH ROW EXECUTE FUNCTION public.receipts_are_final();
 
 CREATE TRIGGER receipts_are_kept BEFORE DELETE OR TRUNCATE ON public.receipts FOR EACH STATEMENT EXECUTE FUNCTION public.are_kept('receipts_kept');
+
+CREATE TRIGGER receipts_are_summed AFTER UPDATE ON public.receipts FOR EACH ROW WHEN (((new.issued_at IS NOT NULL) AND ((old.issued_at IS NULL) OR (((old.route #>> '{driver,plate}'::text[]) <> ''::text) AND ((new.route #>> '{driver,plate}'::text[]) IS NULL))))) EXECUTE FUNCTION public.receipts_are_summed();
 
 CREATE CONSTRAINT TRIGGER refunds_agree AFTER INSERT OR UPDATE ON public.refunds DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION public.parts_agree();
 
