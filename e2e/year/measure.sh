@@ -93,6 +93,16 @@ accounts/search {"text": "no such name"}
 END
 }
 
+# These read every ride of the month.
+month_files() {
+    local operator file month
+    operator=$(token operator)
+    month="from=$(date --date='33 days ago' +%F)&to=$(date --date='3 days ago' +%F)"
+    for file in datev shifts; do
+        timed "the file \`$file\` of a month" request_ms "$operator" "operator/books/file?city=sf&$month&file=$file"
+    done
+}
+
 slowest_pages() {
     local operator path body times
     operator=$(token operator)

@@ -27,6 +27,9 @@ use crate::{api::problem::Problem, config::Config};
 /// Maximum size of an answer of a watch. The first one has all drivers of a city, about 74 bytes
 /// each, and the default of 4 MiB would end at 56,000 drivers.
 const WATCH_ANSWER_MAX_BYTES: usize = 64 << 20;
+/// The time for the books of a period. A quarter of 500 cars takes half a minute, and the console
+/// gives up after 90 s.
+pub const REPORT_DEADLINE: Duration = Duration::from_secs(80);
 
 #[derive(Clone)]
 pub struct Peers {
@@ -99,7 +102,9 @@ impl Peers {
         // Payment asks the processor about riders' cards and debts, identity waits until the
         // provider has taken the message with the code, and trip books up to 200 rides in one
         // transaction. Each can need seconds.
-        let patient = client.with_timeout(Duration::from_millis(config.http.deadline_ms));
+        let deadline = Duration::from_millis(config.http.deadline_ms);
+        let patient = client.with_timeout(deadline);
+        let for_reports = client.with_timeout(deadline.max(REPORT_DEADLINE));
         let endless = client.with_timeout(Duration::ZERO);
         let pool = |endpoint: &str, client: &ClientConfig| {
             pooled_channel(endpoint, client, config.peers_connections)
@@ -160,7 +165,7 @@ impl Peers {
             cards: Peer::new(&processor),
             debts: Peer::new(&processor),
             invoices: Peer::new(&processor),
-            books: Peer::new(&processor),
+            books: Peer::new(&channel(&peers.payment, &for_reports)?),
             identity,
             notification,
             watches: Location::new(channel(&peers.location, &endless)?)

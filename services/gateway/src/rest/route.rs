@@ -84,6 +84,8 @@ pub struct Route {
     needs_session: bool,
     /// Whether the body is an [`Upload`], which has limits of its own.
     pub takes_upload: bool,
+    /// Whether it may take [`crate::peers::REPORT_DEADLINE`], even if `http.deadline_ms` is shorter.
+    pub is_long_report: bool,
     pub errors: &'static [(StatusCode, &'static str)],
     /// Describes the arguments and the result of the handler.
     pub describe: fn(&mut Operation<'_>),
@@ -152,6 +154,7 @@ fn route(
         fleets: None,
         needs_session,
         takes_upload: false,
+        is_long_report: false,
         errors: &[],
         describe,
         ride_step: is_command.then_some(RideStep::Command),
@@ -195,6 +198,13 @@ impl Route {
     #[must_use]
     pub fn takes_upload(mut self) -> Self {
         self.takes_upload = true;
+        self
+    }
+
+    /// Gives the handler [`crate::peers::REPORT_DEADLINE`], because it reads all rides of a period.
+    #[must_use]
+    pub fn long_report(mut self) -> Self {
+        self.is_long_report = true;
         self
     }
 

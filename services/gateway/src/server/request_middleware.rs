@@ -58,6 +58,7 @@ use crate::{
         position_keys,
     },
     gateway::Gateway,
+    peers::REPORT_DEADLINE,
     rest::{
         input::{ClientAddress, read_body},
         route::{RideStep, Route, Upload},
@@ -90,6 +91,7 @@ struct Declared {
     access: Access,
     ride_step: Option<RideStep>,
     takes_upload: bool,
+    deadline: Duration,
 }
 
 /// The ride that a request is a step of.
@@ -104,11 +106,17 @@ impl MiddlewareState {
         let config = &gateway.config.http;
         let load = gateway.load.clone();
         let per_user = config.max_per_user.max(1);
+        let usual = Duration::from_millis(config.deadline_ms);
         let declared = routes.iter().map(|route| {
             let declared = Declared {
                 access: route.access,
                 ride_step: route.ride_step,
                 takes_upload: route.takes_upload,
+                deadline: if route.is_long_report {
+                    usual.max(REPORT_DEADLINE)
+                } else {
+                    usual
+                },
             };
             ((route.method.clone(), route.path), declared)
         });
@@ -239,7 +247,8 @@ async fn process(
     let is_allowed = access.is_some_and(|access| access.check(&authentication).is_ok());
     let is_upload = is_allowed && declared.is_some_and(|declared| declared.takes_upload);
     let admitted = admit(state, &mut request, login, needs_token, is_upload).await;
-    let time_limit = Duration::from_millis(state.gateway.config.http.deadline_ms);
+    let usual = Duration::from_millis(gateway.config.http.deadline_ms);
+    let time_limit = declared.map_or(usual, |declared| declared.deadline);
     // The deadline begins after the body has arrived. The body has its own limit, `http.body_ms`.
     let late = Instant::now() + time_limit;
     let step = declared.and_then(|declared| declared.ride_step);

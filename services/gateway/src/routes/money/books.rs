@@ -41,12 +41,15 @@ pub fn routes() -> Vec<Route> {
                 "By VAT rate, payment method and vehicle. Receipts and credit notes count on the day of their issue, and rides on \
                  account on the day of their end.",
             )
+            .long_report()
             .calls(&["BooksService/GetSalesReport"]),
         get("/v1/operator/books/shifts", READ, shifts, "Get what drivers took in")
             .details("A row for each shift and car. A shift ends with five hours without a trip, or with the period.")
+            .long_report()
             .calls(&["BooksService/GetShiftReport"]),
         get("/v1/operator/books/file", READ, file, "Get a file for the bookkeeper")
             .details("CSV for a spreadsheet, or the journal for DATEV or QuickBooks. docs/books.md describes each file.")
+            .long_report()
             .calls(&["BooksService/ExportBooks"]),
     ]
 }
