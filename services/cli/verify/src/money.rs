@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, HashMap};
 use uuid::Uuid;
 
 use super::{CheckResult, Databases, Finding, SqlCheck};
-use rows::{DriverRecords, Intent, ProcessorRecords, Trip, TripBatch};
+use rows::{DriverAmount, Intent, ProcessorRecords, Trip, TripBatch};
 
 /// Finds the objects whose rows give an account another amount than the ledger has. `$story` is the
 /// function in the database that computes it from the rows.
@@ -62,7 +62,7 @@ pub async fn run(databases: &mut Databases) -> anyhow::Result<Vec<CheckResult>> 
     let commissions = commissions::run(databases).await?;
     let mut results = vec![shares, debt_payments, commissions];
     results.extend(trips_and_holds(databases).await?);
-    results.push(drivers_owed(&DriverRecords::read(databases).await?));
+    results.push(drivers_owed(&rows::driver_amounts(databases).await?));
     if let Some(sandbox) = &mut databases.sandbox {
         let records = ProcessorRecords::read(sandbox, &mut databases.payment).await?;
         results.extend(processor::run(&records));
@@ -220,19 +220,11 @@ fn wrong_holds(records: &TripBatch) -> Vec<Finding> {
 
 /// Compares the account of each driver with what the intents give to them, their compensations,
 /// payouts and payments.
-fn drivers_owed(records: &DriverRecords) -> CheckResult {
+fn drivers_owed(amounts: &[DriverAmount]) -> CheckResult {
     let mut owed: BTreeMap<(&str, &str), i64> = BTreeMap::new();
-    for (amounts, sign) in [
-        (&records.shares, 1),
-        (&records.compensations, 1),
-        (&records.payouts, -1),
-        (&records.payments, 1),
-        (&records.balances, -1),
-    ] {
-        for amount in amounts {
-            let account = (&*amount.account, &*amount.currency);
-            *owed.entry(account).or_default() += sign * amount.minor;
-        }
+    for amount in amounts {
+        let account = (&*amount.account, &*amount.currency);
+        *owed.entry(account).or_default() += amount.minor;
     }
     let wrong = owed.iter().filter(|(_, difference)| **difference != 0);
     let findings = wrong.map(|((account, currency), difference)| {

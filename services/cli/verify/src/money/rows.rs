@@ -4,7 +4,7 @@ use anyhow::Context as _;
 use hexcab_proto::trip::v1::{TripEvent, trip_event::Event};
 use hexcab_types::{DriverId, Money};
 use prost::Message as _;
-use sqlx::{Connection as _, FromRow, PgConnection, postgres::PgRow};
+use sqlx::{FromRow, PgConnection, postgres::PgRow};
 use uuid::Uuid;
 
 use crate::Databases;
@@ -216,57 +216,23 @@ impl TripBatch {
     }
 }
 
-/// What drivers were given, and what their accounts have.
-pub struct DriverRecords {
-    /// From the events of the trips and from objections.
-    pub compensations: Vec<DriverAmount>,
-    /// What the rows of the intents give to the drivers.
-    pub shares: Vec<DriverAmount>,
-    pub payouts: Vec<DriverAmount>,
-    /// What drivers paid to the platform.
-    pub payments: Vec<DriverAmount>,
-    pub balances: Vec<DriverAmount>,
-}
-
-impl DriverRecords {
-    /// Reads those of payment from one snapshot, because the sums of years take minutes.
-    pub async fn read(databases: &mut Databases) -> anyhow::Result<Self> {
-        let compensations = compensations(&mut databases.trip).await?;
-        let mut snapshot = databases
-            .payment
-            .begin_with("BEGIN ISOLATION LEVEL REPEATABLE READ")
-            .await
-            .context("cannot read the amounts of drivers")?;
-        let payment = &mut *snapshot;
-        let records = Self {
-            compensations,
-            shares: all(
-                payment,
-                "SELECT s.account, i.currency, sum(s.posted)::bigint AS minor FROM intents i CROSS JOIN intent_story(i.id) s
-                 WHERE s.account LIKE 'drivers/%' GROUP BY s.account, i.currency",
-            )
-            .await?,
-            payouts: all(
-                payment,
-                "SELECT 'drivers/' || driver AS account, currency, amount_minor AS minor FROM payout_lines WHERE state = 'PAID'",
-            )
-            .await?,
-            payments: all(
-                payment,
-                "SELECT 'drivers/' || driver AS account, currency, sum(amount_minor)::bigint AS minor FROM driver_payments
-                 GROUP BY driver, currency",
-            )
-            .await?,
-            balances: all(
-                payment,
-                "SELECT account::text, currency::text, sum(CASE side WHEN 'credit' THEN posted_minor ELSE -posted_minor END)::bigint AS minor
-                 FROM ledger.entries WHERE account LIKE 'drivers/%' GROUP BY account, currency",
-            )
-            .await?,
-        };
-        snapshot.rollback().await?;
-        Ok(records)
-    }
+/// Reads amounts that must sum to zero for each driver: compensations, the shares that the intents
+/// give them and their payments to the platform, less payouts and the balance of their account.
+pub async fn driver_amounts(databases: &mut Databases) -> anyhow::Result<Vec<DriverAmount>> {
+    // One statement has one snapshot. The sums of years take minutes, in which rides go on.
+    const OF_PAYMENT: &str =
+        "SELECT s.account, i.currency, sum(s.posted)::bigint AS minor FROM intents i CROSS JOIN intent_story(i.id) s
+         WHERE s.account LIKE 'drivers/%' GROUP BY s.account, i.currency
+         UNION ALL
+         SELECT 'drivers/' || driver, currency, sum(amount_minor)::bigint FROM driver_payments GROUP BY driver, currency
+         UNION ALL
+         SELECT 'drivers/' || driver, currency, -amount_minor FROM payout_lines WHERE state = 'PAID'
+         UNION ALL
+         SELECT account::text, currency::text, -sum(CASE side WHEN 'credit' THEN posted_minor ELSE -posted_minor END)::bigint
+         FROM ledger.entries WHERE account LIKE 'drivers/%' GROUP BY account, currency";
+    let mut amounts = compensations(&mut databases.trip).await?;
+    amounts.extend(all::<DriverAmount>(&mut databases.payment, OF_PAYMENT).await?);
+    Ok(amounts)
 }
 
 /// The payments, refunds and disputes of the sandbox, and our records of them.
