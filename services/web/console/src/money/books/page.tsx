@@ -48,7 +48,7 @@ export function BooksPage({ city: live }: { city: LiveCity }) {
         <Switch name={t('Which report', 'Welcher Bericht')} options={VIEWS} value={view} choose={(show) => setQuery({ show })} />
         <PeriodFields period={period} />
       </div>
-      <div class="books" data-view={view}>
+      <div class="bookkeeping" data-view={view}>
         {view === 'shifts' ? <Shifts key={key} city={city} period={period} /> : <Sales key={key} city={city} period={period} />}
         <Files city={city} period={period} />
       </div>
