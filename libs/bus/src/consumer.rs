@@ -476,7 +476,7 @@ impl Consumer {
         if code == Some(RDKafkaErrorCode::AllBrokersDown) {
             self.on_broker_loss(client, state)?;
         }
-        // librdkafka recovers from every error that is not fatal by itself.
+        // librdkafka recovers from most other errors, and the watchdog finds the rest.
         tracing::debug!(consumer = self.name, %error, "Kafka client error");
         Ok(())
     }

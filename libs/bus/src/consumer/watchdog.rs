@@ -1,5 +1,5 @@
 //! Detects a consumer that makes no progress. The Kafka client reports statistics at an interval
-//! while it is polled, and a group member joins its group soon after it starts.
+//! while it is polled, and a group member soon joins its group and fetches its partitions.
 //!
 //! A consumer that stalls although a broker is available ends with an error, and the process
 //! restarts it. Without this check, a client that was lost in a rebalance or a handler that never
@@ -38,7 +38,7 @@ impl Watchdog {
 
     /// The client reported its statistics, which shows that it is polled.
     pub fn on_statistics(&self, statistics: &Statistics) {
-        if !self.is_member || !is_stuck_joining(statistics) {
+        if !self.is_member || !is_stuck(statistics) {
             self.reset();
         }
     }
@@ -57,15 +57,28 @@ impl Watchdog {
     }
 }
 
-/// Whether the client is still joining its group although a broker is available.
-fn is_stuck_joining(statistics: &Statistics) -> bool {
+/// Whether the client is still joining its group or has not started all its partitions, although a
+/// broker is available. If librdkafka 2.12 cannot read the committed offsets after a rebalance, it
+/// reports an error once and then never fetches these partitions.
+fn is_stuck(statistics: &Statistics) -> bool {
     // Bootstrap addresses have the node id -1, and are not the brokers of the group.
     let is_there =
         |broker: &rdkafka::statistics::Broker| broker.nodeid >= 0 && broker.state == "UP";
     let Some(group) = &statistics.cgrp else {
         return false;
     };
-    group.join_state != "steady" && statistics.brokers.values().any(is_there)
+    let is_fetching = group.join_state == "steady"
+        && usize::try_from(group.assignment_size).is_ok_and(|size| started(statistics) >= size);
+    !is_fetching && statistics.brokers.values().any(is_there)
+}
+
+/// The number of partitions that the client has started to fetch. A paused one stays started.
+fn started(statistics: &Statistics) -> usize {
+    let topics = statistics.topics.values();
+    topics
+        .flat_map(|topic| topic.partitions.values())
+        .filter(|known| !matches!(&*known.fetch_state, "none" | "stopping" | "stopped"))
+        .count()
 }
 
 #[cfg(test)]

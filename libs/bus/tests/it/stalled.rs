@@ -21,6 +21,7 @@ const STILL_MS: u32 = 500;
 #[derive(Default)]
 struct Stuck {
     has_begun: AtomicBool,
+    is_assigned: AtomicBool,
 }
 
 #[async_trait]
@@ -28,6 +29,11 @@ impl Handler for Stuck {
     async fn handle(&self, _: &Incoming) -> Result<(), Failure> {
         self.has_begun.store(true, Ordering::Relaxed);
         std::future::pending().await
+    }
+
+    async fn assigned(&self, _: &[(String, i32)]) -> Result<(), Failure> {
+        self.is_assigned.store(true, Ordering::Relaxed);
+        Ok(())
     }
 }
 
@@ -86,4 +92,25 @@ async fn a_member_that_cannot_join_its_group_ends() {
     let member = Consumer::new(&config, "still", &[topic::TRIP], recorder, component);
     let why = ended(member).await;
     assert!(why.contains("made no progress"), "{why}");
+}
+
+/// The consumer may also end before it has joined. The test then restarts it with twice the timeout.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_member_that_cannot_read_its_offsets_ends() {
+    let bench = Bench::new().await;
+    bench.broker.with(|cluster| {
+        let refused = [RDKafkaRespErr::RD_KAFKA_RESP_ERR_NOT_COORDINATOR; 10_000];
+        cluster.request_errors(RDKafkaApiKey::OffsetFetch, &refused);
+    });
+    let stuck = Arc::new(Stuck::default());
+    let mut still_ms = 4 * STILL_MS;
+    while !stuck.is_assigned.load(Ordering::Relaxed) {
+        let config = config(&bench, still_ms);
+        let component = Readiness::new().component("kafka");
+        let group = format!("still-{still_ms}");
+        let member = Consumer::new(&config, &group, &[topic::TRIP], stuck.clone(), component);
+        let why = ended(member).await;
+        assert!(why.contains("made no progress"), "{why}");
+        still_ms *= 2;
+    }
 }
