@@ -126,6 +126,7 @@ services:
     environment:
       # The default charges a test card for riders who have none.
       HEXCAB_PROCESSOR__PAYMENT_METHOD: ""
+      HEXCAB_INVOICES__REQUIRE_COMPANY: "true"
 
   identity:
     environment:

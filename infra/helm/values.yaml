@@ -198,6 +198,7 @@ services:
       # that Stripe completes. The lease must be longer than the timeout.
       HEXCAB_PROCESSOR__TIMEOUT_MS: '{{ if .Values.sandbox }}2000{{ else }}80000{{ end }}'
       HEXCAB_LEASE_S: '{{ if .Values.sandbox }}60{{ else }}120{{ end }}'
+      HEXCAB_INVOICES__REQUIRE_COMPANY: '{{ not .Values.sandbox }}'
       HEXCAB_PROCESSOR__API_KEY_FILE: /keys/processor-key
       HEXCAB_WEBHOOK__LISTEN: 0.0.0.0:7001
       HEXCAB_WEBHOOK__SECRETS_FILE: /keys/webhook-secret

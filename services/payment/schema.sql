@@ -1569,6 +1569,8 @@ CREATE TABLE public.account_rides (
     known_at timestamp with time zone DEFAULT clock_timestamp(),
     lowest_minor bigint,
     charged_at timestamp with time zone,
+    moved_at timestamp with time zone,
+    moved_by uuid,
     CONSTRAINT account_ride_ending_whole CHECK ((num_nonnulls(ended_as, ended_at, charge_minor, tax_minor, extras_minor, rounding_minor) = ANY (ARRAY[0, 6]))),
     CONSTRAINT invoiced_ride_has_charge CHECK (((invoice IS NULL) OR (COALESCE(charge_minor, (0)::bigint) > 0)))
 );
@@ -1598,7 +1600,24 @@ CREATE TABLE public.bank_entries (
     imported_by uuid NOT NULL,
     unassigned_minor bigint NOT NULL,
     dismissed_by uuid,
+    account text DEFAULT ''::text NOT NULL,
+    is_reversal boolean DEFAULT false NOT NULL,
+    closed_as text,
+    CONSTRAINT bank_entry_closed_as_known CHECK ((closed_as = ANY (ARRAY['covered'::text, 'reversed'::text]))),
     CONSTRAINT bank_entry_used_once CHECK (((unassigned_minor >= 0) AND (unassigned_minor <= amount_minor)))
+);
+
+CREATE TABLE public.bank_layouts (
+    header_key text NOT NULL,
+    layout jsonb NOT NULL,
+    saved_at timestamp with time zone NOT NULL,
+    saved_by uuid NOT NULL
+);
+
+CREATE TABLE public.bank_reports (
+    source text NOT NULL,
+    entry_key text NOT NULL,
+    entry uuid NOT NULL
 );
 
 CREATE TABLE public.cards (
@@ -1796,6 +1815,25 @@ CREATE VIEW public.invoice_parts AS
      CROSS JOIN LATERAL jsonb_to_recordset((v.document -> 'rates'::text)) part(rate integer, gross_minor bigint, tax_minor bigint))
   WHERE (part.gross_minor <> 0);
 
+CREATE VIEW public.moved_parts AS
+ SELECT a.moved_at,
+    p.prefix,
+    p.year,
+    p.number,
+    p.day,
+    p.city,
+    p.currency,
+    p.method,
+    p.plate,
+    p.tax_bp,
+    (- p.gross_minor) AS gross_minor,
+    (- p.tax_minor) AS tax_minor,
+    p.is_ride
+   FROM ((public.account_rides a
+     JOIN public.intents i USING (trip))
+     JOIN public.receipt_parts p ON (((p.intent = i.id) AND (p.kind = 'receipt'::text))))
+  WHERE (a.moved_at IS NOT NULL);
+
 CREATE VIEW public.document_parts AS
  SELECT receipt_parts.kind,
     receipt_parts.prefix,
@@ -1829,7 +1867,24 @@ UNION ALL
     invoice_parts.gross_minor,
     invoice_parts.tax_minor,
     false AS is_ride
-   FROM public.invoice_parts;
+   FROM public.invoice_parts
+UNION ALL
+ SELECT 'moved_receipt'::text AS kind,
+    moved_parts.prefix,
+    moved_parts.year,
+    moved_parts.number,
+    moved_parts.moved_at AS issued_at,
+    moved_parts.city,
+    moved_parts.currency,
+    moved_parts.method,
+    moved_parts.plate,
+    ''::text AS customer_number,
+    ''::text AS customer_name,
+    moved_parts.tax_bp,
+    moved_parts.gross_minor,
+    moved_parts.tax_minor,
+    false AS is_ride
+   FROM public.moved_parts;
 
 CREATE TABLE public.driver_payments (
     id uuid NOT NULL,
@@ -2155,6 +2210,15 @@ ALTER TABLE ONLY public.bank_entries
 ALTER TABLE ONLY public.bank_entries
     ADD CONSTRAINT bank_entry_once UNIQUE (entry_key);
 
+ALTER TABLE ONLY public.bank_reports
+    ADD CONSTRAINT bank_entry_reported_once UNIQUE (entry, source);
+
+ALTER TABLE ONLY public.bank_layouts
+    ADD CONSTRAINT bank_layouts_pkey PRIMARY KEY (header_key);
+
+ALTER TABLE ONLY public.bank_reports
+    ADD CONSTRAINT bank_reports_pkey PRIMARY KEY (entry_key, source);
+
 ALTER TABLE ONLY public.cards
     ADD CONSTRAINT card_of_its_rider UNIQUE (id, rider);
 
@@ -2392,6 +2456,8 @@ CREATE INDEX account_rides_without_name ON public.account_rides USING btree (rid
 
 CREATE INDEX account_rides_without_plate ON public.account_rides USING btree (plate_until) WHERE (plate_until IS NOT NULL);
 
+CREATE INDEX bank_entries_by_amount ON public.bank_entries USING btree (amount_minor, booked_on);
+
 CREATE INDEX bank_entries_by_time ON public.bank_entries USING btree (imported_at, id);
 
 CREATE INDEX cards_of_rider ON public.cards USING btree (rider, created_at);
@@ -2445,6 +2511,8 @@ CREATE INDEX invoices_of_customer ON public.invoices USING btree (customer, issu
 CREATE INDEX mismatches_newest ON public.mismatches USING btree (found_at DESC, id DESC);
 
 CREATE INDEX mismatches_of_subject ON public.mismatches USING btree (kind, subject);
+
+CREATE INDEX moved_account_rides ON public.account_rides USING btree (moved_at) WHERE (moved_at IS NOT NULL);
 
 CREATE UNIQUE INDEX one_credit_note_per_refund ON public.receipts USING btree (refund, is_debit_note) WHERE (refund IS NOT NULL);
 
@@ -2658,6 +2726,9 @@ CREATE TRIGGER webhook_events_are_fixed BEFORE UPDATE ON public.webhook_events F
 
 ALTER TABLE ONLY public.account_rides
     ADD CONSTRAINT account_rides_invoice_fkey FOREIGN KEY (invoice) REFERENCES public.invoices(id);
+
+ALTER TABLE ONLY public.bank_reports
+    ADD CONSTRAINT bank_reports_entry_fkey FOREIGN KEY (entry) REFERENCES public.bank_entries(id);
 
 ALTER TABLE ONLY public.cards
     ADD CONSTRAINT cards_rider_fkey FOREIGN KEY (rider) REFERENCES public.customers(rider);

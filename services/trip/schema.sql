@@ -655,10 +655,10 @@ DECLARE
     barred boolean := false;
     broken text;
 BEGIN
-    -- I8: who is asked or drives has not declined or lost the trip. They may have missed an offer.
+    -- I8: who is asked or drives has not declined or lost the trip. They may have missed an offer, or been reassigned.
     IF asked = ANY (t.excluded_drivers) THEN
         FOR n IN 1 .. cardinality(t.excluded_drivers) LOOP
-            barred := barred OR (t.excluded_drivers[n] = asked AND coalesce(t.excluded_reasons[n], '') NOT IN ('TIMED_OUT', 'WITHDRAWN'));
+            barred := barred OR (t.excluded_drivers[n] = asked AND coalesce(t.excluded_reasons[n], '') NOT IN ('TIMED_OUT', 'WITHDRAWN', 'REASSIGNED'));
         END LOOP;
     END IF;
     broken := CASE

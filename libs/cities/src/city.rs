@@ -90,6 +90,9 @@ pub struct City {
     /// Where rides can begin. Without it, they begin anywhere in `area`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pickup_area: Option<PickupArea>,
+    /// Places beyond `area` that belong to the service area, such as an airport.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub outlying_areas: Vec<Circle>,
     /// The products. The first one is the default.
     pub products: Vec<Product>,
     pub surge: SurgeRules,
@@ -205,7 +208,7 @@ impl City {
         Ok(city)
     }
 
-    fn from_folder(folder: &Folder) -> Result<Self, CityError> {
+    pub(crate) fn from_folder(folder: &Folder) -> Result<Self, CityError> {
         Self::parse_accepted(&folder.file(CITY_FILE), &folder.text(CITY_FILE)?)
     }
 

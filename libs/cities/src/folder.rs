@@ -26,6 +26,7 @@ static SF: &[(&str, &str)] = files!("sf":
     "forecast.json",
     "messages/de.toml",
     "messages/en.toml",
+    "own-places.csv",
     "places.csv",
     "profile/points.csv",
     "profile/rides.csv",
@@ -157,7 +158,15 @@ pub fn built_in_files(id: &str) -> Option<&'static [(&'static str, &'static str)
 }
 
 fn optional_rows(folder_or_id: &str, name: &str) -> Result<Option<Rows>, ReadError> {
-    match Folder::named(folder_or_id).rows(name) {
+    let rows = match Folder::named(folder_or_id) {
+        // A person's file can have a title above its header.
+        Folder::Disk(dir) => Rows::open_with(
+            &dir.join(name),
+            &["kind", "lat", "latitude", "lon", "longitude", "name"],
+        ),
+        built_in @ Folder::BuiltIn { .. } => built_in.rows(name),
+    };
+    match rows {
         Ok(rows) => Ok(Some(rows)),
         Err(ReadError::Open { source, .. }) if source.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(error) => Err(error),

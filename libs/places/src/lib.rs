@@ -97,6 +97,12 @@ impl FoundPlace {
     }
 }
 
+/// The flat or floor in a typed address, such as `Apt 4`. The search ignores it, and the driver
+/// needs it.
+pub fn flat_in(text: &str) -> Option<String> {
+    query::Query::parse(text).flat()
+}
+
 /// The places of a city, ready for searches.
 #[derive(Debug)]
 pub struct Places {
@@ -112,18 +118,33 @@ impl Places {
     /// fleet has added. Returns `None` if it has none.
     ///
     /// # Errors
-    /// Fails if a file cannot be read. The error names the file and the line.
+    /// Fails if the places of the map cannot be read. The error names the file and the line.
     pub fn load(folder_or_id: &str) -> Result<Option<Self>, ReadError> {
-        let mut all: Option<PlaceList> = None;
-        for rows in [
-            folder::places(folder_or_id)?,
-            folder::own_places(folder_or_id)?,
-        ] {
-            if let Some(list) = rows.map(PlaceList::read).transpose()? {
+        Ok(Self::load_with_problems(folder_or_id)?.0)
+    }
+
+    /// Like [`Self::load`], and also returns what is wrong with the fleet's own file. A wrong row
+    /// of it is left out, so that it does not end the search.
+    ///
+    /// # Errors
+    /// See [`Self::load`].
+    pub fn load_with_problems(
+        folder_or_id: &str,
+    ) -> Result<(Option<Self>, Vec<ReadError>), ReadError> {
+        let mut all = folder::places(folder_or_id)?
+            .map(PlaceList::read)
+            .transpose()?;
+        let own = folder::own_places(folder_or_id)
+            .and_then(|rows| rows.map(PlaceList::read_valid_rows).transpose());
+        let problems = match own {
+            Ok(None) => Vec::new(),
+            Ok(Some((list, problems))) => {
                 all.get_or_insert_default().append(list);
+                problems
             }
-        }
-        Ok(all.map(Self::new))
+            Err(error) => vec![error],
+        };
+        Ok((all.map(Self::new), problems))
     }
 
     pub fn new(list: PlaceList) -> Self {

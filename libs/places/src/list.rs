@@ -16,7 +16,10 @@
 
 use std::{cmp::Reverse, fs::File, io, iter, path::Path};
 
-use hexcab_road::{ReadError, rows::Rows};
+use hexcab_road::{
+    ReadError,
+    rows::{Column, Row, Rows},
+};
 use hexcab_types::{Point, text_enum};
 
 use crate::{category, house_number::leading_number};
@@ -141,66 +144,161 @@ text_enum! {
 
 const HEADER: [&str; 6] = ["kind", "lat", "lon", "name", "category", "length_m"];
 
+struct Columns {
+    /// Without it, every row is a place.
+    kind: Option<Column>,
+    lat: Column,
+    lon: Column,
+    name: Column,
+    category: Option<Column>,
+    length: Option<Column>,
+}
+
+impl Columns {
+    fn find(rows: &Rows) -> Result<Self, ReadError> {
+        let required = |names: &[&str]| rows.find(names)?.map_or_else(|| rows.column(names[0]), Ok);
+        let columns = Self {
+            kind: rows.find(&["kind"])?,
+            lat: required(&["lat", "latitude"])?,
+            lon: required(&["lon", "lng", "longitude"])?,
+            name: required(&["name", "title"])?,
+            category: rows.find(&["category"])?,
+            length: rows.find(&["length_m"])?,
+        };
+        rows.check_unused(&HEADER, &[])?;
+        Ok(columns)
+    }
+
+    fn kind(&self, row: &Row<'_>) -> Result<RowKind, ReadError> {
+        let Some(column) = &self.kind else {
+            return Ok(RowKind::Place);
+        };
+        // Spreadsheets begin a cell with a capital letter.
+        let text = row.text(column);
+        RowKind::ALL
+            .into_iter()
+            .find(|kind| kind.as_str().eq_ignore_ascii_case(text))
+            .ok_or_else(|| {
+                row.field_error(
+                    column,
+                    &format!("one of {}", RowKind::ALL.map(RowKind::as_str).join(", ")),
+                )
+            })
+    }
+
+    fn length_m(&self, row: &Row<'_>) -> Result<u32, ReadError> {
+        let Some(column) = &self.length else {
+            return Ok(0);
+        };
+        match row
+            .get_or_empty::<f64>(column, "metres")?
+            .unwrap_or_default()
+        {
+            metres if metres >= 0.0 => Ok(metres.round() as u32),
+            _ => Err(row.field_error(column, "metres")),
+        }
+    }
+}
+
 impl PlaceList {
     /// Reads the file.
     ///
     /// # Errors
     /// Fails if a row cannot be read. The error names the line and the field.
-    pub fn read(mut rows: Rows) -> Result<Self, ReadError> {
-        let [kind, lat, lon, name, category, length] = HEADER.map(|column| rows.column(column));
-        let kind = kind?;
-        let lat = lat?;
-        let lon = lon?;
-        let name = name?;
-        let category = category?;
-        let length = length?;
+    pub fn read(rows: Rows) -> Result<Self, ReadError> {
+        let (list, problems) = Self::read_valid_rows(rows)?;
+        problems.into_iter().next().map_or(Ok(list), Err)
+    }
+
+    /// Reads the file without its wrong rows, and returns what is wrong with these.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be read, or if its columns are wrong.
+    pub fn read_valid_rows(mut rows: Rows) -> Result<(Self, Vec<ReadError>), ReadError> {
+        let columns = Columns::find(&rows)?;
         let mut list = Self::default();
+        let mut problems = Vec::new();
         let mut above = None;
-        while let Some(row) = rows.next_row()? {
-            let row_kind = RowKind::parse(row.text(&kind)).ok_or_else(|| {
-                let kinds = RowKind::ALL.map(RowKind::as_str).join(", ");
-                row.field_error(&kind, &format!("one of {kinds}"))
-            })?;
-            let text = row.text(&name);
-            let category = row.text(&category);
-            let needs_name = row_kind != RowKind::Place || !category::is_known(category);
-            if text.is_empty() && needs_name {
-                return Err(row.field_error(&name, "a name"));
-            }
-            let at = || row.point(&lat, &lon);
-            let length_m = || Ok(row.get_or_empty(&length, "metres")?.unwrap_or_default());
-            let place = || -> Result<_, ReadError> {
-                Ok(NamedPlace {
-                    size_m: length_m()?,
-                    ..NamedPlace::new(text, category, at()?)
-                })
+        loop {
+            let added = match rows.next_row() {
+                Ok(None) => return Ok((list, problems)),
+                Ok(Some(row)) => list.add(&row, &columns, above),
+                Err(error @ ReadError::Row { .. }) => Err(error),
+                Err(error) => return Err(error),
             };
-            let missing = |what| row.field_error(&kind, &format!("a {what} above this row"));
-            let street = list.streets.last_mut().ok_or("street");
-            match row_kind {
-                RowKind::Area => list.areas.push(place()?),
-                RowKind::Place => list.places.push(place()?),
-                RowKind::Street => list.streets.push(Street::new(text, at()?, length_m()?)),
-                RowKind::Crossing => street
-                    .map_err(missing)?
-                    .crossings
-                    .push((text.into(), at()?)),
-                RowKind::Address => street
-                    .map_err(missing)?
-                    .addresses
-                    .push((text.into(), at()?)),
-                RowKind::Postal => list.add_postal_point(text, at()?),
-                RowKind::Name => {
-                    above
-                        .and_then(|kind| list.last_other_names(kind))
-                        .ok_or_else(|| missing("place or street"))?
-                        .push(text.to_owned());
-                    continue;
-                }
-            }
-            above = Some(row_kind);
+            // The rows below a wrong one must not be added to the street or place above it.
+            above = added.map_err(|error| problems.push(error)).ok();
         }
-        Ok(list)
+    }
+
+    /// The columns of a file that are not read.
+    ///
+    /// # Errors
+    /// Fails if its columns are wrong.
+    pub fn unused_columns(rows: &Rows) -> Result<Vec<String>, ReadError> {
+        Columns::find(rows)?;
+        rows.check_unused(&HEADER, &[])
+    }
+
+    /// Returns the kind to which the next rows belong.
+    fn add(
+        &mut self,
+        row: &Row<'_>,
+        columns: &Columns,
+        above: Option<RowKind>,
+    ) -> Result<RowKind, ReadError> {
+        let kind = columns.kind(row)?;
+        let text = row.text(&columns.name);
+        let category = columns
+            .category
+            .as_ref()
+            .map_or("", |column| row.text(column));
+        let needs_name = kind != RowKind::Place || !category::is_known(category);
+        if text.is_empty() && needs_name {
+            return Err(row.field_error(&columns.name, "a name"));
+        }
+        let at = || row.point(&columns.lat, &columns.lon);
+        let place = || -> Result<_, ReadError> {
+            Ok(NamedPlace {
+                size_m: columns.length_m(row)?,
+                ..NamedPlace::new(text, category, at()?)
+            })
+        };
+        let missing = |what| {
+            row.field_error(
+                columns.kind.as_ref().unwrap_or(&columns.name),
+                &format!("a {what} above this row"),
+            )
+        };
+        let street = self
+            .streets
+            .last_mut()
+            .filter(|_| above.is_some())
+            .ok_or("street");
+        match kind {
+            RowKind::Area => self.areas.push(place()?),
+            RowKind::Place => self.places.push(place()?),
+            RowKind::Street => self
+                .streets
+                .push(Street::new(text, at()?, columns.length_m(row)?)),
+            RowKind::Crossing => street
+                .map_err(missing)?
+                .crossings
+                .push((text.into(), at()?)),
+            RowKind::Address => street
+                .map_err(missing)?
+                .addresses
+                .push((text.into(), at()?)),
+            RowKind::Postal => self.add_postal_point(text, at()?),
+            RowKind::Name => {
+                let names = above.and_then(|kind| self.last_other_names(kind));
+                names
+                    .ok_or_else(|| missing("place or street"))?
+                    .push(text.to_owned());
+                return Ok(above.unwrap_or(kind));
+            }
+        }
+        Ok(kind)
     }
 
     fn last_other_names(&mut self, kind: RowKind) -> Option<&mut Vec<String>> {
@@ -390,6 +488,18 @@ mod tests {
             assert!(error.contains("places.csv:2"), "{error}");
             assert!(error.contains(expected), "{error}");
         }
+    }
+
+    #[test]
+    fn a_wrong_row_costs_only_itself_and_the_rows_that_belong_to_it() {
+        let text = "kind,Latitude,Longitude,name,length_m\nPlace,1,2,Hotel,40.0\nplace,,,Bakery\nname,,,Corn\nplace,1,2,Bank\n";
+        let (list, problems) =
+            PlaceList::read_valid_rows(Rows::from_text("own.csv", text).unwrap()).unwrap();
+        let names: Vec<&str> = list.places.iter().flat_map(NamedPlace::names).collect();
+        assert_eq!(
+            (names, list.places[0].size_m, problems.len()),
+            (vec!["Hotel", "Bank"], 40, 2)
+        );
     }
 
     #[test]

@@ -112,6 +112,19 @@ impl<'a> Query<'a> {
         words
     }
 
+    /// The flat and the floor as the user typed them, such as `Apt 4`.
+    pub fn flat(&self) -> Option<String> {
+        let mut removed = spelling::words(self.text);
+        removed.truncate(WORDS_MAX);
+        removed.retain(|word| self.words.iter().all(|kept| kept.source != word.source));
+        let first = removed.first()?;
+        let sign = if first.gap == Gap::Hash { "#" } else { "" };
+        Some(format!(
+            "{sign}{}",
+            &self.text[first.source.start..removed.last()?.source.end]
+        ))
+    }
+
     /// These words as the user typed them.
     pub fn typed(&self, words: WordSet) -> String {
         let mut typed = String::new();
@@ -194,6 +207,18 @@ mod tests {
             let words = Query::parse(text).words;
             let plain: Vec<&str> = words.iter().map(|word| word.plain.as_str()).collect();
             assert_eq!(plain.join(" "), expected);
+        }
+    }
+
+    #[test]
+    fn the_flat_is_kept_for_the_driver() {
+        for (text, expected) in [
+            ("2600 22nd Ave Apt 4, San Francisco", Some("Apt 4")),
+            ("2401 Mission St #5b", Some("#5b")),
+            ("Ring 41 Stiege 2 Top 5", Some("Stiege 2 Top 5")),
+            ("Top 10", None),
+        ] {
+            assert_eq!(Query::parse(text).flat().as_deref(), expected);
         }
     }
 

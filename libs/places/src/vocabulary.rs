@@ -221,6 +221,13 @@ pub(crate) fn is_crossing_word(word: &str) -> bool {
     has(CROSSING_WORDS, word)
 }
 
+/// Whether a word behind an address says nothing about its town: the code of a state, or a country.
+pub(crate) fn is_region(word: &str) -> bool {
+    const COUNTRIES: &str = "usa united states kingdom california canada australia austria osterreich germany deutschland \
+        schweiz switzerland france italia italy espana spain nederland monaco";
+    word.len() <= 2 || COUNTRIES.split(' ').any(|country| country == word)
+}
+
 pub(crate) fn is_flat_word(word: &str) -> bool {
     has(FLAT_WORDS, word)
 }

@@ -1,7 +1,7 @@
 //! Searches in the built-in places of San Francisco, as people type them.
 #![allow(clippy::unwrap_used, reason = "a test's helpers fail as the test does")]
 
-use hexcab_places::{PlaceKind, Places};
+use hexcab_places::{Doubt, PlaceKind, Places};
 use hexcab_types::Point;
 
 /// Two blocks from Union Square.
@@ -51,4 +51,54 @@ fn a_position_has_an_address() {
     assert_eq!(found.kind, PlaceKind::Crossing);
     assert_eq!(found.name, "16th Street & Valencia Street");
     assert_eq!(found.area.as_deref(), Some("Mission District"));
+}
+
+/// Apps preselect the first place, unless it has one of these doubts.
+fn preselected(places: &Places, typed: &str) -> Option<String> {
+    let first = places.search(typed, downtown(), 5).into_iter().next()?;
+    let is_doubted = matches!(
+        first.doubt,
+        Some(Doubt::UnknownNumber(_) | Doubt::UnknownWords(_))
+    );
+    (!is_doubted).then_some(first.name)
+}
+
+#[test]
+fn an_address_in_another_town_is_not_preselected() {
+    let places = Places::load("sf").unwrap().unwrap();
+    let addresses: Vec<&str> = include_str!("neighbouring-towns.txt")
+        .lines()
+        .filter(|line| !line.starts_with('#'))
+        .collect();
+    let wrong: Vec<_> = addresses
+        .iter()
+        .filter_map(|typed| Some((typed, preselected(&places, typed)?)))
+        .collect();
+    assert_eq!(addresses.len(), 100);
+    assert!(wrong.len() <= 2, "{wrong:#?}");
+}
+
+#[test]
+fn an_address_in_the_city_and_the_airport_are_preselected() {
+    let places = Places::load("sf").unwrap().unwrap();
+    for (typed, expected) in [
+        (
+            "2600 22nd Ave Apt 4, San Francisco, CA 94116, USA",
+            "2600 22nd Avenue",
+        ),
+        ("800 Irving Street, SF", "800 Irving Street"),
+        ("895 Valencia St, San Fran", "895 Valencia Street"),
+        (
+            "895 Valencia St, back door, San Francisco",
+            "895 Valencia Street",
+        ),
+        ("SFO", "San Francisco International Airport"),
+        ("airport", "San Francisco International Airport"),
+    ] {
+        assert_eq!(
+            preselected(&places, typed).as_deref(),
+            Some(expected),
+            "{typed}"
+        );
+    }
 }

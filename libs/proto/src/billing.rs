@@ -62,6 +62,7 @@ pub fn price_terms(given: &common::PriceTerms) -> Result<PriceTerms, FieldError>
         return Err(FieldError::new("price_terms.rates", problem));
     }
     let mut terms = PriceTerms {
+        is_street_hail: false,
         discount: BasisPoints(discount),
         rates: Vec::new(),
     };

@@ -13,6 +13,7 @@ pub mod billing;
 pub mod convert;
 pub mod erased;
 pub mod errors;
+pub mod replacement;
 pub mod track;
 mod unary;
 

@@ -12,7 +12,7 @@
 //!   street graph applies
 //! - [`table`]: driving times from a small table between H3 cells, for a city without a street
 //!   graph
-//! - [`rows`]: a CSV reader whose errors name file, line and field
+//! - [`rows`]: the reader of its CSV files
 //!
 //! Times include only the drive. Callers add the time for boarding, parking and payment.
 
@@ -22,10 +22,10 @@ pub mod labels;
 pub mod learned;
 pub mod learning;
 pub mod route;
-pub mod rows;
 pub mod table;
 
 pub use graph::{GraphError, RoadGraph};
+pub use hexcab_table as rows;
 pub use hours::{HourFactors, HourOfWeek};
 pub use labels::{HubLabels, OneToMany};
 pub use learned::LearnedTimes;

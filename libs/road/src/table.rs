@@ -81,6 +81,8 @@ pub struct CellTable {
     mean: Pace,
     /// The pace within each cell, taken from its drives to the neighbours.
     local: Vec<Pace>,
+    /// The centres and radii of places far from all cells, in metres.
+    outlying: Vec<(Point, f64)>,
 }
 
 impl CellTable {
@@ -134,6 +136,7 @@ impl CellTable {
             factors,
             mean: UNKNOWN_PACE,
             local: Vec::new(),
+            outlying: Vec::new(),
         };
         table.mean = table
             .pace_of(0..table.cells.len(), |_, _| true)
@@ -154,7 +157,27 @@ impl CellTable {
             factors: HourFactors::flat(),
             mean: UNKNOWN_PACE,
             local: Vec::new(),
+            outlying: Vec::new(),
         }
+    }
+
+    /// Puts circles on the map that no cell is near, such as an airport. Drives from and to them,
+    /// and from the roads between, have the mean pace of the city.
+    #[must_use]
+    pub fn with_outlying(self, outlying: Vec<(Point, f64)>) -> Self {
+        Self { outlying, ..self }
+    }
+
+    /// Whether a point is no further from an outlying place than the nearest cell is.
+    fn is_outlying(&self, point: Point) -> bool {
+        self.outlying.iter().any(|(centre, radius_m)| {
+            let gap_m = self
+                .cells
+                .iter()
+                .map(|(_, anchor)| anchor.distance_m(*centre))
+                .fold(f64::MAX, f64::min);
+            centre.distance_m(point) <= radius_m.max(gap_m)
+        })
     }
 
     /// The cells with their anchors, in the order of the table.
@@ -223,7 +246,8 @@ impl CellTable {
             || known.is_some()
             || cell
                 .disk(COVERED_STEPS)
-                .any(|near| self.index.contains_key(&near)))
+                .any(|near| self.index.contains_key(&near))
+            || self.is_outlying(point))
         .then_some(known)
     }
 

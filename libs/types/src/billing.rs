@@ -44,6 +44,9 @@ pub struct PriceTerms {
     pub discount: BasisPoints,
     /// At most one for each product.
     pub rates: Vec<AgreedRate>,
+    /// Nothing was booked, so there is no booking fee.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_street_hail: bool,
 }
 
 impl Default for PriceTerms {
@@ -51,6 +54,7 @@ impl Default for PriceTerms {
         Self {
             discount: BasisPoints(0),
             rates: Vec::new(),
+            is_street_hail: false,
         }
     }
 }

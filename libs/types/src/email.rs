@@ -35,6 +35,9 @@ impl FromStr for Email {
         let is_valid = !name.is_empty()
             && !domain.is_empty()
             && email.len() <= BYTES_MAX
+            // These separate several addresses, or enclose one behind a name.
+            && !name.contains('@')
+            && !email.contains([',', ';', '<', '>'])
             && !email.contains(|one: char| one.is_whitespace() || one.is_control());
         is_valid.then_some(Self(email)).ok_or(EmailInvalid)
     }
@@ -59,6 +62,9 @@ mod tests {
             "@example.com",
             "ana@",
             "a b@c.d",
+            "a@c.d,b@c.d",
+            "a@c.d/b@c.d",
+            "<a@c.d>",
             "a@b\0.c",
             &long,
         ] {

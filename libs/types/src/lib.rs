@@ -15,6 +15,7 @@
 //! - [`text_enum!`] declares an enum whose values have a text.
 
 pub mod billing;
+pub mod conventions;
 pub mod email;
 pub mod html;
 pub mod id;

@@ -200,7 +200,14 @@ impl ShownCity {
     /// # Errors
     /// Returns the error as text if the file cannot be read.
     pub fn places(&self) -> Result<Option<&Places>, &str> {
-        let read = || Places::load(&self.0.folder_or_id).map_err(|error| error.to_string());
+        let read = || {
+            let (places, problems) = Places::load_with_problems(&self.0.folder_or_id)
+                .map_err(|error| error.to_string())?;
+            for error in problems {
+                tracing::warn!(%error, "the address search lacks some of the fleet's own places");
+            }
+            Ok(places)
+        };
         match self.0.places.get_or_init(read) {
             Ok(places) => Ok(places.as_ref()),
             Err(error) => Err(error.as_str()),

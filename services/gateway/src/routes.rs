@@ -98,6 +98,7 @@ pub fn groups() -> Vec<reference::Group> {
         ("Receipts", money::receipts::routes()),
         ("Customers", billing::customers::routes()),
         ("Invoices", billing::invoices::routes()),
+        ("Rides moved to an account", billing::moved_rides::routes()),
         ("Books", money::books::routes()),
         ("Chargebacks", money::evidence::routes()),
         ("Ratings", ride::ratings::routes()),

@@ -44,6 +44,7 @@ pub mod preferences;
 pub mod quote;
 pub mod rating;
 pub mod suggestion;
+pub mod table;
 pub mod trip;
 pub mod work;
 

@@ -247,6 +247,16 @@ impl Drivers {
         self.store().import_driver(request, new, account, now).await
     }
 
+    /// What [`Self::import`] would return. Nothing is saved.
+    ///
+    /// # Errors
+    /// If the profile is refused, or the database is not available.
+    pub async fn preview_import(&self, new: &NewDriver) -> Result<(Driver, bool), DriverFailure> {
+        self.store()
+            .check_driver_import(new, self.clock.now())
+            .await
+    }
+
     /// Reads a driver.
     ///
     /// # Errors

@@ -309,7 +309,7 @@ fn of_cancelled(
     let reason = cancellation.reason();
     let reason = text(reason, CancelReason::Unspecified);
     let mut messages = Vec::new();
-    if by != CancelledBy::Rider {
+    if by != CancelledBy::Rider && !hexcab_proto::replacement::was_replaced(after) {
         messages.push(NewMessage {
             reason,
             amount: amount(cancellation.fee)?,

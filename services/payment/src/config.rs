@@ -309,12 +309,16 @@ impl PayoutsConfig {
 pub struct InvoicesConfig {
     /// The days from the due date of an open invoice to each of its reminders. `[]` sends none.
     pub reminder_days: Vec<u16>,
+    /// Whether invoices wait until the city's rules have the company's name and address. A fleet's
+    /// server sets this; a trial issues them in the name of the city.
+    pub require_company: bool,
 }
 
 impl Default for InvoicesConfig {
     fn default() -> Self {
         Self {
             reminder_days: vec![7, 21, 35],
+            require_company: false,
         }
     }
 }

@@ -141,6 +141,7 @@ impl InvoiceWorker {
             self.attempts.insert(rides.customer, attempt);
             return Ok(false);
         };
+        self.directory.require_company(&parties)?;
         let issued = self
             .store
             .issue_due_invoice(&parties, selection, &self.reminders)

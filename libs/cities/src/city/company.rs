@@ -51,6 +51,15 @@ pub struct Company {
     pub bank_details: String,
 }
 
+impl Company {
+    /// Whether it has what no invoice may lack: a name, a street and a town.
+    pub fn is_complete(&self) -> bool {
+        let has_street = !self.street.is_empty() || !self.address.is_empty();
+        let has_town = !self.town.is_empty() || self.address.len() > 1;
+        !self.name.is_empty() && has_street && has_town
+    }
+}
+
 impl City {
     /// The company with the defaults for an empty name, prefix, street and country.
     pub fn company(&self) -> Company {

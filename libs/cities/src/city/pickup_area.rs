@@ -28,6 +28,15 @@ pub enum PickupArea {
 }
 
 impl City {
+    /// Whether a point is in the service area, with its outlying areas.
+    pub fn serves(&self, point: Point) -> bool {
+        self.area.contains(point)
+            || self
+                .outlying_areas
+                .iter()
+                .any(|area| area.contains(point, 0.0))
+    }
+
     /// Whether a ride can begin at a point.
     pub fn picks_up_at(&self, point: Point) -> bool {
         let is_at_home = match &self.pickup_area {
@@ -35,14 +44,13 @@ impl City {
             Some(PickupArea::Bounds(bounds)) => bounds.contains(point),
             Some(PickupArea::Zone(name)) => self.zone_contains(name, point),
         };
-        is_at_home && self.area.contains(point)
+        is_at_home && self.serves(point)
     }
 
     /// Whether a ride from `pickup` can stop or end at a point. With a home area, this can be
     /// outside of the service area.
     pub fn drives_to(&self, pickup: Point, point: Point) -> bool {
-        self.area.contains(point)
-            || (self.pickup_area.is_some() && pickup.distance_m(point) <= FAR_MAX_M)
+        self.serves(point) || (self.pickup_area.is_some() && pickup.distance_m(point) <= FAR_MAX_M)
     }
 
     pub(crate) fn zone_contains(&self, name: &str, point: Point) -> bool {
@@ -53,6 +61,9 @@ impl City {
 }
 
 pub(super) fn check(city: &City) -> CheckResult {
+    for (at, area) in city.outlying_areas.iter().enumerate() {
+        super::queues::circle(&format!("outlying_areas[{at}]"), area)?;
+    }
     match &city.pickup_area {
         None => Ok(()),
         Some(PickupArea::Zone(name)) => {

@@ -106,7 +106,7 @@ pub(super) fn check(queues: &[QueueRules]) -> CheckResult {
     Ok(())
 }
 
-fn circle(field: &str, circle: &Circle) -> CheckResult {
+pub(super) fn circle(field: &str, circle: &Circle) -> CheckResult {
     let rule = "must be a latitude and a longitude in degrees";
     let given = format_args!("{}, {}", circle.lat, circle.lon);
     require(field, circle.centre().is_some(), rule, &given)?;

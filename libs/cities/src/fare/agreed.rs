@@ -103,6 +103,7 @@ mod tests {
             minimum_minor: 500,
         };
         PriceTerms {
+            is_street_hail: false,
             discount: BasisPoints(discount),
             rates: product.map(rate).into_iter().collect(),
         }

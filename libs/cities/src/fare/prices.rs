@@ -73,6 +73,9 @@ impl Prices<'_> {
             self.policy = agreed::with_rate(self.policy, rate);
             self.tariffs = Applied::default();
         }
+        if terms.is_street_hail {
+            self.policy.booking_fee_minor = 0;
+        }
         self.discount = terms.apply_to(&self.product.id).then_some(terms.discount);
         self
     }

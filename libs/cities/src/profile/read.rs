@@ -43,7 +43,14 @@ pub(super) fn profile(folder: &Folder) -> Result<Profile, ProfileError> {
         }
     }
 
-    let travel = travel(folder, &places, &names)?;
+    // A file with a mistake is reported by whoever reads the rules.
+    let outlying = crate::City::from_folder(folder)
+        .map(|city| city.outlying_areas)
+        .unwrap_or_default();
+    let outlying = outlying
+        .iter()
+        .filter_map(|area| Some((area.centre()?, f64::from(area.radius_m))));
+    let travel = travel(folder, &places, &names)?.with_outlying(outlying.collect());
     let rides: HashMap<Cell, Vec<Option<f64>>> = rides.into_iter().collect();
     let origins = HourOfWeek::all()
         .map(|hour| {

@@ -19,8 +19,9 @@ use crate::{
     house_number::{self, House, Order},
     index::Entry,
     list::NamedPlace,
-    query::{Query, WordSet, members, word_range},
+    query::{Query, WordSet, members, word_range, words_where},
     spelling::Gap,
+    vocabulary,
 };
 
 const IMPORTANCE_POINTS: f32 = 0.35;
@@ -40,6 +41,7 @@ const UNASKED_CROSSING_POINTS: f32 = -0.2;
 /// Who types `Krems` means the town, and not its station of the same name.
 const ONLY_TOWN_COST: f32 = 0.5;
 const DOUBT_COST: f32 = 0.2;
+const POSTCODE_DIGITS_MIN: usize = 4;
 
 pub(super) struct Reading {
     pub place: FoundPlace,
@@ -53,6 +55,12 @@ struct Draft {
     /// The words of the name and of the house number.
     explained: WordSet,
     points: f32,
+}
+
+/// The words of a query that name the surroundings of a place, and those of towns far from it.
+struct Towns {
+    near: WordSet,
+    far: WordSet,
 }
 
 pub(super) struct Reader<'a> {
@@ -288,7 +296,11 @@ impl<'a> Reader<'a> {
     fn finish(&self, mut draft: Draft) -> Option<Reading> {
         let query = self.query;
         let at = self.places.geography.metres(draft.place.at);
-        let elsewhere = self.explain_surroundings(&mut draft, at);
+        let own_words = draft.explained;
+        let Towns {
+            near,
+            far: elsewhere,
+        } = self.explain_surroundings(&mut draft, at);
         let name = draft.name;
         let unexplained = query.distinctive() & !draft.explained & !self.town_words;
         if self.has_only_town_or_number(&draft, unexplained) {
@@ -308,6 +320,11 @@ impl<'a> Reader<'a> {
             draft.place.doubt = Some(Doubt::UnknownWords(query.typed(doubted)));
             draft.points -= DOUBT_COST;
         }
+        // These words can be a note, so they cost no points.
+        let foreign = self.foreign_words(&draft, own_words, near);
+        if foreign != 0 {
+            draft.place.doubt = Some(Doubt::UnknownWords(query.typed(doubted | foreign)));
+        }
         if draft.place.kind == PlaceKind::Place && name.typed & !self.town_words == 0 {
             draft.points -= ONLY_TOWN_COST;
         }
@@ -321,6 +338,30 @@ impl<'a> Reader<'a> {
             place: draft.place,
             points: draft.points + nearness_points * nearness,
         })
+    }
+
+    /// The words that may name a town, a postcode or a street that the map lacks. `near` has those
+    /// of towns and streets around the place.
+    fn foreign_words(&self, draft: &Draft, own_words: WordSet, near: WordSet) -> WordSet {
+        let query = self.query;
+        let unexplained = query.distinctive() & !draft.explained;
+        let words = unexplained
+            & !query.numbers
+            & !words_where(&query.words, |word| vocabulary::is_region(&word.plain));
+        let before = word_range(0, own_words.trailing_zeros() as usize);
+        // `Hotel Post, 2 Dock Road` is that house, but `300 Pasteur Dr, Stanford` is not Stanford Street.
+        let is_exact = matches!(draft.place.kind, PlaceKind::Address | PlaceKind::Crossing);
+        let leading = if is_exact { 0 } else { words & before };
+        let trailing = if near == 0 {
+            let postcodes = words_where(&query.words, |word| {
+                word.is_number() && word.plain.len() >= POSTCODE_DIGITS_MIN
+            });
+            words | (unexplained & postcodes)
+        } else {
+            // `South San Francisco` and `San Mateo` are not San Francisco.
+            words & query.neighbours(near)
+        };
+        leading | (trailing & !before)
     }
 
     /// `Mozartstraße 12, 3500 Krems` is neither `Postamt 3500 Krems` nor `12th Street`.
@@ -340,9 +381,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Adds the points for typed towns, postcodes and streets around the place. Returns the words
-    /// of towns that are far from it.
-    fn explain_surroundings(&self, draft: &mut Draft, at: Metres) -> WordSet {
+    /// Adds the points for typed towns, postcodes and streets around the place.
+    fn explain_surroundings(&self, draft: &mut Draft, at: Metres) -> Towns {
         let Places {
             list, geography, ..
         } = self.places;
@@ -373,7 +413,10 @@ impl<'a> Reader<'a> {
             }
         }
         // A postcode that fits outweighs the name of a town whose middle is far away.
-        if near == 0 { far } else { 0 }
+        Towns {
+            near,
+            far: if near == 0 { far } else { 0 },
+        }
     }
 }
 

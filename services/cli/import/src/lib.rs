@@ -12,7 +12,7 @@
 //!   ([`basemap`])
 //! - [`map`]: draws the map
 //! - [`summary`]: reports what was read and what was left out
-//! - [`drivers`]: reads a fleet's drivers from a CSV file (`hexcab drivers import`)
+//! - [`drivers`]: the file of a fleet's drivers (`hexcab drivers import`)
 //!
 //! The result can be read with `--data DIR`. Each file is written completely or not at all, and the
 //! same input always gives the same bytes. Nothing is downloaded, and no rides or shifts are

@@ -2,7 +2,7 @@
 //!
 //! - [`reading`]: what the user has said about the files
 //! - [`columns`]: the accepted names of each column
-//! - [`clock`] and [`times`]: dates and times
+//! - [`clock`]: dates and times
 //! - [`fields`]: durations and tracks
 //! - [`skipped`]: rows that cannot be used, and when the import stops
 //! - [`rides()`] and [`shifts()`]: the rows of both files
@@ -26,7 +26,6 @@ mod rounded;
 mod rows;
 mod shifts;
 mod skipped;
-pub(crate) mod times;
 mod write;
 
 use chrono_tz::Tz;
@@ -41,11 +40,11 @@ pub use cabs::Cabs;
 
 pub use self::rows::Ride;
 pub use self::rows::Shift;
+pub use hexcab_table::times::DateOrder;
 pub use reading::{ColumnName, Reading};
 pub use rides::{Rides, rides};
 pub use shifts::{SHIFT_GAP_S, Shifts, shifts};
 pub use skipped::{RecordingError, SkippedRows};
-pub use times::DateOrder;
 pub use write::write;
 
 /// The rides and shifts of the user's files, before they are compared with the streets.

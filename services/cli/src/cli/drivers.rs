@@ -54,4 +54,7 @@ pub struct ImportDriversArguments {
     /// Id of the partner fleet of these drivers, such as acme [default: they belong to the house]
     #[arg(long, value_name = "FLEET")]
     pub fleet: Option<FleetId>,
+    /// Show what the import would do, and change nothing
+    #[arg(long)]
+    pub dry_run: bool,
 }

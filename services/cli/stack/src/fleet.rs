@@ -62,6 +62,7 @@ pub(crate) fn settings(url: &PublicUrl, own: &[ServiceSetting]) -> Vec<ServiceSe
         (Notification, "PUSH__CONTACT", url.to_string()),
         // The default is a test card, which would pay for every rider without a card.
         (Payment, "PROCESSOR__PAYMENT_METHOD", String::new()),
+        (Payment, "INVOICES__REQUIRE_COMPANY", "true".to_owned()),
         (
             Identity,
             "MAIL__OPERATOR_LINK",

@@ -49,6 +49,8 @@ struct HistoryChecks {
     accepted: Option<String>,
     /// Drivers who declined, gave back or lost the current trip.
     refused: HashSet<String>,
+    /// Those of `refused` from whom an operator took the trip. An operator can give it back.
+    reassigned: HashSet<String>,
     /// Drivers who let an offer of the current trip expire.
     missed: HashSet<String>,
     offers: usize,
@@ -74,6 +76,7 @@ impl HistoryChecks {
             self.open = None;
             self.accepted = None;
             self.refused.clear();
+            self.reassigned.clear();
             self.missed.clear();
         }
         self.events += 1;
@@ -95,7 +98,12 @@ impl HistoryChecks {
 
     fn apply(&mut self, message: &TripEvent, event: &Event) {
         match event {
-            Event::OfferMade(made) => self.offer(message, &made.driver, made.epoch),
+            Event::OfferMade(made) => {
+                if !made.operator.is_empty() && self.reassigned.remove(&made.driver) {
+                    self.refused.remove(&made.driver);
+                }
+                self.offer(message, &made.driver, made.epoch);
+            }
             Event::OfferAccepted(by) => {
                 self.accept(message, &by.driver, by.epoch);
                 self.accepted = Some(by.driver.clone());
@@ -117,6 +125,9 @@ impl HistoryChecks {
                     self.outcome_findings.push(self.finding(text));
                 }
                 self.refused.insert(by.driver.clone());
+                if !by.operator.is_empty() {
+                    self.reassigned.insert(by.driver.clone());
+                }
             }
             Event::Exchanged(by) => self.exchange(message, by),
             Event::Cancelled(_) => self.open = None,

@@ -28,7 +28,8 @@ pub async fn run(databases: &mut Databases, now: Timestamp) -> anyhow::Result<Ve
 async fn customers_of_trips(databases: &mut Databases) -> anyhow::Result<CheckResult> {
     const OF_TRIP: &str =
         "SELECT id, billing ->> 'customer' FROM trips WHERE payment_method = 'ACCOUNT'";
-    const OF_PAYMENT: &str = "SELECT trip, customer::text FROM account_rides";
+    const OF_PAYMENT: &str =
+        "SELECT trip, customer::text FROM account_rides WHERE moved_at IS NULL";
     let mut billed = customers(&mut databases.payment, OF_PAYMENT).await?;
     let ordered = customers(&mut databases.trip, OF_TRIP).await?;
     let mut findings = Vec::new();
@@ -112,7 +113,9 @@ const CHECKS: &[SqlCheck] = &[
                      format('the ride charges %s %s with a tax of %s, but its intent charges %s %s with %s',
                             r.charge_minor, r.currency, r.tax_minor, i.charge_minor, i.currency, i.tax_minor) AS detail
               FROM (SELECT * FROM account_rides WHERE charge_minor > 0) r
-              FULL JOIN (SELECT * FROM intents WHERE state = 'BILLED') i USING (trip)
+              FULL JOIN (SELECT * FROM intents WHERE state = 'BILLED'
+                         UNION ALL
+                         SELECT intents.* FROM intents JOIN account_rides a USING (trip) WHERE a.moved_at IS NOT NULL) i USING (trip)
               WHERE (r.currency, r.charge_minor, r.tax_minor, r.extras_minor)
                     IS DISTINCT FROM (i.currency, i.charge_minor, i.tax_minor, i.extras_minor)",
     },

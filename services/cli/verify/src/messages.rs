@@ -363,7 +363,7 @@ fn notified_of_order(event: &TripEvent, what: &Event, after: &Trip) -> Vec<(Stri
         Event::Cancelled(cancelled) => {
             let by = after.cancellation.as_ref().map(|cancelled| cancelled.by());
             let mut all = Vec::new();
-            if by != Some(CancelledBy::Rider) {
+            if by != Some(CancelledBy::Rider) && !hexcab_proto::replacement::was_replaced(after) {
                 all.push(rider("TRIP_CANCELLED"));
             }
             if !cancelled.driver.is_empty() {

@@ -144,6 +144,7 @@ pub const MONEY: &[SqlCheck] = &[
                 AND NOT EXISTS (SELECT FROM checkout_sessions s WHERE s.id = t.reference)
                 AND NOT EXISTS (SELECT FROM invoices v WHERE v.id = t.reference)
                 AND NOT EXISTS (SELECT FROM invoice_payments q WHERE q.id = t.reference)
+                AND NOT EXISTS (SELECT FROM account_rides a WHERE a.trip = t.reference AND a.moved_at IS NOT NULL)
                 AND t.code NOT IN ('settlement', 'processor_fee', 'dispute_fee', 'debt_payment', 'write_off', 'cash_commission',
                                    'payout_return', 'compensation', 'commission', 'commission_payment', 'adjustment')",
     },

@@ -181,8 +181,13 @@ impl Editor {
             Ok(entry.transpose()?.flatten().map(|entry| entry.before))
         })?;
         let city = City::parse(CITY_FILE, &text)?;
-        check_fixed(&self.in_effect, &city)
-            .map_err(|error| Refusal::NeedsRestart(error.to_string()))?;
+        // A new product is the one change that is saved although it needs a restart.
+        let is_new_product = matches!(change.edit, edit::Edit::AddProduct { .. });
+        check_fixed(
+            &self.in_effect,
+            if is_new_product { &before.city } else { &city },
+        )
+        .map_err(|error| Refusal::NeedsRestart(error.to_string()))?;
         Ok(Draft {
             differences: Differences::new(&before.city, &city, self.today())?,
             before,

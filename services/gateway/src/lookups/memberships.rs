@@ -39,10 +39,27 @@ pub async fn list(
     let request = ListMembershipsRequest {
         rider: rider.name(),
         confirmed_email,
+        phone: String::new(),
     };
     Ok(call!(identity.customers, list_memberships(request))
         .await?
         .memberships)
+}
+
+/// The memberships of a number that has no account.
+///
+/// # Errors
+/// The error of the identity service.
+pub async fn list_of_phone(peers: &Peers, phone: String) -> Result<Vec<Membership>, Problem> {
+    let request = ListMembershipsRequest {
+        phone,
+        ..ListMembershipsRequest::default()
+    };
+    Ok(
+        call!(peers.identity()?.customers, list_memberships(request))
+            .await?
+            .memberships,
+    )
 }
 
 /// The e-mail addresses that the rider has confirmed. Each cell has its own preferences.

@@ -15,10 +15,26 @@ pub async fn order_forms(peers: &Peers, rider: RiderId) -> Result<Vec<OrderFormV
         tracing::warn!(%problem, "cannot read a rider's e-mail address; its memberships are left out");
         String::new()
     });
-    Ok(list(peers, rider, email)
-        .await?
+    Ok(forms(list(peers, rider, email).await?))
+}
+
+/// Like [`order_forms`], for a number that has no account.
+///
+/// # Errors
+/// The error of the identity service.
+pub async fn order_forms_of_phone(
+    peers: &Peers,
+    phone: String,
+) -> Result<Vec<OrderFormView>, Problem> {
+    Ok(forms(
+        super::memberships::list_of_phone(peers, phone).await?,
+    ))
+}
+
+fn forms(memberships: Vec<hexcab_proto::identity::v1::Membership>) -> Vec<OrderFormView> {
+    memberships
         .into_iter()
         .filter(|membership| !membership.is_blocked)
         .filter_map(|membership| membership.payer.map(Into::into))
-        .collect())
+        .collect()
 }

@@ -53,6 +53,9 @@ pub struct PlaceView {
     /// The typed words that do not fit this place, which is only similar.
     #[schemars(example = &"Mozartstraße")]
     unknown_words: Option<String>,
+    /// The typed flat or floor, which belongs into the `entrance` of an order.
+    #[schemars(example = &"Apt 4")]
+    flat: Option<String>,
 }
 
 pub fn kinds(_: &mut SchemaGenerator) -> Schema {
@@ -71,6 +74,7 @@ impl From<FoundPlace> for PlaceView {
             is_estimated,
             unknown_number,
             unknown_words,
+            flat: None,
             kind: place.kind.as_str(),
             name: place.name,
             area: place.area,
@@ -102,13 +106,18 @@ pub async fn served_places(
     near: Option<Point>,
     limit: usize,
 ) -> Result<FoundPlaces, Problem> {
-    let area = shown_city(gateway, city)?.rules().area;
+    let rules = shown_city(gateway, city)?.rules();
+    let flat = hexcab_places::flat_in(&text);
     let find = move |places: &Places| places.search(&text, near, limit + LIMIT_MAX);
     let found = with_places(gateway, city, find).await?;
     // A ride to a place outside of the service area would be refused.
-    let served = found.into_iter().filter(|place| area.contains(place.at));
+    let served = found.into_iter().filter(|place| rules.serves(place.at));
+    let view = |place: FoundPlace| PlaceView {
+        flat: flat.clone(),
+        ..place.into()
+    };
     Ok(FoundPlaces {
-        places: served.take(limit).map(Into::into).collect(),
+        places: served.take(limit).map(view).collect(),
         attribution: ATTRIBUTION,
     })
 }

@@ -126,7 +126,7 @@ fn receipt_content(receipt: &Receipt, addresses: &Addresses, locale: &Locale) ->
     if let Some(drawing) = receipt
         .route
         .as_ref()
-        .and_then(|route| map::draw(route, addresses, texts))
+        .and_then(|route| map::draw(route, addresses, locale))
     {
         content += &drawing;
     }

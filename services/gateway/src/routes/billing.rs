@@ -4,3 +4,4 @@ pub mod customers;
 pub mod desks;
 pub mod invoices;
 pub mod memberships;
+pub mod moved_rides;

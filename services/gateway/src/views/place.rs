@@ -141,6 +141,18 @@ impl OrderView {
         })
     }
 
+    /// The order in the list that every driver reads. The name of a place can be a patient's house
+    /// or a hospital, so only its district is shown.
+    pub fn for_all_drivers(trip: &Trip) -> Self {
+        Self::for_offer(trip).map_places(|place| PlaceView {
+            name: None,
+            address: place
+                .address
+                .filter(|address| !address.contains(|it: char| it.is_ascii_digit())),
+            ..place
+        })
+    }
+
     fn map_places(mut self, change: fn(PlaceView) -> PlaceView) -> Self {
         let stops = self.stops.iter_mut().map(|stop| &mut stop.place);
         for place in stops.chain([&mut self.pickup_place, &mut self.dropoff_place]) {

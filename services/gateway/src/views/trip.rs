@@ -69,8 +69,11 @@ pub struct TripView {
     /// Whether the search for a driver begins only when the passenger is ready. `pickup_at` is then
     /// an estimate.
     pub waits_for_call: bool,
-    /// Whether an exchange between drivers has given the trip another car.
+    /// Whether an exchange between drivers or an operator has given the trip another car.
     pub car_changed: bool,
+    /// What the driver earns. Only a driver's lists of booked rides have it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub driver_earns: Option<MoneyView>,
     /// The time of a pickup that was booked ahead, or null for a pickup as soon as possible.
     pub pickup_at: Option<Timestamp>,
     /// How the rider pays.
@@ -320,6 +323,7 @@ impl TripView {
             is_street_ride: trip.is_street_ride,
             waits_for_call: trip.waits_for_call,
             car_changed: has_car_changed(trip),
+            driver_earns: None,
             pickup_at: instant(trip.pickup_time),
             payment_method: trip.payment_method().text(),
             billing: None,
@@ -357,10 +361,15 @@ impl TripView {
     }
 }
 
-/// Whether the trip's driver got it from another one in an exchange.
+/// Whether the rider was told about another car before, which an exchange or an operator replaced.
 pub fn has_car_changed(trip: &Trip) -> bool {
     let last = trip.exclusions.last();
-    !trip.driver.is_empty() && last.is_some_and(|lost| lost.reason() == ExclusionReason::Exchanged)
+    let was_exchanged = last.is_some_and(|lost| lost.reason() == ExclusionReason::Exchanged);
+    let was_reassigned = trip
+        .exclusions
+        .iter()
+        .any(|lost| lost.reason() == ExclusionReason::Reassigned);
+    !trip.driver.is_empty() && (was_exchanged || was_reassigned)
 }
 
 fn pay_with_extras(trip: &Trip) -> Option<MoneyView> {

@@ -6,6 +6,7 @@
 
 mod call_price;
 pub mod change;
+pub mod replace;
 
 use hexcab_cities::TripRules;
 use hexcab_proto::trip::v1::{

@@ -24,6 +24,7 @@ mod driven;
 mod driver_ws;
 mod drivers;
 mod driving_times;
+mod edited_bookings;
 mod erasure;
 mod export;
 mod fleets;

@@ -206,6 +206,7 @@ async fn a_member_is_known_by_their_phone_or_their_confirmed_address() {
     };
     assert_eq!(scene.cost_centre(&ana).await, "A");
     let request = pb::ListMembershipsRequest {
+        phone: String::new(),
         rider: ana.rider.clone(),
         confirmed_email: EMAIL.into(),
     };

@@ -138,6 +138,8 @@ fn people_are_notified_about_what_others_did() {
     let operator = CancelledBy::Operator;
     let mind = CancelReason::ChangedMind;
     let no_show = CancelReason::NoShow;
+    let mut edited = cancelled(operator, CancelReason::Operator, Some(2));
+    edited.cancellation.as_mut().unwrap().note = hexcab_proto::replacement::note("trips/7");
     for (event, after, expected) in [
         (Event::Requested(TripRequested {}), trip(None), &[][..]),
         (
@@ -180,6 +182,11 @@ fn people_are_notified_about_what_others_did() {
                 "rider: TRIP_CANCELLED OPERATOR 500",
                 "driver 2: TRIP_CANCELLED OPERATOR 1100",
             ],
+        ),
+        (
+            by_rider(),
+            edited,
+            &["driver 2: TRIP_CANCELLED OPERATOR 1100"],
         ),
         (
             released(ReleaseReason::Driver),

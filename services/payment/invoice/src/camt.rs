@@ -16,7 +16,10 @@ use hexcab_types::{Currency, Money};
 use sha2::{Digest as _, Sha256};
 
 use self::tree::Element;
-use crate::text::{joined, plain};
+use crate::{
+    bank,
+    text::{joined, plain},
+};
 
 mod tree;
 
@@ -24,6 +27,14 @@ pub const FILE_BYTES_MAX: usize = 3_000_000;
 
 /// Longer texts of an [`Entry`] are cut.
 pub const TEXT_CHARS_MAX: usize = 1000;
+
+/// The kinds of messages, and where each has its entries.
+const MESSAGES: [(&str, &str); 4] = [
+    ("camt.053", "Document/BkToCstmrStmt/Stmt"),
+    ("camt.054", "Document/BkToCstmrDbtCdtNtfctn/Ntfctn"),
+    ("camt.052", "Document/BkToCstmrAcctRpt/Rpt"),
+    ("camt.052", "Document/BkToCstmrAcctRptV01/Rpt"),
+];
 
 /// What banks write instead of a reference.
 const PLACEHOLDERS: [&str; 3] = ["NOTPROVIDED", "NONREF", "NOTAVAILABLE"];
@@ -83,21 +94,26 @@ impl Entry {
     /// Whether the remittance contains the number of an invoice. Case, spaces and punctuation are
     /// ignored, because payers retype numbers and banks break lines in them.
     pub fn mentions(&self, number: &str) -> bool {
-        let text: Vec<char> = self.remittance.chars().collect();
-        let found = letters_and_digits(&self.remittance);
-        let wanted = letters_and_digits(number);
-        let Some(last) = wanted.len().checked_sub(1) else {
-            return false;
-        };
-        found.windows(wanted.len()).any(|window| {
-            // A longer prefix or counter belongs to another invoice.
-            let before = text[..window[0].0].last();
-            let after = text.get(window[last].0 + 1);
-            window.iter().zip(&wanted).all(|(a, b)| a.1 == b.1)
-                && !before.is_some_and(char::is_ascii_uppercase)
-                && !after.is_some_and(char::is_ascii_digit)
-        })
+        mentions(&self.remittance, number)
     }
+}
+
+/// See [`Entry::mentions`].
+pub fn mentions(remittance: &str, number: &str) -> bool {
+    let text: Vec<char> = remittance.chars().collect();
+    let found = letters_and_digits(remittance);
+    let wanted = letters_and_digits(number);
+    let Some(last) = wanted.len().checked_sub(1) else {
+        return false;
+    };
+    found.windows(wanted.len()).any(|window| {
+        // A longer prefix or counter belongs to another invoice.
+        let before = text[..window[0].0].last();
+        let after = text.get(window[last].0 + 1);
+        window.iter().zip(&wanted).all(|(a, b)| a.1 == b.1)
+            && !before.is_some_and(char::is_ascii_uppercase)
+            && !after.is_some_and(char::is_ascii_digit)
+    })
 }
 
 /// In upper case, each with its position in the text.
@@ -115,6 +131,16 @@ fn letters_and_digits(text: &str) -> Vec<(usize, char)> {
 /// # Errors
 /// If the file is too large or of another format, or a booked entry cannot be read.
 pub fn read(file: &[u8]) -> Result<Vec<Entry>, ReadError> {
+    let bookings = bookings(file)?;
+    Ok(bookings
+        .iter()
+        .flat_map(bank::Booking::payments)
+        .cloned()
+        .collect())
+}
+
+/// Like [`read`], but the transactions of a batch stay together.
+pub(crate) fn bookings(file: &[u8]) -> Result<Vec<bank::Booking>, ReadError> {
     if file.len() > FILE_BYTES_MAX {
         return Err(ReadError::TooLarge);
     }
@@ -122,9 +148,10 @@ pub fn read(file: &[u8]) -> Result<Vec<Entry>, ReadError> {
         return Err(ReadError::Archive);
     }
     let root = Element::parse(&decoded(file))?;
-    let mut statements = root.all("Document/BkToCstmrStmt/Stmt");
-    statements.extend(root.all("Document/BkToCstmrDbtCdtNtfctn/Ntfctn"));
-    statements.extend(root.all("Document/BkToCstmrAcctRpt/Rpt"));
+    let statements: Vec<(&str, &Element)> = MESSAGES
+        .into_iter()
+        .flat_map(|(message, path)| root.all(path).into_iter().map(move |it| (message, it)))
+        .collect();
     if statements.is_empty() {
         return Err(ReadError::NotCamt);
     }
@@ -136,9 +163,9 @@ pub fn read(file: &[u8]) -> Result<Vec<Entry>, ReadError> {
             "Document/BkToCstmrAcctRpt/GrpHdr/CreDtTm",
         ],
     );
-    let mut entries = Vec::new();
+    let mut bookings = Vec::new();
     let mut numbers = 1..;
-    for statement in statements {
+    for (message, statement) in statements {
         let account = statement.first_text(&["Acct/Id/IBAN", "Acct/Id/Othr/Id"]);
         let account = limited(&plain(account.unwrap_or_default()));
         let mut keys = Keys::default();
@@ -146,13 +173,22 @@ pub fn read(file: &[u8]) -> Result<Vec<Entry>, ReadError> {
             if element.first_text(&["Sts/Cd", "Sts"]) == Some("BOOK") {
                 let booking = Booking::new(element, &account, created_on)
                     .map_err(|element| ReadError::InvalidEntry { number, element })?;
-                entries.extend(booking.entries(&mut keys));
+                bookings.push(booking.read(message, &mut keys));
             }
         }
     }
     let mut seen = HashSet::new();
-    entries.retain(|entry| entry.amount.minor > 0 && seen.insert(entry.key.clone()));
-    Ok(entries)
+    let mut is_new = |entry: &Entry| entry.amount.minor > 0 && seen.insert(entry.key.clone());
+    bookings.retain_mut(|booking| {
+        let is_batch = !booking.parts.is_empty();
+        booking.parts.retain(&mut is_new);
+        if is_batch {
+            !booking.parts.is_empty()
+        } else {
+            is_new(&booking.total)
+        }
+    });
+    Ok(bookings)
 }
 
 /// ISO 20022 demands UTF-8, but some banks write ISO 8859-1.
@@ -163,16 +199,16 @@ fn decoded(file: &[u8]) -> Cow<'_, str> {
     }
 }
 
-fn limited(text: &str) -> String {
+pub(crate) fn limited(text: &str) -> String {
     text.chars().take(TEXT_CHARS_MAX).collect()
 }
 
 /// Counts the payments of one statement that look the same, so that each gets a key of its own.
 #[derive(Default)]
-struct Keys(HashMap<String, usize>);
+pub(crate) struct Keys(HashMap<String, usize>);
 
 impl Keys {
-    fn next(&mut self, identity: &str) -> String {
+    pub(crate) fn next(&mut self, identity: &str) -> String {
         let count = self.0.entry(identity.to_owned()).or_default();
         *count += 1;
         hex::encode(Sha256::digest(format!("{identity}\n{count}")))
@@ -214,22 +250,45 @@ impl<'a> Booking<'a> {
         })
     }
 
-    fn entries(&self, keys: &mut Keys) -> Vec<Entry> {
+    fn read(&self, message: &str, keys: &mut Keys) -> bank::Booking {
         let transactions = self.element.all("NtryDtls/TxDtls");
+        let own_reference = || reference(transactions.first()?, "Refs/AcctSvcrRef");
+        let any_reference = self.reference.or_else(own_reference);
+        // A bank can leave the reference out during the day, and the key then comes from the texts.
+        let source = match any_reference {
+            Some(_) => message.to_owned(),
+            None => format!("{message} without references"),
+        };
         let Some(amounts) = self.batch_amounts(&transactions) else {
             let note = self.element.texts(&["AddtlNtryInf"]);
-            let own_reference = || reference(transactions.first()?, "Refs/AcctSvcrRef");
-            let reference = self.reference.or_else(own_reference);
-            return vec![self.entry(self.amount, &transactions, reference, &note, keys)];
+            return bank::Booking {
+                source,
+                total: self.entry(self.amount, &transactions, any_reference, &note, keys),
+                parts: Vec::new(),
+            };
         };
-        transactions
-            .into_iter()
+        let parts: Vec<Entry> = transactions
+            .iter()
             .zip(amounts)
             .map(|(transaction, amount)| {
                 let reference = reference(transaction, "Refs/AcctSvcrRef").or(self.reference);
-                self.entry(amount, &[transaction], reference, &[], keys)
+                self.entry(amount, &[*transaction], reference, &[], keys)
             })
-            .collect()
+            .collect();
+        // With a reference, the total gets the key that it has in a file without the details. It
+        // is not counted in `keys`, because that would change stored keys.
+        let distinction = self.reference.unwrap_or(&parts[0].key);
+        bank::Booking {
+            source,
+            total: self.entry(
+                self.amount,
+                &[],
+                Some(distinction),
+                &[],
+                &mut Keys::default(),
+            ),
+            parts,
+        }
     }
 
     /// The amounts of several transactions, if they explain the booked amount. They do not if the

@@ -74,6 +74,15 @@ const VAT_ID_PREFIXES: [&str; 28] = [
 ];
 
 impl Party {
+    /// The name and the address, as in the window of an envelope, without the country.
+    pub fn postal_lines(&self) -> Vec<String> {
+        let mut lines = vec![plain(&self.name)];
+        lines.extend(self.street_lines());
+        lines.push(self.town_line());
+        lines.retain(|line| !line.is_empty());
+        lines
+    }
+
     /// The tax id without spaces, unless it is a national tax number.
     pub(crate) fn vat_id(&self) -> Option<String> {
         let id = self.tax_id.replace(' ', "").to_ascii_uppercase();
@@ -83,7 +92,11 @@ impl Party {
 
     /// Such as `12345 Exampletown`.
     pub(crate) fn town_line(&self) -> String {
-        joined([&self.post_code, &self.town], " ")
+        if hexcab_types::conventions::Conventions::new(&self.country).has_town_first {
+            joined([&self.town, &self.post_code], " ")
+        } else {
+            joined([&self.post_code, &self.town], " ")
+        }
     }
 
     pub(crate) fn street_lines(&self) -> Vec<String> {

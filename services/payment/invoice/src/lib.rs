@@ -4,8 +4,10 @@
 //! - `document` has what is stored, and `vat` its arithmetic.
 //! - `sheet` has what a person reads, in the words of `locale`. `page` and `pdf` lay it out.
 //! - `table` writes CSV, and `ubl` the electronic invoice.
-//! - [`camt`] reads bank statements.
+//! - [`bank`] reads the files of banks: [`camt`], CSV, and ZIP archives of them.
+//! - `spelling` writes names in the letters that a format has.
 
+pub mod bank;
 pub mod camt;
 mod document;
 mod file;
@@ -15,6 +17,7 @@ mod pdf;
 #[cfg(test)]
 mod samples;
 mod sheet;
+mod spelling;
 mod table;
 mod text;
 mod ubl;
@@ -26,5 +29,7 @@ pub use document::{
 };
 pub use file::{File, Format, file, formats};
 pub use page::{Download, PageOptions, page};
+pub use pdf::printed;
+pub use spelling::{in_windows_1252, windows_1252_byte};
 pub use text::spreadsheet_text;
 pub use ubl::FileError;

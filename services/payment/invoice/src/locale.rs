@@ -1,7 +1,10 @@
 //! The words, numbers and dates of documents in English and German.
 
 use chrono::{NaiveDate, NaiveDateTime};
-use hexcab_types::{BasisPoints, Currency};
+use hexcab_types::{
+    BasisPoints, Currency,
+    conventions::{Conventions, TaxName},
+};
 
 use crate::{ItemKind, Kind, Language};
 
@@ -121,6 +124,25 @@ const ENGLISH: Locale = Locale {
     extras: "Extras",
 };
 
+const WITH_GST: Locale = Locale {
+    buyer_tax_id: "Your tax id",
+    vat: "GST",
+    vat_on: "GST {rate} of {net}",
+    no_vat_reason: "Lines at 0 % are costs that are passed on, or services on which no GST is charged.",
+    ..ENGLISH
+};
+
+const AMERICAN: Locale = Locale {
+    date_format: "%b %-d, %Y",
+    buyer_tax_id: "Your tax id",
+    cost_centre: "Cost center",
+    no_cost_centre: "Without cost center",
+    vat: "Tax",
+    vat_on: "Tax {rate} of {net}",
+    no_vat_reason: "Lines at 0 % are costs that are passed on, or services on which no tax is charged.",
+    ..ENGLISH
+};
+
 const GERMAN: Locale = Locale {
     tag: "de",
     decimal_mark: ',',
@@ -186,6 +208,16 @@ impl Locale {
         }
     }
 
+    /// The words for people in the seller's country. Files for programs keep those of
+    /// [`Self::get`], so that their columns have the same names everywhere.
+    pub fn in_country(language: Language, country: &str) -> &'static Self {
+        match (language, Conventions::new(country).tax_name) {
+            (Language::English, TaxName::Tax) => &AMERICAN,
+            (Language::English, TaxName::Gst) => &WITH_GST,
+            (Language::English, TaxName::Vat) | (Language::German, _) => Self::get(language),
+        }
+    }
+
     pub fn title(&self, kind: &Kind) -> &'static str {
         match kind {
             Kind::Invoice { .. } => self.invoice,
@@ -206,8 +238,12 @@ impl Locale {
         day.format(self.date_format).to_string()
     }
 
-    pub fn day_and_time(&self, time: NaiveDateTime) -> String {
-        format!("{} {}", self.day(time.date()), time.format("%H:%M"))
+    pub fn day_and_time(&self, time: NaiveDateTime, conventions: Conventions) -> String {
+        format!(
+            "{} {}",
+            self.day(time.date()),
+            time.format(conventions.time_format())
+        )
     }
 
     /// Such as `1,234.50`.

@@ -17,6 +17,7 @@ use crate::{
 };
 
 mod canvas;
+mod direction;
 mod flow;
 mod font;
 
@@ -46,8 +47,8 @@ const FACT_COLUMNS: [Column; 2] = [left(330.0, 412.0), left(416.0, RIGHT_PT)];
 const BANK_COLUMNS: [Column; 2] = [left(LEFT_PT, 140.0), left(144.0, RIGHT_PT)];
 const SUM_COLUMNS: [Column; 2] = [left(290.0, 440.0), right(444.0, RIGHT_PT)];
 const POSITION: Column = left(LEFT_PT, 87.0);
-const TIME: Column = left(88.0, 174.0);
-const DESCRIPTION: Column = left(176.0, 390.0);
+const TIME: Column = left(88.0, 186.0);
+const DESCRIPTION: Column = left(190.0, 390.0);
 const RATE: Column = right(392.0, 427.0);
 const NET: Column = right(429.0, 490.0);
 const GROSS: Column = right(492.0, RIGHT_PT);
@@ -86,6 +87,11 @@ pub fn write(document: &Document) -> Vec<u8> {
     let pages = layout.pages();
     let title = layout.title();
     canvas::file(&pages, fonts, &title, sheet.locale.tag)
+}
+
+/// A text in the letters with which a PDF prints it.
+pub fn printed(text: &str) -> String {
+    font::Font::regular().spell(&crate::text::plain(text))
 }
 
 fn compressed(bytes: &[u8]) -> Vec<u8> {

@@ -1,6 +1,8 @@
 //! The texts that a person reads on a document. The page and the PDF lay out the same [`Sheet`], so
 //! they cannot differ in what they say.
 
+use hexcab_types::conventions::Conventions;
+
 use crate::{
     BankAccount, CostCentre, Document, Header, Item, ItemKind, Kind, Line, Party, Ride,
     locale::Locale,
@@ -66,7 +68,7 @@ pub struct Amounts {
 impl Sheet {
     pub fn new(document: &Document) -> Self {
         let header = &document.header;
-        let locale = Locale::get(header.language);
+        let locale = Locale::in_country(header.language, &header.seller.country);
         let is_abroad = header.seller.country != header.buyer.country;
         let total = locale.money(document.gross_minor, header.currency);
         Self {
@@ -90,9 +92,7 @@ impl Sheet {
 }
 
 fn address(party: &Party, with_country: bool) -> Vec<String> {
-    let mut lines = vec![plain(&party.name)];
-    lines.extend(party.street_lines());
-    lines.push(party.town_line());
+    let mut lines = party.postal_lines();
     lines.extend(with_country.then(|| plain(&party.country)));
     lines.retain(|line| !line.is_empty());
     lines
@@ -143,6 +143,7 @@ fn groups(document: &Document, locale: &Locale) -> Vec<Group> {
             gross: locale.amount(gross_minor, document.header.currency),
         }
     };
+    let conventions = Conventions::new(&document.header.seller.country);
     let mut positions = 1..;
     document
         .lines
@@ -151,7 +152,7 @@ fn groups(document: &Document, locale: &Locale) -> Vec<Group> {
             let is_only = lines.len() == document.lines.len();
             let rows = lines.iter().zip(&mut positions).map(|(line, position)| {
                 let own_amounts = amounts(std::slice::from_ref(line));
-                row(position, &line.item, own_amounts, locale)
+                row(position, &line.item, own_amounts, locale, conventions)
             });
             Group {
                 heading: heading(&lines[0].item.cost_centre, is_only, locale),
@@ -170,7 +171,13 @@ fn heading(centre: &CostCentre, is_only: bool, locale: &Locale) -> Option<String
     Some(joined([&code, &centre.name], " – "))
 }
 
-fn row(position: usize, item: &Item, amounts: Amounts, locale: &Locale) -> Row {
+fn row(
+    position: usize,
+    item: &Item,
+    amounts: Amounts,
+    locale: &Locale,
+    conventions: Conventions,
+) -> Row {
     let way = way(&item.ride);
     let description = if item.kind == ItemKind::Ride && !way.is_empty() {
         way
@@ -182,7 +189,7 @@ fn row(position: usize, item: &Item, amounts: Amounts, locale: &Locale) -> Row {
         .map(|detail| format!("{}: {}", detail.label, detail.value));
     Row {
         position,
-        time: locale.day_and_time(item.ride.local_time),
+        time: locale.day_and_time(item.ride.local_time, conventions),
         description,
         details: joined(details, " · "),
         rate: locale.rate(item.tax_rate),

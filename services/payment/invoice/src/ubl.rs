@@ -332,7 +332,10 @@ fn line(header: &Header, position: usize, line: &Line) -> Xml {
 }
 
 fn item(Line { item, .. }: &Line, locale: &Locale) -> Xml {
-    let time = locale.day_and_time(item.ride.local_time);
+    let time = locale.day_and_time(
+        item.ride.local_time,
+        hexcab_types::conventions::Conventions::default(),
+    );
     let properties = sheet::details(&item.ride, locale)
         .into_iter()
         .filter(|detail| !detail.label.is_empty())

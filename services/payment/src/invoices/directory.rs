@@ -40,6 +40,10 @@ pub enum DirectoryError {
     NoIdentity,
     #[error("the city {0} is not in the setting `cities` of payment, so its company is unknown")]
     UnknownCity(String),
+    #[error(
+        "an invoice needs the name and address of the company; enter them in the console under Company, or under [company] in the city.toml of {0}"
+    )]
+    CompanyIncomplete(String),
     #[error("there is no such customer")]
     UnknownCustomer,
     #[error("cannot ask identity for the customer")]
@@ -50,11 +54,16 @@ pub enum DirectoryError {
 pub struct Directory {
     customers: Option<Arc<dyn Customers>>,
     cities: Cities,
+    requires_company: bool,
 }
 
 impl Directory {
     pub fn new(customers: Option<Arc<dyn Customers>>, cities: Cities) -> Self {
-        Self { customers, cities }
+        Self {
+            customers,
+            cities,
+            requires_company: false,
+        }
     }
 
     /// Uses the identity service in `peers`, if there is one.
@@ -70,7 +79,27 @@ impl Directory {
             ..ClientConfig::default()
         };
         let identity = CustomerServiceClient::new(channel(&config.peers.identity, &client)?);
-        Ok(Self::new(Some(Arc::new(identity)), cities))
+        Ok(Self {
+            requires_company: config.invoices.require_company,
+            ..Self::new(Some(Arc::new(identity)), cities)
+        })
+    }
+
+    /// Whether the city of this customer names a company with an address.
+    pub fn has_company(&self, parties: &Parties) -> bool {
+        let rules = self.cities.get(&parties.customer.city);
+        rules.is_some_and(|rules| rules.get().company.is_complete())
+    }
+
+    /// # Errors
+    /// If no invoice may be issued, because it would have no seller.
+    pub fn require_company(&self, parties: &Parties) -> Result<(), DirectoryError> {
+        if self.requires_company && !self.has_company(parties) {
+            return Err(DirectoryError::CompanyIncomplete(
+                parties.customer.city.clone(),
+            ));
+        }
+        Ok(())
     }
 
     /// # Errors

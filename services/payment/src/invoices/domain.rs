@@ -4,6 +4,7 @@
 //! - [`period`]: when rides are invoiced; [`draft`]: what their invoice says
 //! - [`credit`]: what a credit note gives back; [`correction`]: what a replacement bills again
 //! - [`payment`]: which payments an invoice accepts, and which invoices a transfer pays
+//! - [`movement`]: when two bank files mean the same money
 //! - [`reminder`]: when a customer is reminded
 
 use chrono::NaiveDate;
@@ -16,6 +17,7 @@ use hexcab_types::{
 pub mod correction;
 pub mod credit;
 pub mod draft;
+pub mod movement;
 pub mod payment;
 pub mod period;
 pub mod reminder;

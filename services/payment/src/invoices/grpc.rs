@@ -8,12 +8,13 @@ use hexcab_types::id::InvoiceId;
 use tonic::{Request, Response, Status};
 
 use super::{
-    domain::{InvoiceRefusal, IssuedInvoice, reminder::ReminderSteps},
+    domain::{InvoiceRefusal, IssuedInvoice, payment::BankEntry, reminder::ReminderSteps},
     events::summary,
     store::{InvoiceKey, InvoiceStore},
 };
 use crate::{cards::checkout::Checkout, database::Database, invoices::directory::Directory};
 
+mod bank;
 mod errors;
 mod files;
 mod parse;
@@ -56,6 +57,31 @@ impl Invoices {
 
 #[tonic::async_trait]
 impl InvoiceService for Invoices {
+    async fn get_invoice_preview(
+        &self,
+        request: Request<proto::GetInvoicePreviewRequest>,
+    ) -> Result<Response<proto::GetInvoicePreviewResponse>, Status> {
+        let customer = name(&request.get_ref().customer, "customer")?;
+        let parties = self.directory.parties(customer).await?;
+        let document = self.store.preview_invoice(&parties).await?;
+        Ok(Response::new(view::preview(
+            &document,
+            parties.issuer.time_zone,
+            self.directory.has_company(&parties),
+        )))
+    }
+
+    async fn get_printed_name(
+        &self,
+        request: Request<proto::GetPrintedNameRequest>,
+    ) -> Result<Response<proto::GetPrintedNameResponse>, Status> {
+        let text = parse::line(&request.get_ref().text, "text")?;
+        Ok(Response::new(proto::GetPrintedNameResponse {
+            pdf: hexcab_invoice::printed(&text),
+            datev: hexcab_invoice::in_windows_1252(&text),
+        }))
+    }
+
     async fn issue_invoice(
         &self,
         request: Request<proto::IssueInvoiceRequest>,
@@ -65,6 +91,7 @@ impl InvoiceService for Invoices {
         let customer = name(&request.customer, "customer")?;
         let operator = name(&request.operator, "operator")?;
         let parties = self.directory.parties(customer).await?;
+        self.directory.require_company(&parties)?;
         let id = self
             .store
             .issue_invoice_now(&key, &parties, &self.reminders, operator)
@@ -190,15 +217,43 @@ impl InvoiceService for Invoices {
         let request = request.into_inner();
         let id = parsed(&request.request_id, "request_id")?;
         let operator = name(&request.operator, "operator")?;
-        let incoming = files::incoming_transfers(request.content).await?;
-        let new = self
-            .store
-            .import_bank_entries(id, &incoming, operator)
-            .await?;
+        let upload = bank::transfers(request.content, self.store.bank_layouts().await?).await?;
+        let mut new: Vec<BankEntry> = Vec::new();
+        for bookings in &upload.statements {
+            let mut imported = self
+                .store
+                .import_bank_statement(id, bookings, operator)
+                .await?;
+            imported.retain(|entry| new.iter().all(|known| known.id != entry.id));
+            new.extend(imported);
+        }
         Ok(Response::new(proto::ImportBankStatementResponse {
-            known_count: i32::try_from(incoming.len() - new.len()).unwrap_or(i32::MAX),
+            known_count: i32::try_from(bank::count(&upload) - new.len()).unwrap_or(i32::MAX),
             entries: new.into_iter().map(Into::into).collect(),
+            skipped_files: upload.skipped,
         }))
+    }
+
+    async fn check_bank_file(
+        &self,
+        request: Request<proto::CheckBankFileRequest>,
+    ) -> Result<Response<proto::CheckBankFileResponse>, Status> {
+        let layouts = self.store.bank_layouts().await?;
+        Ok(Response::new(
+            bank::preview(request.into_inner().content, layouts).await?,
+        ))
+    }
+
+    async fn save_bank_layout(
+        &self,
+        request: Request<proto::SaveBankLayoutRequest>,
+    ) -> Result<Response<proto::SaveBankLayoutResponse>, Status> {
+        let request = request.into_inner();
+        let key = request_key("SaveBankLayout", &request.request_id, &request)?;
+        let operator = name(&request.operator, "operator")?;
+        let layout = bank::layout(request.layout)?;
+        self.store.save_bank_layout(&key, &layout, operator).await?;
+        Ok(Response::new(proto::SaveBankLayoutResponse {}))
     }
 
     async fn list_bank_entries(

@@ -3,7 +3,8 @@
 //!
 //! - [`issue`]: invoices; [`credit_notes`]: credit notes; [`numbers`]: their common series
 //! - [`corrections`]: a credit note and a new invoice that replace a wrong one
-//! - [`payments`]: payments by hand; [`bank_entries`]: transfers in statements of the bank
+//! - [`payments`]: payments by hand
+//! - `bank_import`, `bank_entries`, `reversals`, `bank_layouts`: transfers in bank statements
 //! - [`mails`]: reminders, and sending a document again
 //! - [`reads`]: what requests and lists read
 
@@ -19,6 +20,7 @@ pub use reads::{InvoiceDetails, InvoiceFilter, InvoiceKey, InvoiceState};
 
 mod bank_entries;
 mod bank_import;
+mod bank_layouts;
 pub(crate) mod corrections;
 pub(crate) mod credit_notes;
 pub(crate) mod issue;
@@ -26,6 +28,7 @@ mod mails;
 mod numbers;
 pub(super) mod payments;
 pub(crate) mod reads;
+mod reversals;
 
 pub use corrections::NewCorrection;
 pub use credit_notes::NewCreditNote;

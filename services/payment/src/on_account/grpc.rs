@@ -2,20 +2,22 @@
 
 use std::collections::HashSet;
 
+use hexcab_chassis::status;
 use hexcab_ledger::AMOUNT_MAX_MINOR;
 use hexcab_proto::{
     common::v1::Money as WireMoney,
     convert::{FieldError, money, name, optional_name, parsed, required},
     payment::v1::{self as proto, credit_service_server::CreditService},
+    trip::v1::{PaymentMethod, TripEvent},
 };
-use hexcab_types::{Currency, Money, QuoteId, id::VoucherId};
-use tonic::{Request, Response, Status};
+use hexcab_types::{Currency, Money, QuoteId, RequestId, id::VoucherId};
+use tonic::{Code, Request, Response, Status};
 
 use super::{
     domain::credit::{CreditRequest, QuotedRide, VoucherLimits},
     store::OnAccountStore,
 };
-use crate::database::Database;
+use crate::{database::Database, wire::status::DOMAIN};
 
 /// How many rides, quotes or vouchers one request can have.
 const ENTRIES_MAX: usize = 1_000;
@@ -41,6 +43,51 @@ impl CreditService for Credit {
         let request = credit_request(request.into_inner())?;
         self.store.reserve_credit(&request).await??;
         Ok(Response::new(proto::ReserveCreditResponse {}))
+    }
+
+    async fn move_ride_to_account(
+        &self,
+        request: Request<proto::MoveRideToAccountRequest>,
+    ) -> Result<Response<proto::MoveRideToAccountResponse>, Status> {
+        let request = request.into_inner();
+        // The trip identifies the change, so a retry needs no stored response.
+        let _: RequestId = parsed(&request.request_id, "request_id")?;
+        let operator = name(&request.operator, "operator")?;
+        let mut trip = required(request.trip, "trip")?;
+        trip.set_payment_method(PaymentMethod::Account);
+        let event = TripEvent {
+            version: trip.version,
+            after: Some(trip),
+            ..TripEvent::default()
+        };
+        let ride = required(super::events::read(&event)?, "trip")?;
+        self.store
+            .move_ride(&ride, operator)
+            .await?
+            .map_err(|refusal| {
+                status::error(
+                    Code::FailedPrecondition,
+                    refusal.reason(),
+                    DOMAIN,
+                    refusal.to_string(),
+                )
+            })?;
+        Ok(Response::new(proto::MoveRideToAccountResponse {}))
+    }
+
+    async fn get_moved_ride(
+        &self,
+        request: Request<proto::GetMovedRideRequest>,
+    ) -> Result<Response<proto::GetMovedRideResponse>, Status> {
+        let moved = self
+            .store
+            .moved_ride(name(&request.get_ref().trip, "trip")?)
+            .await?;
+        let response = moved.map(|(customer, cost_centre)| proto::GetMovedRideResponse {
+            customer: customer.name(),
+            cost_centre,
+        });
+        Ok(Response::new(response.unwrap_or_default()))
     }
 
     async fn release_credit(

@@ -4,6 +4,7 @@ use crate::database::Database;
 
 pub(crate) mod account_rides;
 mod credit;
+pub(super) mod moved_rides;
 
 /// The rides on account in the database.
 #[derive(Debug, Clone)]

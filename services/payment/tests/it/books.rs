@@ -16,7 +16,7 @@ use hexcab_payment::{
         period::InvoicePeriod,
         reminder::ReminderSteps,
     },
-    grpc::books::Books,
+    grpc::{books::Books, credit::Credit},
     plates::PlateReader,
     receipts::ReceiptIssuer,
     store::invoices::NewCreditNote,
@@ -24,7 +24,8 @@ use hexcab_payment::{
 use hexcab_proto::{
     convert::to_timestamp,
     payment::v1::{
-        BooksFile, BooksPeriod, ExportBooksRequest, books_service_server::BooksService as _,
+        BooksFile, BooksPeriod, ExportBooksRequest, MoveRideToAccountRequest,
+        books_service_server::BooksService as _, credit_service_server::CreditService as _,
     },
     trip::v1::TripEvent,
 };
@@ -366,4 +367,69 @@ async fn the_journal_ends_with_the_balances_of_the_ledger() {
             "{in_books}: {books:?} {ledger:?}"
         );
     }
+}
+
+#[tokio::test]
+async fn a_cash_ride_that_is_moved_to_an_account_is_sold_once_and_owed_by_the_customer() {
+    let (rig, driver) = two_months().await;
+    let trip_paid_by = async |method: &str| {
+        let trip = sqlx::query_scalar::<_, Uuid>("SELECT trip FROM intents WHERE method = $1")
+            .bind(method);
+        TripId::from(trip.fetch_one(rig.pg.pool()).await.unwrap())
+    };
+    let move_to = async |account: OnAccount, trip: TripId| {
+        let event = account.event(
+            &Ride {
+                trip,
+                ..Ride::new()
+            }
+            .completed(2_000),
+        );
+        let request = MoveRideToAccountRequest {
+            request_id: Uuid::now_v7().to_string(),
+            trip: TripEvent::decode(event.payload)
+                .unwrap()
+                .after
+                .map(|trip| hexcab_proto::trip::v1::Trip { tax_bp: 0, ..trip }),
+            operator: format!("operators/{}", Uuid::now_v7()),
+        };
+        let moved = Credit::new(rig.store.clone())
+            .move_ride_to_account(Request::new(request))
+            .await;
+        moved.err().and_then(|refusal| status::reason(&refusal))
+    };
+    let clinic = OnAccount::new();
+    let in_cash = trip_paid_by("CASH").await;
+    let before = rig.all_balances().await;
+    assert_eq!(move_to(clinic, in_cash).await, None);
+    assert_eq!(move_to(clinic, in_cash).await, None);
+    assert_eq!(
+        move_to(OnAccount::new(), in_cash).await.unwrap(),
+        "ALREADY_ON_ACCOUNT"
+    );
+    assert_eq!(
+        move_to(clinic, trip_paid_by("CARD").await).await.unwrap(),
+        "NOT_PAID_IN_CAR"
+    );
+    let after = rig.all_balances().await;
+    assert_eq!(after[&clinic.customer.name()].0, -2_000);
+    assert_eq!(after[&driver.name()].0 - before[&driver.name()].0, 2_000);
+    assert_eq!(rig.ledger_violations().await, []);
+
+    let sales = lines(&rig, "sf", BooksFile::Sales, MAY).await.unwrap();
+    assert_eq!(sales[0], "8.11,On account,7ABC123,2,37.00,3.00,40.00");
+    assert!(sales.iter().all(|line| !line.contains("Cash")), "{sales:?}");
+    let journal = lines(&rig, "sf", BooksFile::Journal, JUNE).await.unwrap();
+    let corrections: Vec<&str> = journal
+        .iter()
+        .filter_map(|line| line.split_once("moved to account"))
+        .map(|(_, booking)| booking)
+        .collect();
+    assert_eq!(
+        corrections,
+        [
+            ",Sales 8.11%,Riders,20.00,1.50",
+            "s,Riders,Drivers,20.00,0.00"
+        ]
+    );
 }

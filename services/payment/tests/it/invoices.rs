@@ -1,5 +1,6 @@
 //! Invoices of customers: their periods, numbers, credit notes and reminders, and the ledger.
 
+mod bank_files;
 mod corrections;
 mod crashes;
 mod payments;
@@ -235,6 +236,7 @@ impl InvoiceRig {
             whole_invoice: ride.is_none(),
             rides: ride.into_iter().collect(),
             reason: "A detour".to_owned(),
+            amount: None,
             operator: OPERATOR.to_owned(),
         };
         let issued = self.api.create_credit_note(Request::new(request)).await?;

@@ -47,7 +47,10 @@ pub fn quote_request(request: pb::CreateQuoteRequest) -> Result<QuoteRequest, Fi
         journey,
         replaces: None,
         customer: optional_name(&request.customer, "customer")?,
-        price_terms,
+        price_terms: PriceTerms {
+            is_street_hail: request.is_street_hail,
+            ..price_terms
+        },
     })
 }
 

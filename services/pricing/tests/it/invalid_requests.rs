@@ -15,9 +15,9 @@ async fn an_invalid_field_is_named_in_the_error() {
         lat_e7: 0,
         lon_e7: i32::MAX,
     });
-    let airport = Some(LatLng {
-        lat_e7: 376_165_000,
-        lon_e7: -1_223_860_000,
+    let oakland = Some(LatLng {
+        lat_e7: 378_044_000,
+        lon_e7: -1_222_712_000,
     });
     for (request, reason, code, names) in [
         (
@@ -130,7 +130,7 @@ async fn an_invalid_field_is_named_in_the_error() {
         ),
         (
             CreateQuoteRequest {
-                pickup: airport,
+                pickup: oakland,
                 ..quote_request()
             },
             "OUT_OF_SERVICE_AREA",
@@ -139,7 +139,7 @@ async fn an_invalid_field_is_named_in_the_error() {
         ),
         (
             CreateQuoteRequest {
-                dropoff: airport,
+                dropoff: oakland,
                 ..quote_request()
             },
             "OUT_OF_SERVICE_AREA",

@@ -86,6 +86,36 @@ fn instead_of(former: &Quote, dropoff: LatLng, via: Option<LatLng>) -> CreateQuo
 }
 
 #[tokio::test]
+async fn a_street_hail_has_no_booking_fee() {
+    let mut service = service().await;
+    let booked = service.quote(quote_request()).await.unwrap();
+    let hail = CreateQuoteRequest {
+        is_street_hail: true,
+        ..quote_request()
+    };
+    let hailed = quote_twice(&mut service, hail).await;
+    assert_eq!(price(&hailed), price(&booked) - 295);
+}
+
+#[tokio::test]
+async fn a_ride_can_begin_and_end_in_an_outlying_area() {
+    let mut service = TestService::start().await;
+    let airport = LatLng {
+        lat_e7: 376_165_000,
+        lon_e7: -1_223_860_000,
+    };
+    for (pickup, dropoff) in [(PICKUP, airport), (airport, DROPOFF)] {
+        let request = CreateQuoteRequest {
+            pickup: Some(pickup),
+            dropoff: Some(dropoff),
+            ..quote_request()
+        };
+        let distance_m = service.quote(request).await.unwrap().trip_distance_m;
+        assert!((17_000..30_000).contains(&distance_m), "{distance_m}");
+    }
+}
+
+#[tokio::test]
 async fn stops_passengers_and_luggage_are_in_the_price_and_in_the_token() {
     let mut service = service().await;
     let direct = service.quote(quote_request()).await.unwrap();

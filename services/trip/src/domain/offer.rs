@@ -17,10 +17,21 @@ pub fn make(
     rules: &Rules,
     now: Timestamp,
 ) -> Result<Event, Refusal> {
+    make_unless(trip.is_barred(offer.driver), trip, offer, rules, now)
+}
+
+/// Like [`make`], for a caller that decides whether the driver is barred.
+pub fn make_unless(
+    is_barred: bool,
+    trip: &Trip,
+    offer: &NewOffer,
+    rules: &Rules,
+    now: Timestamp,
+) -> Result<Event, Refusal> {
     if offer.version.is_some_and(|version| version != trip.version) {
         return Err(Refusal::TripChanged);
     }
-    if trip.is_barred(offer.driver) {
+    if is_barred {
         return Err(Refusal::DriverExcluded);
     }
     if now > trip.request_expires_at {

@@ -287,6 +287,16 @@ impl Trip {
             .any(|exclusion| exclusion.driver == driver && !exclusion.reason.allows_another_offer())
     }
 
+    /// Like [`Self::is_barred`], for an operator's choice. They can give the trip back to a driver
+    /// from whom an operator took it, because that may have been a slip.
+    pub fn is_barred_from_assignment(&self, driver: DriverId) -> bool {
+        self.excluded.iter().any(|exclusion| {
+            exclusion.driver == driver
+                && exclusion.reason != ExclusionReason::Reassigned
+                && !exclusion.reason.allows_another_offer()
+        })
+    }
+
     /// What the rider owes, or `None` while the trip is active.
     pub fn charge(&self) -> Option<Money> {
         match &self.state {

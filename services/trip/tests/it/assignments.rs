@@ -144,6 +144,23 @@ async fn a_driver_loses_the_trip_or_offer_that_an_operator_gives_to_another() {
 }
 
 #[tokio::test]
+async fn only_an_operator_gives_a_trip_back_to_a_reassigned_driver() {
+    let store = Store::new().await;
+    let trip = store.en_route(1).await.id;
+    store.assign(trip, 2).await.unwrap();
+    store.execute(trip, decline(driver(2), 2)).await.unwrap();
+    let by_dispatch = store.execute(trip, offer_to(driver(1))).await;
+    assert!(matches!(
+        by_dispatch,
+        Err(ExecuteError::Refused(Refusal::DriverExcluded))
+    ));
+
+    store.assign(trip, 1).await.unwrap();
+    let accepted = store.execute(trip, accept(driver(1), 3)).await.unwrap();
+    assert_eq!(accepted.state.name(), "EN_ROUTE");
+}
+
+#[tokio::test]
 async fn no_exchange_takes_a_trip_from_a_driver_whom_an_operator_chose() {
     let store = Store::new().await;
     let trip = store.request(1).await;

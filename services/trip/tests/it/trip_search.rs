@@ -116,6 +116,27 @@ async fn an_id_or_its_end_finds_a_trip_of_any_age() {
 }
 
 #[tokio::test]
+async fn a_passenger_is_found_by_their_number_in_any_form() {
+    let store = Store::new().await;
+    let new = NewTrip {
+        passenger: Some(Passenger {
+            name: "Ana".to_owned(),
+            phone: "+493055501234".to_owned(),
+        }),
+        ..new_trip(rider(1))
+    };
+    let trip = store.trips.create(key(), new).await.unwrap().id;
+    store.request(2).await;
+    for text in ["+49 30 5550 1234", "030/55501234", "5550-1234"] {
+        let trips = found(&store, &typed(text), SCAN_ALL).await;
+        assert_eq!(trips, [trip], "{text}");
+    }
+    for text in ["1234", "030 55501235"] {
+        assert_eq!(found(&store, &typed(text), SCAN_ALL).await, [], "{text}");
+    }
+}
+
+#[tokio::test]
 async fn the_trips_of_people_whom_the_text_names_fit_it() {
     let store = Store::new().await;
     let driven = request_to(&store, 1, "Zoo").await;

@@ -80,7 +80,12 @@ fn zones(city: &City) -> CheckResult {
         }
         let rule = "must be in the service area, or no ride can begin or end there";
         // With a home area, rides can end outside of the service area.
-        let is_reached = city.pickup_area.is_some() || zone.is_near(&city.area);
+        let is_outlying = city
+            .outlying_areas
+            .iter()
+            .filter_map(|area| area.centre())
+            .any(|centre| zone.contains(centre));
+        let is_reached = city.pickup_area.is_some() || zone.is_near(&city.area) || is_outlying;
         require(&field, is_reached, rule, &"outside of it")?;
         if let Some(free_s) = waiting_free_s {
             within(&format!("{field}.waiting_free_s"), *free_s, 0, 86_400)?;

@@ -16,15 +16,13 @@ use hexcab_road::{
     ReadError,
     rows::{Column, Row},
 };
-use hexcab_types::Timestamp;
-
-use super::{
-    RecordingError,
-    columns::AcceptedNames,
-    header::{Header, known},
-    reading::Reading,
+use hexcab_table::{
+    DateOrders,
     times::{self, DateOrder, ParsedTime, TimeProblem},
 };
+use hexcab_types::Timestamp;
+
+use super::{RecordingError, columns::AcceptedNames, header::Header, reading::Reading};
 
 /// 2100-01-01. Later times are refused.
 const END_OF_TIME_S: i64 = 4_102_444_800;
@@ -181,61 +179,22 @@ impl<'a> DateOrderDetector<'a> {
     fn find(&self) -> Result<DateOrder, ReadError> {
         // The caller is in the middle of the file, so it is opened a second time.
         let mut rows = self.reading.open(self.path)?;
-        let mut left = DateOrder::ALL.to_vec();
-        // The first date, and the last one that excluded a possible order.
-        let mut first: Option<String> = None;
-        let mut excluding: Option<String> = None;
-        loop {
-            let row = match rows.next_row() {
-                Ok(Some(row)) => row,
-                Ok(None) => break,
-                // The caller reads this row, too, and reports it.
-                Err(ReadError::Row { .. }) => continue,
-                Err(error) => return Err(error),
-            };
-            for column in &self.columns {
-                let Some(numbers) = known(&row, column).and_then(times::ordered) else {
-                    continue;
-                };
-                let fits = |order: &DateOrder| numbers.date(*order).is_some();
-                // A date that is impossible in every order is a mistake in one row. It must not
-                // make the whole file look inconsistent.
-                if !DateOrder::ALL.iter().any(fits) {
-                    continue;
-                }
-                let description = || format!("line {} has {:?}", row.line(), row.text(column));
-                first.get_or_insert_with(description);
-                if left.iter().all(fits) {
-                    continue;
-                }
-                if !left.iter().any(fits) {
-                    let other = excluding.unwrap_or_default();
-                    let this = description();
-                    return Err(rows.file_error(format!(
-                        "{other} and {this}, so day and month are not in the same order; write all dates as 2024-05-30"
-                    )));
-                }
-                left.retain(fits);
-                excluding = Some(description());
-            }
-        }
+        let orders = rows.date_orders(&self.columns)?.unwrap_or(DateOrders {
+            possible: DateOrder::ALL.to_vec(),
+            example: String::new(),
+        });
         let is_chicago = || {
             self.columns
                 .iter()
                 .map(Column::name)
                 .any(|name| name.replace('_', " ").eq_ignore_ascii_case(MONTH_FIRST))
         };
-        let order = match left[..] {
-            [order] => order,
-            _ if left.contains(&DateOrder::MonthFirst) && is_chicago() => DateOrder::MonthFirst,
-            _ => {
-                let ways: Vec<&str> = left.iter().map(|order| order.name()).collect();
-                return Err(rows.file_error(format!(
-                    "{}, and no date in the file shows whether the day or the month is first; use --dates {}",
-                    first.unwrap_or_default(),
-                    ways.join(" or --dates ")
-                )));
-            }
+        let order = if orders.possible.contains(&DateOrder::MonthFirst) && is_chicago() {
+            DateOrder::MonthFirst
+        } else {
+            orders
+                .single(|order| format!("--dates {}", order.name()))
+                .map_err(|problem| rows.file_error(problem))?
         };
         Ok(*self.found.get_or_init(|| order))
     }

@@ -47,12 +47,6 @@ names! {
     END_LON: ["end_lon", "end_longitude"], ["end_lng"];
 }
 
-/// Values that programs write for unknown data. An empty field is also unknown.
-pub(super) const UNKNOWN: [&str; 14] = [
-    "NULL", "null", "Null", "(null)", "\\N", "None", "NaN", "nan", "NA", "N/A", "n/a", "#N/A", "-",
-    "?",
-];
-
 /// Hexcab's own column names, which `--columns` accepts.
 pub(super) fn own_names() -> Vec<&'static str> {
     ALL.iter()

@@ -69,6 +69,12 @@ pub(super) fn notes_about(not_utf8: Option<u64>, repeated: u64) -> impl Iterator
     encoding.into_iter().chain(clock)
 }
 
+pub(super) fn unused_columns(rows: &hexcab_table::Rows) -> Option<String> {
+    let unused = rows.unused_columns();
+    let names: Vec<&str> = unused.iter().map(hexcab_table::Column::name).collect();
+    hexcab_table::unused_note(&names)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

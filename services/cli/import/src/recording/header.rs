@@ -6,11 +6,7 @@ use hexcab_road::{
 };
 use hexcab_types::Point;
 
-use super::{
-    RecordingError,
-    columns::{AcceptedNames, UNKNOWN},
-    reading::Reading,
-};
+use super::{RecordingError, columns::AcceptedNames, reading::Reading};
 
 /// The header of a file, with what the user has said about it.
 #[derive(Clone, Copy)]
@@ -110,12 +106,6 @@ impl Header<'_> {
             remedy,
         }
     }
-}
-
-/// The text of a field, or `None` if the value is unknown.
-pub fn known<'a>(row: &Row<'a>, column: &Column) -> Option<&'a str> {
-    let text = row.text(column);
-    (!text.is_empty() && !UNKNOWN.contains(&text)).then_some(text)
 }
 
 #[derive(Debug, Clone)]

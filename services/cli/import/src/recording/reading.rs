@@ -3,8 +3,9 @@
 use std::{path::Path, str::FromStr};
 
 use hexcab_road::{ReadError, rows::Rows};
+use hexcab_table::times::DateOrder;
 
-use super::{columns, times::DateOrder};
+use super::columns;
 
 /// What the user has said about the files.
 #[derive(Debug, Clone, Default)]

@@ -15,7 +15,7 @@ use super::{
     Cabs, RecordingError, SkippedRows,
     clock::{DateOrderDetector, PossibleTimes, TimeColumn},
     columns, fields,
-    header::{CoordinateColumns, Header, known},
+    header::{CoordinateColumns, Header},
     plausible,
     reading::Reading,
     rounded,
@@ -81,6 +81,7 @@ pub fn rides(
     let mut notes = Vec::from_iter(rounded::spread(&mut rides));
     let repeated = columns.at.repeated() + columns.until.as_ref().map_or(0, TimeColumn::repeated);
     notes.extend(fields::notes_about(csv.not_utf8(), repeated));
+    notes.extend(fields::unused_columns(&csv));
     let unnamed = rides.iter().filter(|ride| !ride.has_cab).count();
     if columns.cab.is_some() && unnamed > 0 {
         notes.push(format!(
@@ -152,7 +153,7 @@ impl Columns {
             (at, None) => (at, track_s),
             known => known,
         };
-        let cab = self.cab.as_ref().and_then(|column| known(row, column));
+        let cab = self.cab.as_ref().and_then(|column| row.known(column));
         Ok(Ride {
             at,
             from,
@@ -179,7 +180,7 @@ impl Columns {
     ) -> Result<(Timestamp, Option<u32>), ReadError> {
         let believed = |seconds: &i64| (1..=LONGEST_S).contains(seconds);
         if let Some((column, unit_s)) = &self.duration
-            && let Some(text) = known(row, column)
+            && let Some(text) = row.known(column)
         {
             let seconds = fields::duration(text, self.end_columns.has_comma(row))
                 .map(|amount| (amount * unit_s).round() as i64)
@@ -195,7 +196,7 @@ impl Columns {
         let Some(until) = self
             .until
             .as_ref()
-            .filter(|until| known(row, until.column()).is_some())
+            .filter(|until| row.known(until.column()).is_some())
         else {
             return Ok((starts.first, None));
         };

@@ -14,7 +14,7 @@ use super::{
     Cabs, RecordedRide, RecordingError, SkippedRows,
     clock::{DateOrderDetector, TimeColumn},
     columns, fields,
-    header::{CoordinateColumns, Header, known},
+    header::{CoordinateColumns, Header},
     plausible,
     reading::Reading,
 };
@@ -67,7 +67,9 @@ pub fn shifts(
     let time_and_line = |(shift, line): &(Shift, u32)| (shift.start_at, *line);
     plausible::skip_distant_dates(&mut kept, time_and_line, times, &file, &mut skipped);
     let repeated = columns.start_at.repeated() + columns.end_at.repeated();
-    let notes = fields::notes_about(csv.not_utf8(), repeated).collect();
+    let notes = fields::notes_about(csv.not_utf8(), repeated)
+        .chain(fields::unused_columns(&csv))
+        .collect();
     report(ImportProgress::Step(&format!(
         "read {} shifts from {} rows",
         kept.len(),
@@ -157,7 +159,8 @@ impl Columns {
                 let expected = "a time between the start and eight days after it";
                 row.field_error(self.end_at.column(), expected)
             })?;
-        let cab = known(row, &self.cab)
+        let cab = row
+            .known(&self.cab)
             .ok_or_else(|| row.field_error(&self.cab, "the name of the cab"))?;
         let shift = Shift {
             start_at,

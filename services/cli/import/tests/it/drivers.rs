@@ -214,3 +214,21 @@ fn an_ambiguous_file_is_refused_with_the_option_to_use() {
     assert_eq!(read.drivers, read_as(CLEAN, &[], None).unwrap().drivers);
     assert!(column_name("age=Alter").is_err());
 }
+
+#[test]
+fn no_expiry_is_dropped_and_other_unused_columns_are_listed() {
+    let american = CLEAN
+        .replace("insurance_expires", "Insurance expiration date,Remarks")
+        .replace("driving_licence_", "Driver's license ")
+        .replace("wheelchair_access", "Wheelchair accessible");
+    let read = read_as(american, &[], None).unwrap();
+    assert_eq!(read.drivers, read_as(CLEAN, &[], None).unwrap().drivers);
+    assert_eq!(read.unused_columns, ["Remarks"]);
+
+    let unknown = CLEAN.replace("insurance_expires", "Expiry of the policy");
+    let refused = read_as(unknown, &[], None).unwrap_err();
+    assert!(
+        refused.contains("\"Expiry of the policy\" would be ignored"),
+        "{refused}"
+    );
+}

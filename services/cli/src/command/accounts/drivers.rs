@@ -6,10 +6,11 @@
 use std::process::ExitCode;
 
 use anyhow::{Context as _, ensure};
+use hexcab_chassis::client::Channel;
 use hexcab_cities::City;
 use hexcab_import::drivers::{DriverLine, ReadOptions, read};
 use hexcab_proto::identity::v1::{
-    Document, ImportDriversRequest, ImportedDriver, NewDriver, Vehicle,
+    CheckDriverImportRequest, Document, ImportDriversRequest, ImportedDriver, NewDriver, Vehicle,
     driver_service_client::DriverServiceClient,
 };
 use hexcab_stack::folder::CityFile;
@@ -73,16 +74,8 @@ async fn run_import(
         is_known
     });
     for batch in drivers.chunks(BATCH) {
-        let request = ImportDriversRequest {
-            request_id: Uuid::now_v7().to_string(),
-            drivers: batch.iter().map(new_driver).collect(),
-            fleet: arguments
-                .fleet
-                .as_ref()
-                .map(FleetId::name)
-                .unwrap_or_default(),
-        };
-        let response = identity.import_drivers(request).await.map_err(|status| {
+        let new = batch.iter().map(new_driver).collect();
+        let imported = send(&mut identity, new, arguments).await.map_err(|status| {
             let problem = status.message();
             let done = summary.created;
             anyhow::anyhow!(
@@ -90,7 +83,6 @@ async fn run_import(
                 status.code()
             )
         })?;
-        let imported = response.into_inner().drivers;
         ensure!(
             imported.len() == batch.len(),
             "the response of identity does not have a result for each driver"
@@ -99,8 +91,40 @@ async fn run_import(
             summary.add(&format!("{name}:{}", line.line), imported);
         }
     }
+    if arguments.dry_run {
+        println!("Dry run: nothing was changed. An import would have this result:");
+    }
     print(&summary);
+    if let Some(note) = hexcab_road::rows::unused_note(&file.unused_columns) {
+        println!("note: {note}");
+    }
     Ok(crate::command::exit_code(summary.refused.is_empty()))
+}
+
+async fn send(
+    identity: &mut DriverServiceClient<Channel>,
+    drivers: Vec<NewDriver>,
+    arguments: &ImportDriversArguments,
+) -> Result<Vec<ImportedDriver>, tonic::Status> {
+    let fleet = arguments
+        .fleet
+        .as_ref()
+        .map(FleetId::name)
+        .unwrap_or_default();
+    if arguments.dry_run {
+        let request = CheckDriverImportRequest { drivers, fleet };
+        return Ok(identity
+            .check_driver_import(request)
+            .await?
+            .into_inner()
+            .drivers);
+    }
+    let request = ImportDriversRequest {
+        request_id: Uuid::now_v7().to_string(),
+        drivers,
+        fleet,
+    };
+    Ok(identity.import_drivers(request).await?.into_inner().drivers)
 }
 
 impl ImportSummary {

@@ -226,6 +226,9 @@ pub async fn driver_amounts(databases: &mut Databases) -> anyhow::Result<Vec<Dri
          UNION ALL
          SELECT 'drivers/' || driver, currency, sum(amount_minor)::bigint FROM driver_payments GROUP BY driver, currency
          UNION ALL
+         SELECT 'drivers/' || i.driver, i.currency, i.charge_minor FROM account_rides a JOIN intents i USING (trip)
+         WHERE a.moved_at IS NOT NULL AND i.method = 'CASH'
+         UNION ALL
          SELECT 'drivers/' || driver, currency, -amount_minor FROM payout_lines WHERE state = 'PAID'
          UNION ALL
          SELECT account::text, currency::text, -sum(CASE side WHEN 'credit' THEN posted_minor ELSE -posted_minor END)::bigint

@@ -29,6 +29,12 @@ pub enum Edit {
         #[serde(default)]
         steps: Vec<NewSteps>,
     },
+    /// Adds a vehicle type. The services refuse the file until they are restarted, and keep the
+    /// rules before it.
+    AddProduct {
+        /// The new vehicle type.
+        product: NewProduct,
+    },
     /// Adds a tariff. One with other rates or a fixed price goes above the others, except for those
     /// that could then never apply.
     AddTariff {
@@ -74,12 +80,31 @@ pub enum Edit {
 #[serde(deny_unknown_fields)]
 pub struct NewValue {
     /// Its place in `city.toml`: a name, the seats, the fare or the meter of a product,
-    /// `quote_ttl_s`, or a rule of `surge`, `dispatch`, `trip`, `shifts` or `reposition`.
+    /// `quote_ttl_s`, or a rule of `surge`, `dispatch`, `trip`, `shifts`, `reposition` or `company`.
+    /// `company.address` has one line of the address on each line.
     #[schemars(example = &"products.standard.fare.base_minor")]
     pub key: String,
     /// The value. The unit is the last part of the key, and shares are in basis points.
     #[schemars(example = &"250")]
     pub value: String,
+}
+
+/// A vehicle type with the prices of another one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewProduct {
+    /// Its id in the API and in files.
+    #[schemars(example = &"van")]
+    pub id: String,
+    /// The name that riders see.
+    #[schemars(example = &"Van")]
+    pub name: String,
+    /// The number of seats for riders.
+    #[schemars(example = 8)]
+    pub seats: u8,
+    /// The id of the product whose fare it gets.
+    #[schemars(example = &"standard")]
+    pub like: String,
 }
 
 /// All distance steps of a fare.
@@ -152,6 +177,10 @@ pub fn apply(
             for of_product in steps {
                 values::set_steps(file, of_product, start)?;
             }
+        }
+        Edit::AddProduct { product } => {
+            start.require_at_once("a new vehicle type")?;
+            values::add_product(file, product)?;
         }
         Edit::AddTariff { tariff } => tariffs::add(file, tariff, start)?,
         Edit::ReplaceTariff { position, tariff } => {

@@ -18,6 +18,8 @@ pub struct RideFacts {
     pub legs: Vec<DrivenLeg>,
     /// The distance between the pickup and the car when the ride began, in metres.
     pub start_distance_m: Option<f64>,
+    /// The city's country, which decides the units.
+    pub country: Option<String>,
 }
 
 /// A part of the car's way.
@@ -41,7 +43,8 @@ pub fn render(
     ride: &RideFacts,
     languages: &ReceiptLanguages,
 ) -> String {
-    let english = Locale::new(languages, &PreferredLanguages::default());
+    let english =
+        Locale::new(languages, &PreferredLanguages::default()).in_country(ride.country.as_deref());
     let zone = receipt.time_zone.parse().unwrap_or(chrono_tz::UTC);
     let time = |at: Timestamp| {
         let text = at.with_timezone(&zone).format("%Y-%m-%d %H:%M:%S %Z");
@@ -64,7 +67,7 @@ pub fn render(
     content += "</section>";
     if !ride.legs.is_empty() {
         content += "<section><h2>Positions of the car</h2><table><thead><tr><th scope=\"col\">Part</th><th scope=\"col\">From</th>\
-                    <th scope=\"col\">To</th><th scope=\"col\">km</th></tr></thead><tbody>";
+                    <th scope=\"col\">To</th><th scope=\"col\">Distance</th></tr></thead><tbody>";
         let position = |position: &CarPosition| {
             let [lon, lat] = position.place;
             format!("{}<br>{lat:.5}, {lon:.5}", time(position.at))
@@ -77,17 +80,18 @@ pub fn render(
             };
             let _ = write!(
                 content,
-                "<tr><th scope=\"row\">{name}</th><td>{}</td><td>{}</td><td>{:.1}</td></tr>",
+                "<tr><th scope=\"row\">{name}</th><td>{}</td><td>{}</td><td>{}</td></tr>",
                 position(&leg.from),
                 position(&leg.to),
-                leg.distance_m / 1_000.0
+                english.kilometres(leg.distance_m.round() as i32)
             );
         }
         content += "</tbody></table>";
         if let Some(metres) = ride.start_distance_m {
             let _ = write!(
                 content,
-                "<p>When the ride began, the car was {metres:.0} m from the pickup that the rider had chosen.</p>"
+                "<p>When the ride began, the car was {} from the pickup that the rider had chosen.</p>",
+                english.short_distance(metres)
             );
         }
         content += "</section>";

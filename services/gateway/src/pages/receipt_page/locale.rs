@@ -4,11 +4,12 @@
 
 use std::collections::BTreeMap;
 
-use chrono::{Datelike as _, Timelike as _};
+use chrono::Datelike as _;
 use chrono_tz::Tz;
 use hexcab_cities::messages::ReceiptLanguages;
 use hexcab_proto::common::v1::Money;
 use hexcab_types::Currency;
+use hexcab_types::conventions::Conventions;
 use serde::{
     Deserialize,
     de::value::{Error, MapDeserializer},
@@ -86,6 +87,7 @@ pub struct Locale {
     lines: BTreeMap<String, String>,
     /// The codes and names of the city's other languages.
     pub(super) others: Vec<(String, String)>,
+    pub(super) conventions: Conventions,
 }
 
 impl Locale {
@@ -107,6 +109,15 @@ impl Locale {
             texts: texts.expect("every language has all texts of the built-in English file"),
             lines: chosen.lines.iter().map(escape).collect(),
             others: others.collect(),
+            conventions: Conventions::default(),
+        }
+    }
+
+    /// With the distances and times of the city's country.
+    pub fn in_country(self, country: Option<&str>) -> Self {
+        Self {
+            conventions: Conventions::new(country.unwrap_or_default()),
+            ..self
         }
     }
 
@@ -174,15 +185,29 @@ impl Locale {
         }
     }
 
-    /// `4.2 km`
+    /// `4.2 km` or `2.6 mi`
     pub fn kilometres(&self, metres: i32) -> String {
-        let tenths = (metres + 50) / 100;
+        let (unit, tenth_m) = if self.conventions.has_miles {
+            ("mi", 160.9344)
+        } else {
+            ("km", 100.0)
+        };
+        let tenths = (f64::from(metres) / tenth_m).round() as i32;
         format!(
-            "{}{}{} km",
+            "{}{}{} {unit}",
             tenths / 10,
             self.texts.decimal_separator,
             tenths % 10
         )
+    }
+
+    /// `40 m` or `131 ft`
+    pub fn short_distance(&self, metres: f64) -> String {
+        if self.conventions.has_miles {
+            format!("{:.0} ft", metres / 0.3048)
+        } else {
+            format!("{metres:.0} m")
+        }
     }
 
     /// `13 min`
@@ -211,7 +236,7 @@ impl Locale {
 
     /// `22 December 2026, 14:05`
     pub fn date_time(&self, at: Option<prost_types::Timestamp>, zone: Tz) -> String {
-        format!("{}, {}", self.date(at, zone), time(at, zone))
+        format!("{}, {}", self.date(at, zone), self.time(at, zone))
     }
 
     /// `22 December 2026, 14:05–14:19`, with both dates if the period contains midnight.
@@ -223,17 +248,17 @@ impl Locale {
     ) -> String {
         let from_text = self.date_time(from, zone);
         if self.date(from, zone) == self.date(to, zone) {
-            format!("{from_text}–{}", time(to, zone))
+            format!("{from_text}–{}", self.time(to, zone))
         } else {
             format!("{from_text} – {}", self.date_time(to, zone))
         }
     }
-}
 
-/// `14:05`
-fn time(at: Option<prost_types::Timestamp>, zone: Tz) -> String {
-    let Some(at) = instant(at).map(|at| at.with_timezone(&zone)) else {
-        return String::new();
-    };
-    format!("{:02}:{:02}", at.hour(), at.minute())
+    /// `14:05` or `2:05 PM`
+    fn time(&self, at: Option<prost_types::Timestamp>, zone: Tz) -> String {
+        let format = self.conventions.time_format();
+        instant(at)
+            .map(|at| at.with_timezone(&zone).format(format).to_string())
+            .unwrap_or_default()
+    }
 }

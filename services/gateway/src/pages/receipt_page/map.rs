@@ -8,16 +8,16 @@ use hexcab_basemap::{
 };
 use hexcab_proto::{common::v1::LatLng, payment::v1::ReceiptRoute};
 
-use super::{Addresses, locale::Texts};
+use super::{Addresses, Locale};
 
 /// The size of the drawing in its own units. Text and lines keep their size when it is scaled.
 const WIDTH: f64 = 640.0;
 const HEIGHT: f64 = 260.0;
 /// Free space around the route.
 const MARGIN: f64 = 36.0;
-/// The widths of the grid's squares in metres. The narrowest one is used that is at least
-/// [`SQUARE_MIN`] wide.
-const SQUARES_M: [u32; 12] = [
+/// The widths of the grid's squares in thousandths of a kilometre or mile. The narrowest one is
+/// used that is at least [`SQUARE_MIN`] wide.
+const SQUARES: [u32; 12] = [
     50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, 20_000, 50_000, 100_000, 200_000,
 ];
 const SQUARE_MIN: f64 = 40.0;
@@ -108,7 +108,8 @@ pub fn tiles(route: &ReceiptRoute, fastest_way: &[LatLng]) -> Vec<TileId> {
 
 /// Draws the driven way, or if it is unknown the fastest one as a dashed line. Returns `None`
 /// without both.
-pub fn draw(route: &ReceiptRoute, addresses: &Addresses, texts: &Texts) -> Option<String> {
+pub fn draw(route: &ReceiptRoute, addresses: &Addresses, locale: &Locale) -> Option<String> {
+    let texts = &locale.texts;
     let line = shown_line(route, &addresses.fastest_way);
     let projection = Projection::new(line)?;
     let points: String = line
@@ -127,7 +128,7 @@ pub fn draw(route: &ReceiptRoute, addresses: &Addresses, texts: &Texts) -> Optio
         (&texts.route_unknown, "way unknown")
     };
     let (ground, caption) = if addresses.tiles.is_empty() {
-        let (grid, square) = grid(projection.scale / projection.parallel_m);
+        let (grid, square) = grid(projection.scale / projection.parallel_m, locale);
         (grid, format!("{label}. {}: {square}", texts.grid))
     } else {
         let images: String = addresses
@@ -149,13 +150,15 @@ pub fn draw(route: &ReceiptRoute, addresses: &Addresses, texts: &Texts) -> Optio
 }
 
 /// Lines between squares, and the width of a square. `scale` is the units of the drawing in a metre.
-fn grid(scale: f64) -> (String, String) {
-    let is_wide = |metres: &u32| f64::from(*metres) * scale >= SQUARE_MIN;
-    let metres = SQUARES_M
+fn grid(scale: f64, locale: &Locale) -> (String, String) {
+    let has_miles = locale.conventions.has_miles;
+    let scale = if has_miles { scale * 1.609_344 } else { scale };
+    let is_wide = |size: &u32| f64::from(*size) * scale >= SQUARE_MIN;
+    let square = SQUARES
         .into_iter()
         .find(is_wide)
-        .unwrap_or(SQUARES_M[SQUARES_M.len() - 1]);
-    let width = (f64::from(metres) * scale).max(SQUARE_MIN);
+        .unwrap_or(SQUARES[SQUARES.len() - 1]);
+    let width = (f64::from(square) * scale).max(SQUARE_MIN);
     let mut path = String::new();
     for (size, draw) in [(WIDTH, 'V'), (HEIGHT, 'H')] {
         // From the middle, so that the grid is symmetric.
@@ -168,9 +171,10 @@ fn grid(scale: f64) -> (String, String) {
             at += width;
         }
     }
-    let shown = match metres {
-        ..1_000 => format!("{metres} m"),
-        _ => format!("{} km", metres / 1_000),
+    let shown = match square {
+        _ if has_miles => format!("{} mi", locale.hundredths(square.cast_signed() / 10)),
+        ..1_000 => format!("{square} m"),
+        _ => format!("{} km", square / 1_000),
     };
     (format!("<path class=\"grid\" d=\"{path}\"/>"), shown)
 }

@@ -328,7 +328,7 @@ fn a_route_of_any_size_fits_into_the_drawing() {
             ..ReceiptRoute::default()
         };
         assert!(tiles(&route, &known.fastest_way).len() <= 8);
-        let drawing = map::draw(&route, &known, &built_in("en").texts).unwrap();
+        let drawing = map::draw(&route, &known, &built_in("en")).unwrap();
         let (_, points) = drawing.split_once("points=\"").unwrap();
         let points = points.split_once('"').unwrap().0;
         for point in points.split(' ') {

@@ -26,7 +26,8 @@ use crate::{
         Shared,
         errors::NOT_CONFIGURED,
         input::{
-            Body, Caller, DriverInPath, IdempotencyKey, LoggedIn, OfFleet, Operator, RiderInPath,
+            self, Body, Caller, DriverInPath, IdempotencyKey, LoggedIn, OfFleet, Operator,
+            RiderInPath,
         },
         route::{Route, get, put},
     },
@@ -50,6 +51,11 @@ pub fn routes() -> Vec<Route> {
             .fails(NOT_CONFIGURED)
     };
     vec![
+        get("/v1/account/name", Access::Rider, own_name, "Get your name").calls(&["RiderService/GetRiders"]).fails(NOT_CONFIGURED),
+        put("/v1/account/name", Access::Rider, rename_own, "Set your name")
+            .details("Your driver and the operators see it.")
+            .calls(&["RiderService/RenameRider"])
+            .fails(NOT_CONFIGURED),
         get("/v1/operator/riders/{id}", READS, show, "Get the phone number and the name of a rider")
             .for_fleets(FleetRule::Caller)
             .details(
@@ -82,7 +88,7 @@ pub struct RiderContact {
     /// The phone number; empty if it belongs to another person, or if your role may not read it.
     #[schemars(example = &"+14155550100")]
     phone: String,
-    /// The name, if an operator wrote one.
+    /// The name, if the rider or an operator has entered one.
     #[schemars(example = &"Ana Silva")]
     name: Option<String>,
     /// When the account was created.
@@ -158,6 +164,48 @@ pub async fn rename(
         .rider
         .ok_or_else(Problem::internal)?;
     Ok(Json(rider.into()))
+}
+
+/// A rider's name.
+#[derive(Serialize, JsonSchema)]
+pub struct OwnName {
+    /// Null if neither the rider nor an operator has entered one.
+    #[schemars(example = &"Ana")]
+    name: Option<String>,
+}
+
+/// `GET /v1/account/name`
+pub async fn own_name(
+    State(gateway): Shared,
+    input::Rider(rider): input::Rider,
+) -> Result<Json<OwnName>, Problem> {
+    let request = GetRidersRequest {
+        names: vec![rider.name()],
+    };
+    let riders = &gateway.peers.identity()?.riders;
+    let found = call!(riders, get_riders(request)).await?.riders.pop();
+    Ok(Json(OwnName {
+        name: found.and_then(|rider| non_empty(rider.full_name)),
+    }))
+}
+
+/// `PUT /v1/account/name`
+pub async fn rename_own(
+    State(gateway): Shared,
+    input::Rider(rider): input::Rider,
+    key: IdempotencyKey,
+    Body(body): Body<NameBody>,
+) -> Result<Json<OwnName>, Problem> {
+    let request = RenameRiderRequest {
+        request_id: key.or_generate().to_string(),
+        name: rider.name(),
+        full_name: body.name.into(),
+    };
+    let riders = &gateway.peers.identity()?.riders;
+    let renamed = call!(riders, rename_rider(request)).await?.rider;
+    Ok(Json(OwnName {
+        name: renamed.and_then(|rider| non_empty(rider.full_name)),
+    }))
 }
 
 /// The phone number of an account.

@@ -3,7 +3,7 @@
 //!
 //! - [`balance`]: what a customer owes and has ordered
 //! - [`bank`]: statements of the bank; [`card`]: payments by card
-//! - [`correction`]: replacing an invoice
+//! - [`preview`]: what an invoice would say; [`correction`]: replacing one
 //! - [`files`]: the files of an invoice, and its page for the customer
 
 mod balance;
@@ -11,6 +11,7 @@ mod bank;
 mod card;
 mod correction;
 mod files;
+mod preview;
 
 use std::num::NonZeroU32;
 
@@ -112,6 +113,7 @@ pub fn routes() -> Vec<Route> {
         .calls(&["InvoiceService/RecordInvoicePayment"]),
     ];
     own.into_iter()
+        .chain(preview::routes())
         .chain(correction::routes())
         .chain(files::routes())
         .chain(card::routes())
@@ -160,6 +162,9 @@ struct InvoicesQuery {
     /// Only those of this city.
     #[serde(default)]
     city: Label,
+    /// Only those whose number contains this text.
+    #[serde(default)]
+    number: Label,
     /// Only invoices in this state, and no credit notes. Overdue invoices are also open.
     #[serde(default, deserialize_with = "optional_enum_value")]
     #[schemars(with = "Option<EnumName<InvoiceState>>")]
@@ -187,6 +192,7 @@ async fn list(
     let request = ListInvoicesRequest {
         customer: query.customer.map(CustomerId::name).unwrap_or_default(),
         city: query.city.into(),
+        number: query.number.into(),
         state: query.state.unwrap_or_default().into(),
         page_size: 0,
         page_token: query.page_token,
@@ -240,13 +246,17 @@ struct NewCreditNote {
     /// Why the customer gets credit. It stands on the credit note.
     #[schemars(example = &"The ride was billed by mistake")]
     reason: Line<200>,
-    /// Credits everything that is not credited yet. Either this or `rides` is required.
+    /// Credits everything that is not credited yet. Exactly one of this, `rides` and `amount` is
+    /// required.
     #[serde(default)]
     #[schemars(example = true)]
     whole_invoice: bool,
     /// The rides to credit, each once.
     #[serde(default)]
     rides: Vec<RideCredit>,
+    /// An amount with tax that belongs to no ride, such as a deducted discount or a bank fee.
+    #[serde(default)]
+    amount: Option<AmountParam>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -278,6 +288,7 @@ async fn credit(
         invoice: invoice.name(),
         rides: rides.collect(),
         whole_invoice: body.whole_invoice,
+        amount: body.amount.map(Into::into),
         reason: body.reason.into(),
         operator: operator.name(),
     };

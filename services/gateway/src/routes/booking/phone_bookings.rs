@@ -12,7 +12,7 @@ use hexcab_proto::{
     payment::v1::ListCardsRequest,
     trip::v1::{CreateTripRequest, PaymentMethod},
 };
-use hexcab_types::{CardId, RiderId, Timestamp, id::FleetId};
+use hexcab_types::{CardId, RiderId, Timestamp, TripId, id::FleetId};
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -48,7 +48,7 @@ use crate::{
     },
     workflows::{
         on_account::{self, AccountOrder, OrderedBy, payer_of_quotes},
-        order::{OrderDetails, create_trip, payment_in_car},
+        order::{OrderDetails, create_trip, payment_in_car, replace},
         phone_rider::{PhoneRider, caller_phone, for_operator, rider_of, rider_to_quote},
         quote_request::{QuoteRequest, create_quote},
         trip_payment::{self, DEBTS_OPEN, pickup_price},
@@ -81,8 +81,10 @@ pub fn routes() -> Vec<Route> {
                 "CustomerService/FindPayer",
                 "CustomerService/AuthorizeOrder",
                 "CreditService/ReserveCredit",
+                "TripService/GetTrip",
+                "TripService/ForceEndTrip",
             ])
-            .fails(&[trip_payment::CARDS_NOT_TAKEN, (StatusCode::CONFLICT, DEBTS_OPEN), NO_IDENTITY, on_account::DESTINATION_REQUIRED]),
+            .fails(&[trip_payment::CARDS_NOT_TAKEN, (StatusCode::CONFLICT, DEBTS_OPEN), NO_IDENTITY, on_account::DESTINATION_REQUIRED, replace::NOT_EDITABLE]),
     ]
 }
 
@@ -207,6 +209,12 @@ pub struct PhoneOrder {
     /// trip needs a pickup time, which is then an estimate.
     #[serde(default)]
     waits_for_call: bool,
+    /// The id of this caller's trip that the order corrects. That trip is cancelled without a fee
+    /// and without a message to the rider. It stays as it is if the order is refused. Only the
+    /// host fleet can send this.
+    #[serde(default)]
+    #[schemars(with = "Option<Uuid>")]
+    replaces: Option<TripId>,
 }
 
 impl HasQuote for PhoneOrder {
@@ -224,8 +232,28 @@ pub async fn book(
     details: ActionDetails,
     Quoted(body, quote): Quoted<PhoneOrder>,
 ) -> Result<Created<OperatorTripView>, Problem> {
-    let request_id = key.id()?.to_string();
+    let id = key.id()?;
+    let request_id = id.to_string();
     let quote = &quote;
+    let replaced = match body.replaces {
+        None => None,
+        Some(_) if fleet.is_some() => {
+            return Err(Problem::field(
+                "replaces",
+                "is only for operators of the host fleet",
+            ));
+        }
+        Some(id) => Some(replace::editable(&gateway, id).await?),
+    };
+    if replaced
+        .as_ref()
+        .is_some_and(|old| old.rider != quote.claims().rider.name())
+    {
+        return Err(Problem::field(
+            "replaces",
+            "is a trip of another caller; cancel it and book a new one",
+        ));
+    }
     let caller = PhoneRider {
         phone: caller_phone(&gateway, &body.phone, Some(quote.claims().city.as_str()))?,
         name: body.name,
@@ -270,6 +298,9 @@ pub async fn book(
     };
     let trip = create_trip(&gateway, request, account.as_ref()).await?;
     details.set_object(&trip.name);
+    if let Some(old) = &replaced {
+        replace::finish(&gateway, old, &trip, operator, id).await?;
+    }
     Ok(Created(OperatorTripView::with_phone(&trip)))
 }
 

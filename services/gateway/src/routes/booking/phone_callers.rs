@@ -26,7 +26,7 @@ use crate::{
         fleet_access::{self, FleetRule, Relation},
     },
     gateway::Gateway,
-    lookups::order_forms::order_forms,
+    lookups::order_forms::{order_forms, order_forms_of_phone},
     peers::RIDER_STATES,
     rest::{
         Shared,
@@ -119,6 +119,10 @@ pub async fn find(
         }
     }
     let Some(rider) = found.rider else {
+        let customers = match fleet {
+            Some(_) => Vec::new(),
+            None => or_none(order_forms_of_phone(&gateway.peers, found.phone.clone()).await),
+        };
         return Ok(Json(CallerView {
             phone: found.phone,
             rider: None,
@@ -126,7 +130,7 @@ pub async fn find(
             open_trips: Vec::new(),
             addresses: Vec::new(),
             cards: Vec::new(),
-            customers: Vec::new(),
+            customers,
         }));
     };
     details.set_object(&rider.name);
@@ -190,10 +194,12 @@ async fn customers(gateway: &Gateway, rider: &str) -> Vec<OrderFormView> {
     let Ok(rider) = RiderId::from_name(rider) else {
         return Vec::new();
     };
-    order_forms(&gateway.peers, rider)
-        .await
-        .unwrap_or_else(|problem| {
-            tracing::warn!(%problem, "identity cannot list the customers of a caller");
-            Vec::new()
-        })
+    or_none(order_forms(&gateway.peers, rider).await)
+}
+
+fn or_none(forms: Result<Vec<OrderFormView>, Problem>) -> Vec<OrderFormView> {
+    forms.unwrap_or_else(|problem| {
+        tracing::warn!(%problem, "identity cannot list the customers of a caller");
+        Vec::new()
+    })
 }

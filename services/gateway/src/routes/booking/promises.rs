@@ -3,6 +3,7 @@
 
 use axum::{Json, extract::State};
 use hexcab_proto::{
+    common::v1::LatLng,
     convert::to_timestamp,
     trip::v1::{
         ConfirmPromiseRequest, EndPromiseRequest, ListBookingsRequest, PromiseTripRequest,
@@ -31,7 +32,11 @@ use crate::{
         route::{Route, get, post},
     },
     sessions::trip_cache::current_driver,
-    views::trip::{OperatorTripView, TripView},
+    views::{
+        PointView,
+        place::OrderView,
+        trip::{OperatorTripView, TripView},
+    },
 };
 
 /// Number of trips per page.
@@ -113,8 +118,26 @@ pub async fn open(
     Ok(Json(page_of(page, |trip| TripView {
         // Only the driver of a trip may read the rider's note.
         note_to_driver: None,
+        order: OrderView::for_all_drivers(trip),
+        pickup: trip.pickup.map(roughly),
+        dropoff: trip
+            .dropoff
+            .filter(|_| !trip.has_no_destination)
+            .map(roughly),
+        driver_earns: trip.driver_pay.clone().map(Into::into),
         ..TripView::for_other_driver(trip)
     })))
+}
+
+/// A point within about 300 m, which tells a driver the distance but not the house.
+fn roughly(at: LatLng) -> PointView {
+    const STEP_E7: i32 = 50_000;
+    let round = |e7: i32| (e7 + e7.signum() * STEP_E7 / 2) / STEP_E7 * STEP_E7;
+    LatLng {
+        lat_e7: round(at.lat_e7),
+        lon_e7: round(at.lon_e7),
+    }
+    .into()
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -138,7 +161,10 @@ pub async fn own(
         ..ListBookingsRequest::default()
     };
     let page = gateway.peers.list_bookings(request).await?;
-    Ok(Json(page_of(page, TripView::for_driver)))
+    Ok(Json(page_of(page, |trip| TripView {
+        driver_earns: trip.driver_pay.clone().map(Into::into),
+        ..TripView::for_driver(trip)
+    })))
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -143,10 +143,10 @@ async fn free_driver(
 /// Whether the trip cannot be offered to this driver again. The trip service decides; this is what
 /// it says about the trip.
 fn is_excluded(trip: &TripProto, driver: &str) -> bool {
-    use hexcab_proto::trip::v1::ExclusionReason::{TimedOut, Withdrawn};
+    use hexcab_proto::trip::v1::ExclusionReason::{Reassigned, TimedOut, Withdrawn};
     trip.exclusions
         .iter()
-        .any(|it| it.driver == driver && ![TimedOut, Withdrawn].contains(&it.reason()))
+        .any(|it| it.driver == driver && ![TimedOut, Withdrawn, Reassigned].contains(&it.reason()))
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

@@ -1,5 +1,6 @@
 //! The routes about drivers: their own profile, and the decisions of operators.
 
+mod file;
 mod import;
 
 use axum::{Json, extract::State};
@@ -84,7 +85,10 @@ pub fn routes() -> Vec<Route> {
             "A driver whose phone number has already applied or was imported stays as they are, so a request can be repeated \
              after its mistakes were corrected.",
         )
-        .calls(&["DriverService/ImportDrivers"]),
+        .calls(&["DriverService/ImportDrivers", "DriverService/CheckDriverImport"]),
+        post("/v1/operator/driver-files", WRITE, file::read, "Read the drivers in a CSV file")
+            .details("The body is the file. Nothing is saved: send the drivers of its lines to `POST /v1/operator/drivers`.")
+            .takes_upload(),
         get(
             "/v1/operator/drivers/{id}",
             READ,

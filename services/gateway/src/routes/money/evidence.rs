@@ -59,14 +59,16 @@ pub async fn evidence(
     let addresses = addresses(&gateway, &receipt).await;
     let legs = driven_legs(&gateway, id, &trip).await;
     let languages = receipt_languages(&gateway.shown_cities, &receipt.city);
-    let page = evidence::render(&receipt, &addresses, &facts(&trip, &legs), languages);
+    let country = gateway.shown_cities.country(Some(&receipt.city));
+    let facts = facts(&trip, &legs, country);
+    let page = evidence::render(&receipt, &addresses, &facts, languages);
     Ok(EvidenceFile {
         name: format!("evidence-{}.html", receipt.number),
         page,
     })
 }
 
-fn facts(trip: &TripState, legs: &[Leg]) -> RideFacts {
+fn facts(trip: &TripState, legs: &[Leg], country: Option<String>) -> RideFacts {
     let times = [
         ("Ordered by the rider", trip.create_time),
         ("Accepted by the driver", trip.accept_time),
@@ -90,6 +92,7 @@ fn facts(trip: &TripState, legs: &[Leg]) -> RideFacts {
             .zip(start)
             .map(|(pickup, start)| pickup.distance_m(start)),
         legs,
+        country,
     }
 }
 

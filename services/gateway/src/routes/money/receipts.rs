@@ -160,8 +160,9 @@ pub async fn page(
             let mut addresses = addresses(&gateway, &receipt).await;
             addresses.tiles = map_tiles(&gateway, &receipt, &addresses.fastest_way).await;
             let languages = receipt_languages(&gateway.shown_cities, &receipt.city);
-            let page =
-                receipt_page::render(&receipt, &addresses, &Locale::new(languages, &preferred));
+            let country = gateway.shown_cities.country(Some(&receipt.city));
+            let locale = Locale::new(languages, &preferred).in_country(country.as_deref());
+            let page = receipt_page::render(&receipt, &addresses, &locale);
             (StatusCode::OK, page)
         }
         Err(problem) => {

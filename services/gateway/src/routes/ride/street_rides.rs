@@ -90,6 +90,7 @@ pub async fn start(
         product,
         pickup: Some(pickup.into()),
         has_no_destination: true,
+        is_street_hail: true,
         // The ride of a partner fleet's driver belongs to that fleet.
         needs: features
             .iter()

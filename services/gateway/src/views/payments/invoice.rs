@@ -195,7 +195,7 @@ pub struct BankEntryView {
     /// The day on which the bank booked it.
     #[schemars(with = "NaiveDate")]
     booked_on: String,
-    /// The amount.
+    /// The amount. It is negative for a reversal, which takes a transfer back.
     amount: Option<MoneyView>,
     /// The name of the payer, as the bank has it.
     #[schemars(example = &"Example Clinic")]

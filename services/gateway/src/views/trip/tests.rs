@@ -139,12 +139,13 @@ fn an_open_order_has_no_dropoff() {
 }
 
 #[test]
-fn the_car_has_changed_only_if_its_driver_came_by_an_exchange() {
-    use ExclusionReason::{Declined, Exchanged, Released};
+fn the_car_has_changed_only_if_its_driver_came_by_an_exchange_or_a_reassignment() {
+    use ExclusionReason::{Declined, Exchanged, Reassigned, Released};
     for (reasons, expected) in [
         (&[Declined][..], false),
         (&[Declined, Exchanged], true),
         (&[Exchanged, Released], false),
+        (&[Reassigned, Declined], true),
     ] {
         let lost = |reason: &ExclusionReason| Exclusion {
             reason: (*reason).into(),

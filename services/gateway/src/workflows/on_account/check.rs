@@ -73,6 +73,36 @@ pub(super) async fn check_rules(
     order: &AccountOrder,
     ride: &OrderedRide,
 ) -> Result<AuthorizeOrderResponse, Problem> {
+    let limits = authorize(gateway, order, ride).await?;
+    check_quote(ride, &limits)?;
+    Ok(limits)
+}
+
+/// Checks the cost centre and the fields for a ride that has already been driven.
+///
+/// # Errors
+/// The refusal of identity.
+pub async fn billing_of_finished(
+    gateway: &Gateway,
+    order: &AccountOrder,
+    trip: &hexcab_proto::trip::v1::Trip,
+) -> Result<hexcab_proto::common::v1::Billing, Problem> {
+    let started_at = crate::views::instant(trip.start_time).unwrap_or_else(|| gateway.clock.now());
+    let ride = OrderedRide {
+        former_price_minor: None,
+        ..OrderedRide::changed(trip, None, started_at)
+    };
+    authorize(gateway, order, &ride)
+        .await?
+        .billing
+        .ok_or_else(Problem::internal)
+}
+
+async fn authorize(
+    gateway: &Gateway,
+    order: &AccountOrder,
+    ride: &OrderedRide,
+) -> Result<AuthorizeOrderResponse, Problem> {
     let zone = shown_city(gateway, &ride.city)?.rules().time_zone;
     let local = ride.pickup_at.with_timezone(&zone);
     let request = AuthorizeOrderRequest {
@@ -88,9 +118,7 @@ pub(super) async fn check_rules(
         is_change: ride.former_price_minor.is_some(),
     };
     let customers = &gateway.peers.identity()?.customers;
-    let limits = call!(customers, authorize_order(request)).await?;
-    check_quote(ride, &limits)?;
-    Ok(limits)
+    call!(customers, authorize_order(request)).await
 }
 
 fn check_quote(ride: &OrderedRide, limits: &AuthorizeOrderResponse) -> Result<(), Problem> {

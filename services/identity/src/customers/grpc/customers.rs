@@ -204,9 +204,14 @@ impl CustomerService for CustomerApi {
         request: Request<pb::ListMembershipsRequest>,
     ) -> Result<Response<pb::ListMembershipsResponse>, Status> {
         let request = request.get_ref();
-        let rider = name(&request.rider, "rider")?;
-        let email = optional::<Email>(&request.confirmed_email, "confirmed_email")?;
-        let found = self.store().memberships(rider, email.as_ref(), None).await;
+        let found = match optional::<hexcab_phone::Phone>(&request.phone, "phone")? {
+            Some(phone) => self.store().memberships_of_phone(&phone.to_string()).await,
+            None => {
+                let rider = name(&request.rider, "rider")?;
+                let email = optional::<Email>(&request.confirmed_email, "confirmed_email")?;
+                self.store().memberships(rider, email.as_ref(), None).await
+            }
+        };
         let memberships = found
             .map_err(Failure::from)?
             .into_iter()

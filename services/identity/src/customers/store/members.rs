@@ -136,6 +136,24 @@ impl CustomerStore {
         email: Option<&Email>,
         only: Option<CustomerId>,
     ) -> Result<Vec<(Customer, Member)>, PgError> {
+        self.memberships_of(Some(rider), email.map(Email::as_str), only)
+            .await
+    }
+
+    /// The memberships of a number that has no account.
+    pub async fn memberships_of_phone(
+        &self,
+        phone: &str,
+    ) -> Result<Vec<(Customer, Member)>, PgError> {
+        self.memberships_of(None, Some(phone), None).await
+    }
+
+    async fn memberships_of(
+        &self,
+        rider: Option<RiderId>,
+        contact: Option<&str>,
+        only: Option<CustomerId>,
+    ) -> Result<Vec<(Customer, Member)>, PgError> {
         // An operator of a partner fleet can give an account any free number without its code. Such
         // a number does not prove that the rider is the member.
         let rows: Vec<MembershipRow> = sqlx::query_as(concat!(
@@ -145,8 +163,8 @@ impl CustomerStore {
              WHERE m.contact IN ($2, (SELECT phone FROM accounts WHERE account_id = $1 AND role = 'RIDER' AND fleet_phone_time IS NULL)) \
              AND customer_id = coalesce($3, customer_id) ORDER BY c.number, m.contact LIKE '%@%' LIMIT $4"
         ))
-        .bind(rider.uuid())
-        .bind(email.map(Email::as_str))
+        .bind(rider.map(RiderId::uuid))
+        .bind(contact)
         .bind(only.map(CustomerId::uuid))
         .bind(MEMBERSHIPS_MAX)
         .fetch_all(self.db.pg.pool())

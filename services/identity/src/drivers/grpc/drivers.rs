@@ -137,16 +137,41 @@ impl DriverService for DriverApi {
     ) -> Result<Response<pb::ImportDriversResponse>, Status> {
         let request = request.into_inner();
         let id = parsed(&request.request_id, "request_id")?;
-        let fleet: Option<FleetId> = optional_name(&request.fleet, "fleet")?;
-        if !(1..=IMPORT_MAX).contains(&request.drivers.len()) {
+        let drivers = self
+            .import(Some(id), request.drivers, &request.fleet)
+            .await?;
+        Ok(Response::new(pb::ImportDriversResponse { drivers }))
+    }
+
+    async fn check_driver_import(
+        &self,
+        request: Request<pb::CheckDriverImportRequest>,
+    ) -> Result<Response<pb::CheckDriverImportResponse>, Status> {
+        let request = request.into_inner();
+        let drivers = self.import(None, request.drivers, &request.fleet).await?;
+        Ok(Response::new(pb::CheckDriverImportResponse { drivers }))
+    }
+}
+
+impl DriverApi {
+    /// Without a request, nothing is saved.
+    async fn import(
+        &self,
+        request: Option<hexcab_types::RequestId>,
+        new_drivers: Vec<pb::NewDriver>,
+        fleet: &str,
+    ) -> Result<Vec<pb::ImportedDriver>, Status> {
+        let fleet: Option<FleetId> = optional_name(fleet, "fleet")?;
+        if !(1..=IMPORT_MAX).contains(&new_drivers.len()) {
             let problem = format!("must have 1 to {IMPORT_MAX} entries");
             return Err(FieldError::new("drivers", problem).into());
         }
-        let mut drivers = Vec::with_capacity(request.drivers.len());
-        for new in request.drivers {
-            let imported = match new_driver(new, fleet.clone()) {
-                Ok(new) => self.0.import(id, &new).await,
-                Err(problem) => {
+        let mut drivers = Vec::with_capacity(new_drivers.len());
+        for new in new_drivers {
+            let imported = match (new_driver(new, fleet.clone()), request) {
+                (Ok(new), Some(request)) => self.0.import(request, &new).await,
+                (Ok(new), None) => self.0.preview_import(&new).await,
+                (Err(problem), _) => {
                     drivers.push(refused(&problem));
                     continue;
                 }
@@ -163,11 +188,9 @@ impl DriverService for DriverApi {
                 }
             });
         }
-        Ok(Response::new(pb::ImportDriversResponse { drivers }))
+        Ok(drivers)
     }
-}
 
-impl DriverApi {
     pub(crate) fn driver(&self, driver: &Driver) -> pb::Driver {
         let obstacles = self
             .0

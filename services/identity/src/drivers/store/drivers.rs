@@ -322,32 +322,61 @@ impl DriverStore {
         self.db
             .pg
             .idempotent("identity.import_driver", |mut tx| async move {
-                let owner = PhoneOwner {
-                    phone: new.phone.clone(),
-                    role: Role::Driver,
-                };
-                let id = find_or_create_account_of_phone(&mut tx, &owner, account, now).await?;
-                let id = DriverId::from(id);
-                let found = driver(&mut *tx, id).await?;
-                let mut driver = found.ok_or(DriverFailure::NotFound)?;
-                if driver.application.is_some() {
-                    // A repeated request finds the driver whom it has added, and must report the
-                    // same result.
-                    let is_own = was_imported_by(&mut tx, id, request).await?;
-                    return Ok((driver, is_own));
-                }
-                if new.fleet.is_some() {
-                    fleets::move_driver(&mut tx, id, new.fleet.as_ref(), now).await?;
-                    driver.fleet.clone_from(&new.fleet);
-                }
-                driver.submit(new.profile.clone(), now)?;
-                driver.approve(None, None)?;
-                save(&mut tx, &mut driver, Some(request)).await?;
-                publish(&mut tx, &driver, Some(events::driver_approved), now).await?;
-                Ok((driver, true))
+                import(&mut tx, request, new, account, now).await
             })
             .await
     }
+
+    /// Runs an import and rolls it back, so that a preview meets every check of the database.
+    ///
+    /// # Errors
+    /// If the profile is refused, or the database is not available.
+    pub async fn check_driver_import(
+        &self,
+        new: &NewDriver,
+        now: Timestamp,
+    ) -> Result<(Driver, bool), DriverFailure> {
+        #[expect(
+            clippy::disallowed_methods,
+            reason = "the transaction is never committed"
+        )]
+        let mut tx = self.db.pg.pool().begin().await.map_err(PgError::from)?;
+        let imported = import(&mut tx, Uuid::now_v7().into(), new, Uuid::now_v7(), now).await;
+        tx.rollback().await.map_err(PgError::from)?;
+        imported
+    }
+}
+
+async fn import(
+    connection: &mut PgConnection,
+    request: RequestId,
+    new: &NewDriver,
+    account: Uuid,
+    now: Timestamp,
+) -> Result<(Driver, bool), DriverFailure> {
+    let owner = PhoneOwner {
+        phone: new.phone.clone(),
+        role: Role::Driver,
+    };
+    let id = find_or_create_account_of_phone(connection, &owner, account, now).await?;
+    let id = DriverId::from(id);
+    let found = driver(&mut *connection, id).await?;
+    let mut driver = found.ok_or(DriverFailure::NotFound)?;
+    if driver.application.is_some() {
+        // A repeated request finds the driver whom it has added, and must report the
+        // same result.
+        let is_own = was_imported_by(connection, id, request).await?;
+        return Ok((driver, is_own));
+    }
+    if new.fleet.is_some() {
+        fleets::move_driver(connection, id, new.fleet.as_ref(), now).await?;
+        driver.fleet.clone_from(&new.fleet);
+    }
+    driver.submit(new.profile.clone(), now)?;
+    driver.approve(None, None)?;
+    save(connection, &mut driver, Some(request)).await?;
+    publish(connection, &driver, Some(events::driver_approved), now).await?;
+    Ok((driver, true))
 }
 
 pub(super) async fn driver(

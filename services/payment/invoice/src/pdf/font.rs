@@ -1,6 +1,6 @@
 //! Turns text into the glyphs of a font, and embeds the glyphs that were used.
 //!
-//! The font has Latin, Greek and Cyrillic letters. Other scripts are spelled with Latin letters.
+//! The font has Latin, Greek, Cyrillic, Hebrew and Arabic letters. Other scripts are spelled with Latin letters.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,8 @@ use sha2::{Digest as _, Sha256};
 use subsetter::GlyphRemapper;
 use ttf_parser::{Face, GlyphId};
 
-use super::compressed;
+use super::{compressed, direction};
+use crate::spelling::spelled;
 
 /// PDF measures glyphs in thousandths of the font's size.
 const UNITS_PER_EM: f32 = 1000.0;
@@ -57,24 +58,20 @@ impl Font {
     }
 
     fn glyph(&self, character: char) -> Option<Glyph> {
-        // The font has Hebrew and Arabic, but these are unreadable from left to right.
-        let is_right_to_left = matches!(character, '\u{590}'..='\u{8ff}' | '\u{fb1d}'..='\u{fefc}');
         let id = self.face.glyph_index(character)?;
-        (!is_right_to_left).then_some(Glyph { id, character })
+        Some(Glyph { id, character })
+    }
+
+    /// The text in the letters of this font.
+    pub fn spell(&self, text: &str) -> String {
+        spelled(text, |character| self.glyph(character).is_some())
     }
 
     fn glyphs(&self, text: &str) -> Vec<Glyph> {
-        let mut glyphs = Vec::new();
-        for character in text.chars() {
-            match self.glyph(character) {
-                Some(glyph) => glyphs.push(glyph),
-                None => {
-                    let spelling = any_ascii::any_ascii_char(character);
-                    glyphs.extend(spelling.chars().filter_map(|letter| self.glyph(letter)));
-                }
-            }
-        }
-        glyphs
+        let line = self.spell(&direction::visual(&self.spell(text)));
+        line.chars()
+            .filter_map(|character| self.glyph(character))
+            .collect()
     }
 
     fn scaled(&self, font_units: impl Into<f32>) -> f32 {
@@ -185,8 +182,9 @@ mod tests {
         let font = Font::regular();
         for (text, shown) in [
             ("Łódź → Αθήνα, Київ", "Łódź → Αθήνα, Київ"),
-            ("北京", "BeiJing"),
-            ("דן", "dn"),
+            ("北京", "Bei Jing"),
+            ("דן", "ןד"),
+            ("بيت", "\u{fe96}\u{fef4}\u{fe91}"),
         ] {
             let glyphs = font.glyphs(text);
             let characters: String = glyphs.iter().map(|glyph| glyph.character).collect();

@@ -4,7 +4,7 @@
 
 use chrono::{Datelike as _, NaiveDate, NaiveDateTime};
 use hexcab_cities::{BookAccount, BooksRules, Chart};
-use hexcab_invoice::Language;
+use hexcab_invoice::{Language, in_windows_1252, windows_1252_byte};
 use hexcab_types::{BasisPoints, Currency};
 
 use super::{
@@ -43,7 +43,7 @@ impl Batch<'_> {
         }
         Ok((lines.join("\r\n") + "\r\n")
             .chars()
-            .map(windows_1252)
+            .map(|letter| windows_1252_byte(letter).unwrap_or(b'?'))
             .collect())
     }
 
@@ -100,7 +100,7 @@ impl Batch<'_> {
                 quoted(&document.chars().skip(excess).collect::<String>())
             }
             "Buchungstext" => {
-                let text = text.replace(char::is_control, " ");
+                let text = in_windows_1252(&text);
                 quoted(&text.chars().take(TEXT_MAX).collect::<String>())
             }
             "Festschreibung" => "0".to_owned(),
@@ -166,16 +166,5 @@ const fn general_account(account: BookAccount) -> [u32; 2] {
         BookAccount::Losses => [4900, 6300],
         BookAccount::Tax => [1770, 3800],
         BookAccount::Other => [2700, 4830],
-    }
-}
-
-/// Windows-1252 is Latin-1, except for the codes 0x80 to 0x9f.
-fn windows_1252(letter: char) -> u8 {
-    match (letter, u8::try_from(letter)) {
-        ('€', _) => 0x80,
-        ('–' | '—', _) => b'-',
-        ('‘' | '’' | '„' | '“' | '”', _) => b'\'',
-        (_, Ok(0x80..=0x9f) | Err(_)) => b'?',
-        (_, Ok(code)) => code,
     }
 }

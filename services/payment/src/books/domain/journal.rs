@@ -194,6 +194,7 @@ fn purpose(code: &str) -> Words {
         "cash_commission" => ["Payments of drivers", "Einzahlungen von Fahrern"],
         "debt_payment" => ["Payments of debts", "Nachzahlungen"],
         "invoice_payment" => ["Payment", "Zahlung"],
+        "moved_ride" => ["Rides moved to accounts", "Auf Rechnung umgebuchte Fahrten"],
         "moved_payment" => ["Moved payment", "Umbuchung"],
         "refund" | "refund_reversal" => ["Refunds", "Erstattungen"],
         "chargeback" | "chargeback_reversal" => ["Chargebacks", "Rückbuchungen"],

@@ -139,6 +139,8 @@ hexcab_types::text_enum! {
         Invoice = "invoice",
         /// The credit note for an invoice.
         CreditNote = "credit_note",
+        /// Takes back the receipt of a ride that was moved to an account.
+        MovedReceipt = "moved_receipt",
     }
 }
 
@@ -150,6 +152,10 @@ impl DocumentKind {
             Self::DebitNote => ["Returned refund", "Rücklauf Erstattung"],
             Self::Invoice => ["Invoice", "Rechnung"],
             Self::CreditNote => ["Credit note", "Rechnungskorrektur"],
+            Self::MovedReceipt => [
+                "Receipt moved to account",
+                "Quittung auf Rechnung umgebucht",
+            ],
         }
     }
 }

@@ -168,7 +168,7 @@ fn datev_gets_gross_amounts_only_for_accounts_that_take_out_the_vat() {
         r#""EXTF";700;21;"Buchungsstapel";13;20270102083000000;;"RE";"hexcab";"";1001;1;20260101;4;20261201;20261231;"hexcab";"";1;0;0;"EUR";;"";;;"03";;;"";"""#
     );
     assert_eq!([0, 1].map(|n| lines[n].split(';').count()), [31, 125]);
-    let invoice = r#"1070,00;"S";"EUR";;;;10001;8300;;0512;"B-INV-2026-000001";;;"Rechnung =Klinik ""Süd""; ?ód?""#;
+    let invoice = r#"1070,00;"S";"EUR";;;;10001;8300;;0512;"B-INV-2026-000001";;;"Rechnung =Klinik ""Süd""; Lódz""#;
     assert_eq!(
         lines[2],
         format!(

@@ -4,7 +4,12 @@
     SELECT (t.at AT TIME ZONE zone)::date AS day, t.code::text, t.debit, t.credit, t.amount_minor, t.reference, NULL::uuid AS payment
     FROM asked, ledger.transfers t
     WHERE t.currency = asked.currency AND t.at >= since AND t.at < until AND t.kind IN ('posted', 'post_pending')
-        AND t.code <> 'invoice_payment'
+        AND t.code <> 'invoice_payment' AND NOT (t.code IN ('cash_collected', 'terminal_collected') AND t.debit LIKE 'customers/%')
+    UNION ALL
+    -- The customer of a moved ride is debited by their invoice. This takes back the payment of its receipt.
+    SELECT (t.at AT TIME ZONE zone)::date, 'moved_ride', 'riders', t.credit, t.amount_minor, t.reference, NULL
+    FROM asked, account_rides a JOIN ledger.transfers t ON t.reference = a.trip
+    WHERE t.currency = asked.currency AND a.moved_at >= since AND a.moved_at < until
     UNION ALL
     SELECT p.paid_on, CASE WHEN p.is_moved THEN 'moved_payment' ELSE t.code::text END, t.debit, t.credit, t.amount_minor, t.reference, p.id
     FROM asked, invoice_payments p JOIN ledger.transfers t ON t.reference = p.id

@@ -16,6 +16,10 @@
     FROM asked, invoice_parts d
     WHERE d.city = asked.city AND d.currency = asked.currency AND d.issued_at >= since AND d.issued_at < until AND d.is_correction
     UNION ALL
+    SELECT m.tax_bp, m.method, m.plate, -m.is_ride::integer, m.gross_minor, m.tax_minor
+    FROM asked, moved_parts m
+    WHERE m.city = asked.city AND m.currency = asked.currency AND m.moved_at >= since AND m.day BETWEEN first_day AND last_day
+    UNION ALL
     SELECT part.tax_bp, 'ACCOUNT', r.plate, part.rides, part.gross_minor, part.tax_minor
     FROM asked, account_rides r, LATERAL (VALUES
         (r.tax_bp, 1, r.charge_minor - r.extras_minor, r.tax_minor),
@@ -27,4 +31,6 @@
 SELECT tax_bp, method, plate, sum(rides)::bigint AS rides, sum(gross_minor)::bigint AS gross_minor, sum(tax_minor)::bigint AS tax_minor
 FROM parts
 GROUP BY tax_bp, method, plate
+-- A ride that was moved to an account leaves no empty row behind.
+HAVING method = 'ACCOUNT' OR sum(rides) <> 0 OR sum(gross_minor) <> 0
 ORDER BY tax_bp DESC, method, plate

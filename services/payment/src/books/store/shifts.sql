@@ -3,7 +3,7 @@
 , trips AS MATERIALIZED (
     SELECT i.driver, i.ended_at, i.charge_minor, i.driver_due_minor,
            -- A fee without a ride is not collected in the car.
-           CASE WHEN i.state = 'OWED' THEN 'CARD' ELSE i.method END AS method,
+           CASE WHEN i.state = 'OWED' THEN 'CARD' WHEN a.moved_at IS NOT NULL THEN 'ACCOUNT' ELSE i.method END AS method,
            coalesce(r.route #>> '{driver,plate}', a.plate, '') AS plate,
            (SELECT amount_minor FROM extras WHERE intent = i.id AND kind = 'TIP' AND state = 'DONE') AS tip_minor
     FROM asked, intents i

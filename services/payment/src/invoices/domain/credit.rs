@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use hexcab_invoice::{Document, DocumentError, Header, Item, Kind};
-use hexcab_types::TripId;
+use hexcab_types::{Money, TripId};
 
 use super::{
     InvoiceRefusal,
@@ -20,6 +20,8 @@ pub enum CreditScope {
     WholeInvoice,
     /// `None` stands for all of the ride that is not credited yet.
     Rides(BTreeMap<TripId, Option<i64>>),
+    /// An amount that belongs to no ride, such as a deducted discount or bank fee.
+    Amount(Money),
 }
 
 /// What each ride costs on a document, with its extras.
@@ -63,7 +65,50 @@ pub fn decide(
                 Ok((*trip, amount))
             })
             .collect(),
+        CreditScope::Amount(amount) => spread(invoice, &left, *amount),
     }
+}
+
+/// Divides an amount among the tax rates in proportion to what is left of them. Within a rate it
+/// takes the largest rides, so that the credit note has few lines.
+fn spread(
+    invoice: &Document,
+    left: &RideAmounts,
+    amount: Money,
+) -> Result<RideAmounts, InvoiceRefusal> {
+    if amount.currency != invoice.header.currency {
+        return Err(InvoiceRefusal::CurrencyDiffers);
+    }
+    let mut total_left: i64 = left.values().sum();
+    if !(1..=total_left).contains(&amount.minor) {
+        return Err(InvoiceRefusal::CreditTooHigh);
+    }
+    let mut rates = BTreeMap::new();
+    for line in &invoice.lines {
+        let rate = rates.entry(line.item.ride.trip).or_default();
+        *rate = line.item.tax_rate.0.max(*rate);
+    }
+    let mut rides: Vec<(TripId, i64)> = left
+        .clone()
+        .into_iter()
+        .filter(|(_, minor)| *minor > 0)
+        .collect();
+    rides.sort_by_key(|(trip, minor)| (rates[trip], -minor));
+    let mut rest = amount.minor;
+    let mut amounts = RideAmounts::new();
+    for group in rides.chunk_by(|(a, _), (b, _)| rates[a] == rates[b]) {
+        let group_left: i64 = group.iter().map(|(_, minor)| minor).sum();
+        let exact = i128::from(rest) * i128::from(group_left) / i128::from(total_left);
+        let mut share = i64::try_from(exact).expect("a share is at most the rest");
+        rest -= share;
+        total_left -= group_left;
+        for (trip, minor) in group {
+            let taken = share.min(*minor);
+            share -= taken;
+            amounts.extend((taken > 0).then_some((*trip, taken)));
+        }
+    }
+    Ok(amounts)
 }
 
 /// The items for amounts that [`decide`] has returned. The fare of a ride is credited before its

@@ -39,6 +39,9 @@ impl From<DirectoryError> for Status {
             DirectoryError::NoIdentity | DirectoryError::UnknownCity(_) => {
                 (Code::FailedPrecondition, "INVOICES_NOT_CONFIGURED")
             }
+            DirectoryError::CompanyIncomplete(_) => {
+                (Code::FailedPrecondition, "COMPANY_INCOMPLETE")
+            }
             DirectoryError::UnknownCustomer => (Code::NotFound, "CUSTOMER_NOT_FOUND"),
             DirectoryError::Identity(cause) => {
                 tracing::warn!(error = %cause, "{message}");

@@ -1,11 +1,7 @@
-//! Writes the files of an invoice, and reads statements of the bank. Long ones take a while, so this
-//! does not run on an async thread.
+//! Writes the files of an invoice. Long ones take a while, so this does not run on an async thread.
 
 use hexcab_chassis::status;
-use hexcab_invoice::{
-    Document, Download, Format, PageOptions,
-    camt::{self, Direction, Entry},
-};
+use hexcab_invoice::{Document, Download, Format, PageOptions};
 use hexcab_proto::{
     convert::FieldError,
     payment::v1::{GetInvoiceFileResponse, InvoiceFormat},
@@ -16,9 +12,6 @@ use crate::{
     invoices::{domain::IssuedInvoice, events::page_path},
     wire::status::DOMAIN,
 };
-
-/// The most incoming transfers in a statement. Each needs a transaction within the call's deadline.
-const TRANSFERS_MAX: usize = 1_000;
 
 /// `None` is the page.
 pub fn format(format: InvoiceFormat) -> Result<Option<Format>, FieldError> {
@@ -73,24 +66,7 @@ fn page(invoice: &IssuedInvoice, document: &Document) -> GetInvoiceFileResponse 
     }
 }
 
-pub async fn incoming_transfers(statement: Vec<u8>) -> Result<Vec<Entry>, Status> {
-    let invalid = |message: String| {
-        let code = Code::InvalidArgument;
-        status::error(code, "BANK_STATEMENT_INVALID", DOMAIN, message)
-    };
-    let read = move || camt::read(&statement).map_err(|error| invalid(error.to_string()));
-    let mut entries = blocking(read).await?;
-    entries.retain(|entry| entry.direction == Direction::Credit && entry.amount.minor > 0);
-    if entries.len() > TRANSFERS_MAX {
-        return Err(invalid(format!(
-            "the statement has {} incoming transfers, and at most {TRANSFERS_MAX} are read; export a shorter period",
-            entries.len()
-        )));
-    }
-    Ok(entries)
-}
-
-async fn blocking<T: Send + 'static>(
+pub async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, Status> + Send + 'static,
 ) -> Result<T, Status> {
     tokio::task::spawn_blocking(work)

@@ -50,6 +50,7 @@ pub fn filter(request: &ListInvoicesRequest) -> Result<InvoiceFilter, FieldError
     Ok(InvoiceFilter {
         customer: optional_name(&request.customer, "customer")?,
         city: city.transpose()?,
+        number: line(&request.number, "number")?,
         state: match state {
             proto::InvoiceState::Unspecified => None,
             proto::InvoiceState::Open => Some(InvoiceState::Open),
@@ -94,11 +95,22 @@ fn pay_date(text: &str, invoice: &IssuedInvoice, now: Timestamp) -> Result<Naive
 
 pub fn credit_note(request: &CreateCreditNoteRequest) -> Result<NewCreditNote, FieldError> {
     let reason = reason(&request.reason)?;
-    let scope = match (request.whole_invoice, request.rides.is_empty()) {
-        (true, true) => CreditScope::WholeInvoice,
-        (false, false) => rides(&request.rides)?,
-        (true, false) | (false, true) => {
-            let problem = "either this or `whole_invoice` is required, but not both";
+    let scope = match (
+        request.whole_invoice,
+        request.rides.is_empty(),
+        &request.amount,
+    ) {
+        (true, true, None) => CreditScope::WholeInvoice,
+        (false, false, None) => rides(&request.rides)?,
+        (false, true, Some(_)) => {
+            let amount = money(request.amount.clone(), "amount")?;
+            if amount.minor <= 0 {
+                return Err(FieldError::new("amount", "must be positive"));
+            }
+            CreditScope::Amount(amount)
+        }
+        _ => {
+            let problem = "exactly one of this, `whole_invoice` and `amount` is required";
             return Err(FieldError::new("rides", problem));
         }
     };
@@ -152,7 +164,7 @@ fn rides(rides: &[CreditedRide]) -> Result<CreditScope, FieldError> {
     Ok(CreditScope::Rides(amounts))
 }
 
-fn line(text: &str, field: &str) -> Result<String, FieldError> {
+pub fn line(text: &str, field: &str) -> Result<String, FieldError> {
     let text = text.trim();
     if text.chars().count() > TEXT_MAX || text.contains(char::is_control) {
         let problem = format!("must be one line of at most {TEXT_MAX} characters");
@@ -192,6 +204,7 @@ mod tests {
                 whole_invoice,
                 reason: reason.to_owned(),
                 operator: format!("operators/{ID}"),
+                amount: None,
             };
             let field = credit_note(&request).err().map(|error| error.field);
             assert_eq!(field.as_deref(), expected, "{request:?}");

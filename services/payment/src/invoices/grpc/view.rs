@@ -1,11 +1,13 @@
 //! Converts invoices and bank transfers to the messages of the API.
 
+use chrono_tz::Tz;
+use hexcab_invoice::{Document, Kind, Party};
 use hexcab_proto::{convert::to_timestamp, payment::v1 as proto};
 use hexcab_types::{Money, OperatorId, Timestamp, id::BankEntryId};
 
 use crate::invoices::{
     domain::{
-        credit::ride_amounts,
+        credit::{RideAmounts, ride_amounts},
         payment::{BankEntry, InvoicePayment, InvoicePaymentMethod},
     },
     events::summary,
@@ -15,18 +17,50 @@ use crate::invoices::{
 pub fn invoice(details: &InvoiceDetails, now: Timestamp) -> proto::Invoice {
     let credit_notes = details.credit_notes.iter();
     proto::Invoice {
-        rides: rides(details),
+        rides: rides(
+            &details.document,
+            details.invoice.time_zone,
+            &details.credited,
+        ),
         credit_notes: credit_notes.map(|note| summary(note, now)).collect(),
         payments: details.payments.iter().map(Into::into).collect(),
         ..summary(&details.invoice, now)
     }
 }
 
-fn rides(details: &InvoiceDetails) -> Vec<proto::InvoicedRide> {
-    let invoice = &details.invoice;
-    let money = |minor: i64| Some(Money::new(minor, invoice.total.currency).into());
-    let mut items: Vec<_> = details
-        .document
+pub fn preview(
+    document: &Document,
+    time_zone: Tz,
+    is_company_complete: bool,
+) -> proto::GetInvoicePreviewResponse {
+    let header = &document.header;
+    let money = |minor: i64| Some(Money::new(minor, header.currency).into());
+    let printed = |party: &Party| {
+        party
+            .postal_lines()
+            .iter()
+            .map(|line| hexcab_invoice::printed(line))
+            .collect()
+    };
+    proto::GetInvoicePreviewResponse {
+        seller: printed(&header.seller),
+        buyer: printed(&header.buyer),
+        rides: rides(document, time_zone, &RideAmounts::new()),
+        total: money(document.gross_minor),
+        tax: money(document.tax_minor),
+        due_date: match header.kind {
+            Kind::Invoice { due_on } => due_on.to_string(),
+            Kind::CreditNote { .. } => String::new(),
+        },
+        is_company_complete,
+        has_tax_id: !header.seller.tax_id.is_empty(),
+        has_bank_account: header.bank_account.is_some(),
+    }
+}
+
+fn rides(document: &Document, time_zone: Tz, credited: &RideAmounts) -> Vec<proto::InvoicedRide> {
+    let money = |minor: i64| Some(Money::new(minor, document.header.currency).into());
+    let mut items: Vec<_> = document
         .lines
         .iter()
         .map(|line| (&line.item.ride, &line.item.cost_centre.code))
@@ -34,11 +68,11 @@ fn rides(details: &InvoiceDetails) -> Vec<proto::InvoicedRide> {
     items.sort_by_key(|(ride, _)| (ride.local_time, ride.trip));
     // A ride with extras has two lines.
     items.dedup_by_key(|(ride, _)| ride.trip);
-    let amounts = ride_amounts(&details.document);
+    let amounts = ride_amounts(document);
     items
         .into_iter()
         .map(|(ride, cost_centre)| {
-            let time = ride.local_time.and_local_timezone(invoice.time_zone);
+            let time = ride.local_time.and_local_timezone(time_zone);
             proto::InvoicedRide {
                 trip: ride.trip.name(),
                 time: time.earliest().map(|time| to_timestamp(time.to_utc())),
@@ -46,7 +80,7 @@ fn rides(details: &InvoiceDetails) -> Vec<proto::InvoicedRide> {
                 pickup: ride.pickup.clone(),
                 dropoff: ride.destination.clone(),
                 amount: money(amounts.get(&ride.trip).copied().unwrap_or(0)),
-                credited: money(details.credited.get(&ride.trip).copied().unwrap_or(0)),
+                credited: money(credited.get(&ride.trip).copied().unwrap_or(0)),
             }
         })
         .collect()

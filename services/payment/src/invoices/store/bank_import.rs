@@ -1,163 +1,290 @@
-//! Imports the incoming transfers in statements of the bank. Each is imported in a transaction of
-//! its own, so that a long statement does not hold up the payments of trips. An import that was
-//! interrupted continues when the file is sent again.
+//! Imports the incoming transfers and the reversals in bank statements. Each is imported in a
+//! transaction of its own, so that a long statement does not hold up the payments of trips. An
+//! import that was interrupted continues when the file is sent again.
+//!
+//! A batch can arrive as its total, as its parts, or as both. The parts count, unless an operator
+//! has already assigned some of the total. The rows that do not count are *covered*.
 
-use hexcab_invoice::camt::Entry;
+use std::collections::HashSet;
+
+use chrono::NaiveDate;
+use hexcab_invoice::{
+    bank::Booking,
+    camt::{Direction, Entry},
+};
 use hexcab_ledger::TransferId;
-use hexcab_pg::{named, push_page};
+use hexcab_pg::named;
 use hexcab_types::{
-    OperatorId, Page, PageToken, RequestId, RequestKey, Timestamp,
+    OperatorId, RequestId, Timestamp,
     id::{BankEntryId, InvoiceId},
 };
-use sqlx::{PgConnection, QueryBuilder};
+use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{
-    InvoiceError, InvoiceStore,
-    bank_entries::{Row, SELECT, find, required},
-    earlier_answer, payments, reads, store_answer,
-};
+use super::{InvoiceStore, bank_entries, payments, reads, reversals};
 use crate::{
     database::StoreError,
     invoices::domain::{
-        InvoiceRefusal,
+        movement::{self, StoredMovement, Texts},
         payment::{
             BankEntry, InvoicePayment, InvoicePaymentMethod, default_date, paid_by_transfer,
         },
     },
 };
 
-pub struct NewEntry<'a> {
-    id: BankEntryId,
-    entry: &'a Entry,
-    /// The open invoices whose numbers it names.
-    named: Vec<InvoiceId>,
+/// One file of a request.
+struct Import<'a> {
+    request: RequestId,
     operator: OperatorId,
+    keys: HashSet<&'a str>,
+    /// The invoices that were open before it, with their numbers.
+    open: Vec<(InvoiceId, String)>,
     now: Timestamp,
 }
 
+#[derive(Clone, Copy)]
+struct Report<'a> {
+    import: &'a Import<'a>,
+    source: &'a str,
+    entry: &'a Entry,
+    /// Whether a new row would be covered.
+    is_covered: bool,
+}
+
+#[derive(sqlx::FromRow)]
+struct MovementRow {
+    id: Uuid,
+    booked_on: NaiveDate,
+    account: String,
+    payer: String,
+    remittance: String,
+    keys: Vec<String>,
+    sources: Vec<String>,
+}
+
 impl InvoiceStore {
-    /// Imports incoming transfers, and records those that pay invoices. Returns those that no other
-    /// request has imported.
+    /// Like [`Self::import_bank_statement`], for entries of one camt file without their batches.
     pub async fn import_bank_entries(
         &self,
         request: RequestId,
         entries: &[Entry],
         operator: OperatorId,
     ) -> Result<Vec<BankEntry>, StoreError> {
-        let open = reads::open_numbers(&mut *self.db.pg.pool().acquire().await?).await?;
+        let bookings = entries.iter().map(|entry| Booking {
+            source: "camt".to_owned(),
+            total: entry.clone(),
+            parts: Vec::new(),
+        });
+        self.import_bank_statement(request, &Vec::from_iter(bookings), operator)
+            .await
+    }
+
+    /// Imports the credits and reversals of one file, and records those that pay invoices. Returns
+    /// those that no other request has imported.
+    pub async fn import_bank_statement(
+        &self,
+        request: RequestId,
+        bookings: &[Booking],
+        operator: OperatorId,
+    ) -> Result<Vec<BankEntry>, StoreError> {
+        let entries = bookings
+            .iter()
+            .flat_map(|booking| booking.parts.iter().chain([&booking.total]));
+        let import = &Import {
+            request,
+            operator,
+            keys: entries.map(|entry| entry.key.as_str()).collect(),
+            open: reads::open_numbers(&mut *self.db.pg.pool().acquire().await?).await?,
+            now: self.db.now(),
+        };
         let mut imported: Vec<BankEntry> = Vec::new();
-        for entry in entries {
-            // A reversal is money of ours that comes back, and repeats our own text.
-            let mut named: Vec<InvoiceId> = open
-                .iter()
-                .filter(|(_, number)| !entry.is_reversal && entry.mentions(number))
-                .map(|(id, _)| *id)
-                .collect();
-            // A payer can name both an invoice and the one that it replaces.
-            named.dedup();
-            let new = &NewEntry {
-                // A repeated request so recognises its own rows.
-                id: TransferId::derive(request.uuid(), &entry.key).uuid().into(),
-                entry,
-                named,
-                operator,
-                now: self.db.now(),
+        // The total of a batch has no text, so the others find their rows first.
+        let (singles, batches): (Vec<_>, Vec<_>) = bookings
+            .iter()
+            .partition(|booking| booking.parts.is_empty());
+        for booking in singles.into_iter().chain(batches) {
+            let total = Report {
+                import,
+                source: &booking.source,
+                entry: &booking.total,
+                is_covered: true,
             };
-            let stored = self
-                .db
-                .in_turn("payment.import_bank_entry", |mut tx| async move {
-                    import(&mut tx, new).await?;
-                    find(&mut tx, new.id).await
-                });
-            let is_repeated = imported.iter().any(|known| known.id == new.id);
-            imported.extend(stored.await?.filter(|_| !is_repeated));
-            hexcab_chassis::crash::point("payment.bank_entry.recorded");
+            let is_covered = !booking.parts.is_empty() && !self.cover_total(total).await?;
+            for entry in booking.payments() {
+                let new = self
+                    .import_payment(Report {
+                        entry,
+                        is_covered,
+                        ..total
+                    })
+                    .await?;
+                let new = new.filter(|new| imported.iter().all(|known| known.id != new.id));
+                imported.extend(new);
+                hexcab_chassis::crash::point("payment.bank_entry.recorded");
+            }
         }
         Ok(imported)
     }
 
-    /// # Errors
-    /// A refusal if there is no such transfer.
-    pub async fn bank_entry(&self, id: BankEntryId) -> Result<BankEntry, InvoiceError> {
-        required(&mut *self.db.pg.pool().acquire().await?, id).await
-    }
-
-    pub async fn bank_entries(
-        &self,
-        only_unmatched: bool,
-        page: Page,
-    ) -> Result<(Vec<BankEntry>, Option<PageToken>), StoreError> {
-        let mut query = QueryBuilder::new(SELECT);
-        if only_unmatched {
-            query.push(" AND e.unassigned_minor > 0 AND e.dismissed_by IS NULL");
-        }
-        push_page(&mut query, &page, "e.imported_at", "e.id");
-        let mut rows: Vec<Row> = query.build_query_as().fetch_all(self.db.pg.pool()).await?;
-        let next = page.next_token(&mut rows, |last| PageToken {
-            created_at: last.imported_at,
-            id: last.id,
-        });
-        let entries: Result<_, _> = rows.into_iter().map(Row::entry).collect();
-        Ok((entries?, next))
-    }
-
-    /// Records that the rest of a transfer pays no invoice.
-    ///
-    /// # Errors
-    /// A refusal if there is no such transfer.
-    pub async fn dismiss_bank_entry(
-        &self,
-        key: &RequestKey,
-        id: BankEntryId,
-        operator: OperatorId,
-    ) -> Result<BankEntry, InvoiceError> {
-        let now = self.db.now();
-        let answer = self.db.in_turn("payment.dismiss_bank_entry", |mut tx| async move {
-            if let Some(answer) = earlier_answer(&mut tx, key, now).await? {
-                return Ok(answer);
-            }
-            let dismissed: Option<Uuid> = sqlx::query_scalar(
-                "UPDATE bank_entries SET dismissed_by = coalesce(dismissed_by, $2) WHERE id = $1 RETURNING id",
+    /// Returns false if the total of the batch still counts, because some of it is used.
+    async fn cover_total(&self, total: Report<'_>) -> Result<bool, StoreError> {
+        let covered = self.db.in_turn("payment.import_bank_batch", |mut tx| async move {
+            let id = record(&mut tx, total).await?;
+            let covered = sqlx::query(
+                "UPDATE bank_entries SET closed_as = 'covered', dismissed_by = coalesce(dismissed_by, $2)
+                 WHERE id = $1 AND unassigned_minor = amount_minor AND closed_as IS DISTINCT FROM 'reversed'",
             )
             .bind(id.uuid())
-            .bind(operator.uuid())
-            .fetch_optional(&mut *tx)
+            .bind(total.import.operator.uuid())
+            .execute(&mut *tx)
             .await?;
-            let result = dismissed.ok_or(InvoiceRefusal::BankEntryNotFound.into());
-            store_answer(&mut tx, key, result).await
+            Ok(covered.rows_affected() > 0)
         });
-        answer.await??;
-        self.bank_entry(id).await
+        covered.await
+    }
+
+    /// Returns the row if this request has added it, and it counts.
+    async fn import_payment(&self, report: Report<'_>) -> Result<Option<BankEntry>, StoreError> {
+        let imported = self
+            .db
+            .in_turn("payment.import_bank_entry", |mut tx| async move {
+                let id = record(&mut tx, report).await?;
+                if id != report.own_id() || report.is_covered {
+                    return Ok(None);
+                }
+                bank_entries::find(&mut tx, id).await
+            });
+        imported.await
     }
 }
 
-pub async fn import(conn: &mut PgConnection, new: &NewEntry<'_>) -> Result<(), StoreError> {
-    let entry = new.entry;
-    let inserted = named!(
+impl Report<'_> {
+    /// The id of a new row. A repeated request so recognises its own rows.
+    fn own_id(&self) -> BankEntryId {
+        let name = format!("{}/{}", self.entry.key, self.source);
+        TransferId::derive(self.import.request.uuid(), &name)
+            .uuid()
+            .into()
+    }
+
+    /// A credit with the flag of a reversal is money of ours that comes back, and takes nothing.
+    fn takes_back(&self) -> bool {
+        self.entry.direction == Direction::Debit
+    }
+}
+
+/// Returns the row of the reported movement, which is added if it is new.
+async fn record(conn: &mut PgConnection, report: Report<'_>) -> Result<BankEntryId, StoreError> {
+    let Report { source, entry, .. } = report;
+    let known: Option<Uuid> =
+        sqlx::query_scalar("SELECT entry FROM bank_reports WHERE entry_key = $1 AND source = $2")
+            .bind(&entry.key)
+            .bind(source)
+            .fetch_optional(&mut *conn)
+            .await?;
+    if let Some(known) = known {
+        return Ok(known.into());
+    }
+    let stored = similar(conn, report).await?;
+    let id = match movement::reported_again(entry, source, &report.import.keys, &stored) {
+        Some(id) => id,
+        None => add(conn, report).await?,
+    };
+    sqlx::query("INSERT INTO bank_reports (source, entry_key, entry) VALUES ($1, $2, $3)")
+        .bind(source)
+        .bind(&entry.key)
+        .bind(id.uuid())
+        .execute(conn)
+        .await?;
+    Ok(id)
+}
+
+/// An entry without a date has that of its file, so the key also finds the rows of other days.
+async fn similar(
+    conn: &mut PgConnection,
+    report: Report<'_>,
+) -> Result<Vec<StoredMovement>, StoreError> {
+    let rows: Vec<MovementRow> = sqlx::query_as(
+        "SELECT id, booked_on, account, payer, remittance,
+                entry_key || ARRAY (SELECT entry_key FROM bank_reports WHERE entry = e.id) AS keys,
+                ARRAY (SELECT source FROM bank_reports WHERE entry = e.id) AS sources
+         FROM bank_entries e
+         WHERE amount_minor = $1 AND currency = $2 AND is_reversal = $3
+           AND (booked_on = $4 OR entry_key = $5 OR id IN (SELECT entry FROM bank_reports WHERE entry_key = $5))
+         ORDER BY imported_at, id",
+    )
+    .bind(report.entry.amount.minor)
+    .bind(report.entry.amount.currency.code())
+    .bind(report.takes_back())
+    .bind(report.entry.booked_on)
+    .bind(&report.entry.key)
+    .fetch_all(conn)
+    .await?;
+    let movements = rows.into_iter().map(|row| StoredMovement {
+        id: row.id.into(),
+        booked_on: row.booked_on,
+        account: row.account,
+        texts: Texts {
+            payer: row.payer,
+            remittance: row.remittance,
+        },
+        keys: row.keys,
+        sources: row.sources,
+    });
+    Ok(movements.collect())
+}
+
+async fn add(conn: &mut PgConnection, report: Report<'_>) -> Result<BankEntryId, StoreError> {
+    let Report { import, entry, .. } = report;
+    let id = report.own_id();
+    // The key is taken if another entry of this kind of file has claimed the row that has it.
+    named!(
         query,
         "INSERT INTO bank_entries (id, entry_key, booked_on, currency, amount_minor, unassigned_minor, payer, remittance,
-                                   imported_at, imported_by)
-         VALUES ($id, $key, $booked_on, $currency, $amount, $amount, $payer, $remittance, $now, $operator)
-         ON CONFLICT DO NOTHING",
-        id = new.id.uuid(),
+                                   imported_at, imported_by, account, is_reversal, closed_as, dismissed_by)
+         VALUES ($id, coalesce((SELECT entry_key || '/' || $source FROM bank_entries WHERE entry_key = $key), $key), $booked_on,
+                 $currency, $amount, $amount, $payer, $remittance, $now, $operator, $account, $is_reversal, $closed_as, $dismissed_by)",
+        id = id.uuid(),
         key = &entry.key,
+        source = report.source,
         booked_on = entry.booked_on,
         currency = entry.amount.currency.code(),
         amount = entry.amount.minor,
         payer = &entry.counterparty,
         remittance = &entry.remittance,
-        now = new.now,
-        operator = new.operator.uuid(),
+        now = import.now,
+        operator = import.operator.uuid(),
+        account = &entry.account,
+        is_reversal = report.takes_back(),
+        closed_as = report.is_covered.then_some("covered"),
+        dismissed_by = report.is_covered.then_some(import.operator.uuid()),
     )
     .execute(&mut *conn)
     .await?;
-    if inserted.rows_affected() == 0 {
-        return Ok(());
+    if report.is_covered {
+        return Ok(id);
     }
+    // Money of ours that comes back repeats our own text.
+    if !entry.is_reversal {
+        pay_named_invoices(conn, report).await?;
+    }
+    reversals::pair(conn, id, import.operator, import.now).await?;
+    Ok(id)
+}
+
+async fn pay_named_invoices(conn: &mut PgConnection, report: Report<'_>) -> Result<(), StoreError> {
+    let Report { import, entry, .. } = report;
+    let mut ids: Vec<InvoiceId> = import
+        .open
+        .iter()
+        .filter(|(_, number)| entry.mentions(number))
+        .map(|(id, _)| *id)
+        .collect();
+    // A payer can name both an invoice and the one that it replaces.
+    ids.dedup();
     let mut named = Vec::new();
-    for id in &new.named {
-        named.push(reads::stored(conn, *id).await?);
+    for id in ids {
+        named.push(reads::stored(conn, id).await?);
     }
     for invoice in paid_by_transfer(entry.amount, &named) {
         let payment = InvoicePayment {
@@ -165,11 +292,11 @@ pub async fn import(conn: &mut PgConnection, new: &NewEntry<'_>) -> Result<(), S
             invoice: invoice.id,
             amount: invoice.open,
             method: InvoicePaymentMethod::Bank,
-            bank_entry: Some(new.id),
+            bank_entry: Some(report.own_id()),
             note: String::new(),
-            operator: Some(new.operator),
-            paid_on: default_date(Some(entry.booked_on), invoice, new.now),
-            created_at: new.now,
+            operator: Some(import.operator),
+            paid_on: default_date(Some(entry.booked_on), invoice, import.now),
+            created_at: import.now,
         };
         payments::add(conn, &payment).await?;
     }

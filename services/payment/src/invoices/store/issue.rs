@@ -1,6 +1,6 @@
 //! Puts rides of a customer on an invoice.
 
-use hexcab_invoice::{Field, ItemKind};
+use hexcab_invoice::{Document, Field, ItemKind};
 use hexcab_types::{
     BasisPoints, Money, OperatorId, RequestKey, Timestamp,
     id::{CustomerId, InvoiceId},
@@ -17,7 +17,8 @@ use crate::{
     invoices::{
         domain::{
             InvoiceKind, InvoiceRefusal, IssuedInvoice,
-            draft::{BilledRide, Parties},
+            draft::{BilledRide, Numbering, Parties},
+            local_date,
             period::RideSelection,
             reminder::ReminderSteps,
         },
@@ -100,6 +101,23 @@ impl InvoiceStore {
                 oldest_ended_at,
             });
         Ok(rides.collect())
+    }
+
+    /// The invoice that [`Self::issue_invoice_now`] would issue, without a number.
+    ///
+    /// # Errors
+    /// A refusal if there is no ride for it.
+    pub async fn preview_invoice(&self, parties: &Parties) -> Result<Document, InvoiceError> {
+        let mut conn = self.db.pg.pool().acquire().await?;
+        let rides = select_rides(&mut conn, parties.customer.id, RideSelection::ALL).await?;
+        if rides.is_empty() {
+            return Err(InvoiceRefusal::NothingToInvoice.into());
+        }
+        let numbering = Numbering {
+            number: String::new(),
+            issued_on: local_date(self.db.now(), parties.issuer.time_zone),
+        };
+        Ok(parties.invoice(&rides, numbering).map_err(unreadable)?)
     }
 
     /// Issues the invoice of a period. Returns `None` if another replica has done that.

@@ -23,6 +23,18 @@ use crate::{
     },
 };
 
+/// The invoices whose next reminder is due at $1. Money that has arrived since an invoice and is
+/// not assigned may be its payment, so it holds the reminder.
+macro_rules! due_reminders {
+    () => {
+        "SELECT i.id, i.customer FROM invoice_balances b JOIN invoices i ON i.id = b.invoice
+         WHERE b.open_minor > 0 AND b.remind_at <= $1
+           AND NOT EXISTS (SELECT FROM bank_entries e
+                           WHERE e.unassigned_minor > 0 AND e.dismissed_by IS NULL AND NOT e.is_reversal AND e.currency = i.currency
+                             AND e.booked_on >= (i.issued_at AT TIME ZONE i.time_zone)::date - 1)"
+    };
+}
+
 impl InvoiceStore {
     /// Sends an invoice or a credit note again.
     ///
@@ -55,10 +67,10 @@ impl InvoiceStore {
 
     /// The open invoices whose next reminder is due, with their customers.
     pub async fn due_reminders(&self) -> Result<Vec<(InvoiceId, CustomerId)>, StoreError> {
-        let rows: Vec<(Uuid, Uuid)> = sqlx::query_as(
-            "SELECT i.id, i.customer FROM invoice_balances b JOIN invoices i ON i.id = b.invoice
-             WHERE b.open_minor > 0 AND b.remind_at <= $1 ORDER BY b.remind_at, i.issued_at",
-        )
+        let rows: Vec<(Uuid, Uuid)> = sqlx::query_as(concat!(
+            due_reminders!(),
+            " ORDER BY b.remind_at, i.issued_at"
+        ))
         .bind(self.db.now())
         .fetch_all(self.db.pg.pool())
         .await?;
@@ -76,21 +88,20 @@ impl InvoiceStore {
         steps: &ReminderSteps,
     ) -> Result<(), StoreError> {
         let now = self.db.now();
-        self.db.in_turn("payment.remind", |mut tx| async move {
-            let is_due: Option<bool> = sqlx::query_scalar(
-                "SELECT open_minor > 0 AND remind_at <= $2 FROM invoice_balances WHERE invoice = $1",
-            )
-            .bind(id.uuid())
-            .bind(now)
-            .fetch_one(&mut *tx)
-            .await?;
-            if is_due != Some(true) {
-                return Ok(());
-            }
-            let invoice = reads::stored(&mut tx, id).await?;
-            remind(&mut tx, invoice, parties, steps, now).await
-        })
-        .await
+        self.db
+            .in_turn("payment.remind", |mut tx| async move {
+                let due = sqlx::query(concat!(due_reminders!(), " AND i.id = $2"))
+                    .bind(now)
+                    .bind(id.uuid())
+                    .fetch_optional(&mut *tx)
+                    .await?;
+                if due.is_none() {
+                    return Ok(());
+                }
+                let invoice = reads::stored(&mut tx, id).await?;
+                remind(&mut tx, invoice, parties, steps, now).await
+            })
+            .await
     }
 }
 

@@ -44,6 +44,8 @@ pub enum InvoiceState {
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct InvoiceFilter {
+    /// A part of the number, or empty.
+    pub number: String,
     pub customer: Option<CustomerId>,
     pub city: Option<CityId>,
     /// Credit notes have no state.
@@ -166,6 +168,10 @@ impl InvoiceStore {
         let mut query = QueryBuilder::new(SELECT);
         if let Some(customer) = filter.customer {
             query.push(" AND i.customer = ").push_bind(customer.uuid());
+        }
+        if !filter.number.is_empty() {
+            query.push(" AND strpos(upper(i.prefix || '-' || i.year || '-' || to_char(i.number, 'FM999999000000')), ");
+            query.push_bind(filter.number.to_uppercase()).push(") > 0");
         }
         if let Some(city) = &filter.city {
             query.push(" AND i.city = ").push_bind(city.as_str());

@@ -38,7 +38,7 @@ impl InvoiceRig {
         self.correct(invoice, &[], &new_id()).await.unwrap()
     }
 
-    async fn open_minor(&self, invoice: &Invoice) -> i64 {
+    pub(super) async fn open_minor(&self, invoice: &Invoice) -> i64 {
         minor(self.get(invoice).await.open.as_ref())
     }
 

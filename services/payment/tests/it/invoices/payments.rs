@@ -38,7 +38,7 @@ impl InvoiceRig {
         imported.unwrap()
     }
 
-    async fn import_file(
+    pub(super) async fn import_file(
         &self,
         file: String,
         request_id: &str,
@@ -73,7 +73,7 @@ impl InvoiceRig {
         Ok(minor(paid?.into_inner().invoice.unwrap().open.as_ref()))
     }
 
-    async fn unmatched(&self) -> Vec<BankEntry> {
+    pub(super) async fn unmatched(&self) -> Vec<BankEntry> {
         let request = proto::ListBankEntriesRequest {
             only_unmatched: true,
             ..proto::ListBankEntriesRequest::default()

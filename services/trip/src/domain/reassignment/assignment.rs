@@ -54,7 +54,8 @@ pub fn offer(
     rules: &Rules,
     now: Timestamp,
 ) -> Result<Event, Refusal> {
-    let mut event = offer::make(trip, &assignment.offer, rules, now)?;
+    let is_barred = trip.is_barred_from_assignment(assignment.offer.driver);
+    let mut event = offer::make_unless(is_barred, trip, &assignment.offer, rules, now)?;
     if let Event::OfferMade { chosen_by, .. } = &mut event {
         *chosen_by = Some(assignment.by.clone());
     }

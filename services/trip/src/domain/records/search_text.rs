@@ -50,6 +50,20 @@ impl SearchText {
         (is_hex && self.0.len() == SHORT_ID_CHARS).then_some(self.0.as_str())
     }
 
+    /// The end of a phone number, if the text is one. A national number begins with a zero that the
+    /// stored one lacks.
+    pub fn phone_digits(&self) -> Option<String> {
+        const DIGITS_MIN: usize = 7;
+        let digits: String = self
+            .0
+            .chars()
+            .filter(char::is_ascii_digit)
+            .skip_while(|digit| *digit == '0')
+            .collect();
+        let is_number = !self.0.contains(char::is_alphabetic) && digits.len() >= DIGITS_MIN;
+        is_number.then_some(digits)
+    }
+
     /// A regular expression of Postgres for each word. It lists all forms of each letter, because
     /// a database with the locale C knows the case of ASCII letters only.
     pub fn patterns(&self) -> Vec<String> {

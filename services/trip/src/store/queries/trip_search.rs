@@ -132,6 +132,10 @@ impl TripQuery {
         let drivers: Vec<Uuid> = self.text_drivers.iter().map(|id| id.uuid()).collect();
         sql.push(" AND (t.rider = ANY (").push_bind(riders);
         sql.push(") OR t.driver = ANY (").push_bind(drivers);
+        if let Some(digits) = text.phone_digits() {
+            sql.push(") OR t.passenger ->> 'phone' LIKE (")
+                .push_bind(format!("%{digits}"));
+        }
         let patterns = text.patterns();
         // ALL of an empty list would be true.
         if !patterns.is_empty() {

@@ -1,4 +1,4 @@
-/** Distances in the unit of the city's road signs. All apps use it, so an operator and a driver talk about the same number. */
+/** Distances and times as the city's country writes them. All apps use them, so an operator and a driver talk about the same number. */
 import { signal } from '@preact/signals';
 import { locale } from './texts';
 
@@ -13,10 +13,16 @@ const FOOT_M = 0.3048;
 /** Countries and territories whose road signs show miles (ISO 3166). */
 const WITH_MILES = new Set('US GB PR GU VI AS MP LR IM JE GG BS BZ KY VG AI AG DM GD KN LC VC MS TC FK SH'.split(' '));
 
+const WITH_TWELVE_HOURS = 'US PR GU VI AS MP CA AU NZ IN PK BD PH MY EG SA CO';
+
 const unit = signal(KILOMETRE);
+export const cityCountry = signal('');
+
+export const hourCycle = () => (WITH_TWELVE_HOURS.split(' ').includes(cityCountry.value) ? 'h12' : 'h23');
 
 /** Chooses the unit by the country of the city that the app shows. */
 export function setCountry(country: string | null | undefined): void {
+  cityCountry.value = country ?? '';
   unit.value = country && WITH_MILES.has(country) ? MILE : KILOMETRE;
 }
 

@@ -6,9 +6,10 @@ use std::path::Path;
 
 use anyhow::{Context as _, ensure};
 use hexcab_bus::Prefix;
-use hexcab_cities::City;
+use hexcab_cities::{City, folder::OWN_PLACES_FILE};
 use hexcab_dispatch::{CityFiles, config::Config};
 use hexcab_notification::texts::Texts;
+use hexcab_places::{Places, list::PlaceList};
 
 use crate::cli::CheckArguments;
 
@@ -26,15 +27,34 @@ pub fn check(cities: &[(&str, City)], arguments: &CheckArguments) -> anyhow::Res
             "the city in {folder} has the id {}; set `id` in its city.toml to the name of the folder",
             city.id
         );
-        // Pricing reads the same driving times. Trip, location and the gateway need only the rules.
+        // Pricing reads the same driving times. Trip and location need only the rules.
         CityFiles::read(&Config::default(), folder)
             .with_context(|| format!("dispatch would refuse {folder}"))?;
         texts
             .read_city(folder, city)
             .with_context(|| format!("notification would refuse {folder}"))?;
+        check_places(folder)?;
     }
     hexcab_payment::cities::load(&arguments.files, &Prefix::default())
         .context("payment would refuse these cities")?;
+    Ok(())
+}
+
+fn check_places(folder: &str) -> anyhow::Result<()> {
+    let (_, problems) = Places::load_with_problems(folder)
+        .with_context(|| format!("the gateway would refuse the places of {folder}"))?;
+    let lines: Vec<String> = problems.iter().map(ToString::to_string).collect();
+    ensure!(
+        lines.is_empty(),
+        "the address search would leave out these places:\n{}",
+        lines.join("\n")
+    );
+    let Some(rows) = hexcab_cities::folder::own_places(folder)? else {
+        return Ok(());
+    };
+    if let Some(note) = hexcab_road::rows::unused_note(&PlaceList::unused_columns(&rows)?) {
+        println!("{folder}/{OWN_PLACES_FILE}: {note}");
+    }
     Ok(())
 }
 
@@ -83,6 +103,11 @@ mod tests {
             ("forecast.json", FORECAST, "belongs to the city sf"),
             ("profile/source.txt", "copied", "cannot load the profile"),
             ("messages/en.toml", "[sms", "en.toml: line 1"),
+            (
+                OWN_PLACES_FILE,
+                "lat,lon,name\n,,Bakery",
+                "own-places.csv:2",
+            ),
             (CITY_FILE, &other_company, "the same company.receipt_prefix"),
             (CITY_FILE, &rules("rome"), "has the id rome"),
         ] {

@@ -58,6 +58,7 @@ fn a_city_with_a_public_address_pretends_nothing() {
         ("gateway.TAKES_CARDS", "false"),
         ("gateway.HTTP__PROXIES", "1"),
         ("payment.PROCESSOR__PAYMENT_METHOD", ""),
+        ("payment.INVOICES__REQUIRE_COMPANY", "true"),
         ("notification.PUBLIC_URL", URL),
         ("notification.REQUESTS__ALLOW_PRIVATE", "false"),
         ("identity.SENDER__KIND", "webhook"),

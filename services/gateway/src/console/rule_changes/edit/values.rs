@@ -3,7 +3,7 @@
 use chrono::NaiveDate;
 use toml_edit::{DocumentMut, Item, Table, TableLike, Value};
 
-use super::{NewSteps, NewValue, Refusal, Start, invalid, tables};
+use super::{NewProduct, NewSteps, NewValue, Refusal, Start, invalid, tables};
 
 pub(super) fn set(file: &mut DocumentMut, new: &NewValue, start: Start) -> Result<(), Refusal> {
     let key = new.key.as_str();
@@ -16,6 +16,16 @@ pub(super) fn set(file: &mut DocumentMut, new: &NewValue, start: Start) -> Resul
         }
         ["products", id, name @ ("name" | "seats")] => (product(file, id)?, name),
         ["products", id, "meter", name] => (tables::table(product(file, id)?, "meter")?, name),
+        ["company", name] if name != "receipt_prefix" && name != "taxed_fees" => {
+            start.require_at_once(key)?;
+            // A postcode is text, even if it has only digits.
+            let value = match name {
+                "address" => Value::from_iter(new.value.lines().map(str::trim)),
+                _ => new.value.trim().into(),
+            };
+            tables::set(tables::table(file.as_table_mut(), "company")?, name, value);
+            return Ok(());
+        }
         ["dispatch", "exchange", name] => {
             let dispatch = tables::table(file.as_table_mut(), "dispatch")?;
             (tables::table(dispatch, "exchange")?, name)
@@ -42,6 +52,27 @@ pub(super) fn set_steps(
 ) -> Result<(), Refusal> {
     let fare = fare(product(file, &new.product)?, start)?;
     tables::set(fare, "steps", tables::steps(&new.steps));
+    Ok(())
+}
+
+/// The caller checks the rules, and so the id.
+pub(super) fn add_product(file: &mut DocumentMut, new: &NewProduct) -> Result<(), Refusal> {
+    let model = product(file, &new.like)?;
+    let mut added = Table::new();
+    tables::set(&mut added, "id", new.id.as_str().into());
+    tables::set(&mut added, "name", new.name.trim().into());
+    tables::set(&mut added, "seats", i64::from(new.seats).into());
+    // Inline tables have no position in the file, which a copy would share with its original.
+    for (name, item) in model
+        .iter()
+        .filter(|(name, _)| ["fare", "meter", "changes"].contains(name))
+    {
+        if let Ok(value) = item.clone().into_value() {
+            tables::set(&mut added, name, value);
+        }
+    }
+    let products = tables::list(file.as_table_mut(), "products")?;
+    tables::insert(products, products.len(), added);
     Ok(())
 }
 

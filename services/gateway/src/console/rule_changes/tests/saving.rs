@@ -125,3 +125,22 @@ fn the_first_change_of_a_built_in_city_creates_its_file() {
     assert!(folder.directory.path().join("rules/sf/city.toml").is_file());
     assert_eq!(folder.base_on("2027-03-01"), 250);
 }
+
+#[test]
+fn the_company_and_a_new_product_are_saved() {
+    let folder = Folder::with("");
+    folder.save(None, set("company.post_code", "01067"));
+    folder.save(None, set("company.address", "1 Main St\nSan Francisco"));
+    let product = serde_json::json!({"id": "van", "name": "Van", "seats": 8, "like": "xl"});
+    folder.save(
+        None,
+        serde_json::json!({"type": "add_product", "product": product}),
+    );
+    let city = City::parse(CITY_FILE, &folder.text()).unwrap();
+    assert_eq!(city.company.post_code, "01067");
+    assert_eq!(city.company.address, ["1 Main St", "San Francisco"]);
+    let [_, xl, .., van] = &city.products[..] else {
+        panic!("{:?}", city.products);
+    };
+    assert_eq!((van.id.as_str(), &van.fare), ("van", &xl.fare));
+}

@@ -6,6 +6,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use hexcab_proto::identity::v1::{Customer, ImportCustomersRequest, ListCustomersRequest};
+use hexcab_table::LineProblem;
 use http::header;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -13,7 +14,7 @@ use uuid::Uuid;
 
 use super::{
     READ, WRITE, check_city,
-    table::{self, Changes, Mistake},
+    table::{self, Change, Changes},
 };
 use crate::{
     api::{
@@ -29,6 +30,7 @@ use crate::{
         input::{Body, Query},
         route::{Route, get, post},
     },
+    views::table::LineProblemView,
 };
 
 /// Maximum number of lines of a file. Each is compared with all customers.
@@ -141,21 +143,40 @@ pub struct CustomerImportView {
     /// The number of lines that change nothing.
     unchanged: usize,
     /// The first problem of each line that has one.
-    problems: Vec<LineProblem>,
+    problems: Vec<LineProblemView>,
+    /// The existing customers that change.
+    changes: Vec<CustomerChangeView>,
+    /// The columns that were not read.
+    unused_columns: Vec<String>,
 }
 
-/// What is wrong with a line of a file.
+/// How a line changes an existing customer.
 #[derive(Serialize, JsonSchema)]
-struct LineProblem {
-    /// The line. The names of the columns are in line 1.
+struct CustomerChangeView {
+    /// The line, from 1.
     #[schemars(example = 2)]
-    line: usize,
-    /// The name of the column; null if the problem is about the whole line.
-    #[schemars(example = &"town")]
-    column: Option<String>,
-    /// What is wrong.
-    #[schemars(example = &"is required")]
-    problem: String,
+    line: u64,
+    /// The title before the import.
+    #[schemars(example = &"Bay Hotel")]
+    title_before: String,
+    /// The title after it. If it is another one, the line may have the number of another customer.
+    #[schemars(example = &"Bay Hotel")]
+    title: String,
+    /// The columns that change.
+    #[schemars(example = ["street"])]
+    columns: Vec<&'static str>,
+}
+
+impl CustomerChangeView {
+    /// `None` for a new customer.
+    fn new(change: Change) -> Option<Self> {
+        Some(Self {
+            line: change.line,
+            title_before: change.title_before?,
+            title: change.customer.title,
+            columns: change.columns,
+        })
+    }
 }
 
 /// `POST /v1/operator/customers/import`
@@ -176,7 +197,8 @@ pub async fn import(
         )));
     }
     let known = all(&gateway, String::new()).await?;
-    let mut changes = table::read(&body.csv, body.city.as_str(), &known).map_err(invalid)?;
+    let mut changes = table::read(&body.csv, body.city.as_str(), &known)
+        .map_err(|error| invalid(error.to_string()))?;
     if changes.customers.len() > CHANGES_MAX {
         return Err(invalid(format!(
             "changes more than {CHANGES_MAX} customers; split the file"
@@ -184,26 +206,20 @@ pub async fn import(
     }
     save(&gateway, &mut changes, body.dry_run).await?;
     changes.mistakes.sort_by_key(|mistake| mistake.line);
-    let new = changes
+    let count = changes.customers.len();
+    let changed: Vec<_> = changes
         .customers
-        .iter()
-        .filter(|(_, customer)| customer.name.is_empty());
-    let created = new.count();
-    let problem = |Mistake {
-                       line,
-                       column,
-                       problem,
-                   }| LineProblem {
-        line,
-        column,
-        problem,
-    };
+        .into_iter()
+        .filter_map(CustomerChangeView::new)
+        .collect();
     Ok(Json(CustomerImportView {
         is_saved: !body.dry_run && changes.mistakes.is_empty(),
-        created,
-        changed: changes.customers.len() - created,
+        created: count - changed.len(),
+        changed: changed.len(),
         unchanged: changes.unchanged,
-        problems: changes.mistakes.into_iter().map(problem).collect(),
+        problems: changes.mistakes.into_iter().map(Into::into).collect(),
+        changes: changed,
+        unused_columns: changes.unused_columns,
     }))
 }
 
@@ -214,11 +230,11 @@ async fn save(gateway: &Gateway, changes: &mut Changes, is_dry_run: bool) -> Res
         mistakes,
         ..
     } = changes;
-    customers.retain(|(line, customer)| {
+    customers.retain(|Change { line, customer, .. }| {
         let Err(problem) = check_city(gateway, customer) else {
             return true;
         };
-        mistakes.push(Mistake {
+        mistakes.push(LineProblem {
             line: *line,
             column: problem.field.as_deref().and_then(table::column_of),
             problem: problem.detail,
@@ -230,17 +246,17 @@ async fn save(gateway: &Gateway, changes: &mut Changes, is_dry_run: bool) -> Res
         request_id: Uuid::now_v7().to_string(),
         customers: customers
             .iter()
-            .map(|(_, customer)| customer.clone())
+            .map(|change| change.customer.clone())
             .collect(),
         dry_run: is_dry_run || !mistakes.is_empty(),
     };
     let imports = &gateway.peers.identity()?.customer_imports;
     for found in call!(imports, import_customers(request)).await?.problems {
         let index = usize::try_from(found.index).ok();
-        let (line, _) = index
+        let Change { line, .. } = index
             .and_then(|index| customers.get(index))
             .ok_or_else(Problem::internal)?;
-        mistakes.push(Mistake {
+        mistakes.push(LineProblem {
             line: *line,
             column: table::column_of(&found.field),
             problem: found.problem,

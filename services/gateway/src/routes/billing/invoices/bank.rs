@@ -1,5 +1,7 @@
 //! The routes for statements of the bank, and for the transfers in them.
 
+mod layout;
+
 use axum::{Json, extract::State};
 use hexcab_proto::payment::v1::{
     DismissBankEntryRequest, ImportBankStatementRequest, ListBankEntriesRequest,
@@ -28,11 +30,19 @@ pub fn routes() -> Vec<Route> {
             "Import a statement of the bank",
         )
         .details(
-            "The body is the XML file, camt.052, camt.053 or camt.054, of at most 3 MB and 1,000 incoming transfers. A transfer \
-             pays the invoices whose numbers it names if it has exactly their open amount. Each transfer counts once, so files may overlap.",
+            "The body is the file: camt.052, camt.053, camt.054, CSV with a saved layout, or a ZIP archive of these. It can have 3 MB \
+             and 1,000 incoming transfers. A transfer pays the invoices whose numbers it names if it has exactly their open amount, \
+             and a reversal reopens them. Each counts once, so files may overlap.",
         )
         .takes_upload()
         .calls(&["InvoiceService/ImportBankStatement"]),
+        post("/v1/operator/bank-files", WRITE, layout::check, "Get the columns of a bank's CSV export")
+            .details("The body is the file. Nothing is imported.")
+            .takes_upload()
+            .calls(&["InvoiceService/CheckBankFile"]),
+        post("/v1/operator/bank-layouts", WRITE, layout::save, "Save what the columns of a bank's CSV export mean")
+            .details("The layout applies to every file with this header, and replaces an earlier one.")
+            .calls(&["InvoiceService/SaveBankLayout"]),
         get(
             "/v1/operator/bank-entries",
             READ,
@@ -57,10 +67,13 @@ pub fn routes() -> Vec<Route> {
 
 #[derive(Serialize, JsonSchema)]
 struct ImportedStatement {
-    /// The incoming transfers that were new, in the order of the file.
+    /// The incoming transfers that were new, in the order of the file, with the parts of batches
+    /// last.
     entries: Vec<BankEntryView>,
     /// How many incoming transfers an earlier import had.
     known: i32,
+    /// The files of an archive that were not read, each with the reason.
+    skipped_files: Vec<String>,
 }
 
 /// `POST /v1/operator/bank-statements`
@@ -79,6 +92,7 @@ async fn import(
     Ok(Json(ImportedStatement {
         entries: imported.entries.into_iter().map(Into::into).collect(),
         known: imported.known_count,
+        skipped_files: imported.skipped_files,
     }))
 }
 

@@ -1,7 +1,9 @@
 //! The route with which a fleet adds the drivers that it has.
 
 use axum::{Json, extract::State};
-use hexcab_proto::identity::v1::{ImportDriversRequest, ImportedDriver, NewDriver};
+use hexcab_proto::identity::v1::{
+    CheckDriverImportRequest, ImportDriversRequest, ImportedDriver, NewDriver,
+};
 use hexcab_types::id::FleetId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -38,6 +40,9 @@ pub struct ImportBody {
     #[serde(default)]
     #[schemars(example = &"sf")]
     city: Option<Label>,
+    /// Whether the drivers are only checked. The ids of new drivers then refer to nobody.
+    #[serde(default)]
+    dry_run: bool,
 }
 
 /// A driver to import.
@@ -138,6 +143,13 @@ pub async fn import(
     };
     let imported = if request.drivers.is_empty() && !problems.is_empty() {
         Vec::new()
+    } else if body.dry_run {
+        let preview = CheckDriverImportRequest {
+            drivers: request.drivers,
+            fleet: request.fleet,
+        };
+        let imports = &gateway.peers.identity()?.imports;
+        call!(imports, check_driver_import(preview)).await?.drivers
     } else {
         let imports = &gateway.peers.identity()?.imports;
         call!(imports, import_drivers(request)).await?.drivers

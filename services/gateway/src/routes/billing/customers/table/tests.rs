@@ -49,9 +49,24 @@ fn an_exported_file_has_no_formula_and_changes_nothing() {
 fn a_row_keeps_what_has_no_column() {
     let file = "Number;title;cost_centres;is_blocked\n10001;Bay;A=Ward | B;ja\n;;;\n;School;;\n";
     let changes = read(file, "la", &known()).unwrap();
-    let [(2, changed), (4, new)] = &changes.customers[..] else {
+    let [
+        Change {
+            line: 2,
+            customer: changed,
+            title_before,
+            columns,
+        },
+        Change {
+            line: 4,
+            customer: new,
+            ..
+        },
+    ] = &changes.customers[..]
+    else {
         panic!("{changes:?}");
     };
+    assert_eq!(title_before.as_ref(), Some(&known()[0].title));
+    assert_eq!(columns, &["title", "cost_centres", "is_blocked"]);
     let [stored] = known();
     let expected = Customer {
         title: "Bay".into(),
@@ -70,7 +85,11 @@ fn a_row_keeps_what_has_no_column() {
 #[test]
 fn a_row_sets_rates_and_fields_and_a_field_keeps_its_pattern() {
     let file = "number,rates,fields\n10001,standard=300/180/0/800|van=1/2/3/4,Room*|Patient\n";
-    let (_, changed) = read(file, "", &known()).unwrap().customers.remove(0);
+    let changed = read(file, "", &known())
+        .unwrap()
+        .customers
+        .remove(0)
+        .customer;
     let rates = &changed.price_terms.as_ref().unwrap().rates;
     assert_eq!([rates[0].per_km_minor, rates[1].minimum_minor], [180, 4]);
     let fields = changed.fields.iter();
@@ -116,9 +135,38 @@ fn a_mistake_names_its_line_and_column() {
         (6, None),
     ];
     assert_eq!(places, expected);
-    for names in ["", "title,titel", "title,title"] {
+    for names in [
+        "",
+        "title,titel",
+        "title,title",
+        "title,Credit limit",
+        "town",
+    ] {
         assert!(read(names, "sf", &[]).is_err(), "{names}");
     }
     assert_eq!(column_of("cost_centres[2].title").unwrap(), "cost_centres");
     assert_eq!(column_of("address.town").unwrap(), "town");
+}
+
+#[test]
+fn a_table_is_read_as_spreadsheets_save_it() {
+    for (file, unused) in [
+        ("Company;ZIP code;\nBay;94105;\n", vec![]),
+        (
+            "sep=;\nCustomers 2026;;\n;;\ntitle;Post code;vat_id\nBay;94105\n",
+            vec![],
+        ),
+        (
+            "title\tpost_code\tRemarks\nBay\t94105\tpays late\n",
+            vec!["Remarks"],
+        ),
+    ] {
+        let changes = read(file, "sf", &[]).unwrap();
+        let customer = &changes.customers[0].customer;
+        assert_eq!(customer.title, "Bay", "{file}");
+        assert_eq!(customer.address.as_ref().unwrap().post_code, "94105");
+        assert_eq!(changes.unused_columns, unused);
+    }
+    let damaged = read("title\nMÃ¼ller\n", "sf", &[]).unwrap().mistakes;
+    assert!(damaged[0].problem.contains("wrong encoding"), "{damaged:?}");
 }

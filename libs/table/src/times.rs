@@ -22,6 +22,11 @@ pub enum DateOrder {
 impl DateOrder {
     pub const ALL: [Self; 3] = [Self::DayFirst, Self::MonthFirst, Self::YearFirst];
 
+    /// The order with this [`DateOrder::name`].
+    pub fn named(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|order| order.name() == name)
+    }
+
     /// The name on the command line.
     pub const fn name(self) -> &'static str {
         match self {
@@ -34,7 +39,7 @@ impl DateOrder {
 
 /// A parsed date and time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum ParsedTime {
+pub enum ParsedTime {
     /// An exact time, because the text has an offset or counts from 1970.
     Instant(Timestamp),
     /// A local time without an offset.
@@ -43,7 +48,7 @@ pub(super) enum ParsedTime {
 
 /// The reason why a text is not a date and time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum TimeProblem {
+pub enum TimeProblem {
     Unknown,
     /// An Excel date number, which counts days since 1900.
     DateNumber,
@@ -71,7 +76,10 @@ const MONTHS: [&str; 12] = [
 const BLANKS: [char; 4] = [' ', '\t', '\u{a0}', '\u{202f}'];
 
 /// Parses a date and time. `order` is used for dates such as 05/06/2024.
-pub(super) fn read(text: &str, order: Option<DateOrder>) -> Result<ParsedTime, TimeProblem> {
+///
+/// # Errors
+/// Fails if the text is no date and time, or needs an `order` and there is none.
+pub fn read(text: &str, order: Option<DateOrder>) -> Result<ParsedTime, TimeProblem> {
     if let Some(number) = number(text) {
         return number;
     }
@@ -90,7 +98,10 @@ pub(super) fn read(text: &str, order: Option<DateOrder>) -> Result<ParsedTime, T
 }
 
 /// Parses a date without a time. Spreadsheets may write midnight behind it.
-pub(crate) fn read_date(text: &str, order: Option<DateOrder>) -> Result<NaiveDate, TimeProblem> {
+///
+/// # Errors
+/// Fails if the text is no date, or needs an `order` and there is none.
+pub fn read_date(text: &str, order: Option<DateOrder>) -> Result<NaiveDate, TimeProblem> {
     match number(text) {
         Some(Err(TimeProblem::DateOnly)) => {
             NaiveDate::parse_from_str(text, "%Y%m%d").map_err(|_| TimeProblem::Unknown)
@@ -104,6 +115,14 @@ pub(crate) fn read_date(text: &str, order: Option<DateOrder>) -> Result<NaiveDat
             is_date.then_some(date).ok_or(TimeProblem::Unknown)
         }
     }
+}
+
+/// Parses a date, and ignores a time behind it.
+///
+/// # Errors
+/// Fails for the same reasons as [`read_date`].
+pub fn read_day(text: &str, order: Option<DateOrder>) -> Result<NaiveDate, TimeProblem> {
+    read_date(text, order).or_else(|_| Ok(day(text, order)?.0))
 }
 
 /// Parses the date at the beginning of the text. Returns it with the time behind it.

@@ -1,11 +1,8 @@
 //! Finds the columns of a fleet's file by their names, of which people use several.
 
-use hexcab_road::{
-    ReadError,
-    rows::{Column, Rows},
-};
+use hexcab_table::{Column, Important, ReadError, Rows};
 
-use crate::recording::ColumnName;
+use crate::{Options, Renamed};
 
 /// The accepted names of a column. The first one is that of docs/drivers.md.
 type Names = &'static [&'static str];
@@ -33,7 +30,12 @@ const MODEL: Names = &["model"];
 const COLOUR: Names = &["colour", "color"];
 const SEATS: Names = &["seats", "passenger_seats"];
 const PRODUCTS: Names = &["products", "product", "vehicle_class"];
-const WHEELCHAIR: Names = &["wheelchair_access", "wheelchair", "wav"];
+const WHEELCHAIR: Names = &[
+    "wheelchair_access",
+    "wheelchair",
+    "wheelchair_accessible",
+    "wav",
+];
 const FEATURES: Names = &["features", "equipment"];
 pub const ALL: [Names; 11] = [
     PHONE, FIRST_NAME, LAST_NAME, PLATE, MAKE, MODEL, COLOUR, SEATS, PRODUCTS, WHEELCHAIR, FEATURES,
@@ -41,7 +43,26 @@ pub const ALL: [Names; 11] = [
 
 /// The ends of the names of a document's columns.
 const NUMBER: &str = "_number";
-const EXPIRES: [&str; 4] = ["_expires", "_expiry", "_expiry_date", "_valid_until"];
+const EXPIRES: [&str; 9] = [
+    "_expires",
+    "_expires_on",
+    "_expiry",
+    "_expiry_date",
+    "_expiration",
+    "_expiration_date",
+    "_exp",
+    "_exp_date",
+    "_valid_until",
+];
+
+/// Other names of the kind `driving_licence`.
+const DRIVING_LICENCE: [&str; 5] = [
+    "driving_license",
+    "driver_license",
+    "drivers_license",
+    "driver_s_license",
+    "drivers_licence",
+];
 
 pub struct Columns {
     pub phone: Column,
@@ -88,22 +109,21 @@ pub fn document_column(name: &str) -> Option<(String, DocumentPart)> {
         .find_map(|end| Some((name.strip_suffix(end)?, DocumentPart::Expires)));
     let number = || Some((name.strip_suffix(NUMBER)?, DocumentPart::Number));
     let (kind, part) = expires.or_else(number)?;
+    let kind = if DRIVING_LICENCE.contains(&kind) {
+        "driving_licence"
+    } else {
+        kind
+    };
     (!kind.is_empty()).then(|| (kind.to_owned(), part))
 }
 
 impl Columns {
-    pub fn find(rows: &Rows, renamed: &[ColumnName]) -> Result<Self, ReadError> {
-        let find = |names: Names| -> Result<Option<Column>, ReadError> {
-            if let Some(renamed) = renamed.iter().find(|it| names.contains(&it.ours.as_str())) {
-                return rows.column(&renamed.theirs).map(Some);
-            }
-            for name in names {
-                match rows.column(name) {
-                    Err(ReadError::MissingColumn { .. }) => {}
-                    found => return found.map(Some),
-                }
-            }
-            Ok(None)
+    pub fn find(rows: &Rows, options: &Options) -> Result<Self, ReadError> {
+        let renamed = &options.renamed;
+        let find = |names: Names| match renamed.iter().find(|it| names.contains(&it.ours.as_str()))
+        {
+            Some(renamed) => rows.column(&renamed.theirs).map(Some),
+            None => rows.find(names),
         };
         let plate = find(PLATE)?;
         let of_vehicle = [MAKE, MODEL, COLOUR, SEATS]
@@ -116,7 +136,8 @@ impl Columns {
             }
         }
         // The error for one column names all missing ones, so that the file is corrected once.
-        let required = |names: Names| find(names)?.ok_or_else(|| missing_columns(rows, &missing));
+        let required =
+            |names: Names| find(names)?.ok_or_else(|| missing_columns(rows, &missing, options));
         let vehicle = match plate {
             None => None,
             Some(plate) => Some(VehicleColumns {
@@ -138,41 +159,67 @@ impl Columns {
             documents: documents(rows, renamed)?,
         })
     }
+
+    /// The columns without which a driver would be approved for more than the file says.
+    pub fn important(&self) -> Vec<Important> {
+        let mut important = vec![
+            Important {
+                stems: &["expir", "valid", "until", "renewal", "ablauf", "gültig"],
+                column: "the expiry of a document, such as insurance_expires",
+            },
+            Important {
+                stems: &["blocked", "suspended", "gesperrt"],
+                column: "a suspension, and every imported driver is approved",
+            },
+        ];
+        let vehicle = self.vehicle.as_ref();
+        if vehicle.is_some_and(|vehicle| vehicle.wheelchair_access.is_none()) {
+            important.push(Important {
+                stems: &["wheelchair", "rollstuhl"],
+                column: WHEELCHAIR[0],
+            });
+        }
+        important
+    }
 }
 
-fn missing_columns(rows: &Rows, missing: &[&str]) -> ReadError {
+fn missing_columns(rows: &Rows, missing: &[&str], options: &Options) -> ReadError {
     let columns = rows.columns();
     let there: Vec<&str> = columns.iter().map(Column::name).collect();
+    let remedy = if options.is_command_line {
+        format!(
+            "specify them with --columns {}=NAME",
+            missing.join("=NAME,")
+        )
+    } else {
+        "rename them".to_owned()
+    };
     rows.file_error(format!(
-        "there is no column {}, only {}; if your file uses other names, specify them with --columns {}=NAME",
+        "there is no column {}, only {}; if your file uses other names, {remedy}",
         missing.join(", no column "),
         there.join(", "),
-        missing.join("=NAME,")
     ))
 }
 
-fn documents(rows: &Rows, renamed: &[ColumnName]) -> Result<Vec<DocumentColumns>, ReadError> {
+/// Call it after the other columns were found, of which `phone_number` looks like a document's.
+fn documents(rows: &Rows, renamed: &[Renamed]) -> Result<Vec<DocumentColumns>, ReadError> {
     let mut parts: Vec<(String, DocumentPart, Column)> = Vec::new();
     for column in renamed {
         if let Some((kind, part)) = document_column(&column.ours) {
             parts.push((kind, part, rows.column(&column.theirs)?));
         }
     }
-    for column in rows.columns() {
-        let is_other = ALL.iter().any(|names| {
-            names
-                .iter()
-                .filter_map(|name| rows.column(name).ok())
-                .any(|other| other.name() == column.name())
-        });
-        let is_renamed = parts
+    for column in rows.unused_columns() {
+        let Some((kind, part)) = document_column(column.name()) else {
+            continue;
+        };
+        let is_other = ALL.concat().contains(&format!("{kind}{NUMBER}").as_str())
+            && part == DocumentPart::Number;
+        let is_repeated = parts
             .iter()
-            .any(|(.., known)| known.name() == column.name());
-        if let Some((kind, part)) = document_column(column.name())
-            && !is_other
-            && !is_renamed
-        {
-            parts.push((kind, part, column));
+            .any(|(other, known, _)| *other == kind && *known == part);
+        if !is_other && !is_repeated {
+            parts.push((kind, part, rows.column(column.name())?));
         }
     }
     let expires = |kind: &str| {

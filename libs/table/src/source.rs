@@ -23,7 +23,8 @@ const HEAD_BYTES: u64 = 4_096;
 const GZIP: &[u8] = &[0x1f, 0x8b];
 
 /// Formats that are often mistaken for CSV, by their first bytes, with what to do.
-const OTHER_FORMATS: [(&[u8], &str); 16] = [
+const OTHER_FORMATS: [(&[u8], &str); 17] = [
+    (GZIP, "it is compressed with gzip; unpack it"),
     (
         b"\xd0\xcf\x11\xe0",
         "it is an Excel workbook; in Excel, save the sheet as \"CSV UTF-8\"",
@@ -86,13 +87,24 @@ pub(super) fn open(path: &Path) -> Result<Text, ReadError> {
     if head.starts_with(GZIP) {
         (head, bytes) = peek(Box::new(MultiGzDecoder::new(bytes))).map_err(unread)?;
     }
-    if let Some(problem) = detect_other_format(&head) {
-        return Err(ReadError::Kind {
-            file: name(),
-            problem: problem.to_owned(),
-        });
-    }
+    require_text(&name(), &head)?;
     Ok(decoded(&head, bytes))
+}
+
+pub(super) fn uploaded(name: &str, bytes: &[u8]) -> Result<Text, ReadError> {
+    let head = &bytes[..bytes.len().min(HEAD_BYTES as usize)];
+    require_text(name, head)?;
+    Ok(decoded(head, Box::new(Cursor::new(bytes.to_vec()))))
+}
+
+fn require_text(name: &str, head: &[u8]) -> Result<(), ReadError> {
+    match detect_other_format(head) {
+        None => Ok(()),
+        Some(problem) => Err(ReadError::Kind {
+            file: name.to_owned(),
+            problem: problem.to_owned(),
+        }),
+    }
 }
 
 /// The first bytes, and a reader for the complete content.

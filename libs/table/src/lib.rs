@@ -1,22 +1,31 @@
-//! Reads CSV files one row at a time, so that a file of any size needs only the memory of one row.
-//! It accepts the formats that spreadsheets and export programs write. Every error names the file
-//! and, if possible, the line and the field.
+//! The reader of every table that a person hands in: rides, shifts, drivers, customers, places and
+//! bank exports. It accepts the CSV formats that spreadsheets and export programs write, and needs
+//! only the memory of one row. Every error names the file and, if possible, the line and the field.
 //!
-//! - [`source`] converts the bytes of a file to text.
-//! - [`records`] splits the text into records and fields.
-//! - [`header`] finds the header row and the separator.
+//! - `source` converts the bytes of a file to text.
+//! - `records` splits the text into records and fields.
+//! - `header` finds the header row and the separator.
+//! - `columns` finds columns by their synonyms, and reports the unused ones.
+//! - `values`, [`times`] and `date_order` read fields.
 //!
-//! Columns are found by name. Case, spaces and underscores do not matter, and other columns are
-//! ignored. A row may leave out empty fields at its end.
+//! Columns are found by name. Case, spaces and underscores do not matter. A row may leave out empty
+//! fields at its end.
 
+mod columns;
+mod date_order;
 mod encoding;
 mod header;
 mod records;
 mod source;
+pub mod times;
+mod values;
 
-use std::{borrow::Cow, io, path::Path, str::FromStr};
+use std::{borrow::Cow, cell::Cell, io, path::Path, str::FromStr};
 
+pub use columns::{Important, unused_note};
+pub use date_order::DateOrders;
 use records::{Fields, RecordResult, Records};
+pub use values::yes_or_no;
 
 /// A file, row or field that cannot be read.
 #[derive(Debug, thiserror::Error)]
@@ -62,6 +71,46 @@ pub enum ReadError {
     Incomplete { file: String, problem: String },
 }
 
+/// What is wrong with one line, for a form that shows the line and the column by themselves.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LineProblem {
+    pub line: u64,
+    pub column: Option<String>,
+    pub problem: String,
+}
+
+impl ReadError {
+    /// The problem of one line.
+    ///
+    /// # Errors
+    /// Returns the error itself if it is about the whole file.
+    pub fn into_line_problem(self) -> Result<LineProblem, Self> {
+        match self {
+            Self::Row { line, problem, .. } => Ok(LineProblem {
+                line,
+                column: None,
+                problem,
+            }),
+            Self::Field {
+                line,
+                field,
+                given,
+                expected,
+                ..
+            } => Ok(LineProblem {
+                line,
+                column: Some(field),
+                problem: format!("is {given:?}, expected {expected}"),
+            }),
+            Self::Open { .. }
+            | Self::Read { .. }
+            | Self::Kind { .. }
+            | Self::MissingColumn { .. }
+            | Self::Incomplete { .. } => Err(self),
+        }
+    }
+}
+
 #[derive(Debug, Clone)]
 pub struct Column {
     index: usize,
@@ -72,6 +121,8 @@ pub struct Column {
 pub struct Rows {
     file: String,
     names: Vec<String>,
+    /// For each column, whether it was looked up.
+    used: Vec<Cell<bool>>,
     separator: u8,
     records: Records,
     fields: Fields,
@@ -104,6 +155,15 @@ impl Rows {
         Self::new(name.to_owned(), Box::new(text), &[])
     }
 
+    /// Like [`Rows::open_with`], for an uploaded file. It is not decompressed, so that its size
+    /// limits the work.
+    ///
+    /// # Errors
+    /// Fails if the bytes are not a CSV file or have no header.
+    pub fn from_bytes(name: &str, bytes: &[u8], names: &[&str]) -> Result<Self, ReadError> {
+        Self::new(name.to_owned(), source::uploaded(name, bytes)?, names)
+    }
+
     fn new(file: String, text: source::Text, known: &[&str]) -> Result<Self, ReadError> {
         let unread = |source| ReadError::Read {
             file: file.clone(),
@@ -119,6 +179,7 @@ impl Rows {
         };
         Ok(Self {
             file,
+            used: vec![Cell::new(false); header.names.len()],
             names: header.names,
             separator: header.separator,
             records,
@@ -131,9 +192,12 @@ impl Rows {
     /// # Errors
     /// Fails if the header lacks the column or has it twice.
     pub fn column(&self, name: &str) -> Result<Column, ReadError> {
-        let column = |index: usize| Column {
-            index,
-            name: self.names[index].clone(),
+        let column = |index: usize| {
+            self.used[index].set(true);
+            Column {
+                index,
+                name: self.names[index].clone(),
+            }
         };
         if let Some(index) = self.names.iter().position(|own| own == name) {
             return Ok(column(index));

@@ -1,0 +1,430 @@
+//! Reads a bank's CSV export. Each bank has its own columns, so an operator says once which they
+//! are, and the [`Layout`] is remembered for every file with this header.
+
+use hexcab_table::{Column, Row, Rows, times::DateOrder};
+use hexcab_types::{Currency, Money};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+
+use super::{Booking, ReadError, amount};
+use crate::{
+    camt::{Direction, Entry, Keys, limited},
+    text::joined,
+};
+
+const FILE_NAME: &str = "the file";
+const SAMPLE_ROWS: usize = 3;
+
+const DATE: &[&str] = &[
+    "booking date",
+    "posting date",
+    "posted date",
+    "date",
+    "transaction date",
+    "completed date",
+    "buchungstag",
+    "buchungsdatum",
+    "buchung",
+    "datum",
+    "date opération",
+    "fecha",
+    "data",
+];
+const AMOUNT: &[&str] = &[
+    "amount",
+    "transaction amount",
+    "credit",
+    "credit amount",
+    "paid in",
+    "money in",
+    "deposits",
+    "betrag",
+    "betrag eur",
+    "betrag (€)",
+    "umsatz",
+    "haben",
+    "gutschrift",
+    "montant",
+    "crédit",
+    "importe",
+    "importo",
+    "bedrag",
+    "bedrag eur",
+];
+const PAYER: &[&str] = &[
+    "payer",
+    "payee",
+    "counter party",
+    "name",
+    "beguenstigter/zahlungspflichtiger",
+    "name zahlungsbeteiligter",
+    "auftraggeber/empfänger",
+    "zahlungspflichtige*r",
+    "naam/omschrijving",
+];
+const TEXT: &[&str] = &[
+    "description",
+    "transaction description",
+    "reference",
+    "payment reference",
+    "memo",
+    "details",
+    "verwendungszweck",
+    "buchungstext",
+    "libellé",
+    "concepto",
+    "mededelingen",
+];
+const CURRENCY: &[&str] = &["currency", "währung", "waehrung"];
+
+/// The values of a column that gives the direction of amounts without a sign.
+const CREDIT_MARKS: [&str; 8] = ["h", "haben", "c", "cr", "crdt", "credit", "bij", "in"];
+const DEBIT_MARKS: [&str; 8] = ["s", "soll", "d", "dr", "dbit", "debit", "af", "out"];
+/// The status of a row that is not booked.
+const NOT_BOOKED: [&str; 5] = [
+    "pending",
+    "declined",
+    "failed",
+    "vorgemerkt",
+    "umsatz vorgemerkt",
+];
+/// A CSV file has no flag for a debit that takes a credit back, only the bank's words.
+const REVERSAL_WORDS: [&str; 9] = [
+    "returned",
+    "reversal",
+    "reversed",
+    "chargeback",
+    "storno",
+    "rückbuchung",
+    "rueckbuchung",
+    "rückruf",
+    "retoure",
+];
+
+/// Which columns of a bank's export mean what. Layouts are stored, so the names of the fields must
+/// not change.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Layout {
+    /// The names of all columns, by which a file is recognised.
+    pub header: Vec<String>,
+    pub date: String,
+    /// The amount with its sign, or only that of credits.
+    pub amount: String,
+    /// May be empty.
+    pub payer: String,
+    pub texts: Vec<String>,
+    /// A [`DateOrder::name`], or empty if the dates have only one possible order.
+    pub date_order: String,
+    /// The code of the account's currency. A column `Currency` takes precedence.
+    pub currency: String,
+}
+
+/// What an operator needs to choose the columns of a file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Description {
+    /// The remembered layout, or a suggestion from the names of the columns.
+    pub layout: Layout,
+    pub is_remembered: bool,
+    pub first_rows: Vec<Vec<String>>,
+}
+
+impl Layout {
+    /// Files with the same header have the same layout.
+    pub fn key(&self) -> String {
+        hex::encode(Sha256::digest(self.header.join("\n")))
+    }
+
+    /// The field that is wrong, and what it must be.
+    pub fn problem(&self) -> Option<(&'static str, &'static str)> {
+        const NO_COLUMN: &str = "must be a column of `header`";
+        let is_column = |name: &String| !name.is_empty() && self.header.contains(name);
+        let has_order = self.date_order.is_empty() || DateOrder::named(&self.date_order).is_some();
+        let has_texts = !self.texts.is_empty() && self.texts.iter().all(is_column);
+        [
+            (
+                self.header.iter().all(|name| !name.contains('\0')),
+                "header",
+                "must be text",
+            ),
+            (is_column(&self.date), "date", NO_COLUMN),
+            (is_column(&self.amount), "amount", NO_COLUMN),
+            (
+                self.payer.is_empty() || is_column(&self.payer),
+                "payer",
+                NO_COLUMN,
+            ),
+            (
+                has_texts,
+                "texts",
+                "must be one or more columns of `header`",
+            ),
+            (
+                has_order,
+                "date_order",
+                "must be day-first, month-first or year-first",
+            ),
+            (
+                self.currency.parse::<Currency>().is_ok(),
+                "currency",
+                "must be a code such as USD",
+            ),
+        ]
+        .into_iter()
+        .find_map(|(is_valid, field, problem)| (!is_valid).then_some((field, problem)))
+    }
+
+    /// Other columns give other keys, so each choice of columns is a source of its own.
+    fn source(&self) -> String {
+        let chosen = [
+            &self.key(),
+            &self.date,
+            &self.amount,
+            &self.payer,
+            &self.texts.join("\n"),
+        ];
+        let digest = Sha256::digest(chosen.map(String::as_str).join("\n"));
+        format!("csv {}", hex::encode(&digest[..8]))
+    }
+}
+
+/// # Errors
+/// If the file is not a table.
+pub fn describe(file: &[u8], layouts: &[Layout]) -> Result<Description, ReadError> {
+    let remembered = remembered(file, layouts)?;
+    let mut rows = open(file, remembered)?;
+    let columns = rows.columns();
+    if columns.iter().any(|column| is_date(column.name())) {
+        let problem = "its first line has a date instead of the names of the columns; add a line with names above it";
+        return Err(rows.file_error(problem).into());
+    }
+    let mut first_rows: Vec<Vec<String>> = Vec::new();
+    while first_rows.len() < SAMPLE_ROWS
+        && let Ok(Some(row)) = rows.next_row()
+    {
+        first_rows.push(
+            columns
+                .iter()
+                .map(|column| limited(row.text(column)))
+                .collect(),
+        );
+    }
+    Ok(Description {
+        layout: match remembered {
+            Some(layout) => layout.clone(),
+            None => suggest(open(file, None)?, &first_rows),
+        },
+        is_remembered: remembered.is_some(),
+        first_rows,
+    })
+}
+
+fn is_date(text: &str) -> bool {
+    // An account number can have eight digits, too.
+    text.contains(['.', '/', '-', ' '])
+        && DateOrder::ALL
+            .iter()
+            .any(|order| hexcab_table::times::read_day(text, Some(*order)).is_ok())
+}
+
+fn suggest(mut rows: Rows, first_rows: &[Vec<String>]) -> Layout {
+    let find = |names: &[&str]| rows.find(names).ok().flatten();
+    let name = |column: Column| column.name().to_owned();
+    let first_date = || {
+        rows.columns()
+            .into_iter()
+            .zip(first_rows.first()?)
+            .find(|(_, cell)| is_date(cell))
+    };
+    let date = find(DATE).or_else(|| Some(first_date()?.0));
+    let layout = Layout {
+        header: header(&rows),
+        date: date.clone().map(name).unwrap_or_default(),
+        amount: find(AMOUNT).map(name).unwrap_or_default(),
+        payer: find(PAYER).map(name).unwrap_or_default(),
+        texts: TEXT
+            .iter()
+            .filter_map(|text| find(&[text]))
+            .map(name)
+            .collect(),
+        ..Layout::default()
+    };
+    let orders = rows.date_orders(date.as_slice()).ok().flatten();
+    let order = orders.and_then(|orders| orders.single(|_| String::new()).ok());
+    Layout {
+        date_order: order.map(DateOrder::name).unwrap_or_default().to_owned(),
+        ..layout
+    }
+}
+
+/// Banks write the account and its balance above the header, which is found by these names.
+fn open(file: &[u8], layout: Option<&Layout>) -> Result<Rows, hexcab_table::ReadError> {
+    let names = match layout {
+        Some(layout) => layout
+            .header
+            .iter()
+            .map(String::as_str)
+            .filter(|name| !name.is_empty())
+            .collect(),
+        None => [DATE, AMOUNT, PAYER, TEXT, CURRENCY].concat(),
+    };
+    Rows::from_bytes(FILE_NAME, file, &names)
+}
+
+fn header(rows: &Rows) -> Vec<String> {
+    rows.columns()
+        .iter()
+        .map(|column| column.name().to_owned())
+        .collect()
+}
+
+fn remembered<'a>(file: &[u8], layouts: &'a [Layout]) -> Result<Option<&'a Layout>, ReadError> {
+    // Names the format of a file that is no table, also if there is no layout.
+    open(file, None)?;
+    let fits = |layout: &&Layout| {
+        open(file, Some(layout)).is_ok_and(|rows| header(&rows) == layout.header)
+    };
+    Ok(layouts.iter().find(fits))
+}
+
+pub(super) fn read(file: &[u8], layouts: &[Layout]) -> Result<Vec<Booking>, ReadError> {
+    let layout = remembered(file, layouts)?.ok_or(ReadError::UnknownColumns)?;
+    let mut rows = open(file, Some(layout))?;
+    let columns = Columns::find(&rows, layout, open(file, Some(layout))?)?;
+    let source = layout.source();
+    let mut keys = Keys::default();
+    let mut bookings = Vec::new();
+    while let Some(row) = rows.next_row()? {
+        bookings.extend(
+            columns
+                .entry(&row, layout, &mut keys)?
+                .map(|total| Booking {
+                    source: source.clone(),
+                    total,
+                    parts: Vec::new(),
+                }),
+        );
+    }
+    Ok(bookings)
+}
+
+struct Columns {
+    date: Column,
+    amount: Column,
+    payer: Option<Column>,
+    texts: Vec<Column>,
+    currency: Option<Column>,
+    direction: Option<Column>,
+    others: Vec<Column>,
+}
+
+impl Columns {
+    /// `again` has the same rows, and is read to its end.
+    fn find(
+        rows: &Rows,
+        layout: &Layout,
+        mut again: Rows,
+    ) -> Result<Self, hexcab_table::ReadError> {
+        let column = |name: &String| rows.column(name);
+        let mut columns = Self {
+            date: column(&layout.date)?,
+            amount: column(&layout.amount)?,
+            payer: (!layout.payer.is_empty())
+                .then(|| column(&layout.payer))
+                .transpose()?,
+            texts: layout.texts.iter().map(column).collect::<Result<_, _>>()?,
+            currency: rows.find(CURRENCY)?,
+            direction: None,
+            others: rows.unused_columns(),
+        };
+        // Without its direction, a debit would count as money that has arrived. The column is found
+        // by its values, because many banks give it no name.
+        let mut directions = rows.columns();
+        while let Some(row) = again.next_row()? {
+            if columns.has_movement(&row) {
+                directions.retain(|column| marked_direction(row.text(column)).is_some());
+            }
+        }
+        columns.direction = directions.into_iter().next();
+        Ok(columns)
+    }
+
+    /// Lines with sums have no date, and those of debits can have their amount in another column.
+    fn has_movement(&self, row: &Row<'_>) -> bool {
+        let is_pending = |column| NOT_BOOKED.contains(&row.text(column).to_lowercase().as_str());
+        row.text(&self.date)
+            .contains(|it: char| it.is_ascii_digit())
+            && row.known(&self.amount).is_some()
+            && !self.others.iter().any(is_pending)
+    }
+
+    fn entry(
+        &self,
+        row: &Row<'_>,
+        layout: &Layout,
+        keys: &mut Keys,
+    ) -> Result<Option<Entry>, hexcab_table::ReadError> {
+        if !self.has_movement(row) {
+            return Ok(None);
+        }
+        let code = self.currency.as_ref().and_then(|column| row.known(column));
+        let currency: Currency = code.unwrap_or(&layout.currency).parse().map_err(|_| {
+            row.field_error(
+                self.currency.as_ref().unwrap_or(&self.amount),
+                "a currency such as USD",
+            )
+        })?;
+        let minor = amount::minor_units(row.text(&self.amount), currency).ok_or_else(|| {
+            row.field_error(&self.amount, "an amount such as 1,234.56 or 1.234,56")
+        })?;
+        let booked_on = hexcab_table::times::read_day(
+            row.text(&self.date),
+            DateOrder::named(&layout.date_order),
+        )
+        .map_err(|_| {
+            row.field_error(
+                &self.date,
+                "a date; check the column and the order of day and month",
+            )
+        })?;
+        let marked = self
+            .direction
+            .as_ref()
+            .and_then(|column| marked_direction(row.text(column)));
+        let is_debit = minor < 0 || marked == Some(Direction::Debit);
+        let counterparty = joined(self.payer.iter().map(|column| row.text(column)), " ");
+        let remittance = joined(self.texts.iter().map(|column| row.text(column)), " ");
+        let is_reversal = is_debit
+            && self.texts.iter().chain(&self.others).any(|column| {
+                let text = row.text(column).to_lowercase();
+                REVERSAL_WORDS.iter().any(|word| text.contains(word))
+            });
+        let identity = format!(
+            "csv\n{booked_on}\n{is_debit} {minor} {currency}\n{counterparty}\n{remittance}"
+        );
+        Ok((minor != 0).then(|| Entry {
+            key: keys.next(&identity),
+            account: String::new(),
+            booked_on,
+            amount: Money::new(minor.abs(), currency),
+            direction: if is_debit {
+                Direction::Debit
+            } else {
+                Direction::Credit
+            },
+            is_reversal,
+            counterparty: limited(&counterparty),
+            remittance: limited(&remittance),
+        }))
+    }
+}
+
+fn marked_direction(text: &str) -> Option<Direction> {
+    let mark = text.to_lowercase();
+    if CREDIT_MARKS.contains(&mark.as_str()) {
+        Some(Direction::Credit)
+    } else {
+        DEBIT_MARKS
+            .contains(&mark.as_str())
+            .then_some(Direction::Debit)
+    }
+}

@@ -1,0 +1,124 @@
+//! Which files of banks are read, and what the others are told.
+
+use std::io::Write as _;
+
+use zip::{ZipWriter, write::SimpleFileOptions};
+
+use super::*;
+use crate::camt::Direction;
+
+const CAMT: &str = "<Document><BkToCstmrStmt><Stmt><Ntry><Amt Ccy=\"EUR\">5.00</Amt><CdtDbtInd>CRDT</CdtDbtInd>\
+    <Sts>BOOK</Sts><BookgDt><Dt>2027-04-12</Dt></BookgDt></Ntry></Stmt></BkToCstmrStmt></Document>";
+
+fn archive(files: &[(&str, &str)]) -> Vec<u8> {
+    let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
+    for (name, content) in files {
+        zip.start_file(*name, SimpleFileOptions::default()).unwrap();
+        zip.write_all(content.as_bytes()).unwrap();
+    }
+    zip.finish().unwrap().into_inner()
+}
+
+/// The day, the signed amount and the texts of each row, read with the suggested layout.
+fn rows(file: &str) -> Vec<String> {
+    let layout = csv::Layout {
+        currency: "EUR".to_owned(),
+        ..csv::describe(file.as_bytes(), &[]).unwrap().layout
+    };
+    assert_eq!(layout.problem(), None, "{layout:?}");
+    let upload = read(file.as_bytes(), &[layout]).unwrap();
+    upload.statements[0]
+        .iter()
+        .map(|Booking { total, .. }| {
+            let sign = match (total.direction, total.is_reversal) {
+                (Direction::Credit, _) => "+",
+                (Direction::Debit, false) => "-",
+                (Direction::Debit, true) => "reversed ",
+            };
+            format!(
+                "{} {sign}{} {}|{}",
+                total.booked_on, total.amount.minor, total.counterparty, total.remittance
+            )
+        })
+        .collect()
+}
+
+#[test]
+fn an_archive_is_read_without_the_files_that_are_no_statements() {
+    let file = archive(&[
+        ("a.xml", CAMT),
+        ("letter.pdf", "%PDF-1.7"),
+        ("__MACOSX/._a.xml", "x"),
+        ("b.xml", CAMT),
+    ]);
+    let upload = read(&file, &[]).unwrap();
+    assert_eq!(upload.statements.len(), 2);
+    let [skipped] = &upload.skipped[..] else {
+        panic!("{upload:?}");
+    };
+    assert!(skipped.starts_with("letter.pdf: "), "{skipped}");
+    let refused = read(&archive(&[("letter.pdf", "%PDF-1.7")]), &[]).unwrap_err();
+    assert!(refused.to_string().contains("letter.pdf"), "{refused}");
+}
+
+#[test]
+fn another_format_is_not_called_damaged() {
+    for file in [
+        "OFXHEADER:100\n<OFX><A>1",
+        "<?xml version=\"1.0\"?><OFX>",
+        ":20:STARTUMS",
+        "Date,Name,Amount\n1,B&B,2",
+    ] {
+        let error = read(file.as_bytes(), &[]).unwrap_err().to_string();
+        assert!(
+            error.contains("camt") && !error.contains("damaged"),
+            "{error}"
+        );
+    }
+}
+
+#[test]
+fn an_export_with_signs_is_read() {
+    let file = "Date,Description,Amount,Status\n06/13/2026,LINDEN B&B,\"1,042.00\",Posted\n06/14/2026,Fuel,-60.00,Posted\n\
+        06/15/2026,Returned item,-5.00,Posted\n06/16/2026,Later,7.00,Pending\nTotal,,977.00,\n";
+    let expected = [
+        "2026-06-13 +104200 |LINDEN B&B",
+        "2026-06-14 -6000 |Fuel",
+        "2026-06-15 reversed 500 |Returned item",
+    ];
+    assert_eq!(rows(file), expected);
+}
+
+#[test]
+fn a_column_without_a_name_gives_the_direction() {
+    let file = "Konto;123\n\nBuchungstag;Auftraggeber/Empfänger;Verwendungszweck;Umsatz;\n\
+        12.04.2027;Hotel;RE 1;1.042,00;H\n13.04.2027;Werkstatt;;60,00;S\n";
+    assert_eq!(
+        rows(file),
+        [
+            "2027-04-12 +104200 Hotel|RE 1",
+            "2027-04-13 -6000 Werkstatt|"
+        ]
+    );
+}
+
+#[test]
+fn dates_that_do_not_show_their_order_are_not_guessed() {
+    let file = b"Date,Description,Amount\n03/06/2026,Hotel,42.00\n";
+    let layout = csv::Layout {
+        currency: "USD".to_owned(),
+        ..csv::describe(file, &[]).unwrap().layout
+    };
+    let error = read(file, &[layout]).unwrap_err().to_string();
+    assert!(error.contains("order of day and month"), "{error}");
+}
+
+#[test]
+fn an_export_without_a_header_is_refused_so_that_its_first_row_is_not_lost() {
+    let error =
+        csv::describe(b"16.10.2017;Hotel;30,01\n18.10.2017;Clinic;27,54\n", &[]).unwrap_err();
+    assert!(
+        error.to_string().contains("add a line with names"),
+        "{error}"
+    );
+}

@@ -1,0 +1,213 @@
+//! Decides when a bank file reports a movement that is already stored, and which transfer a
+//! reversal takes back.
+//!
+//! Within one kind of file, a movement has one key. Across kinds it can have several: a CSV export
+//! has no reference, and a notification can have another one than the statement. So a movement is
+//! also recognised by its day, amount and text, but at most once for each kind of file. Two equal
+//! payments in one file thus stay two.
+
+use std::collections::HashSet;
+
+use chrono::NaiveDate;
+use hexcab_invoice::camt::Entry;
+use hexcab_types::id::BankEntryId;
+
+/// Two texts are alike if this share of one is in the other. Exports cut texts and add their own.
+const ALIKE_PERCENT: usize = 60;
+
+/// How banks describe the total of a batch.
+const BATCH_WORDS: [&str; 6] = [
+    "BATCH",
+    "BULK",
+    "SAMMLER",
+    "SAMMELGUT",
+    "SAMMELBUCH",
+    "VERZAMEL",
+];
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Texts {
+    pub payer: String,
+    pub remittance: String,
+}
+
+/// A stored movement with the amount and direction of a reported one.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StoredMovement {
+    pub id: BankEntryId,
+    pub booked_on: NaiveDate,
+    pub account: String,
+    pub texts: Texts,
+    /// The keys under which it was reported.
+    pub keys: Vec<String>,
+    /// The kinds of files that have reported it. A row of a release before these were stored has
+    /// none, and came from camt.
+    pub sources: Vec<String>,
+}
+
+/// A transfer that a reversal could take back, or the other way round.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Counterpart {
+    pub id: BankEntryId,
+    pub texts: Texts,
+    /// Whether the reversal names an invoice that the transfer pays.
+    pub shares_invoice: bool,
+}
+
+/// The stored movement that an entry reports again. `file_keys` has the keys of its whole file,
+/// because a movement with one of these belongs to that other entry.
+pub fn reported_again(
+    entry: &Entry,
+    source: &str,
+    file_keys: &HashSet<&str>,
+    stored: &[StoredMovement],
+) -> Option<BankEntryId> {
+    let unreported = || {
+        stored
+            .iter()
+            .filter(|it| it.sources.iter().all(|own| own != source))
+    };
+    let texts = Texts {
+        payer: entry.counterparty.clone(),
+        remittance: entry.remittance.clone(),
+    };
+    let by_key = unreported().find(|it| it.keys.contains(&entry.key));
+    let by_text = || {
+        unreported()
+            .filter(|it| it.booked_on == entry.booked_on)
+            .filter(|it| {
+                it.account == entry.account || it.account.is_empty() || entry.account.is_empty()
+            })
+            .filter(|it| !it.sources.is_empty() || !source.starts_with("camt"))
+            .filter(|it| !it.keys.iter().any(|key| file_keys.contains(key.as_str())))
+            .filter_map(|it| Some((it, fit(&texts, source, it)?)))
+            .max_by_key(|(_, fit)| *fit)
+            .map(|(it, _)| it)
+    };
+    by_key.or_else(by_text).map(|it| it.id)
+}
+
+/// How well the texts of a report fit a stored movement. `None` if it is another one.
+fn fit(texts: &Texts, source: &str, stored: &StoredMovement) -> Option<usize> {
+    if texts.may_be_batch() && stored.texts.may_be_batch() {
+        return Some(100 + likeness(texts, &stored.texts).unwrap_or_default());
+    }
+    if let Some(likeness) = likeness(texts, &stored.texts) {
+        return (likeness >= ALIKE_PERCENT).then_some(likeness);
+    }
+    // An export can describe a batch in any words, and shares no reference with other files.
+    let is_csv = |source: &str| source.starts_with("csv");
+    let has_exported_text = if texts.is_empty() {
+        stored.sources.iter().any(|it| is_csv(it))
+    } else {
+        is_csv(source)
+    };
+    has_exported_text.then_some(0)
+}
+
+impl Texts {
+    fn is_empty(&self) -> bool {
+        self.payer.is_empty() && self.remittance.is_empty()
+    }
+
+    fn may_be_batch(&self) -> bool {
+        let text = squeezed(&self.remittance);
+        self.is_empty() || BATCH_WORDS.iter().any(|word| text.contains(word))
+    }
+}
+
+/// The other half of a reversed transfer, of those with the same amount, the nearest in time first.
+/// If it could be that of several payers, an operator decides.
+pub fn counterpart(texts: &Texts, candidates: &[Counterpart]) -> Option<BankEntryId> {
+    if let Some(named) = candidates.iter().find(|it| it.shares_invoice) {
+        return Some(named.id);
+    }
+    let mut alike = candidates
+        .iter()
+        .filter(|it| likeness(&it.texts, texts).is_some_and(|likeness| likeness >= ALIKE_PERCENT));
+    let nearest = alike.next()?;
+    alike
+        .all(|it| it.texts == nearest.texts)
+        .then_some(nearest.id)
+}
+
+/// The share of one text's letters that are in words of the other, in percent. `None` if one of
+/// them is empty.
+fn likeness(a: &Texts, b: &Texts) -> Option<usize> {
+    Some(share(a, b)?.max(share(b, a)?))
+}
+
+fn share(part: &Texts, whole: &Texts) -> Option<usize> {
+    let whole = squeezed(&format!("{}{}", whole.payer, whole.remittance));
+    // The name alone would make all payments of a customer alike.
+    let text = if part.remittance.is_empty() {
+        &part.payer
+    } else {
+        &part.remittance
+    };
+    let words: Vec<String> = text.split_whitespace().map(squeezed).collect();
+    let (found, missing): (Vec<_>, Vec<_>) = words.iter().partition(|word| whole.contains(*word));
+    let length = |words: &[&String]| words.iter().map(|word| word.len()).sum::<usize>();
+    (length(&found) * 100).checked_div(length(&found) + length(&missing))
+}
+
+/// Banks break lines inside of words, and drop punctuation.
+fn squeezed(text: &str) -> String {
+    text.chars()
+        .filter(char::is_ascii_alphanumeric)
+        .map(|it| it.to_ascii_uppercase())
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use uuid::Uuid;
+
+    use super::*;
+
+    fn texts(payer: &str, remittance: &str) -> Texts {
+        Texts {
+            payer: payer.to_owned(),
+            remittance: remittance.to_owned(),
+        }
+    }
+
+    #[test]
+    fn an_export_that_cuts_and_extends_a_text_is_alike_and_another_invoice_is_not() {
+        let camt = texts("Linden Hotel", "Invoice SF-INV-2026-000001");
+        let is_alike = |other| likeness(&camt, &other).unwrap() >= ALIKE_PERCENT;
+        assert!(is_alike(texts(
+            "",
+            "ACH CREDIT LINDEN HOT SF INV 2026 0000 01"
+        )));
+        assert!(!is_alike(texts(
+            "Linden Hotel",
+            "Invoice SF-INV-2026-000002"
+        )));
+        assert_eq!(likeness(&camt, &Texts::default()), None);
+    }
+
+    #[test]
+    fn a_reversal_that_fits_the_transfers_of_two_payers_takes_back_neither() {
+        let transfer = |id, payer, shares_invoice| Counterpart {
+            id: Uuid::from_u128(id).into(),
+            texts: texts(payer, "Rides in May"),
+            shares_invoice,
+        };
+        let reversal = texts("", "Returned: Rides in May");
+        let hotel = transfer(1, "Hotel", false);
+        assert_eq!(
+            counterpart(&reversal, std::slice::from_ref(&hotel)),
+            Some(hotel.id)
+        );
+        assert_eq!(
+            counterpart(&reversal, &[hotel.clone(), transfer(2, "Clinic", false)]),
+            None
+        );
+        let clinic = transfer(2, "Clinic", true);
+        assert_eq!(
+            counterpart(&reversal, &[hotel, clinic.clone()]),
+            Some(clinic.id)
+        );
+    }
+}

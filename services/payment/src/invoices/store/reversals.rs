@@ -1,0 +1,133 @@
+//! Takes back a transfer that the bank has reversed, and so reopens the invoices that it paid. The
+//! two can be imported in either order.
+
+use chrono::Days;
+use hexcab_invoice::camt::mentions;
+use hexcab_types::{Money, OperatorId, Timestamp, id::BankEntryId};
+use sqlx::PgConnection;
+use uuid::Uuid;
+
+use super::{bank_entries, payments, reads};
+use crate::{
+    database::StoreError,
+    invoices::domain::{
+        movement::{self, Counterpart, Texts},
+        payment::{BankEntry, InvoicePayment, InvoicePaymentMethod, default_date},
+    },
+};
+
+/// SEPA allows a recall, and the return of an unauthorised direct debit, for 13 months.
+const REVERSED_WITHIN: Days = Days::new(400);
+
+/// Looks for the other half of a new transfer or reversal, and closes both.
+pub(super) async fn pair(
+    conn: &mut PgConnection,
+    new: BankEntryId,
+    operator: OperatorId,
+    now: Timestamp,
+) -> Result<(), StoreError> {
+    let Some(new) = bank_entries::find(conn, new).await? else {
+        return Ok(());
+    };
+    let others = opposites(conn, &new).await?;
+    let candidates: Vec<Counterpart> = others
+        .iter()
+        .map(|other| {
+            let (transfer, reversal) = in_order(&new, other);
+            Counterpart {
+                id: other.id,
+                texts: texts(other),
+                shares_invoice: transfer
+                    .invoice_numbers
+                    .iter()
+                    .any(|number| mentions(&reversal.remittance, number)),
+            }
+        })
+        .collect();
+    let found = movement::counterpart(&texts(&new), &candidates);
+    let Some(other) = others.iter().find(|other| Some(other.id) == found) else {
+        return Ok(());
+    };
+    let (transfer, reversal) = in_order(&new, other);
+    reopen_invoices(conn, transfer, reversal, operator, now).await?;
+    sqlx::query("UPDATE bank_entries SET closed_as = 'reversed', dismissed_by = coalesce(dismissed_by, $2) WHERE id = ANY ($1)")
+        .bind([transfer.id.uuid(), reversal.id.uuid()])
+        .bind(operator.uuid())
+        .execute(conn)
+        .await?;
+    Ok(())
+}
+
+const fn in_order<'a>(a: &'a BankEntry, b: &'a BankEntry) -> (&'a BankEntry, &'a BankEntry) {
+    if a.amount.minor > 0 { (a, b) } else { (b, a) }
+}
+
+fn texts(entry: &BankEntry) -> Texts {
+    Texts {
+        payer: entry.payer.clone(),
+        remittance: entry.remittance.clone(),
+    }
+}
+
+/// The rows with the opposite amount, the nearest in time first. An operator who has dismissed a
+/// reversal has dealt with it.
+async fn opposites(conn: &mut PgConnection, new: &BankEntry) -> Result<Vec<BankEntry>, StoreError> {
+    let is_transfer = new.amount.minor > 0;
+    let day = new.booked_on;
+    let days = if is_transfer {
+        day..=day + REVERSED_WITHIN
+    } else {
+        day - REVERSED_WITHIN..=day
+    };
+    let ids: Vec<Uuid> = sqlx::query_scalar(
+        "SELECT id FROM bank_entries
+         WHERE amount_minor = $1 AND currency = $2 AND is_reversal = $3 AND booked_on BETWEEN $4 AND $5 AND closed_as IS NULL
+           AND (NOT is_reversal OR dismissed_by IS NULL)
+         ORDER BY abs(booked_on - $6), imported_at, id",
+    )
+    .bind(new.amount.minor.abs())
+    .bind(new.amount.currency.code())
+    .bind(is_transfer)
+    .bind(days.start())
+    .bind(days.end())
+    .bind(day)
+    .fetch_all(&mut *conn)
+    .await?;
+    let mut entries = Vec::new();
+    for id in ids {
+        entries.extend(bank_entries::find(conn, id.into()).await?);
+    }
+    Ok(entries)
+}
+
+async fn reopen_invoices(
+    conn: &mut PgConnection,
+    transfer: &BankEntry,
+    reversal: &BankEntry,
+    operator: OperatorId,
+    now: Timestamp,
+) -> Result<(), StoreError> {
+    let paid: Vec<(Uuid, i64)> = sqlx::query_as(
+        "SELECT invoice, sum(amount_minor)::bigint FROM invoice_payments WHERE bank_entry = $1
+         GROUP BY invoice HAVING sum(amount_minor) > 0 ORDER BY invoice",
+    )
+    .bind(transfer.id.uuid())
+    .fetch_all(&mut *conn)
+    .await?;
+    for (invoice, minor) in paid {
+        let invoice = reads::stored(conn, invoice.into()).await?;
+        let payment = InvoicePayment {
+            id: Uuid::now_v7(),
+            invoice: invoice.id,
+            amount: Money::new(-minor, transfer.amount.currency),
+            method: InvoicePaymentMethod::Bank,
+            bank_entry: Some(transfer.id),
+            note: "Reversed by the bank".to_owned(),
+            operator: Some(operator),
+            paid_on: default_date(Some(reversal.booked_on), &invoice, now),
+            created_at: now,
+        };
+        payments::add(conn, &payment).await?;
+    }
+    Ok(())
+}
