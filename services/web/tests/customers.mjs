@@ -24,7 +24,7 @@ export async function bookOnAccount(page, check) {
   await phone.and(page.locator(':focus')).waitFor();
   await phone.fill(`+1707555${digits}`);
   await phone.press('Enter');
-  await page.getByText('A new caller').waitFor();
+  await page.getByText('No earlier bookings').waitFor();
   await page.getByLabel('On the account of').selectOption({ label: clinic });
   const patient = page.getByLabel('Patient', { exact: true });
   await patient.fill('42');
@@ -34,6 +34,17 @@ export async function bookOnAccount(page, check) {
   await page.getByRole('link', { name: 'Open the trip' }).click();
   await page.getByRole('link', { name: clinic }).waitFor();
   await page.getByText('P-42').waitFor();
+  // The form of an edit has the payer and their fields.
+  await page.getByRole('link', { name: 'Edit the booking' }).click();
+  await page.getByText('Price before this change').waitFor();
+  assert.equal(await patient.inputValue(), 'P-42');
+  await patient.fill('P-43');
+  await page.getByLabel('Note for the driver').fill('Second door');
+  await page.locator('#price').getByText('$').first().waitFor();
+  await check('an edit');
+  await page.getByRole('button', { name: 'Save the changes' }).click();
+  await page.getByText('P-43').waitFor();
+  await page.getByText('Second door').waitFor();
   await page.getByRole('button', { name: 'Cancel the trip…' }).click();
   await page.getByLabel('Reason').fill('they stay');
   await page.getByLabel('Reason').press('Enter');

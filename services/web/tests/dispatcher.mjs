@@ -20,7 +20,7 @@ export async function bookForCaller(page, check) {
   await page.keyboard.press('b');
   await focused('Phone number of the caller');
   await type(phone);
-  await page.getByText('A new caller').waitFor();
+  await page.getByText('No earlier bookings').waitFor();
   await focused('Name');
   await type(name);
   await focused('Pickup');
@@ -106,12 +106,15 @@ export async function bookForHotel(page, check) {
 /** Imports a driver from a file with a mistake, enters what is missing, and gives them a new phone number. */
 export async function lookAfterFleet(page, check) {
   const digits = String(Math.floor(Math.random() * 10_000)).padStart(4, '0');
-  const file = `phone;first_name;insurance_number;insurance_expires\n+1650555${digits};Mei;P-1;2099-01-31\n+14155550199;Tom;P-2;31/01/2099\n`;
+  const file = `phone;first_name;insurance_number;insurance_expires\n+1650555${digits};Mei;P-1;2099-01-31\n+14155550199;Tom;P-2;soon\n`;
   await openPage(page, 'Drivers');
   await page.getByRole('link', { name: 'Import drivers' }).click();
   await page.getByLabel('CSV file').setInputFiles({ name: 'fleet.csv', mimeType: 'text/csv', buffer: Buffer.from(file) });
-  await page.getByRole('button', { name: 'Import' }).click();
-  await page.getByText('insurance_expires is 31/01/2099; write it as year-month-day').waitFor();
+  await page.getByRole('button', { name: 'Check the file' }).click();
+  await page.getByText('Nothing is changed yet: 1 new').waitFor();
+  await page.getByRole('button', { name: 'Import', exact: true }).click();
+  await page.getByText('1 imported, 0 already there').waitFor();
+  await page.getByText('insurance_expires is "soon", expected a date').waitFor();
   // The lines without a mistake need an answer of the gateway.
   const imported = page.getByRole('link', { name: 'Mei' });
   await imported.waitFor();

@@ -37,6 +37,24 @@ export async function invoiceRide(browser, { city, problems, customer, trip }) {
   await page.getByText('Live', { exact: true }).waitFor();
 
   await button('Invoices: Issue now…').click();
+  await dialog.getByText(customer.title).last().waitFor();
+  await dialog.getByText('Total').waitFor();
+  const toCompany = dialog.getByRole('alert').getByRole('link');
+  if (await toCompany.isVisible()) {
+    assert.ok(await dialog.getByRole('button', { name: 'Issue the invoice' }).isDisabled());
+    await toCompany.click();
+    await page.getByLabel('Registered name').fill('Example Cabs Inc.');
+    await page.getByLabel('Street and number').fill('1 Market Street');
+    await page.getByLabel('Post code').fill('94105');
+    await page.getByLabel('Town').fill('San Francisco, CA');
+    await checkAccessibility(page, 'the company', problems);
+    await tap(button('Save'), page.getByText('Saved. New receipts'));
+    // oxlint-disable-next-line no-await-in-loop -- Payment reads the changed rules within seconds.
+    while (!(await read(`customers/${customer.id}/invoice-preview`)).is_company_complete) await page.waitForTimeout(500);
+    await page.goBack();
+    await button('Invoices: Issue now…').click();
+    await dialog.getByText('San Francisco, CA 94105').waitFor();
+  }
   await submit('Issue the invoice');
   await button('Credit note…').click();
   await dialog.getByLabel('Reason').fill('A detour');
@@ -62,9 +80,8 @@ export async function invoiceRide(browser, { city, problems, customer, trip }) {
   assert.deepEqual(payments.map((payment) => payment.pay_date), [payDate]);
 
   const buffer = Buffer.from(statement(customer.title, (open.amount_minor / 100).toFixed(2), payDate));
-  // The message about the payment lies over this button.
-  await button('Import a bank statement…').press('Enter');
-  await dialog.getByLabel('XML file').setInputFiles({ name: 'statement.xml', mimeType: 'application/xml', buffer });
+  await button('Import a bank statement…').click();
+  await dialog.getByLabel('Files').setInputFiles({ name: 'statement.xml', mimeType: 'application/xml', buffer });
   await submit('Import');
   await page.getByRole('listitem').filter({ hasText: customer.title }).getByRole('button', { name: 'Assign…' }).click();
   await dialog.getByRole('combobox').selectOption(id);

@@ -51,7 +51,7 @@ await page.goto(`${gateway}/console/?trip=${trip}`);
 const details = page.getByRole('region', { name: 'Selected trip' });
 await details.getByRole('heading', { name: 'Why this driver' }).waitFor();
 assert.match(page.url(), /\/console\/map\?trip=/);
-await details.getByText(/^Arrives \d\d:\d\d/).waitFor();
+await details.getByText(/^Arrives \d?\d:\d\d/).waitFor();
 await check('selected trip');
 await details.getByRole('link', { name: 'Open the trip' }).click();
 await page.getByText('Driver accepted').first().waitFor();

@@ -58,6 +58,7 @@ export const PAGES: readonly Page[] = [
   { path: '/customers/:id', title: t('Customer', 'Kunde'), view: lazy(async () => (await import('./people/customers/page')).CustomerPage) },
   { path: '/payouts/:id', title: t('Payout', 'Auszahlung'), view: lazy(async () => (await import('./money/payouts/batch')).PayoutPage) },
   { path: '/city/rules', title: t('Rules', 'Regeln'), view: lazy(async () => (await import('./city/rules')).RulesPage) },
+  { path: '/city/company', title: t('Company', 'Unternehmen'), isForHouse: true, view: lazy(async () => (await import('./city/company')).CompanyPage) },
   { path: '/city/times', title: t('Driving times', 'Fahrzeiten'), isForHouse: true, view: lazy(async () => (await import('./city/times/page')).TimesPage) },
   { path: '/city/closures', title: t('Closed streets', 'Gesperrte Straßen'), isForHouse: true, view: lazy(async () => (await import('./city/closures/page')).ClosuresPage) },
   { path: '/account', title: t('Your account', 'Ihr Konto'), view: lazy(async () => (await import('./sign-in/account')).AccountPage) },

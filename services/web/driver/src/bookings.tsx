@@ -30,6 +30,8 @@ const t = texts(
     withdraw: 'I cannot come',
     more: 'Show more',
     onCall: 'The ride begins when the passenger calls. The time is an estimate.',
+    earns: (pay: string) => `You earn ${pay}`,
+    earnsAtLeast: (pay: string) => `You earn at least ${pay}`,
     straight: (way: string) => `${way} as the crow flies`,
   },
   {
@@ -45,6 +47,8 @@ const t = texts(
     withdraw: 'Ich kann nicht kommen',
     more: 'Mehr zeigen',
     onCall: 'Die Fahrt beginnt, wenn der Fahrgast anruft. Die Zeit ist geschätzt.',
+    earns: (pay) => `Sie verdienen ${pay}`,
+    earnsAtLeast: (pay) => `Sie verdienen mindestens ${pay}`,
     straight: (way) => `${way} Luftlinie`,
   },
 );
@@ -112,15 +116,15 @@ function Booking({ city, trip, changed }: { city: City; trip: Trip; changed: () 
     <article class="card booking">
       <header>
         <h3>{when(trip.pickup_at!, city.time_zone, 'moment')}</h3>
-        <strong>{amount(trip.fare)}</strong>
+        {trip.driver_earns && <strong>{(trip.dropoff ? t().earns : t().earnsAtLeast)(amount(trip.driver_earns))}</strong>}
       </header>
       <ol>
         <li>
-          <PlaceName city={city} at={trip.pickup} chosen={trip.pickup_place} />
+          <PlaceName city={city} at={trip.pickup} chosen={trip.pickup_place} isRough={!promise} />
         </li>
         <li>
           <Stops city={city} stops={trip.stops} />
-          <Destination city={city} order={trip} />
+          <Destination city={city} order={trip} isRough={!promise} />
         </li>
       </ol>
       {trip.pickup && trip.dropoff && <p class="hint">{t().straight(kilometres(metresBetween(trip.pickup, trip.dropoff)))}</p>}

@@ -11,6 +11,7 @@ import { OwnPhone } from '../../shared/src/account/own-phone';
 import { problemText } from '../../shared/src/locale/problems';
 import { isDark, switchTheme } from '../../shared/src/page/theme';
 import { Icon, type IconName } from './parts/icon';
+import { OwnName } from './own-name';
 import { PageFrame } from './parts/page';
 import { chooseCity } from './order/plan';
 import { ReceiptAddress } from './payment/receipt-address';
@@ -74,6 +75,7 @@ export function AccountPage({ city }: { city: City }) {
       </ul>
       <LanguageChoice />
       <button onClick={() => attempt(leave)}>{t().signOut}</button>
+      <OwnName />
       <OwnPhone app="RIDER" />
       <OwnData app="RIDER" />
     </PageFrame>

@@ -11,12 +11,15 @@ import { choose, here, locate, mayLocate, plan, startHere } from './order/plan';
 import { Ready } from './trip/ready';
 import { recent, recentDetail } from './places/recent';
 import { cityOf, type Trip } from './trip/rides';
+import { lazy } from '../../shared/src/page/lazy';
 import { TripPlace } from './places/place-name';
 import { isSaved } from './places/saved';
 import { Shortcuts } from './places/shortcuts';
 import { t } from './texts';
 
 const RECENT_SHOWN = 2;
+
+const OwnName = lazy(async () => (await import('./own-name')).OwnName, false);
 
 function middle({ area }: City) {
   const [west, south, east, north] = area as [number, number, number, number];
@@ -64,6 +67,7 @@ export function Home({ city, booked }: { city: City; booked: readonly Trip[] }) 
         {t().searchPlace}
       </a>
       <Shortcuts city={city} />
+      <OwnName onlyIfMissing />
       {earlier.length > 0 && (
         <ul class="list">
           {earlier.map((place) => (

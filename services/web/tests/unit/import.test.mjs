@@ -3,13 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './source.mjs';
 
-const { readDrivers } = await load('console/src/people/drivers/csv.ts');
 const { importAll } = await load('console/src/people/drivers/import.tsx');
-
-test('a paper that does not expire has an empty date', () => {
-  const [line] = readDrivers('phone,first_name,insurance_number,insurance_expires\n+14155550100,Ana,P-778,\n');
-  assert.deepEqual(line.driver.documents, [{ kind: 'insurance', number: 'P-778', expires_on: '' }]);
-});
 
 test('one line that the gateway cannot read does not stop the import of the others', async () => {
   globalThis.fetch = async (_, { body }) => {

@@ -1,6 +1,6 @@
 /** Puts a booking on the account of a customer, or pays it with a voucher. The form has this only in a city with customers. */
 import { useState } from 'preact/hooks';
-import { detailsIn, type OrderForm, type Payer } from '../../../shared/src/billing/billing';
+import { detailsIn, type BillingDetails, type OrderForm, type Payer } from '../../../shared/src/billing/billing';
 import { BillingFields } from '../../../shared/src/billing/billing-fields';
 import { loadCustomers, orderFormOf } from '../people/customers/customer';
 import { isOfHouse } from '../people/fleets/me';
@@ -13,10 +13,12 @@ const VOUCHER = 'voucher';
 
 export type Account = ReturnType<typeof useAccount>;
 
-/** `first` is the customer of the cab before, in the same call. */
-export function useAccount(city: string, first = '') {
+/** `first` is the payer of the cab before, or of the edited booking. Without one, a member's only account pays. */
+export function useAccount(city: string, first: string | undefined, caller: Caller | undefined) {
   const loaded = useLoaded(isOfHouse() ? city : undefined, (signal) => loadCustomers(city, signal));
-  const [choice, choose] = useState(first);
+  const [chosen, choose] = useState(first);
+  const own = caller?.customers.filter((one) => one.city === city && !loaded.value?.find(({ id }) => id === one.id)?.is_blocked) ?? [];
+  const choice = chosen ?? (own.length === 1 && !loaded.problem ? own[0]!.id : '');
   const [code, setCode] = useState('');
   const forms = (loaded.value ?? []).filter((customer) => !customer.is_blocked || customer.id === choice).map(orderFormOf);
   const form = forms.find(({ id }) => id === choice);
@@ -34,7 +36,7 @@ export function useAccount(city: string, first = '') {
   };
 }
 
-export function AccountFields({ account: { forms, form, choice, choose, setCode }, caller }: { account: Account; caller: Caller | undefined }) {
+export function AccountFields({ account: { forms, form, choice, choose, setCode }, caller, before }: { account: Account; caller: Caller | undefined; before?: BillingDetails | undefined }) {
   if (forms.length === 0) return null;
   const own = forms.filter(({ id }) => caller?.customers.some((customer) => customer.id === id));
   const option = ({ id, name }: OrderForm) => (
@@ -53,13 +55,13 @@ export function AccountFields({ account: { forms, form, choice, choose, setCode 
             setCode('');
           }}
         >
-          <option value="">{t('Nobody: the rider pays', 'Niemand: Der Fahrgast zahlt')}</option>
+          <option value="">{t('No account', 'Nicht auf Rechnung')}</option>
           {[...own, ...forms.filter((one) => !own.includes(one)).toSorted((a, b) => a.name.localeCompare(b.name))].map(option)}
           <option value={VOUCHER}>{t('A voucher', 'Ein Gutschein')}</option>
         </select>
         {!choice && own.length > 0 && <small class="hint">{t(`The caller is a member of ${namesOf(own)}.`, `Der Anrufer ist Mitglied von ${namesOf(own)}.`)}</small>}
       </label>
-      {form && <BillingFields key={form.id} form={form} />}
+      {form && <BillingFields key={form.id} form={form} before={before} />}
       {choice === VOUCHER && (
         <label>
           {t('Code of the voucher', 'Code des Gutscheins')}

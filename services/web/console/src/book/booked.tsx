@@ -4,6 +4,7 @@ import { clockTime, money } from '../../../shared/src/locale/format';
 import { stateName } from '../../../shared/src/trip/trip-states';
 import type { LiveCity } from '../live/feed';
 import { t } from '../locale/language';
+import { TripWay } from '../trips/title';
 import { Car } from './car';
 
 type Trip = Schemas['OperatorTripView'];
@@ -38,6 +39,9 @@ function BookedTrip({ city, trip, name }: { city: LiveCity; trip: Trip; name: st
         <b>{trip.dropoff ? t(`Booked for ${name}, ${money(trip.fare)}.`, `Bestellt für ${name}, ${money(trip.fare)}.`) : t(`Booked for ${name}, without a destination.`, `Bestellt für ${name}, ohne Ziel.`)}</b>{' '}
         {live?.driver ? <Car key={live.driver} city={city} trip={trip.id} driver={live.driver} state={state} /> : withoutDriver({ ...trip, state }, city.city.time_zone)}
       </p>
+      <p>
+        <TripWay city={city.city} trip={trip} />
+      </p>
       {trip.needs_code && trip.start_code && (
         <p>
           {t('Code for the driver:', 'Code für den Fahrer:')} <b translate={false}>{trip.start_code}</b>.{' '}
@@ -46,6 +50,7 @@ function BookedTrip({ city, trip, name }: { city: LiveCity; trip: Trip; name: st
       )}
       <p class="links">
         <a href={`/console/trips/${trip.id}`}>{t('Open the trip', 'Fahrt öffnen')}</a>
+        <a href={`/console/book?edit=${trip.id}`}>{t('Edit the booking', 'Bestellung ändern')}</a>
         {live && <a href={`/console/map?trip=${trip.id}`}>{t('Show on the map', 'Auf der Karte zeigen')}</a>}
       </p>
     </div>
@@ -57,6 +62,6 @@ function withoutDriver({ state, pickup_at: pickupAt, waits_for_call: waits }: Tr
   if (state !== 'SCHEDULED' || !pickupAt) return stateName(state);
   const at = clockTime(pickupAt, zone, 'day');
   return waits
-    ? t(`A driver is searched when the passenger calls, about ${at}.`, `Ein Fahrer wird gesucht, wenn der Fahrgast anruft, etwa ${at}.`)
-    : t(`A driver is searched in time for ${at}.`, `Für ${at} wird rechtzeitig ein Fahrer gesucht.`);
+    ? t(`Will-call: dispatched when the passenger calls, about ${at}.`, `Ein Fahrer wird gesucht, wenn der Fahrgast anruft, etwa ${at}.`)
+    : t(`Dispatched automatically for ${at}.`, `Für ${at} wird rechtzeitig ein Fahrer gesucht.`);
 }

@@ -5,6 +5,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { ApiError, post, type Schemas } from '../../../shared/src/gateway/api';
 import type { Place as Point } from '../../../shared/src/gateway/cities';
+import { money } from '../../../shared/src/locale/format';
 import { lineName } from '../../../shared/src/trip/line-names';
 import { persistently } from '../../../shared/src/gateway/persistent';
 import { useServedCity, type ServedCity } from '../city/served';
@@ -12,6 +13,7 @@ import type { LiveCity } from '../live/feed';
 import { t, words } from '../locale/language';
 import { problemText } from '../locale/problems';
 import { AccountFields, useAccount } from './account';
+import { offerToSameDriver, type Edited } from './edit';
 import { Folds } from './folds';
 import { useNearest } from './free-cars';
 import { NeedsField } from './needs';
@@ -34,6 +36,8 @@ export interface Start {
   isAnother?: boolean;
   /** The id of the customer who pays. */
   customer?: string | undefined;
+  /** The booking that the form corrects. */
+  edited?: Edited;
 }
 
 export interface Booking {
@@ -52,6 +56,7 @@ interface Props {
 
 export function BookingForm({ city: live, start, booked, bookedSeries }: Props) {
   const { city } = live;
+  const { edited } = start;
   const served = useServedCity(city.id);
   const phone = useRef<HTMLInputElement>(null);
   const nameField = useRef<HTMLInputElement>(null);
@@ -61,14 +66,14 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
   const button = useRef<HTMLButtonElement>(null);
   const [caller, setCaller] = useState<Caller>();
   const [name, setName] = useState('');
-  const [ride, setRide] = useState<Ride>({ ...emptyRide(city.products[0]?.id ?? ''), pickup: start.pickup, dropoff: start.dropoff });
+  const [ride, setRide] = useState<Ride>(edited?.ride ?? { ...emptyRide(city.products[0]?.id ?? ''), pickup: start.pickup, dropoff: start.dropoff });
   const [when, setWhen] = useState<When>(start.when ?? { kind: 'now' });
   const [problem, setProblem] = useState<string>();
   const [isBusy, setBusy] = useState(false);
   const change = (part: Partial<Ride>) => setRide((before) => ({ ...before, ...part }));
   const usual = usualPlaces(caller, city);
   const dropoff = destinationOf(ride);
-  const account = useAccount(city.id, start.customer);
+  const account = useAccount(city.id, start.customer, caller);
   const route = quoteFields(city.id, ride, caller);
   const wanted = route && account.isKnown ? { ...route, ...account.quoteFields } : undefined;
   const time = timeFields(when, city.time_zone);
@@ -91,17 +96,18 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
   useEffect(() => {
     phone.current?.focus();
     // Leaving the field finds the caller.
-    if (start.phone) (start.isAnother ? passengerField : start.pickup ? to : from).current?.focus();
+    if (start.phone) (start.edited ? button : start.isAnother ? passengerField : start.pickup ? to : from).current?.focus();
   }, [start]);
 
   const book = async (person: Caller, form: FormData) => {
     const who = { phone: person.phone, ...(name.trim() && { name: name.trim() }) };
     const order = { ...orderFields(ride, form), ...account.orderFields(form) };
     if (plan) return bookedSeries(await bookSeries(prices.priced!, { ...who, order, plan }), order.passenger?.name ?? who.name ?? who.phone);
-    const body = { ...who, ...order, ...time, quote_token: price.quote!.token, waits_for_call: when.kind === 'later' && when.waitsForCall };
+    const body = { ...who, ...order, ...time, quote_token: price.quote!.token, waits_for_call: when.kind === 'later' && when.waitsForCall, ...(edited && { replaces: edited.trip.id }) };
     // An order without an answer is sent again at once. Later it would have a new price, and count as a second ride.
     const trip = await persistently(() => post('/v1/operator/trips', body));
-    return booked({ trip, name: who.name ?? who.phone, another: { phone: who.phone, pickup: ride.pickup, when, isAnother: true, customer: account.form?.id } });
+    if (edited) await offerToSameDriver(edited.trip, trip);
+    return booked({ trip, name: who.name ?? who.phone, another: { phone: who.phone, pickup: ride.pickup, when, isAnother: true, customer: account.form?.id ?? '' } });
   };
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
@@ -129,6 +135,7 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
             input={phone}
             caller={caller}
             known={start.phone}
+            isFixed={!!edited}
             found={(person) => {
               setCaller(person);
               if (person) setName(person.name ?? '');
@@ -155,7 +162,7 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
           </label>
         </div>
         {/* During one call, its rides are above the form. */}
-        {caller && !start.isAnother && <OpenTrips city={live} caller={caller} />}
+        {caller && !start.isAnother && !edited && <OpenTrips city={live} caller={caller} />}
         <PlaceField
           label={t('Pickup', 'Abholort')}
           city={city}
@@ -193,11 +200,11 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
           passengerField={passengerField}
           next={() => (!ride.pickup ? from : !ride.dropoff ? to : button).current?.focus()}
         />
-        <WhenFields city={live} when={when} change={setWhen} />
+        <WhenFields city={live} when={when} change={setWhen} isSingle={!!edited} />
         <div class="pair">
           {city.products.length > 1 && (
             <label>
-              {t('Product', 'Produkt')}
+              {t('Vehicle type', 'Fahrzeugart')}
               <select value={ride.product} onChange={(event) => change({ product: event.currentTarget.value })}>
                 {city.products.map((one) => (
                   <option key={one.id} value={one.id}>
@@ -207,19 +214,20 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
               </select>
             </label>
           )}
-          {!account.choice && <PaymentField served={served} caller={caller} />}
+          {!account.choice && <PaymentField served={served} caller={caller} before={edited?.trip} />}
         </div>
-        <AccountFields account={account} caller={caller} />
+        <AccountFields account={account} caller={caller} before={edited?.billing} />
         <NeedsField needs={served?.needs ?? []} wanted={ride.needs} change={(needs) => change({ needs })} />
         <label>
           {t('Note for the driver', 'Notiz für den Fahrer')}
-          <input name="note" maxLength={200} autocomplete="off" placeholder={t('Needs help with the stairs', 'Braucht Hilfe auf der Treppe')} />
+          <input name="note" defaultValue={edited?.trip.note_to_driver ?? ''} maxLength={200} autocomplete="off" placeholder={t('Needs help with the stairs', 'Braucht Hilfe auf der Treppe')} />
         </label>
         {plan ? <Prices prices={prices} zone={city.time_zone} /> : <Price price={price} />}
+        {edited?.trip.dropoff && <p class="hint">{t(`Price before this change: ${money(edited.trip.fare)}`, `Preis vor dieser Änderung: ${money(edited.trip.fare)}`)}</p>}
         {nearest && <p class="nearest">{nearest.driver ? t(`Nearest free car: ${nearest.minutes} min`, `Nächstes freies Auto: ${nearest.minutes} min`) : t('No suitable car is free at the moment.', 'Im Moment ist kein passendes Auto frei.')}</p>}
         {problem && <p role="alert">{problem}</p>}
         <button class="main" ref={button} disabled={isBusy} aria-describedby="price">
-          {prices.priced ? seriesText(prices.priced) : bookingText(price.quote)}
+          {edited ? t('Save the changes', 'Änderungen speichern') : prices.priced ? seriesText(prices.priced) : bookingText(price.quote)}
         </button>
       </form>
       <Way city={live} pickup={ride.pickup} dropoff={dropoff} stops={ride.stops} nearest={nearest} end={end} choose={(at) => void chooseOnMap(at)} />
@@ -228,17 +236,19 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
 }
 
 /** Until the city is loaded there is no option, and the gateway chooses the first way to pay in the car. */
-function PaymentField({ served, caller }: { served: ServedCity | undefined; caller: Caller | undefined }) {
+function PaymentField({ served, caller, before }: { served: ServedCity | undefined; caller: Caller | undefined; before: Booking['trip'] | undefined }) {
+  const card = before?.payment_method === 'CARD' ? (before.card ?? caller?.cards.find((one) => one.is_default)?.id) : undefined;
+  const chosen = (value: string) => value === (card ?? before?.payment_method) && { defaultSelected: true };
   return (
     <label>
       {t('Payment', 'Zahlung')}
       <select name="payment">
         {served?.cash && <option value="CASH">{words('CASH')}</option>}
-        {served?.terminal && <option value="TERMINAL">{words('TERMINAL')}</option>}
+        {served?.terminal && <option value="TERMINAL" {...chosen('TERMINAL')}>{words('TERMINAL')}</option>}
         {served &&
-          caller?.cards.map((card) => (
-            <option key={card.id} value={card.id}>
-              {card.brand} …{card.last4}
+          caller?.cards.map((one) => (
+            <option key={one.id} value={one.id} {...chosen(one.id)}>
+              {one.brand} …{one.last4}
             </option>
           ))}
       </select>

@@ -7,6 +7,7 @@ import type { LiveCity } from '../live/feed';
 import { say } from '../parts/notice';
 import { t } from '../locale/language';
 import { problemText } from '../locale/problems';
+import { useOpenTripsOfPhone } from '../search/phone-trips';
 import { callTrip, canBeCalled, READY } from '../trips/actions/ready';
 import { TripTitle, TripWay } from '../trips/title';
 import { Car } from './car';
@@ -17,7 +18,9 @@ const SHOWN = 3;
 
 export function OpenTrips({ city, caller }: { city: LiveCity; caller: Caller }) {
   void city.version.value;
-  const all = caller.open_trips;
+  // A passenger calls about a ride that somebody else has booked.
+  const asPassenger = useOpenTripsOfPhone(caller.phone, city.city.id).filter((trip) => trip.rider !== caller.rider);
+  const all = [...asPassenger, ...caller.open_trips];
   if (all.length === 0) return null;
   const shown = all.filter((trip, index) => index < SHOWN || trip.state !== 'SCHEDULED' || canBeCalled(trip, city.now()));
   const more = all.length - shown.length;
@@ -26,7 +29,7 @@ export function OpenTrips({ city, caller }: { city: LiveCity; caller: Caller }) 
       {shown.map((trip) => (
         <OpenTrip key={trip.id} city={city} trip={trip} />
       ))}
-      {more > 0 && (
+      {more > 0 && caller.rider && (
         <li>
           <a href={`/console/riders/${caller.rider}`}>{t(`${more} more booked`, `${more} weitere bestellt`)}</a>
         </li>
@@ -40,7 +43,7 @@ function OpenTrip({ city, trip }: { city: LiveCity; trip: Schemas['OperatorTripV
   const [isCalled, setCalled] = useState(false);
   const { state, driver } = city.trips.get(trip.id) ?? trip;
   const at = state === 'SCHEDULED' && trip.pickup_at && clockTime(trip.pickup_at, city.city.time_zone, 'day');
-  const booked = trip.waits_for_call ? t(`Waits for a call, about ${at}`, `Wartet auf Anruf, etwa ${at}`) : t(`Booked for ${at}`, `Bestellt für ${at}`);
+  const booked = trip.waits_for_call ? t(`Will-call, about ${at}`, `Wartet auf Anruf, etwa ${at}`) : t(`Booked for ${at}`, `Bestellt für ${at}`);
   const ready = () => {
     setCalled(true);
     callTrip(trip.id).then(say, (error: unknown) => {

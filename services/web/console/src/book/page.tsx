@@ -1,11 +1,15 @@
 /** Books rides for somebody who calls: the form, and above it what was booked last. */
 import { useSignalEffect } from '@preact/signals';
 import { useState } from 'preact/hooks';
-import { query } from '../../../shared/src/page/address';
+import { open, query } from '../../../shared/src/page/address';
 import type { LiveCity } from '../live/feed';
 import { bookingWish, takeWish } from '../search/wish';
 import { t } from '../locale/language';
+import { Waiting } from '../parts/layout';
+import { useLoaded } from '../parts/data/load';
+import { say } from '../parts/notice';
 import { Booked } from './booked';
+import { startOfEdit } from './edit';
 import { BookingForm, type Booking, type Start } from './form';
 import { coordinatesIn, placeFrom } from './places';
 import { SeriesResult, type BookedSeries } from './several';
@@ -19,6 +23,33 @@ function wishedStart(): Start {
 }
 
 export function BookPage({ city }: { city: LiveCity }) {
+  const edited = query.value.get('edit');
+  return edited ? <EditBooking key={edited} city={city} id={edited} /> : <NewBookings city={city} />;
+}
+
+function saved({ trip }: Booking): void {
+  open(`/console/trips/${trip.id}`);
+  say(t('The booking is changed.', 'Die Bestellung ist geändert.'));
+}
+
+function EditBooking({ city, id }: { city: LiveCity; id: string }) {
+  const { value: start, problem, reload } = useLoaded(id, (signal) => startOfEdit(city.city, id, signal));
+  const trip = start?.edited?.trip;
+  return (
+    <main class="page">
+      <div class="page-head">
+        <a class="back" href={`/console/trips/${id}`}>
+          {t('To the trip', 'Zur Fahrt')}
+        </a>
+        <h1>{t('Edit the booking', 'Bestellung ändern')}</h1>
+      </div>
+      {(trip?.driver || trip?.promise) && <p class="hint">{t('The driver has to accept the changed booking again.', 'Der Fahrer muss die geänderte Bestellung noch einmal annehmen.')}</p>}
+      {start ? <BookingForm city={city} start={start} booked={saved} bookedSeries={() => undefined} /> : <Waiting problem={problem} reload={reload} lines={8} />}
+    </main>
+  );
+}
+
+function NewBookings({ city }: { city: LiveCity }) {
   /** The rides of the last call, the last one first. */
   const [booked, setBooked] = useState<readonly Booking[]>([]);
   const [series, setSeries] = useState<{ booked: BookedSeries; name: string }>();
@@ -29,7 +60,7 @@ export function BookPage({ city }: { city: LiveCity }) {
   });
   const [last] = booked;
   return (
-    <main class="page">
+    <main class="page bookings-desk">
       <div class="page-head">
         <h1>{t('Book a ride', 'Fahrt bestellen')}</h1>
       </div>

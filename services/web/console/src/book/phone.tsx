@@ -12,11 +12,13 @@ interface Props {
   caller: Caller | undefined;
   /** The number, if the form was opened for a rider. */
   known: string;
+  /** An edited booking keeps its caller. */
+  isFixed: boolean;
   /** Called with the caller, or with nothing when the number changes. */
   found: (caller: Caller | undefined) => void;
 }
 
-export function PhoneField({ city, input, caller, known, found }: Props) {
+export function PhoneField({ city, input, caller, known, isFixed, found }: Props) {
   const [problem, setProblem] = useState<string>();
   const [isBusy, setBusy] = useState(false);
   const find = async () => {
@@ -45,6 +47,7 @@ export function PhoneField({ city, input, caller, known, found }: Props) {
           autocomplete="off"
           placeholder={t('With or without country code', 'Mit oder ohne Landesvorwahl')}
           required
+          readOnly={isFixed}
           aria-describedby="caller-is"
           onInput={() => caller && found(undefined)}
           onBlur={() => void find()}
@@ -58,7 +61,7 @@ export function PhoneField({ city, input, caller, known, found }: Props) {
       {problem && <p role="alert">{problem}</p>}
       <p id="caller-is" role="status">
         {isBusy && t('Looking for the caller…', 'Der Anrufer wird gesucht…')}
-        {caller && (caller.rider ? <KnownCaller caller={caller} /> : t('A new caller. The booking creates their account.', 'Ein neuer Anrufer. Mit der Bestellung entsteht sein Konto.'))}
+        {caller && (caller.rider ? <KnownCaller caller={caller} /> : t('No earlier bookings by this number.', 'Mit dieser Nummer wurde noch nichts bestellt.'))}
       </p>
     </div>
   );

@@ -116,7 +116,7 @@ export function PlaceField<None extends Option = never>({ label, city, input, va
         aria-activedescendant={isListed && active !== NONE ? `${id}-${active}` : undefined}
         aria-describedby={`${id}-hint`}
         value={value?.name ?? text}
-        placeholder={t('Street, crossing or place', 'Straße, Kreuzung oder Ort')}
+        placeholder={t('Address, intersection or place', 'Adresse, Kreuzung oder Ort')}
         autocomplete="off"
         spellcheck={false}
         required
@@ -154,7 +154,7 @@ export function PlaceField<None extends Option = never>({ label, city, input, va
         ))}
       </div>
       <small id={`${id}-hint`} class="hint" role="status">
-        {value ? (value.doubt ?? hintOf(value)) : (problem ?? (found?.length === 0 && listed.length === 0 ? t(`Nothing is called ${wanted}.`, `Nichts heißt ${wanted}.`) : ''))}
+        {value ? (value.doubt ?? hintOf(value)) : (problem ?? (found?.length === 0 && listed.length === 0 ? t(`No results for “${wanted}” in the service area.`, `Keine Treffer für „${wanted}“ im Bediengebiet.`) : ''))}
       </small>
     </div>
   );

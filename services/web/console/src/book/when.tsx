@@ -17,7 +17,7 @@ export function timeFields(when: When, zone: string): { pickup_at?: string } | u
   return isComplete ? { pickup_at: new Date(instantOf(when.at, zone)).toISOString() } : undefined;
 }
 
-export function WhenFields({ city: live, when, change }: { city: LiveCity; when: When; change: (when: When) => void }) {
+export function WhenFields({ city: live, when, change, isSingle }: { city: LiveCity; when: When; change: (when: When) => void; isSingle: boolean }) {
   const { name, time_zone: zone } = live.city;
   const now = localText(live.now(), zone);
   const choice = (kind: When['kind'], text: string, first: () => When) => (
@@ -31,7 +31,7 @@ export function WhenFields({ city: live, when, change }: { city: LiveCity; when:
         <legend>{t('When', 'Wann')}</legend>
         {choice('now', t('Now', 'Jetzt'), () => ({ kind: 'now' }))}
         {choice('later', t('Later', 'Später'), () => ({ kind: 'later', at: localText(live.now() + AHEAD_MS, zone), waitsForCall: false }))}
-        {choice('several', t('Several rides', 'Mehrere Fahrten'), () => ({ kind: 'several', plan: firstPlan(live.now(), zone) }))}
+        {!isSingle && choice('several', t('Repeat booking', 'Dauerauftrag'), () => ({ kind: 'several', plan: firstPlan(live.now(), zone) }))}
         {when.kind === 'later' && (
           <>
             <input type="datetime-local" name="at" aria-label={t(`Pickup time in ${name}`, `Abholzeit in ${name}`)} value={when.at} onInput={(event) => change({ ...when, at: event.currentTarget.value })} min={now} required />

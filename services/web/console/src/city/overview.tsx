@@ -15,6 +15,9 @@ export function CityPage({ city }: { city: LiveCity }) {
       <div class="page-head">
         <h1>{city.city.name}</h1>
         <span class="actions">
+          <a class="button" href="/console/city/company">
+            {t('Company', 'Unternehmen')}
+          </a>
           <a class="button" href="/console/city/closures">
             {t('Closed streets', 'Gesperrte Straßen')}
           </a>

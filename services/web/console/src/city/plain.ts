@@ -97,7 +97,7 @@ const RULES: Record<string, Plain> = {
   'trip.office_open_max': rule(t('Most rides of one caller or desk at the same time', 'Höchstzahl gleichzeitiger Fahrten eines Anrufers oder Empfangs')),
   'trip.office_booked_max': rule(t('Most rides booked ahead for one caller or desk', 'Höchstzahl der Vorbestellungen eines Anrufers oder Empfangs')),
   'trip.direct_calls': rule(t('Rider and driver get each other’s phone numbers', 'Fahrgast und Fahrer bekommen die Nummer des anderen'), t('if no provider masks them', 'wenn kein Anbieter sie verbirgt')),
-  'trip.show_caller_number': rule(t('Drivers see the number of a caller', 'Fahrer sehen die Nummer eines Anrufers'), t('or of the passenger, in an order by phone', 'oder des Fahrgasts, bei einer Bestellung am Telefon')),
+  'trip.show_caller_number': rule(t('Drivers see the number of a caller', 'Fahrer sehen die Nummer eines Anrufers'), t('or of the passenger, in an order by phone. With direct calls they always see it', 'oder des Fahrgasts, bei einer Bestellung am Telefon. Mit direkten Anrufen sehen sie sie immer')),
   'trip.debts_first': rule(t('Riders must pay their debts first', 'Fahrgäste müssen erst ihre Schulden bezahlen'), t('before they order a ride that is paid by card', 'bevor sie eine Fahrt mit Karte bestellen')),
   'trip.no_show_after_s': rule(t('A driver waits for the rider for', 'Ein Fahrer wartet auf den Fahrgast'), t('and can then report that nobody came', 'und kann dann melden, dass niemand kam')),
   'trip.pickup_geofence_m': rule(t('A driver can report the arrival within', 'Ein Fahrer kann die Ankunft melden im Umkreis von'), t('of the pickup', 'um den Abholort')),

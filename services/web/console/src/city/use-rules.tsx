@@ -44,6 +44,9 @@ export function InEffect({ rules: { saved, used } }: { rules: CityRules }) {
 export function Refused({ rules: { saved, used } }: { rules: CityRules }) {
   const services = used.refused_by.join(', ');
   if (!saved.file.refused && !services) return null;
+  if (saved.file.refused?.includes('the list of products')) {
+    return <p role="alert">{t('The vehicle types have changed. Restart hexcab to apply this; until then the earlier rules stay in effect.', 'Die Fahrzeugarten haben sich geändert. Starten Sie hexcab neu; bis dahin gelten die bisherigen Regeln.')}</p>;
+  }
   return (
     <p role="alert">
       {t('The city’s file city.toml has a mistake, so the rules before it stay in effect. Please correct the file.', 'Die Datei city.toml der Stadt hat einen Fehler, daher gelten die Regeln davor weiter. Bitte korrigieren Sie die Datei.')}{' '}

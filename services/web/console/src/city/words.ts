@@ -2,7 +2,7 @@
 import type { Schemas } from '../../../shared/src/gateway/api';
 import { distance, money, roughly } from '../../../shared/src/locale/format';
 import { distanceUnit } from '../../../shared/src/locale/units';
-import { decimal, inPercent, LOCALE, t } from '../locale/language';
+import { decimal, inPercent, dateLocale, LOCALE, t } from '../locale/language';
 import { isMultiplier, isShare, numberIn } from './quantity';
 
 export type Rule = Schemas['RuleView'];
@@ -51,7 +51,7 @@ export function nameInWords(key: string): string {
 /** `Fri, 25 Dec`, or `25 Dec 2027`. The date has no time, so it is read and shown in UTC. */
 export function dateInWords(date: string, style: 'weekday' | 'year' = 'year'): string {
   const more = style === 'year' ? ({ year: 'numeric' } as const) : ({ weekday: 'short' } as const);
-  return new Date(date).toLocaleDateString(LOCALE, { timeZone: 'UTC', day: 'numeric', month: 'short', ...more });
+  return new Date(date).toLocaleDateString(dateLocale(), { timeZone: 'UTC', day: 'numeric', month: 'short', ...more });
 }
 
 export function daysAfter(date: string, days: number): string {

@@ -61,7 +61,7 @@ function NewsRow({ city, news, hasAddress }: { city: LiveCity; news: News; hasAd
   return (
     <li>
       <a class="row event" href={count > 1 ? '/console/trips' : `/console/trips/${news.trip}`}>
-        <time>{news.occurred_at && clockTime(news.occurred_at, city.city.time_zone).slice(0, 5)}</time>
+        <time>{news.occurred_at && clockTime(news.occurred_at, city.city.time_zone, 'time')}</time>
         <span class="mark" data-kind={kind}>
           {count > 1 ? t(`${count} trips got another driver`, `${count} Fahrten bekamen andere Fahrer`) : text}
         </span>

@@ -17,7 +17,7 @@ export function expectedArrival(trip: LiveTrip | undefined, now: number, timeZon
   // A car that has not arrived is never due in the past.
   const at = Math.max(Date.parse(trip.expected_at), now);
   return {
-    time: clockTime(at, timeZone).slice(0, 5),
+    time: clockTime(at, timeZone, 'time'),
     left: roughly(Math.max((at - now) / 1000, 60)),
     isOfRide: trip.state === 'IN_PROGRESS',
   };

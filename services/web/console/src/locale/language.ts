@@ -6,6 +6,7 @@
  */
 import { effect } from '@preact/signals';
 import { catalog, language, translated } from '../../../shared/src/locale/texts';
+import { hourCycle } from '../../../shared/src/locale/units';
 
 const shown = language.peek();
 const shownCatalog = catalog.peek();
@@ -15,8 +16,11 @@ effect(() => {
   if (language.value !== shown || catalog.value !== shownCatalog) location.reload();
 });
 
-/** How the console writes dates and numbers. Dispatchers read times with 24 hours, also in English. */
+/** How the console writes numbers. `dateLocale` is for dates, and `clockTime` writes times. */
 export const LOCALE = shown === 'en' ? 'en-GB' : shown;
+
+/** English puts the month first where `clockTime` does. */
+export const dateLocale = () => (shown === 'en' && hourCycle() === 'h12' ? 'en-US' : LOCALE);
 
 /** The text in the language of the console. */
 export function t(english: string, german: string): string {

@@ -12,6 +12,7 @@ const KINDS: Record<string, readonly [credit: Side, debit: Side]> = {
   terminal: [['owes', t('To the provider of card terminals', 'Dem Anbieter der Kartenterminals')], ['has', t('From card terminals in the cars', 'Aus Kartenterminals in den Wagen')]],
   bank: [['owes', t('Paid in advance from your bank account', 'Von Ihrem Bankkonto vorgestreckt')], ['has', t('Arrived at your bank', 'Bei Ihrer Bank eingegangen')]],
   riders: [['owes', t('Refunds to riders', 'Erstattungen an Fahrgäste')], ['has', t('Owed by riders', 'Schulden von Fahrgästen')]],
+  customers: [['owes', t('Credit of customers', 'Guthaben von Kunden')], ['has', t('Owed by customers', 'Forderungen an Kunden')]],
   drivers: [['owes', t('To drivers', 'Den Fahrern')], ['has', t('Owed by drivers', 'Schulden von Fahrern')]],
   fleets: [['owes', t('To partner fleets', 'Den Partnerflotten')], ['has', t('Owed by partner fleets', 'Schulden von Partnerflotten')]],
   'platform:tax': [['owes', t('Tax', 'Steuer')], ['has', t('Tax to get back', 'Zu erstattende Steuer')]],

@@ -78,9 +78,9 @@ export function ReplayBar({ replay }: { replay: Replay }) {
           onInput={(event) => void replay.seek(event.currentTarget.valueAsNumber * 1000)}
         />
         <div class="scrub-ends" aria-hidden="true">
-          <span>{clockTime(day.from, zone).slice(0, 5)}</span>
+          <span>{clockTime(day.from, zone, 'time')}</span>
           <span>{t('riders without a driver', 'Fahrgäste ohne Fahrer')}</span>
-          <span>{clockTime(day.until, zone).slice(0, 5)}</span>
+          <span>{clockTime(day.until, zone, 'time')}</span>
         </div>
       </div>
       <label class="rate">

@@ -1,6 +1,6 @@
 /** Groups recorded times by day. A day begins at 04:00, so that an evening does not end at midnight. */
 import type { Schemas } from '../../../shared/src/gateway/api';
-import { LOCALE } from '../locale/language';
+import { dateLocale } from '../locale/language';
 
 export type Part = Schemas['PartView'];
 
@@ -19,7 +19,7 @@ export interface Day {
 /** The recorded days, the oldest first. */
 export function daysOf(parts: readonly Part[], timeZone: string): Day[] {
   const ids = new Intl.DateTimeFormat('sv-SE', { timeZone, dateStyle: 'short' });
-  const names = new Intl.DateTimeFormat(LOCALE, { timeZone, weekday: 'long', day: 'numeric', month: 'long' });
+  const names = new Intl.DateTimeFormat(dateLocale(), { timeZone, weekday: 'long', day: 'numeric', month: 'long' });
   const days = new Map<string, Day>();
   for (const part of parts) {
     const [from, until] = [Date.parse(part.from), Date.parse(part.until)];

@@ -5,6 +5,7 @@ import { may } from '../people/fleets/me';
 import { t } from '../locale/language';
 import type { LiveCity } from '../live/feed';
 import { useAccountSearch, type FoundAccount, type FoundAccounts } from './accounts';
+import { useBillingGroups } from './billing';
 import type { Choice, Group } from './choice';
 import { actions, pages, type Command } from './commands';
 import { bookingLine, commandLine, driverLine, driverOnMapLine, placeLine, recentLine, riderLine, tripLine } from './lines';
@@ -115,6 +116,7 @@ export function useResults(typed: string, city: LiveCity): Results {
   const accounts = useAccountSearch(text, city.city.id);
   const trips = useTrips(text, city.city.id, accounts);
   const places = usePlaces(text, city.city.id);
+  const billing = useBillingGroups(text, city.city.id);
   const parts = [
     { part: accounts, problem: t('Riders and drivers cannot be searched right now.', 'Fahrgäste und Fahrer können gerade nicht gesucht werden.') },
     { part: trips, problem: t('Trips cannot be searched right now.', 'Fahrten können gerade nicht gesucht werden.') },
@@ -126,7 +128,7 @@ export function useResults(typed: string, city: LiveCity): Results {
 
   const tripLines = (trips.value?.trips ?? []).map((trip) => tripLine(trip, city));
   const tripGroup = { title: t('Trips', 'Fahrten'), isBusy: trips.isBusy, choices: firstOf(tripLines, t('Show more trips', 'Mehr Fahrten zeigen'), () => showTrips(text)) };
-  const people = peopleGroups(text, city, accounts);
+  const people = [...peopleGroups(text, city, accounts), ...billing];
   const onPage = bookingOnPage().filter(({ title }) => fit(text, title) > 0);
   const commands = [
     { title: t('Pages', 'Seiten'), choices: fitting(pages(), text, 2, 3) },

@@ -2,15 +2,15 @@
 import { useCallback, useEffect, useState } from 'preact/hooks';
 import { get, post, put, remove, type Schemas } from '../../../shared/src/gateway/api';
 import { deviceName } from '../../../shared/src/account/device';
-import { LOCALE, t } from '../locale/language';
+import { dateLocale, t } from '../locale/language';
 import { problemText } from '../locale/problems';
 import { Ask, textOf } from '../parts/ask';
 import { Loading } from '../parts/layout';
 
 type Passkey = Schemas['PasskeyView'];
 
-const day = new Intl.DateTimeFormat(LOCALE, { dateStyle: 'medium' });
-const date = (at: string | null | undefined) => (at ? day.format(new Date(at)) : t('never', 'nie'));
+const day = () => new Intl.DateTimeFormat(dateLocale(), { dateStyle: 'medium' });
+const date = (at: string | null | undefined) => (at ? day().format(new Date(at)) : t('never', 'nie'));
 
 export function AccountPage() {
   const [problem, setProblem] = useState<string>();

@@ -3,7 +3,7 @@ import { query, setQuery } from '../../../shared/src/page/address';
 import { get } from '../../../shared/src/gateway/api';
 import { localText } from '../../../shared/src/locale/zone';
 import { Icon } from '../parts/icon';
-import { LOCALE, t } from '../locale/language';
+import { dateLocale, t } from '../locale/language';
 import type { LiveCity } from '../live/feed';
 import { Part, Skeleton, Waiting } from '../parts/layout';
 import { usePolled } from '../parts/data/load';
@@ -22,7 +22,7 @@ const FIRST_DATE = '2000-01-01';
 const isDate = (text: string) => /^\d{4}-\d\d-\d\d$/.test(text) && text >= FIRST_DATE && !Number.isNaN(Date.parse(text));
 
 /** The date has no time, so it is read and shown in UTC. */
-const dateText = (date: string, style: Intl.DateTimeFormatOptions) => new Date(date).toLocaleDateString(LOCALE, { timeZone: 'UTC', ...style });
+const dateText = (date: string, style: Intl.DateTimeFormatOptions) => new Date(date).toLocaleDateString(dateLocale(), { timeZone: 'UTC', ...style });
 
 export function TodayPage({ city }: { city: LiveCity }) {
   const wanted = query.value.get('day') ?? '';

@@ -1,4 +1,5 @@
 /** The facts of a ride on a customer's account: who pays, and what the line on their invoice says. */
+import { centreText } from '../../../shared/src/billing/billing';
 import { get, type Schemas } from '../../../shared/src/gateway/api';
 import { may } from '../people/fleets/me';
 import { t } from '../locale/language';
@@ -16,7 +17,7 @@ export function BillingRows({ billing: { customer: id, cost_centre: centre, fiel
         {voucher && <small>{t('With a voucher', 'Mit einem Gutschein')}</small>}
         {desk && <small>{t('Ordered by a desk', 'Von einem Empfang bestellt')}</small>}
       </Row>
-      {centre && <Row name={t('Cost centre', 'Kostenstelle')}>{centre}</Row>}
+      {centre && <Row name={t('Cost centre', 'Kostenstelle')}>{centreText(centre, value?.cost_centres?.find(({ code }) => code === centre)?.title ?? '')}</Row>}
       {fields.map(({ label, value: text }) => (
         <Row key={label} name={label}>
           <span translate={false}>{text}</span>

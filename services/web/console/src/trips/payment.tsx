@@ -5,13 +5,17 @@ import { clockTime, money, type Money } from '../../../shared/src/locale/format'
 import { Row } from '../parts/row';
 import { t, words } from '../locale/language';
 import { problemText } from '../locale/problems';
+import { may } from '../people/fleets/me';
 import { BillingRows } from './billing';
+import { Finished } from './moved';
 
 type Intent = Schemas['IntentView'];
 
 export function Payment({ trip, zone }: { trip: Schemas['OperatorTripView']; zone: string }) {
   const [payment, setPayment] = useState<Intent | null>();
   useEffect(() => {
+    // A payment begins with the search for a driver.
+    if (trip.state === 'SCHEDULED') return undefined;
     const stop = new AbortController();
     get('/v1/operator/trips/{id}/payment', { id: trip.id, signal: stop.signal }).then(setPayment, () => {
       if (!stop.signal.aborted) setPayment(null);
@@ -44,6 +48,7 @@ export function Payment({ trip, zone }: { trip: Schemas['OperatorTripView']; zon
           </Row>
         ))}
       </dl>
+      {trip.state === 'COMPLETED' && may('payments:read') && <Finished trip={trip} />}
       {payment === null && <p class="hint">{t('There is no payment for this trip yet.', 'Für diese Fahrt gibt es noch keine Zahlung.')}</p>}
       {payment && <Movements payment={payment} zone={zone} />}
       {payment?.disputes?.map((one) => one.respond_by && <Unanswered key={one.id} trip={trip.id} until={clockTime(one.respond_by, zone, 'date')} />)}

@@ -18,7 +18,7 @@ export interface TitledTrip {
   dropoff_place?: ChosenPlace | null | undefined;
 }
 
-export const FROM_THE_STREET = t('From the street', 'Von der Straße');
+export const FROM_THE_STREET = t('Street hail', 'Einsteiger');
 
 /** The passenger, or else who has ordered. */
 export function whoRides(trip: TitledTrip): string {
@@ -33,7 +33,11 @@ export function shortPlace(city: City, at: Place | null, place: ChosenPlace | nu
   return placeTitle(place) ?? chosenOrAddress(city, at, undefined) ?? OPEN_ORDER;
 }
 
+/** A street hail gets a destination only if the driver enters one. */
+const hasOnlyPickup = (trip: TitledTrip) => !!trip.is_street_ride && !trip.dropoff;
+
 export function tripWay(city: City, trip: TitledTrip): string {
+  if (hasOnlyPickup(trip)) return shortPlace(city, trip.pickup, trip.pickup_place);
   return `${shortPlace(city, trip.pickup, trip.pickup_place)} → ${shortPlace(city, trip.dropoff, trip.dropoff_place)}`;
 }
 
@@ -51,6 +55,7 @@ export function TripRider({ trip }: { trip: TitledTrip }) {
 }
 
 export function TripWay({ city, trip }: { city: City; trip: TitledTrip }) {
+  if (hasOnlyPickup(trip)) return <Named text={tripWay(city, trip)} />;
   return (
     <>
       <bdi>

@@ -8,6 +8,7 @@ import { Needs } from '../trip/needs';
 import { Note } from '../trip/note';
 import { Counts, Destination, Stops } from '../trip/order';
 import { PlaceName } from '../trip/place-name';
+import { OfferMap } from './offer-map';
 import type { Offer, Shift } from './shift';
 import { useAction } from '../parts/use-action';
 
@@ -103,6 +104,7 @@ export function OfferDialog({ shift, offer }: { shift: Shift; offer: Offer }) {
           </dd>
         </dl>
         <Note text={offer.note_to_driver} />
+        <OfferMap city={shift.city} offer={offer} />
       </div>
       {(problem ?? isLost) && <p role="alert">{isLost ? t().lost : problem}</p>}
       <div class="buttons">

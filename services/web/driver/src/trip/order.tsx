@@ -43,6 +43,6 @@ export function Stops({ city, stops }: { city: City; stops: Trip['stops'] }) {
   );
 }
 
-export function Destination({ city, order }: { city: City; order: Pick<Trip, 'dropoff' | 'dropoff_place'> }) {
-  return order.dropoff ? <PlaceName city={city} at={order.dropoff} chosen={order.dropoff_place} /> : <span class="place">{t().open}</span>;
+export function Destination({ city, order, isRough = false }: { city: City; order: Pick<Trip, 'dropoff' | 'dropoff_place'>; isRough?: boolean }) {
+  return order.dropoff ? <PlaceName city={city} at={order.dropoff} chosen={order.dropoff_place} isRough={isRough} /> : <span class="place">{t().open}</span>;
 }

@@ -3,10 +3,12 @@ import { placeTitle, type ChosenPlace } from '../../../shared/src/places/chosen-
 import type { City, Place } from '../../../shared/src/gateway/cities';
 import { usePointAddress } from '../../../shared/src/places/point-address';
 
-export function PlaceName({ city, at, chosen }: { city: City; at: Place | null; chosen: ChosenPlace | null }) {
+/** Of a point that `isRough`, only the district is right. */
+export function PlaceName({ city, at, chosen, isRough = false }: { city: City; at: Place | null; chosen: ChosenPlace | null; isRough?: boolean }) {
   const name = placeTitle(chosen);
   const nearest = usePointAddress(city, name ? undefined : at);
   if (!at || (!name && nearest === null && !chosen?.entrance)) return null;
+  if (isRough && nearest) return <span class="place">{nearest.area ?? `≈ ${nearest.name}`}</span>;
   const detail = name ? chosen?.address !== name && chosen?.address : nearest?.area;
   return (
     <span class="place">

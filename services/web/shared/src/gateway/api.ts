@@ -115,8 +115,8 @@ export function remove(path: With<'delete'>, options: Options = {}): Promise<voi
 }
 
 /** Sends a file as the body. It has no idempotency key, so the route must be safe to repeat. */
-export function upload<P extends With<'post'>>(path: P, file: Blob): Promise<Result<paths[P]['post']>> {
-  return call('POST', path, {}, file);
+export function upload<P extends With<'post'>>(path: P, file: Blob, options: Options = {}): Promise<Result<paths[P]['post']>> {
+  return call('POST', path, options, file);
 }
 
 /** Ends the session of this browser. Fails if the gateway does not answer, because only it can remove the cookie. */

@@ -1,6 +1,7 @@
 /** Texts for times, durations, distances, amounts and ids. */
 import { amountText } from './currency';
 import { language, locale } from './texts';
+import { hourCycle } from './units';
 
 export { distance } from './units';
 
@@ -39,20 +40,22 @@ export function shortId(id: string): string {
 
 const times = new Map<string, Intl.DateTimeFormat>();
 
-/** A time in the city's time zone: `17:42:05`, with `weekday` `Fri, 17:42`, and with `day` `Fri, 22 May, 17:42`. */
-export function clockTime(at: string | number, timeZone: string, style: 'seconds' | 'weekday' | 'day' | 'date' = 'seconds'): string {
+/** A time in the city's time zone: `17:42:05` or `5:42:05 PM`, with `time` `17:42`, with `weekday` `Fri, 17:42`, and with `day` `Fri, 22 May, 17:42`. */
+export function clockTime(at: string | number, timeZone: string, style: 'seconds' | 'time' | 'weekday' | 'day' | 'date' = 'seconds'): string {
   const code = language.peek();
-  const key = `${code} ${timeZone} ${style}`;
+  const cycle = hourCycle();
+  const key = `${code} ${timeZone} ${style} ${cycle}`;
   let format = times.get(key);
   if (!format) {
-    const base = { timeZone, hour: '2-digit', minute: '2-digit', hourCycle: 'h23' } as const;
+    const base = { timeZone, hour: cycle === 'h12' ? 'numeric' : '2-digit', minute: '2-digit', hourCycle: cycle } as const;
     const more = {
       seconds: { second: '2-digit' },
+      time: {},
       weekday: { weekday: 'short' },
       day: { weekday: 'short', day: 'numeric', month: 'short' },
       date: { day: 'numeric', month: 'short', year: 'numeric' },
     } as const;
-    format = new Intl.DateTimeFormat(code === 'en' ? 'en-GB' : code, { ...base, ...more[style] });
+    format = new Intl.DateTimeFormat(code !== 'en' ? code : cycle === 'h12' ? 'en-US' : 'en-GB', { ...base, ...more[style] });
     times.set(key, format);
   }
   return format.format(new Date(at));

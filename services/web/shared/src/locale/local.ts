@@ -2,6 +2,7 @@
 import { amountText } from './currency';
 import type { Money } from './format';
 import { locale } from './texts';
+import { hourCycle } from './units';
 
 export { longDistance as kilometres } from './units';
 
@@ -20,9 +21,9 @@ const STYLES = {
 
 /** A time in the city's time zone. */
 export function when(at: string | number, timeZone: string, style: keyof typeof STYLES = 'time'): string {
-  const key = `${locale()} ${timeZone} ${style}`;
+  const key = `${locale()} ${timeZone} ${style} ${hourCycle()}`;
   let format = formats.get(key);
-  if (!format) formats.set(key, (format = new Intl.DateTimeFormat(locale(), { timeZone, ...STYLES[style] })));
+  if (!format) formats.set(key, (format = new Intl.DateTimeFormat(locale(), { timeZone, hourCycle: hourCycle(), ...STYLES[style] })));
   return format.format(new Date(at));
 }
 

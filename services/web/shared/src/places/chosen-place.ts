@@ -13,9 +13,9 @@ export const PLACE_TEXT_MAX = 200;
 /** The gateway refuses more stops. */
 export const STOPS_MAX = 4;
 
-/** The words for a result of the search. A house number that the map lacks is kept, because the driver needs it. */
-export function chosenPlace({ name, area, unknown_number: number }: Pick<Schemas['PlaceView'], 'name' | 'area' | 'unknown_number'>): ChosenPlace {
-  return { name: name.slice(0, PLACE_TEXT_MAX), address: area, entrance: number ? t().number(number) : null };
+/** The words for a result of the search. The flat, and a house number that the map lacks, are kept because the driver needs them. */
+export function chosenPlace({ name, area, unknown_number: number, flat }: Pick<Schemas['PlaceView'], 'name' | 'area' | 'unknown_number'> & { flat?: string | null }): ChosenPlace {
+  return { name: name.slice(0, PLACE_TEXT_MAX), address: area, entrance: [number && t().number(number), flat].filter(Boolean).join(', ').slice(0, PLACE_TEXT_MAX) || null };
 }
 
 /** The first line of a place. Without one, look for the nearest address. */

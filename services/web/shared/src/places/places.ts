@@ -8,12 +8,12 @@ export type FoundPlace = Schemas['PlaceView'];
 const t = texts(
   {
     number: (number: string) => `No. ${number} is not known; this is the nearest`,
-    words: (words: string) => `“${words}” does not fit; this is similar`,
-    estimated: 'Placed between its neighbours',
+    words: (words: string) => `Partial match: “${words}” is not on the map here`,
+    estimated: 'Approximate location',
   },
   {
     number: (number) => `Nr. ${number} ist nicht bekannt; dies liegt am nächsten`,
-    words: (words) => `„${words}“ passt nicht; dies ist ähnlich`,
+    words: (words) => `Teiltreffer: „${words}“ gibt es hier nicht auf der Karte`,
     estimated: 'Zwischen den Nachbarn geschätzt',
   },
 );

@@ -1,6 +1,6 @@
 /** A tariff in words: what it does, and when. */
 import { money } from '../../../../shared/src/locale/format';
-import { inPercent, LOCALE, t } from '../../locale/language';
+import { inPercent, dateLocale, t } from '../../locale/language';
 import { perDistance } from '../plain';
 import { className, type SavedRules, type Tariff } from '../saved-rules';
 import { dateInWords, distancePrice } from '../words';
@@ -20,7 +20,7 @@ export function kindOf(tariff: Tariff): 'rates' | 'surcharge' | 'fixed' {
 
 /** `mon`, `holiday`, `12-31`, `2027-06-19` or `easter+1`. */
 export function dayInWords(day: string): string {
-  const inUtc = (date: string, parts: Intl.DateTimeFormatOptions) => new Date(date).toLocaleDateString(LOCALE, { timeZone: 'UTC', ...parts });
+  const inUtc = (date: string, parts: Intl.DateTimeFormatOptions) => new Date(date).toLocaleDateString(dateLocale(), { timeZone: 'UTC', ...parts });
   // 1 January 2024 was a Monday, and that year had a 29 February.
   if (WEEKDAYS.includes(day)) return inUtc(`2024-01-0${WEEKDAYS.indexOf(day) + 1}`, { weekday: 'short' });
   if (/^\d\d-\d\d$/.test(day)) return inUtc(`2024-${day}`, { day: 'numeric', month: 'short' });

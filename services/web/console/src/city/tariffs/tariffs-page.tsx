@@ -6,6 +6,7 @@ import { t } from '../../locale/language';
 import type { LiveCity } from '../../live/feed';
 import { Nothing, Part, Waiting } from '../../parts/layout';
 import { ChangeDialog } from '../change/change-dialog';
+import { AddClass } from './add-class';
 import { ClassForm, ClassTable } from './classes';
 import { valueLines } from '../change/difference-words';
 import { RulesHistory } from '../change/history';
@@ -21,6 +22,7 @@ import { dateInWords } from '../words';
 
 /** The dialog that is open. */
 type Task =
+  | { kind: 'new class' }
   | { kind: 'class'; product: string }
   | { kind: 'tariff'; tariff: Tariff; position: number }
   | { kind: 'confirm'; title: string; action: string; edit: Edit; canWait?: boolean };
@@ -62,13 +64,14 @@ export function TariffsPage({ city }: { city: LiveCity }) {
           </div>
           <Part title={t('Vehicle classes', 'Fahrzeugklassen')}>
             <ClassTable rules={rules} edit={begin && ((product) => begin({ kind: 'class', product }))} />
-            {begin && <p class="hint">{t('A class cannot be added or removed while the city runs. That needs a change of city.toml and a restart.', 'Eine Klasse kann nicht hinzukommen oder wegfallen, während die Stadt läuft. Das braucht eine Änderung von city.toml und einen Neustart.')}</p>}
+            {begin && rules.file.is_writable && <button onClick={() => begin({ kind: 'new class' })}>{t('Add a vehicle type…', 'Fahrzeugart hinzufügen…')}</button>}
           </Part>
           <RulesHistory rules={rules} timeZone={city.city.time_zone} saved={reload} />
         </div>
       )}
       {dialog && begin && query.value.get('edit') === 'new' && <TariffForm {...dialog} close={() => setQuery({ edit: undefined }, true)} />}
       {dialog && task?.kind === 'tariff' && <TariffForm {...dialog} old={task} />}
+      {dialog && task?.kind === 'new class' && <AddClass {...dialog} />}
       {dialog && task?.kind === 'class' && <ClassForm {...dialog} product={task.product} />}
       {dialog && task?.kind === 'confirm' && <ChangeDialog {...dialog} {...task} />}
     </main>

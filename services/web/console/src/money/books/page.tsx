@@ -23,7 +23,7 @@ const FILES = [
   ['JOURNAL', t('Journal', 'Journal'), t('Sales, payments, tips, fees and payouts', 'Umsätze, Zahlungen, Trinkgelder, Gebühren und Auszahlungen')],
   ['DOCUMENTS', t('Documents', 'Belege'), t('Receipts, invoices and credit notes', 'Quittungen, Rechnungen und Gutschriften')],
   ['OPEN_ITEMS', t('Open items', 'Offene Posten'), t('Invoices that were open at the end of the last day', 'Rechnungen, die am Ende des letzten Tages offen waren')],
-  ['SALES', t('Sales', 'Umsätze'), t('By VAT rate, payment method and vehicle', 'Nach Steuersatz, Zahlungsart und Fahrzeug')],
+  ['SALES', t('Sales', 'Umsätze'), t('By tax rate, payment method and vehicle', 'Nach Steuersatz, Zahlungsart und Fahrzeug')],
   ['SHIFTS', t('Shifts', 'Schichten'), t('By driver and car', 'Nach Fahrer und Wagen')],
 ] as const;
 

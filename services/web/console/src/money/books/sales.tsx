@@ -9,13 +9,13 @@ import { Scrolls } from '../../parts/scrolls';
 import { sumOf, sumsBy, type Period } from './sums';
 
 const GROUPS: readonly (readonly [title: string, column: string, nameOf: (row: Schemas['SalesRowView']) => string])[] = [
-  [t('By VAT rate', 'Nach Steuersatz'), t('Rate', 'Satz'), (row) => inPercent(row.tax_bp)],
+  [t('By tax rate', 'Nach Steuersatz'), t('Rate', 'Satz'), (row) => inPercent(row.tax_bp)],
   [t('By payment method', 'Nach Zahlungsart'), t('Payment', 'Zahlung'), (row) => words(row.payment_method)],
   [t('By vehicle', 'Nach Fahrzeug'), t('Plate', 'Kennzeichen'), (row) => row.plate ?? t('No vehicle', 'Ohne Fahrzeug')],
 ];
 const AMOUNTS = [
   ['net', t('Net', 'Netto')],
-  ['tax', t('VAT', 'Steuer')],
+  ['tax', t('Tax', 'Steuer')],
   ['gross', t('Gross', 'Brutto')],
 ] as const;
 

@@ -86,7 +86,7 @@ function ShiftRow({ shift, zone }: { shift: Shift; zone: string }) {
         </a>
       </td>
       <td translate={false}>{shift.plate}</td>
-      <td>{first && last && `${clockTime(first, zone, 'day')} – ${clockTime(last, zone).slice(0, 5)}`}</td>
+      <td>{first && last && `${clockTime(first, zone, 'day')} – ${clockTime(last, zone, 'time')}`}</td>
       <td class="number">{shift.rides}</td>
       {AMOUNTS.map(([key]) => (
         <td key={key} class="number">

@@ -1,7 +1,6 @@
-/** Imports statements of the bank, and lets the operator assign the transfers that have found no invoice. */
+/** Lets the operator assign the imported transfers that have found no invoice. */
 import { useState } from 'preact/hooks';
-import { setQuery } from '../../../../shared/src/page/address';
-import { get, post, upload, type Schemas } from '../../../../shared/src/gateway/api';
+import { get, post, type Schemas } from '../../../../shared/src/gateway/api';
 import { money } from '../../../../shared/src/locale/format';
 import { may } from '../../people/fleets/me';
 import { t } from '../../locale/language';
@@ -19,31 +18,8 @@ import { openText } from './payment';
 
 type Transfer = Schemas['BankEntryView'];
 
-/** The limit of the gateway. */
-const FILE_MAX_BYTES = 3_000_000;
-
-const isUnassigned = ({ unassigned }: Transfer) => (unassigned?.amount_minor ?? 0) > 0;
-
-export function ImportStatement({ changed, close }: { changed: () => void; close: () => void }) {
-  const submit = async (fields: FormData) => {
-    const file = fields.get('file') as File;
-    if (file.size > FILE_MAX_BYTES) throw new Error(t('The file has more than 3 MB. Export a shorter period.', 'Die Datei hat mehr als 3 MB. Exportieren Sie einen kürzeren Zeitraum.'));
-    const { entries, known } = await upload('/v1/operator/bank-statements', file).finally(changed);
-    setQuery({ show: 'bank', invoice: undefined });
-    const waiting = entries.filter(isUnassigned).length;
-    const assigned = entries.length - waiting;
-    return t(`Transfers: ${assigned} assigned, ${waiting} to assign, ${known} imported before.`, `Überweisungen: ${assigned} zugeordnet, ${waiting} zuzuordnen, ${known} schon importiert.`);
-  };
-  return (
-    <Ask title={t('Import a bank statement', 'Kontoauszug importieren')} action={t('Import', 'Importieren')} submit={submit} close={close}>
-      <p>{t('A transfer pays the invoices that it names, if it has their open amount. Each transfer counts once, so files may overlap.', 'Eine Überweisung bezahlt die Rechnungen, die sie nennt, wenn sie deren offenen Betrag hat. Jede Überweisung zählt einmal, Dateien dürfen sich also überschneiden.')}</p>
-      <label>
-        {t('XML file (camt.052, camt.053 or camt.054)', 'XML-Datei (camt.052, camt.053 oder camt.054)')}
-        <input name="file" type="file" accept=".xml,application/xml,text/xml" required />
-      </label>
-    </Ask>
-  );
-}
+export const isUnassigned = ({ unassigned }: Transfer) => !!unassigned?.amount_minor;
+const isReversal = ({ amount }: Transfer) => (amount?.amount_minor ?? 0) < 0;
 
 export function Transfers({ city, changes, changed }: { city: City; changes: number; changed: () => void }) {
   const [showsAll, setShowsAll] = useState(false);
@@ -67,6 +43,7 @@ export function Transfers({ city, changes, changed }: { city: City; changes: num
           <p>{t('Transfers of an imported statement appear here if they name no invoice, or have another amount.', 'Überweisungen eines importierten Kontoauszugs erscheinen hier, wenn sie keine Rechnung nennen oder einen anderen Betrag haben.')}</p>
         </Nothing>
       )}
+      {list.items?.some((one) => isUnassigned(one) && !isReversal(one) && !one.dismissed) && <p class="hint">{t('No reminders are sent for earlier invoices until these transfers are assigned or put aside.', 'Für frühere Rechnungen geht keine Mahnung hinaus, bis diese Überweisungen zugeordnet oder beiseitegelegt sind.')}</p>}
       {!!list.items?.length && (
         <ul class="card part invoice-lines transfers">
           {list.items.map((transfer) => (
@@ -80,8 +57,8 @@ export function Transfers({ city, changes, changed }: { city: City; changes: num
                 <span class="mark" data-kind={!isUnassigned(transfer) ? 'good' : transfer.dismissed ? 'plain' : 'new'}>
                   {stateText(transfer)}
                 </span>
-                {isUnassigned(transfer) && may('payments:write') && <button onClick={() => setAssigning(transfer)}>{t('Assign…', 'Zuordnen…')}</button>}
-                {isUnassigned(transfer) && may('payments:write') && !transfer.dismissed && <button onClick={() => dismiss(transfer)}>{t('Pays no invoice', 'Bezahlt keine Rechnung')}</button>}
+                {isUnassigned(transfer) && !isReversal(transfer) && may('payments:write') && <button onClick={() => setAssigning(transfer)}>{t('Assign…', 'Zuordnen…')}</button>}
+                {isUnassigned(transfer) && may('payments:write') && !transfer.dismissed && <button onClick={() => dismiss(transfer)}>{isReversal(transfer) ? t('Done', 'Erledigt') : t('Pays no invoice', 'Bezahlt keine Rechnung')}</button>}
               </div>
             </li>
           ))}
@@ -95,6 +72,8 @@ export function Transfers({ city, changes, changed }: { city: City; changes: num
 
 function stateText(transfer: Transfer): string {
   const numbers = transfer.invoice_numbers.join(', ');
+  if (!numbers && !isUnassigned(transfer)) return t('Reversed by the bank', 'Von der Bank zurückgebucht');
+  if (isReversal(transfer)) return transfer.dismissed ? t('Reversal, done', 'Rückbuchung, erledigt') : t('Reversal without its transfer: record a repayment for the invoice', 'Rückbuchung ohne ihre Überweisung: Erfassen Sie bei der Rechnung eine Rückzahlung');
   const rest = money(transfer.unassigned);
   const unassigned = transfer.dismissed ? t(`${rest} put aside`, `${rest} beiseitegelegt`) : t(`${rest} to assign`, `${rest} zuzuordnen`);
   return [numbers && t(`Pays ${numbers}`, `Bezahlt ${numbers}`), isUnassigned(transfer) && unassigned].filter(Boolean).join(' · ');

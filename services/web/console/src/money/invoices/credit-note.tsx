@@ -68,3 +68,19 @@ export function CreditNote({ invoice, zone, changed, close }: Props) {
     </Ask>
   );
 }
+
+/** Closes what is open of an invoice, such as a deducted discount or a bank fee. */
+export function WriteOff({ invoice, changed, close }: Omit<Props, 'zone'>) {
+  const { amount_minor: openMinor, currency } = invoice.open!;
+  const submit = async (fields: FormData) => {
+    const body = { reason: textOf(fields, 'reason'), whole_invoice: false, rides: [], amount: positiveAmountIn(fields, 'amount', currency) };
+    const note = await post('/v1/operator/invoices/{id}/credit-notes', body, { id: invoice.id }).finally(changed);
+    return t(`The credit note ${note.number} is issued: ${money(note.total)}.`, `Die Gutschrift ${note.number} ist ausgestellt: ${money(note.total)}.`);
+  };
+  return (
+    <Ask title={t(`Write off the rest of ${invoice.number}`, `Rest von ${invoice.number} ausbuchen`)} action={t('Write off', 'Ausbuchen')} submit={submit} close={close}>
+      <AmountField name="amount" label={t('Amount with tax', 'Betrag mit Steuer')} currency={currency} minor={openMinor} required />
+      <Reason name="reason" hint={t('The customer gets a credit note with this reason, such as a discount or a bank fee.', 'Der Kunde bekommt eine Gutschrift mit diesem Grund, zum Beispiel Skonto oder Bankgebühr.')} />
+    </Ask>
+  );
+}

@@ -13,7 +13,7 @@ import { addressWith, Part, Waiting } from '../../parts/layout';
 import { useLoaded } from '../../parts/data/load';
 import { Row } from '../../parts/row';
 import { Correction, CorrectionLinks } from './correction';
-import { creditableMinor, CreditNote } from './credit-note';
+import { creditableMinor, CreditNote, WriteOff } from './credit-note';
 import { RecordPayment } from './payment';
 import { InvoiceState } from './state';
 
@@ -100,7 +100,7 @@ function Facts({ invoice, zone }: { invoice: Invoice; zone: string }) {
 
 function Actions({ invoice, live, changed }: { invoice: Invoice; live: LiveCity; changed: () => void }) {
   const zone = live.city.time_zone;
-  const [dialog, setDialog] = useState<'pay' | 'back' | 'credit' | 'send'>();
+  const [dialog, setDialog] = useState<'pay' | 'back' | 'credit' | 'rest' | 'send'>();
   const close = () => setDialog(undefined);
   const isInvoice = invoice.kind === 'INVOICE';
   const paidMinor = invoice.payments.reduce((sum, payment) => sum + (payment.amount?.amount_minor ?? 0), 0);
@@ -116,10 +116,12 @@ function Actions({ invoice, live, changed }: { invoice: Invoice; live: LiveCity;
         </button>
       )}
       {isInvoice && invoice.rides.some((ride) => creditableMinor(ride) > 0) && <button onClick={() => setDialog('credit')}>{t('Credit note…', 'Gutschrift…')}</button>}
+      {paidMinor > 0 && (invoice.open?.amount_minor ?? 0) > 0 && <button onClick={() => setDialog('rest')}>{t('Write off the rest…', 'Rest ausbuchen…')}</button>}
       {paidMinor > 0 && <button onClick={() => setDialog('back')}>{t('Record a repayment…', 'Rückzahlung erfassen…')}</button>}
       <Correction invoice={invoice} changed={changed} />
       <button onClick={() => setDialog('send')}>{t('Send again…', 'Noch einmal senden…')}</button>
       {(dialog === 'pay' || dialog === 'back') && <RecordPayment invoice={invoice} isBack={dialog === 'back'} today={dayAt(live.now(), zone)} changed={changed} close={close} />}
+      {dialog === 'rest' && <WriteOff invoice={invoice} changed={changed} close={close} />}
       {dialog === 'credit' && <CreditNote invoice={invoice} zone={zone} changed={changed} close={close} />}
       {dialog === 'send' && (
         <Ask title={t(`Send ${invoice.number} again`, `${invoice.number} noch einmal senden`)} action={t('Send', 'Senden')} submit={send} close={close}>

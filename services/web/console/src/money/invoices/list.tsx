@@ -11,7 +11,8 @@ import { addressWith, Nothing, Split, Switch, Totals } from '../../parts/layout'
 import { useLoaded } from '../../parts/data/load';
 import { ListEnd, usePaged } from '../../parts/paged';
 import { total } from '../../parts/data/total';
-import { ImportStatement, Transfers } from './bank';
+import { Transfers } from './bank';
+import { ImportStatements } from './import-statements';
 import { InvoiceParts } from './invoice';
 import { loadOpenInvoices } from './open-items';
 import { InvoiceState, type Invoice } from './state';
@@ -59,7 +60,7 @@ export function InvoicesPage({ city: live }: { city: LiveCity }) {
       </div>
       <Totals of={[sumOf(t('Open', 'Offen'), open.value), sumOf(t('Overdue', 'Überfällig'), open.value?.filter((one) => one.overdue))]} />
       {view === 'bank' ? <Transfers city={city} changes={changes} changed={changed} /> : <Invoices live={live} customer={customer} state={view} changes={changes} changed={changed} />}
-      {isImporting && <ImportStatement changed={changed} close={() => setImporting(false)} />}
+      {isImporting && <ImportStatements currency={city.currency} changed={changed} close={() => setImporting(false)} />}
     </main>
   );
 }

@@ -1,10 +1,10 @@
 /** Days of the calendar, which have no time zone: `2026-12-22`. */
 import { localText } from '../../../../shared/src/locale/zone';
-import { LOCALE } from '../../locale/language';
+import { dateLocale } from '../../locale/language';
 
 /** `22 Dec 2026` */
 export function dayText(day: string): string {
-  return new Date(day).toLocaleDateString(LOCALE, { timeZone: 'UTC', day: 'numeric', month: 'short', year: 'numeric' });
+  return new Date(day).toLocaleDateString(dateLocale(), { timeZone: 'UTC', day: 'numeric', month: 'short', year: 'numeric' });
 }
 
 /** The day of an instant in a city. */

@@ -3,6 +3,7 @@ import { open } from '../../../../shared/src/page/address';
 import { post } from '../../../../shared/src/gateway/api';
 import { LANGUAGES } from '../../../../shared/src/locale/texts';
 import { useServedCity } from '../../city/served';
+import { taxIdName, townLine } from '../../locale/country';
 import { t } from '../../locale/language';
 import type { City } from '../../live/feed';
 import { AmountField, amountIn } from '../../parts/amount';
@@ -10,6 +11,7 @@ import { Ask, textOf } from '../../parts/ask';
 import { Row } from '../../parts/row';
 import { Card } from './card';
 import { inCity, PERIODS, saveChange, type Customer, type CustomerProps } from './customer';
+import { PrintedNameField } from './printed-name';
 import { TextField } from './text-field';
 
 const PAYMENT_DAYS = 14;
@@ -27,9 +29,9 @@ export function Details(props: CustomerProps) {
       <dl class="facts">
         <Row name={t('Customer number', 'Kundennummer')}>{customer.number}</Row>
         <Row name={t('Address', 'Anschrift')}>
-          <span translate={false}>{[address.addition, address.street, `${address.post_code} ${address.town}`, address.country].filter(Boolean).join(', ')}</span>
+          <span translate={false}>{[address.addition, address.street, townLine(address.post_code, address.town, address.country), address.country].filter(Boolean).join(', ')}</span>
         </Row>
-        {customer.vat_id && <Row name={t('VAT id', 'USt-IdNr.')}>{customer.vat_id}</Row>}
+        {customer.vat_id && <Row name={taxIdName()}>{customer.vat_id}</Row>}
         {customer.buyer_reference && <Row name={t('Their reference', 'Referenz des Kunden')}>{customer.buyer_reference}</Row>}
         <Row name={t('Invoices go to', 'Rechnungen gehen an')}>{customer.invoice_email || <span data-level="1">{t('No e-mail address: send them yourself', 'Keine E-Mail-Adresse: Senden Sie sie selbst')}</span>}</Row>
         <Row name={t('Invoice', 'Rechnung')}>{PERIODS[customer.invoice_period]}</Row>
@@ -76,14 +78,14 @@ function DetailFields({ city, customer }: { city: City; customer?: Customer }) {
   const chosen = (isChosen: boolean) => isChosen && { defaultSelected: true };
   return (
     <div class="form-grid">
-      <TextField name="title" label={t('Company', 'Unternehmen')} value={customer?.title} required />
+      <PrintedNameField name="title" label={t('Company', 'Unternehmen')} value={customer?.title} />
       <TextField name="addition" label={t('Department (optional)', 'Abteilung (freiwillig)')} value={address?.addition} />
       <TextField name="street" label={t('Street and number', 'Straße und Hausnummer')} value={address?.street} required />
       <TextField name="post_code" label={t('Post code', 'Postleitzahl')} value={address?.post_code} required />
       <TextField name="town" label={t('Town', 'Ort')} value={address?.town ?? city.name} required />
       <TextField name="country" label={t('Country', 'Land')} value={address?.country ?? served?.country ?? ''} required maxLength={2} pattern="[A-Za-z]{2}" title={t('Enter the two letters of the country, such as US.', 'Geben Sie die zwei Buchstaben des Landes ein, zum Beispiel DE.')} />
-      <TextField name="vat_id" label={t('VAT id (optional)', 'USt-IdNr. (freiwillig)')} value={customer?.vat_id} />
-      <TextField name="buyer_reference" label={t('Their reference (optional)', 'Referenz des Kunden (freiwillig)')} value={customer?.buyer_reference} hint={t('It stands on each invoice.', 'Sie steht auf jeder Rechnung, zum Beispiel die Leitweg-ID.')} />
+      <TextField name="vat_id" label={t(`${taxIdName()} (optional)`, `${taxIdName()} (freiwillig)`)} value={customer?.vat_id} />
+      <TextField name="buyer_reference" label={t('Their reference (optional)', 'Referenz des Kunden (freiwillig)')} value={customer?.buyer_reference} hint={t('Printed on each invoice.', 'Sie steht auf jeder Rechnung, zum Beispiel die Leitweg-ID.')} />
       <TextField name="invoice_email" label={t('E-mail for invoices', 'E-Mail für Rechnungen')} value={customer?.invoice_email} isEmail maxLength={254} hint={t('Without it, no invoice or reminder is sent.', 'Ohne sie wird keine Rechnung und keine Mahnung gesendet.')} />
       <label>
         {t('Language of invoices', 'Sprache der Rechnungen')}

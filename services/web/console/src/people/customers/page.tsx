@@ -1,7 +1,6 @@
 /** One customer: what they owe, their invoices and terms, and who may order. */
 import { useState } from 'preact/hooks';
-import { open } from '../../../../shared/src/page/address';
-import { get, post } from '../../../../shared/src/gateway/api';
+import { get } from '../../../../shared/src/gateway/api';
 import { money } from '../../../../shared/src/locale/format';
 import { may } from '../fleets/me';
 import { InvoiceState } from '../../money/invoices/state';
@@ -14,6 +13,7 @@ import { Card } from './card';
 import { asCustomer, inCity, saveChange, type CustomerProps } from './customer';
 import { Desks } from './desks';
 import { Details } from './details';
+import { IssueInvoice } from './issue';
 import { Members } from './members';
 import { Prices } from './prices';
 import { CostCentres, Fields } from './ride-details';
@@ -81,19 +81,11 @@ function Balance({ customer: { id, credit_limit_minor: limit }, city }: Customer
   return <Totals of={[...sums, [t('Credit left', 'Freier Kredit'), left, t(`of ${inCity(limit, city)}`, `von ${inCity(limit, city)}`)]]} />;
 }
 
-function Invoices({ customer: { id, title } }: CustomerProps) {
+function Invoices(props: CustomerProps) {
+  const { id } = props.customer;
   const { value, problem, reload } = useLoaded(id, (signal) => get('/v1/operator/invoices', { query: { customer: id }, signal }));
   const all = `/console/invoices?customer=${id}`;
-  const issue = async () => {
-    const invoice = await post('/v1/operator/customers/{id}/invoices', undefined, { id });
-    open(`${all}&invoice=${invoice.id}`);
-    return t(`${invoice.number} is issued: ${money(invoice.total)}.`, `${invoice.number} ist ausgestellt: ${money(invoice.total)}.`);
-  };
-  const dialog = (close: () => void) => (
-    <Ask title={t(`Issue an invoice to ${title}`, `Rechnung an ${title} ausstellen`)} action={t('Issue the invoice', 'Rechnung ausstellen')} submit={issue} close={close}>
-      <p>{t('It has the rides that have ended and are on no invoice yet. Afterwards only a credit note can correct it.', 'Sie enthält die beendeten Fahrten, die noch auf keiner Rechnung stehen. Danach kann nur eine Gutschrift sie korrigieren.')}</p>
-    </Ask>
-  );
+  const dialog = (close: () => void) => <IssueInvoice {...props} close={close} />;
   return (
     <Card title={t('Invoices', 'Rechnungen')} action={t('Issue now…', 'Jetzt ausstellen…')} dialog={dialog}>
       {!value && <Waiting problem={problem} reload={reload} lines={2} />}

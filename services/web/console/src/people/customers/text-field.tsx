@@ -1,7 +1,7 @@
 /** A field for one line of text. */
 import type { InputHTMLAttributes } from 'preact';
 
-type Props = Pick<InputHTMLAttributes, 'maxLength' | 'required' | 'placeholder' | 'pattern' | 'title'> & {
+type Props = Pick<InputHTMLAttributes<HTMLInputElement>, 'onInput' | 'maxLength' | 'required' | 'placeholder' | 'pattern' | 'title'> & {
   name: string;
   label: string;
   value?: string | undefined;

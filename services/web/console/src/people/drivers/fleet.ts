@@ -3,7 +3,7 @@ import { get, type Schemas } from '../../../../shared/src/gateway/api';
 import { plateKey } from '../../../../shared/src/photos/subject';
 import { localText } from '../../../../shared/src/locale/zone';
 import type { LiveCity } from '../../live/feed';
-import { LOCALE, t } from '../../locale/language';
+import { dateLocale, t } from '../../locale/language';
 
 export type Driver = Schemas['OperatorDriverView'];
 export type Document = Driver['documents'][number];
@@ -93,7 +93,7 @@ export function expiryLevel(document: Document, today: string): 0 | 1 | 2 {
 }
 
 /** `30 May 2099`. The date has no time, so it is read and shown in UTC. */
-export const inWords = (date: string) => new Date(date).toLocaleDateString(LOCALE, { timeZone: 'UTC', dateStyle: 'medium' });
+export const inWords = (date: string) => new Date(date).toLocaleDateString(dateLocale(), { timeZone: 'UTC', dateStyle: 'medium' });
 
 export function expiryText(document: Document, today: string): string {
   const days = daysLeft(document, today);

@@ -1,15 +1,24 @@
 /** Imports the drivers that a fleet already has, from a CSV file. */
 import { useState } from 'preact/hooks';
-import { ApiError, post } from '../../../../shared/src/gateway/api';
+import { ApiError, post, upload } from '../../../../shared/src/gateway/api';
 import { t } from '../../locale/language';
 import type { LiveCity } from '../../live/feed';
 import { problemText } from '../../locale/problems';
-import { decode, readDrivers, type Line } from './csv';
+import { textOf } from '../../parts/ask';
+import { DateOrderField, UnusedColumns } from '../../parts/table-file';
 import { obstacleText } from './obstacle';
 import './drivers.css';
 
 /** The API accepts this many drivers per request. */
 const BATCH = 100;
+
+interface Line {
+  /** The line in the file, from 1. */
+  number: number;
+  name: string;
+  driver?: Parameters<typeof post<'/v1/operator/drivers'>>[1]['drivers'][number];
+  problem?: string;
+}
 
 interface Result extends Line {
   id?: string;
@@ -19,18 +28,19 @@ interface Result extends Line {
 }
 
 const OUTCOMES = { imported: t('Imported', 'Importiert'), existed: t('Was already there', 'War schon da'), refused: t('Not imported', 'Nicht importiert') } as const;
+const DRY_OUTCOMES = { imported: t('New', 'Neu'), existed: t('Already there', 'Schon da'), refused: t('Cannot be imported', 'Nicht importierbar') } as const;
 const EXAMPLE = `phone,first_name,last_name,plate,make,model,colour,seats,driving_licence_number,driving_licence_expires,insurance_number,insurance_expires
 +1 415 555 0100,Ana,Silva,7ABC123,Toyota,Prius,white,4,D1234567,2099-05-30,P-778,2099-01-31`;
 
 /** Imports some drivers. The gateway refuses all of them because of one value that it cannot read, so this finds the line that has it. */
-async function importLines(lines: readonly Line[], city: string): Promise<Result[]> {
+async function importLines(lines: readonly Line[], city: string, isDry: boolean): Promise<Result[]> {
   try {
-    const { drivers } = await post('/v1/operator/drivers', { city, drivers: lines.map((line) => line.driver!) });
+    const { drivers } = await post('/v1/operator/drivers', { city, dry_run: isDry, drivers: lines.map((line) => line.driver!) });
     const results: Result[] = [];
     drivers.forEach(({ created, problem, driver }, at) => {
       const outcome = problem ? 'refused' : created ? 'imported' : 'existed';
       const obstacles = new Set(driver?.obstacles.map((one) => obstacleText(one)));
-      const more = { ...(problem && { problem }), ...(driver && { id: driver.id, obstacles: [...obstacles].join('; ') }) };
+      const more = { ...(problem && { problem }), ...(driver && { ...(!(isDry && created) && { id: driver.id }), obstacles: [...obstacles].join('; ') }) };
       results.push({ ...lines[at]!, outcome, ...more });
     });
     return results;
@@ -38,20 +48,20 @@ async function importLines(lines: readonly Line[], city: string): Promise<Result
     if (!(error instanceof ApiError) || error.status !== 400) throw error;
     if (lines.length === 1) return [{ ...lines[0]!, outcome: 'refused', problem: problemText(error) }];
     const half = Math.ceil(lines.length / 2);
-    const first = await importLines(lines.slice(0, half), city);
-    return [...first, ...(await importLines(lines.slice(half), city))];
+    const first = await importLines(lines.slice(0, half), city, isDry);
+    return [...first, ...(await importLines(lines.slice(half), city, isDry))];
   }
 }
 
 /** National phone numbers are those of the city's country. */
-export async function importAll(lines: readonly Line[], city: string, progress: (results: Result[]) => void): Promise<void> {
+export async function importAll(lines: readonly Line[], city: string, progress: (results: Result[]) => void, isDry = false): Promise<void> {
   const results: Result[] = lines.flatMap(({ number, name, problem }) => (problem ? [{ number, name, problem, outcome: 'refused' }] : []));
   const valid = lines.filter((line) => line.driver);
   progress(results);
   for (let from = 0; from < valid.length; from += BATCH) {
     // One request after another, so that a large fleet does not exceed the limits of the gateway.
     // oxlint-disable-next-line no-await-in-loop
-    results.push(...(await importLines(valid.slice(from, from + BATCH), city)));
+    results.push(...(await importLines(valid.slice(from, from + BATCH), city, isDry)));
     progress(results.toSorted((a, b) => a.number - b.number));
   }
 }
@@ -60,14 +70,24 @@ export function ImportPage({ city }: { city: LiveCity }) {
   const [results, setResults] = useState<Result[]>();
   const [problem, setProblem] = useState<string>();
   const [isBusy, setBusy] = useState(false);
+  const [unused, setUnused] = useState<readonly string[]>([]);
+  const [isDry, setDry] = useState(false);
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
-    const file = new FormData(event.currentTarget as HTMLFormElement).get('file') as File;
+    const fields = new FormData(event.currentTarget as HTMLFormElement);
+    const isCheck = event.submitter?.getAttribute('name') === 'check';
     setBusy(true);
+    setDry(isCheck);
     setProblem(undefined);
     setResults(undefined);
     try {
-      await importAll(readDrivers(decode(new Uint8Array(await file.arrayBuffer()))), city.city.id, setResults);
+      const file = await upload('/v1/operator/driver-files', fields.get('file') as File, { query: { city: city.city.id, dates: textOf(fields, 'date_order') } });
+      const lines: Line[] = [
+        ...file.lines.map(({ line, driver }) => ({ number: line, name: `${driver.first_name} ${driver.last_name}`.trim(), driver })),
+        ...file.problems.map(({ line, column, problem: text }) => ({ number: line, name: '', problem: `${column ?? ''} ${text}`.trim() })),
+      ];
+      setUnused(file.unused_columns);
+      await importAll(lines, city.city.id, setResults, isCheck);
     } catch (error) {
       setProblem(problemText(error));
     }
@@ -89,28 +109,35 @@ export function ImportPage({ city }: { city: LiveCity }) {
           {t('CSV file', 'CSV-Datei')}
           <input name="file" type="file" accept=".csv,.tsv,.txt,text/csv" required />
         </label>
-        <button class="main" disabled={isBusy}>
-          {isBusy ? t('Importing…', 'Wird importiert…') : t('Import', 'Importieren')}
-        </button>
+        <DateOrderField />
+        <div class="actions">
+          <button name="check" disabled={isBusy}>
+            {t('Check the file', 'Datei prüfen')}
+          </button>
+          <button class="main" disabled={isBusy}>
+            {isBusy && !isDry ? t('Importing…', 'Wird importiert…') : t('Import', 'Importieren')}
+          </button>
+        </div>
         <details>
           <summary>{t('Columns, with an example', 'Spalten, mit einem Beispiel')}</summary>
           <pre>{EXAMPLE}</pre>
         </details>
       </form>
       {problem && <p role="alert">{problem}</p>}
-      {results && <Results results={results} isBusy={isBusy} />}
+      {results && <UnusedColumns names={unused} />}
+      {results && <Results results={results} isBusy={isBusy} isDry={isDry} />}
     </main>
   );
 }
 
-function Results({ results, isBusy }: { results: readonly Result[]; isBusy: boolean }) {
+function Results({ results, isBusy, isDry }: { results: readonly Result[]; isBusy: boolean; isDry: boolean }) {
   const count = (outcome: Result['outcome']) => results.filter((one) => one.outcome === outcome).length;
   const refused = count('refused');
   return (
     <>
       <p role="status" class="import-summary">
-        {isBusy && t('Importing…', 'Wird importiert…')}{' '}
-        <b>{t(`${count('imported')} imported, ${count('existed')} already there, ${refused} not imported.`, `${count('imported')} importiert, ${count('existed')} schon da, ${refused} nicht importiert.`)}</b>{' '}
+        {isBusy && (isDry ? t('Checking…', 'Wird geprüft…') : t('Importing…', 'Wird importiert…'))}{' '}
+        <b>{isDry ? t(`Nothing is changed yet: ${count('imported')} new, ${count('existed')} already there, ${refused} with a problem.`, `Noch ist nichts geändert: ${count('imported')} neu, ${count('existed')} schon da, ${refused} mit einem Fehler.`) : t(`${count('imported')} imported, ${count('existed')} already there, ${refused} not imported.`, `${count('imported')} importiert, ${count('existed')} schon da, ${refused} nicht importiert.`)}</b>{' '}
         {refused > 0 && !isBusy && t('Correct these lines, and import the same file again.', 'Korrigieren Sie diese Zeilen, und importieren Sie dieselbe Datei noch einmal.')}
       </p>
       <div class="scrolls card">
@@ -130,7 +157,7 @@ function Results({ results, isBusy }: { results: readonly Result[]; isBusy: bool
                 <tr key={one.number} data-level={one.outcome === 'refused' ? 2 : one.obstacles ? 1 : 0}>
                   <td class="number wait">{one.number}</td>
                   <td>{one.id ? <a href={`/console/drivers/${one.id}`}>{one.name}</a> : one.name}</td>
-                  <td>{OUTCOMES[one.outcome]}</td>
+                  <td>{(isDry ? DRY_OUTCOMES : OUTCOMES)[one.outcome]}</td>
                   <td class="wraps">{one.problem ?? (one.obstacles && t(`Cannot go online yet: ${one.obstacles}`, `Kann noch nicht online gehen: ${one.obstacles}`))}</td>
                 </tr>
               ))}

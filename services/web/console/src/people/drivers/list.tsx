@@ -6,6 +6,7 @@ import type { LiveCity } from '../../live/feed';
 import { addressWith, Nothing, Split, Switch, Waiting } from '../../parts/layout';
 import { useLoaded } from '../../parts/data/load';
 import { t, words } from '../../locale/language';
+import { AddDriver } from './add';
 import { DriverDetails } from './driver';
 import { applicationsFirst, dayIn, expiryLevel, expiryText, LISTS, listed, loadFleet, nameOf, nextToExpire, nextWaiting, type Driver, type ListName } from './fleet';
 import { useFleetNames } from './fleet-names';
@@ -64,7 +65,13 @@ export function DriversPage({ city }: { city: LiveCity }) {
               {t('Import drivers', 'Fahrer importieren')}
             </a>
           )}
+          {isOfHouse() && may('drivers:write') && (
+            <button class="main" onClick={() => setQuery({ add: 'driver' }, true)}>
+              {t('Add a driver…', 'Fahrer anlegen…')}
+            </button>
+          )}
         </span>
+        {query.value.has('add') && <AddDriver city={city.city.id} close={() => setQuery({ add: undefined }, true)} />}
       </div>
       <Split name={t('Driver', 'Fahrer')} chosen={chosen} details={chosen && <DriverDetails id={chosen} city={city} loaded={loaded} decided={decided} />} close={() => setQuery({ driver: undefined })}>
         {!fleet.value ? (

@@ -70,7 +70,7 @@ export function Actions({ trip, city, changed }: { trip: ActionTrip; city: LiveC
   const destination = trip.dropoff ? t('Change destination', 'Ziel ändern') : t('Set the destination', 'Ziel eintragen');
   const offered: [Chosen, string, boolean][] = [
     ['ready', READY, dispatches && canBeCalled(trip, city.now())],
-    ['assign', driver ? t('Give to another driver', 'Anderem Fahrer geben') : t('Assign a driver', 'Fahrer zuteilen'), dispatches && BEFORE_RIDE.includes(state)],
+    ['assign', driver ? t('Reassign', 'Umvermitteln') : t('Assign a driver', 'Fahrer zuteilen'), dispatches && BEFORE_RIDE.includes(state)],
     ['handover', t('Offer to another fleet', 'Anderer Flotte anbieten'), dispatches && WITHOUT_DRIVER.has(state)],
     // Before the search, the part about the driver has this button.
     ['move', t('Move to another time', 'Auf andere Zeit verschieben'), dispatches && !!trip.pickup_at && (state === 'REQUESTED' || state === 'OFFERED')],
@@ -88,6 +88,11 @@ export function Actions({ trip, city, changed }: { trip: ActionTrip; city: LiveC
   return (
     <>
       <span class="actions trip-actions">
+        {isOfHouse() && dispatches && isOpen && state !== 'IN_PROGRESS' && (
+          <a class="button" href={`/console/book?edit=${trip.id}`}>
+            {t('Edit the booking', 'Bestellung ändern')}
+          </a>
+        )}
         {offered.map(
           ([key, title, isPossible]) =>
             isPossible && (

@@ -13,6 +13,7 @@ import { StateChip } from '../../parts/state-chip';
 import { byTrouble } from '../trouble';
 import { t } from '../../locale/language';
 import { chosenState, hasSeveralProducts, isChosen, SearchField, StateField, TripCells, TripHeadings, type ListProps } from './columns';
+import { useOpenTripsOfPhone } from '../../search/phone-trips';
 import { fits } from './filter';
 import { useProductName } from '../product';
 import { tripTitle } from '../title';
@@ -27,7 +28,8 @@ export function OpenTrips({ city, text, setText }: ListProps) {
   const [shown, setShown] = useState(ROWS);
   const productName = useProductName(city.city);
   const state = chosenState(OPEN_STATES);
-  const rows = byTrouble(city.trips.values(), shownNow(city)).filter(({ trip }) => (!state || trip.state === state) && (!text.trim() || fits(text, wordsOf(city.city, trip))));
+  const ofPhone = new Set(useOpenTripsOfPhone(text, city.city.id).map(({ id }) => id));
+  const rows = byTrouble(city.trips.values(), shownNow(city)).filter(({ trip }) => (!state || trip.state === state) && (!text.trim() || ofPhone.has(trip.id) || fits(text, wordsOf(city.city, trip))));
   const hasProduct = hasSeveralProducts([...city.trips.values()]);
   return (
     <>
