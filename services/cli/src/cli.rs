@@ -102,7 +102,7 @@ pub enum Command {
     Log(LogArguments),
     /// Show the state of a running city: services, memory, clock and metrics
     Status(StatusArguments),
-    /// Measure how much processor time, memory, disk and network a running city needs
+    /// Measure how much CPU time, memory, disk and network a running city needs
     Usage(UsageArguments),
     /// Print an access token for curl or grpcurl
     Token(TokenArguments),
@@ -132,7 +132,7 @@ pub enum Command {
     Postgres(PostgresArguments),
     /// Run one service as this process; `hexcab up` starts all services of a city
     Service(ServiceArguments),
-    /// Let simulated riders and drivers use a city that runs anywhere
+    /// Let simulated riders and drivers use a local or remote city
     Simulate(Box<hexcab_simulator::config::Flags>),
     /// Prepare a cluster: create keys and Kafka topics, or run a sign-in endpoint for tests
     #[command(subcommand)]

@@ -22,10 +22,10 @@ use crate::random::{OfferAnswerRates, RiderRates};
     after_help = "\
 Examples:
   hexcab simulate --gateway http://127.0.0.1:8080 --sign-in http://127.0.0.1:8081 --for 60m --seed 7 --report r.json
-  hexcab simulate --gateway … --sign-in … --data ../shared/data/sf --from 2008-05-30T17:00 --clock 1700000000000,1212192000000,20
+  hexcab simulate --gateway … --sign-in … --data data/sf --from 2008-05-30T17:00 --clock 1700000000000,1212192000000,20
 
-Ends when the window is over and its rides are carried to their end; SIGTERM or Ctrl-C ends it early, with a report.
-Exit code 0 unless it could not begin."
+Ends when the window is over and its rides have finished; SIGTERM or Ctrl-C ends it early, with a report.
+Exits with 0 unless it could not start."
 )]
 pub struct Flags {
     /// Base URL of the gateway

@@ -24,8 +24,11 @@ if (code === 'en' || code === 'de') fail('English and German stand in the source
 const file = `languages/${code}.json`;
 const before = read(file);
 const texts = englishTexts('.');
-const unused = Object.keys(before).filter((english) => before[english] && !texts.includes(english));
-const catalog = Object.fromEntries([...texts, ...unused].map((english) => [english, before[english] ?? '']));
+// A text whose English wording has changed keeps the translation of its former wording.
+const former = JSON.parse(readFileSync(new URL('reworded.json', import.meta.url), 'utf8'));
+const carried = new Set(texts.filter((english) => !before[english]).map((english) => former[english]));
+const unused = Object.keys(before).filter((english) => before[english] && !texts.includes(english) && !carried.has(english));
+const catalog = Object.fromEntries([...texts, ...unused].map((english) => [english, before[english] || before[former[english]] || '']));
 mkdirSync('languages', { recursive: true });
 writeFileSync(file, `${JSON.stringify(catalog, null, 2)}\n`);
 

@@ -25,11 +25,11 @@ export async function rideOnAccount(page, { city, problems, check, school, picku
   const readTrip = async () => (await readAs(page, '/v1/trips')).trips.find((trip) => trip.billing);
   await page.goto(`${city.gateway}/ride/`);
   await button(/^Work /).click();
-  await page.getByRole('button', { name: 'Private', pressed: true }).waitFor();
+  await page.getByRole('button', { name: 'Personal', pressed: true }).waitFor();
 
   await button(/4242/).click();
   await button('I have a voucher').click();
-  await page.getByLabel('Code of the voucher').fill(school.voucher);
+  await page.getByLabel('Voucher code').fill(school.voucher);
   await tap(button('Use the voucher'), page.getByText(`${school.title} (Open day) pays`));
 
   await button('Business').click();
@@ -41,7 +41,7 @@ export async function rideOnAccount(page, { city, problems, check, school, picku
 
   const driver = await openDriverApp(page.context().browser(), { gateway: city.gateway, problems, at: pickup, token: await city.token('driver') });
   await driver.goOnline();
-  await tap(button(/^Order · \$/), page.getByRole('heading', { name: /looking/ }));
+  await tap(button(/^Order · \$/), page.getByRole('heading', { name: /Finding|Waiting for a driver/ }));
   await driver.answer();
   await driver.page.getByText('On account: collect nothing').waitFor();
   await driver.arrive();
@@ -57,7 +57,7 @@ export async function rideOnAccount(page, { city, problems, check, school, picku
   await driver.complete();
   await driver.page.getByText('This ride is on account. Collect nothing.').waitFor();
   await page.getByRole('heading', { name: 'You have arrived' }).waitFor();
-  await page.getByText('You pay nothing for this ride').waitFor();
+  await page.getByText('this ride is on account').waitFor();
   await button('Done').click();
   await driver.button('Continue').click();
   await driver.button('Go offline').click();

@@ -15,8 +15,8 @@ await page.waitForFunction(() => document.title.startsWith('SOS'));
 await check('an SOS of another cell');
 
 await link.click();
-await call.getByRole('button', { name: 'I take care of it' }).click();
-await page.getByText('An operator takes care of it').waitFor();
+await call.getByRole('button', { name: 'Acknowledge' }).click();
+await page.getByText('An operator is handling this').waitFor();
 
 await browser.close();
 assert.deepEqual(problems, []);

@@ -10,7 +10,7 @@ export async function bookOnAccount(page, check) {
   await page.getByRole('button', { name: 'Add a customer…' }).click();
   for (const [label, value] of [['Company', clinic], ['Street and number', '1 Main St'], ['Post code', '94105'], ['Country', 'US']]) await dialog.getByLabel(label, { exact: true }).fill(value);
   await dialog.getByRole('button', { name: 'Add', exact: true }).click();
-  await page.getByRole('button', { name: 'Fields of a ride: Change…' }).click();
+  await page.getByRole('button', { name: 'Custom fields: Change…' }).click();
   await dialog.getByRole('button', { name: 'Add a field' }).click();
   for (const [label, value] of [['Name', 'Patient'], ['Pattern (optional)', 'P-[0-9]+'], ['Example', 'P-1']]) await dialog.getByLabel(label, { exact: true }).fill(value);
   await dialog.getByRole('button', { name: 'Save' }).click();
@@ -24,14 +24,14 @@ export async function bookOnAccount(page, check) {
   await phone.and(page.locator(':focus')).waitFor();
   await phone.fill(`+1707555${digits}`);
   await phone.press('Enter');
-  await page.getByText('No earlier bookings').waitFor();
-  await page.getByLabel('On the account of').selectOption({ label: clinic });
+  await page.getByText('No previous bookings').waitFor();
+  await page.getByLabel('Bill to account').selectOption({ label: clinic });
   const patient = page.getByLabel('Patient', { exact: true });
   await patient.fill('42');
-  assert.equal(await patient.evaluate((input) => input.validationMessage), 'Write it like P-1.');
+  assert.equal(await patient.evaluate((input) => input.validationMessage), 'Use the format P-1.');
   await patient.fill('P-42');
   await page.getByRole('button', { name: /^Book for/ }).click();
-  await page.getByRole('link', { name: 'Open the trip' }).click();
+  await page.getByRole('link', { name: 'View trip' }).click();
   await page.getByRole('link', { name: clinic }).waitFor();
   await page.getByText('P-42').waitFor();
   // The form of an edit has the payer and their fields.
@@ -42,7 +42,7 @@ export async function bookOnAccount(page, check) {
   await page.getByLabel('Note for the driver').fill('Second door');
   await page.locator('#price').getByText('$').first().waitFor();
   await check('an edit');
-  await page.getByRole('button', { name: 'Save the changes' }).click();
+  await page.getByRole('button', { name: 'Save changes' }).click();
   await page.getByText('P-43').waitFor();
   await page.getByText('Second door').waitFor();
   await page.getByRole('button', { name: 'Cancel the trip…' }).click();

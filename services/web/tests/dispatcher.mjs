@@ -20,7 +20,7 @@ export async function bookForCaller(page, check) {
   await page.keyboard.press('b');
   await focused('Phone number of the caller');
   await type(phone);
-  await page.getByText('No earlier bookings').waitFor();
+  await page.getByText('No previous bookings').waitFor();
   await focused('Name');
   await type(name);
   await focused('Pickup');
@@ -42,7 +42,7 @@ export async function bookForCaller(page, check) {
   await page.getByRole('link', { name }).waitFor();
   await page.getByRole('option', { name: /Valencia/ }).waitFor();
 
-  await page.getByRole('link', { name: 'Open the trip' }).click();
+  await page.getByRole('link', { name: 'View trip' }).click();
   await page.getByRole('button', { name: 'Cancel the trip…' }).click();
   await page.getByLabel('Reason').fill('they called again');
   await check('a dialog');
@@ -77,13 +77,13 @@ export async function bookForHotel(page, check) {
   await focused('Wait, min');
   await type('5');
   await page.getByText('Other passenger').click();
-  await page.getByLabel('Who rides').fill('Ms Gruber');
+  await page.getByLabel('Passenger name').fill('Ms Gruber');
   await check('an order with a stop');
-  await page.getByLabel('Who rides').press('Enter');
+  await page.getByLabel('Passenger name').press('Enter');
   await book(/^Book for/, 'Ms Gruber');
 
   await page.getByRole('button', { name: 'Another cab for this caller' }).click();
-  await focused('Who rides');
+  await focused('Passenger name');
   await type('Mr Huber');
   await focused('Destination');
   await page.getByRole('option', { name: /Ferry Building/ }).waitFor();
@@ -92,7 +92,7 @@ export async function bookForHotel(page, check) {
   await book('Book without a destination', 'Mr Huber');
   await check('two cabs');
 
-  const trips = await page.getByRole('link', { name: 'Open the trip' }).evaluateAll((links) => links.map((link) => link.href));
+  const trips = await page.getByRole('link', { name: 'View trip' }).evaluateAll((links) => links.map((link) => link.href));
   for (const [at, facts] of [['Mr Huber', 'ring twice', 'No destination'], ['Ms Gruber', 'The car waits 5 min', 'Ferry Building']].entries()) {
     await page.goto(trips[at]);
     for (const fact of ['Hotel Bay', ...facts]) await page.locator('.facts').getByText(fact).waitFor();
@@ -111,20 +111,20 @@ export async function lookAfterFleet(page, check) {
   await page.getByRole('link', { name: 'Import drivers' }).click();
   await page.getByLabel('CSV file').setInputFiles({ name: 'fleet.csv', mimeType: 'text/csv', buffer: Buffer.from(file) });
   await page.getByRole('button', { name: 'Check the file' }).click();
-  await page.getByText('Nothing is changed yet: 1 new').waitFor();
+  await page.getByText('Nothing has changed yet: 1 new').waitFor();
   await page.getByRole('button', { name: 'Import', exact: true }).click();
-  await page.getByText('1 imported, 0 already there').waitFor();
+  await page.getByText('1 imported, 0 existing').waitFor();
   await page.getByText('insurance_expires is "soon", expected a date').waitFor();
   // The lines without a mistake need an answer of the gateway.
   const imported = page.getByRole('link', { name: 'Mei' });
   await imported.waitFor();
   await check('an import');
   await imported.click();
-  await page.getByText('Nothing was earned or paid').waitFor();
-  await page.getByText('the driver has stored no bank account', { exact: false }).waitFor();
+  await page.getByText('No earnings or payments').waitFor();
+  await page.getByText('No bank account on file', { exact: false }).waitFor();
   await check('a driver');
-  await page.getByRole('button', { name: 'Add a paper…' }).click();
-  await page.getByLabel('Kind').fill('Driving licence');
+  await page.getByRole('button', { name: 'Add document…' }).click();
+  await page.getByLabel(/^Type/).fill('Driving licence');
   await page.getByLabel('Number', { exact: true }).fill('D1234567');
   await page.getByRole('button', { name: 'Save' }).click();
   await page.getByText('Saved and approved.').waitFor();
@@ -133,7 +133,7 @@ export async function lookAfterFleet(page, check) {
   await page.getByLabel('Reason').fill('They have a new phone.');
   await check('a new number');
   await page.getByRole('button', { name: 'Change the number' }).click();
-  await page.getByText(`Mei signs in with +1669555${digits} now.`).waitFor();
+  await page.getByText(`Mei now signs in with +1669555${digits}.`).waitFor();
 
   await page.getByRole('link', { name: 'All drivers' }).click();
   await page.getByLabel('Find a driver').fill(`+1669555${digits}`);

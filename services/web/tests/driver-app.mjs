@@ -61,21 +61,21 @@ class DriverApp {
 
   async apply({ first, last, plate }) {
     const { page } = this;
-    await page.getByRole('link', { name: 'Papers', exact: true }).click();
+    await page.getByRole('link', { name: 'Documents', exact: true }).click();
     await page.getByLabel('First name').fill(first);
     await page.getByLabel('Last name').fill(last);
     await this.tap('Continue', page.getByLabel('Plate'));
     await page.getByLabel('Plate').fill(plate);
     for (const [label, value] of [['Make', 'Toyota'], ['Model', 'Prius'], ['Colour', 'white']]) await page.getByLabel(label).fill(value);
     const kinds = page.getByRole('combobox', { name: 'Document' });
-    await this.tap('Send the vehicle', kinds);
+    await this.tap('Submit vehicle', kinds);
     for (const [kind, number] of [['Driving licence', 'D1234567'], ['Insurance', 'P-778']]) {
       await kinds.selectOption({ label: kind });
       await page.getByLabel('Number').fill(number);
       await page.getByLabel('Valid until').fill('2099-01-31');
-      await this.tap('Send the document', page.getByText(number));
+      await this.tap('Submit document', page.getByText(number));
     }
-    await page.getByText('Your application is being checked').waitFor();
+    await page.getByText('Your application is under review').waitFor();
   }
 
   async goOnline() {
@@ -93,11 +93,11 @@ class DriverApp {
   }
 
   async arrive() {
-    await this.tap('I am here', this.page.getByText('You are at the pickup'));
+    await this.tap('I have arrived', this.page.getByText('You are at the pickup'));
   }
 
   async start(code) {
-    await this.page.getByLabel('Code from the rider').fill(code);
+    await this.page.getByLabel('Rider’s start code').fill(code);
     await this.tap('Start the ride', this.page.getByText('Drive to the destination'));
   }
 

@@ -67,7 +67,7 @@ await city.call(`/v1/operator/drivers/${me.id}/messages`, operator, { text: mess
 await page.getByText(message).waitFor();
 await page.reload();
 await page.getByText(message).waitFor();
-await app.button('I have read it').click();
+await app.button('Got it').click();
 await page.getByText(message).waitFor({ state: 'detached' });
 
 // Another app reports the position with a key, which ends when the driver wants it.
@@ -111,18 +111,18 @@ await app.tap('Mein Konto für immer löschen', page.getByText('Ihre Telefonnumm
 const cab = await openDriverApp(browser, { gateway, problems, at: pickup, token: await city.token('driver') });
 explainFailure(cab.page, problems);
 await cab.goOnline();
-await cab.page.getByText('Looking for your position').waitFor({ state: 'hidden' });
-await cab.tap('Ride from the street', cab.button('Start the ride'));
+await cab.page.getByText('Finding your location').waitFor({ state: 'hidden' });
+await cab.tap('Street hail', cab.button('Start the ride'));
 await cab.button('Start the ride').click();
-await cab.page.getByText('Price so far').waitFor();
+await cab.page.getByText('Fare so far').waitFor();
 await cab.checkAccessibility('a ride from the street');
 await cab.button('Set destination').click();
 await cab.page.getByLabel('Where to?').fill('Ferry Building');
 await tap(cab.button('Ferry Building').first(), cab.page.getByText('Price of the whole ride'));
 await cab.checkAccessibility('a new price');
-await cab.tap('Drive there', cab.page.getByText('Drive to the destination'));
+await cab.tap('Confirm destination', cab.page.getByText('Drive to the destination'));
 await cab.driveTo(dropoff);
-await cab.page.getByText('Toll and other costs').click();
+await cab.page.getByText('Tolls and extras').click();
 await cab.page.getByLabel('Toll (USD)').fill('8,75');
 await cab.complete();
 await cab.page.getByText('Including Toll $8.75.').waitFor();

@@ -59,10 +59,10 @@ export async function invoiceRide(browser, { city, problems, customer, trip }) {
   await button('Credit note…').click();
   await dialog.getByLabel('Reason').fill('A detour');
   await dialog.getByRole('list', { name: 'Rides' }).getByRole('checkbox').check();
-  await dialog.getByLabel('Credit with tax').fill('0');
+  await dialog.getByLabel('Credit including tax').fill('0');
   await button('Issue the credit note').click();
   await dialog.getByText('Enter an amount above zero.').waitFor();
-  await dialog.getByLabel('Credit with tax').fill('1');
+  await dialog.getByLabel('Credit including tax').fill('1');
   await submit('Issue the credit note');
   await details.getByText('$1.00 credited').waitFor();
 
@@ -70,7 +70,7 @@ export async function invoiceRide(browser, { city, problems, customer, trip }) {
   const payDate = daysAfter(trip.created_at, -2);
   await button('Record a payment…').click();
   await dialog.getByLabel('Amount').fill('2');
-  await dialog.getByLabel('Day of the payment').fill(payDate);
+  await dialog.getByLabel('Payment date').fill(payDate);
   await submit('Record');
   await details.getByText('Paid by transfer').waitFor();
   await checkAccessibility(page, 'an invoice', problems);

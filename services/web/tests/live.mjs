@@ -35,7 +35,7 @@ async function count(colour, within = 64) {
 }
 
 await openPage(page, 'Live map');
-const toRider = page.getByRole('button', { name: /^To the rider [1-9]/ });
+const toRider = page.getByRole('button', { name: /^En route [1-9]/ });
 await toRider.waitFor();
 // Only MapLibre's worker can read the city's map.
 await until(async () => (await count(WATER, 3)) > 1000, 'the map of the city is not drawn');
@@ -53,7 +53,7 @@ await details.getByRole('heading', { name: 'Why this driver' }).waitFor();
 assert.match(page.url(), /\/console\/map\?trip=/);
 await details.getByText(/^Arrives \d?\d:\d\d/).waitFor();
 await check('selected trip');
-await details.getByRole('link', { name: 'Open the trip' }).click();
+await details.getByRole('link', { name: 'View trip' }).click();
 await page.getByText('Driver accepted').first().waitFor();
 await page.getByText('chosen', { exact: true }).waitFor();
 await check('trip');

@@ -15,7 +15,7 @@ if (rate) await new Recording({ drivers, count: 48 }).serve(page);
 const devtools = await page.context().newCDPSession(page);
 await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
 await page.goto(rate ? `${origin}/console/replay?time=2008-05-30T18:00:00Z&rate=${rate}#token=any` : `${origin}/console/map#token=any`);
-await page.getByRole('button', { name: /^Free \d{2,}/ }).waitFor();
+await page.getByRole('button', { name: /^Available \d{2,}/ }).waitFor();
 // Two frames later, the first vehicles are on the screen.
 const first = await page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() => done(performance.now())))));
 

@@ -11,8 +11,8 @@ export async function lookAtPast(page, check, { gateway, trip, hasTraces }) {
   await page.goto(`${gateway}/console/trips/${trip}`);
   await page.getByRole('row', { name: /^Quoted price/ }).waitFor();
   await page.getByRole('row', { name: /^Base fare/ }).waitFor();
-  await page.getByText('To the rider').first().waitFor();
-  await page.getByRole('button', { name: 'Show what each service did' }).click();
+  await page.getByText('En route').first().waitFor();
+  await page.getByRole('button', { name: 'Show the trace' }).click();
   if (hasTraces) {
     await page.locator('summary', { hasText: 'POST /v1/quotes' }).click();
     await page.getByRole('cell', { name: 'pricing', exact: true }).first().waitFor();

@@ -28,9 +28,9 @@ export async function sendOwnPhoto(page) {
     await choose(page.getByRole('button', { name: 'Choose a file' }), file);
   };
   await send({ name: 'face.jpg', mimeType: 'image/jpeg', buffer: Buffer.from('%PDF-1.7') });
-  await page.getByText('This file is not a picture').waitFor();
+  await page.getByText('cannot open this file as an image').waitFor();
   await send(await cameraPhoto(page));
-  const sent = field.getByText('Waits for approval');
+  const sent = field.getByText('Awaiting approval');
   const again = page.getByRole('button', { name: 'Try again' });
   // A busy city can refuse an upload, because rides are more important.
   while (!(await sent.isVisible())) {
@@ -57,7 +57,7 @@ export async function addPhotoForDriver(page, check) {
   await page.getByRole('button', { name: 'Enlarge: Insurance · Front' }).press('Enter');
   const viewer = page.getByRole('dialog', { name: 'Photos of' });
   await viewer.getByRole('img', { name: 'Insurance · Front' }).waitFor();
-  await viewer.getByText('It is deleted on').waitFor();
+  await viewer.getByText('It will be deleted on').waitFor();
   await check('a photo');
   await viewer.getByRole('button', { name: 'Close' }).click();
 }

@@ -56,7 +56,7 @@ const text = '<img src=x onerror=alert(1)> & "hello"';
 const me = await readAs(page, '/v1/sessions/current');
 await city.call(`/v1/operator/riders/${me.id}/messages`, operator, { text });
 await page.getByText(text).waitFor();
-await button('I have read it').click();
+await button('Got it').click();
 
 // Work is saved with the keyboard, and then one tap away. Another destination is chosen on the map.
 await button('Work Add').click();
@@ -91,11 +91,11 @@ const loseAnswer = async (route) => {
 };
 await page.route(`${gateway}/v1/trips`, loseAnswer, { times: 1 });
 await button(/^Book · \$/).click();
-await heading('Booked trips').waitFor();
+await heading('Scheduled trips').waitFor();
 assert.equal(await page.locator('.booked').getByRole('link').count(), 1);
 await page.locator('.booked').getByRole('link').first().click();
 await button('Cancel the trip').click();
-await page.getByText('This costs nothing.').waitFor();
+await page.getByText('There is no cancellation fee.').waitFor();
 await tap(button('Cancel, my plans have changed'), page.getByText('You have cancelled the trip'));
 
 // The ride.
@@ -118,7 +118,7 @@ await page.getByRole('textbox', { name: 'Entrance' }).first().fill('Gate 2');
 await check('stops and entrances');
 await button('Done').click();
 await button(/^Order · \$/).click();
-await heading(/looking/).waitFor();
+await heading(/Finding|Waiting for a driver/).waitFor();
 // A busy machine can miss an offer, which lasts some seconds. Then the next one comes.
 await until('an acceptance', async () => {
   if (await heading(/Arrives in|Your driver is on the way/).isVisible()) return true;
@@ -134,14 +134,14 @@ await tapEnter(page);
 assert.equal(await page.getByRole('link', { name: 'Call 911' }).getAttribute('href'), 'tel:911');
 assert.equal(alerts, 0);
 await button('Alert the office').click();
-await heading('The office has your alert').waitFor();
+await heading('The office has received your alert').waitFor();
 await button('Close').click();
 await page.unroute('**/v1/sos');
 await button('Share my ride').click();
 await button('Copy').waitFor();
 await button('Close').click();
 await button('Cancel the trip').click();
-await page.getByText(/^This costs/).waitFor();
+await page.getByText(/^(Cancellation is free|The cancellation fee|There is no cancellation fee)/).waitFor();
 await check('cancel');
 await button('Keep the trip').click();
 
@@ -170,7 +170,7 @@ await page.getByText('No connection').waitFor({ state: 'detached' });
 await driver.page.context().setOffline(true);
 await driver.page.getByText('No connection').waitFor();
 // What the driver taps meanwhile is sent when the network is back.
-await driver.button('I am here').click();
+await driver.button('I have arrived').click();
 await driver.page.context().setOffline(false);
 await driver.page.getByText('No connection').waitFor({ state: 'hidden' });
 // A busy city can answer with an error.
@@ -181,10 +181,10 @@ await driver.checkAccessibility('at the pickup');
 await heading('Your driver is here').waitFor();
 await check('the driver is here');
 const code = await page.locator('.code-row strong').textContent();
-await driver.page.getByLabel('Code from the rider').fill(code === '0000' ? '1111' : '0000');
+await driver.page.getByLabel('Rider’s start code').fill(code === '0000' ? '1111' : '0000');
 await driver.tap('Start the ride', driver.page.getByText('This code is wrong'));
 await driver.start(code);
-await heading(/You (arrive at|are on your way)/).waitFor();
+await heading(/Arriving at|You are on your way/).waitFor();
 await check('on the way');
 
 // Another destination, with its price first.
@@ -194,27 +194,27 @@ const searchFerry = async () => {
 };
 await button('Change destination').click();
 await searchFerry();
-await page.getByText(/whole ride. Until now: \$/).waitFor();
+await page.getByText(/whole ride. Previously: \$/).waitFor();
 await check('a new destination');
-await tap(button('Go there'), button('Another cab'));
+await tap(button('Confirm destination'), button('Another cab'));
 await driver.page.getByText('Ferry Building').first().waitFor();
 
 // A second cab is for somebody else. The pickup has its entrance again.
 await button('Another cab').click();
 await searchFerry();
 await page.locator('.chosen-options', { hasText: 'Gate 2' }).waitFor();
-await button('Enter who rides').click();
-await page.getByLabel('Name of the passenger').fill('Maria');
+await button('Enter the passenger’s name').click();
+await page.getByLabel('Passenger name').fill('Maria');
 await check('somebody else');
 await button('Use this passenger').click();
 await button(/^Order · \$/).click();
 await page.getByRole('button', { name: /^Maria/, pressed: true }).waitFor();
 await check('two trips');
-await button(/^You On the ride/).click();
-await heading(/You (arrive at|are on your way)/).waitFor();
+await button(/^You Passenger on board/).click();
+await heading(/Arriving at|You are on your way/).waitFor();
 await button(/^Maria/).click();
 await button('Cancel the trip').click();
-await tap(button('Cancel, my plans have changed'), heading(/You (arrive at|are on your way)/));
+await tap(button('Cancel, my plans have changed'), heading(/Arriving at|You are on your way/));
 
 await driver.driveTo(dropoff);
 await until('the position at the destination', async () => {
@@ -230,8 +230,8 @@ await page.getByRole('radio', { name: '5 stars' }).check({ force: true });
 await tap(page.getByRole('button', { name: /^\$/ }).first(), page.getByText(/^Your tip/));
 const receipt = page.getByRole('link', { name: 'Receipt' });
 await receipt.waitFor();
-await page.getByLabel('Not this driver again').check();
-await page.getByText('You will not meet again').waitFor();
+await page.getByLabel('Block this driver').check();
+await page.getByText('You will not be matched again').waitFor();
 await check('the end of a ride');
 await city.call(await receipt.getAttribute('href'));
 const sameRider = await ridersToken();
@@ -286,7 +286,7 @@ await driver.page.getByText('You are offline').waitFor();
 await driver.page.goto(`${gateway}/drive/earnings`);
 await waitOrTap(driver.button('Try again'), driver.page.getByText('1 trip').first());
 await driver.checkAccessibility('earnings');
-await driver.button('Enter an account').click();
+await driver.button('Add an account').click();
 await driver.page.getByLabel('Account holder').fill('Ana Silva');
 await driver.page.getByLabel('IBAN', { exact: true }).fill('DE89 3704 0044 0532 0130 00');
 await driver.tap(/^Save$/, driver.page.getByText('number ending in'));

@@ -8,7 +8,7 @@ export async function changePrices(page, check) {
   const dialog = page.getByRole('dialog');
   await dialog.getByRole('button', { name: 'Night tariff' }).click();
   await dialog.getByLabel('Per mile').fill('2.01');
-  await dialog.getByLabel('From a later day').check();
+  await dialog.getByLabel('On a later date').check();
   // Six miles in twenty minutes, with 1.25 instead of 0.95 for a kilometre.
   await dialog.getByRole('listitem').filter({ hasText: /23:00.*\$22\.84.*\$25\.83/ }).waitFor();
   await check('a new tariff');
@@ -17,11 +17,11 @@ export async function changePrices(page, check) {
   await check('tariffs');
   await page.getByRole('button', { name: 'Undo…' }).click();
   await dialog.getByRole('button', { name: 'Undo', exact: true }).click();
-  await page.getByText('Rides cost the same at any time').waitFor();
+  await page.getByText('The same fares apply at all times').waitFor();
 
   await page.getByRole('link', { name: 'Other rules' }).click();
-  await page.getByRole('button', { name: 'Try other values' }).click();
-  const ahead = page.getByRole('textbox', { name: 'Rides can be booked ahead for' });
+  await page.getByRole('button', { name: 'Try different settings' }).click();
+  const ahead = page.getByRole('textbox', { name: 'Advance booking limit' });
   assert.equal(await ahead.inputValue(), '7');
   await ahead.fill('14');
   // What is typed stays while the page loads the rules again. After the second answer, the first has been drawn.

@@ -7,24 +7,24 @@ export async function lookAsOwner(page, check) {
   await page.getByRole('heading', { name: 'Revenue by hour' }).waitFor();
   await check('today');
   await page.getByRole('button', { name: 'Previous day' }).click();
-  await page.getByText('The whole day, beside the day before').waitFor();
+  await page.getByText('Full day, compared with the day before').waitFor();
 
   await openPage(page, 'Payouts');
   await page.getByRole('button', { name: 'Pay the drivers…' }).click();
   await page.getByLabel('Accounts').selectOption('');
-  await page.getByRole('button', { name: /^Pay \d+ drivers? \$/ }).or(page.getByText('Nobody can be paid')).waitFor();
+  await page.getByRole('button', { name: /^Pay \d+ drivers? \$/ }).or(page.getByText('No drivers can be paid')).waitFor();
   await page.getByRole('button', { name: 'Back' }).click();
 
   await openPage(page, 'City');
   await page.getByText('The books are balanced').first().waitFor();
   await page.getByText('Details for engineers').click();
-  await page.getByRole('heading', { name: 'Events that could not be handled' }).waitFor();
-  await page.getByRole('region', { name: 'What higher prices do' }).getByRole('cell', { name: '1.0×' }).waitFor();
+  await page.getByRole('heading', { name: 'Dead letters' }).waitFor();
+  await page.getByRole('region', { name: 'Effect of surge' }).getByRole('cell', { name: '1.0×' }).waitFor();
   await check('city');
 
   await page.getByRole('link', { name: 'Driving times' }).click();
   // The drivers of the scenarios wait at the pickup, and finish their rides at once.
-  await page.getByText('Week from').or(page.getByText('The figures appear after the first finished rides')).waitFor();
-  await page.getByText(/A city learns only with a street graph|Every night, the city learns/).waitFor();
+  await page.getByText('Week of').or(page.getByText('Figures appear after the first completed rides')).waitFor();
+  await page.getByText(/Learning needs a street graph|Every night, hexcab learns/).waitFor();
   await check('driving-times');
 }

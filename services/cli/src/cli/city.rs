@@ -43,7 +43,7 @@ pub enum CityCommand {
     /// Learn driving times from recorded rides. They are used only if they predict the newest rides
     /// better than the present times
     Learn(LearnArguments),
-    /// Print the expected duration of each ride in a file, and a duration that holds for nine rides
+    /// Print the expected duration of each ride in a file, and a duration that covers nine rides
     /// of ten, as CSV
     Times(TimesArguments),
 }

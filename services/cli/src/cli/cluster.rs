@@ -28,7 +28,7 @@ pub enum ClusterCommand {
         #[arg(long, value_name = "N", default_value_t = 12, value_parser = value_parser!(i32).range(1..))]
         trip_partitions: i32,
     },
-    /// Copy this program to another file. The gateway of a cluster needs it to try changed rules
+    /// Copy this binary to another file. The gateway of a cluster needs it to try changed rules
     Program {
         /// The new file, such as one on a volume of the gateway
         #[arg(long, value_name = "FILE")]

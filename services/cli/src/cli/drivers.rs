@@ -51,7 +51,7 @@ pub struct ImportDriversArguments {
     /// America
     #[arg(long)]
     pub windows_1252: bool,
-    /// Id of the partner fleet of these drivers, such as acme [default: they belong to the house]
+    /// Id of the partner fleet of these drivers, such as acme [default: they belong to the host fleet]
     #[arg(long, value_name = "FLEET")]
     pub fleet: Option<FleetId>,
     /// Show what the import would do, and change nothing

@@ -83,7 +83,7 @@ pub struct EvaluateArguments {
     #[arg(long, value_name = "SHARE", default_value_t = 1.0, value_parser = share)]
     pub follow: f64,
     /// Do not let an idle driver take over the rider of a driver who is on the way. Drivers who are
-    /// on the way can still exchange riders [default: as in the city's rules]
+    /// on the way can still swap riders [default: as in the city's rules]
     #[arg(long)]
     pub no_takeover: bool,
     /// Change a tuning value of the policies or of repositioning, such as rider_worth_s=6000. Use

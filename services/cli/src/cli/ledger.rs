@@ -74,7 +74,7 @@ pub enum ReconcileCommand {
         /// Why the money was refunded; the rider sees it
         #[arg(long, value_name = "TEXT")]
         reason: String,
-        /// The driver bears their share of it
+        /// Deduct the driver's share of it
         #[arg(long)]
         clawback: bool,
     },

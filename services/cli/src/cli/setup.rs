@@ -38,7 +38,7 @@ pub struct SetupArguments {
     /// taxi.test, otherwise lets-encrypt]
     #[arg(long, value_name = "SOURCE", value_enum)]
     pub https: Option<Https>,
-    /// What carries the events between the services. A change loses none [default for a new server:
+    /// The event broker. Changing it loses no events [default for a new server:
     /// kafka, if its package is installed]
     #[arg(long, value_name = "BROKER", value_enum)]
     pub broker: Option<Broker>,
@@ -56,7 +56,7 @@ pub struct SetupArguments {
     /// moved aside, not deleted
     #[arg(long)]
     pub start_over: bool,
-    /// Ask nothing, and install Caddy if it is missing
+    /// Do not prompt, and install Caddy if it is missing
     #[arg(long, short)]
     pub yes: bool,
     /// Only show what would be done
@@ -71,7 +71,7 @@ pub struct SetupArguments {
     /// Its tax number
     #[arg(long, value_name = "TEXT", help_heading = RECEIPTS)]
     pub tax_id: Option<String>,
-    /// Where riders can ask: a phone number, an e-mail address or a web page
+    /// Contact details for riders: a phone number, an e-mail address or a web page
     #[arg(long, value_name = "TEXT", help_heading = RECEIPTS)]
     pub contact: Option<String>,
     /// The name of the town [default: from the name of the file]

@@ -26,7 +26,7 @@ const LOCAL_AUTHORITY: &str = "tls internal";
 pub enum Https {
     /// Caddy gets a certificate that every phone trusts. The domain must point to this machine
     LetsEncrypt,
-    /// Caddy's own authority issues it, for a trial. Each phone must install its root certificate
+    /// Caddy's local CA issues it, for a trial. Each phone must install its root certificate
     Local,
     /// You run another proxy, such as nginx. Caddy is neither installed nor configured
     OwnProxy,

@@ -4,7 +4,7 @@
 //! ```ignore
 //! pub fn routes() -> Vec<Route> {
 //!     vec![
-//!         get("/v1/trips/{id}/payment", Access::Rider, of_rider, "Get the payment of an own trip")
+//!         get("/v1/trips/{id}/payment", Access::Rider, of_rider, "Get the payment of your trip")
 //!             .calls(&["PaymentService/GetIntent"]),
 //!         post("/v1/operator/trips/{id}/refund", Access::Operator(Scope::PaymentsWrite), refund, "Refund a trip")
 //!             .details("The rider gets the money back on the card.")

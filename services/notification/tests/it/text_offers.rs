@@ -70,7 +70,7 @@ async fn a_driver_without_the_app_gets_offers_with_a_link() {
     })
     .await;
     assert_eq!(field(&sent, "To"), PHONE);
-    let text = "New ride. Look at it and answer soon: https://rides.example/o/secret";
+    let text = "New ride. Accept or decline now: https://rides.example/o/secret";
     assert_eq!(field(&sent, "Body"), text);
     offer(&service, &with_app).await;
     assert_eq!(service.receiver.requests().len(), 1);

@@ -30,7 +30,7 @@ const problem = signal<ApiError | undefined>(undefined);
 /** The pause before the cities are asked for again. */
 const RETRY_MS = 5_000;
 
-showStaleNotice(() => t('No connection. What you see may be out of date.', 'Keine Verbindung. Was Sie sehen, kann veraltet sein.'));
+showStaleNotice(() => t('No connection. This page may be out of date.', 'Keine Verbindung. Die Anzeige kann veraltet sein.'));
 
 async function loadCities(): Promise<void> {
   if (cities.peek() || session.peek() === 'none') return;
@@ -116,7 +116,7 @@ function Content({ city }: { city: LiveCity }) {
         <found.page.view key={key} city={city} id={found.id} />
       ) : (
         <main class="page message">
-          <h1>{t('There is no such page', 'Diese Seite gibt es nicht')}</h1>
+          <h1>{t('Page not found', 'Seite nicht gefunden')}</h1>
           <a class="button" href="/console/">
             {t('Live map', 'Zur Karte')}
           </a>

@@ -47,7 +47,7 @@ export const PAGES: readonly Page[] = [
   { path: '/tariffs', title: t('Tariffs', 'Tarife'), key: 'i', icon: 'tariffs', group: 'money', isForHouse: true, view: lazy(async () => (await import('./city/tariffs/tariffs-page')).TariffsPage) },
   { path: '/invoices', title: t('Invoices', 'Rechnungen'), key: 'v', icon: 'papers', group: 'money', isForHouse: true, needs: 'payments:read', view: lazy(async () => (await import('./money/invoices/list')).InvoicesPage) },
   { path: '/payouts', title: t('Payouts', 'Auszahlungen'), key: 'p', icon: 'payouts', group: 'money', isForHouse: true, needs: 'payments:read', view: lazy(async () => (await import('./money/payouts/list')).PayoutsPage) },
-  { path: '/objections', title: t('Objections', 'Einsprüche'), key: 'o', icon: 'objections', group: 'money', isForHouse: true, needs: 'payments:read', view: lazy(async () => (await import('./money/objections/page')).ObjectionsPage) },
+  { path: '/objections', title: t('Disputes', 'Reklamationen'), key: 'o', icon: 'objections', group: 'money', isForHouse: true, needs: 'payments:read', view: lazy(async () => (await import('./money/objections/page')).ObjectionsPage) },
   { path: '/books', title: t('Bookkeeping', 'Buchhaltung'), key: 'g', icon: 'books', group: 'money', isForHouse: true, needs: 'payments:read', view: lazy(async () => (await import('./money/books/page')).BooksPage) },
   { path: '/replay', title: t('Replay', 'Rückblick'), key: 'r', icon: 'replay', group: 'city', isForHouse: true, view: lazy(async () => (await import('./replay/page')).ReplayPage) },
   { path: '/city', title: t('City', 'Stadt'), key: 'c', icon: 'city', group: 'city', isForHouse: true, view: lazy(async () => (await import('./city/overview')).CityPage) },
@@ -60,7 +60,7 @@ export const PAGES: readonly Page[] = [
   { path: '/city/rules', title: t('Rules', 'Regeln'), view: lazy(async () => (await import('./city/rules')).RulesPage) },
   { path: '/city/company', title: t('Company', 'Unternehmen'), isForHouse: true, view: lazy(async () => (await import('./city/company')).CompanyPage) },
   { path: '/city/times', title: t('Driving times', 'Fahrzeiten'), isForHouse: true, view: lazy(async () => (await import('./city/times/page')).TimesPage) },
-  { path: '/city/closures', title: t('Closed streets', 'Gesperrte Straßen'), isForHouse: true, view: lazy(async () => (await import('./city/closures/page')).ClosuresPage) },
+  { path: '/city/closures', title: t('Road closures', 'Straßensperrungen'), isForHouse: true, view: lazy(async () => (await import('./city/closures/page')).ClosuresPage) },
   { path: '/account', title: t('Your account', 'Ihr Konto'), view: lazy(async () => (await import('./sign-in/account')).AccountPage) },
 ];
 

@@ -14,17 +14,17 @@ import { useAction } from './parts/use-action';
 
 const t = texts(
   {
-    title: 'Position while the screen is off',
-    text: 'A browser stops reporting your position when the screen is off. The free app Traccar Client goes on. Install it on your phone, and connect it here.',
-    name: 'Name of the phone',
+    title: 'Background location',
+    text: 'A browser stops sharing your location when the screen is off. The free Traccar Client app keeps sharing it. Install it on your phone and connect it here.',
+    name: 'Phone name',
     myPhone: 'My phone',
     connect: 'Connect Traccar Client',
-    once: 'This address is a key to your position. It is shown only once.',
+    once: 'This address is a secret key for your location. It is shown only once.',
     open: 'Open Traccar Client with these settings',
-    scan: 'On another phone, scan this code in the settings of Traccar Client, or type the address as server URL.',
+    scan: 'On another phone, scan this code in Traccar Client’s settings, or enter the address as the server URL.',
     code: 'QR code with the address',
-    last: (time: string) => `Last position: ${time}`,
-    never: 'No position yet',
+    last: (time: string) => `Last location: ${time}`,
+    never: 'No location yet',
     end: 'Disconnect',
   },
   {

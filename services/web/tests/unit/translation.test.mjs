@@ -1,5 +1,9 @@
 // A further language is one file whose keys are found in the sources.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { englishTexts, textsIn } from '../../build/english-texts.mjs';
@@ -40,4 +44,17 @@ test('the keys have the texts of all apps, of notifications, of dispatch and of 
   const keys = englishTexts(fileURLToPath(new URL('../..', import.meta.url)));
   const expected = ['Payouts', 'Where to?', 'Go online', 'Your driver is here', 'This trip was offered to driver {0} ({1} away).', 'No show', 'RATE_LIMITED'];
   assert.deepEqual(expected.filter((text) => !keys.includes(text)), []);
+});
+
+test('a translation survives a new wording of its English text', () => {
+  const web = fileURLToPath(new URL('../..', import.meta.url));
+  const cwd = mkdtempSync(join(tmpdir(), 'hexcab-language-'));
+  for (const app of ['console', 'driver', 'rider', 'shared']) symlinkSync(join(web, app), join(cwd, app));
+  mkdirSync(join(cwd, 'languages'));
+  const file = join(cwd, 'languages/fr.json');
+  writeFileSync(file, JSON.stringify({ Objections: 'Réclamations', 'Where to?': 'Où allez-vous ?' }));
+  execFileSync(process.execPath, [join(web, 'build/language.mjs'), 'fr'], { cwd });
+  const translated = Object.entries(JSON.parse(readFileSync(file, 'utf8'))).filter(([, text]) => text);
+  rmSync(cwd, { recursive: true });
+  assert.deepEqual(Object.fromEntries(translated), { Disputes: 'Réclamations', 'Where to?': 'Où allez-vous ?' });
 });

@@ -1,6 +1,6 @@
 // The form with which a desk gets a price and orders the ride.
 const REASONS = {
-  DESK_NOT_FOUND: ['This link has ended. Please ask the office for a new one.', 'Dieser Link gilt nicht mehr. Bitte fragen Sie die Zentrale nach einem neuen.'],
+  DESK_NOT_FOUND: ['This link has expired. Please ask the office for a new one.', 'Dieser Link gilt nicht mehr. Bitte fragen Sie die Zentrale nach einem neuen.'],
   CUSTOMER_BLOCKED: ['The account is blocked. Please call the office.', 'Das Kundenkonto ist gesperrt. Bitte rufen Sie die Zentrale an.'],
   CREDIT_LIMIT_REACHED: ['The credit limit of the account is reached. Please call the office.', 'Der Kreditrahmen des Kundenkontos ist ausgeschöpft. Bitte rufen Sie die Zentrale an.'],
   ORDER_OUTSIDE_HOURS: ['The account does not pay for rides at this time.', 'Fahrten zu dieser Zeit gehen nicht auf Rechnung.'],
@@ -67,12 +67,12 @@ function address(form, label, onChange) {
   };
   const show = (places) => {
     found.textContent = '';
-    if (!places.length) add(found, 'p', 'soft', say('Nothing was found.', 'Es wurde nichts gefunden.'));
+    if (!places.length) add(found, 'p', 'soft', say('No results.', 'Es wurde nichts gefunden.'));
     places.forEach((place) => {
       const name = place.unknown_number ? place.name + ' ' + place.unknown_number : place.name;
       const button = add(found, 'button', '', name);
       button.type = 'button';
-      const similar = place.unknown_words && say('only similar; not found: ', 'nur ähnlich; nicht gefunden: ') + place.unknown_words;
+      const similar = place.unknown_words && say('partial match; not found: ', 'nur ähnlich; nicht gefunden: ') + place.unknown_words;
       const doubt = place.unknown_number ? say('this number is not on the map', 'diese Nummer fehlt auf der Karte') : similar;
       add(button, 'span', 'soft', [place.area, doubt].filter(Boolean).map((text) => ' · ' + text).join(''));
       button.onclick = () => {

@@ -35,7 +35,7 @@ function heading(trip) {
 
 function show(trip) {
   if (!trip) {
-    title.textContent = say('This link has ended', 'Dieser Link gilt nicht mehr');
+    title.textContent = say('This link has expired', 'Dieser Link gilt nicht mehr');
     plate.hidden = car.hidden = true;
     way.textContent = say('A ride can be followed until half an hour after its end.', 'Eine Fahrt ist bis eine halbe Stunde nach ihrem Ende zu sehen.');
     map({});

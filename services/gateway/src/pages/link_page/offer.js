@@ -26,7 +26,7 @@ const problems = {
   WRONG_START_CODE: ['This code is wrong. Ask the rider again.', 'Dieser Code ist falsch. Fragen Sie den Fahrgast noch einmal.'],
   START_CODE_LOCKED: ['There were too many wrong codes. Please call the office.', 'Es gab zu viele falsche Codes. Bitte rufen Sie die Zentrale an.'],
   EXTRA_TOO_HIGH: ['These costs are too high. Check them, or call the office.', 'Diese Auslagen sind zu hoch. Prüfen Sie sie, oder rufen Sie die Zentrale an.'],
-  CASH_NOT_TAKEN: ['Cash is not taken here.', 'Barzahlung ist hier nicht möglich.'],
+  CASH_NOT_TAKEN: ['Cash is not accepted here.', 'Barzahlung ist hier nicht möglich.'],
   METERED_AMOUNT_TOO_HIGH: ['This amount is too high. Please call the office.', 'Dieser Betrag ist zu hoch. Bitte rufen Sie die Zentrale an.'],
 };
 
@@ -136,7 +136,7 @@ function places() {
 }
 
 function noDestination() {
-  return say('The passenger says where to', 'Der Fahrgast nennt das Ziel');
+  return say('Ask the passenger for the destination', 'Der Fahrgast nennt das Ziel');
 }
 
 function placeNote(place) {
@@ -177,7 +177,7 @@ function target() {
   placeNote(stop ? stop.place : trip.dropoff_place);
   if (trip.note) add(main, 'p', 'note', trip.note);
   cash();
-  if (trip.driven_price) add(main, 'p', '', say('Price so far: ', 'Preis bisher: ') + money(trip.driven_price));
+  if (trip.driven_price) add(main, 'p', '', say('Fare so far: ', 'Preis bisher: ') + money(trip.driven_price));
   if (stop || trip.dropoff) navigate(stop || trip.dropoff);
   if (!stop) return;
   button(say('Continue the ride', 'Weiterfahren'), 'quiet', () => {
@@ -188,10 +188,10 @@ function target() {
 
 function completeRide() {
   const currency = trip.pay && trip.pay.currency;
-  const amount = trip.meter && field(main, say('Amount on the taximeter', 'Betrag auf dem Taxameter'), 'decimal', 10);
+  const amount = trip.meter && field(main, say('Meter amount', 'Betrag auf dem Taxameter'), 'decimal', 10);
   const kinds = trip.cost_kinds || [];
   const more = kinds.length && add(main, 'details');
-  if (more) add(more, 'summary', '', say('Toll and other costs', 'Maut und Auslagen'));
+  if (more) add(more, 'summary', '', say('Tolls and extras', 'Maut und Auslagen'));
   const costs = kinds.map((kind) => ({ kind: kind.id, input: field(more, kind.name, 'decimal', 10) }));
   const entered = () => costs.filter((cost) => cost.input.value.trim());
   if (entered().length) more.open = true;
@@ -227,7 +227,7 @@ const pages = {
     add(main, 'h1', '', say('Drive to the pickup', 'Zum Abholort'));
     places();
     navigate(trip.pickup);
-    button(say('I am here', 'Ich bin da'), 'step', () => actHere('ARRIVE'));
+    button(say('I have arrived', 'Ich bin da'), 'step', () => actHere('ARRIVE'));
     giveBack();
     if (trip.needs_code === false) return;
     // With the code, the ride starts also if the phone does not know where it is.
@@ -240,8 +240,8 @@ const pages = {
     places();
     startRide(main, 'step');
     const left = trip.no_show_in_s || 0;
-    const text = say('The rider does not come', 'Fahrgast kommt nicht') + (left ? ' (' + minutes(left) + ')' : '');
-    const question = say('Did the rider not come? They pay a fee, and the ride ends.', 'Ist der Fahrgast nicht gekommen? Er zahlt eine Gebühr, und die Fahrt endet.');
+    const text = say('No-show', 'Fahrgast kommt nicht') + (left ? ' (' + minutes(left) + ')' : '');
+    const question = say('Report a no-show? The rider pays a fee, and the ride ends.', 'Ist der Fahrgast nicht gekommen? Er zahlt eine Gebühr, und die Fahrt endet.');
     const missing = button(text, 'quiet', () => confirm(question) && act('NO_SHOW'));
     missing.disabled = busy || left > 0;
     giveBack();
@@ -272,7 +272,7 @@ function startRide(parent, name) {
 }
 
 function giveBack() {
-  button(say('Give the ride back', 'Fahrt zurückgeben'), 'quiet', () => {
+  button(say('Release job', 'Fahrt zurückgeben'), 'quiet', () => {
     if (confirm(say('Another driver will get the ride.', 'Ein anderer Fahrer bekommt die Fahrt.'))) act('RELEASE');
   });
 }
@@ -294,7 +294,7 @@ function draw() {
   else if (!isKnown) add(main, 'h1', '', say('One moment …', 'Einen Moment …'));
   else {
     add(main, 'h1', '', say('You do not have this ride', 'Sie haben diese Fahrt nicht'));
-    add(main, 'p', 'soft', say('You need not do anything. The next request comes as a new message.', 'Sie müssen nichts tun. Der nächste Auftrag kommt als neue Nachricht.'));
+    add(main, 'p', 'soft', say('No action is needed. The next request arrives as a new message.', 'Sie müssen nichts tun. Der nächste Auftrag kommt als neue Nachricht.'));
   }
   warn();
   const drives = trip && ['OFFERED', 'EN_ROUTE', 'ARRIVED', 'IN_PROGRESS'].indexOf(trip.state) >= 0;

@@ -178,7 +178,7 @@ const tests = {
   async 'a link that has ended says so'() {
     for (const [html, text] of [
       [offerPage, 'You do not have this ride'],
-      [followPage, 'This link has ended'],
+      [followPage, 'This link has expired'],
     ]) {
       const page = open(html, null, [404]);
       await page.settle();

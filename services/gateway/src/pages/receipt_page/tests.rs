@@ -226,7 +226,7 @@ fn a_page_says_what_decided_the_price_and_what_the_tax_is_a_part_of() {
         render(&metered, &addresses(), &built_in(language))
     };
     for (language, text) in [
-        ("en", "Ride <small>by the driven way</small>"),
+        ("en", "Ride <small>by distance driven</small>"),
         ("en", "Tax <small>10 % of 20.00</small>"),
         ("en", "Toll <small>without tax</small></th><td>8.77"),
         ("en", "Rounding</th><td>−0.02"),

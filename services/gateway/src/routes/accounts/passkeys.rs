@@ -60,11 +60,11 @@ pub fn routes() -> Vec<Route> {
             .for_fleets(FleetRule::Own)
             .calls(&["PasskeyService/AddPasskey"])
             .fails(NOT_CONFIGURED),
-        put("/v1/operator/passkeys/{id}", ACCESS, rename, "Rename an own passkey")
+        put("/v1/operator/passkeys/{id}", ACCESS, rename, "Rename your passkey")
             .for_fleets(FleetRule::Own)
             .calls(&["PasskeyService/RenamePasskey"])
             .fails(NOT_CONFIGURED),
-        delete("/v1/operator/passkeys/{id}", ACCESS, remove, "Remove an own passkey")
+        delete("/v1/operator/passkeys/{id}", ACCESS, remove, "Remove your passkey")
             .for_fleets(FleetRule::Own)
             .calls(&["PasskeyService/RemovePasskey"])
             .fails(NOT_CONFIGURED),

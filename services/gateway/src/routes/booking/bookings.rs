@@ -41,19 +41,14 @@ pub fn routes() -> Vec<Route> {
          A rider who moves a ride on account must keep to the customer's rules and credit limit.";
     const PRICES: &str = "`trips` has the price of each trip, and `failed` has those that cannot be moved to this time. Nothing changes.";
     vec![
-        get(
-            "/v1/bookings",
-            Access::Rider,
-            own,
-            "List own trips that are booked ahead",
-        )
-        .details(ORDER)
-        .calls(&["BookingService/ListBookings"]),
+        get("/v1/bookings", Access::Rider, own, "List your pre-bookings")
+            .details(ORDER)
+            .calls(&["BookingService/ListBookings"]),
         post(
             "/v1/bookings/cancel",
             Access::Rider,
             cancel::cancel_own,
-            "Cancel own trips that are booked ahead",
+            "Cancel your pre-bookings",
         )
         .details(CANCEL)
         .calls(&["TripService/GetTrip", "TripService/CancelTrip"]),
@@ -61,7 +56,7 @@ pub fn routes() -> Vec<Route> {
             "/v1/bookings/move",
             Access::Rider,
             move_to::move_own,
-            "Move own trips that are booked ahead",
+            "Reschedule your pre-bookings",
         )
         .details(MOVE)
         .calls(MOVED_BY),
@@ -73,19 +68,14 @@ pub fn routes() -> Vec<Route> {
         )
         .details(PRICES)
         .calls(PRICED_BY),
-        get(
-            "/v1/operator/bookings",
-            READ,
-            list,
-            "List trips that are booked ahead",
-        )
-        .details(ORDER)
-        .calls(&["BookingService/ListBookings"]),
+        get("/v1/operator/bookings", READ, list, "List pre-bookings")
+            .details(ORDER)
+            .calls(&["BookingService/ListBookings"]),
         post(
             "/v1/operator/bookings/cancel",
             WRITE,
             cancel::cancel,
-            "Cancel trips that are booked ahead",
+            "Cancel pre-bookings",
         )
         .details(CANCEL)
         .calls(&["TripService/GetTrip", "TripService/ForceEndTrip"]),
@@ -93,7 +83,7 @@ pub fn routes() -> Vec<Route> {
             "/v1/operator/bookings/move",
             WRITE,
             move_to::move_to,
-            "Move trips that are booked ahead",
+            "Reschedule pre-bookings",
         )
         .details(MOVE)
         .calls(MOVED_BY),

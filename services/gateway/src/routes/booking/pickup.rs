@@ -42,7 +42,7 @@ pub fn routes() -> Vec<Route> {
         "BookingService/CallTrip",
     ];
     vec![
-        post("/v1/trips/{id}/ready", Access::Rider, ready_own, "Begin an own booked trip, because the passenger is ready")
+        post("/v1/trips/{id}/ready", Access::Rider, ready_own, "Dispatch your pre-booking now, because the passenger is ready")
             .details(READY)
             .calls(READY_CALLS)
             .fails(&[CALL_TOO_LATE, DESTINATION_REQUIRED]),

@@ -54,31 +54,31 @@ pub fn routes() -> Vec<Route> {
     const WRITE: Access = Access::Operator(Scope::TripsWrite);
     const NEXT: &str = "The next pickup first.";
     vec![
-        get("/v1/driver/bookings", Access::Driver, open, "List booked trips that nobody has promised")
+        get("/v1/driver/bookings", Access::Driver, open, "List unassigned pre-bookings")
             .details("Those that suit the driver's vehicle. A page can have fewer trips than others, or none, and still be followed by one.")
             .calls(&["BookingService/ListBookings"])
             .fails(MAY_NOT_DRIVE),
-        get("/v1/driver/promises", Access::Driver, own, "List the trips that the driver has promised")
+        get("/v1/driver/promises", Access::Driver, own, "List the pre-bookings that you have accepted")
             .details(NEXT)
             .calls(&["BookingService/ListBookings"]),
-        post("/v1/trips/{id}/promise", Access::Driver, promise, "Promise to drive a booked trip")
+        post("/v1/trips/{id}/promise", Access::Driver, promise, "Accept a pre-booking")
             .details(
                 "The driver needs enough time between this ride and their others. Before the pickup they get a reminder and confirm \
                  the promise. Some minutes before others are asked, they get the offer.",
             )
             .calls(&["TripService/GetTrip", "BookingService/PromiseTrip"])
             .fails(NOT_SUITABLE),
-        post("/v1/trips/{id}/promise/confirm", Access::Driver, confirm, "Confirm a promise after the reminder")
+        post("/v1/trips/{id}/promise/confirm", Access::Driver, confirm, "Confirm a pre-booking after the reminder")
             .calls(&["BookingService/ConfirmPromise"])
             .fails(MAY_NOT_DRIVE),
-        post("/v1/trips/{id}/promise/withdraw", Access::Driver, withdraw, "Withdraw a promise")
+        post("/v1/trips/{id}/promise/withdraw", Access::Driver, withdraw, "Release a pre-booking")
             .details("The earlier, the more time is left to find another driver.")
             .calls(&["BookingService/EndPromise"]),
-        post("/v1/operator/trips/{id}/promise", WRITE, give, "Give a booked trip to a driver")
+        post("/v1/operator/trips/{id}/promise", WRITE, give, "Assign a pre-booking to a driver")
             .details("The driver gets a message. Another driver who has promised the trip loses it.")
             .calls(&["TripService/GetTrip", "BookingService/PromiseTrip"])
             .fails(NOT_SUITABLE),
-        post("/v1/operator/trips/{id}/promise/end", WRITE, take, "Take a booked trip from its driver")
+        post("/v1/operator/trips/{id}/promise/end", WRITE, take, "Unassign the driver of a pre-booking")
             .details("Another driver can promise it.")
             .calls(&["TripService/GetTrip", "BookingService/EndPromise"]),
     ]

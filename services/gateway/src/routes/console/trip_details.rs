@@ -34,7 +34,7 @@ use crate::{
 pub fn routes() -> Vec<Route> {
     const READ: Access = Access::Operator(Scope::TripsRead);
     vec![
-        get("/v1/operator/trips/{id}/route", READ, route, "Get the driven way of a trip")
+        get("/v1/operator/trips/{id}/route", READ, route, "Get the route driven on a trip")
             .for_fleets(FleetRule::Trip)
             .details("From the recording of the live map after the driver has taken another trip. It is empty if there is none.")
             .calls(&["TripService/GetTrip", "LocationService/GetDriverTrack"]),

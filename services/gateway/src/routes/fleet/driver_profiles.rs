@@ -64,7 +64,7 @@ pub fn routes() -> Vec<Route> {
             "/v1/driver/vehicles",
             Access::Driver,
             remove_vehicle,
-            "Remove an own vehicle",
+            "Remove your vehicle",
         )
         .calls(&["DriverService/RemoveVehicle"]),
         get(

@@ -48,23 +48,18 @@ pub fn routes() -> Vec<Route> {
             OWN,
             Access::Driver,
             upload_own,
-            "Upload a photo of an own document or vehicle, or of the face",
+            "Upload a photo of your document, vehicle or face",
         )
         .takes_upload()
         .details(UPLOAD)
         .calls(&["PhotoService/UploadPhoto"]),
-        get(
-            OWN,
-            Access::Driver,
-            show_own,
-            "Get the image of an own photo",
-        )
-        .calls(&["PhotoService/GetPhotoContent"]),
+        get(OWN, Access::Driver, show_own, "Download your photo")
+            .calls(&["PhotoService/GetPhotoContent"]),
         delete(
             OWN,
             Access::Driver,
             delete_own,
-            "Delete an own photo that is not approved",
+            "Delete your photo before it is approved",
         )
         .calls(&["PhotoService/DeletePhoto"]),
         post(

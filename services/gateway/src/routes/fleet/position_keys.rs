@@ -58,7 +58,7 @@ pub fn routes() -> Vec<Route> {
             .details("Positions from Traccar Client do not say whether the driver wants requests. This does.")
             .calls(&["PositionKeyService/SetPositionKeysAvailable"])
             .fails(NOT_CONFIGURED),
-        delete("/v1/driver/position-keys/{id}", Access::Driver, end, "End an own position key")
+        delete("/v1/driver/position-keys/{id}", Access::Driver, end, "Revoke your position key")
             .details("The key stops working within 15 seconds.")
             .calls(&["PositionKeyService/EndPositionKey"])
             .fails(NOT_CONFIGURED),

@@ -39,15 +39,15 @@ pub fn routes() -> Vec<Route> {
     const READ: Access = Access::Operator(Scope::PaymentsRead);
     const WRITE: Access = Access::Operator(Scope::PaymentsWrite);
     vec![
-        post("/v1/trips/{id}/objection", Access::RiderOrDriver, create, "Object to what an own trip cost or paid")
+        post("/v1/trips/{id}/objection", Access::RiderOrDriver, create, "Dispute the charge or earnings of your trip")
             .details("Once, until 30 days after the end of the trip. An operator decides.")
             .calls(&["ObjectionService/CreateObjection"]),
-        get("/v1/trips/{id}/objection", Access::RiderOrDriver, own, "Get the own objection to a trip")
+        get("/v1/trips/{id}/objection", Access::RiderOrDriver, own, "Get your dispute of a trip")
             .calls(&["TripService/GetTrip", "ObjectionService/ListObjections"]),
-        get("/v1/operator/objections", READ, list, "List objections")
+        get("/v1/operator/objections", READ, list, "List disputes")
             .details("The newest first, 50 per page.")
             .calls(&["ObjectionService/ListObjections"]),
-        post("/v1/operator/objections/{id}/decide", WRITE, decide, "Decide about an objection")
+        post("/v1/operator/objections/{id}/decide", WRITE, decide, "Resolve a dispute")
             .details(
                 "With an amount, the rider gets it back, or the driver gets it from the platform. What the rider got back since they \
                  objected is a part of it. Without an amount, the objection is rejected. The person gets the answer as a message. If the answer is an error of the server, the money can have moved: \

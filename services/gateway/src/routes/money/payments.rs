@@ -42,14 +42,14 @@ pub fn routes() -> Vec<Route> {
             "/v1/trips/{id}/tip",
             Access::Rider,
             tip,
-            "Tip the driver of an own trip",
+            "Tip the driver of your trip",
         )
         .calls(&["PaymentService/TipTrip", "TripService/GetTrip"]),
         get(
             "/v1/trips/{id}/payment",
             Access::Rider,
             of_rider,
-            "Get the payment of an own trip",
+            "Get the payment of your trip",
         )
         .calls(&["PaymentService/GetIntent", "TripService/GetTrip"]),
         get(

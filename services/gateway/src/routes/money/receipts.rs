@@ -40,7 +40,7 @@ pub fn routes() -> Vec<Route> {
             "/v1/trips/{id}/receipt",
             Access::Rider,
             of_rider,
-            "Get the receipt of an own trip",
+            "Get the receipt of your trip",
         )
         .details(WHEN)
         .calls(&["ReceiptService/GetReceipt", "TripService/GetTrip"]),

@@ -47,7 +47,7 @@ pub fn routes() -> Vec<Route> {
             )
             .calls(&["DeviceService/AddDevice"])
             .fails(NO_NOTIFICATION),
-        delete("/v1/devices/{id}", ACCESS, remove_device, "Remove an own device")
+        delete("/v1/devices/{id}", ACCESS, remove_device, "Remove your device")
             .calls(&["DeviceService/RemoveDevice"])
             .fails(NO_NOTIFICATION),
     ]

@@ -36,7 +36,7 @@ pub fn routes() -> Vec<Route> {
             OWN,
             Access::RiderOrDriver,
             create,
-            "Never meet the other person of an own trip again",
+            "Block the other party of your trip",
         )
         .details(EFFECT)
         .calls(&["BlockService/CreateBlock"]),
@@ -44,10 +44,10 @@ pub fn routes() -> Vec<Route> {
             OWN,
             Access::RiderOrDriver,
             find,
-            "See whether one has blocked the other person of an own trip",
+            "Check whether you have blocked the other party of your trip",
         )
         .calls(LIST),
-        delete(OWN, Access::RiderOrDriver, end, "End an own block")
+        delete(OWN, Access::RiderOrDriver, end, "Remove your block")
             .calls(&["BlockService/DeleteBlock"]),
         put(
             ANY,

@@ -32,15 +32,15 @@ pub fn routes() -> Vec<Route> {
         (StatusCode::NOT_FOUND, "TRIP_NOT_FOUND"),
     ];
     vec![
-        get("/v1/trips/{id}/conversation", ACCESS, list, "List the lines of an own trip's conversation")
+        get("/v1/trips/{id}/conversation", ACCESS, list, "List the messages of your trip")
             .details("A conversation belongs to the trip and its driver: another driver begins an empty one.")
             .calls(&["ConversationService/ListLines"])
             .fails(NOT_FOUND),
-        post("/v1/trips/{id}/conversation", ACCESS, write, "Write to the other side of an own trip")
+        post("/v1/trips/{id}/conversation", ACCESS, write, "Message the other party of your trip")
             .details("Send either `sentence` or `text`. The other side gets the message `LINE_WRITTEN`.")
             .calls(&["ConversationService/WriteLine"])
             .fails(NOT_FOUND),
-        post("/v1/trips/{id}/call", ACCESS, start_call, "Call the other side of an own trip")
+        post("/v1/trips/{id}/call", ACCESS, start_call, "Call the other party of your trip")
             .details("With a provider for masked calls, it rings the caller and then the other side. Otherwise the app dials `phone`.")
             .calls(&["ConversationService/StartCall"])
             .fails(NOT_FOUND),

@@ -72,11 +72,11 @@ pub fn routes() -> Vec<Route> {
         "TripService/ChangeDestination",
     ];
     vec![
-        post("/v1/trips/{id}/destination/quote", OWN, quote_own, "Get the price of an own trip with another destination")
+        post("/v1/trips/{id}/destination/quote", OWN, quote_own, "Quote a new destination for your trip")
             .details(QUOTE)
             .calls(QUOTE_CALLS)
             .fails(NOT_DRIVEN),
-        post("/v1/trips/{id}/destination", OWN, change_own, "Set or change the destination of an own trip")
+        post("/v1/trips/{id}/destination", OWN, change_own, "Set or change the destination of your trip")
             .details(CHANGE)
             .calls(CHANGE_CALLS)
             .fails(&[CHANGE_NEEDS_OPERATOR]),

@@ -55,7 +55,7 @@ use crate::{
 pub fn routes() -> Vec<Route> {
     const WRITE: Access = Access::Operator(Scope::TripsWrite);
     vec![
-        post("/v1/trips/{id}/link", Access::Rider, of_rider, "Get the link to an own trip")
+        post("/v1/trips/{id}/link", Access::Rider, of_rider, "Get the tracking link of your trip")
             .details("Everybody who has the link can follow the trip until half an hour after its end.")
             .calls(&["TripService/GetTrip", "LinkService/CreateFollowLink"]),
         post("/v1/operator/trips/{id}/link", WRITE, of_trip, "Get the link to a trip")

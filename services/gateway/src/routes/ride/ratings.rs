@@ -35,7 +35,7 @@ pub fn routes() -> Vec<Route> {
             "/v1/trips/{id}/rating",
             Access::Rider,
             rate,
-            "Rate an own trip",
+            "Rate your trip",
         )
         .details("After the ride, and until a week later. A new rating replaces the last one.")
         .calls(&["RatingService/RateTrip"]),

@@ -91,14 +91,14 @@ pub fn routes() -> Vec<Route> {
                 on_account::DESTINATION_REQUIRED,
                 NO_IDENTITY,
             ]),
-        get("/v1/trips", Access::RiderOrDriver, list, "List own trips")
+        get("/v1/trips", Access::RiderOrDriver, list, "List your trips")
             .details("The newest first, 50 per page.")
             .calls(&["TripService/ListTrips"]),
-        get("/v1/trips/{id}", Access::Users(Objects::Own), show, "Get an own trip")
+        get("/v1/trips/{id}", Access::Users(Objects::Own), show, "Get your trip")
             .for_fleets(FleetRule::Trip)
             .details("Only its rider gets the start code and the driver's position. Operators use `/v1/operator/trips/{id}`.")
             .calls(&["TripService/GetTrip"]),
-        post("/v1/trips/{id}/cancel", Access::Rider, cancel, "Cancel an own trip")
+        post("/v1/trips/{id}/cancel", Access::Rider, cancel, "Cancel your trip")
             .details("This is possible until the ride starts. After the free time it costs a fee.")
             .calls(&["TripService/CancelTrip"]),
         get("/v1/rider/ws", Access::Rider, ws, "Open the rider's WebSocket")

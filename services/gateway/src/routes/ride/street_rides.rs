@@ -35,7 +35,7 @@ const MAY_NOT_DRIVE: &str = "MAY_NOT_DRIVE";
 
 pub fn routes() -> Vec<Route> {
     vec![
-        post("/v1/driver/street-rides", Access::Driver, start, "Begin a ride from the street or a rank")
+        post("/v1/driver/street-rides", Access::Driver, start, "Start a street hail or a rank pickup")
             .details(
                 "The trip is IN_PROGRESS at once, without a destination. The taximeter or the driven way decides its price, until a \
                  destination is set. The driver must be allowed to go online.",

@@ -190,7 +190,7 @@ mod tests {
                 Kind::DestinationChanged,
                 "",
                 "en",
-                "Your ride has another destination. To: Airport. New price: 20.00 USD.",
+                "Your destination has changed. To: Airport. New price: 20.00 USD.",
             ),
             (
                 Kind::LineWritten,

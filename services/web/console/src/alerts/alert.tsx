@@ -38,14 +38,14 @@ export function OpenAlert({ alert, city, isShort = false, hasPhones = true }: Pr
       <div class="card alert" data-kind={alert.kind} data-calling={isCalling(alert) || undefined} role={isCalling(alert) ? 'alert' : undefined}>
         <p>
           <b>{titleOf(alert)}</b> <small>{alert.created_at && clockTime(alert.created_at, city.city.time_zone)}</small>
-          {alert.taken_by && <span class="badge">{t('An operator takes care of it', 'Jemand in der Zentrale kümmert sich')}</span>}
+          {alert.taken_by && <span class="badge">{t('An operator is handling this', 'Wird von der Zentrale bearbeitet')}</span>}
         </p>
         <AlertFacts alert={alert} city={city} isShort={isShort} />
-        {!alert.stored && <p class="hint">{t('This alert is not stored yet. It is only in this gateway.', 'Dieser Alarm ist noch nicht gespeichert. Er ist nur in diesem Gateway.')}</p>}
+        {!alert.stored && <p class="hint">{t('This alert is not saved yet. Only this gateway knows it.', 'Dieser Alarm ist noch nicht gespeichert. Er ist nur in diesem Gateway.')}</p>}
         <p class="alert-row alert-buttons">
           {alert.stored && !alert.taken_by && (
             <button class="main" onClick={take}>
-              {t('I take care of it', 'Ich kümmere mich')}
+              {t('Acknowledge', 'Übernehmen')}
             </button>
           )}
           {rider && isShown('rider') && <Call to="rider" id={rider} phone={phoneOf('rider')} isShort={isShort} />}
@@ -79,9 +79,9 @@ export function AlertFacts({ alert, city, isShort = false }: Props) {
           </span>
         )}
         {map && <a href={`/console/map?${map}`}>{t('Show on the map', 'Auf der Karte zeigen')}</a>}
-        {trip && !isShort && <a href={`/console/trips/${trip}`}>{t('Open the trip', 'Fahrt öffnen')}</a>}
-        {!trip && alert.driver && <a href={`/console/drivers/${alert.driver}`}>{t('Open the driver', 'Fahrer öffnen')}</a>}
-        {!trip && alert.rider && <a href={`/console/riders/${alert.rider}`}>{t('Open the rider', 'Fahrgast öffnen')}</a>}
+        {trip && !isShort && <a href={`/console/trips/${trip}`}>{t('View trip', 'Fahrt öffnen')}</a>}
+        {!trip && alert.driver && <a href={`/console/drivers/${alert.driver}`}>{t('View driver', 'Fahrer öffnen')}</a>}
+        {!trip && alert.rider && <a href={`/console/riders/${alert.rider}`}>{t('View rider', 'Fahrgast öffnen')}</a>}
       </p>
     </>
   );
@@ -90,12 +90,12 @@ export function AlertFacts({ alert, city, isShort = false }: Props) {
 function CloseAlert({ alert, close }: { alert: Alert; close: () => void }) {
   const submit = async (fields: FormData) => {
     replace(await post('/v1/operator/alerts/{id}/close', { note: textOf(fields, 'note') }, { id: alert.id }));
-    return t('The alert is closed.', 'Der Alarm ist geschlossen.');
+    return t('Alert closed.', 'Der Alarm ist geschlossen.');
   };
   return (
-    <Ask title={titleOf(alert)} action={t('Close the alert', 'Alarm schließen')} submit={submit} close={close}>
+    <Ask title={titleOf(alert)} action={t('Close alert', 'Alarm schließen')} submit={submit} close={close}>
       <label>
-        {t('What was done', 'Was getan wurde')}
+        {t('Action taken', 'Ergriffene Maßnahme')}
         <textarea name="note" required maxLength={500} rows={3} />
       </label>
     </Ask>

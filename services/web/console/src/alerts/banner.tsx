@@ -50,7 +50,7 @@ export function AlertBanner({ city }: { city: LiveCity }) {
   if (isHidden) return null;
   return (
     <section class="alerts" ref={holder} data-above={path.value} popover="manual" aria-label={t('Alerts', 'Alarme')}>
-      {isMuted.value && <p class="hint">{t('The browser plays no sound before you click.', 'Der Browser spielt keinen Ton ab, bevor Sie klicken.')}</p>}
+      {isMuted.value && <p class="hint">{t('Click anywhere to enable sound.', 'Klicken Sie auf die Seite, um den Ton einzuschalten.')}</p>}
       <ul>
         {calls.map((alert) => (
           <OpenAlert key={alert.id} alert={alert} city={city} isShort />
@@ -72,7 +72,7 @@ function useNotices(): void {
     const added = [...own, ...others.map(({ alert }) => alert)].filter((alert) => !known.current.has(alert.id) && alert.kind !== 'SOS');
     for (const alert of added) known.current.add(alert.id);
     if (added.length === 0 || path.peek() === '/alerts') return;
-    const text = added.length === 1 ? `${titleOf(added[0]!)}.` : t(`${added.length} alerts are open.`, `${added.length} Alarme sind offen.`);
-    say(text, { href: '/console/alerts', text: t('Open the alerts', 'Alarme öffnen') });
+    const text = added.length === 1 ? `${titleOf(added[0]!)}.` : t(`${added.length} open alerts.`, `${added.length} offene Alarme.`);
+    say(text, { href: '/console/alerts', text: t('View alerts', 'Alarme öffnen') });
   }, [own, others]);
 }

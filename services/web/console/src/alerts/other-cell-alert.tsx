@@ -14,7 +14,7 @@ export function OtherCellAlert({ alert, cell }: { alert: Alert; cell: OtherCell 
       <div class="card alert" data-kind={alert.kind} data-calling={isCalling(alert) || undefined} role={isCalling(alert) ? 'alert' : undefined}>
         <p>
           <b>{titleOf(alert)}</b> <small>{alert.created_at && clockTime(alert.created_at, city.time_zone)}</small>
-          {alert.taken_by && <span class="badge">{t('An operator takes care of it', 'Jemand in der Zentrale kümmert sich')}</span>}
+          {alert.taken_by && <span class="badge">{t('An operator is handling this', 'Wird von der Zentrale bearbeitet')}</span>}
         </p>
         <p>{own?.name ?? namesOf(cell)}</p>
         <p class="alert-row alert-buttons">

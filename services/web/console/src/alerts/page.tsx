@@ -25,11 +25,11 @@ export function AlertsPage({ city }: { city: LiveCity }) {
       <div class="page-head">
         <h1>{t('Alerts', 'Alarme')}</h1>
       </div>
-      {isUncertain.value && <p role="alert">{t('New alerts may be missing, because a service does not answer.', 'Neue Alarme können fehlen, weil ein Dienst nicht antwortet.')}</p>}
-      {silent && <p role="alert">{t(`New alerts from ${silent} may be missing, because a service does not answer.`, `Neue Alarme aus ${silent} können fehlen, weil ein Dienst nicht antwortet.`)}</p>}
+      {isUncertain.value && <p role="alert">{t('New alerts may be missing because a service is not responding.', 'Neue Alarme können fehlen, weil ein Dienst nicht antwortet.')}</p>}
+      {silent && <p role="alert">{t(`New alerts from ${silent} may be missing because a service is not responding.`, `Neue Alarme aus ${silent} können fehlen, weil ein Dienst nicht antwortet.`)}</p>}
       {open.length + others.length === 0 && (
-        <Nothing title={t('No alert is open', 'Kein Alarm ist offen')}>
-          <p>{t('Calls for help and rides that look wrong appear here, and on every page.', 'Hilferufe und auffällige Fahrten erscheinen hier und auf jeder Seite.')}</p>
+        <Nothing title={t('No open alerts', 'Keine offenen Alarme')}>
+          <p>{t('SOS calls and unusual rides appear here and in a banner on every page.', 'Notrufe und auffällige Fahrten erscheinen hier und auf jeder Seite.')}</p>
         </Nothing>
       )}
       <ul class="alert-list">
@@ -61,14 +61,14 @@ function ClosedAlerts({ city, open }: { city: LiveCity; open: string }) {
   const chosen = list.items?.find((alert) => alert.id === query.value.get('alert'));
   return (
     <Split name={t('Closed alert', 'Geschlossener Alarm')} chosen={chosen?.id} details={chosen && <Closed alert={chosen} city={city} />} close={() => setQuery({ alert: undefined })}>
-      {list.items?.length === 0 && <p class="empty">{t('No alert was closed yet.', 'Noch kein Alarm wurde geschlossen.')}</p>}
+      {list.items?.length === 0 && <p class="empty">{t('No closed alerts yet.', 'Noch keine geschlossenen Alarme.')}</p>}
       {!!list.items?.length && (
         <div class="scrolls card">
           <table class="trips">
             <thead>
               <tr>
                 <th>{t('Alert', 'Alarm')}</th>
-                <th class="spare">{t('What was done', 'Was getan wurde')}</th>
+                <th class="spare">{t('Action taken', 'Ergriffene Maßnahme')}</th>
                 <th>{t('When', 'Wann')}</th>
               </tr>
             </thead>

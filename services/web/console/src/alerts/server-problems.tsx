@@ -17,7 +17,7 @@ export function ServerProblems({ zone }: { zone: string }) {
   const subjects = problems.map((problem) => problem.subject).join(', ');
   return (
     <details class="card server-problems">
-      <summary>{t(`The server needs help: ${subjects}`, `Der Server braucht Hilfe: ${subjects}`)}</summary>
+      <summary>{t(`The server needs attention: ${subjects}`, `Der Server braucht Hilfe: ${subjects}`)}</summary>
       {problems.map(({ subject, message, since }) => (
         <p key={subject} lang="en">
           <b>{subject}</b> <small>{clockTime(since, zone, 'day')}</small>

@@ -47,7 +47,7 @@ export function AccountFields({ account: { forms, form, choice, choose, setCode 
   return (
     <div class="pair">
       <label>
-        {t('On the account of', 'Auf Rechnung von')}
+        {t('Bill to account', 'Auf Rechnung von')}
         <select
           value={choice}
           onChange={(event) => {
@@ -57,14 +57,14 @@ export function AccountFields({ account: { forms, form, choice, choose, setCode 
         >
           <option value="">{t('No account', 'Nicht auf Rechnung')}</option>
           {[...own, ...forms.filter((one) => !own.includes(one)).toSorted((a, b) => a.name.localeCompare(b.name))].map(option)}
-          <option value={VOUCHER}>{t('A voucher', 'Ein Gutschein')}</option>
+          <option value={VOUCHER}>{t('Voucher', 'Gutschein')}</option>
         </select>
         {!choice && own.length > 0 && <small class="hint">{t(`The caller is a member of ${namesOf(own)}.`, `Der Anrufer ist Mitglied von ${namesOf(own)}.`)}</small>}
       </label>
       {form && <BillingFields key={form.id} form={form} before={before} />}
       {choice === VOUCHER && (
         <label>
-          {t('Code of the voucher', 'Code des Gutscheins')}
+          {t('Voucher code', 'Gutscheincode')}
           <input required maxLength={40} autocomplete="off" spellcheck={false} onChange={(event) => setCode(event.currentTarget.value.trim())} />
         </label>
       )}

@@ -20,7 +20,7 @@ interface Props {
 
 export function Booked({ city, trips, name, another }: Props) {
   return (
-    <section class="card part booked" aria-label={t('The last booking', 'Die letzte Bestellung')}>
+    <section class="card part booked" aria-label={t('Last booking', 'Letzte Bestellung')}>
       {trips.map((trip) => (
         <BookedTrip key={trip.id} city={city} trip={trip} name={trip.passenger?.name ?? name} />
       ))}
@@ -44,12 +44,12 @@ function BookedTrip({ city, trip, name }: { city: LiveCity; trip: Trip; name: st
       </p>
       {trip.needs_code && trip.start_code && (
         <p>
-          {t('Code for the driver:', 'Code für den Fahrer:')} <b translate={false}>{trip.start_code}</b>.{' '}
-          {trip.passenger?.phone ? t('The passenger also gets it as a text message.', 'Der Fahrgast bekommt ihn auch als SMS.') : t('The caller also gets it as a text message.', 'Der Anrufer bekommt ihn auch als SMS.')}
+          {t('Start code:', 'Startcode:')} <b translate={false}>{trip.start_code}</b>.{' '}
+          {trip.passenger?.phone ? t('The passenger also receives it by SMS.', 'Der Fahrgast bekommt ihn auch als SMS.') : t('The caller also receives it by SMS.', 'Der Anrufer bekommt ihn auch als SMS.')}
         </p>
       )}
       <p class="links">
-        <a href={`/console/trips/${trip.id}`}>{t('Open the trip', 'Fahrt öffnen')}</a>
+        <a href={`/console/trips/${trip.id}`}>{t('View trip', 'Fahrt öffnen')}</a>
         <a href={`/console/book?edit=${trip.id}`}>{t('Edit the booking', 'Bestellung ändern')}</a>
         {live && <a href={`/console/map?trip=${trip.id}`}>{t('Show on the map', 'Auf der Karte zeigen')}</a>}
       </p>
@@ -62,6 +62,6 @@ function withoutDriver({ state, pickup_at: pickupAt, waits_for_call: waits }: Tr
   if (state !== 'SCHEDULED' || !pickupAt) return stateName(state);
   const at = clockTime(pickupAt, zone, 'day');
   return waits
-    ? t(`Will-call: dispatched when the passenger calls, about ${at}.`, `Ein Fahrer wird gesucht, wenn der Fahrgast anruft, etwa ${at}.`)
-    : t(`Dispatched automatically for ${at}.`, `Für ${at} wird rechtzeitig ein Fahrer gesucht.`);
+    ? t(`Will-call: dispatched when the passenger calls, about ${at}.`, `Auf Abruf: Die Vermittlung beginnt, wenn der Fahrgast anruft, etwa ${at}.`)
+    : t(`Dispatched automatically for ${at}.`, `Wird für ${at} automatisch vermittelt.`);
 }

@@ -27,7 +27,7 @@ export function Car({ city, trip, driver, state }: Props) {
   const vehicle = account?.vehicles.find((one) => one.plate === account.vehicle_in_use) ?? account?.vehicles[0];
   return (
     <>
-      {isComing ? t(`${name} is on the way.`, `${name} ist unterwegs.`) : state === 'ARRIVED' ? t(`${name} is at the pickup.`, `${name} ist am Abholort.`) : t(`${name} drives the ride.`, `${name} fährt den Fahrgast.`)}{' '}
+      {isComing ? t(`${name} is on the way.`, `${name} ist unterwegs.`) : state === 'ARRIVED' ? t(`${name} is at the pickup.`, `${name} ist am Abholort.`) : t(`${name} has the passenger on board.`, `${name} ist besetzt.`)}{' '}
       {vehicle && (
         <span translate={false}>
           {vehicle.colour} {vehicle.make} {vehicle.model}, <b>{vehicle.plate}</b>.{' '}

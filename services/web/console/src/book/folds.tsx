@@ -40,11 +40,11 @@ export function Folds({ city, served, ride, change, usual, isForOthers, passenge
       <Fold title={t('Other passenger', 'Anderer Fahrgast')} isFilled={!!ride.passengerName} isOpen={isForOthers}>
         <div class="pair">
           <label>
-            {t('Who rides', 'Wer fährt')}
+            {t('Passenger name', 'Name des Fahrgasts')}
             <input ref={passengerField} value={ride.passengerName} onInput={(event) => change({ passengerName: event.currentTarget.value })} required={!!ride.passengerPhone.trim()} maxLength={100} autocomplete="off" placeholder={t('Ms Gruber, room 12', 'Frau Gruber, Zimmer 12')} />
           </label>
           <label>
-            {t('Their phone, if they have one', 'Telefon, falls vorhanden')}
+            {t('Passenger phone (optional)', 'Telefon des Fahrgasts (optional)')}
             <input type="tel" value={ride.passengerPhone} onInput={(event) => change({ passengerPhone: event.currentTarget.value })} maxLength={40} autocomplete="off" />
           </label>
         </div>
@@ -52,12 +52,12 @@ export function Folds({ city, served, ride, change, usual, isForOthers, passenge
       <Fold title={t('Entrances', 'Eingänge')} isFilled={hasWords}>
         <PlaceWords where={t('at the pickup', 'am Abholort')} place={ride.pickup} change={(pickup) => change({ pickup })} />
         <PlaceWords where={t('at the destination', 'am Ziel')} place={dropoff} change={(place) => change({ dropoff: place })} />
-        <small class="hint">{t('They stay with the address for this caller’s next order.', 'Sie bleiben für die nächste Bestellung dieses Anrufers bei der Adresse.')}</small>
+        <small class="hint">{t('Saved with the address for this caller’s next booking.', 'Wird für die nächste Bestellung dieses Anrufers mit der Adresse gespeichert.')}</small>
       </Fold>
-      <Fold title={t('Stops', 'Halte')} isFilled={ride.stops.length > 0}>
+      <Fold title={t('Stops', 'Zwischenhalte')} isFilled={ride.stops.length > 0}>
         <Stops city={city} ride={ride} change={change} usual={usual} />
       </Fold>
-      <Fold title={t('People and luggage', 'Personen und Gepäck')} isFilled={!!(ride.passengers || ride.luggage)}>
+      <Fold title={t('Passengers and luggage', 'Personen und Gepäck')} isFilled={!!(ride.passengers || ride.luggage)}>
         <Counts served={served} ride={ride} change={change} />
       </Fold>
     </div>
@@ -161,7 +161,7 @@ function Counts({ served, ride, change }: Pick<Props, 'served' | 'ride' | 'chang
         <input type="number" min={1} max={served && Math.max(...products.map((product) => product.seats))} placeholder="1" value={ride.passengers} onInput={(event) => setPassengers(event.currentTarget.value)} />
       </label>
       <label>
-        {t('Pieces of luggage', 'Gepäckstücke')}
+        {t('Bags', 'Gepäckstücke')}
         <input type="number" min={0} max={LUGGAGE_MAX} placeholder="0" value={ride.luggage} onInput={(event) => change({ luggage: event.currentTarget.value })} />
       </label>
     </div>

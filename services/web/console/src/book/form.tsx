@@ -224,10 +224,10 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
         </label>
         {plan ? <Prices prices={prices} zone={city.time_zone} /> : <Price price={price} />}
         {edited?.trip.dropoff && <p class="hint">{t(`Price before this change: ${money(edited.trip.fare)}`, `Preis vor dieser Änderung: ${money(edited.trip.fare)}`)}</p>}
-        {nearest && <p class="nearest">{nearest.driver ? t(`Nearest free car: ${nearest.minutes} min`, `Nächstes freies Auto: ${nearest.minutes} min`) : t('No suitable car is free at the moment.', 'Im Moment ist kein passendes Auto frei.')}</p>}
+        {nearest && <p class="nearest">{nearest.driver ? t(`Nearest available car: ${nearest.minutes} min`, `Nächster freier Wagen: ${nearest.minutes} min`) : t('No suitable car is available right now.', 'Im Moment ist kein passender Wagen frei.')}</p>}
         {problem && <p role="alert">{problem}</p>}
         <button class="main" ref={button} disabled={isBusy} aria-describedby="price">
-          {edited ? t('Save the changes', 'Änderungen speichern') : prices.priced ? seriesText(prices.priced) : bookingText(price.quote)}
+          {edited ? t('Save changes', 'Änderungen speichern') : prices.priced ? seriesText(prices.priced) : bookingText(price.quote)}
         </button>
       </form>
       <Way city={live} pickup={ride.pickup} dropoff={dropoff} stops={ride.stops} nearest={nearest} end={end} choose={(at) => void chooseOnMap(at)} />

@@ -14,7 +14,7 @@ export function NeedsField({ needs, wanted, change }: Props) {
   if (needs.length === 0) return null;
   return (
     <fieldset>
-      <legend>{t('The car must have', 'Das Auto braucht')}</legend>
+      <legend>{t('Vehicle requirements', 'Fahrzeugmerkmale')}</legend>
       {needs.map(({ id, names }) => (
         <label key={id} class="choice">
           <input

@@ -43,7 +43,7 @@ function OpenTrip({ city, trip }: { city: LiveCity; trip: Schemas['OperatorTripV
   const [isCalled, setCalled] = useState(false);
   const { state, driver } = city.trips.get(trip.id) ?? trip;
   const at = state === 'SCHEDULED' && trip.pickup_at && clockTime(trip.pickup_at, city.city.time_zone, 'day');
-  const booked = trip.waits_for_call ? t(`Will-call, about ${at}`, `Wartet auf Anruf, etwa ${at}`) : t(`Booked for ${at}`, `Bestellt für ${at}`);
+  const booked = trip.waits_for_call ? t(`Will-call, about ${at}`, `Auf Abruf, etwa ${at}`) : t(`Booked for ${at}`, `Bestellt für ${at}`);
   const ready = () => {
     setCalled(true);
     callTrip(trip.id).then(say, (error: unknown) => {

@@ -29,7 +29,7 @@ export function BookPage({ city }: { city: LiveCity }) {
 
 function saved({ trip }: Booking): void {
   open(`/console/trips/${trip.id}`);
-  say(t('The booking is changed.', 'Die Bestellung ist geändert.'));
+  say(t('Booking updated.', 'Die Bestellung ist geändert.'));
 }
 
 function EditBooking({ city, id }: { city: LiveCity; id: string }) {
@@ -39,7 +39,7 @@ function EditBooking({ city, id }: { city: LiveCity; id: string }) {
     <main class="page">
       <div class="page-head">
         <a class="back" href={`/console/trips/${id}`}>
-          {t('To the trip', 'Zur Fahrt')}
+          {t('View trip', 'Zur Fahrt')}
         </a>
         <h1>{t('Edit the booking', 'Bestellung ändern')}</h1>
       </div>

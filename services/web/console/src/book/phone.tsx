@@ -60,8 +60,8 @@ export function PhoneField({ city, input, caller, known, isFixed, found }: Props
       </label>
       {problem && <p role="alert">{problem}</p>}
       <p id="caller-is" role="status">
-        {isBusy && t('Looking for the caller…', 'Der Anrufer wird gesucht…')}
-        {caller && (caller.rider ? <KnownCaller caller={caller} /> : t('No earlier bookings by this number.', 'Mit dieser Nummer wurde noch nichts bestellt.'))}
+        {isBusy && t('Looking up the caller…', 'Der Anrufer wird gesucht…')}
+        {caller && (caller.rider ? <KnownCaller caller={caller} /> : t('No previous bookings from this number.', 'Mit dieser Nummer wurde noch nichts bestellt.'))}
       </p>
     </div>
   );
@@ -70,7 +70,7 @@ export function PhoneField({ city, input, caller, known, isFixed, found }: Props
 function KnownCaller({ caller }: { caller: Caller }) {
   return (
     <>
-      <a href={`/console/riders/${caller.rider}`}>{caller.name ?? t('Known caller', 'Bekannter Anrufer')}</a>
+      <a href={`/console/riders/${caller.rider}`}>{caller.name ?? t('Existing caller', 'Bekannter Anrufer')}</a>
       {caller.open_trips.length > 0 && t(', has open trips', ', hat offene Fahrten')}
     </>
   );

@@ -135,7 +135,7 @@ export function PlaceField<None extends Option = never>({ label, city, input, va
         }}
         onKeyDown={onKey}
       />
-      <div id={`${id}-list`} role="listbox" aria-label={t(`Places for ${label.toLowerCase()}`, `Orte für ${label}`)} class="card" hidden={!isListed}>
+      <div id={`${id}-list`} role="listbox" aria-label={t(`Results for ${label.toLowerCase()}`, `Orte für ${label}`)} class="card" hidden={!isListed}>
         {listed.map((place, at) => (
           // oxlint-disable-next-line jsx-a11y/click-events-have-key-events -- The field has the focus and the keys.
           <div

@@ -71,7 +71,7 @@ function pointText(lat: number, lon: number): string {
 export function usualPlaces(caller: Caller | undefined, city: City): Place[] {
   const here = (caller?.addresses ?? []).filter((address) => address.city === city.id);
   return here.map(({ name, place, lat, lon, used }) => {
-    const often = used > 1 ? t(`Usual address, ${used} trips`, `Übliche Adresse, ${used} Fahrten`) : t('Earlier trip', 'Frühere Fahrt');
+    const often = used > 1 ? t(`Frequent address, ${used} trips`, `Stammadresse, ${used} Fahrten`) : t('Previous trip', 'Frühere Fahrt');
     const address = placeDetail({ ...place, entrance: null });
     return { name: placeTitle(place) ?? name ?? pointText(lat, lon), detail: address ? `${address} · ${often}` : often, chosen: place ?? undefined, lat, lon };
   });

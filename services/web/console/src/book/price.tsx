@@ -43,13 +43,13 @@ export function Price({ price: { quote, problem, isWanted } }: { price: ReturnTy
         {quote ? (
           <Quoted quote={quote} />
         ) : isWanted ? (
-          t('Computing the price…', 'Der Preis wird berechnet…')
+          t('Calculating the price…', 'Der Preis wird berechnet…')
         ) : (
-          t('The price appears when the caller, the pickup and the destination are known.', 'Der Preis erscheint, wenn Anrufer, Abholort und Ziel bekannt sind.')
+          t('Enter the caller, pickup and destination to see the price.', 'Der Preis erscheint, wenn Anrufer, Abholort und Ziel bekannt sind.')
         )}
       </p>
       {quote?.is_suitable_online === false && !quote.pickup_at && (
-        <p role="alert">{t('No car near the pickup has what the caller needs. Agree on a later time, or offer the trip to another fleet.', 'Kein Auto in der Nähe hat, was der Anrufer braucht. Vereinbaren Sie eine spätere Zeit, oder bieten Sie die Fahrt einer anderen Flotte an.')}</p>
+        <p role="alert">{t('No nearby car meets the requirements. Agree on a later time, or offer the trip to another fleet.', 'Kein Wagen in der Nähe hat die gewünschten Merkmale. Vereinbaren Sie eine spätere Zeit, oder bieten Sie die Fahrt einer anderen Flotte an.')}</p>
       )}
     </>
   );
@@ -63,11 +63,11 @@ function Quoted({ quote }: { quote: Schemas['QuoteView'] }) {
       {quote.dropoff ? (
         <>
           <b>{price}</b> {quote.pickup_at ? t(`allow ${promised}`, `${promised} einplanen`) : roughly(quote.duration_s)}, {distance(quote.distance_m)}
-          {quote.is_estimate && t(', an estimate: the taximeter decides', ', geschätzt: Der Taxameter entscheidet')}
+          {quote.is_estimate && t(', estimated: the metered fare applies', ', geschätzt: Es gilt das Taxameter')}
         </>
       ) : (
         <>
-          <b>{t(`From ${price}`, `Ab ${price}`)}</b> {t('The taximeter or the driven way decides', 'Der Taxameter oder der gefahrene Weg entscheidet')}
+          <b>{t(`From ${price}`, `Ab ${price}`)}</b> {t('Metered fare', 'Abrechnung nach Taxameter oder Strecke')}
         </>
       )}
       {quote.surge_bp > 10_000 && t(`, includes surge ${decimal(quote.surge_bp / 10_000)}×`, `, mit Zuschlag ${decimal(quote.surge_bp / 10_000)}×`)}

@@ -83,18 +83,18 @@ export function PlanFields({ plan, change, today }: { plan: Plan; change: (plan:
           <input type="time" name="time" required value={plan.time} onInput={(event) => set('time', event.currentTarget.value)} />
         </label>
         <label>
-          {t('Way back at', 'Rückfahrt um')}
+          {t('Return at', 'Rückfahrt um')}
           <input type="time" name="back" value={plan.back} onInput={(event) => set('back', event.currentTarget.value)} />
-          <small class="hint">{t('Empty without a way back.', 'Leer ohne Rückfahrt.')}</small>
+          <small class="hint">{t('Leave empty for one-way trips.', 'Ohne Rückfahrt leer lassen.')}</small>
         </label>
       </div>
       {plan.back && (
         <label class="choice">
-          <input type="checkbox" checked={plan.backWaitsForCall} onChange={() => set('backWaitsForCall', !plan.backWaitsForCall)} /> {t('The way back begins only when the passenger calls', 'Die Rückfahrt beginnt erst, wenn der Fahrgast anruft')}
+          <input type="checkbox" checked={plan.backWaitsForCall} onChange={() => set('backWaitsForCall', !plan.backWaitsForCall)} /> {t('The return trip is will-call', 'Rückfahrt auf Abruf')}
         </label>
       )}
       <label class="choice">
-        <input type="checkbox" checked={plan.skipHolidays} onChange={() => set('skipHolidays', !plan.skipHolidays)} /> {t('Not on holidays', 'Nicht an Feiertagen')}
+        <input type="checkbox" checked={plan.skipHolidays} onChange={() => set('skipHolidays', !plan.skipHolidays)} /> {t('Skip public holidays', 'Nicht an Feiertagen')}
       </label>
     </div>
   );
@@ -131,7 +131,7 @@ export function Prices({ prices: { priced, problem, isWanted }, zone }: { prices
   if (!priced) {
     return (
       <p id="price" class="price" role="status">
-        {isWanted ? t('Computing the prices…', 'Die Preise werden berechnet…') : t('The price appears when the caller, the pickup and the destination are known.', 'Der Preis erscheint, wenn Anrufer, Abholort und Ziel bekannt sind.')}
+        {isWanted ? t('Calculating prices…', 'Die Preise werden berechnet…') : t('Enter the caller, pickup and destination to see the price.', 'Der Preis erscheint, wenn Anrufer, Abholort und Ziel bekannt sind.')}
       </p>
     );
   }
@@ -145,7 +145,7 @@ export function Prices({ prices: { priced, problem, isWanted }, zone }: { prices
         <ol class="rides">
           {priced.rides.map((ride) => (
             <li key={ride.pickup_at + ride.is_back}>
-              {clockTime(ride.pickup_at, zone, 'weekday').slice(0, 3)} {clockTime(ride.pickup_at, zone, 'date')} {ride.is_back && t('(back)', '(zurück)')} {money(ride.quote.price)}
+              {clockTime(ride.pickup_at, zone, 'weekday').slice(0, 3)} {clockTime(ride.pickup_at, zone, 'date')} {ride.is_back && t('(return)', '(Rückfahrt)')} {money(ride.quote.price)}
             </li>
           ))}
         </ol>
@@ -182,18 +182,18 @@ export async function bookSeries(priced: Schemas['PricedSeries'], { order, plan,
 /** What the operator can tell the caller after the booking. */
 export function SeriesResult({ booked, name, zone }: { booked: BookedSeries; name: string; zone: string }) {
   return (
-    <section class="card part booked" aria-label={t('The last booking', 'Die letzte Bestellung')}>
+    <section class="card part booked" aria-label={t('Last booking', 'Letzte Bestellung')}>
       <p role="status">
         <b>
           {booked.trips.length} {booked.trips.length === 1 ? t('ride', 'Fahrt') : t('rides', 'Fahrten')} {t('booked for', 'bestellt für')} {name}.
         </b>{' '}
         {booked.trips.some((trip) => trip.waits_for_call)
-          ? t('A driver is searched in time for the way there, and for the way back when the passenger calls.', 'Für die Hinfahrt wird rechtzeitig ein Fahrer gesucht, für die Rückfahrt, wenn der Fahrgast anruft.')
-          : t('A driver is searched in time for each.', 'Für jede wird rechtzeitig ein Fahrer gesucht.')}
+          ? t('Outbound trips are dispatched automatically, and return trips when the passenger calls.', 'Hinfahrten werden automatisch vermittelt, Rückfahrten auf Abruf.')
+          : t('Dispatched automatically.', 'Jede Fahrt wird automatisch vermittelt.')}
       </p>
       {booked.failed.length > 0 && (
         <div role="alert">
-          <p>{t('These rides are not booked:', 'Diese Fahrten sind nicht bestellt:')}</p>
+          <p>{t('These rides could not be booked:', 'Diese Fahrten sind nicht bestellt:')}</p>
           <ul>
             {booked.failed.map((ride) => (
               <li key={ride.pickup_at}>
@@ -204,7 +204,7 @@ export function SeriesResult({ booked, name, zone }: { booked: BookedSeries; nam
         </div>
       )}
       <p class="links">
-        <a href={`/console/trips?show=booked&series=${booked.series}`}>{t('Open the series', 'Serie öffnen')}</a>
+        <a href={`/console/trips?show=booked&series=${booked.series}`}>{t('View series', 'Serie öffnen')}</a>
       </p>
     </section>
   );

@@ -36,7 +36,7 @@ export function WhenFields({ city: live, when, change, isSingle }: { city: LiveC
           <>
             <input type="datetime-local" name="at" aria-label={t(`Pickup time in ${name}`, `Abholzeit in ${name}`)} value={when.at} onInput={(event) => change({ ...when, at: event.currentTarget.value })} min={now} required />
             <label class="choice">
-              <input type="checkbox" checked={when.waitsForCall} onChange={() => change({ ...when, waitsForCall: !when.waitsForCall })} /> {t('Only when the passenger calls', 'Erst wenn der Fahrgast anruft')}
+              <input type="checkbox" checked={when.waitsForCall} onChange={() => change({ ...when, waitsForCall: !when.waitsForCall })} /> {t('Will-call', 'Auf Abruf')}
             </label>
           </>
         )}

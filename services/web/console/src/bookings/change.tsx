@@ -40,7 +40,7 @@ function Cancel({ trips, done, close }: Props) {
   };
   return (
     <Ask title={title} action={title} submit={submit} close={close}>
-      <p>{t('The rider pays nothing, and gets a message for each ride.', 'Der Fahrgast zahlt nichts und bekommt für jede Fahrt eine Nachricht.')}</p>
+      <p>{t('The rider is not charged, and is notified about each ride.', 'Der Fahrgast zahlt nichts und bekommt für jede Fahrt eine Nachricht.')}</p>
       <Reason name="note" />
     </Ask>
   );
@@ -59,7 +59,7 @@ function Move({ trips, zone, done, close }: Props) {
     const moved = await persistently(() => post('/v1/operator/bookings/move', order)).finally(done);
     if (moved.trips.length === 0 && moved.failed[0]?.reason === 'QUOTE_EXPIRED') {
       prices.reload();
-      throw new Error(t('The prices were too old. Look at the new ones, and move again.', 'Die Preise waren zu alt. Sehen Sie sich die neuen an, und verschieben Sie noch einmal.'));
+      throw new Error(t('The prices have expired. Review the new ones, then confirm again.', 'Die Preise sind abgelaufen. Prüfen Sie die neuen, und bestätigen Sie noch einmal.'));
     }
     return result(t('moved', 'verschoben'), { trips: moved.trips, failed: [...priced!.failed, ...moved.failed] });
   };
@@ -76,7 +76,7 @@ function Move({ trips, zone, done, close }: Props) {
         <input type="time" required value={time} onInput={(event) => setTime(event.currentTarget.value)} />
       </label>
       {priced ? <Prices priced={priced} /> : <Waiting problem={prices.problem} reload={prices.reload} />}
-      <p class="hint">{t('A driver who has promised the ride is asked again. If they have another ride then, others can promise it.', 'Ein Fahrer, der die Fahrt zugesagt hat, wird noch einmal gefragt. Hat er dann eine andere, können andere sie zusagen.')}</p>
+      <p class="hint">{t('An assigned driver is asked to confirm the new time. If it clashes with another of their rides, this one is released.', 'Ein zugeteilter Fahrer muss die neue Zeit bestätigen. Hat er dann eine andere Fahrt, wird diese wieder frei.')}</p>
     </Ask>
   );
 }
@@ -88,7 +88,7 @@ function Prices({ priced }: { priced: Schemas['ChangedBookingsOfMovePrice'] }) {
     <>
       {currency && (
         <p role="status">
-          {t('New price:', 'Neuer Preis:')} <b>{money({ currency, amount_minor: sum('fare') })}</b>{t(', until now', ', bisher')} {money({ currency, amount_minor: sum('fare_before') })}
+          {t('New price:', 'Neuer Preis:')} <b>{money({ currency, amount_minor: sum('fare') })}</b>{t(', previously', ', bisher')} {money({ currency, amount_minor: sum('fare_before') })}
         </p>
       )}
       {priced.failed.length > 0 && (

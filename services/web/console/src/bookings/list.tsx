@@ -50,7 +50,7 @@ export function Bookings({ city }: { city: LiveCity }) {
     <>
       <div class="bookings-head">
         <label class="choice">
-          <input type="checkbox" checked={isOpenOnly} onChange={() => setQuery({ open: isOpenOnly ? undefined : '1' })} /> {t('Without a driver only', 'Nur ohne Fahrer')}
+          <input type="checkbox" checked={isOpenOnly} onChange={() => setQuery({ open: isOpenOnly ? undefined : '1' })} /> {t('Unassigned only', 'Nur ohne Fahrer')}
         </label>
         {series && (
           <>
@@ -68,7 +68,7 @@ export function Bookings({ city }: { city: LiveCity }) {
                   toggle(ids, event.currentTarget.checked);
                 }}
               />{' '}
-              {t('Choose all', 'Alle auswählen')}
+              {t('Select all', 'Alle auswählen')}
             </label>
             <button disabled={selected.length === 0} onClick={() => setDialog({ change: 'move', trips: selected })}>
               {count > 1 ? t(`Move ${count} rides…`, `${count} Fahrten verschieben…`) : t('Move…', 'Verschieben…')}
@@ -80,19 +80,19 @@ export function Bookings({ city }: { city: LiveCity }) {
         )}
       </div>
       {trips.length === 0 ? (
-        <Nothing title={isOpenOnly ? t('Every booked ride has a driver', 'Jede Vorbestellung hat einen Fahrer') : t('No ride is booked for later', 'Keine Fahrt ist vorbestellt')} />
+        <Nothing title={isOpenOnly ? t('All pre-bookings are assigned', 'Jede Vorbestellung hat einen Fahrer') : t('No pre-bookings', 'Keine Vorbestellungen')} />
       ) : (
         <div class="scrolls card">
           <table class="trips bookings">
             <thead>
               <tr>
                 <th>
-                  <span class="unseen">{t('Chosen', 'Ausgewählt')}</span>
+                  <span class="unseen">{t('Selected', 'Ausgewählt')}</span>
                 </th>
                 <th>{t('Pickup', 'Abholung')}</th>
                 <th class="number spare">{t('In', 'In')}</th>
                 <th>{t('Rider', 'Fahrgast')}</th>
-                <th>{t('From and to', 'Von und nach')}</th>
+                <th>{t('Route', 'Strecke')}</th>
                 <th class="spare">{t('Driver', 'Fahrer')}</th>
                 <th class="spare">{t('Note', 'Notiz')}</th>
                 <th class="number spare">{t('Price', 'Preis')}</th>
@@ -120,7 +120,7 @@ export function Bookings({ city }: { city: LiveCity }) {
                         {at}
                       </a>
                     </td>
-                    <td class="number spare">{trip.waits_for_call ? t('on call', 'auf Anruf') : roughly(Math.max(0, left) / 1000)}</td>
+                    <td class="number spare">{trip.waits_for_call ? t('will-call', 'auf Abruf') : roughly(Math.max(0, left) / 1000)}</td>
                     <td>
                       <TripRider trip={trip} />{' '}
                       {trip.series && !series && (
@@ -173,7 +173,7 @@ export function PromisedBy({ trip }: { trip: Pick<Trip, 'promise' | 'driver_prof
   return (
     <>
       <a href={`/console/drivers/${promise.driver}`}>{profile?.first_name ?? <DriverName id={promise.driver} />}</a>{' '}
-      <span class="hint">{promise.confirmed ? t('confirmed', 'bestätigt') : t('promised', 'zugesagt')}</span>
+      <span class="hint">{promise.confirmed ? t('confirmed', 'bestätigt') : t('accepted', 'zugesagt')}</span>
     </>
   );
 }

@@ -21,24 +21,24 @@ export function PromisedDriver({ trip, zone, changed }: { trip: Trip; zone: stri
   const close = () => setDialog(undefined);
   const take = async (fields: FormData) => {
     await post('/v1/operator/trips/{id}/promise/end', { note: textOf(fields, 'note') }, { id: trip.id }).finally(changed);
-    return t('The driver no longer has this ride. Others can promise it.', 'Der Fahrer hat diese Fahrt nicht mehr. Andere können sie zusagen.');
+    return t('The driver was removed. Other drivers can accept the pre-booking.', 'Die Fahrt ist dem Fahrer entzogen. Andere können sie übernehmen.');
   };
   return (
     <>
       <p>
         <PromisedBy trip={trip} />
-        {promise?.confirm_until && t(` They must confirm it until ${clockTime(promise.confirm_until, zone, 'day')}.`, ` Er muss sie bis ${clockTime(promise.confirm_until, zone, 'day')} bestätigen.`)}
+        {promise?.confirm_until && t(` They must confirm by ${clockTime(promise.confirm_until, zone, 'day')}.`, ` Er muss sie bis ${clockTime(promise.confirm_until, zone, 'day')} bestätigen.`)}
       </p>
       <p class="actions">
-        <button onClick={() => setDialog('give')}>{promise ? t('Give to another driver', 'Anderem Fahrer geben') : t('Give to a driver', 'Einem Fahrer geben')}…</button>
-        {promise && <button onClick={() => setDialog('take')}>{t('Take from the driver…', 'Dem Fahrer wegnehmen…')}</button>}
-        <button onClick={() => setDialog('move')}>{t('Move to another time…', 'Auf andere Zeit verschieben…')}</button>
+        <button onClick={() => setDialog('give')}>{promise ? t('Reassign', 'Umvermitteln') : t('Assign a driver', 'Fahrer zuteilen')}…</button>
+        {promise && <button onClick={() => setDialog('take')}>{t('Unassign…', 'Fahrt entziehen…')}</button>}
+        <button onClick={() => setDialog('move')}>{t('Reschedule…', 'Verschieben…')}</button>
       </p>
       {dialog === 'move' && <ChangeBookings change="move" trips={[trip]} zone={zone} done={changed} close={close} />}
       {dialog === 'give' && <Give trip={trip} changed={changed} close={close} />}
       {dialog === 'take' && (
-        <Ask title={t('Take the ride from the driver', 'Dem Fahrer die Fahrt wegnehmen')} action={t('Take the ride', 'Fahrt wegnehmen')} submit={take} close={close}>
-          <p>{t('The driver and the rider get a message.', 'Fahrer und Fahrgast bekommen eine Nachricht.')}</p>
+        <Ask title={t('Unassign the driver', 'Dem Fahrer die Fahrt entziehen')} action={t('Unassign', 'Fahrt entziehen')} submit={take} close={close}>
+          <p>{t('The driver and the rider are notified.', 'Fahrer und Fahrgast bekommen eine Nachricht.')}</p>
           <Reason name="note" />
         </Ask>
       )}
@@ -53,10 +53,10 @@ function Give({ trip, changed, close }: { trip: Trip; changed: () => void; close
   const drivers = approved && listed(approved, 'all', wanted, trip.pickup_at!.slice(0, 10)).slice(0, SHOWN);
   const submit = async (fields: FormData) => {
     await post('/v1/operator/trips/{id}/promise', { driver: textOf(fields, 'driver'), note: textOf(fields, 'note') }, { id: trip.id }).finally(changed);
-    return t('The driver has the ride, and gets a message. Before the pickup they confirm it.', 'Der Fahrer hat die Fahrt und bekommt eine Nachricht. Vor der Abholung bestätigt er sie.');
+    return t('The driver is assigned and notified. They must confirm before the pickup.', 'Der Fahrer ist zugeteilt und benachrichtigt. Vor der Abholung muss er bestätigen.');
   };
   return (
-    <Ask title={t('Give the ride to a driver', 'Fahrt einem Fahrer geben')} action={t('Give the ride', 'Fahrt geben')} submit={submit} close={close} isReady={!!drivers?.length}>
+    <Ask title={t('Assign the pre-booking', 'Vorbestellung zuteilen')} action={t('Assign', 'Zuteilen')} submit={submit} close={close} isReady={!!drivers?.length}>
       <label>
         {t('Name or plate', 'Name oder Kennzeichen')}
         <input type="search" value={wanted} onInput={(event) => setWanted(event.currentTarget.value)} autocomplete="off" />
@@ -72,7 +72,7 @@ function Give({ trip, changed, close }: { trip: Trip; changed: () => void; close
               <b>{nameOf(driver)}</b> <span class="hint">{driver.vehicle_in_use}</span>
             </label>
           ))}
-          {drivers.length === 0 && <p class="empty">{t('No approved driver has this name or plate.', 'Kein zugelassener Fahrer hat diesen Namen oder dieses Kennzeichen.')}</p>}
+          {drivers.length === 0 && <p class="empty">{t('No approved driver matches this name or plate.', 'Kein zugelassener Fahrer hat diesen Namen oder dieses Kennzeichen.')}</p>}
         </fieldset>
       )}
       <Reason name="note" />

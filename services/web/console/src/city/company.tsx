@@ -46,16 +46,16 @@ function CompanyForm({ rules, saved }: { rules: SavedRules; saved: () => void })
     setProblem(undefined);
     try {
       if (values.length > 0) await post('/v1/operator/rules/changes', { city: rules.city, version: rules.file.version ?? '', edit: { type: 'set_values', values, steps: [] } });
-      say(t('Saved. New receipts and invoices have these details.', 'Gespeichert. Neue Quittungen und Rechnungen haben diese Angaben.'));
+      say(t('Saved. New receipts and invoices will show these details.', 'Gespeichert. Neue Quittungen und Rechnungen haben diese Angaben.'));
       saved();
     } catch (error) {
       setProblem(changeProblem(error, rules.currency));
     }
   };
-  const optional = (label: string) => t(`${label} (optional)`, `${label} (freiwillig)`);
+  const optional = (label: string) => t(`${label} (optional)`, `${label} (optional)`);
   return (
     <form class="card part stack" onSubmit={(event) => void save(event)}>
-      <p>{t('Receipts and invoices print these details. No invoice is issued without the name and the address.', 'Diese Angaben stehen auf Quittungen und Rechnungen. Ohne Namen und Anschrift wird keine Rechnung ausgestellt.')}</p>
+      <p>{t('These details are printed on receipts and invoices. Invoices require the name and address.', 'Diese Angaben stehen auf Quittungen und Rechnungen. Ohne Namen und Anschrift wird keine Rechnung ausgestellt.')}</p>
       <div class="form-grid">
         <PrintedNameField name="name" label={t('Registered name', 'Firma')} value={known('name')} />
         <TextField name="street" label={t('Street and number', 'Straße und Hausnummer')} value={known('street')} required />

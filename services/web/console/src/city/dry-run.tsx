@@ -33,7 +33,7 @@ export function DryRun({ city, changes, currency, canTry }: Props) {
     for (const [name, value] of form) if (value !== '') wanted.set(name, String(value));
     const opened = openSocket(`/v1/operator/dry-run?${wanted}`);
     socketRef.current = opened;
-    setProgress(t('The simulation begins', 'Die Simulation beginnt'));
+    setProgress(t('Starting the simulation', 'Die Simulation beginnt'));
     setProblem(undefined);
     setResult(undefined);
     opened.addEventListener('message', (received: MessageEvent<string>) => {
@@ -45,17 +45,17 @@ export function DryRun({ city, changes, currency, canTry }: Props) {
       opened.close();
     });
     opened.addEventListener('close', () => setProgress(undefined));
-    opened.addEventListener('error', () => setProblem(t('The gateway does not answer. Check the connection and try again.', 'Das Gateway antwortet nicht. Prüfen Sie die Verbindung und versuchen Sie es noch einmal.')));
+    opened.addEventListener('error', () => setProblem(t('The gateway is not responding. Check the connection and try again.', 'Das Gateway antwortet nicht. Prüfen Sie die Verbindung und versuchen Sie es noch einmal.')));
   };
   const today = new Intl.DateTimeFormat('sv-SE', { timeZone: city.city.time_zone, dateStyle: 'short' }).format(new Date(city.now()));
   return (
-    <section class="card part dry-run" aria-label={t('Try other values', 'Andere Werte ausprobieren')}>
+    <section class="card part dry-run" aria-label={t('Try different settings', 'Andere Werte ausprobieren')}>
       <div>
-        <h2>{t('Try other values', 'Andere Werte ausprobieren')}</h2>
+        <h2>{t('Try different settings', 'Andere Werte ausprobieren')}</h2>
         <p class="hint">
           {canTry
-            ? t('Change values below. A simulation then shows what they would have meant on a recorded day. It considers how drivers are found, exchanged and repositioned, and the fare of the first vehicle class. Nothing changes in the city until you apply them.', 'Ändern Sie unten Werte. Eine Simulation zeigt dann, was sie an einem aufgezeichneten Tag bedeutet hätten. Sie berücksichtigt, wie Fahrer gefunden, getauscht und verteilt werden, und den Fahrpreis der ersten Fahrzeugklasse. In der Stadt ändert sich nichts, bis Sie die Werte übernehmen.')
-            : t('Change values below. Nothing changes in the city until you apply them. A simulation would need recorded days, which this city does not have.', 'Ändern Sie unten Werte. In der Stadt ändert sich nichts, bis Sie sie übernehmen. Eine Simulation bräuchte aufgezeichnete Tage, die diese Stadt nicht hat.')}
+            ? t('Change the values below to simulate their effect on a recorded day. The simulation covers matching, swaps, repositioning and the fare of the first vehicle type. Nothing changes until you apply them.', 'Ändern Sie unten Werte. Eine Simulation zeigt ihre Wirkung an einem aufgezeichneten Tag. Sie umfasst Vermittlung, Tausch, Verteilung freier Wagen und den Fahrpreis der ersten Fahrzeugart. Es ändert sich nichts, bis Sie die Werte übernehmen.')
+            : t('Change the values below. Nothing changes until you apply them. This city has no recorded days to simulate.', 'Ändern Sie unten Werte. In der Stadt ändert sich nichts, bis Sie sie übernehmen. Eine Simulation bräuchte aufgezeichnete Tage, die diese Stadt nicht hat.')}
         </p>
         {canTry && (
           <form onSubmit={start}>
@@ -117,17 +117,17 @@ function Result({ before, after, currency, isOld }: { before: Figures; after: Fi
   const rows: [name: string, of: (figures: Figures) => number, show: (value: number) => string, better: 1 | -1 | 0][] = [
     [t('Riders served', 'Bediente Fahrgäste'), (it) => it.served_share, share, 1],
     [t('Average wait', 'Mittlere Wartezeit'), (it) => it.wait_mean_s, time, -1],
-    [t('19 of 20 wait less than', '19 von 20 warten weniger als'), (it) => it.wait_p95_s, time, -1],
+    [t('Wait, 95th percentile', 'Wartezeit, 95. Perzentil'), (it) => it.wait_p95_s, time, -1],
     [t('Picked up within 5 minutes', 'Innerhalb von 5 Minuten abgeholt'), (it) => it.within_5_min_share, share, 1],
-    [t('Empty drive per ride', 'Leerfahrt je Fahrt'), (it) => it.empty_m_a_ride, distance, -1],
+    [t('Empty distance per ride', 'Leerfahrt je Fahrt'), (it) => it.empty_m_a_ride, distance, -1],
     [t('Riders pay', 'Fahrgäste zahlen'), (it) => it.fares_minor, amount, 0],
     [t('Drivers earn', 'Fahrer verdienen'), (it) => it.driver_pay_minor, amount, 0],
   ];
   return (
-    <Scrolls label={t('Result of the simulation', 'Ergebnis der Simulation')}>
-      {isOld && <p class="hint">{t('This was for other changes.', 'Das galt für andere Änderungen.')}</p>}
+    <Scrolls label={t('Simulation result', 'Ergebnis der Simulation')}>
+      {isOld && <p class="hint">{t('This result is for earlier values.', 'Das galt für andere Änderungen.')}</p>}
       <table class="result">
-        <caption class="unseen">{t('Result of the simulation', 'Ergebnis der Simulation')}</caption>
+        <caption class="unseen">{t('Simulation result', 'Ergebnis der Simulation')}</caption>
         <thead>
           <tr>
             <th>{t(`${before.requests} requests`, `${before.requests} Anfragen`)}</th>

@@ -11,13 +11,13 @@ export function Extras({ rules, currency }: { rules: readonly Rule[]; currency: 
   const amount = (minor: string) => money({ amount_minor: Number(minor), currency });
   return (
     <section class="card part">
-      <h2>{t('Costs that drivers can add', 'Kosten, die Fahrer eintragen können')}</h2>
+      <h2>{t('Extras that drivers can add', 'Auslagen, die Fahrer eintragen können')}</h2>
       <dl class="rules">
         {limits.map(({ key, value }) => (
           <div key={key}>
             <dt>
               {rules.find((rule) => rule.key === key.replace(LIMIT, 'extras.$1.name'))?.value}
-              <small>{t('on the receipt; the driver gets all of it', 'auf der Quittung; der Fahrer bekommt alles')}</small>
+              <small>{t('shown on the receipt and paid to the driver in full', 'auf der Quittung; der Fahrer bekommt alles')}</small>
             </dt>
             <dd>{t(`up to ${amount(value)}`, `bis zu ${amount(value)}`)}</dd>
           </div>

@@ -15,7 +15,7 @@ export function Needs({ rules }: { rules: readonly Rule[] }) {
   if (needs.size === 0) return null;
   return (
     <section class="card part">
-      <h2>{t('What riders can need', 'Was Fahrgäste brauchen können')}</h2>
+      <h2>{t('Vehicle requirements', 'Fahrzeugmerkmale')}</h2>
       <dl class="rules">
         {Array.from(needs, ([id, fields]) => {
           const kept = Number(fields.get('kept_s') ?? 0);
@@ -23,9 +23,9 @@ export function Needs({ rules }: { rules: readonly Rule[] }) {
             <div key={id}>
               <dt>
                 {fields.get(`names.${language.value}`) ?? fields.get('names.en') ?? id}
-                {kept > 0 && <small>{t('Others wait longer for another car, so that these cars stay free', 'Andere warten länger auf ein anderes Auto, damit diese Autos frei bleiben')}</small>}
+                {kept > 0 && <small>{t('Extra wait for other riders, to keep these cars available', 'Zusätzliche Wartezeit für andere Fahrgäste, damit diese Wagen frei bleiben')}</small>}
               </dt>
-              <dd>{kept > 0 ? t(`up to ${roughly(kept)}`, `bis zu ${roughly(kept)}`) : t('not kept free', 'nicht frei gehalten')}</dd>
+              <dd>{kept > 0 ? t(`up to ${roughly(kept)}`, `bis zu ${roughly(kept)}`) : t('not reserved', 'nicht frei gehalten')}</dd>
             </div>
           );
         })}

@@ -19,7 +19,7 @@ export function CityPage({ city }: { city: LiveCity }) {
             {t('Company', 'Unternehmen')}
           </a>
           <a class="button" href="/console/city/closures">
-            {t('Closed streets', 'Gesperrte Straßen')}
+            {t('Road closures', 'Straßensperrungen')}
           </a>
           <a class="button" href="/console/city/times">
             {t('Driving times', 'Fahrzeiten')}

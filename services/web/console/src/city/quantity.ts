@@ -77,5 +77,5 @@ export function roundingText(text: string, quantity: Quantity): string | undefin
   if (!quantity.isMoney || stored === undefined) return undefined;
   const nearest = fieldText(stored, quantity);
   if (Number(nearest.replace(',', '.')) === Number(text.replace(',', '.'))) return undefined;
-  return t(`Prices are kept per kilometre. The nearest possible price is ${nearest}.`, `Preise gelten pro Kilometer. Der nächste mögliche Preis ist ${nearest}.`);
+  return t(`Prices are stored per kilometre. The nearest possible price is ${nearest}.`, `Preise gelten pro Kilometer. Der nächste mögliche Preis ist ${nearest}.`);
 }

@@ -39,7 +39,7 @@ export function RulesPage({ city }: { city: LiveCity }) {
         </a>
         <h1>{t('Rules', 'Regeln')}</h1>
         {loaded && <InEffect rules={loaded} />}
-        <div class="actions">{!isOpen && <button onClick={() => setQuery({ edit: '1' })}>{t('Try other values', 'Andere Werte ausprobieren')}</button>}</div>
+        <div class="actions">{!isOpen && <button onClick={() => setQuery({ edit: '1' })}>{t('Try different settings', 'Andere Werte ausprobieren')}</button>}</div>
       </div>
       {(!loaded || problem) && <Waiting problem={problem} reload={reload} lines={8} />}
       {loaded && <Refused rules={loaded} />}
@@ -64,7 +64,7 @@ function Rules({ city, loaded, isOpen, reload }: { city: LiveCity; loaded: CityR
   const keys = [...values.keys()].filter((key) => !key.startsWith('products.') && isExplained(key)).toSorted(byInterest);
   const groups = GROUPS.map((group): [string, string[]] => [group[1], keys.filter((key) => groupOf(key) === group)]);
   const name = className(rules, file.products[0]!);
-  if (isOpen) groups.unshift([t(`Fare of ${name}`, `Fahrpreis von ${name}`), SIMULATED_FARE.map((field) => `products.${file.products[0]}.fare.${field}`)]);
+  if (isOpen) groups.unshift([t(`${name} fare`, `Fahrpreis von ${name}`), SIMULATED_FARE.map((field) => `products.${file.products[0]}.fare.${field}`)]);
   const row = (key: string) => {
     const value = changes.get(key) ?? values.get(key)!;
     const old = plainValue(key, values.get(key)!, currency);

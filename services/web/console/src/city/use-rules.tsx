@@ -33,7 +33,7 @@ export function InEffect({ rules: { saved, used } }: { rules: CityRules }) {
     <span role="status" class="hint">
       {!isRefused && (
         <span class="mark" data-kind={saved.file.is_in_effect ? 'good' : 'new'}>
-          {saved.file.is_in_effect ? t('In effect', 'Gültig') : t('Saved, counts in a few seconds', 'Gespeichert, gilt in wenigen Sekunden')}
+          {saved.file.is_in_effect ? t('In effect', 'Gültig') : t('Saved, takes effect in a few seconds', 'Gespeichert, gilt in wenigen Sekunden')}
         </span>
       )}
     </span>
@@ -49,7 +49,7 @@ export function Refused({ rules: { saved, used } }: { rules: CityRules }) {
   }
   return (
     <p role="alert">
-      {t('The city’s file city.toml has a mistake, so the rules before it stay in effect. Please correct the file.', 'Die Datei city.toml der Stadt hat einen Fehler, daher gelten die Regeln davor weiter. Bitte korrigieren Sie die Datei.')}{' '}
+      {t('city.toml has an error, so the previous rules stay in effect. Please correct the file.', 'Die Datei city.toml der Stadt hat einen Fehler, daher gelten die Regeln davor weiter. Bitte korrigieren Sie die Datei.')}{' '}
       {saved.file.refused ? <code>{saved.file.refused}</code> : t(`The reason is in the log of ${services}.`, `Der Grund steht im Log von ${services}.`)}
     </p>
   );

@@ -22,7 +22,7 @@ export function NumberField({ rule, currency, text, change, label, placeholder, 
   const quantity = quantityOf(rule, currency);
   const stored = storedNumber(text, quantity);
   const example = fieldText(2.5 * quantity.factor, quantity);
-  const advice = quantity.decimals > 0 ? t(`Write a number such as ${example}.`, `Schreiben Sie eine Zahl wie ${example}.`) : t('Write a whole number.', 'Schreiben Sie eine ganze Zahl.');
+  const advice = quantity.decimals > 0 ? t(`Enter a number such as ${example}.`, `Geben Sie eine Zahl wie ${example} ein.`) : t('Enter a whole number.', 'Geben Sie eine ganze Zahl ein.');
   const problem = text.trim() !== '' && stored === undefined ? advice : '';
   useEffect(() => input.current?.setCustomValidity(problem), [problem]);
   const rounding = roundingText(text, quantity);

@@ -37,7 +37,7 @@ export function Header({ city, cities }: { city: LiveCity; cities: readonly City
   return (
     <header class="sidebar">
       <SkipLink />
-      <a class="brand" href="/console/" aria-label={t('hexcab, first page', 'hexcab, Startseite')}>
+      <a class="brand" href="/console/" aria-label={t('hexcab, home', 'hexcab, Startseite')}>
         <img src={logo} alt="" width="24" height="24" />
         <span>hexcab</span>
       </a>
@@ -154,7 +154,7 @@ function HiddenBadges({ pages, city }: { pages: readonly Page[]; city: LiveCity 
 }
 
 function Tools() {
-  const theme = isDark.value ? t('Use light colours', 'Helle Farben') : t('Use dark colours', 'Dunkle Farben');
+  const theme = isDark.value ? t('Use light theme', 'Helle Farben') : t('Use dark theme', 'Dunkle Farben');
   const button = (name: Parameters<typeof Icon>[0]['name'], text: string, action: () => void, className = 'quiet icon') => (
     <button class={className} onClick={action} aria-label={text} title={text}>
       <Icon name={name} />
@@ -183,7 +183,7 @@ function CityClock({ city }: { city: LiveCity }) {
 }
 
 /** What the page lacks without a service. */
-const MISSING: Record<string, string> = { trip: t('trips', 'Fahrten'), location: t('positions', 'Positionen'), pricing: t('surge', 'Zuschläge') };
+const MISSING: Record<string, string> = { trip: t('trips', 'Fahrten'), location: t('locations', 'Positionen'), pricing: t('surge', 'Zuschläge') };
 
 function Connection({ city }: { city: LiveCity }) {
   const { connection, unavailable } = city;
@@ -204,7 +204,7 @@ function Connection({ city }: { city: LiveCity }) {
       class="connection"
       data-state={state}
       role="status"
-      title={missing ? t(`No answer from ${services}. The page shows what was known before.`, `Keine Antwort von ${services}. Die Seite zeigt, was vorher bekannt war.`) : undefined}
+      title={missing ? t(`No response from ${services}. The page shows the last known data.`, `Keine Antwort von ${services}. Die Seite zeigt, was vorher bekannt war.`) : undefined}
     >
       {text}
     </span>

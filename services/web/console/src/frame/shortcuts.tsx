@@ -125,7 +125,7 @@ function List({ city }: { city: LiveCity }) {
                 localStorage.setItem(KEY, isOn.value ? 'on' : 'off');
               }}
             />
-            {t('Use single letters and signs as shortcuts', 'Einzelne Buchstaben und Zeichen als Kürzel benutzen')}
+            {t('Enable single-key shortcuts', 'Einzelne Buchstaben und Zeichen als Kürzel benutzen')}
           </label>
           <button class="main" autofocus>
             {t('Close', 'Schließen')}

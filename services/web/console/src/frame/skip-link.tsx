@@ -10,7 +10,7 @@ function skip(): void {
 export function SkipLink() {
   return (
     <button class="main skip-link" onClick={skip}>
-      {t('Skip the navigation', 'Navigation überspringen')}
+      {t('Skip to content', 'Navigation überspringen')}
     </button>
   );
 }

@@ -101,8 +101,8 @@ function DriverDetails({ city, id }: { city: LiveCity; id: string }) {
         </p>
       )}
       <p class="links">
-        {account && <a href={`/console/drivers/${id}`}>{t('Open the driver', 'Fahrer öffnen')}</a>}
-        {trip && <a href={`/console/trips/${trip.id}`}>{t('Open the trip', 'Fahrt öffnen')}</a>}
+        {account && <a href={`/console/drivers/${id}`}>{t('View driver', 'Fahrer öffnen')}</a>}
+        {trip && <a href={`/console/trips/${trip.id}`}>{t('View trip', 'Fahrt öffnen')}</a>}
       </p>
     </>
   );
@@ -112,7 +112,7 @@ function TripDetails({ city, id }: { city: LiveCity; id: string }) {
   void city.version.value;
   const trip = city.trips.get(id);
   const isLoading = city.version.value === 0 || city.unavailable.value.includes('trip');
-  const gone = city.isPast ? t('This trip is not under way at this time.', 'Diese Fahrt läuft zu dieser Zeit nicht.') : t('This trip is not under way.', 'Diese Fahrt läuft gerade nicht.');
+  const gone = city.isPast ? t('This trip was not active at this time.', 'Diese Fahrt läuft zu dieser Zeit nicht.') : t('This trip is not active.', 'Diese Fahrt läuft gerade nicht.');
   return (
     <>
       <header>
@@ -120,7 +120,7 @@ function TripDetails({ city, id }: { city: LiveCity; id: string }) {
       </header>
       {trip ? <OpenTrip city={city} trip={trip} /> : <p class="hint">{isLoading ? t('Loading…', 'Wird geladen…') : gone}</p>}
       <p class="links">
-        <a href={`/console/trips/${id}`}>{t('Open the trip', 'Fahrt öffnen')}</a>
+        <a href={`/console/trips/${id}`}>{t('View trip', 'Fahrt öffnen')}</a>
       </p>
       {/* The reason changes with the driver. */}
       {trip?.driver && <WhyThisDriver key={trip.driver} trip={id} isShort />}
@@ -164,11 +164,11 @@ function Situation({ city, trip }: TripProps) {
           {expected.isOfRide ? t(`At the destination ${expected.time}`, `Am Ziel ${expected.time}`) : t(`Arrives ${expected.time}`, `Ankunft ${expected.time}`)} <span>({expected.left})</span>
         </p>
       )}
-      {trip.state === 'ARRIVED' && <p class="expected">{t(`There for ${stands}`, `Seit ${stands} vor Ort`)}</p>}
+      {trip.state === 'ARRIVED' && <p class="expected">{t(`Waiting for ${stands}`, `Seit ${stands} vor Ort`)}</p>}
       <p class="state">
         <StateChip state={trip.state} /> <Waited city={city} trip={trip.id} />
       </p>
-      {hasNoPosition && <p class="hint">{t('The position of the car is not known.', 'Der Standort des Autos ist nicht bekannt.')}</p>}
+      {hasNoPosition && <p class="hint">{t('The car’s location is unknown.', 'Der Standort des Wagens ist nicht bekannt.')}</p>}
     </div>
   );
 }
@@ -201,7 +201,7 @@ function RiderOf({ id, isHeading = false }: { id: string; isHeading?: boolean })
   const name = () => {
     if (!value) return <Named text={problem ? t('Rider', 'Fahrgast') : LOADING} />;
     const { trip } = value;
-    if (trip.is_street_ride) return t('From the street', 'Von der Straße');
+    if (trip.is_street_ride) return t('Street hail', 'Einsteiger');
     return <bdi translate={false}>{trip.passenger?.name || <RiderName id={trip.rider} known={trip.rider_name} />}</bdi>;
   };
   if (!isHeading) return <>{name()}</>;

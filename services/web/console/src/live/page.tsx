@@ -33,7 +33,7 @@ export function LivePage({ city }: { city: LiveCity }) {
   const back = isOfHouse() && (
     <a class="look-back" href="/console/replay?back=10">
       <Icon name="replay" />
-      {t('10 minutes back', '10 Minuten zurück')}
+      {t('Last 10 minutes', '10 Minuten zurück')}
     </a>
   );
   return <MapPage city={city} title={t(`Live map of ${city.city.name}`, `Karte von ${city.city.name}`)} besideLegend={back} />;

@@ -17,6 +17,6 @@ export function reasonToWait({ driver, considered, words }: Decision, state: str
   const name = driverName(driver);
   const who = drive === undefined ? name : t(`${name}, ${roughly(drive)} away,`, `${name}, ${roughly(drive)} entfernt,`);
   return state === 'OFFERED'
-    ? t(`${who} has the offer and can still answer.`, `${who} hat das Angebot und kann noch antworten.`)
-    : t(`${who} did not take the offer. The search goes on.`, `${who} hat das Angebot nicht angenommen. Die Suche geht weiter.`);
+    ? t(`${who} has not responded to the offer yet.`, `${who} hat das Angebot und kann noch antworten.`)
+    : t(`${who} did not accept the offer. The search continues.`, `${who} hat das Angebot nicht angenommen. Die Suche geht weiter.`);
 }

@@ -32,7 +32,7 @@ export function Side({ city }: { city: LiveCity }) {
     <aside class="side" id="map-list" aria-label={t('Riders and events', 'Fahrgäste und Ereignisse')}>
       <dl class="figures">
         <Figure name={t('waiting', 'warten')} value={String(waiting.length)} />
-        <Figure name={t('without a driver', 'ohne Fahrer')} value={String(withoutDriver.length)} />
+        <Figure name={t('unassigned', 'ohne Fahrer')} value={String(withoutDriver.length)} />
         <Figure name={t('longest wait', 'am längsten')} value={longest ? waitedFor(longest, now) : '–'} level={longest ? needsAttention(longest, now).level : 0} />
       </dl>
       <div class="lists">
@@ -55,7 +55,7 @@ export function Side({ city }: { city: LiveCity }) {
           </section>
         )}
         <section>
-          <h2>{t('Just happened', 'Gerade passiert')}</h2>
+          <h2>{t('Recent events', 'Letzte Ereignisse')}</h2>
           <Events city={city} />
         </section>
       </div>
@@ -87,7 +87,7 @@ interface RowProps {
 function Longest({ city, trip, now }: RowProps) {
   return (
     <section class="longest" data-level={needsAttention(trip, now).level}>
-      <h2>{t('Waits longest', 'Wartet am längsten')}</h2>
+      <h2>{t('Longest wait', 'Längste Wartezeit')}</h2>
       <WaitingRow city={city} trip={trip} now={now} />
       {isWaiting(trip) && !city.isPast && <WhyWaiting trip={trip} />}
       {trip.driver && (

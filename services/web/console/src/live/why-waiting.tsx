@@ -43,7 +43,7 @@ function sentence(known: Known, trip: LiveTrip): string {
   if (trip.offered_driver) return reasonToWait({ driver: trip.offered_driver, considered: typeof known === 'string' ? [] : known.considered, words: [] }, trip.state);
   if (known === 'loading') return LOADING;
   if (known === 'undecided') return t('Dispatch has not decided yet.', 'Die Disposition hat noch nicht entschieden.');
-  if (known === 'failed') return t('The reason cannot be loaded at the moment.', 'Der Grund lässt sich gerade nicht laden.');
+  if (known === 'failed') return t('The reason could not be loaded.', 'Der Grund lässt sich gerade nicht laden.');
   return reasonToWait(known, trip.state);
 }
 

@@ -44,8 +44,8 @@ const GERMAN: Record<string, string> = {
   COMPLETED: 'Beendet', CANCELLED: 'Storniert', EXPIRED: 'Kein Fahrer gefunden', SCHEDULED: 'Vorbestellt',
   // Who cancelled, and why
   RIDER: 'Fahrgast', DRIVER: 'Fahrer', SYSTEM: 'System', OPERATOR: 'Zentrale',
-  CHANGED_MIND: 'Pläne geändert', WAITED_TOO_LONG: 'zu lange gewartet', PAYMENT_DECLINED: 'Zahlung abgelehnt', NO_SHOW: 'nicht erschienen', RIDER_BUSY: 'schon in einer anderen Fahrt',
-  NOT_CALLED: 'kein Anruf',
+  CHANGED_MIND: 'Pläne geändert', WAITED_TOO_LONG: 'zu lange gewartet', PAYMENT_DECLINED: 'Zahlung abgelehnt', NO_SHOW: 'Fehlfahrt', RIDER_BUSY: 'schon in einer anderen Fahrt',
+  NOT_CALLED: 'nicht abgerufen',
   // Payments
   CARD: 'Karte', CASH: 'Bar', REQUIRES_HOLD: 'Wird reserviert', HELD: 'Reserviert', CAPTURED: 'Bezahlt', VOIDED: 'Freigegeben', DECLINED: 'Abgelehnt',
   UNKNOWN: 'Unklar', PARTLY_REFUNDED: 'Teilweise erstattet', REFUNDED: 'Erstattet', CAPTURE_FAILED: 'Abbuchung fehlgeschlagen',
@@ -59,7 +59,7 @@ const GERMAN: Record<string, string> = {
   DRIVER_NOT_APPLIED: 'Noch nicht beworben', DRIVER_NOT_APPROVED: 'Noch nicht zugelassen', DRIVER_SUSPENDED: 'Gesperrt',
   NOT_APPLIED: 'Noch nicht beworben', NOT_APPROVED: 'Noch nicht zugelassen',
   VEHICLE_MISSING: 'Kein Fahrzeug', VEHICLE_NOT_APPROVED: 'Fahrzeug nicht zugelassen',
-  DOCUMENT_MISSING: 'Papier fehlt', DOCUMENT_NOT_APPROVED: 'Papier nicht geprüft', DOCUMENT_EXPIRED: 'Papier abgelaufen',
+  DOCUMENT_MISSING: 'Dokument fehlt', DOCUMENT_NOT_APPROVED: 'Dokument nicht geprüft', DOCUMENT_EXPIRED: 'Dokument abgelaufen',
   // Statements, payouts, objections and rides between fleets
   EARNING: 'Einnahme', TIP: 'Trinkgeld', CLAWBACK: 'Rückbuchung', PAYOUT: 'Auszahlung', ADJUSTMENT: 'Korrektur', COMPENSATION: 'Ausgleich', PAYMENT: 'Einzahlung',
   OPEN: 'Offen', CONFIRMED: 'Bestätigt', PENDING: 'Steht aus', PAID: 'Bezahlt', FAILED: 'Fehlgeschlagen', ACCEPTED: 'Angenommen', REJECTED: 'Abgelehnt', ENDED: 'Beendet',
@@ -73,7 +73,7 @@ const GERMAN: Record<string, string> = {
 
 /** Names whose own words would mislead. */
 const ENGLISH: Record<string, string> = {
-  EXPIRED: 'No driver found', NOT_CALLED: 'No call came', photos: 'Photo', reject: 'Photo rejected',
+  EXPIRED: 'No driver found', NOT_CALLED: 'Never called in', NO_SHOW: 'No-show', photos: 'Photo', reject: 'Photo rejected',
   TERMINAL: 'Card in the car', AWAITS_TERMINAL: 'To be paid by card in the car', TERMINAL_COLLECTED: 'Paid by card in the car',
   ACCOUNT: 'On account', AWAITS_BILLING: 'To be charged to the customer', BILLED: 'Charged to the customer',
 };

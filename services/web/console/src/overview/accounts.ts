@@ -8,19 +8,19 @@ type Side = readonly [group: Group, name: string];
 /** What a credit balance of each kind of account means, and what a debit balance does. */
 const KINDS: Record<string, readonly [credit: Side, debit: Side]> = {
   processor: [['owes', t('To the payment processor', 'Dem Zahlungsdienst')], ['has', t('At the payment processor', 'Beim Zahlungsdienst')]],
-  'processor:disputes': [['owes', t('To the processor, for disputes', 'Dem Zahlungsdienst, für Streitfälle')], ['has', t('Held back for disputes', 'Für Streitfälle einbehalten')]],
-  terminal: [['owes', t('To the provider of card terminals', 'Dem Anbieter der Kartenterminals')], ['has', t('From card terminals in the cars', 'Aus Kartenterminals in den Wagen')]],
-  bank: [['owes', t('Paid in advance from your bank account', 'Von Ihrem Bankkonto vorgestreckt')], ['has', t('Arrived at your bank', 'Bei Ihrer Bank eingegangen')]],
-  riders: [['owes', t('Refunds to riders', 'Erstattungen an Fahrgäste')], ['has', t('Owed by riders', 'Schulden von Fahrgästen')]],
-  customers: [['owes', t('Credit of customers', 'Guthaben von Kunden')], ['has', t('Owed by customers', 'Forderungen an Kunden')]],
-  drivers: [['owes', t('To drivers', 'Den Fahrern')], ['has', t('Owed by drivers', 'Schulden von Fahrern')]],
-  fleets: [['owes', t('To partner fleets', 'Den Partnerflotten')], ['has', t('Owed by partner fleets', 'Schulden von Partnerflotten')]],
-  'platform:tax': [['owes', t('Tax', 'Steuer')], ['has', t('Tax to get back', 'Zu erstattende Steuer')]],
-  'platform:payouts': [['owes', t('Payouts on their way', 'Laufende Auszahlungen')], ['has', t('Payouts that came back', 'Zurückgekommene Auszahlungen')]],
+  'processor:disputes': [['owes', t('To the processor, for chargebacks', 'Dem Zahlungsdienst, für Rückbelastungen')], ['has', t('Withheld for chargebacks', 'Für Rückbelastungen einbehalten')]],
+  terminal: [['owes', t('To the card terminal provider', 'Dem Anbieter der Kartenterminals')], ['has', t('From card terminals in the cars', 'Aus Kartenterminals in den Wagen')]],
+  bank: [['owes', t('Advanced from your bank account', 'Von Ihrem Bankkonto vorgestreckt')], ['has', t('Received in your bank account', 'Bei Ihrer Bank eingegangen')]],
+  riders: [['owes', t('Refunds to riders', 'Erstattungen an Fahrgäste')], ['has', t('Owed by riders', 'Forderungen an Fahrgäste')]],
+  customers: [['owes', t('Customer credit', 'Guthaben von Kunden')], ['has', t('Owed by customers', 'Forderungen an Kunden')]],
+  drivers: [['owes', t('To drivers', 'Den Fahrern')], ['has', t('Owed by drivers', 'Forderungen an Fahrer')]],
+  fleets: [['owes', t('To partner fleets', 'Den Partnerflotten')], ['has', t('Owed by partner fleets', 'Forderungen an Partnerflotten')]],
+  'platform:tax': [['owes', t('Tax', 'Steuer')], ['has', t('Tax receivable', 'Zu erstattende Steuer')]],
+  'platform:payouts': [['owes', t('Payouts in transit', 'Laufende Auszahlungen')], ['has', t('Returned payouts', 'Zurückgekommene Auszahlungen')]],
   'platform:revenue': [['earned', t('Your share of fares and fees', 'Ihr Anteil an Fahrpreisen und Gebühren')], ['spent', t('Refunds above your share', 'Erstattungen über Ihren Anteil hinaus')]],
   'platform:commissions': [['earned', t('Commissions from fleets', 'Provisionen von Flotten')], ['spent', t('Commissions to fleets', 'Provisionen an Flotten')]],
-  'platform:fees': [['earned', t('Fees that came back', 'Erstattete Gebühren')], ['spent', t('Fees of the payment processor', 'Gebühren des Zahlungsdienstes')]],
-  'platform:losses': [['earned', t('Losses that came back', 'Ausgeglichene Verluste')], ['spent', t('Compensations and losses', 'Ausgleichszahlungen und Verluste')]],
+  'platform:fees': [['earned', t('Refunded fees', 'Erstattete Gebühren')], ['spent', t('Payment processing fees', 'Gebühren des Zahlungsdienstes')]],
+  'platform:losses': [['earned', t('Recovered losses', 'Ausgeglichene Verluste')], ['spent', t('Compensation and losses', 'Ausgleichszahlungen und Verluste')]],
 };
 const OTHER: readonly [Side, Side] = [['owes', t('Other', 'Sonstiges')], ['has', t('Other', 'Sonstiges')]];
 

@@ -21,7 +21,7 @@ type Letter = Awaited<ReturnType<typeof loadLetters>>['letters'][number];
 const EFFECTS: Record<string, string> = {
   trip: t('Rides cannot be ordered or changed.', 'Fahrten können nicht bestellt oder geändert werden.'),
   pricing: t('Riders get no prices.', 'Fahrgäste bekommen keine Preise.'),
-  location: t('The positions of cars are not known.', 'Die Positionen der Autos sind nicht bekannt.'),
+  location: t('Vehicle locations are unknown.', 'Die Standorte der Wagen sind nicht bekannt.'),
   dispatch: t('Drivers get no offers.', 'Fahrer bekommen keine Angebote.'),
   payment: t('Payments are delayed.', 'Zahlungen verzögern sich.'),
   identity: t('Nobody can sign in.', 'Niemand kann sich anmelden.'),
@@ -31,7 +31,7 @@ const EFFECTS: Record<string, string> = {
 function troublesOf(status: Status, city: City, letters: readonly Letter[]): string[] {
   const down = new Set(status.peers.filter((peer) => !peer.serving).map((peer) => peer.name));
   if (status.cities.find((one) => one.city === city.id)?.problem) down.add('dispatch');
-  const effects = Array.from(down, (name) => EFFECTS[name] ?? t('A service does not answer.', 'Ein Dienst antwortet nicht.'));
+  const effects = Array.from(down, (name) => EFFECTS[name] ?? t('A service is not responding.', 'Ein Dienst antwortet nicht.'));
   return letters.length > 0 ? [...effects, t('Some changes could not be processed, and need an engineer.', 'Einige Änderungen konnten nicht verarbeitet werden und brauchen die Technik.')] : effects;
 }
 
@@ -41,14 +41,14 @@ export function Health({ city }: { city: City }) {
   const letters = failed.value?.letters ?? [];
   const troubles = status ? troublesOf(status, city, letters) : [];
   return (
-    <Part title={t('Operation', 'Betrieb')}>
+    <Part title={t('System status', 'Systemstatus')}>
       {(!status || problem) && <Waiting problem={problem} reload={reload} />}
       {status && (
         <>
           <ul class="health">
             {troubles.length === 0 && !problem && (
               <li class="mark" data-kind="good">
-                {t('Everything works.', 'Alles funktioniert.')}
+                {t('All systems operational.', 'Alles funktioniert.')}
               </li>
             )}
             {troubles.map((trouble) => (
@@ -58,13 +58,13 @@ export function Health({ city }: { city: City }) {
             ))}
           </ul>
           <dl class="facts">
-            <Row name={t('Drivers with an open app', 'Fahrer mit offener App')}>{status.driver_sessions}</Row>
-            <Row name={t('Riders with an open app', 'Fahrgäste mit offener App')}>{status.rider_sessions}</Row>
+            <Row name={t('Connected drivers', 'Verbundene Fahrer')}>{status.driver_sessions}</Row>
+            <Row name={t('Connected riders', 'Verbundene Fahrgäste')}>{status.rider_sessions}</Row>
           </dl>
           <details class="ids engineers">
             <summary>{t('Details for engineers', 'Details für die Technik')}</summary>
             <Services status={status} city={city} />
-            <h3>{t('Events that could not be handled', 'Ereignisse, die nicht verarbeitet werden konnten')}</h3>
+            <h3>{t('Dead letters', 'Ereignisse, die nicht verarbeitet werden konnten')}</h3>
             {failed.problem && <Waiting problem={failed.problem} reload={failed.reload} />}
             {failed.value && <Letters letters={letters} zone={city.time_zone} />}
           </details>
@@ -76,31 +76,31 @@ export function Health({ city }: { city: City }) {
 
 function Services({ status, city }: { status: Status; city: City }) {
   const dispatch = status.cities.find((one) => one.city === city.id);
-  const trouble = (problem: string | null | undefined) => (/deadline/i.test(problem ?? '') ? t('answers too late', 'antwortet zu spät') : t('does not answer', 'antwortet nicht'));
+  const trouble = (problem: string | null | undefined) => (/deadline/i.test(problem ?? '') ? t('slow', 'antwortet zu spät') : t('not responding', 'antwortet nicht'));
   return (
     <dl class="facts">
       {status.peers.map((peer) => (
         <Row key={peer.name} name={peer.name}>
           <span class="mark" data-kind={peer.serving ? 'good' : 'bad'}>
-            {peer.serving ? t('answers', 'antwortet') : trouble(peer.problem)}
+            {peer.serving ? t('healthy', 'antwortet') : trouble(peer.problem)}
           </span>
           {peer.problem && <small>{peer.problem}</small>}
         </Row>
       ))}
       {dispatch && !dispatch.problem && (
         <>
-          <Row name={t('Policy of dispatch', 'Verfahren der Disposition')}>{dispatch.policy}</Row>
+          <Row name={t('Matching policy', 'Vermittlungsverfahren')}>{dispatch.policy}</Row>
           <Row name={t('Open requests', 'Offene Anfragen')}>{dispatch.open_requests.length}</Row>
         </>
       )}
       {dispatch?.last_window_ms != null && <Row name={t('Last assignment took', 'Letzte Zuteilung dauerte')}>{dispatch.last_window_ms} ms</Row>}
-      {status.pings_dropped > 0 && <Row name={t('Positions lost', 'Verlorene Positionen')}>{status.pings_dropped}</Row>}
+      {status.pings_dropped > 0 && <Row name={t('Dropped locations', 'Verlorene Positionen')}>{status.pings_dropped}</Row>}
     </dl>
   );
 }
 
 function Letters({ letters, zone }: { letters: readonly Letter[]; zone: string }) {
-  if (letters.length === 0) return <p class="hint">{t('There are none.', 'Es gibt keine.')}</p>;
+  if (letters.length === 0) return <p class="hint">{t('None.', 'Keine.')}</p>;
   return (
     <>
       <ul class="things">
@@ -110,13 +110,13 @@ function Letters({ letters, zone }: { letters: readonly Letter[]; zone: string }
               {letter.kind.split('.').at(-1)} → {letter.consumer}
             </b>
             {letter.at && clockTime(letter.at, zone, 'date')}
-            {letter.subject.startsWith('trips/') && <a href={`/console/${letter.subject}`}>{t('Open the trip', 'Fahrt öffnen')}</a>}
+            {letter.subject.startsWith('trips/') && <a href={`/console/${letter.subject}`}>{t('View trip', 'Fahrt öffnen')}</a>}
             <small>{letter.reason}</small>
             <small class="id">{letter.letter}</small>
           </li>
         ))}
       </ul>
-      <p class="hint">{t('When the cause is mended, run: hexcab events dlq replay --all', 'Wenn die Ursache behoben ist, starten Sie: hexcab events dlq replay --all')}</p>
+      <p class="hint">{t('After fixing the cause, run: hexcab events dlq replay --all', 'Wenn die Ursache behoben ist, starten Sie: hexcab events dlq replay --all')}</p>
     </>
   );
 }

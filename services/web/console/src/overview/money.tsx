@@ -11,10 +11,10 @@ import { positionsOf, type Group, type Position } from './accounts';
 const RELOAD_MS = 30_000;
 
 const GROUPS: readonly (readonly [Group, string])[] = [
-  ['earned', t('You have earned', 'Sie haben verdient')],
-  ['spent', t('You have spent', 'Sie haben ausgegeben')],
-  ['has', t('You have or are owed', 'Guthaben und Forderungen')],
-  ['owes', t('You owe', 'Sie schulden')],
+  ['earned', t('Income', 'Erträge')],
+  ['spent', t('Expenses', 'Aufwand')],
+  ['has', t('Assets', 'Guthaben und Forderungen')],
+  ['owes', t('Liabilities', 'Verbindlichkeiten')],
 ];
 
 const loadBalance = (signal: AbortSignal) => get('/v1/operator/balance', { query: { without_settled: 'true' }, signal });
@@ -24,9 +24,9 @@ export function Money() {
   const accounts = value?.accounts ?? [];
   const currencies = [...new Set(accounts.flatMap(({ posted }) => (posted ? [posted.currency] : [])))];
   return (
-    <Part title={t('Money since the first ride', 'Geld seit der ersten Fahrt')}>
+    <Part title={t('Ledger since the first ride', 'Konten seit der ersten Fahrt')}>
       {(!value || problem) && <Waiting problem={problem} reload={reload} />}
-      {value && currencies.length === 0 && <p class="hint">{t('Nothing is booked yet.', 'Noch ist nichts gebucht.')}</p>}
+      {value && currencies.length === 0 && <p class="hint">{t('No ledger entries yet.', 'Noch ist nichts gebucht.')}</p>}
       {currencies.map((currency) => (
         <Books key={currency} currency={currency} positions={positionsOf(accounts, currency)} />
       ))}

@@ -15,11 +15,11 @@ function shareOf(part: number, whole: number): string {
 
 export function SurgeEffect({ city }: { city: string }) {
   const { value, problem, reload } = useLoaded(city, (signal) => get('/v1/operator/surge-report', { query: { city }, signal }));
-  const title = t('What higher prices do', 'Was höhere Preise bewirken');
+  const title = t('Effect of surge', 'Was höhere Preise bewirken');
   return (
     <Part title={title}>
       {(!value || problem) && <Waiting problem={problem} reload={reload} />}
-      {value?.levels.length === 0 && <p class="hint">{t('The figures appear after the first quotes.', 'Die Zahlen erscheinen nach den ersten Preisanfragen.')}</p>}
+      {value?.levels.length === 0 && <p class="hint">{t('Figures appear after the first quotes.', 'Die Zahlen erscheinen nach den ersten Preisanfragen.')}</p>}
       {value && value.levels.length > 0 && (
         <>
           <Scrolls label={t('By price', 'Nach Preis')}>
@@ -27,9 +27,9 @@ export function SurgeEffect({ city }: { city: string }) {
               <thead>
                 <tr>
                   <th>{t('Price', 'Preis')}</th>
-                  <th class="number">{t('Quotes ordered', 'Bestellt')}</th>
+                  <th class="number">{t('Conversion', 'Bestellt')}</th>
                   <th class="number">{t('Wait', 'Wartezeit')}</th>
-                  <th class="number">{t('Got no car', 'Ohne Auto')}</th>
+                  <th class="number">{t('Unserved', 'Nicht bedient')}</th>
                 </tr>
               </thead>
               <tbody>
@@ -44,7 +44,7 @@ export function SurgeEffect({ city }: { city: string }) {
               </tbody>
             </table>
           </Scrolls>
-          <p class="hint">{t('A sample of the last four weeks. Prices rise when cars are scarce, so a longer wait is not their effect.', 'Eine Stichprobe der letzten vier Wochen. Preise steigen, wenn Autos knapp sind; eine längere Wartezeit ist also nicht ihre Wirkung.')}</p>
+          <p class="hint">{t('Sampled from the last four weeks. Prices rise when cars are scarce, so surge is not the cause of a longer wait.', 'Eine Stichprobe der letzten vier Wochen. Preise steigen, wenn Autos knapp sind; eine längere Wartezeit ist also nicht ihre Wirkung.')}</p>
         </>
       )}
     </Part>

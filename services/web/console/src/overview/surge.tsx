@@ -24,9 +24,9 @@ export function Surge({ city }: { city: LiveCity }) {
   const cells = value?.cells.toSorted((a, b) => b.surge_bp - a.surge_bp) ?? [];
   const others = cells.length - AREAS_MAX;
   return (
-    <Part title={t('Higher prices now', 'Höhere Preise jetzt')}>
+    <Part title={t('Current surge', 'Höhere Preise jetzt')}>
       {(!value || problem) && <Waiting problem={problem} reload={reload} />}
-      {value && cells.length === 0 && <p class="hint">{t('The usual prices apply everywhere.', 'Überall gelten die üblichen Preise.')}</p>}
+      {value && cells.length === 0 && <p class="hint">{t('No surge anywhere.', 'Überall gelten die üblichen Preise.')}</p>}
       {cells.length > 0 && (
         <div class="scrolls">
           <table class="surge-areas">
@@ -35,7 +35,7 @@ export function Surge({ city }: { city: LiveCity }) {
                 <th>{t('Near', 'Nahe')}</th>
                 <th class="number">{t('Price', 'Preis')}</th>
                 <th class="number">{t('Requests', 'Anfragen')}</th>
-                <th class="number">{t('Free cars', 'Freie Autos')}</th>
+                <th class="number">{t('Available cars', 'Freie Wagen')}</th>
               </tr>
             </thead>
             <tbody>

@@ -17,7 +17,7 @@ export function amountIn(fields: FormData, name: string, currency: string): Mone
   const text = String(fields.get(name) ?? '').trim();
   if (!text) return undefined;
   const amount = parseAmount(text, currency);
-  if (!amount) throw new Error(t(`${text} is not an amount in ${currency}: write it like ${(12.5).toFixed(decimalsOf(currency))}.`, `${text} ist kein Betrag in ${currency}: Schreiben Sie ihn wie ${(12.5).toFixed(decimalsOf(currency)).replace('.', ',')}.`));
+  if (!amount) throw new Error(t(`${text} is not an amount in ${currency}. Enter it like ${(12.5).toFixed(decimalsOf(currency))}.`, `${text} ist kein Betrag in ${currency}: Schreiben Sie ihn wie ${(12.5).toFixed(decimalsOf(currency)).replace('.', ',')}.`));
   return amount;
 }
 

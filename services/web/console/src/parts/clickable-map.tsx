@@ -41,7 +41,7 @@ export function ClickableMap({ city, title, hint, choose, ready, children }: Pro
       // The page can have changed while the file was loading.
       if (isGone || !holder.current) return;
       made = new module.SmallMap(holder.current, area, title, nothing, nothing);
-      made.onClick((at) => (isWithin(area, at) ? chooseRef.current(at) : say(t('This place is outside of the service area.', 'Dieser Ort liegt außerhalb des Fahrgebiets.'))));
+      made.onClick((at) => (isWithin(area, at) ? chooseRef.current(at) : say(t('This place is outside the service area.', 'Dieser Ort liegt außerhalb des Bediengebiets.'))));
       setMap(made);
       ready(made);
     };

@@ -14,7 +14,7 @@ export function History({ account, zone }: { account: string; zone: string }) {
   const loaded = useLoaded(account, async (stop) => (await get('/v1/operator/audit', { query: { object: account }, signal: stop })).actions);
   const actions = loaded.value?.filter((one) => one.action !== LOOKED_UP && (one.status ?? 200) < 400).slice(0, SHOWN);
   return (
-    <Part title={t('What operators have done', 'Was die Zentrale getan hat')}>
+    <Part title={t('Operator activity', 'Aktionen der Zentrale')}>
       {!actions && <Waiting problem={loaded.problem} reload={loaded.reload} />}
       {actions?.length === 0 && <p class="empty">{t('Nothing yet.', 'Noch nichts.')}</p>}
       <ul class="things">

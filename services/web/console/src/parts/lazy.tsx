@@ -40,12 +40,12 @@ export function lazy<P extends object>(load: () => Promise<FunctionComponent<P>>
       };
     }, []);
     if (loaded.value) return <loaded.value.View {...props} />;
-    if (isPart) return hasFailed.value ? <p role="alert">{t('This part could not be loaded. Check the connection, and load the page again.', 'Dieser Teil konnte nicht geladen werden. Prüfen Sie die Verbindung, und laden Sie die Seite neu.')}</p> : null;
+    if (isPart) return hasFailed.value ? <p role="alert">{t('This section could not be loaded. Check the connection and reload the page.', 'Dieser Teil konnte nicht geladen werden. Prüfen Sie die Verbindung, und laden Sie die Seite neu.')}</p> : null;
     return (
       <main class="page message" aria-busy={!hasFailed.value}>
         {/* After an update of the gateway, the files of an open page have other names. */}
-        {hasFailed.value && <p role="alert">{t('The page could not be loaded. Check the connection, and load it again.', 'Die Seite konnte nicht geladen werden. Prüfen Sie die Verbindung, und laden Sie sie neu.')}</p>}
-        {hasFailed.value && <button onClick={() => location.reload()}>{t('Load again', 'Neu laden')}</button>}
+        {hasFailed.value && <p role="alert">{t('The page could not be loaded. Check the connection and reload it.', 'Die Seite konnte nicht geladen werden. Prüfen Sie die Verbindung, und laden Sie sie neu.')}</p>}
+        {hasFailed.value && <button onClick={() => location.reload()}>{t('Reload', 'Neu laden')}</button>}
       </main>
     );
   };

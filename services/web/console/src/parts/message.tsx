@@ -16,7 +16,7 @@ interface Props {
 export function SendMessage({ to, id, trip, close }: Props) {
   const submit = async (fields: FormData) => {
     await post(PATHS[to], { text: textOf(fields, 'text'), ...(trip && { trip }) }, { id });
-    return t(`The ${to} gets the message in their app.`, `Der ${who(to)} bekommt die Nachricht in der App.`);
+    return t(`The ${to} receives the message in their app.`, `Der ${who(to)} bekommt die Nachricht in der App.`);
   };
   return (
     <Ask title={t(`Message to the ${to}`, `Nachricht an den ${who(to)}`)} action={t('Send', 'Senden')} submit={submit} close={close}>

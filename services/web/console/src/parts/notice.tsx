@@ -33,7 +33,7 @@ export function Notice() {
           <span>
             {said.text} {said.link && <a href={said.link.href}>{said.link.text}</a>}
           </span>
-          <button class="quiet icon" onClick={() => (notice.value = undefined)} aria-label={t('Close the message', 'Meldung schließen')}>
+          <button class="quiet icon" onClick={() => (notice.value = undefined)} aria-label={t('Dismiss', 'Meldung schließen')}>
             ✕
           </button>
         </p>

@@ -38,7 +38,7 @@ export function ListEnd({ list }: { list: Paged<unknown> }) {
   if (!list.more) return null;
   return (
     <p class="more-rows">
-      <button onClick={list.more}>{t('Show older ones', 'Ältere zeigen')}</button>
+      <button onClick={list.more}>{t('Show older', 'Ältere zeigen')}</button>
     </p>
   );
 }

@@ -20,22 +20,22 @@ export function Privacy({ kind, id }: Props) {
   const erase = async () => {
     await post(kind === 'riders' ? '/v1/operator/riders/{id}/erase' : '/v1/operator/drivers/{id}/erase', undefined, { id });
     open(`/console/${kind}`);
-    return t('The account is erased. The services delete their data within some minutes.', 'Das Konto ist gelöscht. Die Dienste löschen ihre Daten in einigen Minuten.');
+    return t('Account erased. Its data is deleted within a few minutes.', 'Das Konto ist gelöscht. Die Dienste löschen ihre Daten in einigen Minuten.');
   };
   return (
     <p class="privacy">
       <button onClick={() => setDialog('export')}>{t('Export their data…', 'Daten exportieren…')}</button>
       <button onClick={() => setDialog('erase')}>{t('Erase the account…', 'Konto löschen…')}</button>
       {dialog === 'export' && (
-        <Ask title={t('Export everything about this person', 'Alles über diese Person exportieren')} action={t('Save the file', 'Datei speichern')} submit={save} close={close}>
-          <p>{t('The file has their trips, payments, positions and devices. Give it only to the person themselves.', 'Die Datei enthält Fahrten, Zahlungen, Positionen und Geräte. Geben Sie sie nur der Person selbst.')}</p>
+        <Ask title={t('Export all personal data', 'Alles über diese Person exportieren')} action={t('Save the file', 'Datei speichern')} submit={save} close={close}>
+          <p>{t('The file contains their trips, payments, locations and devices. Give it only to that person.', 'Die Datei enthält Fahrten, Zahlungen, Positionen und Geräte. Geben Sie sie nur der Person selbst.')}</p>
         </Ask>
       )}
       {dialog === 'erase' && (
-        <Ask title={t('Erase this account for ever', 'Dieses Konto endgültig löschen')} action={t('Erase for ever', 'Endgültig löschen')} submit={erase} close={close}>
-          <p role="alert">{t('This cannot be undone. Their profile, places, messages and devices are deleted. Amounts stay in the ledger, without the person.', 'Das kann nicht rückgängig gemacht werden. Profil, Orte, Nachrichten und Geräte werden gelöscht. Beträge bleiben im Hauptbuch, ohne die Person.')}</p>
+        <Ask title={t('Permanently erase this account', 'Dieses Konto endgültig löschen')} action={t('Erase permanently', 'Endgültig löschen')} submit={erase} close={close}>
+          <p role="alert">{t('This cannot be undone. Their profile, places, messages and devices are deleted. Amounts stay in the ledger without their name.', 'Das kann nicht rückgängig gemacht werden. Profil, Orte, Nachrichten und Geräte werden gelöscht. Beträge bleiben im Hauptbuch, ohne die Person.')}</p>
           <label class="choice">
-            <input type="checkbox" required /> {t('The person has asked for it, and I have checked who they are', 'Die Person hat darum gebeten, und ich habe geprüft, wer sie ist')}
+            <input type="checkbox" required /> {t('The person requested this, and I have verified their identity', 'Die Person hat darum gebeten, und ich habe geprüft, wer sie ist')}
           </label>
         </Ask>
       )}

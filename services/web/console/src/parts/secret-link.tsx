@@ -8,8 +8,8 @@ export function SecretLink({ path, label }: { path: string; label: string }) {
   const copy = async () => navigator.clipboard.writeText(link);
   const tell = () =>
     copy().then(
-      () => say(t('The link is copied.', 'Der Link ist kopiert.')),
-      () => say(t('Select the link, and copy it yourself.', 'Markieren Sie den Link, und kopieren Sie ihn selbst.')),
+      () => say(t('Link copied.', 'Der Link ist kopiert.')),
+      () => say(t('Select the link and copy it manually.', 'Markieren Sie den Link, und kopieren Sie ihn selbst.')),
     );
   return (
     <span class="amount">

@@ -79,7 +79,7 @@ export function ReplayBar({ replay }: { replay: Replay }) {
         />
         <div class="scrub-ends" aria-hidden="true">
           <span>{clockTime(day.from, zone, 'time')}</span>
-          <span>{t('riders without a driver', 'Fahrgäste ohne Fahrer')}</span>
+          <span>{t('unassigned riders', 'Fahrgäste ohne Fahrer')}</span>
           <span>{clockTime(day.until, zone, 'time')}</span>
         </div>
       </div>

@@ -36,7 +36,7 @@ export function ReplayPage({ city }: { city: LiveCity }) {
       get('/v1/operator/recording', { query: { city: city.city.id }, signal: stop.signal }).then(
         ({ is_on, parts }) => {
           if (parts.length === 0) {
-            setMessage(is_on ? t('Nothing is recorded yet. The first minutes appear soon.', 'Noch ist nichts aufgezeichnet. Die ersten Minuten erscheinen bald.') : t('This gateway records nothing: set recording.dir.', 'Dieses Gateway zeichnet nichts auf: Setzen Sie recording.dir.'));
+            setMessage(is_on ? t('No recording yet. The first minutes will appear shortly.', 'Noch ist nichts aufgezeichnet. Die ersten Minuten erscheinen bald.') : t('Recording is off on this gateway: set recording.dir.', 'Dieses Gateway zeichnet nichts auf: Setzen Sie recording.dir.'));
             if (is_on) timer = window.setTimeout(load, RETRY_MS);
             return;
           }

@@ -46,7 +46,7 @@ export function actions(city: LiveCity): Command[] {
   const manages = isOfHouse() && isAdministrator();
   const all: (Command | false)[] = [
     may('trips:write') && { id: 'book', icon: 'book', isSuggested: true, title: t('Book a ride for a caller', 'Fahrt für einen Anrufer bestellen'), words: t('new order phone taxi', 'neu Auftrag buchen Telefon Taxi'), run: opens('/book') },
-    { id: 'wait', icon: 'riders', key: 'w', isSuggested: true, title: t('Who waits longest, and why', 'Wer am längsten wartet, und warum'), words: t('waiting late', 'Wartezeit verspätet'), run: () => showLongestWait(city) },
+    { id: 'wait', icon: 'riders', key: 'w', isSuggested: true, title: t('Longest wait, and why', 'Wer am längsten wartet, und warum'), words: t('waiting late', 'Wartezeit verspätet'), run: () => showLongestWait(city) },
     isOfHouse() && { id: 'replay', icon: 'replay', key: 'R', isSuggested: true, title: t('Replay the last 10 minutes', 'Die letzten 10 Minuten abspielen'), words: t('back history ten', 'zurück Rückblick zehn'), run: opens('/replay?back=10') },
     manages && { id: 'tariff', icon: 'tariffs', isSuggested: true, title: t('Add a tariff', 'Tarif hinzufügen'), words: t('new night price fare', 'neu Nachttarif Preis'), run: opens('/tariffs?edit=new') },
     { id: 'ended', icon: 'trips', title: t('Show ended trips', 'Beendete Fahrten zeigen'), words: t('completed past refund export', 'vergangene erstatten Export'), run: opens('/trips?show=ended') },
@@ -71,7 +71,7 @@ const PAGE_WORDS: Record<string, string> = {
   '/': t('home overview revenue dashboard', 'Start Übersicht Umsatz'),
   '/trips': t('rides orders bookings', 'Aufträge Vorbestellungen'),
   '/alerts': t('SOS safety', 'SOS Notruf Sicherheit'),
-  '/drivers': t('vehicles cars papers applications', 'Fahrzeuge Wagen Papiere Bewerbungen'),
+  '/drivers': t('vehicles cars documents papers applications', 'Fahrzeuge Wagen Dokumente Papiere Bewerbungen'),
   '/drivers/import': 'CSV',
   '/riders': t('passengers callers', 'Passagiere Anrufer'),
   '/customers': t('companies accounts vouchers desks members', 'Firmen Debitoren Gutscheine Empfang Mitglieder'),
@@ -81,7 +81,7 @@ const PAGE_WORDS: Record<string, string> = {
   '/operators': t('team colleagues invite roles', 'Team Kollegen einladen Rollen'),
   '/tariffs': t('prices fares fees', 'Preise Gebühren'),
   '/payouts': t('pay bank', 'bezahlen Bank'),
-  '/objections': t('complaints', 'Beschwerden'),
+  '/objections': t('complaints objections', 'Beschwerden Einsprüche'),
   '/city': t('services status ledger', 'Dienste Zustand Buchhaltung'),
   '/city/rules': t('settings', 'Einstellungen'),
   '/city/times': t('learning arrival late forecast', 'Lernen Ankunft Verspätung Prognose'),

@@ -20,7 +20,7 @@ const joined = (...parts: (string | null | undefined | false)[]) => parts.filter
 
 /** Somebody who has a new number may only tell their old one, which can have another account by now. */
 export function earlierNumberNote({ found_by: foundBy }: FoundAccount): string | undefined {
-  return foundBy === 'EARLIER_PHONE' ? t('Had this number before', 'Hatte früher diese Nummer') : undefined;
+  return foundBy === 'EARLIER_PHONE' ? t('Previously had this number', 'Hatte früher diese Nummer') : undefined;
 }
 
 export function riderLine(rider: FoundAccount): Choice {

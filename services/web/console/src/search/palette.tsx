@@ -143,10 +143,10 @@ export function Palette({ city }: { city: LiveCity }) {
       </div>
       {choices.length === 0 && <NothingFound isBusy={isBusy} />}
       <p class="unseen" role="status">
-        {text && !isBusy && (choices.length > 0 ? t(`Results: ${choices.length}`, `Ergebnisse: ${choices.length}`) : t('Nothing found', 'Nichts gefunden'))}
+        {text && !isBusy && (choices.length > 0 ? t(`Results: ${choices.length}`, `Ergebnisse: ${choices.length}`) : t('No results', 'Keine Treffer'))}
       </p>
       <p class="palette-keys" aria-hidden="true">
-        <span><kbd>↑</kbd><kbd>↓</kbd>{t('Move', 'Auswählen')}</span>
+        <span><kbd>↑</kbd><kbd>↓</kbd>{t('Navigate', 'Auswählen')}</span>
         <span><kbd>↵</kbd>{t('Open', 'Öffnen')}</span>
         <span><kbd>Esc</kbd>{place ? t('Back', 'Zurück') : t('Close', 'Schließen')}</span>
       </p>
@@ -188,8 +188,8 @@ function Line({ id, choice: { icon, title, detail, aside, recent, does }, text, 
 function NothingFound({ isBusy }: { isBusy: boolean }) {
   return (
     <div class="palette-nothing">
-      <strong>{isBusy ? t('Searching…', 'Wird gesucht…') : t('Nothing found', 'Nichts gefunden')}</strong>
-      <p>{t('Try a part of a name or a plate, the last four digits of a phone number, a street, or the six characters of a trip.', 'Versuchen Sie einen Teil eines Namens oder Kennzeichens, die letzten vier Ziffern einer Telefonnummer, eine Straße oder die sechs Zeichen einer Fahrt.')}</p>
+      <strong>{isBusy ? t('Searching…', 'Wird gesucht…') : t('No results', 'Keine Treffer')}</strong>
+      <p>{t('Try part of a name or plate, the last four digits of a phone number, a street, or a six-character trip ID.', 'Versuchen Sie einen Teil eines Namens oder Kennzeichens, die letzten vier Ziffern einer Telefonnummer, eine Straße oder die sechs Zeichen einer Fahrt.')}</p>
     </div>
   );
 }

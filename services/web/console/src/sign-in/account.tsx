@@ -64,7 +64,7 @@ function Passkeys({ attempt }: Props) {
   return (
     <section class="card part">
       <h2>{t('Passkeys', 'Passkeys')}</h2>
-      <p class="note">{t('With a passkey you sign in without e-mail address, password and code.', 'Mit einem Passkey melden Sie sich ohne E-Mail-Adresse, Passwort und Code an.')}</p>
+      <p class="note">{t('A passkey signs you in without an e-mail address, password or code.', 'Mit einem Passkey melden Sie sich ohne E-Mail-Adresse, Passwort und Code an.')}</p>
       {!passkeys && <Loading lines={2} />}
       <ul class="passkeys">
         {passkeys?.map((passkey) => (
@@ -126,7 +126,7 @@ function RecoveryCodes({ attempt }: Props) {
     <section class="card part">
       <h2>{t('Recovery codes', 'Ersatzcodes')}</h2>
       <p class="note">
-        {t('If you lose your phone, sign in with a recovery code in place of the code of your authenticator app. Each works once.', 'Wenn Sie Ihr Telefon verlieren, melden Sie sich mit einem Ersatzcode statt mit dem Code Ihrer Authenticator-App an. Jeder gilt einmal.')}
+        {t('If you lose your phone, sign in with a recovery code instead of an authenticator code. Each can be used once.', 'Wenn Sie Ihr Telefon verlieren, melden Sie sich mit einem Ersatzcode statt mit dem Code Ihrer Authenticator-App an. Jeder gilt einmal.')}
         {unused !== undefined && t(` You have ${unused} left.`, ` Sie haben noch ${unused}.`)}
       </p>
       {codes && (
@@ -142,10 +142,10 @@ function RecoveryCodes({ attempt }: Props) {
         </div>
       )}
       <button class="main" onClick={() => (unused ? setAsking(true) : void attempt(create))}>
-        {t('Make recovery codes', 'Ersatzcodes erstellen')}
+        {t('Generate recovery codes', 'Ersatzcodes erstellen')}
       </button>
       {isAsking && (
-        <Ask title={t('Make new recovery codes', 'Neue Ersatzcodes erstellen')} action={t('Make new codes', 'Neue Codes erstellen')} submit={create} close={() => setAsking(false)}>
+        <Ask title={t('Generate new recovery codes', 'Neue Ersatzcodes erstellen')} action={t('Generate new codes', 'Neue Codes erstellen')} submit={create} close={() => setAsking(false)}>
           <p>{t('They replace the', 'Sie ersetzen die')} {unused} {t('codes that you still have.', 'Codes, die Sie noch haben.')}</p>
         </Ask>
       )}

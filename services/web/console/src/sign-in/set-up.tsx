@@ -66,7 +66,7 @@ export function SetUp() {
               </a>
             </details>
             <label>
-              {t('The code that the app shows', 'Der Code, den die App zeigt')}
+              {t('Code from the app', 'Der Code, den die App zeigt')}
               <input name="code" inputMode="numeric" autocomplete="one-time-code" required />
             </label>
           </>

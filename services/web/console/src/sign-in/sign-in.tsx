@@ -48,7 +48,7 @@ export function SignIn() {
           <input name="password" type="password" autocomplete="current-password" required />
         </label>
         <label>
-          {t('Code of your authenticator app, or a recovery code', 'Code der Authenticator-App, oder ein Ersatzcode')}
+          {t('Authenticator or recovery code', 'Code der Authenticator-App, oder ein Ersatzcode')}
           <input name="code" autocomplete="one-time-code" required />
         </label>
         {problem && <p role="alert">{problem}</p>}

@@ -17,7 +17,7 @@ export function TestSignIn() {
   if (!server) return null;
   return (
     <div class="test-city test-sign-in">
-      <p>{t('This is a test city. You need no account.', 'Dies ist eine Teststadt. Sie brauchen kein Konto.')}</p>
+      <p>{t('This is a test city. No account is needed.', 'Dies ist eine Teststadt. Sie brauchen kein Konto.')}</p>
       <a class="button main" href={`${server}/console`}>
         {t('Open the console', 'Konsole öffnen')}
       </a>
@@ -44,7 +44,7 @@ export function StartDrivers() {
         {isRunning ? t('The drivers are starting…', 'Die Fahrer starten …') : t('Start some drivers', 'Einige Fahrer starten')}
       </button>
       {state === 'failed' ? (
-        <p role="alert">{t('The drivers could not start. The city’s logs/drivers.log says why.', 'Die Fahrer konnten nicht starten. Der Grund steht in logs/drivers.log der Stadt.')}</p>
+        <p role="alert">{t('The drivers could not start. See logs/drivers.log in the city directory.', 'Die Fahrer konnten nicht starten. Der Grund steht in logs/drivers.log der Stadt.')}</p>
       ) : (
         <p class="hint">{t(`In this test city, ${count} simulated drivers take the rides that you order.`, `In dieser Teststadt übernehmen ${count} simulierte Fahrer Ihre Bestellungen.`)}</p>
       )}

@@ -28,7 +28,7 @@ export function Decisions({ city }: { city: LiveCity }) {
   const all = [openAlerts(), longWaits(city), ...counted(), owed].filter((one): one is Decision => !!one);
   const isIncomplete = areQueuesUncertain.value || (isOfHouse() && isUncertain.value) || city.connection.value === 'lost';
   return (
-    <Part title={t('Needs a decision', 'Zu entscheiden')}>
+    <Part title={t('Needs attention', 'Zu erledigen')}>
       <ul class="decisions">
         {all.map(({ icon, level, title, note, path }) => (
           <li key={title.replace(/\d/g, '')}>
@@ -45,7 +45,7 @@ export function Decisions({ city }: { city: LiveCity }) {
       </ul>
       {isIncomplete ? (
         <p class="hint" role="status">
-          {t('Something can be missing here, because a service does not answer.', 'Hier kann etwas fehlen, weil ein Dienst nicht antwortet.')}
+          {t('This list may be incomplete because a service is not responding.', 'Hier kann etwas fehlen, weil ein Dienst nicht antwortet.')}
         </p>
       ) : !queues.value ? (
         <Loading lines={3} />
@@ -53,7 +53,7 @@ export function Decisions({ city }: { city: LiveCity }) {
         all.length === 0 && (
           <p class="decided">
             <Icon name="done" />
-            <b>{t('Nothing waits for you', 'Nichts wartet auf Sie')}</b>
+            <b>{t('Nothing needs attention', 'Nichts zu erledigen')}</b>
             {t('Long waits, applications and everything else that needs a decision appear here.', 'Lange Wartezeiten, Bewerbungen und alles andere, was zu entscheiden ist, erscheinen hier.')}
           </p>
         )
@@ -80,7 +80,7 @@ function longWaits(city: LiveCity): Decision | undefined {
   return {
     icon: 'map',
     level: late.some((trip) => needsAttention(trip, now).level === 2) ? 2 : 1,
-    title: late.length === 1 ? t('1 rider waits long', '1 Fahrgast wartet lange') : t(`${late.length} riders wait long`, `${late.length} Fahrgäste warten lange`),
+    title: late.length === 1 ? t('1 rider has a long wait', '1 Fahrgast wartet lange') : t(`${late.length} riders have a long wait`, `${late.length} Fahrgäste warten lange`),
     note: t(`The longest wait is ${time}.`, `Die längste Wartezeit ist ${time}.`),
     path: `/map?trip=${longest.id}`,
   };
@@ -93,7 +93,7 @@ function counted(): (Decision | false)[] {
     rules_refused && {
       icon: 'tariffs',
       level: 2,
-      title: t('Changed rules were refused', 'Geänderte Regeln wurden abgelehnt'),
+      title: t('Rule changes were rejected', 'Geänderte Regeln wurden abgelehnt'),
       note: t('The previous tariffs and rules still apply.', 'Die bisherigen Tarife und Regeln gelten weiter.'),
       path: '/tariffs',
     },
@@ -101,21 +101,21 @@ function counted(): (Decision | false)[] {
       icon: 'drivers',
       level: 0,
       title: QUEUE_TEXTS.applications(applications),
-      note: t('Applications, and new papers, vehicles or photos.', 'Bewerbungen und neue Papiere, Fahrzeuge oder Fotos.'),
+      note: t('Applications, and new documents, vehicles or photos.', 'Bewerbungen und neue Dokumente, Fahrzeuge oder Fotos.'),
       path: '/drivers?show=waiting',
     },
     !!expiring_papers && {
       icon: 'papers',
       level: 1,
       title: QUEUE_TEXTS.papers(expiring_papers),
-      note: t('They have expired, or do so within 30 days.', 'Sie sind abgelaufen oder laufen binnen 30 Tagen ab.'),
+      note: t('They have expired, or will within 30 days.', 'Sie sind abgelaufen oder laufen binnen 30 Tagen ab.'),
       path: '/drivers?show=expiring',
     },
     !!objections && {
       icon: 'objections',
       level: 0,
       title: QUEUE_TEXTS.objections(objections),
-      note: t('Riders or drivers wait for your answer about a fee.', 'Fahrgäste oder Fahrer warten auf Ihre Antwort zu einer Gebühr.'),
+      note: t('Riders or drivers are waiting for your response about a charge.', 'Fahrgäste oder Fahrer warten auf Ihre Antwort zu einer Gebühr.'),
       path: '/objections',
     },
     !!payouts && {

@@ -36,7 +36,7 @@ export function figuresOf(report: Report): Figure[] {
   const revenue = (code: string): Figure => ({
     key: 'revenue',
     name: t('Revenue', 'Umsatz'),
-    meaning: t('What riders were charged, with fees and tax. Without tips, and before refunds.', 'Was Fahrgästen berechnet wurde, mit Gebühren und Steuer. Ohne Trinkgeld und vor Erstattungen.'),
+    meaning: t('Amounts charged to riders, including fees and tax. Excludes tips and refunds.', 'Was Fahrgästen berechnet wurde, mit Gebühren und Steuer. Ohne Trinkgeld und vor Erstattungen.'),
     value: (figures) => figures.revenue?.amount_minor,
     text: (amount_minor) => money({ amount_minor, currency: code }),
     better: 'more',
@@ -56,8 +56,8 @@ export function figuresOf(report: Report): Figure[] {
     ...(currency ? [revenue(currency)] : []),
     {
       key: 'wait',
-      name: t('Mean wait', 'Mittlere Wartezeit'),
-      meaning: t('From the order or the booked time until the car was at the pickup.', 'Von der Bestellung oder der bestellten Zeit, bis das Auto am Abholort war.'),
+      name: t('Average wait', 'Mittlere Wartezeit'),
+      meaning: t('From the request or booked time until the car reached the pickup.', 'Von der Bestellung oder der bestellten Zeit, bis der Wagen am Abholort war.'),
       value: (figures) => figures.mean_wait_s,
       text: minutes,
       difference: minutes,
@@ -68,7 +68,7 @@ export function figuresOf(report: Report): Figure[] {
     {
       key: 'served',
       name: t('Served', 'Bedient'),
-      meaning: t('Riders who were driven, as a share of them and those who got no car.', 'Gefahrene Fahrgäste als Anteil an ihnen und denen, die kein Auto bekamen.'),
+      meaning: t('Completed rides as a share of completed and unserved requests.', 'Anteil der gefahrenen an den gefahrenen und nicht bedienten Aufträgen.'),
       // Rounded down, so that 100 % means everybody.
       value: ({ served_share: share }) => (share === null ? null : Math.floor(share * 1000 + 1e-6) / 10),
       text: (percent) => `${decimal(percent, Number.isInteger(percent) ? 0 : 1)} %`,
@@ -78,7 +78,7 @@ export function figuresOf(report: Report): Figure[] {
     },
     {
       key: 'unserved',
-      name: t('Got no car', 'Ohne Auto'),
+      name: t('Unserved', 'Nicht bedient'),
       meaning: t('Riders for whom no driver was found, or who gave up waiting.', 'Fahrgäste, für die kein Fahrer gefunden wurde oder die das Warten aufgaben.'),
       value: (figures) => figures.unserved,
       text: count,
@@ -90,8 +90,8 @@ export function figuresOf(report: Report): Figure[] {
       key: 'drivers',
       name: t('Drivers online', 'Fahrer online'),
       meaning: report.drivers_of_all_cities
-        ? t('Different drivers who were online, in all cities together. This is known for a week.', 'Verschiedene Fahrer, die online waren, in allen Städten zusammen. Das ist eine Woche lang bekannt.')
-        : t('Different drivers who were online. This is known for a week.', 'Verschiedene Fahrer, die online waren. Das ist eine Woche lang bekannt.'),
+        ? t('Unique drivers online, across all cities. Kept for a week.', 'Verschiedene Fahrer, die online waren, in allen Städten zusammen. Das ist eine Woche lang bekannt.')
+        : t('Unique drivers online. Kept for a week.', 'Verschiedene Fahrer, die online waren. Das ist eine Woche lang bekannt.'),
       value: (figures) => figures.drivers_online,
       text: count,
       difference: count,

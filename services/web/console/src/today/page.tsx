@@ -37,7 +37,7 @@ export function TodayPage({ city }: { city: LiveCity }) {
       <Head city={city} date={date} report={isCurrent ? report : undefined} />
       {problem && <Waiting problem={problem} reload={reload} />}
       {(isCurrent || !problem) && (
-        <div class="figures card" role="group" aria-label={t('Figures of the day', 'Zahlen des Tages')} data-old={!isCurrent || !!problem}>
+        <div class="figures card" role="group" aria-label={t('Daily figures', 'Tageszahlen')} data-old={!isCurrent || !!problem}>
           {report ? figures?.map((figure) => <Tile key={figure.key} figure={figure} report={report} isChosen={figure === chosen} />) : <LoadingTiles />}
         </div>
       )}
@@ -60,7 +60,7 @@ function Head({ city, date, report }: { city: LiveCity; date: string | undefined
   return (
     <div class="page-head">
       <h1>{day === today ? t('Today', 'Heute') : dateText(day, { weekday: 'long', day: 'numeric', month: 'long' })}</h1>
-      {report && <p class="hint">{time ? t(`Until ${time}, beside yesterday until the same time`, `Bis ${time}, neben gestern bis zur selben Zeit`) : t('The whole day, beside the day before', 'Der ganze Tag, neben dem Vortag')}</p>}
+      {report && <p class="hint">{time ? t(`Up to ${time}, compared with the same time yesterday`, `Bis ${time}, im Vergleich zu gestern`) : t('Full day, compared with the day before', 'Ganzer Tag, im Vergleich zum Vortag')}</p>}
       <span class="actions days">
         {day !== today && <button onClick={() => choose(today)}>{t('Today', 'Heute')}</button>}
         <button class="icon" onClick={() => choose(addDays(day, -1))} aria-label={t('Previous day', 'Voriger Tag')}>

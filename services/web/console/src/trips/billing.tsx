@@ -15,7 +15,7 @@ export function BillingRows({ billing: { customer: id, cost_centre: centre, fiel
       <Row name={t('Customer', 'Kunde')}>
         {may('payments:read') ? <a href={`/console/customers/${id}`}>{name}</a> : name}
         {voucher && <small>{t('With a voucher', 'Mit einem Gutschein')}</small>}
-        {desk && <small>{t('Ordered by a desk', 'Von einem Empfang bestellt')}</small>}
+        {desk && <small>{t('Booked by a desk', 'Von einem Empfang bestellt')}</small>}
       </Row>
       {centre && <Row name={t('Cost centre', 'Kostenstelle')}>{centreText(centre, value?.cost_centres?.find(({ code }) => code === centre)?.title ?? '')}</Row>}
       {fields.map(({ label, value: text }) => (

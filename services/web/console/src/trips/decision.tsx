@@ -46,7 +46,7 @@ export function WhyThisDriver({ trip, events, isShort = false, waits }: Props) {
     );
   }
   if (decision === undefined || (!known && !history.problem)) return <Waiting problem={problem} reload={reload} lines={2} />;
-  if (decision === null) return isShort ? null : <p class="hint">{t('There is no decision about this trip, or it is too old.', 'Zu dieser Fahrt gibt es keine Entscheidung, oder sie ist zu alt.')}</p>;
+  if (decision === null) return isShort ? null : <p class="hint">{t('No dispatch decision is stored for this trip. It may have expired.', 'Zu dieser Fahrt gibt es keine Entscheidung, oder sie ist zu alt.')}</p>;
   // The first sentence repeats what the reason to wait says.
   const sentences = decision.words.slice(waits ? 1 : 0).filter((sentence) => !ABOUT_POLICY.test(sentence)).slice(0, isShort ? SHORT_SENTENCES : undefined);
   const details = isShort ? [] : decision.words.filter((sentence) => ABOUT_POLICY.test(sentence));
@@ -54,7 +54,7 @@ export function WhyThisDriver({ trip, events, isShort = false, waits }: Props) {
   const slowest = Math.max(...considered.map((one) => one.eta_s), 1);
   return (
     <div class="decision">
-      {isShort && <h3>{waits ? t('Why the rider still waits', 'Warum der Fahrgast noch wartet') : t('Why this driver', 'Warum dieser Fahrer')}</h3>}
+      {isShort && <h3>{waits ? t('Why the rider is still waiting', 'Warum der Fahrgast noch wartet') : t('Why this driver', 'Warum dieser Fahrer')}</h3>}
       {waits && <p>{reasonToWait(decision, waits)}</p>}
       {sentences.map((sentence) => (
         <p key={sentence}>{readable(sentence.replace(OWN_TRIP, 'This trip ').replace(OTHER_TRIP, ' went to another trip '))}</p>
@@ -62,11 +62,11 @@ export function WhyThisDriver({ trip, events, isShort = false, waits }: Props) {
       {considered.length > 0 && (
         <div class="scrolls">
           <table>
-            <caption class="unseen">{t('Drivers who were considered', 'Fahrer, die in Frage kamen')}</caption>
+            <caption class="unseen">{t('Drivers considered', 'Fahrer, die in Frage kamen')}</caption>
             <thead>
               <tr>
                 <th>{t('Driver', 'Fahrer')}</th>
-                <th class="number">{t('Drive to the pickup', 'Anfahrt')}</th>
+                <th class="number">{t('Time to pickup', 'Anfahrt')}</th>
                 <th class="number">{t('Distance', 'Entfernung')}</th>
               </tr>
             </thead>

@@ -56,7 +56,7 @@ function MoveToAccount({ trip, changed, close }: { trip: Trip; changed: () => vo
   };
   return (
     <Ask title={t('Move the ride to an account', 'Fahrt auf Rechnung umbuchen')} action={t('Move', 'Umbuchen')} isReady={!!form} submit={submit} close={close}>
-      <p>{t(`Use this only if nothing was paid in the car. The customer owes ${charge}, and the driver does not owe it. This cannot be undone.`, `Nur wenn im Auto nichts bezahlt wurde. Der Kunde schuldet ${charge}, der Fahrer nicht mehr. Das lässt sich nicht rückgängig machen.`)}</p>
+      <p>{t(`Use this only if nothing was paid in the car. The customer owes ${charge}, and the driver does not owe it. This cannot be undone.`, `Nur wenn im Wagen nichts bezahlt wurde. Der Kunde schuldet ${charge}, der Fahrer nicht mehr. Das lässt sich nicht rückgängig machen.`)}</p>
       {!forms && <Waiting problem={problem} reload={reload} lines={1} />}
       {forms && (
         <label>

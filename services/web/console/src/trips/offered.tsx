@@ -40,11 +40,11 @@ export function OfferedToFleet({ trip, zone, loads }: Props) {
     offer.to === 'all'
       ? t(`Offered to all fleets since ${since}, with a commission of ${commission}.`, `Seit ${since} allen Flotten angeboten, mit ${commission} Provision.`)
       : offer.to === 'house'
-        ? t(`Offered to the house since ${since}, with a commission of ${commission}.`, `Seit ${since} der Zentrale angeboten, mit ${commission} Provision.`)
+        ? t(`Offered to the host fleet since ${since}, with a commission of ${commission}.`, `Seit ${since} der Zentrale angeboten, mit ${commission} Provision.`)
         : t(`Offered to the fleet ${offer.to} since ${since}, with a commission of ${commission}.`, `Seit ${since} der Flotte ${offer.to} angeboten, mit ${commission} Provision.`);
   return (
     <p class="note" role="status">
-      {offered} {t('The search among your own cars goes on until a fleet accepts.', 'Die Suche unter Ihren eigenen Autos geht weiter, bis eine Flotte annimmt.')}{' '}
+      {offered} {t('The search in your own fleet continues until another fleet accepts.', 'Die Suche unter Ihren eigenen Wagen geht weiter, bis eine Flotte annimmt.')}{' '}
       {(offer.from === ownFleet() || ownFleet() === 'house') && <button onClick={() => void withdraw()}>{t('Withdraw', 'Zurückziehen')}</button>}
     </p>
   );

@@ -25,9 +25,9 @@ export function Payment({ trip, zone }: { trip: Schemas['OperatorTripView']; zon
   const rows: [string, Money | null | undefined][] = [
     [t('Charge', 'Betrag'), trip.charge],
     [t('Held on the card', 'Auf der Karte reserviert'), trip.payment_method === 'CARD' ? payment?.held : undefined],
-    [t('Taken', 'Abgebucht'), payment?.captured],
+    [t('Captured', 'Abgebucht'), payment?.captured],
     [t('Refunded', 'Erstattet'), payment?.refunded],
-    [t('Still owed', 'Noch offen'), payment?.owed],
+    [t('Outstanding', 'Noch offen'), payment?.owed],
   ];
   const shown = rows.filter(([name, amount]) => amount && (amount.amount_minor !== 0 || name === t('Charge', 'Betrag')));
   const card = payment?.card;
@@ -37,7 +37,7 @@ export function Payment({ trip, zone }: { trip: Schemas['OperatorTripView']; zon
         <Row name={t('Paid by', 'Bezahlt mit')}>{card ? t(`${words(card.brand)} ending in ${card.last4}`, `${words(card.brand)}, endet auf ${card.last4}`) : words(trip.payment_method)}</Row>
         {trip.billing && <BillingRows billing={trip.billing} />}
         {payment && (
-          <Row name={t('State', 'Zustand')}>
+          <Row name={t('Status', 'Status')}>
             {words(payment.state)}
             {payment.decline_code && ` (${payment.decline_code.replaceAll('_', ' ')})`}
           </Row>
@@ -65,7 +65,7 @@ function Unanswered({ trip, until }: { trip: string; until: string }) {
   };
   return (
     <p data-level="2">
-      {t(`Send the evidence to the payment processor until ${until}, or the money is lost.`, `Schicken Sie dem Zahlungsdienst die Belege bis ${until}, sonst ist das Geld verloren.`)} <button onClick={save}>{t('Download the evidence', 'Belege herunterladen')}</button>
+      {t(`Send the evidence to the payment processor by ${until}, or the chargeback is lost.`, `Schicken Sie dem Zahlungsdienst die Belege bis ${until}, sonst ist das Geld verloren.`)} <button onClick={save}>{t('Download the evidence', 'Belege herunterladen')}</button>
       {problem && <span role="alert"> {problem}</span>}
     </p>
   );
@@ -75,14 +75,14 @@ function Unanswered({ trip, until }: { trip: string; until: string }) {
 function Movements({ payment, zone }: { payment: Intent; zone: string }) {
   const time = (at: string | null) => at && clockTime(at, zone, 'date');
   const rows = [
-    ...payment.charges.map((one) => ({ id: one.id, what: one.kind === 'TIP' ? t('Tip', 'Trinkgeld') : t('Rest of the charge', 'Rest des Betrags'), state: one.state, amount: one.amount, more: time(one.created_at) })),
+    ...payment.charges.map((one) => ({ id: one.id, what: one.kind === 'TIP' ? t('Tip', 'Trinkgeld') : t('Remaining charge', 'Rest des Betrags'), state: one.state, amount: one.amount, more: time(one.created_at) })),
     ...payment.refunds.map((one) => ({ id: one.id, what: t('Refund', 'Erstattung'), state: one.state, amount: one.amount, more: `${one.reason}, ${time(one.created_at)}` })),
-    ...(payment.disputes ?? []).map((one) => ({ id: one.id, what: t('Dispute', 'Anfechtung'), state: one.state, amount: one.amount, more: one.reason })),
+    ...(payment.disputes ?? []).map((one) => ({ id: one.id, what: t('Chargeback', 'Rückbelastung'), state: one.state, amount: one.amount, more: one.reason })),
   ];
   if (rows.length === 0) return null;
   return (
     <table class="movements">
-      <caption class="unseen">{t('Tips, refunds and disputes', 'Trinkgelder, Erstattungen und Anfechtungen')}</caption>
+      <caption class="unseen">{t('Tips, refunds and chargebacks', 'Trinkgelder, Erstattungen und Rückbelastungen')}</caption>
       <tbody>
         {rows.map((row) => (
           <tr key={row.id}>

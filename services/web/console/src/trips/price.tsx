@@ -31,7 +31,7 @@ export function WhyThisPrice({ trip, zone }: { trip: Schemas['OperatorTripView']
   return (
     <div class="why-price">
       <table>
-        <caption class="unseen">{t('The price of the trip', 'Der Preis der Fahrt')}</caption>
+        <caption class="unseen">{t('Fare breakdown', 'Der Preis der Fahrt')}</caption>
         <tbody>
           {price.lines.map((line) => (
             <tr key={line.label}>
@@ -42,14 +42,14 @@ export function WhyThisPrice({ trip, zone }: { trip: Schemas['OperatorTripView']
           ))}
           {price.lines.length > 0 && (
             <tr class="sum">
-              <th scope="row">{!trip.dropoff ? t('Lowest price', 'Mindestpreis') : trip.meter ? t('Estimate', 'Schätzung') : t('Quoted price', 'Angebotener Preis')}</th>
+              <th scope="row">{!trip.dropoff ? t('Minimum fare', 'Mindestpreis') : trip.meter ? t('Estimate', 'Schätzung') : t('Quoted price', 'Angebotener Preis')}</th>
               <td>{price.quoted_at && clockTime(price.quoted_at, zone)}</td>
               <td class="number">{money(trip.fare)}</td>
             </tr>
           )}
           {trip.meter && trip.charge && trip.state === 'COMPLETED' && (
             <tr class="sum">
-              <th scope="row">{trip.meter.is_by_way ? t('The driven way', 'Der gefahrene Weg') : t('The taximeter showed', 'Der Taxameter zeigte')}</th>
+              <th scope="row">{trip.meter.is_by_way ? t('Metered fare', 'Fahrpreis nach Strecke') : t('Meter amount', 'Betrag auf dem Taxameter')}</th>
               <td>{trip.ended_at && clockTime(trip.ended_at, zone)}</td>
               <td class="number">{money(metered(trip, trip.charge))}</td>
             </tr>
@@ -68,7 +68,7 @@ export function WhyThisPrice({ trip, zone }: { trip: Schemas['OperatorTripView']
           {trip.extras.map((extra) => (
             <tr key={extra.kind}>
               <th scope="row">{extra.label}</th>
-              <td>{t('all of it for the driver', 'ganz für den Fahrer')}</td>
+              <td>{t('paid to the driver in full', 'ganz für den Fahrer')}</td>
               <td class="number">{money(extra.amount)}</td>
             </tr>
           ))}
@@ -107,7 +107,7 @@ function Shares({ shares, isFinal }: { shares: Price['shares']; isFinal: boolean
   return (
     <section aria-label={t('Shares', 'Anteile')}>
       <h3>
-        {t('Who gets the', 'Wer bekommt die')} {money(shares.total)}
+        {t('Split of the', 'Aufteilung der')} {money(shares.total)}
         {!isFinal && t(', if nothing changes', ', wenn sich nichts ändert')}
       </h3>
       <svg class="shares" viewBox="0 0 100 1" preserveAspectRatio="none" aria-hidden="true">

@@ -35,13 +35,13 @@ export function Ride({ trip, city, isKept }: { trip: Trip; city: LiveCity; isKep
             <bdi>{trip.passenger.name}</bdi> <Phone number={trip.passenger.phone} />
           </Row>
         )}
-        <Row name={trip.passenger ? t('Ordered by', 'Bestellt von') : t('Rider', 'Fahrgast')}>
+        <Row name={trip.passenger ? t('Booked by', 'Bestellt von') : t('Rider', 'Fahrgast')}>
           <RiderLink trip={trip} name={rider?.name} /> <Phone number={rider?.phone} />
         </Row>
         {trip.pickup_at ? (
           <Row name={t('Booked for', 'Bestellt für')}>
             <strong>{clockTime(trip.pickup_at, zone, 'day')}</strong>
-            {trip.waits_for_call && trip.state === 'SCHEDULED' && <small>{t('An estimate: the ride waits for the passenger’s call', 'Geschätzt: Die Fahrt wartet auf den Anruf des Fahrgasts')}</small>}
+            {trip.waits_for_call && trip.state === 'SCHEDULED' && <small>{t('Estimated: this is a will-call ride', 'Geschätzt: Fahrt auf Abruf')}</small>}
           </Row>
         ) : (
           <Row name={t('Requested', 'Angefragt')}>{trip.created_at && clockTime(trip.created_at, zone, 'date')}</Row>
@@ -57,10 +57,10 @@ export function Ride({ trip, city, isKept }: { trip: Trip; city: LiveCity; isKep
           ))}
         <Row name={t('Destination', 'Ziel')}>{trip.dropoff ? place(trip.dropoff, trip.dropoff_place) : OPEN_ORDER}</Row>
         {!!trip.passengers && <Row name={t('Passengers', 'Fahrgäste')}>{trip.passengers}</Row>}
-        {trip.luggage > 0 && <Row name={t('Pieces of luggage', 'Gepäckstücke')}>{trip.luggage}</Row>}
-        <Row name={t('Car', 'Auto')}>{[product, ...trip.needs.map(words)].join(', ')}</Row>
+        {trip.luggage > 0 && <Row name={t('Bags', 'Gepäckstücke')}>{trip.luggage}</Row>}
+        <Row name={t('Vehicle type', 'Fahrzeugart')}>{[product, ...trip.needs.map(words)].join(', ')}</Row>
         {trip.note_to_driver && <Row name={t('Note for the driver', 'Notiz für den Fahrer')}>{trip.note_to_driver}</Row>}
-        {trip.needs_code && trip.start_code && !trip.started_at && <Row name={t('Code for the driver', 'Code für den Fahrer')}>{trip.start_code}</Row>}
+        {trip.needs_code && trip.start_code && !trip.started_at && <Row name={t('Start code', 'Startcode')}>{trip.start_code}</Row>}
         {trip.driver && (
           <Row name={t('Driver', 'Fahrer')}>
             <a href={`/console/drivers/${trip.driver}`}>{driver?.first_name ?? <DriverName id={trip.driver} />}</a> <Phone number={driver?.phone} />
@@ -83,7 +83,7 @@ export function Ride({ trip, city, isKept }: { trip: Trip; city: LiveCity; isKep
         )}
       </dl>
       <details class="ids">
-        <summary>{t('Ids', 'Kennungen')}</summary>
+        <summary>{t('IDs', 'Kennungen')}</summary>
         <dl class="facts">
           {([[t('Trip', 'Fahrt'), trip.id], [t('Rider', 'Fahrgast'), trip.rider], [t('Driver', 'Fahrer'), trip.driver], [t('Trace', 'Trace'), trip.trace_id]] as const).map(
             ([name, id]) =>

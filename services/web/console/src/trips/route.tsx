@@ -69,10 +69,10 @@ export function DrivenWay({ trip, city }: { trip: Trip; city: City }) {
       <ul class="way">
         {legs?.map((leg) => (
           <li key={leg.from} data-with-rider={leg.with_rider}>
-            <b>{leg.with_rider ? t('With the rider', 'Mit dem Fahrgast') : t('To the rider', 'Zum Fahrgast')}</b> {distance(leg.distance_m)} {t('in', 'in')} {roughly((Date.parse(leg.until) - Date.parse(leg.from)) / 1000)}
+            <b>{leg.with_rider ? t('With the rider', 'Mit dem Fahrgast') : t('En route', 'Anfahrt')}</b> {distance(leg.distance_m)} {t('in', 'in')} {roughly((Date.parse(leg.until) - Date.parse(leg.from)) / 1000)}
           </li>
         ))}
-        {legs?.length === 0 && <li class="hint">{trip.driver ? t('The way was not recorded, or the recording is too old.', 'Der Weg wurde nicht aufgezeichnet, oder die Aufzeichnung ist zu alt.') : t('No driver has driven yet.', 'Noch kein Fahrer ist gefahren.')}</li>}
+        {legs?.length === 0 && <li class="hint">{trip.driver ? t('The route was not recorded, or the recording has expired.', 'Die Strecke wurde nicht aufgezeichnet, oder die Aufzeichnung ist zu alt.') : t('No route driven yet.', 'Noch kein Fahrer ist gefahren.')}</li>}
         {replay && trip.driver && (
           <li>
             <a href={replay}>{t('Replay this trip', 'Diese Fahrt ansehen')}</a>
@@ -117,7 +117,7 @@ class WayMap {
   private readonly map: MapLibreMap;
   private legs: readonly Leg[] = [];
   private fastest: readonly Place[] = [];
-  private readonly car = new Marker({ element: Object.assign(document.createElement('div'), { className: 'car-mark', title: t('The car', 'Das Auto') }) });
+  private readonly car = new Marker({ element: Object.assign(document.createElement('div'), { className: 'car-mark', title: t('The car', 'Der Wagen') }) });
   private isMoved = false;
   private readonly stop: () => void;
 

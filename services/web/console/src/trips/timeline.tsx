@@ -10,7 +10,7 @@ const BY_OPERATOR: Record<string, string> = {
   OfferMade: t('An operator offered it to a driver', 'Die Zentrale hat sie einem Fahrer angeboten'),
   TripStarted: t('An operator started it without the code', 'Die Zentrale hat sie ohne Code begonnen'),
   DestinationChanged: t('An operator changed the destination', 'Die Zentrale hat das Ziel geändert'),
-  TripReleased: t('An operator took it from the driver', 'Die Zentrale hat sie dem Fahrer genommen'),
+  TripReleased: t('An operator unassigned the driver', 'Die Zentrale hat sie dem Fahrer entzogen'),
 };
 
 export function Timeline({ events, zone }: { events: Schemas['EventView'][]; zone: string }) {

@@ -95,14 +95,14 @@ export function TripTrace({ trip }: { trip: string }) {
       {!trace && (
         <p>
           <button onClick={load} disabled={isLoading}>
-            {t('Show what each service did', 'Zeigen, was jeder Dienst getan hat')}
+            {t('Show the trace', 'Trace zeigen')}
           </button>
         </p>
       )}
       {problem && <p role="alert">{problem}</p>}
       {trace && (
         <p class="hint">
-          {trace.spans.length} {t('steps in', 'Schritte in')} {services.size} {t('services. Open a group to see its steps.', 'Diensten. Öffnen Sie eine Gruppe, um ihre Schritte zu sehen.')} {trace.left_out > 0 && t(`${trace.left_out} later steps are left out.`, `${trace.left_out} spätere Schritte fehlen.`)}
+          {trace.spans.length} {t('spans in', 'Spans in')} {services.size} {t('services. Open a group to see its spans.', 'Diensten. Öffnen Sie eine Gruppe, um ihre Spans zu sehen.')} {trace.left_out > 0 && t(`${trace.left_out} later spans are omitted.`, `${trace.left_out} spätere Spans fehlen.`)}
         </p>
       )}
       {groups.map((group) => (
@@ -123,17 +123,17 @@ function Steps({ group }: { group: Group }) {
         <span class="number">+{start < 1_000_000 ? short(start) : roughly(start / 1_000_000)}</span>
         <b>{shortName(first.name)}</b>
         <small>
-          {steps.length === 1 ? t('one step', 'ein Schritt') : t(`${steps.length} steps`, `${steps.length} Schritte`)}, {short(long)}
+          {steps.length === 1 ? t('1 span', '1 Span') : t(`${steps.length} spans`, `${steps.length} Spans`)}, {short(long)}
         </small>
         {failed > 0 && <span class="badge failed">{failed} {t('failed', 'fehlgeschlagen')}</span>}
       </summary>
-      <Scrolls label={t(`Steps of ${shortName(first.name)}`, `Schritte von ${shortName(first.name)}`)}>
+      <Scrolls label={t(`Spans of ${shortName(first.name)}`, `Spans von ${shortName(first.name)}`)}>
         <table>
           <thead>
             <tr>
               <th>{t('Service', 'Dienst')}</th>
-              <th>{t('Step', 'Schritt')}</th>
-              <th>{t('Took', 'Dauerte')}</th>
+              <th>{t('Span', 'Span')}</th>
+              <th>{t('Duration', 'Dauer')}</th>
             </tr>
           </thead>
           <tbody>

@@ -58,7 +58,7 @@ function useTrip({ id, city }: Props): Loaded<LoadedTrip> {
 }
 
 function Missing({ loaded: { problem, reload } }: { loaded: Loaded<LoadedTrip> }) {
-  if (problem?.status === 404 || problem?.status === 400) return <p role="alert">{t('There is no trip with this id.', 'Es gibt keine Fahrt mit dieser Kennung.')}</p>;
+  if (problem?.status === 404 || problem?.status === 400) return <p role="alert">{t('There is no trip with this ID.', 'Es gibt keine Fahrt mit dieser Kennung.')}</p>;
   return problem ? <Waiting problem={problem} reload={reload} /> : <Loading lines={10} />;
 }
 
@@ -110,7 +110,7 @@ export function TripBeside(props: Props) {
     <>
       <div class="card part trip-head">
         <h2>
-          <a href={`/console/trips/${id}`} title={t('Open the trip', 'Fahrt öffnen')}>
+          <a href={`/console/trips/${id}`} title={t('View trip', 'Fahrt öffnen')}>
             <TripTitle city={city.city} trip={trip} />
           </a>
         </h2>
@@ -148,12 +148,12 @@ function Parts({ loaded, city, changed, children }: { loaded: LoadedTrip; city: 
       <OfferedToFleet trip={trip} zone={zone} loads={loaded.loads} />
       {trip.note && <p class="note">{t(`Operator’s note: ${trip.note}`, `Notiz der Zentrale: ${trip.note}`)}</p>}
       {trip.is_payment_unconfirmed && !trip.ended_at && (
-        <p class="note">{t('The rider has not confirmed the card payment for their bank. Unless the ride is paid in the car, its price becomes their debt.', 'Der Fahrgast hat die Kartenzahlung bei seiner Bank nicht bestätigt. Wird die Fahrt nicht im Auto bezahlt, bleibt er ihren Preis schuldig.')}</p>
+        <p class="note">{t('The rider has not confirmed the card payment with their bank. Unless the ride is paid in the car, the fare becomes an outstanding balance.', 'Der Fahrgast hat die Kartenzahlung bei seiner Bank nicht bestätigt. Wird die Fahrt nicht im Wagen bezahlt, bleibt der Fahrpreis offen.')}</p>
       )}
       <div class="columns">
         <div class="stack">
           {children}
-          <Part title={t('The ride', 'Die Fahrt')}>
+          <Part title={t('Details', 'Details')}>
             <Ride trip={trip} city={city} isKept={isKept} />
             {!trip.ended_at && <ShareTrip id={trip.id} />}
             {trip.driver && !trip.is_street_ride && <Block key={trip.driver} trip={trip.id} />}
@@ -163,7 +163,7 @@ function Parts({ loaded, city, changed, children }: { loaded: LoadedTrip; city: 
               <PromisedDriver trip={trip} zone={zone} changed={changed} />
             </Part>
           )}
-          <Part title={t('What happened', 'Was passiert ist')}>
+          <Part title={t('Timeline', 'Verlauf')}>
             <Timeline events={events} zone={zone} />
           </Part>
           <Part title={t('Payment', 'Zahlung')} isLate>
@@ -171,7 +171,7 @@ function Parts({ loaded, city, changed, children }: { loaded: LoadedTrip; city: 
           </Part>
         </div>
         <div class="stack">
-          <Part title={t('The way', 'Der Weg')}>
+          <Part title={t('Route', 'Strecke')}>
             <DrivenWay key={trip.quote} trip={trip} city={city.city} />
           </Part>
           {trip.evidence && (
@@ -186,7 +186,7 @@ function Parts({ loaded, city, changed, children }: { loaded: LoadedTrip; city: 
               <WhyThisDriver key={trip.epoch} trip={trip.id} events={events} />
             </Part>
           )}
-          <Part title={t('Why this price', 'Warum dieser Preis')}>
+          <Part title={t('Fare breakdown', 'Fahrpreis im Detail')}>
             <WhyThisPrice trip={trip} zone={zone} />
           </Part>
         </div>

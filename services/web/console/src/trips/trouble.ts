@@ -26,7 +26,7 @@ export function needsAttention(trip: LiveTrip, now: number): Attention {
     case 'REQUESTED':
       return judge(waiting, LIMITS_MIN.search, trip.offers > 0 ? searchingAgain(trip.offers) : stateName(trip.state));
     case 'OFFERED':
-      return judge(waiting, LIMITS_MIN.search, trip.offers > 1 ? t(`Asking a driver, offer ${trip.offers}`, `Fahrer wird gefragt, Angebot ${trip.offers}`) : stateName(trip.state));
+      return judge(waiting, LIMITS_MIN.search, trip.offers > 1 ? t(`Offer ${trip.offers} pending`, `Fahrer wird gefragt, Angebot ${trip.offers}`) : stateName(trip.state));
     case 'EN_ROUTE': {
       const usual = judge(waiting, LIMITS_MIN.pickup, stateName(trip.state));
       return isLate(trip, now) ? { since: waiting, text: t('Driver is late', 'Fahrer verspätet sich'), level: usual.level || 1 } : usual;

@@ -9,11 +9,11 @@ import { useAction } from '../parts/use-action';
 const t = texts(
   {
     kind: 'Document',
-    other: 'Another document',
-    name: 'Name of the document',
+    other: 'Other document',
+    name: 'Document name',
     number: 'Number',
     expires: 'Valid until (empty if it does not expire)',
-    send: 'Send the document',
+    send: 'Submit document',
   },
   {
     kind: 'Dokument',

@@ -9,14 +9,14 @@ interface Obstacle {
 const t = texts(
   {
     DRIVER_NOT_APPLIED: 'You have not applied yet.',
-    DRIVER_NOT_APPROVED: 'Your application waits for approval.',
+    DRIVER_NOT_APPROVED: 'Your application is awaiting approval.',
     suspended: (reason: string) => `You are suspended: ${reason}`,
     VEHICLE_MISSING: 'You have no vehicle.',
-    VEHICLE_NOT_APPROVED: 'Your vehicle waits for approval.',
+    VEHICLE_NOT_APPROVED: 'Your vehicle is awaiting approval.',
     VEHICLE_TAKEN: 'Another driver has gone online with your vehicle. If you have it, go online again.',
     VEHICLE_ON_TRIP: 'Another driver is on a trip with your vehicle. Go online after that trip, or choose another vehicle.',
     missing: (document: string) => `Missing: ${document}`,
-    waits: (document: string) => `Waits for approval: ${document}`,
+    waits: (document: string) => `Awaiting approval: ${document}`,
     expired: (document: string) => `Expired: ${document}`,
     driving_licence: 'Driving licence',
     insurance: 'Insurance',

@@ -7,21 +7,21 @@ import { useAction } from '../parts/use-action';
 
 const t = texts(
   {
-    title: 'Account for payouts',
-    none: 'There is no account yet, so nothing can be paid to you.',
+    title: 'Payout account',
+    none: 'Add a bank account to receive payouts.',
     known: (holder: string, end: string) => `${holder}, number ending in ${end}`,
     change: 'Change the account',
-    enter: 'Enter an account',
-    holder: 'Account holder, as your bank writes it',
+    enter: 'Add an account',
+    holder: 'Account holder, as registered with your bank',
     other: 'My account has no IBAN',
-    country: 'Country, with two letters such as US',
+    country: 'Two-letter country code, such as US',
     bank: 'Bank code or routing number',
     number: 'Account number',
     save: 'Save',
     back: 'Back',
   },
   {
-    title: 'Konto für Auszahlungen',
+    title: 'Auszahlungskonto',
     none: 'Es gibt noch kein Konto. Darum kann Ihnen nichts ausgezahlt werden.',
     known: (holder, end) => `${holder}, Nummer endet auf ${end}`,
     change: 'Konto ändern',

@@ -8,13 +8,13 @@ const t = texts(
     title: 'Your rating',
     of: (stars: string) => `${stars} of 5 stars`,
     from: (count: number) => `The average of your last ${count} ratings.`,
-    few: 'Riders have rated you too rarely. The average appears after five ratings.',
+    few: 'Not enough ratings yet. Your average appears after five.',
   },
   {
     title: 'Ihre Bewertung',
     of: (stars) => `${stars} von 5 Sternen`,
     from: (count) => `Der Durchschnitt Ihrer letzten ${count} Bewertungen.`,
-    few: 'Fahrgäste haben Sie noch zu selten bewertet. Den Durchschnitt sehen Sie ab fünf Bewertungen.',
+    few: 'Noch zu wenige Bewertungen. Den Durchschnitt sehen Sie ab fünf.',
   },
 );
 

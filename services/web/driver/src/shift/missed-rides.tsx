@@ -11,19 +11,19 @@ import { driverProblem } from '../problems';
 
 const t = texts(
   {
-    title: 'Rides that others got',
+    title: 'Missed rides',
     text: 'Rides near you within the last hour, and why another driver got them.',
-    none: 'Nobody else got a ride near you.',
-    distance: (way: string, time: string) => `${way} from you, ${time} to drive`,
+    none: 'No missed rides near you.',
+    distance: (way: string, time: string) => `${way} away, ${time} drive`,
     FARTHER: (time: string) => `The other driver was only ${time} away.`,
-    OTHER_RIDE: () => 'You were chosen for another ride at the same time.',
-    SHORTER_IN_TOTAL: () => 'You were closer, but this way all waiting riders together waited less.',
+    OTHER_RIDE: () => 'You were matched with another ride at the same time.',
+    SHORTER_IN_TOTAL: () => 'You were closer, but this match gave all riders a shorter total wait.',
     QUEUE: () => 'The other driver was first at the rank.',
-    KEPT: () => 'Your car is kept for riders who need its equipment, and another one was near.',
-    NOT_TAKEN: () => 'You had declined this ride, missed its request or given it back.',
+    KEPT: () => 'Your car is reserved for riders who need its equipment, and another car was nearby.',
+    NOT_TAKEN: () => 'You had declined, missed or released this ride.',
   },
   {
-    title: 'Fahrten der anderen',
+    title: 'Entgangene Aufträge',
     text: 'Fahrten in Ihrer Nähe in der letzten Stunde, und warum jemand anders sie bekam.',
     none: 'Niemand anders bekam eine Fahrt in Ihrer Nähe.',
     distance: (way, time) => `${way} von Ihnen, ${time} Fahrt`,

@@ -21,11 +21,11 @@ const t = texts(
     least: 'You earn at least',
     pickup: 'Pickup',
     away: (time: string) => `${time} away`,
-    far: 'A long way',
+    far: 'Long pickup',
     ride: 'Ride',
     accept: 'Accept',
     decline: 'Decline',
-    lost: 'No connection. Your answer is sent as soon as it is back.',
+    lost: 'No connection. Your response is sent when you are back online.',
   },
   {
     title: 'Neuer Auftrag',

@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 import { texts } from '../../../shared/src/locale/texts';
 import { positionTime } from './position-time';
 
-const t = texts({ unknown: 'Your position is not known yet. Wait a moment.' }, { unknown: 'Ihr Standort ist noch nicht bekannt. Warten Sie einen Moment.' });
+const t = texts({ unknown: 'Your location is not known yet. Wait a moment.' }, { unknown: 'Ihr Standort ist noch nicht bekannt. Warten Sie einen Moment.' });
 
 export interface Position {
   lat: number;

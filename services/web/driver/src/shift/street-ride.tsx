@@ -7,8 +7,8 @@ import type { Shift } from './shift';
 import { useAction } from '../parts/use-action';
 
 const t = texts(
-  { title: 'Ride from the street', question: 'Is the passenger in the car? The ride begins here and now.', start: 'Start the ride' },
-  { title: 'Fahrt ohne Auftrag', question: 'Sitzt der Fahrgast im Auto? Die Fahrt beginnt hier und jetzt.', start: 'Fahrt beginnen' },
+  { title: 'Street hail', question: 'Is the passenger on board? The ride starts here.', start: 'Start the ride' },
+  { title: 'Einsteiger', question: 'Sitzt der Fahrgast im Wagen? Die Fahrt beginnt hier und jetzt.', start: 'Fahrt beginnen' },
 );
 
 export function StreetRide({ shift }: { shift: Shift }) {

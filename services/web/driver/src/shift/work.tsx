@@ -8,13 +8,13 @@ import type { Shift } from './shift';
 
 const t = texts(
   {
-    ONLINE: (left: string) => `You can be online for ${left} more.`,
-    DRIVING: (left: string) => `You can drive for ${left} more. Then you need a rest.`,
-    reached: 'Your working time is over. You get no more requests.',
-    continue: (time: string) => `If you go offline now, you get requests again from ${time}.`,
-    first: (place: string) => `${place}: you get the next ride.`,
+    ONLINE: (left: string) => `You have ${left} of online time left.`,
+    DRIVING: (left: string) => `You have ${left} of driving time left before a break.`,
+    reached: 'You have reached your working time limit and will receive no more requests.',
+    continue: (time: string) => `If you go offline now, you can receive requests again from ${time}.`,
+    first: (place: string) => `${place}: you are first in the queue.`,
     before: (place: string, count: number) => (count === 1 ? `${place}: 1 driver is before you.` : `${place}: ${count} drivers are before you.`),
-    away: (place: string, time: string) => `${place}: you are not at the rank. Your place is kept until ${time}.`,
+    away: (place: string, time: string) => `${place}: you have left the rank. Your place is held until ${time}.`,
   },
   {
     ONLINE: (left) => `Sie können noch ${left} online sein.`,

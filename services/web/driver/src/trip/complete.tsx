@@ -15,11 +15,11 @@ import { useAction } from '../parts/use-action';
 
 const t = texts(
   {
-    shown: (currency: string) => `Amount on the taximeter (${currency})`,
+    shown: (currency: string) => `Meter amount (${currency})`,
     estimate: (sum: string) => `The estimate was ${sum}.`,
-    soFar: 'Price so far',
-    estimated: (distance: string) => `Positions are missing, so ${distance} are estimated along the streets.`,
-    costs: 'Toll and other costs',
+    soFar: 'Fare so far',
+    estimated: (distance: string) => `GPS data is missing, so ${distance} of the route is estimated.`,
+    costs: 'Tolls and extras',
     toll: 'Toll',
     atMost: (sum: string) => `At most ${sum}`,
     wrongCost: (name: string, sum: string) => `${name}: enter an amount of at most ${sum}.`,
@@ -35,7 +35,7 @@ const t = texts(
     shown: (currency) => `Betrag auf dem Taxameter (${currency})`,
     estimate: (sum) => `Geschätzt waren ${sum}.`,
     soFar: 'Preis bisher',
-    estimated: (distance) => `Es fehlen Positionen. ${distance} sind deshalb entlang der Straßen geschätzt.`,
+    estimated: (distance) => `Es fehlen GPS-Daten. ${distance} sind deshalb entlang der Straßen geschätzt.`,
     costs: 'Maut und Auslagen',
     toll: 'Maut',
     atMost: (sum) => `Höchstens ${sum}`,
@@ -44,7 +44,7 @@ const t = texts(
     completeHere: (distance) => `Sie sind noch ${distance} vom Ziel entfernt. Die Fahrt hier beenden?`,
     byCard: 'Der Fahrgast zahlt mit Karte',
     charge: 'Geben Sie diesen Betrag am Kartenterminal ein',
-    paid: 'Mit Karte im Auto bezahlt',
+    paid: 'Mit Karte im Wagen bezahlt',
     cash: (sum) => `Doch bar: ${sum}`,
     back: 'Zurück',
   },

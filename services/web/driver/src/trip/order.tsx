@@ -12,7 +12,7 @@ const t = texts(
     stops: 'Stops',
     stop: 'Stop',
     wait: (time: string) => `Stop with a wait of ${time}`,
-    open: 'The passenger says where to',
+    open: 'Ask the passenger for the destination',
   },
   {
     passengers: (count) => `${count} Fahrgäste`,

@@ -9,9 +9,9 @@ import { useAction } from '../parts/use-action';
 const t = texts(
   {
     show: 'Receipt for the passenger',
-    waiting: 'The receipt is being written…',
+    waiting: 'Preparing the receipt…',
     late: 'The receipt is not ready yet. Try again in a moment.',
-    scan: 'The passenger scans this code with the camera of their phone.',
+    scan: 'The passenger scans this code with their phone camera.',
     code: 'QR code of the receipt',
     open: 'Open the receipt',
   },

@@ -4,7 +4,7 @@ import { texts } from '../../../shared/src/locale/texts';
 const t = texts(
   {
     title: 'Note to the driver',
-    hint: 'Only drivers who get your ride read it.',
+    hint: 'Only drivers who are offered your ride see it.',
     example: 'At the back entrance, two bags',
     left: (count: number) => (count === 1 ? '1 character left' : `${count} characters left`),
   },

@@ -9,7 +9,7 @@ import { change, chooseNeeds, needs, plan } from './plan';
 import { t as common } from '../texts';
 
 const t = texts(
-  { passengers: 'People', luggage: 'Pieces of luggage', needs: 'What the car must offer', forOther: 'For somebody else', way: 'Stops and entrances' },
+  { passengers: 'People', luggage: 'Bags', needs: 'Vehicle requirements', forOther: 'For someone else', way: 'Stops and entrances' },
   { passengers: 'Personen', luggage: 'Gepäckstücke', needs: 'Was der Wagen bieten muss', forOther: 'Für jemand anderen', way: 'Halte und Eingänge' },
 );
 

@@ -6,16 +6,16 @@ import { change, plan } from './plan';
 const t = texts(
   {
     who: 'Who is the ride for?',
-    name: 'Name of the passenger',
-    phone: 'Their phone, if they have one',
-    hint: 'The driver asks for this name. With a number, the passenger gets the plate as a text message. You pay.',
+    name: 'Passenger name',
+    phone: 'Passenger phone (optional)',
+    hint: 'The driver asks for this name. If you add a number, the passenger gets the plate by SMS. You pay.',
     use: 'Use this passenger',
     me: 'It is for me',
   },
   {
     who: 'Für wen ist die Fahrt?',
     name: 'Name des Fahrgasts',
-    phone: 'Telefon, falls vorhanden',
+    phone: 'Telefon des Fahrgasts (optional)',
     hint: 'Der Fahrer fragt nach diesem Namen. Mit einer Nummer bekommt der Fahrgast das Kennzeichen als SMS. Sie bezahlen.',
     use: 'Übernehmen',
     me: 'Sie ist für mich',

@@ -5,7 +5,7 @@ import { amount } from '../../../shared/src/locale/local';
 import { texts } from '../../../shared/src/locale/texts';
 import type { Quote } from './quotes';
 
-const t = texts({ title: 'What the price includes' }, { title: 'Was der Preis enthält' });
+const t = texts({ title: 'Fare breakdown' }, { title: 'Was der Preis enthält' });
 
 /** It has its place before the price is there, so that nothing moves. */
 export function PriceLines({ city, quote }: { city: City; quote: Quote | undefined }) {

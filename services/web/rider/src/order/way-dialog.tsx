@@ -14,10 +14,10 @@ const t = texts(
     note: 'Note',
     example: 'Ring twice',
     wait: 'The car waits',
-    noWait: 'Only a moment',
+    noWait: 'Brief stop',
     remove: 'Remove the stop',
     add: 'Add a stop',
-    hint: 'Entrances and notes stay with the place for your next ride.',
+    hint: 'Entrances and notes are saved with the place for your next ride.',
     done: 'Done',
   },
   {

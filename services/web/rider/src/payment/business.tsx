@@ -13,7 +13,7 @@ import './business-problems';
 type Customer = Schemas['OrderFormView'];
 
 const t = texts(
-  { kind: 'Who pays', own: 'Private', business: 'Business', title: 'Business ride', customer: 'Company', use: 'Ride on this account', pays: (name: string) => `${name} pays` },
+  { kind: 'Who pays', own: 'Personal', business: 'Business', title: 'Business ride', customer: 'Company', use: 'Ride on this account', pays: (name: string) => `${name} pays` },
   { kind: 'Wer bezahlt', own: 'Privat', business: 'Geschäftlich', title: 'Geschäftliche Fahrt', customer: 'Unternehmen', use: 'Auf diese Rechnung fahren', pays: (name) => `${name} bezahlt` },
 );
 

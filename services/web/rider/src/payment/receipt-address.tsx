@@ -9,14 +9,14 @@ import { Icon } from '../parts/icon';
 const t = texts(
   {
     title: 'Receipts by e-mail',
-    none: 'You get none. Receipts are always in this app.',
+    none: 'E-mail receipts are off. You can always find receipts in this app.',
     unconfirmed: (address: string) => `Enter the code that we have sent to ${address}.`,
     address: 'E-mail address',
     send: 'Send me a code',
     code: 'Code from the e-mail',
     confirm: 'Confirm the address',
     other: 'Use another address',
-    remove: 'Send no more receipts',
+    remove: 'Stop sending receipts',
   },
   {
     title: 'Quittungen per E-Mail',

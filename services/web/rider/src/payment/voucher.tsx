@@ -8,8 +8,8 @@ import { change } from '../order/plan';
 import './business-problems';
 
 const t = texts(
-  { have: 'I have a voucher', code: 'Code of the voucher', use: 'Use the voucher', otherCity: 'This voucher is for another city.' },
-  { have: 'Ich habe einen Gutschein', code: 'Code des Gutscheins', use: 'Gutschein einlösen', otherCity: 'Dieser Gutschein gilt in einer anderen Stadt.' },
+  { have: 'I have a voucher', code: 'Voucher code', use: 'Use the voucher', otherCity: 'This voucher is for another city.' },
+  { have: 'Ich habe einen Gutschein', code: 'Gutscheincode', use: 'Gutschein einlösen', otherCity: 'Dieser Gutschein gilt in einer anderen Stadt.' },
 );
 
 const focus = (input: HTMLInputElement | null) => input?.focus();

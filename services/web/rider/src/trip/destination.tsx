@@ -21,16 +21,16 @@ const t = texts(
   {
     title: 'New destination',
     whole: 'This is the price of the whole ride.',
-    before: (price: string) => ` Until now: ${price}.`,
-    use: 'Go there',
-    keep: 'Change nothing',
+    before: (price: string) => ` Previously: ${price}.`,
+    use: 'Confirm destination',
+    keep: 'Keep the destination',
   },
   {
     title: 'Neues Ziel',
     whole: 'Das ist der Preis der ganzen Fahrt.',
     before: (price) => ` Bisher: ${price}.`,
-    use: 'Dorthin fahren',
-    keep: 'Nichts ändern',
+    use: 'Ziel übernehmen',
+    keep: 'Ziel behalten',
   },
 );
 

@@ -10,9 +10,9 @@ const t = texts(
   {
     share: 'Share my ride',
     title: 'Follow my ride',
-    hint: 'Everybody with this link sees the car on a map, until half an hour after the ride.',
+    hint: 'Anyone with this link can see the car on a map until half an hour after the ride.',
     copy: 'Copy',
-    copied: 'The link is copied.',
+    copied: 'Link copied.',
     marked: 'This browser cannot copy it for you. The link is selected, so that you can copy it.',
   },
   {

@@ -17,7 +17,7 @@ const t = texts(
   {
     otherTip: 'Other amount',
     tipIn: (currency: string) => `Tip in ${currency}`,
-    giveTip: 'Give the tip',
+    giveTip: 'Add tip',
     NO_CARD: 'To tip in the app, add a card first.',
     TIP_AMOUNT_INVALID: 'A card cannot be charged this amount. Check it, or enter a higher one.',
     TIP_TOO_LARGE: 'This tip is too high for this ride. Check the amount.',

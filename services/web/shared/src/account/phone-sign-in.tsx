@@ -22,7 +22,7 @@ const AGAIN_AFTER_S = 30;
 const t = texts(
   {
     phone: 'Your phone number',
-    phoneHint: 'We send you a code by text message.',
+    phoneHint: 'We will send you a code by SMS.',
     next: 'Continue',
     title: 'Enter the code',
     sentTo: (phone: string) => `We have sent it to ${phone}.`,
@@ -31,8 +31,8 @@ const t = texts(
     againIn: (s: number) => `Send another code in ${s} s`,
     sentAgain: 'We have sent another code.',
     change: 'Change the number',
-    countryCode: 'This number is not complete. Begin with the country code, such as +1 or +49.',
-    otherRole: 'Somebody is signed in to another hexcab app in this browser. Signing in here signs them out there.',
+    countryCode: 'This number is incomplete. Begin with the country code, such as +1 or +49.',
+    otherRole: 'Someone is signed in to another hexcab app in this browser. Signing in here will sign them out.',
   },
   {
     phone: 'Ihre Telefonnummer',

@@ -5,7 +5,7 @@ import { askTestCity } from '../gateway/visit';
 import './test-code.css';
 
 const t = texts(
-  { why: 'This test city sends no texts. Your code:', use: 'Use this code' },
+  { why: 'This test city sends no SMS. Your code:', use: 'Use this code' },
   { why: 'Diese Teststadt sendet keine SMS. Ihr Code:', use: 'Diesen Code verwenden' },
 );
 

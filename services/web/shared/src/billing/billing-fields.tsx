@@ -3,8 +3,8 @@ import { centreText, COST_CENTRE, fieldName, fitsPattern, type BillingDetails, t
 import { texts } from '../locale/texts';
 
 const t = texts(
-  { centre: 'Cost centre', choose: 'Choose…', optional: (label: string) => `${label} (optional)`, like: (example: string) => `Write it like ${example}.` },
-  { centre: 'Kostenstelle', choose: 'Wählen…', optional: (label) => `${label} (freiwillig)`, like: (example) => `Schreiben Sie es wie ${example}.` },
+  { centre: 'Cost centre', choose: 'Choose…', optional: (label: string) => `${label} (optional)`, like: (example: string) => `Use the format ${example}.` },
+  { centre: 'Kostenstelle', choose: 'Wählen…', optional: (label) => `${label} (optional)`, like: (example) => `Schreiben Sie es wie ${example}.` },
 );
 
 export function BillingFields({ form, before }: { form: OrderForm; before?: BillingDetails | undefined }) {

@@ -22,7 +22,7 @@ const t = texts(
     notAfter: (max: string) => `Choose ${max} or earlier.`,
     tooShort: (min: number) => `Enter at least ${min} characters.`,
     tooLong: (max: number) => `Enter at most ${max} characters.`,
-    wrong: 'This value does not fit here. Check it.',
+    wrong: 'This value is not valid. Check it.',
   },
   {
     missing: 'Füllen Sie dieses Feld aus.',

@@ -15,7 +15,7 @@ const t = texts(
     name: 'Connection',
     seconds: (s: number) => `No data for ${s} s`,
     minutes: (min: number) => `No data for ${min} min`,
-    part: 'A part of this page is out of date.',
+    part: 'Part of this page is out of date.',
     again: 'Try now',
   },
   {

@@ -11,7 +11,7 @@ import './map.css';
 export type { Insets, Mark } from './small-map';
 
 const t = texts(
-  { map: 'Map', unloaded: 'The map could not be loaded.', unable: 'This browser cannot show the map. Everything else works.', again: 'Load again' },
+  { map: 'Map', unloaded: 'The map could not be loaded.', unable: 'This browser cannot show the map. Everything else works.', again: 'Reload' },
   { map: 'Karte', unloaded: 'Die Karte konnte nicht geladen werden.', unable: 'Dieser Browser kann die Karte nicht zeigen. Alles andere funktioniert.', again: 'Neu laden' },
 );
 

@@ -7,7 +7,7 @@ import { Problem } from './problem';
 import { texts } from '../locale/texts';
 
 const t = texts(
-  { loading: 'Loading', failed: 'This part could not be loaded. Check your network.' },
+  { loading: 'Loading', failed: 'This section could not be loaded. Check your network.' },
   { loading: 'Wird geladen', failed: 'Dieser Teil konnte nicht geladen werden. Prüfen Sie Ihr Netz.' },
 );
 

@@ -5,8 +5,8 @@ import { UnreadablePhoto } from './prepare';
 
 const t = texts(
   {
-    unreadable: 'This file is not a picture that the browser can open. Choose a JPEG, PNG or WebP file. For a PDF, take a screenshot of it.',
-    OFFLINE: 'The photo was not sent, because there is no connection. It is sent when the network is back.',
+    unreadable: 'The browser cannot open this file as an image. Choose a JPEG, PNG or WebP file. For a PDF, take a screenshot of it.',
+    OFFLINE: 'The photo was not sent because there is no connection. It will be sent when you are back online.',
     REQUEST_TIMEOUT: 'The connection is too slow for this photo. Try again where the network is better.',
     BODY_TOO_LARGE: 'This photo is too large. Choose a smaller one.',
     TOO_MANY_PHOTOS: 'There are too many photos. Delete one first.',

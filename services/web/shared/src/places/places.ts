@@ -7,14 +7,14 @@ export type FoundPlace = Schemas['PlaceView'];
 
 const t = texts(
   {
-    number: (number: string) => `No. ${number} is not known; this is the nearest`,
+    number: (number: string) => `No. ${number} not found; this is the nearest`,
     words: (words: string) => `Partial match: “${words}” is not on the map here`,
     estimated: 'Approximate location',
   },
   {
     number: (number) => `Nr. ${number} ist nicht bekannt; dies liegt am nächsten`,
     words: (words) => `Teiltreffer: „${words}“ gibt es hier nicht auf der Karte`,
-    estimated: 'Zwischen den Nachbarn geschätzt',
+    estimated: 'Ungefähre Lage',
   },
 );
 

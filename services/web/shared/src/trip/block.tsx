@@ -6,9 +6,9 @@ import { texts } from '../locale/texts';
 
 const t = texts(
   {
-    rider: 'Not this driver again',
-    driver: 'Not this rider again',
-    blocked: 'You will not meet again. They are not told about it.',
+    rider: 'Block this driver',
+    driver: 'Block this rider',
+    blocked: 'You will not be matched again. They are not notified.',
   },
   {
     rider: 'Diesen Fahrer nicht mehr',

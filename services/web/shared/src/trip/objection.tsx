@@ -7,21 +7,21 @@ import { texts } from '../locale/texts';
 
 const t = texts(
   {
-    open: 'Something is wrong with the amount',
+    open: 'Dispute this charge',
     question: 'What went wrong?',
-    hint: 'The office checks the times and positions of the trip, and answers you here.',
+    hint: 'The office will check the trip’s times and GPS data, and respond here.',
     send: 'Send',
-    sent: 'The office checks your objection.',
-    accepted: (sum: string) => `Your objection was accepted. You get ${sum}.`,
-    rejected: 'The amount stays as it is.',
+    sent: 'The office is reviewing your dispute.',
+    accepted: (sum: string) => `Your dispute was accepted. You will receive ${sum}.`,
+    rejected: 'The charge is unchanged.',
   },
   {
-    open: 'Mit dem Betrag stimmt etwas nicht',
+    open: 'Betrag reklamieren',
     question: 'Was ist schiefgegangen?',
-    hint: 'Die Zentrale prüft die Zeiten und Positionen der Fahrt und antwortet Ihnen hier.',
+    hint: 'Die Zentrale prüft die Zeiten und GPS-Daten der Fahrt und antwortet Ihnen hier.',
     send: 'Absenden',
-    sent: 'Die Zentrale prüft Ihren Einspruch.',
-    accepted: (sum) => `Ihr Einspruch war erfolgreich. Sie bekommen ${sum}.`,
+    sent: 'Die Zentrale prüft Ihre Reklamation.',
+    accepted: (sum) => `Ihre Reklamation war erfolgreich. Sie bekommen ${sum}.`,
     rejected: 'Der Betrag bleibt, wie er ist.',
   },
 );

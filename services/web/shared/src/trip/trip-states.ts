@@ -10,12 +10,12 @@ export const ENDED_STATES: readonly TripState[] = ['COMPLETED', 'CANCELLED', 'EX
 
 const names = texts<Record<TripState, string>>(
   {
-    SCHEDULED: 'Booked for later',
+    SCHEDULED: 'Pre-booked',
     REQUESTED: 'Finding a driver',
-    OFFERED: 'Asking a driver',
+    OFFERED: 'Offer pending',
     EN_ROUTE: 'Driver on the way',
     ARRIVED: 'Driver at the pickup',
-    IN_PROGRESS: 'On the ride',
+    IN_PROGRESS: 'Passenger on board',
     COMPLETED: 'Completed',
     CANCELLED: 'Cancelled',
     EXPIRED: 'No driver found',

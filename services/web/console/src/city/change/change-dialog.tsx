@@ -47,7 +47,7 @@ export function ChangeDialog({ title, action, edit, missing = '', canWait = fals
   const isDated = from === undefined || from > file.today;
   // A date must never be dropped silently: the operator would change today's prices by mistake.
   const cannotWait = from !== undefined && edit?.type === 'set_values' && edit.values.some(({ key }) => !key.includes('.fare.'));
-  const advice = cannotWait ? t('Only amounts and times of a fare can count from a later day. Save the other changes separately.', 'Nur Beträge und Zeiten eines Fahrpreises können ab einem späteren Tag gelten. Speichern Sie die anderen Änderungen getrennt.') : missing;
+  const advice = cannotWait ? t('Only a fare’s amounts and times can be scheduled for a later date. Save the other changes separately.', 'Nur Beträge und Zeiten eines Fahrpreises können ab einem späteren Tag gelten. Speichern Sie die anderen Änderungen getrennt.') : missing;
   const change = edit && isDated && !cannotWait ? { city: rules.city, version, edit, ...(from && { from }) } : undefined;
   const asked = JSON.stringify(change ?? null);
   const isOutdated = !isBusy && file.version !== version;
@@ -60,11 +60,11 @@ export function ChangeDialog({ title, action, edit, missing = '', canWait = fals
     try {
       if (file.is_writable) {
         await post('/v1/operator/rules/changes', change);
-        say(from ? t(`Saved. It counts from ${dateInWords(from)}.`, `Gespeichert. Es gilt ab ${dateInWords(from)}.`) : t('Saved. It counts in a few seconds.', 'Gespeichert. Es gilt in wenigen Sekunden.'));
+        say(from ? t(`Saved. Effective from ${dateInWords(from)}.`, `Gespeichert. Es gilt ab ${dateInWords(from)}.`) : t('Saved. It takes effect in a few seconds.', 'Gespeichert. Es gilt in wenigen Sekunden.'));
         saved();
       } else {
         saveFile(new Blob([(await previewOf(change)).text], { type: 'application/toml' }), 'city.toml');
-        say(t('The prices change when this file replaces city.toml in the city’s folder.', 'Die Preise ändern sich, wenn diese Datei city.toml im Ordner der Stadt ersetzt.'));
+        say(t('The prices change when this file replaces city.toml in the city directory.', 'Die Preise ändern sich, wenn diese Datei city.toml im Ordner der Stadt ersetzt.'));
       }
       dialog.current?.close();
     } catch (error) {
@@ -85,10 +85,10 @@ export function ChangeDialog({ title, action, edit, missing = '', canWait = fals
           {failure && !isOutdated && <p role="alert">{failure}</p>}
           {isOutdated && (
             <p role="alert">
-              {t('The rules were changed in the meantime. The history shows how.', 'Die Regeln wurden inzwischen geändert. Der Verlauf zeigt, wie.')}
+              {t('Someone else has changed the rules. See the history for details.', 'Die Regeln wurden inzwischen geändert. Der Verlauf zeigt, wie.')}
               {file.version && edit && INDEPENDENT.has(edit.type) && (
                 <button type="button" onClick={() => setVersion(file.version ?? '')}>
-                  {t('Go on with the new rules', 'Mit den neuen Regeln weitermachen')}
+                  {t('Continue with the new rules', 'Mit den neuen Regeln weitermachen')}
                 </button>
               )}
             </p>
@@ -112,14 +112,14 @@ export function ChangeDialog({ title, action, edit, missing = '', canWait = fals
 function StartField({ today, day, change }: { today: string; day: string | undefined; change: (day: string | undefined) => void }) {
   const tomorrow = daysAfter(today, 1);
   return (
-    <div class="change-start" role="radiogroup" aria-label={t('When it counts', 'Ab wann es gilt')}>
+    <div class="change-start" role="radiogroup" aria-label={t('Effective date', 'Gültig ab')}>
       <label class="choice">
-        <input type="radio" name="start" checked={day === undefined} onChange={() => change(undefined)} /> {t('At once', 'Sofort')}
+        <input type="radio" name="start" checked={day === undefined} onChange={() => change(undefined)} /> {t('Immediately', 'Sofort')}
       </label>
       <label class="choice">
-        <input type="radio" name="start" checked={day !== undefined} onChange={() => change(tomorrow)} /> {t('From a later day', 'Ab einem späteren Tag')}
+        <input type="radio" name="start" checked={day !== undefined} onChange={() => change(tomorrow)} /> {t('On a later date', 'Ab einem späteren Tag')}
       </label>
-      {day !== undefined && <input type="date" aria-label={t('First day', 'Erster Tag')} required min={tomorrow} max="2999-12-31" value={day} onInput={(event) => change(event.currentTarget.value)} />}
+      {day !== undefined && <input type="date" aria-label={t('Start date', 'Erster Tag')} required min={tomorrow} max="2999-12-31" value={day} onInput={(event) => change(event.currentTarget.value)} />}
     </div>
   );
 }

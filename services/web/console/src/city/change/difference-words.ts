@@ -44,7 +44,7 @@ function changedTariff(old: Tariff, tariff: Tariff, rules: SavedRules): Line {
   const only = (one: Tariff, other: Tariff) => joined(...parts(one).filter((part, at) => part !== parts(other)[at]));
   const subject = t(`Tariff “${tariff.name}”`, `Tarif „${tariff.name}“`);
   if (only(old, tariff)) return { subject, before: only(old, tariff), after: only(tariff, old), note: periodInWords(tariff) };
-  const period = (one: Tariff) => periodInWords(one) || t('without an end', 'ohne Ende');
+  const period = (one: Tariff) => periodInWords(one) || t('no end date', 'ohne Ende');
   return { subject, before: period(old), after: period(tariff) };
 }
 
@@ -59,11 +59,11 @@ function tariffLines({ added_tariffs: added, removed_tariffs: removed }: Schemas
     if (at >= 0) return changedTariff(older.splice(at, 1)[0]!, tariff, rules);
     return { subject: t(`New tariff “${tariff.name}”`, `Neuer Tarif „${tariff.name}“`), after: effectInWords(tariff, rules.currency), note: when(tariff) };
   });
-  const gone = older.map((old) => ({ subject: t(`Without the tariff “${old.name}”`, `Ohne den Tarif „${old.name}“`), before: effectInWords(old, rules.currency), note: when(old) }));
+  const gone = older.map((old) => ({ subject: t(`Tariff “${old.name}” removed`, `Tarif „${old.name}“ entfernt`), before: effectInWords(old, rules.currency), note: when(old) }));
   return [...lines, ...gone];
 }
 
 export function differenceLines(differences: Schemas['RuleDifferences'], rules: SavedRules): Line[] {
-  const order = differences.is_reordered ? [{ subject: t('The tariffs have another order', 'Die Tarife haben eine andere Reihenfolge') }] : [];
+  const order = differences.is_reordered ? [{ subject: t('Tariffs reordered', 'Reihenfolge der Tarife geändert') }] : [];
   return [...tariffLines(differences, rules), ...order, ...valueLines(differences.values, rules)];
 }

@@ -58,15 +58,15 @@ export function RulesHistory({ rules, timeZone, saved }: { rules: SavedRules; ti
             <li key={number}>
               <div class="part-head">
                 <span>
-                  <b>{who(operator)}</b> <span class="hint">{clockTime(at, timeZone, 'date')}</span> {undoes != null && <span class="badge">{t('An undo', 'Rücknahme')}</span>}
+                  <b>{who(operator)}</b> <span class="hint">{clockTime(at, timeZone, 'date')}</span> {undoes != null && <span class="badge">{t('Reverted', 'Rücknahme')}</span>}
                 </span>
                 {canChange(rules) && (
                   <button class="quiet more" onClick={() => setUndone({ number, isNewest: place === 0 })}>
-                    {place === 0 ? t('Undo…', 'Rückgängig…') : t('Go back to before this…', 'Zum Stand davor…')}
+                    {place === 0 ? t('Undo…', 'Rückgängig…') : t('Revert to before this…', 'Zum Stand davor…')}
                   </button>
                 )}
               </div>
-              {lines.length > 0 ? <Lines lines={lines} /> : <p class="hint">{t('No price and no rule.', 'Kein Preis und keine Regel.')}</p>}
+              {lines.length > 0 ? <Lines lines={lines} /> : <p class="hint">{t('No prices or rules changed.', 'Keine Preise oder Regeln geändert.')}</p>}
             </li>
           );
         })}

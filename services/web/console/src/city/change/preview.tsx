@@ -67,7 +67,7 @@ export function Preview({ preview, rules, missing }: { preview: ReturnType<typeo
       {!result && !isLoading && (
         <div>
           <h3>{t('Preview', 'Vorschau')}</h3>
-          <p class="hint">{problem ? t('There is none for this change.', 'Für diese Änderung gibt es keine.') : missing}</p>
+          <p class="hint">{problem ? t('No preview is available for this change.', 'Für diese Änderung gibt es keine Vorschau.') : missing}</p>
         </div>
       )}
       {!result && isLoading && <Loading />}
@@ -100,8 +100,8 @@ function Effects({ result, rules, length, setLength }: { result: Result; rules: 
       {examples.length > 0 && (
         <div>
           <div class="part-head">
-            <h3>{t('What a ride costs', 'Was eine Fahrt kostet')}</h3>
-            <select aria-label={t('Length of the ride', 'Länge der Fahrt')} value={length} onChange={(event) => setLength(Number(event.currentTarget.value))}>
+            <h3>{t('Sample fares', 'Beispielpreise')}</h3>
+            <select aria-label={t('Ride length', 'Fahrtlänge')} value={length} onChange={(event) => setLength(Number(event.currentTarget.value))}>
               {lengths().map((ride, at) => (
                 <option key={ride.distance_m} value={at}>
                   {longDistance(ride.distance_m)}, {roughly(ride.duration_s)}
@@ -129,17 +129,17 @@ function Effects({ result, rules, length, setLength }: { result: Result; rules: 
       )}
       {examples.length > 0 && <RecentRides sums={recent} amount={amount} />}
       <div>
-        <h3>{t('What changes', 'Was sich ändert')}</h3>
-        {lines.length > 0 ? <Lines lines={lines} /> : <p class="hint">{t('No price and no rule.', 'Kein Preis und keine Regel.')}</p>}
+        <h3>{t('Changes', 'Änderungen')}</h3>
+        {lines.length > 0 ? <Lines lines={lines} /> : <p class="hint">{t('No prices or rules changed.', 'Keine Preise oder Regeln geändert.')}</p>}
       </div>
-      {needsRestart && <p class="change-warning">{t('Rules about where idle drivers wait count after the next restart of dispatch.', 'Regeln, wo freie Fahrer warten, gelten nach dem nächsten Neustart der Disposition.')}</p>}
-      {examples.length > 0 && <p class="hint">{t('Rides that are already booked keep their price.', 'Schon bestellte Fahrten behalten ihren Preis.')}</p>}
+      {needsRestart && <p class="change-warning">{t('Repositioning rules take effect when the dispatch service restarts.', 'Regeln, wo freie Fahrer warten, gelten nach dem nächsten Neustart der Disposition.')}</p>}
+      {examples.length > 0 && <p class="hint">{t('Existing bookings keep their price.', 'Schon bestellte Fahrten behalten ihren Preis.')}</p>}
     </>
   );
 }
 
 function RecentRides({ sums, amount }: { sums: Result['recent_rides']; amount: (minor: number) => string }) {
-  if (!sums) return <p class="hint">{t('The recent rides cannot be read at the moment.', 'Die letzten Fahrten können gerade nicht gelesen werden.')}</p>;
+  if (!sums) return <p class="hint">{t('Recent rides could not be loaded.', 'Die letzten Fahrten können gerade nicht gelesen werden.')}</p>;
   if (sums.count === 0) return <p class="hint">{t('There are no completed rides to compare yet.', 'Es gibt noch keine beendeten Fahrten zum Vergleich.')}</p>;
   const { count, dearer_count: dearer, cheaper_count: cheaper } = sums;
   const line = (subject: string, before: number, after: number) => {
@@ -151,7 +151,7 @@ function RecentRides({ sums, amount }: { sums: Result['recent_rides']; amount: (
     <div>
       <h3>{count === 1 ? t('Your last ride', 'Ihre letzte Fahrt') : t(`Your last ${count} rides`, `Ihre letzten ${count} Fahrten`)}</h3>
       <Lines lines={[line(t('Riders pay', 'Fahrgäste zahlen'), sums.before_minor, sums.after_minor), line(t('Drivers earn', 'Fahrer verdienen'), sums.drivers_before_minor, sums.drivers_after_minor)]} />
-      <p class="hint">{t(`More expensive: ${dearer}. Cheaper: ${cheaper}. Each at its weekday and time, without high demand.`, `Teurer: ${dearer}. Billiger: ${cheaper}. Jede an ihrem Wochentag und zu ihrer Zeit, ohne hohe Nachfrage.`)}</p>
+      <p class="hint">{t(`More expensive: ${dearer}. Cheaper: ${cheaper}. Each is priced for its weekday and time, without surge.`, `Teurer: ${dearer}. Billiger: ${cheaper}. Jede an ihrem Wochentag und zu ihrer Zeit, ohne hohe Nachfrage.`)}</p>
     </div>
   );
 }

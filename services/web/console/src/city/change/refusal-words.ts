@@ -8,7 +8,7 @@ import { valueInWords } from '../words';
 /** The checks of `city.toml` name a rule by its key, and its limits in the unit of the file. */
 function invalidValue(detail: string, currency: string): string | undefined {
   if (detail.includes('are no hours')) return t('The hours must begin and end at different times.', 'Beginn und Ende der Uhrzeit müssen verschieden sein.');
-  if (detail.includes('must not be before `from`')) return t('The last day of the tariff is before its first day.', 'Der letzte Tag des Tarifs liegt vor seinem ersten Tag.');
+  if (detail.includes('must not be before `from`')) return t('The tariff’s end date is before its start date.', 'Der letzte Tag des Tarifs liegt vor seinem ersten Tag.');
   if (detail.includes('one entry for each distance')) return t('Two prices begin at the same distance.', 'Zwei Preise beginnen bei derselben Strecke.');
   const [, given, least, most] = /^(.+?) must be (\d+) to (\d+)/.exec(detail) ?? [];
   if (!given || !least || !most) return undefined;
@@ -22,12 +22,12 @@ function invalidValue(detail: string, currency: string): string | undefined {
 /** Why a change is refused, in the words of the forms. */
 export function changeProblem(error: unknown, currency: string): string {
   const known: Record<string, string> = {
-    TARIFF_NEVER_APPLIES: t('Two tariffs would hold for the same rides, so one of them could never apply. Change the other one, or choose other days, hours or vehicle classes.', 'Zwei Tarife würden für dieselben Fahrten gelten, sodass einer nie angewendet würde. Ändern Sie den anderen, oder wählen Sie andere Tage, Zeiten oder Fahrzeugklassen.'),
+    TARIFF_NEVER_APPLIES: t('Two tariffs would cover the same rides, so one would never apply. Change the other one, or choose different days, hours or vehicle types.', 'Zwei Tarife würden für dieselben Fahrten gelten, sodass einer nie angewendet würde. Ändern Sie den anderen, oder wählen Sie andere Tage, Zeiten oder Fahrzeugarten.'),
     TARIFF_NAME_TAKEN: t('Another tariff for the same rides has this name. Choose a different one.', 'Ein anderer Tarif für dieselben Fahrten hat diesen Namen. Wählen Sie einen anderen.'),
-    RULES_OUTDATED: t('The rules were changed in the meantime. The history shows how.', 'Die Regeln wurden inzwischen geändert. Der Verlauf zeigt, wie.'),
+    RULES_OUTDATED: t('Someone else has changed the rules. See the history for details.', 'Die Regeln wurden inzwischen geändert. Der Verlauf zeigt, wie.'),
     RULES_UNCHANGED: t('The rules already have these values.', 'Die Regeln haben diese Werte schon.'),
-    RULES_NEED_RESTART: t('This would change the vehicle classes, the area, the currency or the time zone, which cannot change while the city runs.', 'Das würde Fahrzeugklassen, Gebiet, Währung oder Zeitzone ändern. Das geht nicht, während die Stadt läuft.'),
-    RULES_READ_ONLY: t('The console may not write the city’s folder.', 'Die Konsole darf nicht in den Ordner der Stadt schreiben.'),
+    RULES_NEED_RESTART: t('Vehicle types, service area, currency and time zone cannot be changed here while hexcab is running.', 'Fahrzeugarten, Bediengebiet, Währung und Zeitzone lassen sich hier im laufenden Betrieb nicht ändern.'),
+    RULES_READ_ONLY: t('The console has no write access to the city directory.', 'Die Konsole darf nicht in den Ordner der Stadt schreiben.'),
     RULES_BUSY: t('Another change is being saved. Try again.', 'Eine andere Änderung wird gerade gespeichert. Versuchen Sie es noch einmal.'),
   };
   if (!(error instanceof ApiError)) return problemText(error);

@@ -25,7 +25,7 @@ export function ClosureForm(props: Props) {
       {props.sections.length > 0 ? (
         <Fields {...props} />
       ) : (
-        <p class="hint">{t('Click the street on the map, from junction to junction. A second click takes a section back.', 'Klicken Sie die Straße auf der Karte an, von Kreuzung zu Kreuzung. Ein zweiter Klick nimmt einen Abschnitt zurück.')}</p>
+        <p class="hint">{t('Click the street on the map, from junction to junction. Click a section again to deselect it.', 'Klicken Sie die Straße auf der Karte an, von Kreuzung zu Kreuzung. Ein zweiter Klick nimmt einen Abschnitt zurück.')}</p>
       )}
     </Part>
   );
@@ -43,7 +43,7 @@ function Fields({ city: live, sections, clear, saved }: Props) {
     setBusy(true);
     try {
       await post('/v1/operator/closures', { city: city.id, reason: textOf(fields, 'reason'), from: instant(from), until: instant(textOf(fields, 'until')), sections: sections.map(({ middle }) => middle) });
-      say(t('Saved. Prices, routes and dispatch follow in a few seconds.', 'Gespeichert. Preise, Routen und Vermittlung folgen in wenigen Sekunden.'));
+      say(t('Saved. Prices, routes and dispatch update in a few seconds.', 'Gespeichert. Preise, Routen und Vermittlung folgen in wenigen Sekunden.'));
       saved();
       clear();
     } catch (error) {
@@ -60,12 +60,12 @@ function Fields({ city: live, sections, clear, saved }: Props) {
       <label>
         {t('From', 'Von')}
         <input type="datetime-local" value={from} max={LATEST} onInput={(event) => setFrom(event.currentTarget.value)} />
-        <small class="hint">{t('Empty: at once', 'Leer: sofort')}</small>
+        <small class="hint">{t('Leave empty to start now', 'Leer: sofort')}</small>
       </label>
       <label>
         {t('Until', 'Bis')}
         <input type="datetime-local" name="until" min={from || localText(live.now(), city.time_zone)} max={LATEST} />
-        <small class="hint">{t('Empty: until you open it', 'Leer: bis Sie sie freigeben')}</small>
+        <small class="hint">{t('Leave empty for no end date', 'Leer: bis Sie sie freigeben')}</small>
       </label>
       {problem && <p role="alert">{problem}</p>}
       <p class="buttons">

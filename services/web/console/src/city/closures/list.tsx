@@ -26,11 +26,11 @@ export function ClosureList({ city: live, closures, canChange, show, reload }: P
   const open = async ({ id }: Closure): Promise<string> => {
     await remove('/v1/operator/closures/{id}', { id, query: { city: city.id } });
     reload();
-    return t('The street is open again.', 'Die Straße ist wieder frei.');
+    return t('Street reopened.', 'Die Straße ist wieder frei.');
   };
   return (
-    <Part title={t('Now and later', 'Jetzt und später')}>
-      {closures.length === 0 && <p class="hint">{t('All streets are open.', 'Alle Straßen sind frei.')}</p>}
+    <Part title={t('Current and planned', 'Aktuell und geplant')}>
+      {closures.length === 0 && <p class="hint">{t('No road closures.', 'Keine Sperrungen.')}</p>}
       <ul class="closure-list">
         {closures.map((closure) => (
           <li key={closure.id}>
@@ -44,12 +44,12 @@ export function ClosureList({ city: live, closures, canChange, show, reload }: P
             <button class="quiet" onClick={() => show(closure)}>
               {t('Show', 'Zeigen')}
             </button>
-            {canChange && <button onClick={() => setEnding(closure)}>{t('Open…', 'Freigeben…')}</button>}
+            {canChange && <button onClick={() => setEnding(closure)}>{t('Reopen…', 'Freigeben…')}</button>}
           </li>
         ))}
       </ul>
       {ending && (
-        <Ask title={t('Open the street?', 'Straße freigeben?')} action={t('Open the street', 'Straße freigeben')} submit={() => open(ending)} close={() => setEnding(undefined)}>
+        <Ask title={t('Reopen the street?', 'Straße freigeben?')} action={t('Reopen the street', 'Straße freigeben')} submit={() => open(ending)} close={() => setEnding(undefined)}>
           <p>{ending.reason}</p>
         </Ask>
       )}
@@ -60,5 +60,5 @@ export function ClosureList({ city: live, closures, canChange, show, reload }: P
 function period({ from, until }: Closure, live: LiveCity): string {
   const time = (at: string): string => clockTime(at, live.city.time_zone, 'day');
   const start = Date.parse(from) <= live.now() ? t('Closed now', 'Jetzt gesperrt') : t(`From ${time(from)}`, `Ab ${time(from)}`);
-  return until ? t(`${start}, until ${time(until)}`, `${start}, bis ${time(until)}`) : t(`${start}, until it is opened`, `${start}, bis zur Freigabe`);
+  return until ? t(`${start}, until ${time(until)}`, `${start}, bis ${time(until)}`) : t(`${start}, until further notice`, `${start}, bis zur Freigabe`);
 }

@@ -29,13 +29,13 @@ export function ClosuresPage({ city }: { city: LiveCity }) {
         <a class="back" href="/console/city">
           {t('City', 'Stadt')}
         </a>
-        <h1>{t('Closed streets', 'Gesperrte Straßen')}</h1>
+        <h1>{t('Road closures', 'Straßensperrungen')}</h1>
       </div>
       {(!value || problem) && <Waiting problem={problem} reload={reload} />}
       {value?.has_streets && <Closures key={id} city={city} known={value} reload={reload} />}
       {value?.has_streets === false && (
         <Nothing title={t('This city has no street graph', 'Diese Stadt hat kein Straßennetz')}>
-          <p>{t('Streets can be closed in a city that was imported from a map.', 'Straßen lassen sich in einer Stadt sperren, die aus einer Karte importiert wurde.')}</p>
+          <p>{t('Road closures need a city that was imported from a map.', 'Straßen lassen sich in einer Stadt sperren, die aus einer Karte importiert wurde.')}</p>
         </Nothing>
       )}
     </main>
@@ -61,11 +61,11 @@ function Closures({ city, known, reload }: { city: LiveCity; known: Schemas['Clo
   return (
     <div class="closures">
       <div class="stack">
-        {!known.is_writable && <p role="alert">{t('The gateway cannot write the city’s folder, so no street can be closed or opened here.', 'Das Gateway kann den Ordner der Stadt nicht beschreiben. Daher lässt sich hier keine Straße sperren oder freigeben.')}</p>}
+        {!known.is_writable && <p role="alert">{t('The gateway has no write access to the city directory, so closures cannot be changed here.', 'Das Gateway kann den Ordner der Stadt nicht beschreiben. Daher lässt sich hier keine Straße sperren oder freigeben.')}</p>}
         {canChange && <ClosureForm city={city} sections={chosen} clear={() => setChosen([])} saved={reload} />}
         <ClosureList city={city} closures={known.closures} canChange={canChange} show={show} reload={reload} />
       </div>
-      <ClickableMap city={city.city} title={t('Closed streets', 'Gesperrte Straßen')} hint={canChange ? t('Click a street to choose it', 'Ein Klick auf eine Straße wählt sie') : undefined} choose={choose} ready={setMap} />
+      <ClickableMap city={city.city} title={t('Road closures', 'Straßensperrungen')} hint={canChange ? t('Click a street to select it', 'Ein Klick auf eine Straße wählt sie') : undefined} choose={choose} ready={setMap} />
     </div>
   );
 }

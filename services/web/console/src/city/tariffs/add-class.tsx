@@ -24,13 +24,13 @@ export function AddClass({ rules, saved, close }: DialogProps) {
   };
   return (
     <Ask title={t('Add a vehicle type', 'Fahrzeugart hinzufügen')} action={t('Add', 'Hinzufügen')} submit={submit} close={close}>
-      <TextField name="name" label={t('Name that riders see', 'Name für Fahrgäste')} required maxLength={40} />
+      <TextField name="name" label={t('Name shown to riders', 'Name für Fahrgäste')} required maxLength={40} />
       <label>
-        {t('Seats for passengers', 'Plätze für Fahrgäste')}
+        {t('Passenger seats', 'Fahrgastplätze')}
         <input name="seats" type="number" required min={1} max={60} defaultValue={4} />
       </label>
       <label>
-        {t('Begin with the prices of', 'Preise übernehmen von')}
+        {t('Copy prices from', 'Preise übernehmen von')}
         <select name="like">
           {products.map((product) => (
             <option key={product} value={product}>
@@ -39,7 +39,7 @@ export function AddClass({ rules, saved, close }: DialogProps) {
           ))}
         </select>
       </label>
-      <p class="hint">{t('A new vehicle type needs a restart of hexcab. Until then, no other rule can be changed.', 'Eine neue Fahrzeugart braucht einen Neustart von hexcab. Bis dahin kann keine andere Regel geändert werden.')}</p>
+      <p class="hint">{t('Restart hexcab to apply a new vehicle type. Until then, no other rule can be changed.', 'Eine neue Fahrzeugart braucht einen Neustart von hexcab. Bis dahin kann keine andere Regel geändert werden.')}</p>
     </Ask>
   );
 }

@@ -31,7 +31,7 @@ function rowsOf(fields: readonly string[], rules: SavedRules): string[] {
 export function ClassTable({ rules, edit }: { rules: SavedRules; edit: ((product: string) => void) | undefined }) {
   const { products } = rules.file;
   return (
-    <Scrolls label={t('Fares of the vehicle classes', 'Fahrpreise der Fahrzeugklassen')}>
+    <Scrolls label={t('Fares by vehicle type', 'Fahrpreise nach Fahrzeugart')}>
       <table class="classes" style={{ '--products': products.length }}>
         <thead>
           <tr>
@@ -100,9 +100,9 @@ export function ClassForm({ product, ...dialog }: DialogProps & { product: strin
     <ChangeDialog
       {...dialog}
       title={t(`Change ${name}`, `${name} ändern`)}
-      action={t('Save the prices', 'Preise speichern')}
+      action={t('Save prices', 'Preise speichern')}
       edit={isComplete ? { type: 'set_values', values, steps } : undefined}
-      missing={t('Change a value to see what it does to the price of rides.', 'Ändern Sie einen Wert, um zu sehen, wie er sich auf den Preis von Fahrten auswirkt.')}
+      missing={t('Change a value to preview its effect on fares.', 'Ändern Sie einen Wert, um zu sehen, wie er sich auf den Preis von Fahrten auswirkt.')}
       canWait
     >
       {GROUPS.map(([title, fields], at) => (
@@ -115,7 +115,7 @@ export function ClassForm({ product, ...dialog }: DialogProps & { product: strin
               if (value === undefined) return null;
               return (
                 <label key={key}>
-                  {field === 'name' ? t('Name of the class', 'Name der Klasse') : plainName(key)}
+                  {field === 'name' ? t('Vehicle type name', 'Name der Fahrzeugart') : plainName(key)}
                   <ValueField rule={key} currency={currency} value={value} typed={typed[key]} isChanged={changed.includes(key)} change={(text) => setTyped({ ...typed, [key]: text })} />
                 </label>
               );

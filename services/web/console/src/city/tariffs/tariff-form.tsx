@@ -30,20 +30,20 @@ export function TariffForm({ old, ...dialog }: DialogProps & { old?: { tariff: T
       title={old ? t(`Change “${old.tariff.name}”`, `„${old.tariff.name}“ ändern`) : t('Add a tariff', 'Tarif hinzufügen')}
       action={old ? t('Save the tariff', 'Tarif speichern') : t('Add the tariff', 'Tarif hinzufügen')}
       edit={edit}
-      missing={t('Enter a name and an amount, and choose at least one day and one vehicle class.', 'Geben Sie einen Namen und einen Betrag ein, und wählen Sie mindestens einen Tag und eine Fahrzeugklasse.')}
+      missing={t('Enter a name and an amount, and choose at least one day and one vehicle type.', 'Geben Sie einen Namen und einen Betrag ein, und wählen Sie mindestens einen Tag und eine Fahrzeugart.')}
       canWait
     >
       <div class="form-rows">
         <label>
           {t('Name', 'Name')}
-          <input required maxLength={60} autocomplete="off" value={draft.name} placeholder={t('Riders see it in the price and on the receipt', 'Fahrgäste sehen ihn im Preis und auf der Quittung')} onInput={(event) => fields.set({ name: event.currentTarget.value })} />
+          <input required maxLength={60} autocomplete="off" value={draft.name} placeholder={t('Shown to riders in the quote and on the receipt', 'Fahrgäste sehen ihn im Preis und auf der Quittung')} onInput={(event) => fields.set({ name: event.currentTarget.value })} />
         </label>
         {!old && <Templates {...fields} />}
       </div>
       <Toggles name={t('Days', 'Tage')} options={dates.map((day) => [day, dayInWords(day)])} chosen={draft.days} change={(days) => fields.set({ days })} />
       <HoursField {...fields} />
       {rules.file.products.length > 1 && (
-        <Toggles name={t('Vehicle classes', 'Fahrzeugklassen')} options={rules.file.products.map((id) => [id, className(rules, id)])} chosen={productsOf(draft, rules)} change={(products) => fields.set({ products })} />
+        <Toggles name={t('Vehicle types', 'Fahrzeugarten')} options={rules.file.products.map((id) => [id, className(rules, id)])} chosen={productsOf(draft, rules)} change={(products) => fields.set({ products })} />
       )}
       <PriceFields {...fields} />
       <MoreConditions {...fields} hasFirstDay={Boolean(old?.tariff.from)} />
@@ -116,7 +116,7 @@ function HoursField({ draft: { hours }, set }: FieldsProps) {
           <button type="button" class="quiet more" onClick={add}>
             {hours.length === 0 ? t('Only at certain hours', 'Nur zu bestimmten Zeiten') : t('Add more hours', 'Weitere Zeit hinzufügen')}
           </button>
-          {hours.some(({ from, until }) => until > '00:00' && until < from) && <small class="hint">{t('Hours after midnight belong to the day before.', 'Zeiten nach Mitternacht gehören zum Tag davor.')}</small>}
+          {hours.some(({ from, until }) => until > '00:00' && until < from) && <small class="hint">{t('Hours after midnight belong to the previous day.', 'Zeiten nach Mitternacht gehören zum Tag davor.')}</small>}
         </div>
       </div>
     </fieldset>
@@ -129,15 +129,15 @@ function PriceFields({ draft, set, rules }: FieldsProps) {
     base_minor: t('Base fare', 'Grundpreis'),
     per_km_minor: perDistance(),
     per_minute_minor: t('Per minute', 'Je Minute'),
-    minimum_minor: t('Lowest fare', 'Mindestpreis'),
-    surcharge_bp: t('Share of the fare', 'Anteil am Fahrpreis'),
-    surcharge_minor: t('Amount for each ride', 'Betrag je Fahrt'),
-    price_minor: t('Price of the ride, with tax', 'Preis der Fahrt, mit Steuer'),
+    minimum_minor: t('Minimum fare', 'Mindestpreis'),
+    surcharge_bp: t('Percentage of the fare', 'Anteil am Fahrpreis'),
+    surcharge_minor: t('Amount per ride', 'Betrag je Fahrt'),
+    price_minor: t('Price including tax', 'Preis der Fahrt, mit Steuer'),
   };
   const kinds: [text: string, changed: Pick<TariffDraft, 'kind'> & Partial<TariffDraft>][] = [
     [t('Other rates', 'Andere Sätze'), { kind: 'rates' }],
-    [t('Percent more', 'Prozent mehr'), { kind: 'surcharge', surcharge: 'surcharge_bp' }],
-    [t('An amount more', 'Ein Betrag mehr'), { kind: 'surcharge', surcharge: 'surcharge_minor' }],
+    [t('Surcharge %', 'Zuschlag in %'), { kind: 'surcharge', surcharge: 'surcharge_bp' }],
+    [t('Flat surcharge', 'Fester Zuschlag'), { kind: 'surcharge', surcharge: 'surcharge_minor' }],
   ];
   // Without zones, a fixed price would hold for rides of any length.
   if (file.zones.length > 0 || draft.amounts.price_minor) kinds.push([t('Fixed price', 'Festpreis'), { kind: 'fixed' }]);
@@ -167,7 +167,7 @@ function PriceFields({ draft, set, rules }: FieldsProps) {
             </label>
           ))}
         </div>
-        {isRates && <small class="hint">{t('An empty field keeps the usual amount of the vehicle class.', 'Ein leeres Feld behält den üblichen Betrag der Fahrzeugklasse.')}</small>}
+        {isRates && <small class="hint">{t('Leave a field empty to keep the vehicle type’s standard rate.', 'Ein leeres Feld behält den Normaltarif der Fahrzeugart.')}</small>}
         {isRates && <StepsField rows={draft.steps} change={(steps) => set({ steps })} currency={currency} />}
       </div>
     </fieldset>
@@ -179,29 +179,29 @@ function MoreConditions({ draft, set, rules, hasFirstDay }: FieldsProps & { hasF
   const [wasUsed] = useState(draft.pickup.length + draft.dropoff.length + draft.needs.length > 0 || hasFirstDay || draft.until !== '');
   return (
     <details open={wasUsed || draft.kind === 'fixed'}>
-      <summary>{t('Only for certain places, needs or dates', 'Nur für bestimmte Orte, Bedürfnisse oder Daten')}</summary>
+      <summary>{t('Limit to zones, requirements or dates', 'Nur für bestimmte Zonen, Merkmale oder Daten')}</summary>
       <div class="change-fields">
         {zones.length === 0 ? (
-          <p class="hint">{t('A price for a place, such as an airport, needs a zone in the city’s file city.toml.', 'Ein Preis für einen Ort, etwa einen Flughafen, braucht eine Zone in der Datei city.toml der Stadt.')}</p>
+          <p class="hint">{t('A price for a place, such as an airport, needs a zone in city.toml.', 'Ein Preis für einen Ort, etwa einen Flughafen, braucht eine Zone in der Datei city.toml der Stadt.')}</p>
         ) : (
           <>
-            <Toggles name={t('The ride begins in', 'Die Fahrt beginnt in')} options={zones} chosen={draft.pickup} change={(pickup) => set({ pickup })} />
-            <Toggles name={t('The ride ends in', 'Die Fahrt endet in')} options={zones} chosen={draft.dropoff} change={(dropoff) => set({ dropoff })} />
+            <Toggles name={t('Pickup zone', 'Abholzone')} options={zones} chosen={draft.pickup} change={(pickup) => set({ pickup })} />
+            <Toggles name={t('Destination zone', 'Zielzone')} options={zones} chosen={draft.dropoff} change={(dropoff) => set({ dropoff })} />
             <label class="choice">
-              <input type="checkbox" checked={draft.bothWays} onChange={(event) => set({ bothWays: event.currentTarget.checked })} /> {t('Also for the way back', 'Auch für den Rückweg')}
+              <input type="checkbox" checked={draft.bothWays} onChange={(event) => set({ bothWays: event.currentTarget.checked })} /> {t('In both directions', 'In beide Richtungen')}
             </label>
           </>
         )}
-        {rules.needs.size > 0 && <Toggles name={t('The rider needs', 'Der Fahrgast braucht')} options={[...rules.needs]} chosen={draft.needs} change={(needs) => set({ needs })} />}
+        {rules.needs.size > 0 && <Toggles name={t('Required equipment', 'Benötigte Merkmale')} options={[...rules.needs]} chosen={draft.needs} change={(needs) => set({ needs })} />}
         <div class="form-grid">
           {hasFirstDay && (
             <label>
-              {t('First day of the tariff', 'Erster Tag des Tarifs')}
+              {t('Start date', 'Erster Tag des Tarifs')}
               <input type="date" max="2999-12-31" value={draft.from} onInput={(event) => set({ from: event.currentTarget.value })} />
             </label>
           )}
           <label>
-            {t('Last day of the tariff', 'Letzter Tag des Tarifs')}
+            {t('End date', 'Letzter Tag des Tarifs')}
             <input type="date" min={draft.from || rules.file.today} max="2999-12-31" value={draft.until} onInput={(event) => set({ until: event.currentTarget.value })} />
           </label>
         </div>

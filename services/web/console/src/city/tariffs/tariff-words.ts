@@ -25,20 +25,20 @@ export function dayInWords(day: string): string {
   if (WEEKDAYS.includes(day)) return inUtc(`2024-01-0${WEEKDAYS.indexOf(day) + 1}`, { weekday: 'short' });
   if (/^\d\d-\d\d$/.test(day)) return inUtc(`2024-${day}`, { day: 'numeric', month: 'short' });
   if (/^\d{4}-/.test(day)) return dateInWords(day);
-  return day === 'holiday' ? t('Holidays', 'Feiertage') : day.replace('easter', t('Easter', 'Ostern'));
+  return day === 'holiday' ? t('Public holidays', 'Feiertage') : day.replace('easter', t('Easter', 'Ostern'));
 }
 
 export function effectInWords(tariff: Tariff, currency: string): string {
   const amount = (minor: number) => money({ amount_minor: minor, currency });
-  if (tariff.price_minor != null) return t(`${amount(tariff.price_minor)} for the whole ride`, `${amount(tariff.price_minor)} für die ganze Fahrt`);
+  if (tariff.price_minor != null) return t(`${amount(tariff.price_minor)} fixed price`, `${amount(tariff.price_minor)} Festpreis`);
   const surcharge = tariff.surcharge_minor != null ? amount(tariff.surcharge_minor) : tariff.surcharge_bp != null && inPercent(tariff.surcharge_bp);
-  if (surcharge) return t(`${surcharge} more`, `${surcharge} mehr`);
+  if (surcharge) return t(`${surcharge} surcharge`, `${surcharge} Zuschlag`);
   const rates = [
     tariff.base_minor != null && `${t('Base fare', 'Grundpreis')} ${amount(tariff.base_minor)}`,
     tariff.per_km_minor != null && `${perDistance()} ${distancePrice(tariff.per_km_minor, currency)}`,
     ...(tariff.steps ?? []).map((step) => `${perDistance(step.from_m)} ${distancePrice(step.per_km_minor, currency)}`),
     tariff.per_minute_minor != null && `${t('Per minute', 'Je Minute')} ${amount(tariff.per_minute_minor)}`,
-    tariff.minimum_minor != null && `${t('Lowest fare', 'Mindestpreis')} ${amount(tariff.minimum_minor)}`,
+    tariff.minimum_minor != null && `${t('Minimum fare', 'Mindestpreis')} ${amount(tariff.minimum_minor)}`,
   ];
   return rates.filter(Boolean).join(' · ') || t('One price for all distances', 'Ein Preis für alle Entfernungen');
 }

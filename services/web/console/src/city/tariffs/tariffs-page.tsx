@@ -62,7 +62,7 @@ export function TariffsPage({ city }: { city: LiveCity }) {
             {rules.file.tariffs.tariffs.length > 0 && <Week rules={rules} />}
             <Planned rules={rules} begin={begin} />
           </div>
-          <Part title={t('Vehicle classes', 'Fahrzeugklassen')}>
+          <Part title={t('Vehicle types', 'Fahrzeugarten')}>
             <ClassTable rules={rules} edit={begin && ((product) => begin({ kind: 'class', product }))} />
             {begin && rules.file.is_writable && <button onClick={() => begin({ kind: 'new class' })}>{t('Add a vehicle type…', 'Fahrzeugart hinzufügen…')}</button>}
           </Part>
@@ -84,7 +84,7 @@ function Limits({ rules }: { rules: SavedRules }) {
   if (rules.file.is_writable) return null;
   return (
     <p class="change-warning note">
-      {t('The console may not write the city’s folder. You can prepare a change here, and download the finished file city.toml for whoever runs the servers.', 'Die Konsole darf nicht in den Ordner der Stadt schreiben. Sie können hier eine Änderung vorbereiten und die fertige Datei city.toml für den Betreiber der Server herunterladen.')}
+      {t('The console has no write access to the city directory. You can prepare a change here and download the resulting city.toml for your server administrator.', 'Die Konsole darf nicht in den Ordner der Stadt schreiben. Sie können hier eine Änderung vorbereiten und die fertige Datei city.toml für den Betreiber der Server herunterladen.')}
     </p>
   );
 }
@@ -102,8 +102,8 @@ function TariffList({ rules, begin }: { rules: SavedRules; begin: Begin }) {
   return (
     <Part title={t('Prices by time and place', 'Preise nach Zeit und Ort')}>
       {tariffs.length === 0 && (
-        <Nothing title={t('Rides cost the same at any time', 'Fahrten kosten immer gleich viel')}>
-          <p>{t('A tariff sets other prices for the night, the weekend or the rush hour.', 'Ein Tarif legt andere Preise für die Nacht, das Wochenende oder den Berufsverkehr fest.')}</p>
+        <Nothing title={t('The same fares apply at all times', 'Fahrten kosten immer gleich viel')}>
+          <p>{t('A tariff sets different prices for nights, weekends or rush hour.', 'Ein Tarif legt andere Preise für die Nacht, das Wochenende oder den Berufsverkehr fest.')}</p>
         </Nothing>
       )}
       <ul class="tariff-list">
@@ -140,7 +140,7 @@ function TariffList({ rules, begin }: { rules: SavedRules; begin: Begin }) {
           );
         })}
       </ul>
-      {tariffs.some((_, position) => rivalOf(position, tariffs, today) >= 0) && <p class="hint">{t('Where two tariffs fit a ride, the upper one applies. Surcharges add up.', 'Passen zwei Tarife zu einer Fahrt, gilt der obere. Zuschläge addieren sich.')}</p>}
+      {tariffs.some((_, position) => rivalOf(position, tariffs, today) >= 0) && <p class="hint">{t('If two tariffs match a ride, the higher one in the list applies. Surcharges are added together.', 'Passen zwei Tarife zu einer Fahrt, gilt der obere. Zuschläge addieren sich.')}</p>}
     </Part>
   );
 }
@@ -151,20 +151,20 @@ function Planned({ rules, begin }: { rules: SavedRules; begin: Begin }) {
   const changes = tariffs.changes.filter(({ from }) => from > today).toSorted((a, b) => a.from.localeCompare(b.from));
   if (changes.length === 0) return null;
   return (
-    <Part title={t('Planned fares', 'Geplante Fahrpreise')}>
+    <Part title={t('Scheduled fares', 'Geplante Fahrpreise')}>
       <ol class="rule-history">
         {changes.map(({ product, from }) => {
           const [name, day] = [className(rules, product), dateInWords(from)];
           const values = planned.filter((one) => one.from === from && one.key.startsWith(`products.${product}.`));
-          const title = t(`Drop the fare of ${name} from ${day}`, `Fahrpreis von ${name} ab ${day} verwerfen`);
-          const action = t('Drop the planned fare', 'Geplanten Fahrpreis verwerfen');
+          const title = t(`Discard the ${name} fare from ${day}`, `Fahrpreis von ${name} ab ${day} verwerfen`);
+          const action = t('Discard the scheduled fare', 'Geplanten Fahrpreis verwerfen');
           return (
             <li key={`${product} ${from}`}>
               <div class="part-head">
                 <b>{t(`From ${day}`, `Ab ${day}`)}</b>
                 {begin && (
                   <button class="quiet more" aria-label={title} onClick={() => begin({ kind: 'confirm', title, action, edit: { type: 'cancel_planned', product, date: from } })}>
-                    {t('Drop', 'Verwerfen')}
+                    {t('Discard', 'Verwerfen')}
                   </button>
                 )}
               </div>

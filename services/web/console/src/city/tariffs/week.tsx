@@ -25,7 +25,7 @@ export function Week({ rules }: { rules: SavedRules }) {
   const choice = (
     <span class="week-choice">
       {file.products.length > 1 && (
-        <select aria-label={t('Vehicle class', 'Fahrzeugklasse')} value={product} onChange={(event) => setProduct(event.currentTarget.value)}>
+        <select aria-label={t('Vehicle type', 'Fahrzeugart')} value={product} onChange={(event) => setProduct(event.currentTarget.value)}>
           {file.products.map((id) => (
             <option key={id} value={id}>
               {className(rules, id)}
@@ -33,16 +33,16 @@ export function Week({ rules }: { rules: SavedRules }) {
           ))}
         </select>
       )}
-      <button class="icon" disabled={weeks === 0} onClick={() => setWeeks(weeks - 1)} aria-label={t('The week before', 'Die Woche davor')}>
+      <button class="icon" disabled={weeks === 0} onClick={() => setWeeks(weeks - 1)} aria-label={t('Previous week', 'Vorige Woche')}>
         ‹
       </button>
-      <button class="icon" onClick={() => setWeeks(weeks + 1)} aria-label={t('The week after', 'Die Woche danach')}>
+      <button class="icon" onClick={() => setWeeks(weeks + 1)} aria-label={t('Next week', 'Nächste Woche')}>
         ›
       </button>
     </span>
   );
   return (
-    <Part title={t('The week', 'Die Woche')} aside={choice}>
+    <Part title={t('Week', 'Woche')} aside={choice}>
       {weeks !== 0 && other.problem && <Waiting problem={other.problem} reload={other.reload} />}
       <ol class="tariff-week">
         <li aria-hidden="true">
@@ -63,7 +63,7 @@ export function Week({ rules }: { rules: SavedRules }) {
           </li>
         ))}
       </ol>
-      {tariffs.some(isSpecial) && <p class="hint">{t('Tariffs for certain zones or needs are not in this calendar.', 'Tarife für bestimmte Zonen oder Bedürfnisse stehen nicht in diesem Kalender.')}</p>}
+      {tariffs.some(isSpecial) && <p class="hint">{t('Tariffs limited to zones or requirements are not shown in this calendar.', 'Tarife für bestimmte Zonen oder Merkmale stehen nicht in diesem Kalender.')}</p>}
     </Part>
   );
 }
@@ -72,7 +72,7 @@ function PeriodBar({ period, tariffs }: { period: Period; tariffs: readonly Tari
   const names = [...(period.rates ? [period.rates] : []), ...period.surcharges];
   const minutes = period.until_min - period.from_min;
   const time = `${clock(period.from_min)}–${clock(period.until_min)}`;
-  const text = names.join(' + ') || t('Usual fare', 'Üblicher Preis');
+  const text = names.join(' + ') || t('Standard fare', 'Normaltarif');
   return (
     <li style={{ flexGrow: minutes }} data-tariff={names[0] ? colourOf(names[0], tariffs) : undefined} title={`${time} ${text}`}>
       <span>

@@ -36,19 +36,19 @@ export function Learning({ city }: { city: City }) {
 }
 
 function Nightly({ city, learning, reload }: Props) {
-  if (!learning.has_streets) return <p class="hint">{t('A city learns only with a street graph. Import a map to get one.', 'Eine Stadt lernt nur mit einem Straßennetz. Importieren Sie dafür eine Karte.')}</p>;
-  if (!learning.is_writable) return <p role="alert">{t('The city cannot learn, because the gateway cannot write its folder.', 'Die Stadt kann nicht lernen, weil das Gateway ihren Ordner nicht beschreiben kann.')}</p>;
+  if (!learning.has_streets) return <p class="hint">{t('Learning needs a street graph. Import a map to get one.', 'Eine Stadt lernt nur mit einem Straßennetz. Importieren Sie dafür eine Karte.')}</p>;
+  if (!learning.is_writable) return <p role="alert">{t('Learning is unavailable because the gateway has no write access to the city directory.', 'Die Stadt kann nicht lernen, weil das Gateway ihren Ordner nicht beschreiben kann.')}</p>;
   const isListed = learning.last_run?.at === learning.changes[0]?.run.at;
   const send = (request: Promise<unknown>): void => void request.then(reload, (error: unknown) => say(problemText(error)));
   return (
     <div class="learning">
       <p>
         {learning.is_on
-          ? t('Every night, the city learns driving times and demand from its own rides. It keeps only what predicts the newest rides better. Quotes and booked rides keep their price.', 'Jede Nacht lernt die Stadt Fahrzeiten und Nachfrage aus ihren eigenen Fahrten. Sie behält nur, was die neuesten Fahrten besser vorhersagt. Angebote und Vorbestellungen behalten ihren Preis.')
-          : t('Nightly learning is off. What the city has learned stays in use.', 'Das nächtliche Lernen ist aus. Was die Stadt gelernt hat, gilt weiter.')}
+          ? t('Every night, hexcab learns driving times and demand from your rides. It keeps a new model only if it predicts the latest rides better. Existing quotes and bookings keep their price.', 'Jede Nacht lernt die Stadt Fahrzeiten und Nachfrage aus ihren eigenen Fahrten. Sie behält nur, was die neuesten Fahrten besser vorhersagt. Angebote und Vorbestellungen behalten ihren Preis.')
+          : t('Nightly learning is off. The current model stays in use.', 'Das nächtliche Lernen ist aus. Was die Stadt gelernt hat, gilt weiter.')}
       </p>
       <div role="status">
-        {learning.is_running && <p class="hint">{t('Learning now. This can take some minutes.', 'Die Stadt lernt gerade. Das kann einige Minuten dauern.')}</p>}
+        {learning.is_running && <p class="hint">{t('Learning now. This can take a few minutes.', 'Die Stadt lernt gerade. Das kann einige Minuten dauern.')}</p>}
         {!learning.is_running && learning.last_run && !isListed && <Run city={city} run={learning.last_run} />}
       </div>
       {isAdministrator() && (
@@ -82,7 +82,7 @@ function Changes({ city, learning, reload }: Props) {
   const undo = async (number: number): Promise<string> => {
     await post('/v1/operator/learning/undo', { city: city.id, number });
     reload();
-    return t('Undone. It counts in a few seconds.', 'Zurückgenommen. Es gilt in wenigen Sekunden.');
+    return t('Undone. It takes effect in a few seconds.', 'Zurückgenommen. Es gilt in wenigen Sekunden.');
   };
   return (
     <Part title={t('What has changed', 'Was sich geändert hat')}>
@@ -97,7 +97,7 @@ function Changes({ city, learning, reload }: Props) {
       </ul>
       {undoing !== undefined && (
         <Ask title={t('Undo this change?', 'Diese Änderung zurücknehmen?')} action={t('Undo', 'Zurücknehmen')} submit={() => undo(undoing)} close={() => setUndoing(undefined)}>
-          <p>{t('All later changes are undone, too. Nightly learning is switched off, because the next night would learn the same again.', 'Alle späteren Änderungen werden auch zurückgenommen. Das nächtliche Lernen wird ausgeschaltet, weil die nächste Nacht wieder dasselbe lernen würde.')}</p>
+          <p>{t('All later changes are also undone. Nightly learning is switched off, or it would learn the same again.', 'Alle späteren Änderungen werden auch zurückgenommen. Das nächtliche Lernen wird ausgeschaltet, weil die nächste Nacht wieder dasselbe lernen würde.')}</p>
         </Ask>
       )}
     </Part>

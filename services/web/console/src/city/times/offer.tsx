@@ -13,17 +13,17 @@ type Figure = readonly [name: string, text: (service: Schemas['SimulatedServiceV
 const FIGURES: readonly Figure[] = [
   [t('Riders served', 'Bediente Fahrgäste'), (service) => share(service.served_share)],
   [t('Wait in minutes', 'Wartezeit in Minuten'), (service) => duration(service.mean_wait_s * 1000)],
-  [t('Empty for each ride', 'Leerfahrt je Fahrt'), (service) => distance(service.empty_m)],
+  [t('Empty distance per ride', 'Leerfahrt je Fahrt'), (service) => distance(service.empty_m)],
 ];
 
 export function PolicyOffer({ city, offer, reload }: { city: string; offer: Schemas['PolicyOfferView']; reload: () => void }) {
   const rules = useRules(city).value?.saved;
   const [isApplying, setApplying] = useState(false);
-  const title = t('Exchanges and suggestions', 'Tausch und Vorschläge');
+  const title = t('Swaps and repositioning', 'Tausch und Vorschläge');
   return (
     <Part title={title}>
       <div class="learning">
-        <p>{t(`The forecast is good enough to suggest places to free drivers, and to exchange riders between cars. This simulates your last ${offer.days} days, with ${offer.requests} requests.`, `Die Prognose ist gut genug, um freien Fahrern Orte vorzuschlagen und Fahrgäste zwischen Autos zu tauschen. Simuliert sind Ihre letzten ${offer.days} Tage mit ${offer.requests} Anfragen.`)}</p>
+        <p>{t(`The forecast is good enough to suggest where idle drivers should wait, and to swap trips between cars. This simulates your last ${offer.days} days, with ${offer.requests} requests.`, `Die Prognose ist gut genug, um freien Fahrern Orte vorzuschlagen und Fahrgäste zwischen Autos zu tauschen. Simuliert sind Ihre letzten ${offer.days} Tage mit ${offer.requests} Anfragen.`)}</p>
         <table class="arrival-table">
           <thead>
             <tr>

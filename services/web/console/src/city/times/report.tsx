@@ -31,13 +31,13 @@ export function ArrivalReport({ city }: { city: City }) {
   const districts = value?.districts.slice(0, DISTRICTS_MAX).map(({ centre, figures }): Row => [`${centre.lat},${centre.lon}`, <District key="name" city={city} centre={centre} />, figures]) ?? [];
   const hasDrives = weeks.some(([, , figures]) => figures[drive]);
   return (
-    <Part title={t('Announced and real times', 'Angekündigte und echte Zeiten')} aside={<Switch name={t('Drives', 'Strecken')} options={DRIVES} value={drive} choose={(chosen) => setQuery({ drive: chosen })} />}>
+    <Part title={t('Predicted and actual times', 'Angekündigte und tatsächliche Zeiten')} aside={<Switch name={t('Legs', 'Strecken')} options={DRIVES} value={drive} choose={(chosen) => setQuery({ drive: chosen })} />}>
       {(!value || problem) && <Waiting problem={problem} reload={reload} lines={8} />}
-      {value && !hasDrives && <p class="hint">{t('The figures appear after the first finished rides.', 'Die Zahlen erscheinen nach den ersten beendeten Fahrten.')}</p>}
+      {value && !hasDrives && <p class="hint">{t('Figures appear after the first completed rides.', 'Die Zahlen erscheinen nach den ersten beendeten Fahrten.')}</p>}
       {hasDrives && (
         <>
-          <p class="hint">{t('Means in minutes, from a sample of the last four weeks. A drive is late if it takes three minutes and half of its time longer than announced.', 'Mittelwerte in Minuten, aus einer Stichprobe der letzten vier Wochen. Verspätet ist, was drei Minuten und die Hälfte der Zeit länger dauert als angekündigt.')}</p>
-          <Drives name={t('Week from', 'Woche ab')} rows={weeks} drive={drive} />
+          <p class="hint">{t('Averages in minutes, sampled from the last four weeks. A leg is late if it overruns its prediction by three minutes and by half.', 'Mittelwerte in Minuten, aus einer Stichprobe der letzten vier Wochen. Verspätet ist, was drei Minuten und die Hälfte der Zeit länger dauert als angekündigt.')}</p>
+          <Drives name={t('Week of', 'Woche ab')} rows={weeks} drive={drive} />
           <Drives name={t('Near', 'Nahe')} rows={districts} drive={drive} />
           <Drives name={t('Hour', 'Stunde')} rows={hours} drive={drive} />
         </>
@@ -61,10 +61,10 @@ function Drives({ name, rows, drive }: { name: string; rows: readonly Row[]; dri
         <thead>
           <tr>
             <th>{name}</th>
-            <th class="number">{t('Drives', 'Strecken')}</th>
-            <th class="number">{t('Announced', 'Angekündigt')}</th>
-            <th class="number">{t('Real', 'Echt')}</th>
-            <th class="number">{t('Off by', 'Abweichung')}</th>
+            <th class="number">{t('Legs', 'Strecken')}</th>
+            <th class="number">{t('Predicted', 'Angekündigt')}</th>
+            <th class="number">{t('Actual', 'Tatsächlich')}</th>
+            <th class="number">{t('Error', 'Abweichung')}</th>
             <th class="number">{t('Late', 'Verspätet')}</th>
           </tr>
         </thead>

@@ -10,16 +10,16 @@ export function share(fraction: number, digits = 0): string {
 }
 
 export function findings(run: Run): string[] {
-  if (run.error) return [t(`It failed: ${run.error}`, `Fehlgeschlagen: ${run.error}`)];
+  if (run.error) return [t(`Failed: ${run.error}`, `Fehlgeschlagen: ${run.error}`)];
   return [timesFinding(run), ...(run.fare_change == null ? [] : [fareFinding(run.fare_change)]), forecastFinding(run)];
 }
 
 function timesFinding({ times }: Run): string {
-  if (!times) return t('There were too few new rides for new driving times.', 'Für neue Fahrzeiten gab es zu wenige neue Fahrten.');
-  if (!times.is_taken) return t('The driving times stayed, because new ones were no better.', 'Die Fahrzeiten bleiben, weil neue nicht besser waren.');
+  if (!times) return t('Too few new rides to update driving times.', 'Für neue Fahrzeiten gab es zu wenige neue Fahrten.');
+  if (!times.is_taken) return t('Driving times are unchanged, because the new model was no better.', 'Die Fahrzeiten bleiben, weil neue nicht besser waren.');
   const before = Math.round(times.before);
   const after = Math.round(times.after);
-  return t(`New driving times: a ride is off by ${after} s instead of ${before} s.`, `Neue Fahrzeiten: Eine Fahrt weicht um ${after} s statt ${before} s ab.`);
+  return t(`New driving times: the error per ride is ${after} s, down from ${before} s.`, `Neue Fahrzeiten: Eine Fahrt weicht um ${after} s statt ${before} s ab.`);
 }
 
 function fareFinding(change: number): string {
@@ -29,6 +29,6 @@ function fareFinding(change: number): string {
 }
 
 function forecastFinding({ forecast }: Run): string {
-  if (!forecast) return t('There were too few days for a new forecast of demand.', 'Für eine neue Prognose der Nachfrage gab es zu wenige Tage.');
-  return forecast.is_taken ? t('New forecast of demand.', 'Neue Prognose der Nachfrage.') : t('The forecast of demand stayed, because a new one was no better.', 'Die Prognose der Nachfrage bleibt, weil eine neue nicht besser war.');
+  if (!forecast) return t('Too few days to update the demand forecast.', 'Für eine neue Prognose der Nachfrage gab es zu wenige Tage.');
+  return forecast.is_taken ? t('New demand forecast.', 'Neue Prognose der Nachfrage.') : t('The demand forecast is unchanged, because the new one was no better.', 'Die Prognose der Nachfrage bleibt, weil eine neue nicht besser war.');
 }

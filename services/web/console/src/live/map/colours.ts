@@ -4,10 +4,10 @@ import { status } from '../vehicles';
 
 /** The statuses of drivers in the order of the legend. */
 export const STATUSES = [
-  { key: 'free', bit: status.free, label: t('Free', 'Frei'), light: '#009e73', dark: '#1fb589' },
-  { key: 'offered', bit: status.offered, label: t('Has an offer', 'Hat ein Angebot'), light: '#b3588c', dark: '#cc79a7' },
-  { key: 'to-rider', bit: status.toRider, label: t('To the rider', 'Zum Fahrgast'), light: '#d98e00', dark: '#e69f00' },
-  { key: 'with-rider', bit: status.withRider, label: t('With a rider', 'Mit Fahrgast'), light: '#0072b2', dark: '#56b4e9' },
+  { key: 'free', bit: status.free, label: t('Available', 'Frei'), light: '#009e73', dark: '#1fb589' },
+  { key: 'offered', bit: status.offered, label: t('Offer pending', 'Angebot offen'), light: '#b3588c', dark: '#cc79a7' },
+  { key: 'to-rider', bit: status.toRider, label: t('En route', 'Anfahrt'), light: '#d98e00', dark: '#e69f00' },
+  { key: 'with-rider', bit: status.withRider, label: t('On trip', 'Besetzt'), light: '#0072b2', dark: '#56b4e9' },
 ] as const;
 
 export function vehicleColours(dark: boolean): string[] {

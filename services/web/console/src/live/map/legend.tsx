@@ -54,7 +54,7 @@ export function Legend({ city }: { city: LiveCity }) {
     setQuery({ hide: next.join(',') }, true);
   };
   return (
-    <section class="legend" aria-label={t('Drivers by state', 'Fahrer nach Zustand')}>
+    <section class="legend" aria-label={t('Drivers by status', 'Fahrer nach Status')}>
       {STATUSES.map((status) => (
         <button key={status.key} class="quiet" aria-pressed={!hides.includes(status.key)} onClick={() => toggle(status.key)}>
           <StatusShape status={status} />
@@ -91,7 +91,7 @@ export function Credits({ city }: { city: LiveCity }) {
         <summary>{t('Sources', 'Quellen')}</summary>
         <div class="card">
           <p>{city.city.source}</p>
-          <a href="/console/licenses.md">{t('Licences of the software', 'Lizenzen der Software')}</a>
+          <a href="/console/licenses.md">{t('Software licences', 'Lizenzen der Software')}</a>
         </div>
       </details>
     </div>

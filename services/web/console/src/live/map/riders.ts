@@ -54,7 +54,7 @@ export class WaitingRiders {
     this.marks.set(first.id, { marker, trips });
     const element = marker.getElement();
     const waited = waitedFor(first, now);
-    const text = trips.length > 1 ? t(`${trips.length} wait, ${waited}`, `${trips.length} warten, ${waited}`) : waited;
+    const text = trips.length > 1 ? t(`${trips.length} waiting, ${waited}`, `${trips.length} warten, ${waited}`) : waited;
     if (element.textContent !== text) element.textContent = text;
     element.classList.toggle('selected', isSelected);
     element.classList.toggle('served', trips.every((trip) => trip.driver));

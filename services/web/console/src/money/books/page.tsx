@@ -18,11 +18,11 @@ const VIEWS = [
 ] as const;
 
 const FILES = [
-  ['DATEV', 'DATEV', t('A batch of bookings, which Lexware also imports', 'Ein Buchungsstapel, den auch Lexware importiert')],
+  ['DATEV', 'DATEV', t('A posting batch, which Lexware can also import', 'Ein Buchungsstapel, den auch Lexware importiert')],
   ['QUICKBOOKS', 'QuickBooks', t('Journal entries for QuickBooks Online', 'Journalbuchungen für QuickBooks Online')],
   ['JOURNAL', t('Journal', 'Journal'), t('Sales, payments, tips, fees and payouts', 'Umsätze, Zahlungen, Trinkgelder, Gebühren und Auszahlungen')],
   ['DOCUMENTS', t('Documents', 'Belege'), t('Receipts, invoices and credit notes', 'Quittungen, Rechnungen und Gutschriften')],
-  ['OPEN_ITEMS', t('Open items', 'Offene Posten'), t('Invoices that were open at the end of the last day', 'Rechnungen, die am Ende des letzten Tages offen waren')],
+  ['OPEN_ITEMS', t('Open items', 'Offene Posten'), t('Invoices that were unpaid at the end of the period', 'Rechnungen, die am Ende des letzten Tages offen waren')],
   ['SALES', t('Sales', 'Umsätze'), t('By tax rate, payment method and vehicle', 'Nach Steuersatz, Zahlungsart und Fahrzeug')],
   ['SHIFTS', t('Shifts', 'Schichten'), t('By driver and car', 'Nach Fahrer und Wagen')],
 ] as const;
@@ -45,7 +45,7 @@ export function BooksPage({ city: live }: { city: LiveCity }) {
     <main class="page">
       <div class="page-head">
         <h1>{t('Bookkeeping', 'Buchhaltung')}</h1>
-        <Switch name={t('Which report', 'Welcher Bericht')} options={VIEWS} value={view} choose={(show) => setQuery({ show })} />
+        <Switch name={t('Report', 'Bericht')} options={VIEWS} value={view} choose={(show) => setQuery({ show })} />
         <PeriodFields period={period} />
       </div>
       <div class="bookkeeping" data-view={view}>
@@ -69,8 +69,8 @@ function PeriodFields({ period }: { period: Period }) {
   return (
     <span class="filter books-period">
       {move(-1, 'before', isOneDay ? t('Previous day', 'Voriger Tag') : t('Previous month', 'Voriger Monat'))}
-      {field('from', t('First day', 'Erster Tag'))}
-      {field('to', t('Last day', 'Letzter Tag'))}
+      {field('from', t('Start date', 'Erster Tag'))}
+      {field('to', t('End date', 'Letzter Tag'))}
       {move(1, 'after', isOneDay ? t('Next day', 'Nächster Tag') : t('Next month', 'Nächster Monat'))}
     </span>
   );
@@ -79,7 +79,7 @@ function PeriodFields({ period }: { period: Period }) {
 function Files({ city, period }: { city: City; period: Period }) {
   const [language, setLanguage] = useState(isGerman ? 'de' : 'en');
   return (
-    <Part title={t('Files of this period', 'Dateien dieses Zeitraums')}>
+    <Part title={t('Exports for this period', 'Exporte für diesen Zeitraum')}>
       <ul class="books-files">
         {FILES.map(([file, name, text]) => (
           <li key={file}>

@@ -22,7 +22,7 @@ const AMOUNTS = [
 export function Sales({ city, period }: { city: City; period: Period }) {
   const { value, problem, reload } = useLoaded(city.id, (signal) => get('/v1/operator/books/sales', { query: { city: city.id, ...period }, signal }));
   if (!value) return <Waiting problem={problem} reload={reload} lines={8} />;
-  if (value.rows.length === 0) return <Nothing title={t('There are no sales in this period', 'In diesem Zeitraum gibt es keine Umsätze')} />;
+  if (value.rows.length === 0) return <Nothing title={t('No sales in this period', 'In diesem Zeitraum gibt es keine Umsätze')} />;
   const amount = (amount_minor: number) => money({ amount_minor, currency: city.currency });
   const all = sumOf(value.rows);
   return (

@@ -29,7 +29,7 @@ export function Shifts({ city, period }: { city: City; period: Period }) {
   const [rows, setRows] = useState(ROWS);
   const { value, problem, reload } = useLoaded(city.id, (signal) => get('/v1/operator/books/shifts', { query: { city: city.id, ...period }, signal }));
   if (!value) return <Waiting problem={problem} reload={reload} lines={8} />;
-  if (value.shifts.length === 0) return <Nothing title={t('Nobody has driven in this period', 'In diesem Zeitraum ist niemand gefahren')} />;
+  if (value.shifts.length === 0) return <Nothing title={t('No shifts in this period', 'Keine Schichten in diesem Zeitraum')} />;
   const found = value.shifts.filter((shift) => fits(text, `${shift.driver_name ?? ''} ${shift.plate ?? ''}`)).toReversed();
   const label = t('Driver or plate', 'Fahrer oder Kennzeichen');
   return (
@@ -57,7 +57,7 @@ export function Shifts({ city, period }: { city: City; period: Period }) {
           </tbody>
         </table>
       </Scrolls>
-      {found.length > rows && <button onClick={() => setRows(rows + ROWS)}>{t('Show older ones', 'Ältere zeigen')}</button>}
+      {found.length > rows && <button onClick={() => setRows(rows + ROWS)}>{t('Show older shifts', 'Ältere zeigen')}</button>}
     </Part>
   );
 }
@@ -65,7 +65,7 @@ export function Shifts({ city, period }: { city: City; period: Period }) {
 function Sums({ shifts, currency }: { shifts: readonly Shift[]; currency: string }) {
   return (
     <tr class="books-sum">
-      <td colSpan={3}>{t('Together', 'Zusammen')}</td>
+      <td colSpan={3}>{t('Total', 'Summe')}</td>
       <td class="number">{shifts.reduce((sum, shift) => sum + shift.rides, 0)}</td>
       {AMOUNTS.map(([key]) => (
         <td key={key} class="number">

@@ -30,20 +30,20 @@ export function Transfers({ city, changes, changed }: { city: City; changes: num
   });
   const dismiss = ({ id }: Transfer) =>
     post('/v1/operator/bank-entries/{id}/dismiss', undefined, { id })
-      .then(() => say(t('The transfer is put aside. You can still assign it.', 'Die Überweisung ist beiseitegelegt. Sie können sie weiter zuordnen.')), (error: unknown) => say(problemText(error)))
+      .then(() => say(t('Transfer ignored. You can still assign it.', 'Die Überweisung wird ignoriert. Sie können sie weiter zuordnen.')), (error: unknown) => say(problemText(error)))
       .finally(changed);
   return (
     <div class="stack">
       <label class="choice">
         <input type="checkbox" checked={showsAll} onChange={() => setShowsAll(!showsAll)} />
-        {t('Also those that are assigned or put aside', 'Auch zugeordnete und beiseitegelegte')}
+        {t('Include assigned and ignored transfers', 'Auch zugeordnete und ignorierte')}
       </label>
       {list.items?.length === 0 && (
-        <Nothing title={t('No transfer waits for you', 'Keine Überweisung wartet auf Sie')}>
-          <p>{t('Transfers of an imported statement appear here if they name no invoice, or have another amount.', 'Überweisungen eines importierten Kontoauszugs erscheinen hier, wenn sie keine Rechnung nennen oder einen anderen Betrag haben.')}</p>
+        <Nothing title={t('No unmatched transfers', 'Keine offenen Überweisungen')}>
+          <p>{t('Imported transfers appear here if their reference or amount matches no invoice.', 'Überweisungen eines importierten Kontoauszugs erscheinen hier, wenn sie keine Rechnung nennen oder einen anderen Betrag haben.')}</p>
         </Nothing>
       )}
-      {list.items?.some((one) => isUnassigned(one) && !isReversal(one) && !one.dismissed) && <p class="hint">{t('No reminders are sent for earlier invoices until these transfers are assigned or put aside.', 'Für frühere Rechnungen geht keine Mahnung hinaus, bis diese Überweisungen zugeordnet oder beiseitegelegt sind.')}</p>}
+      {list.items?.some((one) => isUnassigned(one) && !isReversal(one) && !one.dismissed) && <p class="hint">{t('No reminders are sent for earlier invoices until these transfers are assigned or ignored.', 'Für frühere Rechnungen geht keine Mahnung hinaus, bis diese Überweisungen zugeordnet oder ignoriert sind.')}</p>}
       {!!list.items?.length && (
         <ul class="card part invoice-lines transfers">
           {list.items.map((transfer) => (
@@ -58,7 +58,7 @@ export function Transfers({ city, changes, changed }: { city: City; changes: num
                   {stateText(transfer)}
                 </span>
                 {isUnassigned(transfer) && !isReversal(transfer) && may('payments:write') && <button onClick={() => setAssigning(transfer)}>{t('Assign…', 'Zuordnen…')}</button>}
-                {isUnassigned(transfer) && may('payments:write') && !transfer.dismissed && <button onClick={() => dismiss(transfer)}>{isReversal(transfer) ? t('Done', 'Erledigt') : t('Pays no invoice', 'Bezahlt keine Rechnung')}</button>}
+                {isUnassigned(transfer) && may('payments:write') && !transfer.dismissed && <button onClick={() => dismiss(transfer)}>{isReversal(transfer) ? t('Done', 'Erledigt') : t('Ignore', 'Ignorieren')}</button>}
               </div>
             </li>
           ))}
@@ -73,9 +73,9 @@ export function Transfers({ city, changes, changed }: { city: City; changes: num
 function stateText(transfer: Transfer): string {
   const numbers = transfer.invoice_numbers.join(', ');
   if (!numbers && !isUnassigned(transfer)) return t('Reversed by the bank', 'Von der Bank zurückgebucht');
-  if (isReversal(transfer)) return transfer.dismissed ? t('Reversal, done', 'Rückbuchung, erledigt') : t('Reversal without its transfer: record a repayment for the invoice', 'Rückbuchung ohne ihre Überweisung: Erfassen Sie bei der Rechnung eine Rückzahlung');
+  if (isReversal(transfer)) return transfer.dismissed ? t('Reversal, done', 'Rückbuchung, erledigt') : t('Reversal without a matching transfer: record a repayment for the invoice', 'Rückbuchung ohne ihre Überweisung: Erfassen Sie bei der Rechnung eine Rückzahlung');
   const rest = money(transfer.unassigned);
-  const unassigned = transfer.dismissed ? t(`${rest} put aside`, `${rest} beiseitegelegt`) : t(`${rest} to assign`, `${rest} zuzuordnen`);
+  const unassigned = transfer.dismissed ? t(`${rest} ignored`, `${rest} ignoriert`) : t(`${rest} to assign`, `${rest} zuzuordnen`);
   return [numbers && t(`Pays ${numbers}`, `Bezahlt ${numbers}`), isUnassigned(transfer) && unassigned].filter(Boolean).join(' · ');
 }
 
@@ -94,7 +94,7 @@ function Assign({ city, transfer, changed, close }: { city: City; transfer: Tran
     <Ask title={t(`Assign ${money(transfer.unassigned)} of ${transfer.payer}`, `${money(transfer.unassigned)} von ${transfer.payer} zuordnen`)} action={t('Assign', 'Zuordnen')} isReady={!!invoice} submit={submit} close={close}>
       {transfer.text && <blockquote translate={false}>{transfer.text}</blockquote>}
       {!invoices && <Waiting problem={problem} reload={reload} lines={2} />}
-      {invoices?.length === 0 && <p>{t('No invoice is open.', 'Keine Rechnung ist offen.')}</p>}
+      {invoices?.length === 0 && <p>{t('No open invoices.', 'Keine Rechnung ist offen.')}</p>}
       {invoice && (
         <>
           <label>

@@ -35,11 +35,11 @@ function CorrectionForm({ invoice, changed, close }: Props & { close: () => void
     <Ask title={t(`Correct ${invoice.number}`, `${invoice.number} berichtigen`)} action={t('Issue the new invoice', 'Neue Rechnung ausstellen')} isReady={hasLines} submit={submit} close={close}>
       <p>
         {t(
-          'Change the customer first. A credit note cancels this invoice, and a new one has its rides with the current address. Payments move to the new invoice.',
+          'Update the customer first. A credit note cancels this invoice, and a new one lists its rides with the current address. Payments move to the new invoice.',
           'Ändern Sie zuerst den Kunden. Eine Gutschrift storniert diese Rechnung, und eine neue enthält ihre Fahrten mit der aktuellen Anschrift. Zahlungen werden auf die neue Rechnung umgebucht.',
         )}
       </p>
-      <Reason name="reason" hint={t('It appears on the credit note.', 'Er steht auf der Gutschrift.')} />
+      <Reason name="reason" hint={t('Printed on the credit note.', 'Er steht auf der Gutschrift.')} />
       {invoice.credit_notes.map((note) => (
         <label key={note.id} class="choice">
           <input type="checkbox" checked={rebilled.includes(note.id)} onChange={() => toggle(note.id)} />
@@ -58,12 +58,12 @@ export function CorrectionLinks({ invoice: { replaces, replaced_by: replacedBy }
     <>
       {replaces && (
         <Row name={t('Replaces', 'Ersetzt')}>
-          <a href={addressWith('invoice', replaces)}>{t('The earlier invoice', 'Die frühere Rechnung')}</a>
+          <a href={addressWith('invoice', replaces)}>{t('Previous invoice', 'Die frühere Rechnung')}</a>
         </Row>
       )}
       {replacedBy && (
         <Row name={t('Replaced by', 'Ersetzt durch')}>
-          <a href={addressWith('invoice', replacedBy)}>{t('The new invoice', 'Die neue Rechnung')}</a>
+          <a href={addressWith('invoice', replacedBy)}>{t('New invoice', 'Die neue Rechnung')}</a>
         </Row>
       )}
     </>

@@ -43,7 +43,7 @@ export function CreditNote({ invoice, zone, changed, close }: Props) {
   };
   return (
     <Ask title={t(`Credit note for ${invoice.number}`, `Gutschrift zu ${invoice.number}`)} action={t('Issue the credit note', 'Gutschrift ausstellen')} isReady={isWhole || chosen.length > 0} submit={submit} close={close}>
-      <Reason name="reason" hint={t('It stands on the credit note. The drivers keep their pay.', 'Er steht auf der Gutschrift. Die Fahrer behalten ihren Anteil.')} />
+      <Reason name="reason" hint={t('Printed on the credit note. Driver earnings are not affected.', 'Er steht auf der Gutschrift. Die Fahrer behalten ihren Anteil.')} />
       <label class="choice">
         <input type="checkbox" checked={isWhole} onChange={() => setWhole(!isWhole)} />
         {t('The whole invoice', 'Die ganze Rechnung')}
@@ -60,7 +60,7 @@ export function CreditNote({ invoice, zone, changed, close }: Props) {
                   <small class="hint">{wayOf(ride)}</small>
                 </span>
               </label>
-              {chosen.includes(ride.trip) && <AmountField name={ride.trip} label={t('Credit with tax', 'Gutschrift mit Steuer')} currency={currency} minor={creditableMinor(ride)} required />}
+              {chosen.includes(ride.trip) && <AmountField name={ride.trip} label={t('Credit including tax', 'Gutschrift brutto')} currency={currency} minor={creditableMinor(ride)} required />}
             </li>
           ))}
         </ul>
@@ -78,8 +78,8 @@ export function WriteOff({ invoice, changed, close }: Omit<Props, 'zone'>) {
     return t(`The credit note ${note.number} is issued: ${money(note.total)}.`, `Die Gutschrift ${note.number} ist ausgestellt: ${money(note.total)}.`);
   };
   return (
-    <Ask title={t(`Write off the rest of ${invoice.number}`, `Rest von ${invoice.number} ausbuchen`)} action={t('Write off', 'Ausbuchen')} submit={submit} close={close}>
-      <AmountField name="amount" label={t('Amount with tax', 'Betrag mit Steuer')} currency={currency} minor={openMinor} required />
+    <Ask title={t(`Write off the balance of ${invoice.number}`, `Rest von ${invoice.number} ausbuchen`)} action={t('Write off', 'Ausbuchen')} submit={submit} close={close}>
+      <AmountField name="amount" label={t('Amount including tax', 'Betrag brutto')} currency={currency} minor={openMinor} required />
       <Reason name="reason" hint={t('The customer gets a credit note with this reason, such as a discount or a bank fee.', 'Der Kunde bekommt eine Gutschrift mit diesem Grund, zum Beispiel Skonto oder Bankgebühr.')} />
     </Ask>
   );

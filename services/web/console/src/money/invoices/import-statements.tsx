@@ -23,7 +23,7 @@ async function importAll(files: readonly File[]): Promise<string> {
   let known = 0;
   for (const file of files) {
     try {
-      if (file.size > FILE_MAX_BYTES) throw new Error(t('The file has more than 3 MB. Export a shorter period.', 'Die Datei hat mehr als 3 MB. Exportieren Sie einen kürzeren Zeitraum.'));
+      if (file.size > FILE_MAX_BYTES) throw new Error(t('The file is larger than 3 MB. Export a shorter period.', 'Die Datei hat mehr als 3 MB. Exportieren Sie einen kürzeren Zeitraum.'));
       // oxlint-disable-next-line no-await-in-loop -- The gateway limits the uploads of one user.
       const imported = await upload('/v1/operator/bank-statements', file);
       entries.push(...imported.entries);
@@ -35,7 +35,7 @@ async function importAll(files: readonly File[]): Promise<string> {
   }
   const waiting = entries.filter(isUnassigned).length;
   const assigned = entries.length - waiting;
-  const summary = t(`Transfers: ${assigned} assigned, ${waiting} to assign, ${known} imported before.`, `Überweisungen: ${assigned} zugeordnet, ${waiting} zuzuordnen, ${known} schon importiert.`);
+  const summary = t(`Transfers: ${assigned} assigned, ${waiting} to assign, ${known} already imported.`, `Überweisungen: ${assigned} zugeordnet, ${waiting} zuzuordnen, ${known} schon importiert.`);
   if (problems.length > 0) throw new Error(`${summary} ${t('Not imported:', 'Nicht importiert:')} ${problems.join(' · ')}`);
   return summary;
 }
@@ -57,7 +57,7 @@ export function ImportStatements({ currency, changed, close }: { currency: strin
   };
   return (
     <Ask title={t('Import a bank statement', 'Kontoauszug importieren')} action={t('Import', 'Importieren')} isReady={!table || !!checked || !!problem} submit={submit} close={close}>
-      <p>{t('A transfer pays the invoices that it names, if it has their open amount. Each transfer counts once, so files may overlap.', 'Eine Überweisung bezahlt die Rechnungen, die sie nennt, wenn sie deren offenen Betrag hat. Jede Überweisung zählt einmal, Dateien dürfen sich also überschneiden.')}</p>
+      <p>{t('A transfer is matched to the invoices in its reference if the amounts agree. Each transfer counts once, so files may overlap.', 'Eine Überweisung bezahlt die Rechnungen, die sie nennt, wenn sie deren offenen Betrag hat. Jede Überweisung zählt einmal, Dateien dürfen sich also überschneiden.')}</p>
       <label>
         {t('Files (camt.052, camt.053, camt.054, CSV or ZIP)', 'Dateien (camt.052, camt.053, camt.054, CSV oder ZIP)')}
         <input name="file" type="file" accept=".xml,.zip,.csv,.txt" multiple required onChange={(event) => setFiles([...(event.currentTarget.files ?? [])])} />
@@ -90,7 +90,7 @@ function Columns({ file, layout }: { file: BankFile; layout: Layout }) {
         {choice('date', t('Booking date', 'Buchungstag'))}
         <DateOrderField value={layout.date_order} />
         {choice('amount', t('Amount', 'Betrag'))}
-        {choice('payer', t('Payer (optional)', 'Auftraggeber (freiwillig)'))}
+        {choice('payer', t('Payer (optional)', 'Auftraggeber (optional)'))}
       </div>
       <fieldset>
         <legend>{t('Payment reference', 'Verwendungszweck')}</legend>

@@ -48,7 +48,7 @@ export function InvoiceParts({ id, live, changed }: { id: string; live: LiveCity
         {may('payments:write') && (
           <p class="actions">
             <a class="button" href={inCell(invoice.url)} target="_blank" rel="noopener noreferrer">
-              {t('Customer’s page', 'Seite des Kunden')}
+              {t('View customer', 'Seite des Kunden')}
             </a>
             {FILES.map(([format, name]) => (
               <button key={format} onClick={() => saveAndTell('/v1/operator/invoices/{id}/file', `${invoice.number}.${format}`, { id, query: { format } })}>
@@ -73,18 +73,18 @@ function Facts({ invoice, zone }: { invoice: Invoice; zone: string }) {
           {invoice.customer_name}
         </a>
       </Row>
-      <Row name={t('State', 'Zustand')}>
+      <Row name={t('Status', 'Status')}>
         <InvoiceState invoice={invoice} />
       </Row>
       {invoice.issued_at && <Row name={t('Issued', 'Ausgestellt')}>{dayText(dayAt(invoice.issued_at, zone))}</Row>}
       {invoice.due_on && <Row name={t('Due', 'Fällig')}>{dayText(invoice.due_on)}</Row>}
       <Row name={t('Total', 'Summe')}>
         {money(invoice.total)}
-        <small>{t(`with ${money(invoice.tax)} of tax`, `mit ${money(invoice.tax)} Steuer`)}</small>
+        <small>{t(`including ${money(invoice.tax)} tax`, `inklusive ${money(invoice.tax)} Steuer`)}</small>
       </Row>
       {invoice.corrects ? (
         <Row name={t('Reason', 'Grund')}>
-          <a href={addressWith('invoice', invoice.corrects)} title={t('Open its invoice', 'Rechnung dazu öffnen')}>
+          <a href={addressWith('invoice', invoice.corrects)} title={t('View invoice', 'Rechnung dazu öffnen')}>
             {invoice.reason}
           </a>
         </Row>
@@ -116,7 +116,7 @@ function Actions({ invoice, live, changed }: { invoice: Invoice; live: LiveCity;
         </button>
       )}
       {isInvoice && invoice.rides.some((ride) => creditableMinor(ride) > 0) && <button onClick={() => setDialog('credit')}>{t('Credit note…', 'Gutschrift…')}</button>}
-      {paidMinor > 0 && (invoice.open?.amount_minor ?? 0) > 0 && <button onClick={() => setDialog('rest')}>{t('Write off the rest…', 'Rest ausbuchen…')}</button>}
+      {paidMinor > 0 && (invoice.open?.amount_minor ?? 0) > 0 && <button onClick={() => setDialog('rest')}>{t('Write off the balance…', 'Rest ausbuchen…')}</button>}
       {paidMinor > 0 && <button onClick={() => setDialog('back')}>{t('Record a repayment…', 'Rückzahlung erfassen…')}</button>}
       <Correction invoice={invoice} changed={changed} />
       <button onClick={() => setDialog('send')}>{t('Send again…', 'Noch einmal senden…')}</button>
@@ -125,7 +125,7 @@ function Actions({ invoice, live, changed }: { invoice: Invoice; live: LiveCity;
       {dialog === 'credit' && <CreditNote invoice={invoice} zone={zone} changed={changed} close={close} />}
       {dialog === 'send' && (
         <Ask title={t(`Send ${invoice.number} again`, `${invoice.number} noch einmal senden`)} action={t('Send', 'Senden')} submit={send} close={close}>
-          <p>{t('The e-mail goes to the address that the customer has today.', 'Die E-Mail geht an die Adresse, die der Kunde heute hat.')}</p>
+          <p>{t('The e-mail goes to the customer’s current address.', 'Die E-Mail geht an die Adresse, die der Kunde heute hat.')}</p>
         </Ask>
       )}
     </div>
@@ -136,7 +136,7 @@ function Movements({ invoice: { payments, credit_notes: notes }, zone }: { invoi
   if (payments.length + notes.length === 0) return null;
   const day = (at: string | null) => at && dayText(dayAt(at, zone));
   const kindOf = ({ method, amount }: Invoice['payments'][number]) =>
-    (amount?.amount_minor ?? 0) < 0 ? t('Paid back', 'Zurückgezahlt') : method === 'CARD' ? t('Paid by card', 'Mit Karte bezahlt') : t('Paid by transfer', 'Überwiesen');
+    (amount?.amount_minor ?? 0) < 0 ? t('Repaid', 'Zurückgezahlt') : method === 'CARD' ? t('Paid by card', 'Mit Karte bezahlt') : t('Paid by transfer', 'Überwiesen');
   return (
     <Part title={t('Payments and credit notes', 'Zahlungen und Gutschriften')}>
       <ul class="invoice-lines">

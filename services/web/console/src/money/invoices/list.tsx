@@ -45,11 +45,11 @@ export function InvoicesPage({ city: live }: { city: LiveCity }) {
       <div class="page-head">
         {customer && (
           <a class="back" href={`/console/customers/${customer}`}>
-            {t('To the customer', 'Zum Kunden')}
+            {t('Back to the customer', 'Zum Kunden')}
           </a>
         )}
-        <h1>{customer ? t('Invoices of one customer', 'Rechnungen eines Kunden') : t('Invoices', 'Rechnungen')}</h1>
-        <Switch name={t('Which invoices', 'Welche Rechnungen')} options={options} value={view} choose={(key) => setQuery({ show: key, invoice: undefined })} />
+        <h1>{customer ? t('Customer’s invoices', 'Rechnungen eines Kunden') : t('Invoices', 'Rechnungen')}</h1>
+        <Switch name={t('Filter invoices', 'Rechnungen filtern')} options={options} value={view} choose={(key) => setQuery({ show: key, invoice: undefined })} />
         {may('payments:write') && (
           <span class="actions">
             <button class="main" onClick={() => setImporting(true)}>
@@ -83,7 +83,7 @@ function Invoices({ live, customer, state, changes, changed }: Props) {
   return (
     <Split name={t('Invoice', 'Rechnung')} chosen={chosen} details={chosen && <InvoiceParts id={chosen} live={live} changed={changed} />} close={() => setQuery({ invoice: undefined })}>
       {list.items?.length === 0 && (
-        <Nothing title={state ? t('No invoice matches', 'Keine Rechnung passt') : t('There are no invoices yet', 'Es gibt noch keine Rechnungen')}>
+        <Nothing title={state ? t('No matching invoices', 'Keine Rechnung passt') : t('No invoices yet', 'Es gibt noch keine Rechnungen')}>
           <p>{t('Customers get an invoice for their rides at the end of each period.', 'Kunden bekommen am Ende jedes Zeitraums eine Rechnung über ihre Fahrten.')}</p>
         </Nothing>
       )}
@@ -103,7 +103,7 @@ function Table({ invoices, chosen, zone }: { invoices: readonly Invoice[]; chose
             <th>{t('Customer', 'Kunde')}</th>
             <th class="spare">{t('Issued', 'Ausgestellt')}</th>
             <th class="spare">{t('Due', 'Fällig')}</th>
-            <th>{t('State', 'Zustand')}</th>
+            <th>{t('Status', 'Status')}</th>
             <th class="number">{t('Total', 'Summe')}</th>
             <th class="spare number">{t('Open', 'Offen')}</th>
           </tr>

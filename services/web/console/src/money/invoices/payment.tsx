@@ -34,18 +34,18 @@ export function RecordPayment({ invoice, isBack, today, changed, close }: Props)
     <Ask title={title} action={t('Record', 'Erfassen')} submit={submit} close={close}>
       <p>
         {isBack
-          ? t('For money that you have paid back, or a payment that was recorded by mistake. This sends no money.', 'Für Geld, das Sie zurückgezahlt haben, oder eine irrtümlich erfasste Zahlung. Das überweist kein Geld.')
-          : t('For money that has arrived in your bank account, and that you will not import with a statement.', 'Für Geld, das auf Ihrem Konto eingegangen ist und das Sie nicht mit einem Kontoauszug importieren.')}
+          ? t('Use this for money that you have repaid, or a payment recorded in error. No money is sent.', 'Für Geld, das Sie zurückgezahlt haben, oder eine irrtümlich erfasste Zahlung. Das überweist kein Geld.')
+          : t('Use this for money received in your bank account that you will not import from a statement.', 'Für Geld, das auf Ihrem Konto eingegangen ist und das Sie nicht mit einem Kontoauszug importieren.')}
       </p>
       {transfers.length > 0 && <TransferChoice transfers={transfers} currency={currency} choose={setTransfer} />}
       <AmountField key={`amount ${transfer?.id}`} name="amount" label={t('Amount', 'Betrag')} currency={currency} minor={transfer?.minor ?? (sign * openMinor > 0 ? sign * openMinor : undefined)} required />
       <label key={`day ${transfer?.id}`}>
-        {t('Day of the payment', 'Tag der Zahlung')}
+        {t('Payment date', 'Zahlungsdatum')}
         <input name="day" type="date" required max={today} defaultValue={transfer?.day ?? today} />
-        <small class="hint">{t('The books have the payment on this day.', 'An diesem Tag steht die Zahlung in der Buchhaltung.')}</small>
+        <small class="hint">{t('The payment is posted on this date.', 'Die Zahlung wird an diesem Tag gebucht.')}</small>
       </label>
       <label>
-        {t('Note (optional)', 'Notiz (freiwillig)')}
+        {t('Note (optional)', 'Notiz (optional)')}
         <input name="note" maxLength={200} autocomplete="off" />
       </label>
     </Ask>
@@ -55,7 +55,7 @@ export function RecordPayment({ invoice, isBack, today, changed, close }: Props)
 function TransferChoice({ transfers, currency, choose }: { transfers: readonly AssignedTransfer[]; currency: string; choose: (transfer: AssignedTransfer | undefined) => void }) {
   return (
     <label>
-      {t('Transfer that was assigned by mistake', 'Irrtümlich zugeordnete Überweisung')}
+      {t('Transfer assigned in error', 'Irrtümlich zugeordnete Überweisung')}
       <select onChange={(event) => choose(transfers.find(({ id }) => id === event.currentTarget.value))}>
         <option value="">{t('None', 'Keine')}</option>
         {transfers.map(({ id, day, minor }) => (

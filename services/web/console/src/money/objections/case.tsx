@@ -27,10 +27,10 @@ export function Case({ city, objection, changed }: { city: LiveCity; objection: 
   const sum = money(objection.charge);
   return (
     <>
-      <Part title={rider ? t(`A rider objects to ${sum}`, `Ein Fahrgast widerspricht ${sum}`) : t(`A driver objects to ${sum}`, `Ein Fahrer widerspricht ${sum}`)}>
+      <Part title={rider ? t(`A rider disputes ${sum}`, `Ein Fahrgast reklamiert ${sum}`) : t(`A driver disputes ${sum}`, `Ein Fahrer reklamiert ${sum}`)}>
         <blockquote>{objection.text}</blockquote>
         <dl class="facts">
-          <Row name={t('Written by', 'Geschrieben von')}>
+          <Row name={t('Raised by', 'Eingereicht von')}>
             <a href={rider ? `/console/riders/${rider}` : `/console/drivers/${driver}`}>
               <Objector objection={objection} />
             </a>
@@ -38,22 +38,22 @@ export function Case({ city, objection, changed }: { city: LiveCity; objection: 
           {objection.created_at && <Row name={t('Received', 'Eingegangen')}>{clockTime(objection.created_at, zone, 'day')}</Row>}
           {objection.decided_at && <Row name={words(objection.state)}>{clockTime(objection.decided_at, zone, 'day')}</Row>}
           {objection.amount && <Row name={t('Granted', 'Gewährt')}>{money(objection.amount)}</Row>}
-          {objection.answer && <Row name={t('Answer', 'Antwort')}>{objection.answer}</Row>}
+          {objection.answer && <Row name={t('Response', 'Antwort')}>{objection.answer}</Row>}
         </dl>
         {pending && <Pending objection={objection.id} decision={pending} changed={changed} />}
         <p class="actions">
           {objection.state === 'OPEN' && !pending && may('payments:write') && (
             <button class="main" onClick={() => setDeciding(true)}>
-              {t('Decide…', 'Entscheiden…')}
+              {t('Resolve…', 'Entscheiden…')}
             </button>
           )}
           <a class="button" href={`/console/trips/${objection.trip}`}>
-            {t('Open the trip', 'Fahrt öffnen')}
+            {t('View trip', 'Fahrt öffnen')}
           </a>
         </p>
         {isDeciding && <Decide objection={objection} changed={changed} close={() => setDeciding(false)} />}
       </Part>
-      <Part title={t('Times and positions', 'Zeiten und Positionen')}>
+      <Part title={t('Times and GPS data', 'Zeiten und GPS-Daten')}>
         <Evidence city={city} trip={objection.trip} />
       </Part>
     </>
@@ -71,8 +71,8 @@ function Evidence({ city, trip: id }: { city: LiveCity; trip: string }) {
     [t('Requested', 'Angefragt'), trip.created_at, 'day'],
     [t('Driver accepted', 'Fahrer hat angenommen'), trip.accepted_at],
     [t('Driver at the pickup', 'Fahrer am Abholort'), trip.arrived_at],
-    [t('No-show possible from', 'Nichterscheinen möglich ab'), trip.no_show_at],
-    [t('Ride began', 'Fahrt begann'), trip.started_at],
+    [t('No-show allowed from', 'Fehlfahrt möglich ab'), trip.no_show_at],
+    [t('Ride started', 'Fahrt begann'), trip.started_at],
     [t('Ended', 'Beendet'), trip.ended_at],
   ];
   return (

@@ -19,16 +19,16 @@ export function Decide({ objection, changed, close }: { objection: Schemas['Obje
     const given = isAccepted ? (amountIn(fields, 'amount', currency) ?? objection.charge) : undefined;
     const body = { answer: textOf(fields, 'answer'), clawback: fields.has('clawback'), ...(given && { amount: given }) };
     const { paid } = await post('/v1/operator/objections/{id}/decide', body, { id: objection.id }).finally(changed);
-    if (!given) return isRider ? t('The rider gets your answer.', 'Der Fahrgast bekommt Ihre Antwort.') : t('The driver gets your answer.', 'Der Fahrer bekommt Ihre Antwort.');
+    if (!given) return isRider ? t('The rider receives your response.', 'Der Fahrgast bekommt Ihre Antwort.') : t('The driver receives your response.', 'Der Fahrer bekommt Ihre Antwort.');
     const sum = money(given);
     const before = given.amount_minor - (paid?.amount_minor ?? given.amount_minor);
-    if (!isRider) return t(`The driver gets ${sum} and your answer.`, `Der Fahrer bekommt ${sum} und Ihre Antwort.`);
-    if (before <= 0) return t(`The rider gets ${sum} and your answer.`, `Der Fahrgast bekommt ${sum} und Ihre Antwort.`);
+    if (!isRider) return t(`The driver receives ${sum} and your response.`, `Der Fahrer bekommt ${sum} und Ihre Antwort.`);
+    if (before <= 0) return t(`The rider receives ${sum} and your response.`, `Der Fahrgast bekommt ${sum} und Ihre Antwort.`);
     const part = money({ currency, amount_minor: before });
-    return t(`The rider gets ${sum}, of which they had ${part} before, and your answer.`, `Der Fahrgast bekommt ${sum}, davon ${part} schon vorher, und Ihre Antwort.`);
+    return t(`The rider receives ${sum}, including ${part} already refunded, and your response.`, `Der Fahrgast bekommt ${sum}, davon ${part} schon vorher, und Ihre Antwort.`);
   };
   return (
-    <Ask title={t('Decide about the objection', 'Über den Einspruch entscheiden')} action={isAccepted ? t('Accept', 'Annehmen') : t('Reject', 'Ablehnen')} submit={submit} close={close}>
+    <Ask title={t('Resolve the dispute', 'Über die Reklamation entscheiden')} action={isAccepted ? t('Accept', 'Annehmen') : t('Reject', 'Ablehnen')} submit={submit} close={close}>
       <fieldset>
         <legend>{t('Decision', 'Entscheidung')}</legend>
         <label class="choice">
@@ -41,22 +41,22 @@ export function Decide({ objection, changed, close }: { objection: Schemas['Obje
       {isAccepted && (
         <AmountField
           name="amount"
-          label={isRider ? t('Amount that the rider gets back', 'Betrag, den der Fahrgast zurückbekommt') : t('Amount that the driver gets from the company', 'Betrag, den der Fahrer vom Unternehmen bekommt')}
+          label={isRider ? t('Refund to the rider', 'Erstattung an den Fahrgast') : t('Compensation for the driver', 'Entschädigung für den Fahrer')}
           currency={currency}
           required={!isRider}
           {...(isRider && { hint: t(`Leave it empty to refund ${money(objection.charge)}.`, `Leer lassen, um ${money(objection.charge)} zu erstatten.`) })}
         />
       )}
       {isAccepted && refunded && (
-        <p role="status">{t(`The rider has got ${refunded} back since they objected. That is a part of the amount.`, `Der Fahrgast hat seit dem Einspruch ${refunded} zurückbekommen. Das ist ein Teil des Betrags.`)}</p>
+        <p role="status">{t(`The rider has been refunded ${refunded} since opening the dispute. That counts towards the amount.`, `Der Fahrgast hat seit der Reklamation ${refunded} zurückbekommen. Das wird angerechnet.`)}</p>
       )}
       {isAccepted && isRider && (
         <label class="choice">
-          <input type="checkbox" name="clawback" /> {t('The driver bears their share, because it was their fault', 'Der Fahrer trägt seinen Anteil, weil es seine Schuld war')}
+          <input type="checkbox" name="clawback" /> {t('Deduct the driver’s share, because they were at fault', 'Der Fahrer trägt seinen Anteil, weil es seine Schuld war')}
         </label>
       )}
       <label>
-        {isRider ? t('Answer to the rider', 'Antwort an den Fahrgast') : t('Answer to the driver', 'Antwort an den Fahrer')}
+        {isRider ? t('Response to the rider', 'Antwort an den Fahrgast') : t('Response to the driver', 'Antwort an den Fahrer')}
         <textarea name="answer" required maxLength={500} rows={3} />
       </label>
     </Ask>

@@ -35,23 +35,23 @@ export function ObjectionsPage({ city }: { city: LiveCity }) {
   return (
     <main class="page">
       <div class="page-head">
-        <h1>{t('Objections', 'Einsprüche')}</h1>
-        <Switch name={t('Which objections', 'Welche Einsprüche')} options={VIEWS} value={state} choose={(key) => setQuery({ show: key === 'OPEN' ? undefined : key, objection: undefined })} />
+        <h1>{t('Disputes', 'Reklamationen')}</h1>
+        <Switch name={t('Filter disputes', 'Reklamationen filtern')} options={VIEWS} value={state} choose={(key) => setQuery({ show: key === 'OPEN' ? undefined : key, objection: undefined })} />
         <MonthFilter times={list.items?.map((objection) => objection.created_at) ?? []} zone={zone} />
       </div>
       {!!shown?.length && (
         <Totals
           of={[
-            [t('Objections', 'Einsprüche'), shown.length, list.more && t('without older ones', 'ohne ältere')],
-            [t('Amounts in question', 'Strittige Beträge'), total(shown.map((one) => one.charge), currency)],
+            [t('Disputes', 'Reklamationen'), shown.length, list.more && t('excluding older ones', 'ohne ältere')],
+            [t('Disputed amount', 'Strittige Beträge'), total(shown.map((one) => one.charge), currency)],
             ...(state === 'ACCEPTED' ? [[t('Granted', 'Gewährt'), total(shown.map((one) => one.amount), currency)] as const] : []),
           ]}
         />
       )}
-      <Split name={t('Objection', 'Einspruch')} chosen={chosen?.id} details={chosen && <Case city={city} objection={chosen} changed={changed} />} close={() => setQuery({ objection: undefined })}>
+      <Split name={t('Dispute', 'Reklamation')} chosen={chosen?.id} details={chosen && <Case city={city} objection={chosen} changed={changed} />} close={() => setQuery({ objection: undefined })}>
         {shown?.length === 0 && (
-          <Nothing title={state === 'OPEN' && !list.items?.length ? t('No objection waits for a decision', 'Kein Einspruch wartet auf eine Entscheidung') : t('There are none', 'Es gibt keine')}>
-            <p>{t('Riders and drivers can object to a fee in their app.', 'Fahrgäste und Fahrer können in ihrer App einer Gebühr widersprechen.')}</p>
+          <Nothing title={state === 'OPEN' && !list.items?.length ? t('No open disputes', 'Keine offenen Reklamationen') : t('No disputes', 'Keine Reklamationen')}>
+            <p>{t('Riders and drivers can dispute a charge in their app.', 'Fahrgäste und Fahrer können einen Betrag in ihrer App reklamieren.')}</p>
           </Nothing>
         )}
         {!!shown?.length && <Cases objections={shown} chosen={chosen} zone={zone} />}
@@ -67,8 +67,8 @@ function Cases({ objections, chosen, zone }: { objections: readonly Objection[];
       <table class="trips">
         <thead>
           <tr>
-            <th>{t('Written by', 'Geschrieben von')}</th>
-            <th class="spare">{t('What they say', 'Worum es geht')}</th>
+            <th>{t('Raised by', 'Eingereicht von')}</th>
+            <th class="spare">{t('Complaint', 'Worum es geht')}</th>
             <th>{t('Received', 'Eingegangen')}</th>
             <th class="number">{t('Amount', 'Betrag')}</th>
           </tr>
@@ -81,7 +81,7 @@ function Cases({ objections, chosen, zone }: { objections: readonly Objection[];
                   <Objector objection={objection} />
                 </a>
                 <small>{objection.rider ? t('Rider', 'Fahrgast') : t('Driver', 'Fahrer')}</small>
-                {objection.pending && <span class="badge bad">{t('Not complete', 'Nicht vollständig')}</span>}
+                {objection.pending && <span class="badge bad">{t('Incomplete', 'Nicht vollständig')}</span>}
               </td>
               <td class="wraps spare">
                 <span class="excerpt">{objection.text}</span>

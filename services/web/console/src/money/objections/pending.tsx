@@ -27,7 +27,7 @@ export function Pending({ objection, decision, changed }: Props) {
       {may('payments:write') && <button onClick={() => setRepeating(true)}>{t('Complete…', 'Vervollständigen…')}</button>}
       {isRepeating && (
         <Ask title={t('Complete the decision', 'Entscheidung vervollständigen')} action={t('Complete', 'Vervollständigen')} submit={repeat} close={() => setRepeating(false)}>
-          <p>{t(`${sum} is paid, unless that has happened already. Nobody is paid twice.`, `${sum} werden gezahlt, falls das nicht schon geschehen ist. Niemand wird zweimal bezahlt.`)}</p>
+          <p>{t(`${sum} is paid unless it has been paid already. Nobody is paid twice.`, `${sum} werden gezahlt, falls das nicht schon geschehen ist. Niemand wird zweimal bezahlt.`)}</p>
         </Ask>
       )}
     </div>

@@ -43,7 +43,7 @@ export function PayoutPage({ id, city }: PageProps) {
 export function BatchState({ batch }: { batch: Batch }) {
   return (
     <span class="mark" data-kind={batch.state === 'OPEN' ? 'new' : 'good'}>
-      {batch.state === 'OPEN' ? t('Waits for the bank', 'Wartet auf die Bank') : words(batch.state)}
+      {batch.state === 'OPEN' ? t('Awaiting the bank', 'Wartet auf die Bank') : words(batch.state)}
     </span>
   );
 }
@@ -79,10 +79,10 @@ export function BatchParts({ id, city, changed }: { id: string; city: City; chan
     <>
       <Part title={batch.count === 1 ? t(`${sum} to 1 driver`, `${sum} an 1 Fahrer`) : t(`${sum} to ${batch.count} drivers`, `${sum} an ${batch.count} Fahrer`)}>
         <dl class="facts">
-          <Row name={t('State', 'Zustand')}>
+          <Row name={t('Status', 'Status')}>
             <BatchState batch={batch} />
           </Row>
-          {batch.as_of && <Row name={t('Owed until', 'Guthaben bis')}>{clockTime(batch.as_of, city.time_zone, 'date')}</Row>}
+          {batch.as_of && <Row name={t('Earnings up to', 'Guthaben bis')}>{clockTime(batch.as_of, city.time_zone, 'date')}</Row>}
           {failed.length > 0 && <Row name={t('Returned by the bank', 'Von der Bank zurückgegeben')}>{total(failed.map((line) => line.amount))}</Row>}
         </dl>
         <LeftOut drivers={batch.left_out ?? []} />
@@ -111,7 +111,7 @@ function Lines({ lines }: { lines: readonly Line[] }) {
   const label = t('Name, plate or reference', 'Name, Kennzeichen, Referenz');
   return (
     <Part title={t('Payments', 'Zahlungen')} aside={<input type="search" aria-label={label} placeholder={label} value={text} onInput={(event) => setText(event.currentTarget.value)} />}>
-      {found.length === 0 && <p class="empty">{t('No payment matches.', 'Keine Zahlung passt.')}</p>}
+      {found.length === 0 && <p class="empty">{t('No matching payments.', 'Keine Zahlung passt.')}</p>}
       <ul class="payout-lines">
         {found.map((line) => (
           <li key={line.number}>
@@ -143,11 +143,11 @@ function Confirm({ batch, changed, close }: { batch: Batch; changed: () => void;
     await post('/v1/operator/payouts/{id}/confirm', { failed: list }, { id: batch.id }).finally(changed);
     const paid = lines.length - failed.length;
     if (failed.length > 0) return t(`Paid: ${paid} of ${lines.length}. The failed amounts are owed to the drivers again.`, `Bezahlt: ${paid} von ${lines.length}. Die fehlgeschlagenen Beträge sind wieder Guthaben der Fahrer.`);
-    return paid === 1 ? t('One driver is paid.', 'Ein Fahrer ist bezahlt.') : t(`${paid} drivers are paid.`, `${paid} Fahrer sind bezahlt.`);
+    return paid === 1 ? t('1 driver paid.', 'Ein Fahrer ist bezahlt.') : t(`${paid} drivers paid.`, `${paid} Fahrer sind bezahlt.`);
   };
   return (
-    <Ask title={t('What did the bank do?', 'Was hat die Bank getan?')} action={t(`Confirm ${lines.length - failed.length} of ${lines.length} payments`, `${lines.length - failed.length} von ${lines.length} Zahlungen bestätigen`)} submit={submit} close={close}>
-      <p>{t('Mark the payments that the bank refused or returned. All others count as paid.', 'Markieren Sie die Zahlungen, die die Bank abgelehnt oder zurückgegeben hat. Alle anderen gelten als bezahlt.')}</p>
+    <Ask title={t('Confirm the bank’s result', 'Ergebnis der Bank bestätigen')} action={t(`Confirm ${lines.length - failed.length} of ${lines.length} payments`, `${lines.length - failed.length} von ${lines.length} Zahlungen bestätigen`)} submit={submit} close={close}>
+      <p>{t('Mark the payments that the bank rejected or returned. All others count as paid.', 'Markieren Sie die Zahlungen, die die Bank abgelehnt oder zurückgegeben hat. Alle anderen gelten als bezahlt.')}</p>
       <ul class="failed-lines">
         {lines.map((line) => (
           <li key={line.number}>
@@ -159,7 +159,7 @@ function Confirm({ batch, changed, close }: { batch: Batch; changed: () => void;
               </span>
             </label>
             {failed.includes(line.driver) && (
-              <input name={line.driver} required maxLength={200} placeholder={t('The bank’s reason', 'Grund der Bank')} aria-label={t(`Why the payment to ${payee(line)} failed`, `Warum die Zahlung an ${payee(line)} fehlschlug`)} />
+              <input name={line.driver} required maxLength={200} placeholder={t('Bank’s reason', 'Grund der Bank')} aria-label={t(`Why the payment to ${payee(line)} failed`, `Warum die Zahlung an ${payee(line)} fehlschlug`)} />
             )}
           </li>
         ))}

@@ -72,20 +72,20 @@ export function CreateBatch({ city, changed, close }: { city: City; changed: () 
           </select>
         </label>
         <label>
-          {t('Pay what was owed at', 'Guthaben auszahlen vom Stand')}
+          {t('Pay balances as of', 'Guthaben auszahlen vom Stand')}
           <input name="until" type="datetime-local" />
-          <small class="hint">{t(`In the time of ${city.name}. Leave it empty for now.`, `In der Zeit von ${city.name}. Leer lassen für jetzt.`)}</small>
+          <small class="hint">{t(`In ${city.name} local time. Leave empty to use the current time.`, `In der Zeit von ${city.name}. Leer lassen für jetzt.`)}</small>
         </label>
-        <AmountField name="minimum" label={t('Smallest amount', 'Kleinster Betrag')} currency={currency} hint={t('Drivers who are owed less wait for a later payout.', 'Fahrer mit weniger Guthaben warten auf eine spätere Auszahlung.')} />
+        <AmountField name="minimum" label={t('Minimum amount', 'Mindestbetrag')} currency={currency} hint={t('Smaller balances carry over to the next payout.', 'Fahrer mit weniger Guthaben warten auf eine spätere Auszahlung.')} />
       </div>
       <div class="payout-sum" aria-live="polite">
         {!terms ? (
-          <p class="no">{t('The smallest amount is not an amount of money.', 'Der kleinste Betrag ist kein Geldbetrag.')}</p>
+          <p class="no">{t('The minimum is not a valid amount.', 'Der Mindestbetrag ist kein gültiger Betrag.')}</p>
         ) : !preview ? (
           <Waiting problem={asked === wanted ? loaded.problem : undefined} reload={loaded.reload} lines={1} />
         ) : (
           <>
-            <b>{preview.count > 0 ? t(`${sum} in all`, `Zusammen ${sum}`) : t('Nobody can be paid with this choice.', 'Mit dieser Auswahl kann niemand bezahlt werden.')}</b>
+            <b>{preview.count > 0 ? t(`${sum} in total`, `Zusammen ${sum}`) : t('No drivers can be paid with these settings.', 'Mit dieser Auswahl kann niemand bezahlt werden.')}</b>
             <LeftOut drivers={preview.left_out} />
           </>
         )}

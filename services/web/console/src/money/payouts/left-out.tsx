@@ -7,9 +7,9 @@ import { DriverName } from '../../parts/name';
 import { total } from '../../parts/data/total';
 
 const LEFT_OUT: Record<string, string> = {
-  NO_ACCOUNT: t('no bank account is stored', 'kein Bankkonto ist hinterlegt'),
+  NO_ACCOUNT: t('no bank account on file', 'kein Bankkonto ist hinterlegt'),
   NOT_SEPA: t('their account is outside the SEPA area', 'das Konto liegt außerhalb des SEPA-Raums'),
-  ACCOUNT_CHANGED: t('their account was replaced a short time ago', 'das Konto wurde vor kurzem ersetzt'),
+  ACCOUNT_CHANGED: t('their account was changed recently', 'das Konto wurde vor kurzem ersetzt'),
   PAYER_ADDRESS_MISSING: t(
     'their bank is outside the EEA and needs your address, which is not set',
     'die Bank liegt außerhalb des EWR und verlangt Ihre Adresse, die nicht eingestellt ist',
@@ -24,7 +24,7 @@ export function LeftOut({ drivers }: { drivers: readonly Schemas['LeftOutView'][
   return (
     <details class="ids left-out" onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>
-        {drivers.length === 1 ? t(`1 driver with ${sum} is left out`, `1 Fahrer mit ${sum} ist nicht dabei`) : t(`${drivers.length} drivers with ${sum} are left out`, `${drivers.length} Fahrer mit ${sum} sind nicht dabei`)}
+        {drivers.length === 1 ? t(`1 driver owed ${sum} is excluded`, `1 Fahrer mit ${sum} ist nicht dabei`) : t(`${drivers.length} drivers owed ${sum} are excluded`, `${drivers.length} Fahrer mit ${sum} sind nicht dabei`)}
       </summary>
       <ul class="things">
         {isOpen &&

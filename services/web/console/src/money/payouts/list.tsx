@@ -51,7 +51,7 @@ export function PayoutsPage({ city: { city } }: { city: LiveCity }) {
     <main class="page">
       <div class="page-head">
         <h1>{t('Payouts', 'Auszahlungen')}</h1>
-        <Switch name={t('Which payouts', 'Welche Auszahlungen')} options={VIEWS} value={view} choose={(key) => setQuery({ show: key })} />
+        <Switch name={t('Filter payouts', 'Auszahlungen filtern')} options={VIEWS} value={view} choose={(key) => setQuery({ show: key })} />
         <MonthFilter times={list.items?.map((batch) => batch.as_of) ?? []} zone={zone} />
         {may('payments:write') && (
           <span class="actions">
@@ -63,19 +63,19 @@ export function PayoutsPage({ city: { city } }: { city: LiveCity }) {
       </div>
       <Totals
         of={[
-          [t('Ready to be paid', 'Bereit zur Auszahlung'), owed.value ? money(owed.value.total) : owed.problem && '–', owed.value && driversText(owed.value.count)],
-          sumOf(t('Waits for the bank', 'Wartet auf die Bank'), 'OPEN'),
+          [t('Ready to pay', 'Bereit zur Auszahlung'), owed.value ? money(owed.value.total) : owed.problem && '–', owed.value && driversText(owed.value.count)],
+          sumOf(t('Awaiting the bank', 'Wartet auf die Bank'), 'OPEN'),
           sumOf(t('Confirmed, with returned payments', 'Bestätigt, mit Rückläufern'), 'CONFIRMED'),
         ]}
       />
       <Split name={t('Payout', 'Auszahlung')} chosen={chosen} details={chosen && <BatchParts id={chosen} city={city} changed={changed} />} close={() => setQuery({ batch: undefined })}>
         {shown?.length === 0 && (
-          <Nothing title={list.items?.length ? t('No payout matches', 'Keine Auszahlung passt') : t('No driver was paid yet', 'Noch kein Fahrer wurde bezahlt')}>
+          <Nothing title={list.items?.length ? t('No matching payouts', 'Keine Auszahlung passt') : t('No payouts yet', 'Noch keine Auszahlungen')}>
             <p>{t('A payout reserves what the drivers are owed, and gives you a file for your bank.', 'Eine Auszahlung reserviert das Guthaben der Fahrer und gibt Ihnen eine Datei für Ihre Bank.')}</p>
           </Nothing>
         )}
         {!!shown?.length && <Batches batches={shown} chosen={chosen} zone={zone} />}
-        {list.more && <p class="hint">{t('The sums leave out older payouts until they are shown.', 'Die Summen enthalten ältere Auszahlungen erst, wenn sie gezeigt werden.')}</p>}
+        {list.more && <p class="hint">{t('The totals cover only the payouts shown.', 'Die Summen enthalten ältere Auszahlungen erst, wenn sie gezeigt werden.')}</p>}
         <ListEnd list={list} />
       </Split>
       {isCreating && <CreateBatch city={city} changed={changed} close={() => setCreating(false)} />}
@@ -89,8 +89,8 @@ function Batches({ batches, chosen, zone }: { batches: readonly Batch[]; chosen:
       <table class="trips">
         <thead>
           <tr>
-            <th>{t('Owed until', 'Guthaben bis')}</th>
-            <th>{t('State', 'Zustand')}</th>
+            <th>{t('Earnings up to', 'Guthaben bis')}</th>
+            <th>{t('Status', 'Status')}</th>
             <th class="number">{t('Total', 'Summe')}</th>
             <th class="number">{t('To', 'An')}</th>
           </tr>

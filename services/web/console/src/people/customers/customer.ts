@@ -19,7 +19,7 @@ export const asCustomer = (data: Schemas['CustomerData']) => data as Customer;
 /** The gateway refuses this if somebody else has changed the customer meanwhile, so the page loads it again in any case. */
 export async function saveChange({ customer, changed }: CustomerProps, change: Partial<Customer>): Promise<string> {
   const saved = await put('/v1/operator/customers/{id}', { ...customer, ...change }, { id: customer.id }).finally(changed);
-  return t(`${saved.title} is changed.`, `${saved.title} ist geändert.`);
+  return t(`${saved.title} updated.`, `${saved.title} ist geändert.`);
 }
 
 /** All customers of a city, by their numbers. */
@@ -42,7 +42,7 @@ export function orderFormOf({ id, title, cost_centres: centres, fields }: Custom
 export const inCity = (minor: number, { currency }: City) => money({ amount_minor: minor, currency });
 
 export const PERIODS = {
-  MONTHLY: t('Every month', 'Jeden Monat'),
-  WEEKLY: t('Every week', 'Jede Woche'),
+  MONTHLY: t('Monthly', 'Monatlich'),
+  WEEKLY: t('Weekly', 'Wöchentlich'),
   BY_RIDE: t('After each ride', 'Nach jeder Fahrt'),
 } as const;

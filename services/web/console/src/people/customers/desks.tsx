@@ -37,18 +37,18 @@ export function Desks({ customer, city }: CustomerProps) {
       <div role="status">
         {added && (
           <div class="new-link">
-            <p>{t(`Pass this link on to ${added.desk.title}. Whoever has it can order, and it is shown only now.`, `Geben Sie diesen Link an ${added.desk.title} weiter. Wer ihn hat, kann bestellen, und er wird nur jetzt gezeigt.`)}</p>
-            <SecretLink path={inCell(added.page_path)} label={t('Link of the desk', 'Link des Empfangs')} />
+            <p>{t(`Send this link to ${added.desk.title}. Anyone with the link can book, and it is shown only once.`, `Geben Sie diesen Link an ${added.desk.title} weiter. Wer ihn hat, kann bestellen, und er wird nur jetzt gezeigt.`)}</p>
+            <SecretLink path={inCell(added.page_path)} label={t('Desk link', 'Link des Empfangs')} />
           </div>
         )}
       </div>
       {!value && <Waiting problem={problem} reload={reload} lines={1} />}
-      {value?.desks.length === 0 && <p class="hint">{t('A desk orders for guests on a small page, without signing in.', 'Ein Empfang bestellt für Gäste auf einer kleinen Seite, ohne Anmeldung.')}</p>}
+      {value?.desks.length === 0 && <p class="hint">{t('A desk books rides for guests on a simple page, without signing in.', 'Ein Empfang bestellt für Gäste auf einer kleinen Seite, ohne Anmeldung.')}</p>}
       <ul class="things">
         {value?.desks.map((desk) => (
           <li key={desk.id}>
             <b translate={false}>{desk.title}</b>
-            <Remove name={desk.title} effect={t('Its link stops working at once. Rides that it has ordered stay on the account.', 'Der Link funktioniert sofort nicht mehr. Schon bestellte Fahrten bleiben auf der Rechnung.')} remove={() => removeDesk(desk.id)} />
+            <Remove name={desk.title} effect={t('Its link stops working immediately. Existing bookings stay on the account.', 'Der Link funktioniert sofort nicht mehr. Schon bestellte Fahrten bleiben auf der Rechnung.')} remove={() => removeDesk(desk.id)} />
             <small>{limitsText(desk, city)}</small>
           </li>
         ))}

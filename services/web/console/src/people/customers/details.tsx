@@ -25,19 +25,19 @@ export function Details(props: CustomerProps) {
     </Ask>
   );
   return (
-    <Card title={t('Address and terms', 'Anschrift und Bedingungen')} dialog={dialog}>
+    <Card title={t('Address and terms', 'Anschrift und Konditionen')} dialog={dialog}>
       <dl class="facts">
         <Row name={t('Customer number', 'Kundennummer')}>{customer.number}</Row>
         <Row name={t('Address', 'Anschrift')}>
           <span translate={false}>{[address.addition, address.street, townLine(address.post_code, address.town, address.country), address.country].filter(Boolean).join(', ')}</span>
         </Row>
         {customer.vat_id && <Row name={taxIdName()}>{customer.vat_id}</Row>}
-        {customer.buyer_reference && <Row name={t('Their reference', 'Referenz des Kunden')}>{customer.buyer_reference}</Row>}
+        {customer.buyer_reference && <Row name={t('Customer reference', 'Referenz des Kunden')}>{customer.buyer_reference}</Row>}
         <Row name={t('Invoices go to', 'Rechnungen gehen an')}>{customer.invoice_email || <span data-level="1">{t('No e-mail address: send them yourself', 'Keine E-Mail-Adresse: Senden Sie sie selbst')}</span>}</Row>
         <Row name={t('Invoice', 'Rechnung')}>{PERIODS[customer.invoice_period]}</Row>
-        <Row name={t('Days to pay', 'Zahlungsziel in Tagen')}>{customer.payment_days}</Row>
+        <Row name={t('Payment terms (days)', 'Zahlungsziel in Tagen')}>{customer.payment_days}</Row>
         <Row name={t('Credit limit', 'Kreditlimit')}>{typeof limit === 'number' ? inCity(limit, city) : t('None', 'Keines')}</Row>
-        <Row name={t('Names of passengers', 'Namen der Fahrgäste')}>{customer.shows_passengers ? t('On invoices', 'Auf Rechnungen') : t('Not on invoices', 'Nicht auf Rechnungen')}</Row>
+        <Row name={t('Passenger names', 'Namen der Fahrgäste')}>{customer.shows_passengers ? t('On invoices', 'Auf Rechnungen') : t('Not on invoices', 'Nicht auf Rechnungen')}</Row>
       </dl>
     </Card>
   );
@@ -47,7 +47,7 @@ export function AddCustomer({ city, close }: { city: City; close: () => void }) 
   const submit = async (fields: FormData) => {
     const added = await post('/v1/operator/customers', { city: city.id, ...detailsIn(fields, city) } as Customer);
     open(`/console/customers/${added.id}`);
-    return t(`${added.title} is a customer. You can book rides on their account now.`, `${added.title} ist Kunde. Sie können jetzt Fahrten auf Rechnung bestellen.`);
+    return t(`${added.title} added. You can now book rides on their account.`, `${added.title} ist Kunde. Sie können jetzt Fahrten auf Rechnung bestellen.`);
   };
   return (
     <Ask title={t('Add a customer', 'Kunde hinzufügen')} action={t('Add', 'Hinzufügen')} submit={submit} close={close}>
@@ -79,18 +79,18 @@ function DetailFields({ city, customer }: { city: City; customer?: Customer }) {
   return (
     <div class="form-grid">
       <PrintedNameField name="title" label={t('Company', 'Unternehmen')} value={customer?.title} />
-      <TextField name="addition" label={t('Department (optional)', 'Abteilung (freiwillig)')} value={address?.addition} />
+      <TextField name="addition" label={t('Department (optional)', 'Abteilung (optional)')} value={address?.addition} />
       <TextField name="street" label={t('Street and number', 'Straße und Hausnummer')} value={address?.street} required />
       <TextField name="post_code" label={t('Post code', 'Postleitzahl')} value={address?.post_code} required />
       <TextField name="town" label={t('Town', 'Ort')} value={address?.town ?? city.name} required />
-      <TextField name="country" label={t('Country', 'Land')} value={address?.country ?? served?.country ?? ''} required maxLength={2} pattern="[A-Za-z]{2}" title={t('Enter the two letters of the country, such as US.', 'Geben Sie die zwei Buchstaben des Landes ein, zum Beispiel DE.')} />
-      <TextField name="vat_id" label={t(`${taxIdName()} (optional)`, `${taxIdName()} (freiwillig)`)} value={customer?.vat_id} />
-      <TextField name="buyer_reference" label={t('Their reference (optional)', 'Referenz des Kunden (freiwillig)')} value={customer?.buyer_reference} hint={t('Printed on each invoice.', 'Sie steht auf jeder Rechnung, zum Beispiel die Leitweg-ID.')} />
+      <TextField name="country" label={t('Country', 'Land')} value={address?.country ?? served?.country ?? ''} required maxLength={2} pattern="[A-Za-z]{2}" title={t('Enter the two-letter country code, such as US.', 'Geben Sie die zwei Buchstaben des Landes ein, zum Beispiel DE.')} />
+      <TextField name="vat_id" label={t(`${taxIdName()} (optional)`, `${taxIdName()} (optional)`)} value={customer?.vat_id} />
+      <TextField name="buyer_reference" label={t('Customer reference (optional)', 'Referenz des Kunden (optional)')} value={customer?.buyer_reference} hint={t('Printed on each invoice.', 'Sie steht auf jeder Rechnung, zum Beispiel die Leitweg-ID.')} />
       <TextField name="invoice_email" label={t('E-mail for invoices', 'E-Mail für Rechnungen')} value={customer?.invoice_email} isEmail maxLength={254} hint={t('Without it, no invoice or reminder is sent.', 'Ohne sie wird keine Rechnung und keine Mahnung gesendet.')} />
       <label>
-        {t('Language of invoices', 'Sprache der Rechnungen')}
+        {t('Invoice language', 'Sprache der Rechnungen')}
         <select name="language">
-          <option value="">{t('That of the city', 'Die der Stadt')}</option>
+          <option value="">{t('City default', 'Die der Stadt')}</option>
           {['en', 'de'].map((code) => (
             <option key={code} value={code} lang={code} {...chosen(code === customer?.language)}>
               {LANGUAGES[code]}
@@ -109,16 +109,16 @@ function DetailFields({ city, customer }: { city: City; customer?: Customer }) {
         </select>
       </label>
       <label>
-        {t('Days to pay', 'Zahlungsziel in Tagen')}
+        {t('Payment terms (days)', 'Zahlungsziel in Tagen')}
         <input name="payment_days" type="number" required min={0} max={365} defaultValue={customer?.payment_days ?? PAYMENT_DAYS} />
       </label>
-      <AmountField name="credit_limit" label={t('Credit limit (optional)', 'Kreditlimit (freiwillig)')} currency={city.currency} minor={customer?.credit_limit_minor} hint={t('For unpaid and ordered rides together.', 'Für unbezahlte und bestellte Fahrten zusammen.')} />
+      <AmountField name="credit_limit" label={t('Credit limit (optional)', 'Kreditlimit (optional)')} currency={city.currency} minor={customer?.credit_limit_minor} hint={t('Covers unpaid and booked rides together.', 'Für unbezahlte und bestellte Fahrten zusammen.')} />
       <div>
         <label class="choice">
           <input name="shows_passengers" type="checkbox" defaultChecked={customer?.shows_passengers ?? false} />
-          {t('Invoices name the passengers', 'Rechnungen nennen die Fahrgäste')}
+          {t('Show passenger names on invoices', 'Rechnungen nennen die Fahrgäste')}
         </label>
-        <small class="hint">{t('For patients, use a field with their number instead.', 'Für Patienten nehmen Sie besser ein Feld mit ihrer Nummer.')}</small>
+        <small class="hint">{t('For patients, use a custom field with their number instead.', 'Für Patienten nehmen Sie besser ein Feld mit ihrer Nummer.')}</small>
       </div>
     </div>
   );

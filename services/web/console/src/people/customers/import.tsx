@@ -11,8 +11,8 @@ import { UnusedColumns } from '../../parts/table-file';
 
 type Result = Schemas['CustomerImportView'];
 
-const summary = ({ created, changed, unchanged }: Result) => t(`Customers: ${created} new, ${changed} changed, ${unchanged} as before.`, `Kunden: ${created} neu, ${changed} geändert, ${unchanged} wie vorher.`);
-const notImported = () => t('Nothing is imported. Correct these lines, and choose the file again.', 'Nichts ist importiert. Korrigieren Sie diese Zeilen, und wählen Sie die Datei noch einmal.');
+const summary = ({ created, changed, unchanged }: Result) => t(`Customers: ${created} new, ${changed} changed, ${unchanged} unchanged.`, `Kunden: ${created} neu, ${changed} geändert, ${unchanged} wie vorher.`);
+const notImported = () => t('Nothing was imported. Correct these lines and choose the file again.', 'Nichts ist importiert. Korrigieren Sie diese Zeilen, und wählen Sie die Datei noch einmal.');
 
 export function ImportCustomers({ city, changed, close }: { city: City; changed: () => void; close: () => void }) {
   const [csv, setCsv] = useState<string>();
@@ -26,7 +26,7 @@ export function ImportCustomers({ city, changed, close }: { city: City; changed:
   const choose = async (file: File | undefined) => setCsv(file && decode(new Uint8Array(await file.arrayBuffer())));
   return (
     <Ask title={t('Import customers', 'Kunden importieren')} action={t('Import', 'Importieren')} isReady={checked?.problems.length === 0} submit={submit} close={close}>
-      <p>{t('The file has the columns of the export. A line changes the customer with its number or name, or adds one.', 'Die Datei hat die Spalten des Exports. Eine Zeile ändert den Kunden mit ihrer Nummer oder ihrem Namen oder fügt einen hinzu.')}</p>
+      <p>{t('The file has the same columns as the export. Each line updates the customer with that number or name, or adds a new one.', 'Die Datei hat die Spalten des Exports. Eine Zeile ändert den Kunden mit ihrer Nummer oder ihrem Namen oder fügt einen hinzu.')}</p>
       <label>
         {t('CSV file', 'CSV-Datei')}
         <input name="file" type="file" accept=".csv,.tsv,.txt,text/csv" required onChange={(event) => void choose(event.currentTarget.files?.[0])} />
@@ -41,7 +41,7 @@ function Changes({ result }: { result: Result }) {
   const { problems, changes } = result;
   return (
     <>
-      {problems.length > 0 ? <p role="alert">{notImported()}</p> : <p>{t('The import will have this result.', 'Der Import wird dieses Ergebnis haben.')} <b>{summary(result)}</b></p>}
+      {problems.length > 0 ? <p role="alert">{notImported()}</p> : <p>{t('Preview of the import.', 'Vorschau des Imports.')} <b>{summary(result)}</b></p>}
       <UnusedColumns names={result.unused_columns} />
       <ul class="things">
         {problems.map(({ line, column, problem }) => (

@@ -32,7 +32,7 @@ function Preview({ invoice, zone }: { invoice: Schemas['InvoicePreview']; zone: 
   const lacks = [
     !invoice.is_company_complete && t('An invoice needs the name and address of your company.', 'Eine Rechnung braucht Namen und Anschrift Ihres Unternehmens.'),
     !invoice.has_tax_id && t('The invoice has no tax id.', 'Auf der Rechnung steht keine Steuernummer.'),
-    !invoice.has_bank_account && t('The invoice does not say where to pay.', 'Auf der Rechnung steht keine Bankverbindung.'),
+    !invoice.has_bank_account && t('The invoice has no bank details.', 'Auf der Rechnung steht keine Bankverbindung.'),
   ].filter(Boolean);
   return (
     <>

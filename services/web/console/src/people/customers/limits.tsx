@@ -20,7 +20,7 @@ export function LimitFields({ customer, city, needsCentre = false }: Omit<Custom
         <label>
           {t('Cost centre', 'Kostenstelle')}
           <select name="cost_centre">
-            {!needsCentre && <option value="">{t('Any of them', 'Jede')}</option>}
+            {!needsCentre && <option value="">{t('Any', 'Jede')}</option>}
             {customer.cost_centres.map(({ code, title }) => (
               <option key={code} value={code}>
                 {centreText(code, title ?? '')}
@@ -29,7 +29,7 @@ export function LimitFields({ customer, city, needsCentre = false }: Omit<Custom
           </select>
         </label>
       )}
-      <AmountField name="max_ride" label={t('Highest price of a ride (optional)', 'Höchster Preis einer Fahrt (freiwillig)')} currency={city.currency} />
+      <AmountField name="max_ride" label={t('Maximum fare (optional)', 'Höchstpreis je Fahrt (optional)')} currency={city.currency} />
     </>
   );
 }
@@ -41,7 +41,7 @@ export function limitsIn(fields: FormData, city: City): Limits {
 /** The limits in words, and further facts. */
 export function limitsText({ cost_centre: centre, max_ride_minor: max }: Limits, city: City, ...more: (string | false | null)[]): string {
   const price = max ? inCity(max, city) : undefined;
-  return [centre && t(`Cost centre ${centre}`, `Kostenstelle ${centre}`), price && t(`up to ${price} a ride`, `bis ${price} pro Fahrt`), ...more].filter(Boolean).join(' · ');
+  return [centre && t(`Cost centre ${centre}`, `Kostenstelle ${centre}`), price && t(`up to ${price} per ride`, `bis ${price} pro Fahrt`), ...more].filter(Boolean).join(' · ');
 }
 
 interface RemoveProps {
@@ -57,7 +57,7 @@ interface RemoveProps {
 export function Remove({ name, action = t('Remove', 'Entfernen'), effect, remove }: RemoveProps) {
   const [isAsked, setAsked] = useState(false);
   if (!may('payments:write')) return null;
-  const submit = () => remove().then(() => t(`${name} cannot order any more.`, `Mit ${name} kann nicht mehr bestellt werden.`));
+  const submit = () => remove().then(() => t(`${name} can no longer book.`, `Mit ${name} kann nicht mehr bestellt werden.`));
   return (
     <>
       <button class="quiet at-end" aria-label={`${action}: ${name}`} onClick={() => setAsked(true)}>

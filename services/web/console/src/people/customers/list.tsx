@@ -41,8 +41,8 @@ export function CustomersPage({ city: { city } }: { city: LiveCity }) {
       ) : shown.length > 0 ? (
         <Table customers={shown} city={city} />
       ) : (
-        <Nothing title={all?.length ? t('No customer fits', 'Kein Kunde passt') : t('There are no customers yet', 'Es gibt noch keine Kunden')}>
-          <p>{t('A hospital, hotel or company orders rides on account, and pays one invoice for all of them.', 'Ein Krankenhaus, Hotel oder Unternehmen bestellt Fahrten auf Rechnung und bezahlt alle zusammen.')}</p>
+        <Nothing title={all?.length ? t('No matching customers', 'Kein Kunde passt') : t('No customers yet', 'Es gibt noch keine Kunden')}>
+          <p>{t('A hospital, hotel or company books rides on account and pays for them on one invoice.', 'Ein Krankenhaus, Hotel oder Unternehmen bestellt Fahrten auf Rechnung und bezahlt alle zusammen.')}</p>
         </Nothing>
       )}
       {dialog === 'add' && <AddCustomer city={city} close={close} />}

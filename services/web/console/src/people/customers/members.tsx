@@ -19,26 +19,26 @@ export function Members({ customer, city }: CustomerProps) {
     const contacts = textOf(fields, 'contacts').split(/[\n,;]/).map((contact) => contact.trim()).filter(Boolean);
     const rights = { ...limitsIn(fields, city), orders_for_others: fields.has('others') };
     await post(MEMBERS, { members: contacts.map((contact) => Object.assign({ contact }, rights)) }, { id }).finally(list.reload);
-    return t('They can choose Business in the app now.', 'Sie können in der App jetzt Geschäftlich wählen.');
+    return t('They can now choose Business in the app.', 'Sie können in der App jetzt Geschäftlich wählen.');
   };
   const dialog = (close: () => void) => (
     <Ask title={t('Add members', 'Mitglieder hinzufügen')} action={t('Add', 'Hinzufügen')} submit={submit} close={close}>
       <label>
         {t('Phone numbers or e-mail addresses', 'Telefonnummern oder E-Mail-Adressen')}
         <textarea name="contacts" rows={4} required />
-        <small class="hint">{t('One in each line. Somebody who is a member already gets the limits below.', 'Eine pro Zeile. Wer schon Mitglied ist, bekommt die Grenzen unten.')}</small>
+        <small class="hint">{t('One per line. Existing members get the limits below.', 'Eine pro Zeile. Wer schon Mitglied ist, bekommt die Grenzen unten.')}</small>
       </label>
       <LimitFields customer={customer} city={city} />
       <label class="choice">
         <input name="others" type="checkbox" />
-        {t('May order for other people', 'Darf für andere bestellen')}
+        {t('May book for other people', 'Darf für andere bestellen')}
       </label>
     </Ask>
   );
-  const effect = t('Rides that they have ordered stay on the account.', 'Schon bestellte Fahrten bleiben auf der Rechnung.');
+  const effect = t('Their existing bookings stay on the account.', 'Schon bestellte Fahrten bleiben auf der Rechnung.');
   return (
     <Card title={t('Members', 'Mitglieder')} action={t('Add…', 'Hinzufügen…')} dialog={dialog}>
-      {list.items?.length === 0 && <p class="hint">{t('Members choose Business beside Private in the rider’s app.', 'Mitglieder wählen in der App Geschäftlich statt Privat.')}</p>}
+      {list.items?.length === 0 && <p class="hint">{t('Members can choose Business instead of Personal in the rider app.', 'Mitglieder wählen in der App Geschäftlich statt Privat.')}</p>}
       <ul class="things">
         {list.items?.map((member) => (
           <li key={member.id}>

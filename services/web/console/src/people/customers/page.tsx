@@ -73,12 +73,12 @@ function Balance({ customer: { id, credit_limit_minor: limit }, city }: Customer
   const shown = (key: 'invoiced' | 'uninvoiced' | 'ordered') => (value ? money(value[key]) : problem && '–');
   const sums = [
     [t('Open invoices', 'Offene Rechnungen'), shown('invoiced')],
-    [t('Driven, not invoiced yet', 'Gefahren, noch nicht berechnet'), shown('uninvoiced')],
-    [t('Ordered', 'Bestellt'), shown('ordered')],
+    [t('Not yet invoiced', 'Gefahren, noch nicht berechnet'), shown('uninvoiced')],
+    [t('Booked', 'Bestellt'), shown('ordered')],
   ] as const;
   if (typeof limit !== 'number') return <Totals of={sums} />;
   const left = value ? inCity(limit - (value.total?.amount_minor ?? 0), city) : problem && '–';
-  return <Totals of={[...sums, [t('Credit left', 'Freier Kredit'), left, t(`of ${inCity(limit, city)}`, `von ${inCity(limit, city)}`)]]} />;
+  return <Totals of={[...sums, [t('Available credit', 'Freier Kredit'), left, t(`of ${inCity(limit, city)}`, `von ${inCity(limit, city)}`)]]} />;
 }
 
 function Invoices(props: CustomerProps) {
@@ -89,7 +89,7 @@ function Invoices(props: CustomerProps) {
   return (
     <Card title={t('Invoices', 'Rechnungen')} action={t('Issue now…', 'Jetzt ausstellen…')} dialog={dialog}>
       {!value && <Waiting problem={problem} reload={reload} lines={2} />}
-      {value?.invoices.length === 0 && <p class="hint">{t('Invoices are issued by themselves at the end of each period with rides.', 'Rechnungen werden am Ende jedes Zeitraums mit Fahrten von selbst ausgestellt.')}</p>}
+      {value?.invoices.length === 0 && <p class="hint">{t('Invoices are issued automatically at the end of each period with rides.', 'Rechnungen werden am Ende jedes Zeitraums mit Fahrten automatisch ausgestellt.')}</p>}
       <ul class="things">
         {value?.invoices.slice(0, INVOICES_SHOWN).map((invoice) => (
           <li key={invoice.id}>
@@ -111,13 +111,13 @@ function Invoices(props: CustomerProps) {
 function Block(props: CustomerProps) {
   const [isAsked, setAsked] = useState(false);
   const { title, is_blocked: isBlocked } = props.customer;
-  const action = isBlocked ? t('Allow orders again', 'Bestellungen wieder erlauben') : t('Block orders', 'Bestellungen sperren');
+  const action = isBlocked ? t('Unblock bookings', 'Bestellungen wieder erlauben') : t('Block bookings', 'Bestellungen sperren');
   return (
     <span class="actions">
       <button onClick={() => setAsked(true)}>{action}…</button>
       {isAsked && (
         <Ask title={title} action={action} submit={() => saveChange(props, { is_blocked: !isBlocked })} close={() => setAsked(false)}>
-          <p>{t('While a customer is blocked, new orders on their account are refused. Rides that were ordered are driven and invoiced.', 'Solange ein Kunde gesperrt ist, werden neue Bestellungen auf seine Rechnung abgelehnt. Schon bestellte Fahrten werden gefahren und berechnet.')}</p>
+          <p>{t('New bookings on a blocked account are rejected. Existing bookings are still carried out and invoiced.', 'Solange ein Kunde gesperrt ist, werden neue Bestellungen auf seine Rechnung abgelehnt. Schon bestellte Fahrten werden gefahren und berechnet.')}</p>
         </Ask>
       )}
     </span>

@@ -39,7 +39,7 @@ export function Prices(props: CustomerProps) {
     <Ask title={title} action={t('Save', 'Speichern')} submit={submit} close={close}>
       <p>{t('With a discount or a rate, rides have a fixed price without surge.', 'Mit einem Rabatt oder eigenen Preisen haben Fahrten einen Festpreis ohne Zuschlag für hohe Nachfrage.')}</p>
       <NumberField name={DISCOUNT} rule={DISCOUNT} label={t('Discount', 'Rabatt')} value={terms.discount_bp} city={city} />
-      <Rows name="rates" legend={t('Rates in place of the city’s prices and tariffs', 'Preise anstelle der Preise und Tarife der Stadt')} items={rates} max={city.products.length} add={t('Add a rate', 'Preis hinzufügen')} renderRow={(rate, field) => <RateFields city={city} rate={rate} field={field} />} />
+      <Rows name="rates" legend={t('Contract rates, which replace the standard fares and tariffs', 'Vertragspreise anstelle der Normaltarife')} items={rates} max={city.products.length} add={t('Add a rate', 'Preis hinzufügen')} renderRow={(rate, field) => <RateFields city={city} rate={rate} field={field} />} />
     </Ask>
   );
   const amountText = (rate: Rate, key: (typeof AMOUNTS)[number]) => {
@@ -49,7 +49,7 @@ export function Prices(props: CustomerProps) {
   return (
     <Card title={title} dialog={dialog}>
       {!terms.discount_bp && rates.length === 0 ? (
-        <p class="hint">{t('The prices of the city apply.', 'Es gelten die Preise der Stadt.')}</p>
+        <p class="hint">{t('Standard fares apply.', 'Es gelten die Normaltarife.')}</p>
       ) : (
         <dl class="facts">
           {terms.discount_bp > 0 && <Row name={t('Discount', 'Rabatt')}>{inPercent(terms.discount_bp)}</Row>}
@@ -70,7 +70,7 @@ function RateFields({ city, rate, field }: { city: City; rate: Rate | undefined;
   return (
     <>
       <label class="whole-row">
-        {t('Vehicle class', 'Fahrzeugklasse')}
+        {t('Vehicle type', 'Fahrzeugart')}
         <select name={field('product')}>
           {city.products.map(({ id, name }) => (
             <option key={id} value={id} {...(id === rate?.product && { defaultSelected: true })}>

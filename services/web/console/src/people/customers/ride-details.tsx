@@ -18,7 +18,7 @@ export function CostCentres(props: CustomerProps) {
     <Ask title={title} action={t('Save', 'Speichern')} submit={submit} close={close}>
       <Rows
         name="centres"
-        legend={t('Each ride names one of these', 'Jede Fahrt nennt eine davon')}
+        legend={t('Each ride must specify one', 'Jede Fahrt nennt eine davon')}
         items={centres}
         max={CENTRES_MAX}
         add={t('Add a cost centre', 'Kostenstelle hinzufügen')}
@@ -33,7 +33,7 @@ export function CostCentres(props: CustomerProps) {
   );
   return (
     <Card title={title} dialog={dialog}>
-      {centres.length === 0 && <p class="hint">{t('With cost centres, invoices have a sum for each ward or department.', 'Mit Kostenstellen haben Rechnungen eine Summe für jede Station oder Abteilung.')}</p>}
+      {centres.length === 0 && <p class="hint">{t('Invoices show a subtotal for each cost centre, such as a ward or department.', 'Mit Kostenstellen haben Rechnungen eine Summe für jede Station oder Abteilung.')}</p>}
       <ul class="things" translate={false}>
         {centres.map(({ code, title: name }) => (
           <li key={code}>
@@ -47,20 +47,20 @@ export function CostCentres(props: CustomerProps) {
 
 export function Fields(props: CustomerProps) {
   const own = props.customer.fields;
-  const title = t('Fields of a ride', 'Felder einer Fahrt');
+  const title = t('Custom fields', 'Eigene Felder');
   const fieldIn = (row: FormData) => ({ label: textOf(row, 'label'), is_required: row.has('required'), pattern: textOf(row, 'pattern'), example: textOf(row, 'example') });
   const dialog = (close: () => void) => (
     <Ask title={title} action={t('Save', 'Speichern')} submit={(fields) => saveChange(props, { fields: rowsIn(fields, 'fields').map(fieldIn) })} close={close}>
       <Rows
         name="fields"
-        legend={t('Each order asks for these', 'Jede Bestellung fragt danach')}
+        legend={t('Requested with each booking', 'Jede Bestellung fragt danach')}
         items={own}
         max={FIELDS_MAX}
         add={t('Add a field', 'Feld hinzufügen')}
         renderRow={(one, field) => (
           <>
             <TextField name={field('label')} label={t('Name', 'Name')} value={one?.label} required maxLength={40} />
-            <TextField name={field('pattern')} label={t('Pattern (optional)', 'Muster (freiwillig)')} value={one?.pattern} />
+            <TextField name={field('pattern')} label={t('Pattern (optional)', 'Muster (optional)')} value={one?.pattern} />
             <TextField name={field('example')} label={t('Example', 'Beispiel')} value={one?.example} />
             <label class="choice">
               <input name={field('required')} type="checkbox" defaultChecked={one?.is_required ?? true} />
@@ -74,7 +74,7 @@ export function Fields(props: CustomerProps) {
   );
   return (
     <Card title={title} dialog={dialog}>
-      {own.length === 0 && <p class="hint">{t('An order number, a patient’s number or a room can stand beside each ride on the invoice.', 'Eine Auftragsnummer, eine Patientennummer oder ein Zimmer kann auf der Rechnung bei jeder Fahrt stehen.')}</p>}
+      {own.length === 0 && <p class="hint">{t('An order number, patient number or room can appear next to each ride on the invoice.', 'Eine Auftragsnummer, eine Patientennummer oder ein Zimmer kann auf der Rechnung bei jeder Fahrt stehen.')}</p>}
       <ul class="things">
         {own.map(({ label, is_required: isRequired, example }) => (
           <li key={label}>

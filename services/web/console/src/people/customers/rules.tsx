@@ -32,7 +32,7 @@ function hoursText({ weekdays = [], from, to }: Hours): string {
 export function OrderRules(props: CustomerProps) {
   const { city } = props;
   const { hours, areas, max_ride_minor: max } = props.customer.rules as Rules;
-  const title = t('What may be ordered', 'Was bestellt werden darf');
+  const title = t('Booking rules', 'Bestellregeln');
   const submit = async (fields: FormData) => {
     const rules = {
       hours: rowsIn(fields, 'hours').map(hoursIn),
@@ -43,7 +43,7 @@ export function OrderRules(props: CustomerProps) {
   };
   const dialog = (close: () => void) => (
     <Ask title={title} action={t('Save', 'Speichern')} submit={submit} close={close}>
-      <AmountField name="max_ride" label={t('Highest price of a ride (optional)', 'Höchster Preis einer Fahrt (freiwillig)')} currency={city.currency} minor={max} />
+      <AmountField name="max_ride" label={t('Maximum fare (optional)', 'Höchstpreis je Fahrt (optional)')} currency={city.currency} minor={max} />
       <Rows name="hours" legend={t('Only with a pickup at these times', 'Nur mit Abholung zu diesen Zeiten')} items={hours} max={HOURS_MAX} add={t('Add a time', 'Zeit hinzufügen')} renderRow={(one, field) => <HoursFields hours={one} field={field} />} />
       <Rows name="areas" legend={t('Only from or to these places', 'Nur von oder zu diesen Orten')} items={areas} max={AREAS_MAX} add={t('Add a place', 'Ort hinzufügen')} renderRow={(one, field) => <AreaFields city={city} area={one} field={field} />} />
     </Ask>
@@ -54,7 +54,7 @@ export function OrderRules(props: CustomerProps) {
       <dl class="facts">
         <Row name={t('When', 'Wann')}>{lines(hours.map(hoursText), t('At any time', 'Jederzeit'))}</Row>
         <Row name={t('From or to', 'Von oder nach')}>{lines(areas.map((area) => `${area.title} (${distance(area.radius_m)})`), t('Anywhere', 'Überall'))}</Row>
-        <Row name={t('Highest price', 'Höchster Preis')}>{max ? inCity(max, city) : t('None', 'Keiner')}</Row>
+        <Row name={t('Maximum fare', 'Höchstpreis')}>{max ? inCity(max, city) : t('None', 'Keiner')}</Row>
       </dl>
     </Card>
   );

@@ -32,35 +32,35 @@ export function Vouchers({ customer, city }: CustomerProps) {
   const dialog = (close: () => void) => (
     <Ask title={t('Add a voucher', 'Gutschein hinzufügen')} action={t('Add', 'Hinzufügen')} submit={submit} close={close}>
       <div class="form-grid">
-        <TextField name="title" label={t('What it is for', 'Wofür er ist')} required />
-        <TextField name="code" label={t('Code (optional)', 'Code (freiwillig)')} maxLength={30} hint={t('8 to 20 letters and digits. A random one is harder to guess.', '8 bis 20 Buchstaben und Ziffern. Ein zufälliger ist schwerer zu erraten.')} />
+        <TextField name="title" label={t('Purpose', 'Zweck')} required />
+        <TextField name="code" label={t('Code (optional)', 'Code (optional)')} maxLength={30} hint={t('8 to 20 letters and digits. A random one is harder to guess.', '8 bis 20 Buchstaben und Ziffern. Ein zufälliger ist schwerer zu erraten.')} />
         <label>
           {t('Number of rides', 'Zahl der Fahrten')}
           <input name="max_uses" type="number" min={1} defaultValue={1} />
         </label>
-        <AmountField name="budget" label={t('Budget for all rides', 'Budget für alle Fahrten')} currency={city.currency} />
+        <AmountField name="budget" label={t('Total budget', 'Budget für alle Fahrten')} currency={city.currency} />
         <label>
-          {t('First day (optional)', 'Erster Tag (freiwillig)')}
+          {t('Start date (optional)', 'Erster Tag (optional)')}
           <input name="first" type="date" />
         </label>
         <label>
-          {t('Last day (optional)', 'Letzter Tag (freiwillig)')}
+          {t('End date (optional)', 'Letzter Tag (optional)')}
           <input name="last" type="date" />
         </label>
         <LimitFields customer={customer} city={city} needsCentre />
       </div>
     </Ask>
   );
-  const effect = t('Nobody can order with the code any more. Rides that were ordered stay on the account.', 'Niemand kann mehr mit dem Code bestellen. Schon bestellte Fahrten bleiben auf der Rechnung.');
+  const effect = t('The code can no longer be used. Existing bookings stay on the account.', 'Niemand kann mehr mit dem Code bestellen. Schon bestellte Fahrten bleiben auf der Rechnung.');
   return (
     <Card title={t('Vouchers', 'Gutscheine')} action={t('Add…', 'Hinzufügen…')} dialog={dialog}>
-      {list.items?.length === 0 && <p class="hint">{t('A guest enters the code in the app, or tells it on the phone. It pays whole rides.', 'Ein Gast gibt den Code in der App ein oder nennt ihn am Telefon. Er bezahlt ganze Fahrten.')}</p>}
+      {list.items?.length === 0 && <p class="hint">{t('A guest enters the code in the app or gives it on the phone. It covers the full fare.', 'Ein Gast gibt den Code in der App ein oder nennt ihn am Telefon. Er bezahlt ganze Fahrten.')}</p>}
       <ul class="things">
         {list.items?.map((voucher) => (
           <li key={voucher.id}>
             <b translate={false}>{voucher.code}</b>
             <span translate={false}>{voucher.title}</span>
-            {voucher.ended_at ? <span class="badge">{t('Ended', 'Beendet')}</span> : <Remove name={voucher.code} action={t('End', 'Beenden')} effect={effect} remove={() => remove(VOUCHERS, { id, query: { voucher: voucher.id } }).finally(list.reload)} />}
+            {voucher.ended_at ? <span class="badge">{t('Ended', 'Beendet')}</span> : <Remove name={voucher.code} action={t('Deactivate', 'Deaktivieren')} effect={effect} remove={() => remove(VOUCHERS, { id, query: { voucher: voucher.id } }).finally(list.reload)} />}
             <small>{voucherText(voucher, city)}</small>
           </li>
         ))}

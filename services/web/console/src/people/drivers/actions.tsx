@@ -31,7 +31,7 @@ export function DriverActions({ driver, today, changed, decided }: Props) {
     decided(now);
     return t(`The application of ${name} is rejected.`, `Die Bewerbung von ${name} ist abgelehnt.`);
   };
-  const approval = state === 'SUSPENDED' ? t('End the suspension', 'Sperre aufheben') : t('Approve', 'Zulassen');
+  const approval = state === 'SUSPENDED' ? t('Reinstate', 'Sperre aufheben') : t('Approve', 'Zulassen');
   const refusal = state === 'APPLIED' ? t('Reject', 'Ablehnen') : t('Suspend', 'Sperren');
   return (
     <span class="actions">
@@ -46,9 +46,9 @@ export function DriverActions({ driver, today, changed, decided }: Props) {
       {dialog === 'approve' && <Approval driver={driver} action={approval} today={today} changed={changed} decided={decided} close={close} />}
       {dialog === 'suspend' && (
         <Ask title={`${refusal}: ${name}`} action={refusal} submit={suspend} close={close}>
-          <p>{t('They cannot go online until an operator approves them. They can finish their current trip.', 'Er kann erst wieder online gehen, wenn die Zentrale ihn zulässt. Seine laufende Fahrt kann er beenden.')}</p>
-          {state === 'APPLIED' && driver.photos.length > 0 && <p class="hint">{t('If only a photo is bad, open it and reject that photo instead.', 'Wenn nur ein Foto schlecht ist, öffnen Sie es und lehnen Sie nur dieses Foto ab.')}</p>}
-          <Reason name="reason" hint={t('The driver sees it.', 'Der Fahrer sieht ihn.')} />
+          <p>{t('They cannot go online until an operator reinstates them. They can finish their current trip.', 'Er kann erst wieder online gehen, wenn die Zentrale ihn zulässt. Seine laufende Fahrt kann er beenden.')}</p>
+          {state === 'APPLIED' && driver.photos.length > 0 && <p class="hint">{t('If only a photo is unusable, open it and reject that photo instead.', 'Wenn nur ein Foto schlecht ist, öffnen Sie es und lehnen Sie nur dieses Foto ab.')}</p>}
+          <Reason name="reason" hint={t('Shown to the driver.', 'Der Fahrer sieht ihn.')} />
         </Ask>
       )}
       {dialog === 'message' && <SendMessage to="driver" id={id} close={close} />}

@@ -19,7 +19,7 @@ export function AddDriver({ city, close }: { city: string; close: () => void }) 
   return (
     <Ask title={t('Add a driver', 'Fahrer anlegen')} action={t('Add', 'Anlegen')} submit={submit} close={close}>
       <TextField name="first_name" label={t('First name', 'Vorname')} required />
-      <TextField name="last_name" label={t('Last name (optional)', 'Nachname (freiwillig)')} />
+      <TextField name="last_name" label={t('Last name (optional)', 'Nachname (optional)')} />
       <TextField name="phone" label={t('Mobile number', 'Mobilnummer')} required maxLength={40} hint={t('The driver signs in with it.', 'Damit meldet sich der Fahrer an.')} />
     </Ask>
   );

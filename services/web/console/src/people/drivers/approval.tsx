@@ -41,14 +41,14 @@ export function Approval({ driver: current, action, today, changed, decided, clo
       return left ? t(`${name} is approved, but cannot go online yet. ${left}`, `${name} ist zugelassen, kann aber noch nicht online gehen. ${left}`) : t(`${name} is approved, and can go online.`, `${name} ist zugelassen und kann online gehen.`);
     } catch (error) {
       if (!(error instanceof ApiError) || error.reason !== 'DRIVER_CHANGED') throw error;
-      return t(`Not approved: the papers of ${name} have just changed. Check what is new, and approve again.`, `Nicht zugelassen: Die Papiere von ${name} haben sich gerade geändert. Prüfen Sie, was neu ist, und lassen Sie noch einmal zu.`);
+      return t(`Not approved: the documents of ${name} have just changed. Review the changes and approve again.`, `Nicht zugelassen: Die Dokumente von ${name} haben sich gerade geändert. Prüfen Sie, was neu ist, und lassen Sie noch einmal zu.`);
     } finally {
       changed();
     }
   };
   return (
     <Ask title={`${action}: ${name}`} action={action} submit={submit} close={close} isReady={photos.every((photo) => shown.includes(photo.id))}>
-      {driver.state === 'SUSPENDED' && <p>{t('They can go online again if their papers are valid.', 'Der Fahrer kann wieder online gehen, wenn seine Papiere gültig sind.')}</p>}
+      {driver.state === 'SUSPENDED' && <p>{t('They can go online again if their documents are valid.', 'Der Fahrer kann wieder online gehen, wenn seine Dokumente gültig sind.')}</p>}
       <ul class="things">
         {newName && (
           <li>
@@ -85,7 +85,7 @@ function Covered({ driver, photo, onShown }: { driver: string; photo: Photo; onS
   const [isBroken, setBroken] = useState(false);
   const name = fullName(photo);
   if (hasFailed || isBroken) {
-    return <p role="alert">{t(`This photo cannot be shown: ${name}. Load it again on the page, or reject it.`, `Dieses Foto kann nicht gezeigt werden: ${name}. Laden Sie es auf der Seite neu, oder lehnen Sie es ab.`)}</p>;
+    return <p role="alert">{t(`This photo cannot be shown: ${name}. Reload it on the page, or reject it.`, `Dieses Foto kann nicht gezeigt werden: ${name}. Laden Sie es auf der Seite neu, oder lehnen Sie es ab.`)}</p>;
   }
   return <span class="photo-image">{src && <img src={src} alt={name} onLoad={onShown} onError={() => setBroken(true)} />}</span>;
 }

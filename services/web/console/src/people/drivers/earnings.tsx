@@ -54,7 +54,7 @@ export function Earnings({ driver, name, city }: { driver: string; name: string;
           <Statement key={statement.closing?.currency} driver={driver} name={name} statement={statement} zone={city.city.time_zone} changed={loaded.reload} />
         ))
       )}
-      {loaded.value?.length === 0 && <p class="empty">{t('Nothing was earned or paid in this period.', 'In diesem Zeitraum wurde nichts verdient oder bezahlt.')}</p>}
+      {loaded.value?.length === 0 && <p class="empty">{t('No earnings or payments in this period.', 'In diesem Zeitraum wurde nichts verdient oder bezahlt.')}</p>}
     </Part>
   );
 }
@@ -86,7 +86,7 @@ function Statement({ driver, name, statement, zone, changed }: StatementProps) {
   return (
     <>
       <dl class="facts">
-        <Row name={t('Owed to the driver before', 'Guthaben des Fahrers davor')}>{money(opening)}</Row>
+        <Row name={t('Opening balance', 'Anfangssaldo')}>{money(opening)}</Row>
         {Array.from(sums, ([kind, amount]) => (
           <Row key={kind} name={words(kind)}>
             {money(amount)}
@@ -96,9 +96,9 @@ function Statement({ driver, name, statement, zone, changed }: StatementProps) {
           <strong data-level={owes ? 2 : 0}>{money(owes ?? closing)}</strong>
         </Row>
       </dl>
-      {owes && may('payments:write') && <button onClick={() => setPaying(true)}>{t('Record a payment of the driver…', 'Zahlung des Fahrers eintragen…')}</button>}
+      {owes && may('payments:write') && <button onClick={() => setPaying(true)}>{t('Record a driver payment…', 'Zahlung des Fahrers eintragen…')}</button>}
       {isPaying && owes && (
-        <Ask title={t('The driver has paid', 'Der Fahrer hat gezahlt')} action={t('Record', 'Eintragen')} submit={record} close={() => setPaying(false)}>
+        <Ask title={t('Driver payment', 'Zahlung des Fahrers')} action={t('Record', 'Eintragen')} submit={record} close={() => setPaying(false)}>
           <p>{t(`Record money that the driver has given you in cash or by bank transfer: at most ${money(owes)}.`, `Tragen Sie Geld ein, das der Fahrer bar oder per Überweisung gezahlt hat: höchstens ${money(owes)}.`)}</p>
           <AmountField name="amount" label={t('Amount', 'Betrag')} currency={owes.currency} required />
           <label>
@@ -110,11 +110,11 @@ function Statement({ driver, name, statement, zone, changed }: StatementProps) {
       {lines.length > 0 && (
         <div class="scrolls">
           <table class="entries">
-            <caption class="unseen">{t('Entries, the newest first', 'Einträge, der neueste zuerst')}</caption>
+            <caption class="unseen">{t('Entries, newest first', 'Einträge, der neueste zuerst')}</caption>
             <thead>
               <tr>
                 <th>{t('When', 'Wann')}</th>
-                <th>{t('What', 'Was')}</th>
+                <th>{t('Description', 'Beschreibung')}</th>
                 <th class="number">{t('Amount', 'Betrag')}</th>
                 <th class="number">{t('Balance', 'Saldo')}</th>
               </tr>

@@ -107,8 +107,8 @@ export function expiryText(document: Document, today: string): string {
 /** The lists of drivers, by the value of `show` in the address. */
 export const LISTS = {
   all: { title: t('All', 'Alle'), has: () => true },
-  waiting: { title: t('To approve', 'Zu prüfen'), has: awaitsApproval },
-  expiring: { title: t('Papers expire', 'Papiere laufen ab'), has: (driver: Driver, today: string) => expiryLevel(nextToExpire(driver) ?? NO_DOCUMENT, today) > 0 },
+  waiting: { title: t('Needs review', 'Zu prüfen'), has: awaitsApproval },
+  expiring: { title: t('Expiring documents', 'Ablaufende Dokumente'), has: (driver: Driver, today: string) => expiryLevel(nextToExpire(driver) ?? NO_DOCUMENT, today) > 0 },
   blocked: { title: t('Cannot go online', 'Darf nicht online'), has: (driver: Driver) => driver.state === 'APPROVED' && driver.obstacles.length > 0 },
   suspended: { title: t('Suspended', 'Gesperrt'), has: (driver: Driver) => driver.state === 'SUSPENDED' },
 } as const;

@@ -27,8 +27,8 @@ interface Result extends Line {
   obstacles?: string;
 }
 
-const OUTCOMES = { imported: t('Imported', 'Importiert'), existed: t('Was already there', 'War schon da'), refused: t('Not imported', 'Nicht importiert') } as const;
-const DRY_OUTCOMES = { imported: t('New', 'Neu'), existed: t('Already there', 'Schon da'), refused: t('Cannot be imported', 'Nicht importierbar') } as const;
+const OUTCOMES = { imported: t('Imported', 'Importiert'), existed: t('Already existed', 'War schon angelegt'), refused: t('Not imported', 'Nicht importiert') } as const;
+const DRY_OUTCOMES = { imported: t('New', 'Neu'), existed: t('Already exists', 'Schon angelegt'), refused: t('Cannot be imported', 'Nicht importierbar') } as const;
 const EXAMPLE = `phone,first_name,last_name,plate,make,model,colour,seats,driving_licence_number,driving_licence_expires,insurance_number,insurance_expires
 +1 415 555 0100,Ana,Silva,7ABC123,Toyota,Prius,white,4,D1234567,2099-05-30,P-778,2099-01-31`;
 
@@ -103,7 +103,7 @@ export function ImportPage({ city }: { city: LiveCity }) {
       </div>
       <form class="card part import" onSubmit={submit}>
         <p>
-          {t('Choose a CSV file with the drivers who already work for you. They are approved at once, and sign in with their phone number. Drivers who are already there stay as they are, so you can correct the file and import it again.', 'Wählen Sie eine CSV-Datei mit den Fahrern, die schon für Sie arbeiten. Sie sind sofort zugelassen und melden sich mit ihrer Telefonnummer an. Fahrer, die schon da sind, bleiben, wie sie sind. Sie können die Datei also korrigieren und noch einmal importieren.')}
+          {t('Choose a CSV file of your existing drivers. They are approved immediately and sign in with their phone number. Drivers who already exist are left unchanged, so you can correct the file and import it again.', 'Wählen Sie eine CSV-Datei mit den Fahrern, die schon für Sie arbeiten. Sie sind sofort zugelassen und melden sich mit ihrer Telefonnummer an. Fahrer, die schon da sind, bleiben, wie sie sind. Sie können die Datei also korrigieren und noch einmal importieren.')}
         </p>
         <label>
           {t('CSV file', 'CSV-Datei')}
@@ -137,7 +137,7 @@ function Results({ results, isBusy, isDry }: { results: readonly Result[]; isBus
     <>
       <p role="status" class="import-summary">
         {isBusy && (isDry ? t('Checking…', 'Wird geprüft…') : t('Importing…', 'Wird importiert…'))}{' '}
-        <b>{isDry ? t(`Nothing is changed yet: ${count('imported')} new, ${count('existed')} already there, ${refused} with a problem.`, `Noch ist nichts geändert: ${count('imported')} neu, ${count('existed')} schon da, ${refused} mit einem Fehler.`) : t(`${count('imported')} imported, ${count('existed')} already there, ${refused} not imported.`, `${count('imported')} importiert, ${count('existed')} schon da, ${refused} nicht importiert.`)}</b>{' '}
+        <b>{isDry ? t(`Nothing has changed yet: ${count('imported')} new, ${count('existed')} existing, ${refused} with errors.`, `Noch ist nichts geändert: ${count('imported')} neu, ${count('existed')} schon da, ${refused} mit einem Fehler.`) : t(`${count('imported')} imported, ${count('existed')} existing, ${refused} not imported.`, `${count('imported')} importiert, ${count('existed')} schon da, ${refused} nicht importiert.`)}</b>{' '}
         {refused > 0 && !isBusy && t('Correct these lines, and import the same file again.', 'Korrigieren Sie diese Zeilen, und importieren Sie dieselbe Datei noch einmal.')}
       </p>
       <div class="scrolls card">

@@ -49,7 +49,7 @@ export function DriversPage({ city }: { city: LiveCity }) {
     <main class="page drivers-page" data-chosen={!!chosen}>
       <div class="page-head">
         <h1>{t('Drivers', 'Fahrer')}</h1>
-        <Switch name={t('Which drivers', 'Welche Fahrer')} options={options} value={known} choose={(key) => setQuery({ show: key === 'all' ? undefined : key, driver: undefined })} />
+        <Switch name={t('Filter drivers', 'Fahrer filtern')} options={options} value={known} choose={(key) => setQuery({ show: key === 'all' ? undefined : key, driver: undefined })} />
         <form class="find-driver" onSubmit={openFirst}>
           <input
             type="search"
@@ -86,7 +86,7 @@ export function DriversPage({ city }: { city: LiveCity }) {
             <button onClick={() => setRows(rows + ROWS)}>{t(`Show more of ${shown.length} drivers`, `Mehr von ${shown.length} Fahrern zeigen`)}</button>
           </p>
         )}
-        {fleet.value?.isComplete === false && <p class="hint">{t(`These are the newest ${drivers.length} drivers. The search finds all.`, `Das sind die neuesten ${drivers.length} Fahrer. Die Suche findet alle.`)}</p>}
+        {fleet.value?.isComplete === false && <p class="hint">{t(`Showing the newest ${drivers.length} drivers. Search to find the others.`, `Das sind die neuesten ${drivers.length} Fahrer. Die Suche findet alle.`)}</p>}
       </Split>
     </main>
   );
@@ -95,18 +95,18 @@ export function DriversPage({ city }: { city: LiveCity }) {
 function NoDrivers({ hasAny, isDone }: { hasAny: boolean; isDone: boolean }) {
   if (!hasAny) {
     return (
-      <Nothing title={t('There are no drivers yet', 'Es gibt noch keine Fahrer')}>
-        <p>{t('They apply in their app, or you import them from a file.', 'Sie bewerben sich in ihrer App, oder Sie importieren sie aus einer Datei.')}</p>
+      <Nothing title={t('No drivers yet', 'Es gibt noch keine Fahrer')}>
+        <p>{t('Drivers apply in their app, or you add or import them here.', 'Fahrer bewerben sich in ihrer App, oder Sie legen sie hier an oder importieren sie.')}</p>
       </Nothing>
     );
   }
   return isDone ? (
-    <Nothing title={t('Everything is checked', 'Alles ist geprüft')}>
-      <p>{t('New applications, papers and photos appear here.', 'Neue Bewerbungen, Papiere und Fotos erscheinen hier.')}</p>
+    <Nothing title={t('Nothing to review', 'Alles ist geprüft')}>
+      <p>{t('New applications, documents and photos appear here.', 'Neue Bewerbungen, Dokumente und Fotos erscheinen hier.')}</p>
     </Nothing>
   ) : (
-    <Nothing title={t('No driver fits', 'Kein Fahrer passt')}>
-      <p>{t('Try another list, or a part of the name, phone number or plate.', 'Versuchen Sie eine andere Liste, oder einen Teil von Name, Telefonnummer oder Kennzeichen.')}</p>
+    <Nothing title={t('No matching drivers', 'Kein Fahrer passt')}>
+      <p>{t('Try another filter, or part of the name, phone number or plate.', 'Versuchen Sie eine andere Liste, oder einen Teil von Name, Telefonnummer oder Kennzeichen.')}</p>
     </Nothing>
   );
 }
@@ -120,10 +120,10 @@ function Table({ city, drivers, chosen }: { city: LiveCity; drivers: readonly Dr
         <thead>
           <tr>
             <th>{t('Driver', 'Fahrer')}</th>
-            <th>{t('State', 'Stand')}</th>
+            <th>{t('Status', 'Status')}</th>
             <th class="spare">{t('Now', 'Jetzt')}</th>
             <th class="spare">{t('Vehicle', 'Fahrzeug')}</th>
-            <th class="spare">{t('Next paper to expire', 'Nächstes Papier')}</th>
+            <th class="spare">{t('Next expiry', 'Nächster Ablauf')}</th>
             <th class="spare">{t('Phone', 'Telefon')}</th>
           </tr>
         </thead>

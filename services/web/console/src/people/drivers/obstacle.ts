@@ -12,7 +12,7 @@ export function obstacleText({ reason, detail }: Driver['obstacles'][number]): s
     VEHICLE_MISSING: t('No vehicle', 'Kein Fahrzeug'),
     VEHICLE_NOT_APPROVED: t('Vehicle not approved', 'Fahrzeug nicht zugelassen'),
     DOCUMENT_MISSING: t(`Missing: ${paper}`, `Fehlt: ${paper}`),
-    DOCUMENT_NOT_APPROVED: t(`Not checked: ${paper}`, `Nicht geprüft: ${paper}`),
+    DOCUMENT_NOT_APPROVED: t(`Not reviewed: ${paper}`, `Nicht geprüft: ${paper}`),
     DOCUMENT_EXPIRED: t(`Expired: ${paper}`, `Abgelaufen: ${paper}`),
   };
   return known[reason] ?? words(reason);

@@ -26,8 +26,8 @@ export function Papers({ driver, today, changed }: Props) {
   const mayChange = may('drivers:write') && driver.state !== 'NEW';
   const isReplaced = (one: Document) => one.approved && documents.some((other) => !other.approved && other.kind === one.kind);
   return (
-    <Part title={t('Papers', 'Papiere')} aside={mayChange && <button onClick={() => setDialog('new')}>{t('Add a paper…', 'Papier hinzufügen…')}</button>}>
-      {documents.length === 0 && <p class="empty">{t('The driver has submitted no papers.', 'Der Fahrer hat keine Papiere eingereicht.')}</p>}
+    <Part title={t('Documents', 'Dokumente')} aside={mayChange && <button onClick={() => setDialog('new')}>{t('Add document…', 'Dokument hinzufügen…')}</button>}>
+      {documents.length === 0 && <p class="empty">{t('The driver has submitted no documents.', 'Der Fahrer hat keine Dokumente eingereicht.')}</p>}
       <ul class="submissions">
         {documents
           .filter((document) => !isReplaced(document))
@@ -67,17 +67,17 @@ function EditPaper({ driver, before, changed, close }: { driver: Driver; before:
     return submitFor(driver, { documents: [document] }).finally(changed);
   };
   return (
-    <Ask title={`${before ? words(before.kind) : t('New paper', 'Neues Papier')}: ${nameOf(driver)}`} action={t('Save', 'Speichern')} submit={submit} close={close}>
+    <Ask title={`${before ? words(before.kind) : t('New document', 'Neues Dokument')}: ${nameOf(driver)}`} action={t('Save', 'Speichern')} submit={submit} close={close}>
       {!before && (
         <label>
-          {t('Kind', 'Art')}
+          {t('Type', 'Art')}
           <input name="kind" list="kinds-of-papers" required maxLength={40} autocomplete="off" />
           <datalist id="kinds-of-papers">
             {USUAL.map((kind) => (
               <option key={kind}>{words(kind)}</option>
             ))}
           </datalist>
-          <small class="hint">{t('Such as Taxi permit. It replaces a paper of the same kind.', 'Zum Beispiel P-Schein. Es ersetzt ein Papier derselben Art.')}</small>
+          <small class="hint">{t('For example, Taxi permit. It replaces a document of the same type.', 'Zum Beispiel P-Schein. Es ersetzt ein Dokument derselben Art.')}</small>
         </label>
       )}
       <label>

@@ -20,14 +20,14 @@ export function PayoutAccount({ driver }: { driver: string }) {
     const body = { holder: textOf(fields, 'holder'), ...Object.fromEntries(given) };
     const stored = await put('/v1/operator/drivers/{id}/payout-account', body, { id: driver });
     loaded.reload();
-    return t(`Stored: the account of ${stored.holder} that ends in ${stored.number_end}.`, `Gespeichert: das Konto von ${stored.holder}, das auf ${stored.number_end} endet.`);
+    return t(`Saved: the account of ${stored.holder} ending in ${stored.number_end}.`, `Gespeichert: das Konto von ${stored.holder}, das auf ${stored.number_end} endet.`);
   };
   const change = (account || isMissing) && may('payments:write') && <button onClick={() => setChanging(true)}>{account ? t('Replace…', 'Ersetzen…') : t('Enter…', 'Eintragen…')}</button>;
   return (
     <Part title={t('Payout account', 'Auszahlungskonto')} aside={change}>
       {account ? (
         <dl class="facts">
-          <Row name={t('Holder', 'Inhaber')}>{account.holder}</Row>
+          <Row name={t('Account holder', 'Kontoinhaber')}>{account.holder}</Row>
           <Row name={account.has_iban ? 'IBAN' : t('Account', 'Konto')}>
             {account.country} …{account.number_end}
           </Row>
@@ -37,15 +37,15 @@ export function PayoutAccount({ driver }: { driver: string }) {
           </Row>
         </dl>
       ) : isMissing ? (
-        <p class="empty">{t('The driver has stored no bank account. Payouts to accounts leave them out.', 'Der Fahrer hat kein Bankkonto hinterlegt. Auszahlungen auf Konten lassen ihn aus.')}</p>
+        <p class="empty">{t('No bank account on file. The driver is excluded from bank payouts.', 'Der Fahrer hat kein Bankkonto hinterlegt. Auszahlungen auf Konten lassen ihn aus.')}</p>
       ) : (
         <Waiting problem={loaded.problem} reload={loaded.reload} />
       )}
       {isChanging && (
-        <Ask title={t('Bank account of the driver', 'Bankkonto des Fahrers')} action={t('Store', 'Speichern')} submit={submit} close={() => setChanging(false)}>
-          {account && <p>{t('A replaced account is paid only after a waiting time, because somebody who steals a phone can change the account.', 'Auf ein ersetztes Konto wird erst nach einer Wartezeit gezahlt, weil jemand mit einem gestohlenen Telefon das Konto ändern kann.')}</p>}
+        <Ask title={t('Driver’s bank account', 'Bankkonto des Fahrers')} action={t('Save', 'Speichern')} submit={submit} close={() => setChanging(false)}>
+          {account && <p>{t('Payouts to a changed account are held for a waiting period, in case the change was made from a stolen phone.', 'Auf ein ersetztes Konto wird erst nach einer Wartezeit gezahlt, weil jemand mit einem gestohlenen Telefon das Konto ändern kann.')}</p>}
           <label>
-            {t('Holder, as the bank knows them', 'Inhaber, wie die Bank ihn kennt')}
+            {t('Account holder, as registered with the bank', 'Inhaber, wie die Bank ihn kennt')}
             <input name="holder" required maxLength={100} autocomplete="off" />
           </label>
           <label>

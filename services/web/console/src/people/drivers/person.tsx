@@ -27,7 +27,7 @@ export function Person({ driver, city, changed }: { driver: Driver; city: LiveCi
               <b translate={false}>{`${newName.first_name} ${newName.last_name ?? ''}`}</b> <span class="badge new">{t('New name', 'Neuer Name')}</span>
             </p>
           )}
-          <p>{phone ? <a href={`tel:${phone}`}>{phone}</a> : t('No phone number: somebody else has it now', 'Keine Telefonnummer: Jemand anders hat sie jetzt')}</p>
+          <p>{phone ? <a href={`tel:${phone}`}>{phone}</a> : t('No phone number: it belongs to someone else now', 'Keine Telefonnummer: Jemand anders hat sie jetzt')}</p>
           {fleet && isOfHouse() && <small>{t(`Drives for ${fleetName(fleet)}`, `Fährt für ${fleetName(fleet)}`)}</small>}
           {applied && <small>{t(`Applied: ${applied}`, `Beworben: ${applied}`)}</small>}
           {may('drivers:write') && (
@@ -59,7 +59,7 @@ function ChangeName({ driver, changed, close }: { driver: Driver; changed: () =>
       <label>
         {t('First name', 'Vorname')}
         <input name="first" required maxLength={60} autocomplete="off" defaultValue={driver.first_name ?? ''} />
-        <small class="hint">{t('Riders see it.', 'Fahrgäste sehen ihn.')}</small>
+        <small class="hint">{t('Shown to riders.', 'Fahrgäste sehen ihn.')}</small>
       </label>
       <label>
         {t('Last name', 'Nachname')}

@@ -13,7 +13,7 @@ export function lastingObstacles(driver: Driver): string[] {
 
 function standingOf(driver: Driver): [tone: 'new' | 'bad' | 'good', text: string] {
   if (driver.state === 'APPLIED') return ['new', t('Application', 'Bewerbung')];
-  if (awaitsApproval(driver)) return ['new', t('Changes to check', 'Änderungen zu prüfen')];
+  if (awaitsApproval(driver)) return ['new', t('Changes to review', 'Änderungen zu prüfen')];
   const [first] = driver.obstacles;
   return first ? ['bad', obstacleText(first)] : ['good', t('Approved', 'Zugelassen')];
 }

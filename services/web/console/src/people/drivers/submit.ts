@@ -16,8 +16,8 @@ export async function approveOwnChange(driver: Driver, now: Driver): Promise<str
   const { id } = driver;
   if (!awaitsApproval(now)) return t('Saved.', 'Gespeichert.');
   const isOnlyChange = driver.state === 'APPROVED' && !awaitsApproval(driver) && now.version === driver.version + 1;
-  if (!isOfHouse()) return t('Saved. The house has to approve it.', 'Gespeichert. Die Zentrale muss es noch zulassen.');
-  if (!isOnlyChange) return t('Saved. Check what else the driver has submitted, and approve everything together.', 'Gespeichert. Prüfen Sie, was der Fahrer noch eingereicht hat, und lassen Sie alles zusammen zu.');
+  if (!isOfHouse()) return t('Saved. The host fleet must approve it.', 'Gespeichert. Die Zentrale muss es noch zulassen.');
+  if (!isOnlyChange) return t('Saved. Review the driver’s other submissions and approve them together.', 'Gespeichert. Prüfen Sie, was der Fahrer noch eingereicht hat, und lassen Sie alles zusammen zu.');
   await post('/v1/operator/drivers/{id}/approve', { version: now.version }, { id });
   return t('Saved and approved.', 'Gespeichert und zugelassen.');
 }

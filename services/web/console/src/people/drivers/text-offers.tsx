@@ -19,7 +19,7 @@ export function TextOffers({ id }: { id: string }) {
   return (
     <>
       <label class="choice">
-        <input type="checkbox" disabled={!may('drivers:write')} checked={value.enabled} onChange={(event) => change(event.currentTarget.checked)} /> {t('Send offers as text messages: they drive without the app', 'Angebote als SMS senden: Er fährt ohne die App')}
+        <input type="checkbox" disabled={!may('drivers:write')} checked={value.enabled} onChange={(event) => change(event.currentTarget.checked)} /> {t('Send offers by SMS (driver without the app)', 'Angebote als SMS senden: Er fährt ohne die App')}
       </label>
       {problem && <p role="alert">{problem}</p>}
     </>

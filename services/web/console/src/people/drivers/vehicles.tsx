@@ -133,11 +133,11 @@ function EditVehicle({ driver, city: live, before, changed, close }: EditProps) 
       {field('model')}
       {field('colour')}
       <label>
-        {t('Seats for riders', 'Sitze für Fahrgäste')}
+        {t('Passenger seats', 'Fahrgastplätze')}
         <input name="seats" type="number" min={1} max={60} required defaultValue={String(before?.seats ?? 4)} />
       </label>
-      <Choices legend={t('It can serve', 'Es fährt als')} name="product" options={products} nameOption={(id) => productName(id, live)} chosen={before?.products ?? products.slice(0, 1)} />
-      {features.length > 0 && <Choices legend={t('It offers', 'Es bietet')} name="feature" options={features} nameOption={words} chosen={before?.features ?? []} />}
+      <Choices legend={t('Vehicle types', 'Fahrzeugarten')} name="product" options={products} nameOption={(id) => productName(id, live)} chosen={before?.products ?? products.slice(0, 1)} />
+      {features.length > 0 && <Choices legend={t('Equipment', 'Merkmale')} name="feature" options={features} nameOption={words} chosen={before?.features ?? []} />}
     </Ask>
   );
 }

@@ -24,7 +24,7 @@ export function EditFleet({ fleet, changed, close }: Props) {
       max_commission_bp: percent(fields, 'commission'),
     });
     changed();
-    return fleet ? t(`${saved.name} is changed.`, `${saved.name} ist geändert.`) : t(`${saved.name} is a partner fleet. Invite its operators, and import its drivers.`, `${saved.name} ist eine Partnerflotte. Laden Sie die Disponenten ein, und importieren Sie die Fahrer.`);
+    return fleet ? t(`${saved.name} updated.`, `${saved.name} ist geändert.`) : t(`${saved.name} is a partner fleet. Invite its operators, and import its drivers.`, `${saved.name} ist eine Partnerflotte. Laden Sie die Disponenten ein, und importieren Sie die Fahrer.`);
   };
   return (
     <Ask title={fleet ? t(`Change ${fleet.name}`, `${fleet.name} ändern`) : t('Add a partner fleet', 'Partnerflotte hinzufügen')} action={fleet ? t('Change', 'Ändern') : t('Add', 'Hinzufügen')} submit={submit} close={close}>
@@ -35,16 +35,16 @@ export function EditFleet({ fleet, changed, close }: Props) {
       {!fleet && (
         <label>
           {t('Short name', 'Kurzname')}
-          <input name="id" required pattern="[a-z0-9_]{1,32}" autocomplete="off" placeholder="acme" title={t('Use up to 32 small letters, digits and _.', 'Verwenden Sie bis zu 32 kleine Buchstaben, Ziffern und _.')} />
-          <small class="hint">{t('Small letters, digits and _. It never changes.', 'Kleine Buchstaben, Ziffern und _. Er ändert sich nie.')}</small>
+          <input name="id" required pattern="[a-z0-9_]{1,32}" autocomplete="off" placeholder="acme" title={t('Use up to 32 lowercase letters, digits and _.', 'Verwenden Sie bis zu 32 kleine Buchstaben, Ziffern und _.')} />
+          <small class="hint">{t('Lowercase letters, digits and _. It cannot be changed later.', 'Kleine Buchstaben, Ziffern und _. Er ändert sich nie.')}</small>
         </label>
       )}
       <label>
-        {t('Phone of the office', 'Telefon der Zentrale')}
+        {t('Office phone', 'Telefon der Zentrale')}
         <input name="phone" type="tel" placeholder="+1 415 555 0123" defaultValue={fleet?.phone ?? ''} />
       </label>
       <label>
-        {t('E-mail of the office', 'E-Mail der Zentrale')}
+        {t('Office e-mail', 'E-Mail der Zentrale')}
         <input name="email" type="email" defaultValue={fleet?.email ?? ''} />
       </label>
       <label>
@@ -57,7 +57,7 @@ export function EditFleet({ fleet, changed, close }: Props) {
       </label>
       <label class="choice">
         <input name="accepts_rides" type="checkbox" defaultChecked={fleet?.accepts_rides ?? false} />
-        {t('Accept every ride that others offer, without asking', 'Jede angebotene Fahrt ohne Rückfrage annehmen')}
+        {t('Automatically accept all offered rides', 'Jede angebotene Fahrt ohne Rückfrage annehmen')}
       </label>
       <label>
         {t('… for a commission of at most', '… für eine Provision von höchstens')}
@@ -80,10 +80,10 @@ export function InviteOperator({ fleet, passOn, close }: InviteProps) {
   const submit = async (fields: FormData) => {
     const email = textOf(fields, 'email');
     const invited = await post('/v1/operator/operators', { email, fleet: fleet.id });
-    if (invited.email_sent) return t(`${email} gets a link by e-mail. It works for a day.`, `${email} bekommt einen Link per E-Mail. Er gilt einen Tag lang.`);
+    if (invited.email_sent) return t(`${email} will receive a link by e-mail. It is valid for one day.`, `${email} bekommt einen Link per E-Mail. Er gilt einen Tag lang.`);
     // The part after # never reaches a server.
     const link = new URL(invited.link, location.origin).href;
-    passOn(t(`Pass this link on to ${email}. It works once, within a day: ${link}`, `Geben Sie diesen Link an ${email} weiter. Er gilt einmal, einen Tag lang: ${link}`));
+    passOn(t(`Send this link to ${email}. It can be used once, within a day: ${link}`, `Geben Sie diesen Link an ${email} weiter. Er gilt einmal, einen Tag lang: ${link}`));
     return undefined;
   };
   return (

@@ -20,8 +20,8 @@ export function HandOver({ trip, changed, close }: Props) {
   const submit = async (fields: FormData) => {
     const body = { to: textOf(fields, 'to'), commission_bp: percent(fields, 'commission') };
     const made = await post('/v1/operator/trips/{id}/handover', body, { id: trip }).finally(changed);
-    const name = others.find((fleet) => fleet.id === made.to)?.name ?? t('The house', 'Die eigene Flotte');
-    return made.state === 'ACCEPTED' ? t(`${name} has accepted the ride.`, `${name} hat die Fahrt angenommen.`) : t('The ride is offered. The search among your own cars goes on until a fleet accepts.', 'Die Fahrt ist angeboten. Die Suche unter Ihren eigenen Autos geht weiter, bis eine Flotte annimmt.');
+    const name = others.find((fleet) => fleet.id === made.to)?.name ?? t('Host fleet', 'Die eigene Flotte');
+    return made.state === 'ACCEPTED' ? t(`${name} has accepted the ride.`, `${name} hat die Fahrt angenommen.`) : t('Ride offered. The search in your own fleet continues until another fleet accepts.', 'Die Fahrt ist angeboten. Die Suche unter Ihren eigenen Wagen geht weiter, bis eine Flotte annimmt.');
   };
   return (
     <Ask title={t('Offer the ride to another fleet', 'Fahrt einer anderen Flotte anbieten')} action={t('Offer', 'Anbieten')} submit={submit} close={close} isReady={!!fleets.value}>
@@ -30,7 +30,7 @@ export function HandOver({ trip, changed, close }: Props) {
         {t('To', 'An')}
         <select name="to">
           <option value="all">{t('All fleets: the first one that accepts gets it', 'Alle Flotten: Die erste, die annimmt, bekommt sie')}</option>
-          {own !== 'house' && <option value="house">{t('The house', 'Die eigene Flotte')}</option>}
+          {own !== 'house' && <option value="house">{t('Host fleet', 'Die eigene Flotte')}</option>}
           {others.map((fleet) => (
             <option key={fleet.id} value={fleet.id}>
               {fleet.name}
@@ -43,7 +43,7 @@ export function HandOver({ trip, changed, close }: Props) {
         <span class="amount">
           <input name="commission" inputMode="decimal" defaultValue="10" />%
         </span>
-        <small class="hint">{t('The part of the price that the fleet that accepts owes you.', 'Der Teil des Preises, den Ihnen die annehmende Flotte schuldet.')}</small>
+        <small class="hint">{t('The share of the fare that the accepting fleet owes you.', 'Der Teil des Preises, den Ihnen die annehmende Flotte schuldet.')}</small>
       </label>
     </Ask>
   );

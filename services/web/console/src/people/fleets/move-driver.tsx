@@ -19,16 +19,16 @@ export function MoveDriver({ driver, name, changed, close }: Props) {
     await put('/v1/operator/drivers/{id}/fleet', { fleet }, { id: driver.id });
     changed();
     const partner = fleets.value?.fleets.find((one) => one.id === fleet)?.name;
-    return partner ? t(`${name} drives for ${partner}.`, `${name} fährt für ${partner}.`) : t(`${name} drives for the house.`, `${name} fährt für die eigene Flotte.`);
+    return partner ? t(`${name} drives for ${partner}.`, `${name} fährt für ${partner}.`) : t(`${name} drives for the host fleet.`, `${name} fährt für die eigene Flotte.`);
   };
   return (
     <Ask title={t(`Fleet of ${name}`, `Flotte von ${name}`)} action={t('Move', 'Verschieben')} submit={submit} close={close} isReady={!!fleets.value}>
-      <p>{t('Rides that the driver has had stay with the fleet that they had then.', 'Bisherige Fahrten des Fahrers bleiben bei der Flotte, die er damals hatte.')}</p>
+      <p>{t('The driver’s past rides stay with their previous fleet.', 'Bisherige Fahrten des Fahrers bleiben bei der Flotte, die er damals hatte.')}</p>
       {fleets.problem && <p role="alert">{problemText(fleets.problem)}</p>}
       <label>
         {t('Fleet', 'Flotte')}
         <select name="fleet" key={String(!!fleets.value)} defaultValue={driver.fleet ?? ''}>
-          <option value="">{t('The house', 'Die eigene Flotte')}</option>
+          <option value="">{t('Host fleet', 'Die eigene Flotte')}</option>
           {fleets.value?.fleets.map((fleet) => (
             <option key={fleet.id} value={fleet.id} selected={fleet.id === driver.fleet}>
               {fleet.name}

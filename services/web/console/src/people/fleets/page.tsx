@@ -50,8 +50,8 @@ export function FleetsPage({ city }: PageProps) {
         {!fleets.value ? (
           <Waiting problem={fleets.problem} reload={fleets.reload} />
         ) : known.length === 0 ? (
-          <Nothing title={t('All cars belong to your own fleet', 'Alle Autos gehören zur eigenen Flotte')}>
-            <p>{t('A partner fleet is another company whose cars serve your riders.', 'Eine Partnerflotte ist ein anderes Unternehmen, dessen Autos Ihre Fahrgäste fahren.')}</p>
+          <Nothing title={t('All cars belong to your own fleet', 'Alle Wagen gehören zur eigenen Flotte')}>
+            <p>{t('A partner fleet is another company whose cars serve your riders.', 'Eine Partnerflotte ist ein anderes Unternehmen, dessen Wagen Ihre Fahrgäste fahren.')}</p>
           </Nothing>
         ) : (
           <Fleets fleets={known} chosen={chosen} />
@@ -66,7 +66,7 @@ export function FleetsPage({ city }: PageProps) {
 
 function acceptance(fleet: Fleet): string {
   const commission = inPercent(fleet.max_commission_bp);
-  return fleet.accepts_rides ? t(`Accepts all, for up to ${commission} commission`, `Nimmt alle an, für bis zu ${commission} Provision`) : t('Decides about each ride', 'Entscheidet über jede Fahrt');
+  return fleet.accepts_rides ? t(`Accepts all, for up to ${commission} commission`, `Nimmt alle an, für bis zu ${commission} Provision`) : t('Accepts rides manually', 'Entscheidet über jede Fahrt');
 }
 
 function Fleets({ fleets, chosen }: { fleets: readonly Fleet[]; chosen: Fleet | undefined }) {

@@ -29,8 +29,8 @@ export function HandedRides({ city, fleets, only }: { city: LiveCity; fleets: re
       {!list.value ? (
         <Waiting problem={list.problem} reload={reload} />
       ) : all.length === 0 ? (
-        <Nothing title={t('No ride was offered yet', 'Noch keine Fahrt wurde angeboten')}>
-          <p>{t('If you have no car for a ride, offer it to another fleet on the page of the trip.', 'Wenn Sie für eine Fahrt kein Auto haben, bieten Sie sie auf der Seite der Fahrt einer anderen Flotte an.')}</p>
+        <Nothing title={t('No rides offered yet', 'Noch keine Fahrt wurde angeboten')}>
+          <p>{t('If you have no car for a ride, offer it to another fleet from the trip’s page.', 'Wenn Sie für eine Fahrt keinen Wagen haben, bieten Sie sie auf der Seite der Fahrt einer anderen Flotte an.')}</p>
         </Nothing>
       ) : (
         <ul class="handed">
@@ -65,7 +65,7 @@ function Offer({ one, city, fleets, changed }: OfferProps) {
     // The offer may have changed also when the action was refused.
     changed();
   };
-  const accept = act(() => post('/v1/operator/handovers/{id}/accept', undefined, { id: one.id }), t('The ride is yours. The search among your cars has begun.', 'Die Fahrt gehört Ihnen. Die Suche unter Ihren Autos hat begonnen.'));
+  const accept = act(() => post('/v1/operator/handovers/{id}/accept', undefined, { id: one.id }), t('Ride accepted. It is being dispatched to your fleet.', 'Fahrt angenommen. Sie wird an Ihre Wagen vermittelt.'));
   const end = act(() => remove('/v1/operator/handovers/{id}', { id: one.id }), isMine ? t('The offer is withdrawn.', 'Das Angebot ist zurückgezogen.') : t('The offer is declined.', 'Das Angebot ist abgelehnt.'));
   const price = money(ride.charge ?? ride.fare);
   const commission = inPercent(one.commission_bp);
@@ -75,7 +75,7 @@ function Offer({ one, city, fleets, changed }: OfferProps) {
   const stops = withDefaults(ride).stops.map((stop) => chosenOrAddress(city.city, stop, stop.place));
   const way = [chosenOrAddress(city.city, ride.pickup, ride.pickup_place), ...stops, chosenOrAddress(city.city, ride.dropoff, ride.dropoff_place) ?? OPEN_ORDER];
   const fleetName = (id: string) => {
-    if (id === 'house') return t('The house', 'Die eigene Flotte');
+    if (id === 'house') return t('Host fleet', 'Die eigene Flotte');
     return id === 'all' ? t('all fleets', 'alle Flotten') : (fleets.find((fleet) => fleet.id === id)?.name ?? LOADING);
   };
   return (
@@ -95,7 +95,7 @@ function Offer({ one, city, fleets, changed }: OfferProps) {
         {(isMine || one.state === 'ACCEPTED') && (
           <>
             {' · '}
-            <a href={`/console/trips/${ride.trip}`}>{t('Open the trip', 'Fahrt öffnen')}</a>
+            <a href={`/console/trips/${ride.trip}`}>{t('View trip', 'Fahrt öffnen')}</a>
           </>
         )}
       </p>
@@ -121,8 +121,8 @@ function Statement({ close }: { close: () => void }) {
     return undefined;
   };
   return (
-    <Ask title={t('Statement of handed rides', 'Abrechnung übergebener Fahrten')} action={t('Download', 'Herunterladen')} submit={submit} close={close}>
-      <p>{t('A table with each ride that was handed over and paid, its commission, and which fleet owes it.', 'Eine Tabelle mit jeder übergebenen und bezahlten Fahrt, ihrer Provision, und welche Flotte sie schuldet.')}</p>
+    <Ask title={t('Statement of transferred rides', 'Abrechnung übergebener Fahrten')} action={t('Download', 'Herunterladen')} submit={submit} close={close}>
+      <p>{t('A spreadsheet of each transferred and paid ride, its commission, and the fleet that owes it.', 'Eine Tabelle mit jeder übergebenen und bezahlten Fahrt, ihrer Provision, und welche Flotte sie schuldet.')}</p>
       <label>
         {t('From', 'Von')}
         <input name="from" type="date" required defaultValue={`${today.slice(0, 8)}01`} />

@@ -21,9 +21,9 @@ type Dialog = { kind: 'invite' } | { kind: 'role' | 'link' | 'remove'; operator:
 /** The name of each role, and what it allows. */
 const ROLES: Record<Role, readonly [name: string, allows: string]> = {
   ADMINISTRATOR: [t('Administrator', 'Administrator'), t('everything', 'alles')],
-  DISPATCHER: [t('Dispatcher', 'Disponent'), t('take orders, assign drivers, help riders and drivers', 'Fahrten annehmen und zuteilen, Fahrgästen und Fahrern helfen')],
-  ACCOUNTANT: [t('Accountant', 'Buchhaltung'), t('refund riders, decide about objections, pay drivers', 'Fahrgästen Geld erstatten, über Einsprüche entscheiden, Fahrer bezahlen')],
-  VIEWER: [t('Read only', 'Nur lesen'), t('see rides, drivers and payments, and change nothing', 'Fahrten, Fahrer und Zahlungen sehen, nichts ändern')],
+  DISPATCHER: [t('Dispatcher', 'Disponent'), t('take bookings, assign drivers, help riders and drivers', 'Fahrten annehmen und zuteilen, Fahrgästen und Fahrern helfen')],
+  ACCOUNTANT: [t('Accountant', 'Buchhaltung'), t('refund riders, resolve disputes, pay drivers', 'Fahrgästen Geld erstatten, über Reklamationen entscheiden, Fahrer bezahlen')],
+  VIEWER: [t('Read only', 'Nur lesen'), t('view rides, drivers and payments', 'Fahrten, Fahrer und Zahlungen sehen, nichts ändern')],
 };
 
 export function OperatorsPage({ city }: PageProps) {
@@ -34,7 +34,7 @@ export function OperatorsPage({ city }: PageProps) {
   const chosen = operators?.find((operator) => operator.id === query.value.get('operator'));
   const hasPartners = operators?.some((operator) => operator.fleet);
   const fleets = useLoaded(hasPartners ? '' : undefined, (signal) => get('/v1/operator/fleets', { signal }));
-  const fleetName = ({ fleet }: Operator) => (fleet ? (fleets.value?.fleets.find((one) => one.id === fleet)?.name ?? <Skeleton />) : t('The house', 'Die eigene Flotte'));
+  const fleetName = ({ fleet }: Operator) => (fleet ? (fleets.value?.fleets.find((one) => one.id === fleet)?.name ?? <Skeleton />) : t('Host fleet', 'Die eigene Flotte'));
   return (
     <main class="page">
       <div class="page-head">
@@ -49,7 +49,7 @@ export function OperatorsPage({ city }: PageProps) {
       {!operators ? (
         <Waiting problem={problem} reload={reload} />
       ) : operators.length === 0 ? (
-        <Nothing title={t('Nobody has an account yet', 'Noch hat niemand ein Konto')}>
+        <Nothing title={t('No operators yet', 'Noch hat niemand ein Konto')}>
           {t('Invite yourself first, and then your colleagues.', 'Laden Sie zuerst sich selbst ein und dann Ihre Kollegen.')}
         </Nothing>
       ) : (
@@ -114,7 +114,7 @@ function Details({ operator, fleet, zone, ask }: { operator: Operator; fleet: Co
 
 function Roles() {
   return (
-    <Part title={t('What each role may do', 'Was jede Rolle darf')}>
+    <Part title={t('Role permissions', 'Rechte der Rollen')}>
       <ul class="things">
         {Object.values(ROLES).map(([name, allows]) => (
           <li key={name}>
@@ -157,12 +157,12 @@ interface PersonalLink {
 function PassOn({ email, url }: PersonalLink) {
   const copy = () =>
     navigator.clipboard.writeText(url).then(
-      () => say(t('The link is copied.', 'Der Link ist kopiert.')),
+      () => say(t('Link copied.', 'Der Link ist kopiert.')),
       () => say(t('The browser does not allow this. Select the link and copy it.', 'Der Browser erlaubt das nicht. Markieren und kopieren Sie den Link.')),
     );
   return (
     <div class="card part passed-on" role="status">
-      <p>{t(`Pass this link on to ${email}. It works once, within a day:`, `Geben Sie diesen Link an ${email} weiter. Er gilt einmal, einen Tag lang:`)}</p>
+      <p>{t(`Send this link to ${email}. It can be used once, within a day:`, `Geben Sie diesen Link an ${email} weiter. Er gilt einmal, einen Tag lang:`)}</p>
       <code>{url}</code>
       <button onClick={() => void copy()}>{t('Copy the link', 'Link kopieren')}</button>
     </div>
@@ -178,7 +178,7 @@ interface LinkProps {
 async function invite(email: string, role: Role | undefined, passOn: LinkProps['passOn']): Promise<string | undefined> {
   passOn(undefined);
   const invited = await post('/v1/operator/operators', { email, ...(role && { role }) });
-  if (invited.email_sent) return t(`${email} gets a link by e-mail. It works for a day.`, `${email} bekommt einen Link per E-Mail. Er gilt einen Tag lang.`);
+  if (invited.email_sent) return t(`${email} will receive a link by e-mail. It is valid for one day.`, `${email} bekommt einen Link per E-Mail. Er gilt einen Tag lang.`);
   // The part after # never reaches a server.
   passOn({ email, url: new URL(invited.link, location.origin).href });
   return undefined;
@@ -199,9 +199,9 @@ function Invite({ isFirst, passOn, close }: LinkProps & { isFirst: boolean }) {
 
 function NewLink({ operator, passOn, close }: LinkProps & { operator: Operator }) {
   return (
-    <Ask title={t(`New link for ${operator.email}`, `Neuer Link für ${operator.email}`)} action={t('Make the link', 'Link erstellen')} submit={() => invite(operator.email, undefined, passOn)} close={close}>
+    <Ask title={t(`New link for ${operator.email}`, `Neuer Link für ${operator.email}`)} action={t('Create the link', 'Link erstellen')} submit={() => invite(operator.email, undefined, passOn)} close={close}>
       <p>
-        {t('For somebody who has lost their password or phone. Check who is asking: whoever opens the link gets the account. It replaces the password, the authenticator app and the passkeys.', 'Für jemanden, der Passwort oder Telefon verloren hat. Prüfen Sie, wer fragt: Wer den Link öffnet, bekommt das Konto. Er ersetzt Passwort, Authenticator-App und Passkeys.')}
+        {t('For someone who has lost their password or phone. Verify who is asking: whoever opens the link gets the account. It resets the password, authenticator app and passkeys.', 'Für jemanden, der Passwort oder Telefon verloren hat. Prüfen Sie, wer fragt: Wer den Link öffnet, bekommt das Konto. Er ersetzt Passwort, Authenticator-App und Passkeys.')}
       </p>
     </Ask>
   );
@@ -216,7 +216,7 @@ interface ChangeProps {
 function ChangeRole({ operator, changed, close }: ChangeProps) {
   const submit = async (fields: FormData) => {
     await put('/v1/operator/operators/{id}/role', { role: textOf(fields, 'role') as Role }, { id: operator.id }).finally(changed);
-    return t(`The new role of ${operator.email} holds within 10 minutes.`, `Die neue Rolle von ${operator.email} gilt in spätestens 10 Minuten.`);
+    return t(`The new role of ${operator.email} takes effect within 10 minutes.`, `Die neue Rolle von ${operator.email} gilt in spätestens 10 Minuten.`);
   };
   return (
     <Ask title={t(`Role of ${operator.email}`, `Rolle von ${operator.email}`)} action={t('Save', 'Speichern')} submit={submit} close={close}>
@@ -232,7 +232,7 @@ function Remove({ operator, changed, close }: ChangeProps) {
   };
   return (
     <Ask title={t(`Remove ${operator.email}`, `${operator.email} entfernen`)} action={t('Remove', 'Entfernen')} submit={submit} close={close}>
-      <p>{t('They can no longer sign in, also not by single sign-on, until somebody invites them again. API keys that they have made go on working.', 'Die Person kann sich nicht mehr anmelden, auch nicht mit Single Sign-on, bis jemand sie wieder einlädt. Ihre API-Schlüssel gelten weiter.')}</p>
+      <p>{t('They cannot sign in, even by single sign-on, until they are invited again. API keys that they created keep working.', 'Die Person kann sich nicht mehr anmelden, auch nicht mit Single Sign-on, bis jemand sie wieder einlädt. Ihre API-Schlüssel gelten weiter.')}</p>
     </Ask>
   );
 }

@@ -89,7 +89,7 @@ function FoundRiders({ found, text, chosen }: { found: Typed<FoundAccounts>; tex
     return (
       <div role="status">
         <Nothing title={t('No rider found', 'Kein Fahrgast gefunden')}>
-          <p>{t('Try a part of the name, or the last four digits of the phone number. Riders have a name only if an operator has written it.', 'Versuchen Sie einen Teil des Namens oder die letzten vier Ziffern der Telefonnummer. Fahrgäste haben nur einen Namen, wenn die Zentrale ihn eingetragen hat.')}</p>
+          <p>{t('Try part of the name, or the last four digits of the phone number. Not every rider has given a name.', 'Versuchen Sie einen Teil des Namens oder die letzten vier Ziffern der Telefonnummer. Nicht jeder Fahrgast hat einen Namen angegeben.')}</p>
           {isPhone(text) && may('trips:write') && <button onClick={() => book({ phone: text })}>{t('Book a ride for this caller', 'Fahrt für diesen Anrufer bestellen')}</button>}
         </Nothing>
       </div>
@@ -117,7 +117,7 @@ function FoundRiders({ found, text, chosen }: { found: Typed<FoundAccounts>; tex
         </table>
       </div>
       <p class="hint" role="status">
-        {riders.length < FOUND_MAX ? t(`Riders found: ${riders.length}`, `Gefundene Fahrgäste: ${riders.length}`) : t('There can be more riders. Type more of the name or the number.', 'Es kann weitere Fahrgäste geben. Geben Sie mehr vom Namen oder von der Nummer ein.')}
+        {riders.length < FOUND_MAX ? t(`Riders found: ${riders.length}`, `Gefundene Fahrgäste: ${riders.length}`) : t('There may be more results. Type more of the name or number.', 'Es kann weitere Fahrgäste geben. Geben Sie mehr vom Namen oder von der Nummer ein.')}
       </p>
     </>
   );
@@ -131,20 +131,20 @@ function LatestRiders({ city: { city }, chosen }: { city: LiveCity; chosen: stri
   const latest = loaded.value.filter((trip, at, all) => !trip.is_street_ride && all.findIndex((other) => other.rider === trip.rider) === at);
   if (latest.length === 0) {
     return (
-      <Nothing title={t('Nobody has had a trip yet', 'Noch niemand hatte eine Fahrt')}>
+      <Nothing title={t('No trips yet', 'Noch niemand hatte eine Fahrt')}>
         <p>{t('Riders have an account as soon as they sign in to their app, or an operator books a ride for them.', 'Fahrgäste haben ein Konto, sobald sie sich in ihrer App anmelden oder die Zentrale eine Fahrt für sie bestellt.')}</p>
       </Nothing>
     );
   }
   return (
     <div class="scrolls card">
-      <table class="trips riders" aria-label={t('Riders of the latest trips', 'Fahrgäste der letzten Fahrten')}>
+      <table class="trips riders" aria-label={t('Recent riders', 'Fahrgäste der letzten Fahrten')}>
         <thead>
           <tr>
             <th>{t('Rider', 'Fahrgast')}</th>
             <th>{t('Latest trip', 'Letzte Fahrt')}</th>
-            <th class="spare">{t('Ordered', 'Bestellt')}</th>
-            <th>{t('State', 'Zustand')}</th>
+            <th class="spare">{t('Booked', 'Bestellt')}</th>
+            <th>{t('Status', 'Status')}</th>
           </tr>
         </thead>
         <tbody>

@@ -130,7 +130,7 @@ function Parts({ id, city }: Props) {
           {may('payments:read') && <DebtPayments rider={id} zone={zone} />}
           {may('audit:read') && <History account={`riders/${id}`} zone={zone} />}
           {isAdministrator() && (
-            <Part title={t('Their data', 'Daten der Person')}>
+            <Part title={t('Personal data', 'Daten der Person')}>
               <Privacy kind="riders" id={id} />
             </Part>
           )}
@@ -143,14 +143,14 @@ function Parts({ id, city }: Props) {
 function ChangeName({ id, name, changed, close }: { id: string; name: string; changed: () => void; close: () => void }) {
   const submit = async (fields: FormData) => {
     await put('/v1/operator/riders/{id}/name', { name: textOf(fields, 'name') }, { id }).finally(changed);
-    return t('The name is saved.', 'Der Name ist gespeichert.');
+    return t('Name saved.', 'Der Name ist gespeichert.');
   };
   return (
-    <Ask title={t('Name of the rider', 'Name des Fahrgasts')} action={t('Save', 'Speichern')} submit={submit} close={close}>
+    <Ask title={t('Rider’s name', 'Name des Fahrgasts')} action={t('Save', 'Speichern')} submit={submit} close={close}>
       <label>
         {t('Name', 'Name')}
         <input name="name" maxLength={100} autocomplete="off" defaultValue={name} />
-        <small class="hint">{t('Operators see it in lists of trips, and when the rider calls.', 'Die Zentrale sieht ihn in Listen von Fahrten, und wenn der Fahrgast anruft.')}</small>
+        <small class="hint">{t('Shown to operators in trip lists and when the rider calls.', 'Die Zentrale sieht ihn in Listen von Fahrten, und wenn der Fahrgast anruft.')}</small>
       </label>
     </Ask>
   );
@@ -160,7 +160,7 @@ function Debts({ rider }: { rider: string }) {
   const loaded = useLoaded(rider, async (stop) => (await get('/v1/operator/riders/{id}/debts', { id: rider, signal: stop })).debts);
   const debts = loaded.value;
   return (
-    <Part title={t('Debts', 'Schulden')}>
+    <Part title={t('Outstanding balance', 'Offene Beträge')}>
       {!debts ? (
         <Waiting problem={loaded.problem} reload={loaded.reload} />
       ) : debts.length === 0 ? (
@@ -169,7 +169,7 @@ function Debts({ rider }: { rider: string }) {
         <p>
           <strong data-level="2">{debts.map((debt) => money(debt)).join(' + ')}</strong>
           <br />
-          {t('The rider owes this for rides after which their card was refused. They pay it in their app.', 'Das schuldet der Fahrgast für Fahrten, nach denen die Karte abgelehnt wurde. Es wird in der App bezahlt.')}
+          {t('The rider owes this for rides where their card was declined. They can pay it in their app.', 'Das schuldet der Fahrgast für Fahrten, nach denen die Karte abgelehnt wurde. Es wird in der App bezahlt.')}
         </p>
       )}
     </Part>
@@ -187,7 +187,7 @@ function DebtPayments({ rider, zone }: { rider: string; zone: string }) {
   const payments = loaded.value;
   if (payments?.length === 0) return null;
   return (
-    <Part title={t('Paid debts', 'Bezahlte Schulden')}>
+    <Part title={t('Settled balances', 'Bezahlte Beträge')}>
       {!payments && <Waiting problem={loaded.problem} reload={loaded.reload} />}
       <ul class="things">
         {payments?.map((payment) => (
@@ -200,7 +200,7 @@ function DebtPayments({ rider, zone }: { rider: string; zone: string }) {
             ))}
             {payment.disputes.map((dispute) => (
               <small key={dispute.id} data-level="2">
-                {t('Disputed:', 'Angefochten:')} {money(dispute.amount)}, {wordsWithin(dispute.reason)}
+                {t('Chargeback:', 'Rückbelastung:')} {money(dispute.amount)}, {wordsWithin(dispute.reason)}
               </small>
             ))}
             {left(payment).amount_minor > 0 && may('payments:write') && <button onClick={() => setChosen(payment)}>{t('Refund…', 'Erstatten…')}</button>}
@@ -230,11 +230,11 @@ function RefundPayment({ payment, changed, close }: { payment: Payment; changed:
     // Somebody else can refund it while this dialog is open, or this operator in a request whose answer was lost.
     const body = { reason: textOf(fields, 'reason'), refunded: refundedOf(payment), ...(amount && { amount }) };
     await post('/v1/operator/debt-payments/{id}/refund', body, { id: payment.id }).finally(changed);
-    return t(`The rider gets ${money(amount ?? all)} back.`, `Der Fahrgast bekommt ${money(amount ?? all)} zurück.`);
+    return t(`${money(amount ?? all)} refunded to the rider.`, `Der Fahrgast bekommt ${money(amount ?? all)} zurück.`);
   };
   return (
-    <Ask title={t('Refund a paid debt', 'Bezahlte Schuld erstatten')} action={t('Refund', 'Erstatten')} submit={submit} close={close}>
-      <p>{t('The platform bears it, and the rider does not owe the amount again.', 'Die Plattform trägt es, und der Fahrgast schuldet den Betrag nicht noch einmal.')}</p>
+    <Ask title={t('Refund a settled balance', 'Bezahlten Betrag erstatten')} action={t('Refund', 'Erstatten')} submit={submit} close={close}>
+      <p>{t('The platform covers the refund, and the rider does not owe the amount again.', 'Die Plattform trägt es, und der Fahrgast schuldet den Betrag nicht noch einmal.')}</p>
       <AmountField name="amount" label={t('Amount', 'Betrag')} currency={all.currency} hint={t(`Leave it empty to refund ${money(all)}.`, `Leer lassen, um ${money(all)} zu erstatten.`)} />
       <Reason name="reason" max={500} />
     </Ask>

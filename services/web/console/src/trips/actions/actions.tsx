@@ -32,22 +32,22 @@ const WITH_REASON = {
     path: '/v1/operator/trips/{id}/reassign',
     states: ['EN_ROUTE', 'ARRIVED'],
     title: t('Find another driver', 'Anderen Fahrer suchen'),
-    effect: t('The driver loses the trip, and the search begins again at once.', 'Der Fahrer verliert die Fahrt, und die Suche beginnt sofort neu.'),
-    done: t('The driver has lost the trip. The search for another one has begun.', 'Der Fahrer hat die Fahrt verloren. Die Suche nach einem anderen hat begonnen.'),
+    effect: t('The driver is unassigned, and the search restarts immediately.', 'Die Fahrt wird dem Fahrer entzogen und sofort neu vermittelt.'),
+    done: t('Driver unassigned. Searching for another one.', 'Die Fahrt ist dem Fahrer entzogen und wird neu vermittelt.'),
   },
   start: {
     path: '/v1/operator/trips/{id}/start',
     states: ['EN_ROUTE', 'ARRIVED'],
     title: t('Start without code', 'Ohne Code beginnen'),
-    effect: t('The ride begins at once. Use this when the right person is in the car and cannot tell the code.', 'Die Fahrt beginnt sofort. Benutzen Sie das, wenn die richtige Person im Auto sitzt und den Code nicht nennen kann.'),
-    done: t('The ride has begun.', 'Die Fahrt hat begonnen.'),
+    effect: t('The ride starts immediately. Use this when the right passenger is on board but cannot give the code.', 'Die Fahrt beginnt sofort. Benutzen Sie das, wenn die richtige Person im Wagen sitzt und den Code nicht nennen kann.'),
+    done: t('Ride started.', 'Die Fahrt hat begonnen.'),
   },
   noShow: {
     path: '/v1/operator/trips/{id}/no-show',
     states: ['ARRIVED'],
-    title: t('Report a no-show', 'Nichterscheinen melden'),
-    effect: t('The trip ends. The rider pays the fee even if the car’s positions do not support it, unless the driver was late.', 'Die Fahrt endet. Der Fahrgast zahlt die Gebühr, auch wenn die Positionen des Autos sie nicht belegen, außer der Fahrer kam zu spät.'),
-    done: t('The trip has ended as a no-show.', 'Die Fahrt ist wegen Nichterscheinens beendet.'),
+    title: t('Report a no-show', 'Fehlfahrt melden'),
+    effect: t('The trip ends. The rider pays the fee even if the GPS track does not support it, unless the driver was late.', 'Die Fahrt endet. Der Fahrgast zahlt die Gebühr, auch wenn die GPS-Daten sie nicht belegen, außer der Fahrer kam zu spät.'),
+    done: t('The trip has ended as a no-show.', 'Die Fahrt ist als Fehlfahrt beendet.'),
   },
   end: {
     path: '/v1/operator/trips/{id}/end',
@@ -73,7 +73,7 @@ export function Actions({ trip, city, changed }: { trip: ActionTrip; city: LiveC
     ['assign', driver ? t('Reassign', 'Umvermitteln') : t('Assign a driver', 'Fahrer zuteilen'), dispatches && BEFORE_RIDE.includes(state)],
     ['handover', t('Offer to another fleet', 'Anderer Flotte anbieten'), dispatches && WITHOUT_DRIVER.has(state)],
     // Before the search, the part about the driver has this button.
-    ['move', t('Move to another time', 'Auf andere Zeit verschieben'), dispatches && !!trip.pickup_at && (state === 'REQUESTED' || state === 'OFFERED')],
+    ['move', t('Reschedule', 'Verschieben'), dispatches && !!trip.pickup_at && (state === 'REQUESTED' || state === 'OFFERED')],
     withReason('reassign'),
     withReason('start'),
     withReason('noShow'),
@@ -104,8 +104,8 @@ export function Actions({ trip, city, changed }: { trip: ActionTrip; city: LiveC
       </span>
       {(chosen === 'reassign' || chosen === 'start' || chosen === 'noShow' || chosen === 'end') && <WithReason trip={trip.id} chosen={chosen} changed={changed} close={close} />}
       {chosen === 'ready' && (
-        <Ask title={READY} action={t('Search for a driver', 'Fahrer suchen')} submit={() => callTrip(trip.id).finally(changed)} close={close}>
-          <p>{t('The search begins at once. The booked price stays.', 'Die Suche beginnt sofort. Der gebuchte Preis bleibt.')}</p>
+        <Ask title={READY} action={t('Dispatch now', 'Jetzt vermitteln')} submit={() => callTrip(trip.id).finally(changed)} close={close}>
+          <p>{t('The search starts immediately, at the booked price.', 'Die Suche beginnt sofort. Der gebuchte Preis bleibt.')}</p>
         </Ask>
       )}
       {chosen === 'move' && trip.pickup_at && <ChangeBookings change="move" trips={[{ id: trip.id, pickup_at: trip.pickup_at }]} zone={city.city.time_zone} done={changed} close={close} />}

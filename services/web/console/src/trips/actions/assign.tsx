@@ -37,15 +37,15 @@ function situationOf(city: LiveCity, id: string): Pick<Candidate, 'note' | 'canD
   const number = city.vehicles.numbers.get(id);
   switch (number === undefined ? status.offline : city.vehicles.statusOf(number)) {
     case status.free:
-      return { note: t('Free', 'Frei'), canDrive: true };
+      return { note: t('Available', 'Frei'), canDrive: true };
     case status.offered:
-      return { note: t('Has an offer', 'Hat ein Angebot'), canDrive: false };
+      return { note: t('Offer pending', 'Angebot offen'), canDrive: false };
     case status.toRider:
     case status.withRider:
-      return { note: t('Has another trip', 'Hat eine andere Fahrt'), canDrive: false };
+      return { note: t('On another trip', 'Hat eine andere Fahrt'), canDrive: false };
     default:
       // A driver without the app is never online, and gets the offer as a text message.
-      return { note: t('Not online', 'Nicht online'), canDrive: true };
+      return { note: t('Offline', 'Offline'), canDrive: true };
   }
 }
 
@@ -66,7 +66,7 @@ export function Assign({ trip, driver, city, changed, close }: Props) {
   const others = matches
     .filter(({ id }) => !free.some((one) => one.id === id))
     .map(({ id, name, plate, state }): Candidate => {
-      const obstacle = id === driver ? t('Has this trip', 'Hat diese Fahrt') : state === 'APPROVED' ? undefined : t('May not drive', 'Darf nicht fahren');
+      const obstacle = id === driver ? t('Current driver', 'Hat diese Fahrt') : state === 'APPROVED' ? undefined : t('Not eligible', 'Darf nicht fahren');
       const { note, canDrive } = obstacle ? { note: obstacle, canDrive: false } : situationOf(city, id);
       return { id, name: name ?? UNNAMED, plate, note, canDrive };
     });
@@ -96,7 +96,7 @@ export function Assign({ trip, driver, city, changed, close }: Props) {
         placeholder={t('Name, plate or phone number', 'Name, Kennzeichen oder Telefonnummer')}
       />
       <fieldset class="drivers-near">
-        <legend>{isSearching ? t('Drivers who fit', 'Passende Fahrer') : t('Free drivers near the pickup', 'Freie Fahrer nahe am Abholort')}</legend>
+        <legend>{isSearching ? t('Matching drivers', 'Passende Fahrer') : t('Available drivers near the pickup', 'Freie Fahrer nahe am Abholort')}</legend>
         {listed.map((one) => (
           <label key={one.id} class="choice">
             <input type="radio" name="driver" disabled={!one.canDrive} checked={one.id === chosen?.id} onChange={() => setPicked(one.id)} />
@@ -112,7 +112,7 @@ export function Assign({ trip, driver, city, changed, close }: Props) {
           ((isSearching ? found.isBusy : !near.value) ? (
             <Waiting problem={isSearching ? undefined : near.problem} reload={near.reload} />
           ) : (
-            <p class="empty">{isSearching ? t('No driver has this name, plate or number.', 'Kein Fahrer hat diesen Namen, dieses Kennzeichen oder diese Nummer.') : t('There is no free driver near the pickup. The search continues by itself.', 'Kein freier Fahrer ist nahe am Abholort. Die Suche geht von selbst weiter.')}</p>
+            <p class="empty">{isSearching ? t('No driver matches this name, plate or number.', 'Kein Fahrer hat diesen Namen, dieses Kennzeichen oder diese Nummer.') : t('No driver is available near the pickup. The search continues automatically.', 'Kein freier Fahrer ist nahe am Abholort. Die Suche geht automatisch weiter.')}</p>
           ))}
       </fieldset>
       <Reason name="note" />

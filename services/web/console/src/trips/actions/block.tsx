@@ -9,12 +9,12 @@ import { t } from '../../locale/language';
 const PATH = '/v1/operator/trips/{id}/block';
 
 const BLOCK = {
-  title: t('Keep rider and driver apart', 'Fahrgast und Fahrer trennen'),
-  effect: t('This driver gets no trip of this rider or caller again. Trips that they have accepted stay. Neither is told.', 'Dieser Fahrer bekommt keine Fahrt dieses Fahrgasts oder Anrufers mehr. Angenommene Fahrten bleiben. Keiner von beiden erfährt es.'),
+  title: t('Block this pairing', 'Fahrer für diesen Fahrgast sperren'),
+  effect: t('This driver will not be matched with this rider or caller again. Accepted trips are not affected. Neither is notified.', 'Dieser Fahrer bekommt keine Fahrt dieses Fahrgasts oder Anrufers mehr. Angenommene Fahrten bleiben. Keiner von beiden erfährt es.'),
 };
 const UNBLOCK = {
-  title: t('Let them meet again', 'Wieder zusammen fahren lassen'),
-  effect: t('This also ends a block that the rider or the driver has asked for.', 'Das beendet auch eine Sperre, die der Fahrgast oder der Fahrer gewünscht hat.'),
+  title: t('Unblock this pairing', 'Sperre aufheben'),
+  effect: t('This also removes a block requested by the rider or the driver.', 'Das beendet auch eine Sperre, die der Fahrgast oder der Fahrer gewünscht hat.'),
 };
 
 export function Block({ trip: id }: { trip: string }) {
@@ -28,7 +28,7 @@ export function Block({ trip: id }: { trip: string }) {
   };
   return (
     <div class="actions block">
-      <span role="status">{value.is_blocked && t('This rider and this driver do not meet again.', 'Dieser Fahrgast und dieser Fahrer begegnen sich nicht wieder.')}</span>
+      <span role="status">{value.is_blocked && t('This rider and driver will not be matched again.', 'Dieser Fahrer ist für diesen Fahrgast gesperrt.')}</span>
       {may('trips:write') && <button onClick={() => setAsked(possible)}>{possible.title}…</button>}
       {asked && (
         <Ask title={asked.title} action={asked.title} submit={submit} close={() => setAsked(undefined)}>

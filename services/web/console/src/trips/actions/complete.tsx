@@ -34,14 +34,14 @@ export function Complete({ trip: id, city, changed, close }: { trip: string; cit
       {currency && hasTaximeter && (
         <AmountField
           name="metered"
-          label={t('Amount on the taximeter', 'Betrag auf dem Taxameter')}
+          label={t('Meter amount', 'Betrag auf dem Taxameter')}
           currency={currency}
           required={!trip.dropoff}
           {...(trip.dropoff && { hint: t('Without it, the rider pays the estimate.', 'Ohne ihn zahlt der Fahrgast den Schätzpreis.') })}
         />
       )}
       {currency && trip.meter?.is_by_way && (
-        <AmountField name="metered" label={t('Fare', 'Fahrpreis')} currency={currency} hint={t('Without it, the rider pays for the way that the driver’s phone has reported.', 'Ohne ihn zahlt der Fahrgast den Weg, den das Telefon des Fahrers gemeldet hat.')} />
+        <AmountField name="metered" label={t('Fare', 'Fahrpreis')} currency={currency} hint={t('Without it, the rider pays for the distance reported by the driver’s phone.', 'Ohne ihn zahlt der Fahrgast die Strecke, die das Telefon des Fahrers gemeldet hat.')} />
       )}
       {extras.map(({ id: kind, name, max }) => (
         <AmountField key={kind} name={`cost ${kind}`} label={name} currency={max.currency} hint={t(`If the driver has paid it; at most ${money(max)}.`, `Falls der Fahrer das bezahlt hat; höchstens ${money(max)}.`)} />

@@ -42,7 +42,7 @@ export function ChangeDestination({ city, trip: { id, fare, dropoff }, title, ch
       {quote && (
         <p role="status">
           {quote.is_estimate ? t('New estimate for the whole ride:', 'Neue Schätzung für die ganze Fahrt:') : t('New price of the whole ride:', 'Neuer Preis der ganzen Fahrt:')} <b>{money(quote.price)}</b>
-          {!!dropoff && t(`, until now ${money(fare)}`, `, bisher ${money(fare)}`)}
+          {!!dropoff && t(`, previously ${money(fare)}`, `, bisher ${money(fare)}`)}
         </p>
       )}
     </Ask>

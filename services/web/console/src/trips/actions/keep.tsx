@@ -7,7 +7,7 @@ import { say } from '../../parts/notice';
 import { t } from '../../locale/language';
 import { problemText } from '../../locale/problems';
 
-export const KEPT = t('This car stays.', 'Dieses Auto bleibt.');
+export const KEPT = t('Driver locked', 'Wagen festgelegt');
 
 export const keepCar = (trip: string, driver: string) => persistently(() => post('/v1/operator/trips/{id}/keep', { driver }, { id: trip }));
 
@@ -27,8 +27,8 @@ export function KeepCar({ trip, driver, isKept = false }: { trip: string; driver
     );
   };
   return (
-    <button type="button" disabled={state === 'busy'} onClick={keep} title={t('Press it before you read the plate to the caller. No exchange brings another car then.', 'Drücken Sie das, bevor Sie dem Anrufer das Kennzeichen nennen. Dann bringt kein Tausch ein anderes Auto.')}>
-      {t('Keep this car', 'Dieses Auto festhalten')}
+    <button type="button" disabled={state === 'busy'} onClick={keep} title={t('Use this before you read the plate to the caller. The trip is then never swapped to another car.', 'Drücken Sie das, bevor Sie dem Anrufer das Kennzeichen nennen. Dann wird die Fahrt nicht mehr getauscht.')}>
+      {t('Lock driver', 'Wagen festlegen')}
     </button>
   );
 }

@@ -4,7 +4,7 @@ import { useServedCity } from '../../city/served';
 import { t, words } from '../../locale/language';
 import { Ask, textOf } from '../../parts/ask';
 
-export const PAY_IN_CAR = t('Change to payment in the car', 'Auf Zahlung im Auto umstellen');
+export const PAY_IN_CAR = t('Change to payment in the car', 'Auf Zahlung im Wagen umstellen');
 
 interface Props {
   trip: string;
@@ -18,11 +18,11 @@ export function PayInCar({ trip, city, changed, close }: Props) {
   const submit = async (fields: FormData): Promise<string> => {
     const method = textOf(fields, 'method') === 'TERMINAL' ? 'TERMINAL' : 'CASH';
     await post('/v1/operator/trips/{id}/payment-method', { payment_method: method }, { id: trip }).finally(changed);
-    return t('The ride is paid in the car.', 'Die Fahrt wird im Auto bezahlt.');
+    return t('The ride is paid in the car.', 'Die Fahrt wird im Wagen bezahlt.');
   };
   return (
     <Ask title={PAY_IN_CAR} action={t('Change', 'Umstellen')} submit={submit} close={close} isReady={!!served}>
-      <p>{t('Agree on this with the rider first. Their card is not charged, and the driver collects the price.', 'Sprechen Sie das zuerst mit dem Fahrgast ab. Seine Karte wird nicht belastet, und der Fahrer kassiert den Preis.')}</p>
+      <p>{t('Agree on this with the rider first. Their card is not charged, and the driver collects the fare.', 'Sprechen Sie das zuerst mit dem Fahrgast ab. Seine Karte wird nicht belastet, und der Fahrer kassiert den Preis.')}</p>
       <label>
         {t('Payment', 'Zahlung')}
         <select name="method" required>

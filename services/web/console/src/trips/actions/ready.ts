@@ -14,5 +14,5 @@ export function canBeCalled({ state, pickup_at: at }: Pick<Schemas['OperatorTrip
 /** Returns what to tell the operator. */
 export async function callTrip(id: string): Promise<string> {
   await post('/v1/operator/trips/{id}/ready', undefined, { id });
-  return t('The search for a driver has begun.', 'Die Suche nach einem Fahrer hat begonnen.');
+  return t('Searching for a driver.', 'Die Suche nach einem Fahrer hat begonnen.');
 }

@@ -41,7 +41,7 @@ export function Refund({ trip, changed, close }: { trip: string; changed: () => 
         throw error;
       })
       .finally(changed);
-    return t(`The rider gets ${money(amount)} back.`, `Der Fahrgast bekommt ${money(amount)} zurück.`);
+    return t(`${money(amount)} refunded to the rider.`, `Der Fahrgast bekommt ${money(amount)} zurück.`);
   };
   return (
     <Ask title={t('Refund the trip', 'Fahrt erstatten')} action={amount ? t(`Refund ${money(amount)}`, `${money(amount)} erstatten`) : t('Refund', 'Erstatten')} submit={submit} close={close} isReady={!!amount}>
@@ -51,7 +51,7 @@ export function Refund({ trip, changed, close }: { trip: string; changed: () => 
         <>
           <p>{t(`The rider paid ${money(paid)}.`, `Der Fahrgast hat ${money(paid)} gezahlt.`)}</p>
           {before.map((one) => (
-            <p key={one.id}>{t(`They got ${money(one.amount)} back: ${one.reason}`, `Erstattet wurden ${money(one.amount)}: ${one.reason}`)}</p>
+            <p key={one.id}>{t(`${money(one.amount)} already refunded: ${one.reason}`, `Erstattet wurden ${money(one.amount)}: ${one.reason}`)}</p>
           ))}
           <label>
             {t('Amount', 'Betrag')}
@@ -60,12 +60,12 @@ export function Refund({ trip, changed, close }: { trip: string; changed: () => 
               {left.currency}
             </span>
             <small class="hint" data-level={amount ? 0 : 2} role="status">
-              {entered || !text.trim() ? t(`At most ${money(left)}`, `Höchstens ${money(left)}`) : t(`Write an amount such as ${fieldText(left)}.`, `Schreiben Sie einen Betrag wie ${fieldText(left)}.`)}
+              {entered || !text.trim() ? t(`At most ${money(left)}`, `Höchstens ${money(left)}`) : t(`Enter an amount such as ${fieldText(left)}.`, `Geben Sie einen Betrag wie ${fieldText(left)} ein.`)}
             </small>
           </label>
-          <Reason name="reason" hint={t('The rider sees it.', 'Der Fahrgast sieht ihn.')} />
+          <Reason name="reason" hint={t('Shown to the rider.', 'Der Fahrgast sieht ihn.')} />
           <label class="choice">
-            <input type="checkbox" name="clawback" /> {t('The driver bears their share', 'Der Fahrer trägt seinen Anteil')}
+            <input type="checkbox" name="clawback" /> {t('Deduct the driver’s share', 'Der Fahrer trägt seinen Anteil')}
           </label>
         </>
       ) : (

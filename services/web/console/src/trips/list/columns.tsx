@@ -37,8 +37,8 @@ export const chosenState = (states: readonly TripState[]) => states.find((one) =
 
 export function StateField({ states, view }: { states: readonly TripState[]; view: 'ended' | undefined }) {
   return (
-    <select aria-label={t('State', 'Zustand')} value={chosenState(states) ?? ''} onChange={(event) => setQuery({ state: event.currentTarget.value, show: view })}>
-      <option value="">{t('All states', 'Alle Zustände')}</option>
+    <select aria-label={t('Status', 'Status')} value={chosenState(states) ?? ''} onChange={(event) => setQuery({ state: event.currentTarget.value, show: view })}>
+      <option value="">{t('All statuses', 'Jeder Status')}</option>
       {states.map((one) => (
         <option key={one} value={one}>
           {stateName(one)}
@@ -56,9 +56,9 @@ export function TripHeadings({ hasProduct }: { hasProduct: boolean }) {
   return (
     <>
       <th>{t('Rider', 'Fahrgast')}</th>
-      <th>{t('From and to', 'Von und nach')}</th>
+      <th>{t('Route', 'Strecke')}</th>
       <th class="spare">{t('Driver', 'Fahrer')}</th>
-      {hasProduct && <th class="spare">{t('Product', 'Produkt')}</th>}
+      {hasProduct && <th class="spare">{t('Vehicle type', 'Fahrzeugart')}</th>}
     </>
   );
 }

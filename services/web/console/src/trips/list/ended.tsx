@@ -24,12 +24,12 @@ const PERIOD_NAMES: Record<Period, string> = {
   week: t('Last 7 days', 'Letzte 7 Tage'),
   month: t('Last 30 days', 'Letzte 30 Tage'),
   all: t('Any time', 'Jederzeit'),
-  days: t('Choose days…', 'Tage wählen…'),
+  days: t('Custom dates…', 'Tage wählen…'),
 };
 
 const CANCELLED_BY: Record<string, string> = {
   RIDER: t('Cancelled by the rider', 'Vom Fahrgast storniert'),
-  DRIVER: t('The rider did not come', 'Der Fahrgast kam nicht'),
+  DRIVER: t('No-show', 'Fehlfahrt'),
   OPERATOR: t('Cancelled by an operator', 'Von der Zentrale storniert'),
 };
 
@@ -70,9 +70,9 @@ export function EndedTrips({ city, text: typed, setText }: ListProps) {
           <Rows city={city.city} trips={pages.trips} isCurrent={isCurrent} />
         </>
       ) : (
-        <Nothing title={pages.next ? t('None of the newer trips fits', 'Keine der neueren Fahrten passt') : text || state ? t('No ended trip fits', 'Keine beendete Fahrt passt') : t('No trip has ended in this time', 'In dieser Zeit wurde keine Fahrt beendet')}>
-          <p>{text ? t('The search finds riders, passengers, drivers, plates, phone numbers and the places that were chosen by name.', 'Die Suche findet Fahrgäste, Fahrer, Kennzeichen, Telefonnummern und Orte, die mit Namen gewählt wurden.') : t('Completed and cancelled trips appear here, with what they cost.', 'Beendete und stornierte Fahrten erscheinen hier, mit ihrem Preis.')}</p>
-          {period !== 'all' && <button onClick={() => setQuery({ period: 'all', from: undefined, to: undefined })}>{t('Look at any time', 'Ohne Zeitgrenze suchen')}</button>}
+        <Nothing title={pages.next ? t('No matches among recent trips', 'Keine der neueren Fahrten passt') : text || state ? t('No matching trips', 'Keine beendete Fahrt passt') : t('No trips ended in this period', 'In dieser Zeit wurde keine Fahrt beendet')}>
+          <p>{text ? t('Search by rider, passenger, driver, plate, phone number or place name.', 'Die Suche findet Fahrgäste, Fahrer, Kennzeichen, Telefonnummern und Orte, die mit Namen gewählt wurden.') : t('Completed and cancelled trips appear here, with what they cost.', 'Beendete und stornierte Fahrten erscheinen hier, mit ihrem Preis.')}</p>
+          {period !== 'all' && <button onClick={() => setQuery({ period: 'all', from: undefined, to: undefined })}>{t('Search all dates', 'Ohne Zeitgrenze suchen')}</button>}
         </Nothing>
       )}
       {older.problem && <p role="alert">{problemText(older.problem)}</p>}
@@ -101,9 +101,9 @@ function PeriodFields({ period, days, chosen }: { period: Period; days: Days; ch
       </select>
       {period === 'days' && (
         <span class="trip-days">
-          <input type="date" aria-label={t('First day', 'Erster Tag')} value={chosen.from ?? ''} onChange={(event) => setQuery({ period, from: event.currentTarget.value }, true)} />
+          <input type="date" aria-label={t('Start date', 'Erster Tag')} value={chosen.from ?? ''} onChange={(event) => setQuery({ period, from: event.currentTarget.value }, true)} />
           –
-          <input type="date" aria-label={t('Last day', 'Letzter Tag')} value={chosen.to ?? ''} onChange={(event) => setQuery({ period, to: event.currentTarget.value }, true)} />
+          <input type="date" aria-label={t('End date', 'Letzter Tag')} value={chosen.to ?? ''} onChange={(event) => setQuery({ period, to: event.currentTarget.value }, true)} />
         </span>
       )}
     </>
@@ -129,7 +129,7 @@ function TripTotals({ sums, state }: { sums: Sums | undefined; state: TripState 
   return (
     <>
       <Totals of={[...(state ? [state] : ENDED_STATES).map((one) => [stateName(one), count(one)] as const), ...(may('payments:read') ? [charged] : [])]} />
-      {sums?.next_page_token && <p role="status">{t('These totals leave out the oldest trips. Choose a shorter period to count all.', 'Diesen Summen fehlen die ältesten Fahrten. Wählen Sie einen kürzeren Zeitraum, um alle zu zählen.')}</p>}
+      {sums?.next_page_token && <p role="status">{t('These totals exclude the oldest trips. Choose a shorter period to count them all.', 'Diesen Summen fehlen die ältesten Fahrten. Wählen Sie einen kürzeren Zeitraum, um alle zu zählen.')}</p>}
     </>
   );
 }
@@ -142,7 +142,7 @@ function Rows({ city, trips, isCurrent }: { city: City; trips: readonly Schemas[
       <table class="trips trip-list">
         <thead>
           <tr>
-            <th>{t('State', 'Zustand')}</th>
+            <th>{t('Status', 'Status')}</th>
             <TripHeadings hasProduct={hasProduct} />
             <th>{t('Ended', 'Beendet')}</th>
             <th class="number spare">{t('Charge', 'Betrag')}</th>

@@ -16,7 +16,7 @@ import './list.css';
 
 const VIEWS = [
   ['open', t('Open', 'Offen')],
-  ['booked', t('Booked for later', 'Vorbestellt')],
+  ['booked', t('Pre-booked', 'Vorbestellt')],
   ['ended', t('Ended', 'Beendet')],
 ] as const;
 type View = (typeof VIEWS)[number][0];
@@ -41,7 +41,7 @@ export function TripsPage({ city }: { city: LiveCity }) {
     <main class="page">
       <div class="page-head">
         <h1>{t('Trips', 'Fahrten')}</h1>
-        <Switch name={t('Which trips', 'Welche Fahrten')} options={VIEWS} value={view} choose={show} />
+        <Switch name={t('Filter trips', 'Fahrten filtern')} options={VIEWS} value={view} choose={show} />
         {may('trips:write') && (
           <span class="actions">
             <a class="button main" href="/console/book">

@@ -25,7 +25,7 @@ export function PersonTrips({ filter, city }: Props) {
       {!trips ? (
         <Waiting problem={loaded.problem} reload={loaded.reload} />
       ) : trips.length === 0 ? (
-        <p class="empty">{t('No trip yet.', 'Noch keine Fahrt.')}</p>
+        <p class="empty">{t('No trips yet.', 'Noch keine Fahrt.')}</p>
       ) : (
         <ul class="person-trips">
           {trips.slice(0, ROWS).map((trip) => (

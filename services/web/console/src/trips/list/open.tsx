@@ -43,7 +43,7 @@ export function OpenTrips({ city, text, setText }: ListProps) {
           <table class="trips trip-list">
             <thead>
               <tr>
-                <th>{t('State', 'Zustand')}</th>
+                <th>{t('Status', 'Status')}</th>
                 <TripHeadings hasProduct={hasProduct} />
                 <th>{t('Arrives', 'Ankunft')}</th>
                 <th class="number spare">{t('Price', 'Preis')}</th>
@@ -76,12 +76,12 @@ export function OpenTrips({ city, text, setText }: ListProps) {
       ) : city.version.value === 0 ? (
         <Loading lines={8} />
       ) : state || text.trim() ? (
-        <Nothing title={t('No open trip fits', 'Keine offene Fahrt passt')}>
-          <button onClick={() => setQuery({ show: 'ended', state: undefined })}>{t('Look among the ended trips', 'In den beendeten Fahrten suchen')}</button>
+        <Nothing title={t('No matching open trips', 'Keine offene Fahrt passt')}>
+          <button onClick={() => setQuery({ show: 'ended', state: undefined })}>{t('Search ended trips', 'In den beendeten Fahrten suchen')}</button>
         </Nothing>
       ) : (
-        <Nothing title={t('No trip is open', 'Keine Fahrt ist offen')}>
-          <p>{t('Requests of riders appear here at once, and those that need help stand first.', 'Anfragen erscheinen hier sofort, und die, die Hilfe brauchen, stehen zuerst.')}</p>
+        <Nothing title={t('No open trips', 'Keine Fahrt ist offen')}>
+          <p>{t('Requests appear here immediately. Those that need attention come first.', 'Anfragen erscheinen hier sofort, und die, die Hilfe brauchen, stehen zuerst.')}</p>
         </Nothing>
       )}
       {rows.length > shown && (

@@ -19,8 +19,8 @@ const placeOf = ({ subject, document, plate }: Photo) => (document ? `1 ${docume
 
 const USUAL_REASONS = [
   t('The photo is blurred or too dark.', 'Das Foto ist unscharf oder zu dunkel.'),
-  t('A part is cut off.', 'Ein Teil ist abgeschnitten.'),
-  t('It does not match what you have entered.', 'Es passt nicht zu Ihren Angaben.'),
+  t('Part of it is cut off.', 'Ein Teil ist abgeschnitten.'),
+  t('It does not match the details you entered.', 'Es passt nicht zu Ihren Angaben.'),
   t('It shows something else.', 'Es zeigt etwas anderes.'),
 ];
 
@@ -73,7 +73,7 @@ export function PhotoViewer({ driver, first, today, replace, changed, close }: P
         <div class="photo-stage" data-zoomed={view.isZoomed} data-turns={view.turns}>
           <button disabled={!photo} aria-label={hasFailed ? undefined : t('Full size', 'Volle Größe')} aria-pressed={view.isZoomed} onClick={hasFailed ? reload : zoom}>
             {src && <img src={src} alt={name} />}
-            {hasFailed && t('Not loaded. Try again', 'Nicht geladen. Noch einmal versuchen')}
+            {hasFailed && t('Failed to load. Try again', 'Nicht geladen. Noch einmal versuchen')}
           </button>
         </div>
         <div class="photo-side">
@@ -95,13 +95,13 @@ export function PhotoViewer({ driver, first, today, replace, changed, close }: P
           {photo && <Facts driver={driver} photo={photo} today={today} />}
           {photo && (
             <p class="photo-actions">
-              <button onClick={turn}>{t('Turn', 'Drehen')}</button>
+              <button onClick={turn}>{t('Rotate', 'Drehen')}</button>
               {may('drivers:write') && photo.state === 'WAITING' && <button onClick={() => setAsked('reject')}>{t('Reject…', 'Ablehnen…')}</button>}
               {may('drivers:write') && <FileButton chosen={replaceIt}>{t('Replace…', 'Ersetzen…')}</FileButton>}
               {may('drivers:write') && isOfHouse() && <button onClick={() => setAsked('delete')}>{t('Delete…', 'Löschen…')}</button>}
             </p>
           )}
-          <p class="hint photo-keys">{t('Keys: ← → other photos, R turn, Z full size', 'Tasten: ← → andere Fotos, R drehen, Z volle Größe')}</p>
+          <p class="hint photo-keys">{t('Keys: ← → other photos, R rotate, Z full size', 'Tasten: ← → andere Fotos, R drehen, Z volle Größe')}</p>
         </div>
       </dialog>
       {photo && asked === 'reject' && <RejectPhoto driver={driver} photo={photo} changed={changed} close={() => setAsked(undefined)} />}
@@ -129,11 +129,11 @@ function Facts({ driver, photo, today }: { driver: Driver; photo: Photo; today: 
         )}
         {vehicle && <Row name={t('Plate', 'Kennzeichen')}>{vehicle.plate}</Row>}
         {vehicle && <Row name={t('Vehicle', 'Fahrzeug')}>{looksOf(vehicle)}</Row>}
-        {photo.rejection_reason && <Row name={t('Why it was rejected', 'Grund der Ablehnung')}>{photo.rejection_reason}</Row>}
+        {photo.rejection_reason && <Row name={t('Reason for rejection', 'Grund der Ablehnung')}>{photo.rejection_reason}</Row>}
       </dl>
       <p class="hint">
         {photo.created_at && t(`Uploaded on ${inWords(photo.created_at)}.`, `Hochgeladen am ${inWords(photo.created_at)}.`)}{' '}
-        {photo.state !== 'WAITING' && photo.kept_until && t(`It is deleted on ${inWords(photo.kept_until)}.`, `Es wird am ${inWords(photo.kept_until)} gelöscht.`)}
+        {photo.state !== 'WAITING' && photo.kept_until && t(`It will be deleted on ${inWords(photo.kept_until)}.`, `Es wird am ${inWords(photo.kept_until)} gelöscht.`)}
       </p>
     </>
   );
@@ -164,7 +164,7 @@ function RejectPhoto({ driver, photo, changed, close }: AskProps) {
       <label>
         {t('Reason', 'Grund')}
         <input name="reason" required maxLength={200} autocomplete="off" value={reason} onInput={(event) => setReason(event.currentTarget.value)} />
-        <small class="hint">{t('The driver sees it.', 'Der Fahrer sieht ihn.')}</small>
+        <small class="hint">{t('Shown to the driver.', 'Der Fahrer sieht ihn.')}</small>
       </label>
     </Ask>
   );
@@ -178,7 +178,7 @@ function DeletePhoto({ driver, photo, changed, deleted, close }: AskProps & { de
   };
   return (
     <Ask title={t(`Delete the photo: ${fullName(photo)}`, `Foto löschen: ${fullName(photo)}`)} action={t('Delete', 'Löschen')} submit={submit} close={close}>
-      <p>{t('This cannot be undone. What is approved stays approved.', 'Das kann nicht rückgängig gemacht werden. Was zugelassen ist, bleibt zugelassen.')}</p>
+      <p>{t('This cannot be undone. Existing approvals are not affected.', 'Das kann nicht rückgängig gemacht werden. Was zugelassen ist, bleibt zugelassen.')}</p>
     </Ask>
   );
 }

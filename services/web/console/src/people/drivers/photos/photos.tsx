@@ -61,7 +61,7 @@ function Thumbnail({ path, photo, open }: { path: string; photo: Photo; open: ()
     <figure class="photo" data-state={photo.state}>
       <button class="photo-image" aria-label={hasFailed ? undefined : t(`Enlarge: ${name}`, `Vergrößern: ${name}`)} onClick={hasFailed ? reload : open}>
         {src && <img src={src} alt="" />}
-        {hasFailed && t('Not loaded. Try again', 'Nicht geladen. Noch einmal versuchen')}
+        {hasFailed && t('Failed to load. Try again', 'Nicht geladen. Noch einmal versuchen')}
       </button>
       <figcaption>
         {shortName(photo)} <PhotoState photo={photo} />
@@ -87,7 +87,7 @@ function Sending({ path, subject }: { path: string; subject: Subject }) {
     <figure class="photo" data-state="SENDING">
       <span class="photo-image">
         {sent?.preview && <img src={sent.preview} alt="" />}
-        <progress value={sent?.share} aria-label={t('Sending the photo', 'Foto wird gesendet')} />
+        <progress value={sent?.share} aria-label={t('Uploading the photo', 'Foto wird gesendet')} />
       </span>
       <figcaption>{shortName(subject)}</figcaption>
     </figure>
