@@ -278,7 +278,7 @@ fn header(rows: &Rows) -> Vec<String> {
 }
 
 fn remembered<'a>(file: &[u8], layouts: &'a [Layout]) -> Result<Option<&'a Layout>, ReadError> {
-    // Names the format of a file that is no table, also if there is no layout.
+    // Names the format of a file that is not a table, even if there is no layout.
     open(file, None)?;
     let fits = |layout: &&Layout| {
         open(file, Some(layout)).is_ok_and(|rows| header(&rows) == layout.header)
