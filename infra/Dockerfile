@@ -7,19 +7,25 @@ ARG RUST_IMAGE=rust:1.95.0-trixie
 ARG BASE_IMAGE=gcr.io/distroless/cc-debian13:nonroot
 ARG NODE_IMAGE=node:24-trixie-slim
 
-# The web apps are files for browsers, the same for every platform. The binary contains them.
+FROM --platform=$BUILDPLATFORM ${RUST_IMAGE} AS mdbook
+RUN cargo install --locked --debug --no-default-features --features search --root /out mdbook --version 0.5.2
+
+# The web apps and the manual are files for browsers, the same for every platform. The binary contains them.
 FROM --platform=$BUILDPLATFORM ${NODE_IMAGE} AS web
-WORKDIR /web
+WORKDIR /src/services/web
 COPY services/web/package.json services/web/package-lock.json ./
 RUN --mount=type=cache,target=/root/.npm npm ci --no-audit --no-fund
 COPY services/web .
 RUN npm run build
+COPY --from=mdbook /out/bin/mdbook /usr/local/bin/
+COPY . /src
+RUN npm run manual
 
 FROM ${RUST_IMAGE} AS build
 ARG TARGETARCH
 WORKDIR /src
 COPY . .
-COPY --from=web /web/dist services/web/dist
+COPY --from=web /src/services/web/dist services/web/dist
 # The cache mounts stay on the building host, so a changed source rebuilds only what depends on it. Images get only what is
 # copied to /out.
 RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked \

@@ -1,5 +1,5 @@
 # A real fleet on one machine: HTTPS at its domain, nightly backups, and nothing of a trial. fleet/fleet.env has its settings, and
-# docs/compose.md the steps. Needs Docker Compose 2.26 or newer.
+# docs/operate/compose.md the steps. Needs Docker Compose 2.26 or newer.
 #
 # After a reboot the engine starts all services at once, without jobs and regardless of depends_on. This works because the results of
 # jobs are in volumes, and because a service waits for its stores or is restarted.

@@ -1,6 +1,6 @@
 # The core of a cluster: stores, the jobs that create their topics and tables, and every service. Only the ports
 # of the gateway, of the sandbox processor and for Stripe's webhooks are published. From this folder: docker compose up --wait;
-# docs/compose.md says more. A real fleet adds compose.fleet.yaml.
+# docs/operate/compose.md says more. A real fleet adds compose.fleet.yaml.
 #
 # Containers start after the stores they use are healthy and after their jobs (…-migrate, keys, topics) have ended. Services
 # start in any order: each works without the others and connects when they are there.
@@ -185,7 +185,7 @@ services:
       KAFKA_SHARE_COORDINATOR_STATE_TOPIC_MIN_ISR: "1"
       KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS: "0"
       KAFKA_AUTO_CREATE_TOPICS_ENABLE: "false"
-      # Longer than outboxes keep events, shorter than inboxes do (docs/events.md).
+      # Longer than outboxes keep events, shorter than inboxes do (docs/concepts/events.md).
       KAFKA_LOG_RETENTION_HOURS: "336"
       KAFKA_HEAP_OPTS: -Xms128m -Xmx384m
       # Program logs go to the console. By default the image also writes them to files that it never deletes, and up to 1 GB
@@ -205,7 +205,7 @@ services:
 
   # The image writes to its settings in /etc, so its file system cannot be read-only. ScyllaDB takes mem_limit as the machine's
   # memory, and starts only if --memory and --reserve-memory fit into it; the reserve is at least 1.5 GB by default. Developer mode
-  # skips the checks of disk and memory; docs/stores.md has the settings for production. Positions are written with the time of
+  # skips the checks of disk and memory; docs/operate/databases.md has the settings for production. Positions are written with the time of
   # CITY_CLOCK, which can be days ahead of the machine.
   scylla:
     <<: *container
@@ -347,7 +347,7 @@ services:
     <<: &location
       <<: *service
       image: ${HEXCAB_IMAGE}/location:${HEXCAB_VERSION}
-      mem_limit: 512m # grows with the drivers (docs/machine-sizes.md)
+      mem_limit: 512m # grows with the drivers (docs/operate/sizing.md)
       environment:
         <<: [*log, *kafka, *peer, *city]
         HEXCAB_STORE__NODES: store:9042
@@ -375,7 +375,7 @@ services:
     <<: &pricing
       <<: *service
       image: ${HEXCAB_IMAGE}/pricing:${HEXCAB_VERSION}
-      mem_limit: 512m # grows with the city's streets (docs/machine-sizes.md)
+      mem_limit: 512m # grows with the city's streets (docs/operate/sizing.md)
       environment:
         <<: [*log, *kafka, *peer, *city, *postgres]
         HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/pricing
@@ -420,7 +420,7 @@ services:
         HEXCAB_PAYOUTS__DEBTOR_POSTCODE: ${PAYOUT_DEBTOR_POSTCODE}
         HEXCAB_PAYOUTS__DEBTOR_TOWN: ${PAYOUT_DEBTOR_TOWN}
         HEXCAB_PAYOUTS__DEBTOR_COUNTRY: ${PAYOUT_DEBTOR_COUNTRY}
-      # Webhooks of Stripe arrive here through a proxy with TLS (docs/processor.md).
+      # Webhooks of Stripe arrive here through a proxy with TLS (docs/operate/stripe.md).
       ports: ["127.0.0.1:${WEBHOOK_PORT}:7001"]
       depends_on:
         <<: *after
@@ -431,7 +431,7 @@ services:
     <<: &dispatch
       <<: *service
       image: ${HEXCAB_IMAGE}/dispatch:${HEXCAB_VERSION}
-      mem_limit: 1g # grows with the city's streets (docs/machine-sizes.md)
+      mem_limit: 1g # grows with the city's streets (docs/operate/sizing.md)
       environment:
         <<: [*log, *kafka, *peer, *city]
         HEXCAB_PEERS__TRIP: http://trip:7000
@@ -440,7 +440,7 @@ services:
         HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
       depends_on: *after
 
-  # Writes the codes for signing in to its log. docs/compose.md says how to send them to phones.
+  # Writes the codes for signing in to its log. docs/operate/compose.md says how to send them to phones.
   identity:
     build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-identity } }
     <<: &identity
@@ -460,7 +460,7 @@ services:
         <<: *after
         identity-migrate: { condition: service_completed_successfully }
 
-  # Text messages, e-mail, and push notifications through FCM and APNs need settings of your providers: docs/notifications.md.
+  # Text messages, e-mail, and push notifications through FCM and APNs need settings of your providers: docs/operate/messaging.md.
   notification:
     build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-notification } }
     <<: &notification
@@ -487,10 +487,10 @@ services:
     <<: &gateway
       <<: *service
       image: ${HEXCAB_IMAGE}/gateway:${HEXCAB_VERSION}
-      mem_limit: 1g # grows with the open sessions, and while the city learns (docs/machine-sizes.md)
+      mem_limit: 1g # grows with the open sessions, and while the city learns (docs/operate/sizing.md)
       volumes:
         - keys:/keys:ro
-        # The console saves changed prices here, if the user 65532 may write the city's folder (docs/compose.md).
+        # The console saves changed prices here, if the user 65532 may write the city's folder (docs/operate/compose.md).
         - ${CITIES}:/cities
         - recording:/recording
         - /state

@@ -1,4 +1,4 @@
-//! The rules listed in docs/guards.md, and `./dev guards`, which removes their guards and expects
+//! The rules listed in docs/internals/guards.md, and `./dev guards`, which removes their guards and expects
 //! tests to fail.
 //!
 //! - this module: the tables of the page, the selection of guards, and where functions are defined
@@ -29,12 +29,12 @@ pub struct Rule {
     pub tests: Vec<String>,
 }
 
-/// Reads the rules from docs/guards.md.
+/// Reads the rules from docs/internals/guards.md.
 ///
 /// # Errors
 /// If the page cannot be read.
 pub fn rules(root: &Path) -> anyhow::Result<Vec<Rule>> {
-    let path = root.join("docs/guards.md");
+    let path = root.join("docs/internals/guards.md");
     let page = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
     let names = |cell: &str| -> Vec<String> {
         let quoted = cell.split('`').skip(1).step_by(2);

@@ -1,4 +1,4 @@
-//! Lists every instrument in the sources, and generates the table in docs/telemetry.md.
+//! Lists every instrument in the sources, and generates the table in docs/reference/metrics.md.
 //!
 //! Whether these metrics are actually emitted is checked by a scenario, not here.
 

@@ -27,9 +27,9 @@ kafka:
 store:
   nodes: "" # of ScyllaDB or Cassandra, host:port, several separated by commas; if empty, positions are in memory only
   # Needs three nodes in each data centre, and three racks if ScyllaDB has rf_rack_valid_keyspaces or enforce_rack_list. Lower the factor
-  # for fewer (docs/stores.md).
+  # for fewer (docs/operate/databases.md).
   replication: "{'class': 'NetworkTopologyStrategy', 'replication_factor': 3}"
-  layout: cells # or log, for more than 5,000 cars in a cell (docs/stores.md)
+  layout: cells # or log, for more than 5,000 cars in a cell (docs/operate/databases.md)
   user: "" # if empty, location connects without authentication
   passwordSecret: { name: "", key: password }
 
@@ -47,12 +47,12 @@ keysSecret: ""
 signIn:
   sender: "" # http, smtp, webhook, or for trials log: everyone who can read the log of identity can sign in as anyone
   url: "" # for webhook: receives the codes, in requests that are signed with sender-secret; for http: the provider
-  body: "" # for http: the fields of a request, as in docs/sign-in.md
+  body: "" # for http: the fields of a request, as in docs/operate/sign-in.md
   format: json # for http: json, form or query
   headers: false # for http: whether keysSecret has the file sender-headers
   to: "" # for smtp: '{phone_digits}@sms.example'
 
-# How operators sign in beside their password (docs/sign-in.md).
+# How operators sign in beside their password (docs/operate/sign-in.md).
 passkeys:
   domain: localhost # rides.example
   origins: [] # https://office.rides.example; if empty, https:// and the domain
@@ -64,14 +64,14 @@ singleSignOn:
   label: Single sign-on
   domain: "" # everybody with an address of this domain is an operator; if empty, operators are invited
 
-# The server for e-mail to operators, for signIn.sender=smtp (docs/sign-in.md), and for receipts (notification.publicUrl).
+# The server for e-mail to operators, for signIn.sender=smtp (docs/operate/sign-in.md), and for receipts (notification.publicUrl).
 mail:
   url: "" # smtp://mail.example:587
   user: "" # its password is the file mail-password in keysSecret
   from: "" # hexcab <no-reply@example.com>
   operatorLink: "" # https://ops.example/v1/operator/link
 
-# Messages to riders and drivers, push notifications and webhooks (docs/notifications.md). They need the database notification, and the
+# Messages to riders and drivers, push notifications and webhooks (docs/operate/messaging.md). They need the database notification, and the
 # file notification-secret in keysSecret.
 notification:
   enabled: "" # true or false; if empty, new installations have it, and an upgrade changes nothing
@@ -82,7 +82,7 @@ notification:
   sms:
     sender: log # http, smtp or webhook; log sends none
     url: "" # for http and webhook, whose requests are signed with sender-secret
-    body: "" # for http: the fields of a request, as in docs/sign-in.md
+    body: "" # for http: the fields of a request, as in docs/operate/sign-in.md
     format: json # for http: json, form or query
     headers: false # for http: whether keysSecret has the file sms-headers
     to: "" # for smtp: '{phone_digits}@sms.example'
@@ -93,7 +93,7 @@ notification:
     headers: false # whether keysSecret has the file calls-headers, with the line Authorization: Basic …
     timeoutMs: 3000
 
-# Backups of the databases, the keys and the folders of the cities (docs/backup.md).
+# Backups of the databases, the keys and the folders of the cities (docs/operate/backup.md).
 backup:
   claim: "" # a PersistentVolumeClaim for them; if empty, none are made
   schedule: "15 * * * *" # every hour
@@ -103,7 +103,7 @@ backup:
 # The time after which Kubernetes ends a hook that migrates tables. Give Helm as long: helm upgrade --timeout 1h.
 migrationDeadlineSeconds: 3600
 
-# Volumes for the console (docs/console.md): PersistentVolumeClaims that you create. All replicas of the gateway mount them, so their
+# Volumes for the console (docs/fleet/console.md): PersistentVolumeClaims that you create. All replicas of the gateway mount them, so their
 # access mode is ReadWriteMany if the replicas run on several nodes.
 recording:
   claim: "" # for replays of the live map; if empty, nothing is recorded
@@ -118,9 +118,9 @@ log: info
 
 city: sf # the id of the city, if cities.list is empty
 cities:
-  # A PersistentVolumeClaim with the folder of each city (docs/cities.md), named by its id; if empty, the city is a built-in one.
+  # A PersistentVolumeClaim with the folder of each city (docs/operate/cities.md), named by its id; if empty, the city is a built-in one.
   claim: ""
-  # Several cities (docs/kubernetes.md). Those with the same cell share services and databases. At least one has no cell.
+  # Several cities (docs/operate/kubernetes.md). Those with the same cell share services and databases. At least one has no cell.
   # A city that is added at the end restarts no pod.
   #   - { id: sf }
   #   - { id: berlin, cell: europe }
@@ -135,7 +135,7 @@ sandbox: true
 sandboxUrl: http://127.0.0.1:7080
 processorUrl: https://api.stripe.com
 
-# The account that pays drivers by SEPA (docs/payouts.md).
+# The account that pays drivers by SEPA (docs/fleet/payouts.md).
 payouts:
   debtorName: ""
   debtorIban: ""
@@ -164,7 +164,7 @@ services:
     # whatever `replicas` and `autoscale` say.
     single: "{{ empty .Values.store.nodes }}"
     autoscale: { max: 6, cpu: 70 }
-    resources: { limits: { memory: 512Mi } } # grows with the drivers (docs/machine-sizes.md)
+    resources: { limits: { memory: 512Mi } } # grows with the drivers (docs/operate/sizing.md)
     keys: [service-token]
     store: true
     migrates: "{{ not (empty .Values.store.nodes) }}"
@@ -180,7 +180,7 @@ services:
       HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
       HEXCAB_QUOTE_PUBLIC_KEY_FILE: /keys/quote-public.pem
   pricing:
-    resources: { limits: { memory: 512Mi } } # grows with the cities' streets (docs/machine-sizes.md)
+    resources: { limits: { memory: 512Mi } } # grows with the cities' streets (docs/operate/sizing.md)
     database: pricing
     keys: [service-token, quote-private.pem]
     migrates: "true"
@@ -219,7 +219,7 @@ services:
   # Kafka's consumer group assigns each city to one replica. With one city the other replica is a standby, which forwards requests
   # about that city.
   dispatch:
-    resources: { limits: { memory: 1Gi } } # grows with the cities' streets (docs/machine-sizes.md)
+    resources: { limits: { memory: 1Gi } } # grows with the cities' streets (docs/operate/sizing.md)
     headless: true # the Service's name resolves to the addresses of all replicas
     keys: [service-token]
     env:
@@ -303,7 +303,7 @@ services:
       HEXCAB_MAIL__FROM: "{{ .Values.mail.from }}"
   gateway:
     autoscale: { max: 8, cpu: 60 }
-    resources: { limits: { memory: 1Gi } } # grows with the open sessions and the cities (docs/machine-sizes.md)
+    resources: { limits: { memory: 1Gi } } # grows with the open sessions and the cities (docs/operate/sizing.md)
     keys: [service-token, user-public.pem]
     open: true # for users, who authenticate with their own tokens instead of the services' token
     volumes:

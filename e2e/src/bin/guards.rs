@@ -1,7 +1,7 @@
 //! `./dev guards [--list] [--all | --since COMMIT | WORD…]`: removes guards one at a time and
 //! expects a test to fail each time.
 //!
-//! The possible words are described in docs/guards.md.
+//! The possible words are described in docs/internals/guards.md.
 
 use std::{path::PathBuf, process::ExitCode};
 
@@ -22,7 +22,7 @@ async fn main() -> anyhow::Result<ExitCode> {
         [since, commit] if since == "--since" => Choice::ChangedSince(commit.clone()),
         words if words.is_empty() || words.iter().any(|word| word.starts_with("--")) => {
             bail!(
-                "expected --all, --since COMMIT, or words that name rules, files, functions or database objects (see docs/guards.md)"
+                "expected --all, --since COMMIT, or words that name rules, files, functions or database objects (see docs/internals/guards.md)"
             )
         }
         words => Choice::Named(words.to_vec()),

@@ -1,5 +1,5 @@
 //! `cargo run -p hexcab-e2e --bin telemetry`: regenerates the table of instruments in
-//! docs/telemetry.md.
+//! docs/reference/metrics.md.
 
 use std::path::PathBuf;
 
@@ -7,7 +7,7 @@ use hexcab_e2e::telemetry;
 
 fn main() -> anyhow::Result<()> {
     let root = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("..");
-    let path = root.join("docs/telemetry.md");
+    let path = root.join("docs/reference/metrics.md");
     let page = telemetry::page(
         &std::fs::read_to_string(&path)?,
         &telemetry::instruments(&root)?,

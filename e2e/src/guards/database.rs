@@ -199,7 +199,7 @@ fn name_without_table(name: &str) -> &str {
 }
 
 /// The words that can name something in a database. The ID of a rule is replaced by the names in
-/// docs/guards.md.
+/// docs/internals/guards.md.
 fn database_names(root: &Path, words: &[String]) -> anyhow::Result<Vec<String>> {
     let rules = rules(root)?;
     let is_in_rust = |word: &str| word.contains("::") || word.ends_with(".rs");

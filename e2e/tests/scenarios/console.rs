@@ -1,12 +1,12 @@
 //! Opens the console for operators in a browser: first with a trip that has a driver on the way,
-//! and then with the same trip in the past.
+//! and then with the same trip in the past. Another scenario opens its page for engineers.
 //!
 //! The scenario is skipped with a message if Chromium or the packages of the web apps are not
 //! installed.
 
 use std::sync::Arc;
 
-use hexcab_e2e::{City, Requirement};
+use hexcab_e2e::{City, Requirement, binary, embedded_settings};
 
 use crate::{accepted_trip, browser::Browser};
 
@@ -27,4 +27,18 @@ pub async fn shows_drivers_and_explains_a_trip(city: Arc<City>) {
     }
     browser.run("console.mjs", &arguments).await;
     browser.run("replay.mjs", &[]).await;
+}
+
+/// It needs a test city of its own, because the rush hour fills it with riders and drivers.
+pub async fn shows_engineers_a_rush_hour_and_the_manual(_shared: Arc<City>) {
+    let Some(browser) = Browser::for_console() else {
+        return;
+    };
+    let folder = tempfile::tempdir().unwrap();
+    let settings = embedded_settings();
+    let mut arguments = vec!["--no-fsync", "--stack", "embedded"];
+    arguments.extend(settings.iter().flat_map(|it| ["--set", it]));
+    let city = City::start_in(folder.path(), &binary("hexcab"), &arguments).await;
+    browser.run("engineering.mjs", &[city.api.gateway()]).await;
+    city.stop().await;
 }

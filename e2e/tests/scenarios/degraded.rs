@@ -1,4 +1,4 @@
-//! One part of the city is unavailable, and the others behave as described in docs/degraded.md.
+//! One part of the city is unavailable, and the others behave as described in docs/concepts/guarantees.md.
 //!
 //! In most scenarios a ride is in progress when the part is stopped. The scenario checks what still
 //! works and what is refused, restarts the part, and completes the ride, including its payment.

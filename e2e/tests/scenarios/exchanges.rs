@@ -57,7 +57,7 @@ pub async fn give_a_trip_to_a_nearer_driver(city: Arc<City>) {
     let from = format!("went from driver {}", far.id);
     eventually("the explanation names the exchange", || async {
         let (exit, text) = city.hexcab(&["explain", &trip]).await;
-        (exit == 0 && text.contains(&from) && text.contains("the exchange saved")).then_some(())
+        (exit == 0 && text.contains(&from) && text.contains("the swap saved")).then_some(())
     })
     .await;
     // The driver who lost the trip can no longer act on it, and is compensated for the detour.

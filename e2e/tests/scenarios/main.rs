@@ -47,6 +47,7 @@ mod stores;
 mod suggestions;
 mod telemetry;
 mod trace;
+mod tutorial;
 mod upgrades;
 mod websocket;
 
@@ -154,6 +155,7 @@ fn all() -> Vec<Scenario> {
         Nothing Services Local grpc::every_service_can_be_listed_and_refuses_strangers,
         City Services Local api::examples_return_the_documented_results,
         Pickup Services Local readme::commands_complete_a_ride_and_book_another,
+        City Launcher Local tutorial::takes_a_ride_through_a_retry_and_two_crashes,
         Pickup Services Local clients::in_other_languages_complete_a_ride,
         Pickup Launcher Local notifications::reach_a_sleeping_driver_and_another_system,
         Pickup Services Embedded console::shows_drivers_and_explains_a_trip,
@@ -191,6 +193,7 @@ fn all() -> Vec<Scenario> {
         OwnCity Launcher Embedded cells::serve_a_travelling_rider_with_one_account,
         OwnCity Launcher Embedded city_list::adds_a_city_without_a_restart,
         OwnCity Launcher Embedded cost::of_an_idle_minute_and_a_ride_does_not_grow,
+        OwnCity Launcher Embedded console::shows_engineers_a_rush_hour_and_the_manual,
         OwnCity Launcher Embedded large_fleet::is_shared_among_gateways_and_simulators,
         OwnCity Month Embedded month::of_a_clinic_a_hotel_and_a_school,
         City TwoReplicas Local crashes::of_each_replica_only_delay_rides,

@@ -1,4 +1,4 @@
-//! Runs the commands of the section "Use the command line and the API" of `docs/try.md` in bash,
+//! Runs the commands of the section "Use the command line and the API" of `docs/start/quickstart.md` in bash,
 //! exactly as a reader would.
 
 use std::{path::Path, process::Stdio, sync::Arc};
@@ -11,11 +11,11 @@ use crate::PICKUP;
 
 /// For a reader, `hexcab` is installed and finds the city that was started last. Here, it is the
 /// program of this build, and several cities may run at the same time.
-const SELECT_CITY: &str = r#"hexcab() { target/debug/hexcab "$@" --dir "$CITY"; }"#;
+pub const SELECT_CITY: &str = r#"hexcab() { target/debug/hexcab "$@" --dir "$CITY"; }"#;
 
 pub async fn commands_complete_a_ride_and_book_another(city: Arc<City>) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    let page = std::fs::read_to_string(root.join("docs/try.md")).unwrap();
+    let page = std::fs::read_to_string(root.join("docs/start/quickstart.md")).unwrap();
     let (_, section) = page
         .split_once("## Use the command line and the API")
         .expect("the section");

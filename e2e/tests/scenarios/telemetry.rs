@@ -1,4 +1,4 @@
-//! The emitted metrics are those listed in docs/telemetry.md.
+//! The emitted metrics are those listed in docs/reference/metrics.md.
 
 use std::{collections::BTreeSet, path::Path, sync::Arc};
 

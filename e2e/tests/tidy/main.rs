@@ -296,11 +296,11 @@ fn guards_md_has_the_nine_trip_invariants() {
 
 #[test]
 fn telemetry_md_lists_every_instrument() {
-    let page = std::fs::read_to_string(root().join("docs/telemetry.md")).unwrap();
+    let page = std::fs::read_to_string(root().join("docs/reference/metrics.md")).unwrap();
     let instruments = hexcab_e2e::telemetry::instruments(&root()).unwrap();
     assert!(
         hexcab_e2e::telemetry::page(&page, &instruments).unwrap() == page,
-        "docs/telemetry.md is out of date; run `cargo run -p hexcab-e2e --bin telemetry`"
+        "docs/reference/metrics.md is out of date; run `cargo run -p hexcab-e2e --bin telemetry`"
     );
 }
 
@@ -364,7 +364,7 @@ fn every_alert_has_a_runbook_and_a_test() {
 /// A board or an alert that queries a metric that does not exist would always be empty.
 #[test]
 fn every_metric_in_a_board_or_an_alert_is_documented() {
-    let page = std::fs::read_to_string(root().join("docs/telemetry.md")).unwrap();
+    let page = std::fs::read_to_string(root().join("docs/reference/metrics.md")).unwrap();
     let instruments = telemetry::instruments(&root()).unwrap();
     let mut known: BTreeSet<String> = instruments
         .iter()
@@ -440,10 +440,11 @@ fn cluster_images_are_pinned_in_infra_env() {
     }
 }
 
-/// The rows of the tables in docs/degraded.md, without headers, each with the scenarios it names.
+/// The rows of the tables in docs/concepts/guarantees.md, without headers, each with the scenarios it names.
 fn degraded_rows() -> Vec<(String, Vec<String>)> {
-    let page = std::fs::read_to_string(root().join("docs/degraded.md")).unwrap();
-    let rows = page.lines().filter(|line| {
+    let page = std::fs::read_to_string(root().join("docs/concepts/guarantees.md")).unwrap();
+    let (outages, _) = page.split_once("\n## Overload").unwrap();
+    let rows = outages.lines().filter(|line| {
         line.starts_with("| ") && !line.starts_with("| down |") && !line.starts_with("|---")
     });
     rows.map(|row| {

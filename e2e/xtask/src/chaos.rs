@@ -23,6 +23,7 @@ struct Options<'a> {
     seeds: Option<&'a str>,
     length: Option<&'a str>,
     at_once: usize,
+    is_release: bool,
     /// Options of `hexcab chaos`.
     others: Vec<&'a str>,
 }
@@ -33,6 +34,7 @@ impl<'a> Options<'a> {
             seeds: None,
             length: None,
             at_once: 1,
+            is_release: false,
             others: Vec::new(),
         };
         let mut arguments = arguments.iter().copied();
@@ -50,6 +52,7 @@ impl<'a> Options<'a> {
             match name {
                 "--seeds" => options.seeds = Some(value("a list")?),
                 "--for" => options.length = Some(value("a time")?),
+                "--release" => options.is_release = true,
                 "--at-once" => {
                     let number = value("a number")?.parse();
                     options.at_once = match number.context("--at-once wants a number")? {
@@ -76,8 +79,13 @@ impl<'a> Options<'a> {
 
 pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
     let options = Options::parse(arguments)?;
+    let hexcab = if options.is_release {
+        compile::release_with_crash_points(workspace)?
+    } else {
+        compile::binary(workspace, "hexcab")?
+    };
     let runner = Runner {
-        hexcab: compile::binary(workspace, "hexcab")?,
+        hexcab,
         reports: workspace.target().join("chaos"),
         options: &options,
     };
@@ -176,6 +184,7 @@ mod tests {
             "1 2",
             "--speed=10",
             "--at-once=2",
+            "--release",
             "--for",
             "30s",
             "--drivers",
@@ -185,6 +194,7 @@ mod tests {
             seeds: Some("1 2"),
             length: Some("30s"),
             at_once: 2,
+            is_release: true,
             others: vec!["--speed=10", "--drivers", "80"],
         };
         assert_eq!(Options::parse(&arguments).unwrap(), expected);

@@ -61,6 +61,15 @@ pub fn targets(workspace: &Workspace, targets: &[&str]) -> anyhow::Result<Artifa
     Ok(artifacts)
 }
 
+/// Builds `hexcab` for release, but with the crash points that `hexcab chaos` needs.
+pub fn release_with_crash_points(workspace: &Workspace) -> anyhow::Result<PathBuf> {
+    let mut build = environment::command("cargo");
+    build.args(["build", "--locked", "--release", "--workspace"]);
+    build.args(["--features", FEATURES, "--bin", "hexcab"]);
+    process::run(workspace, &mut build)?;
+    Ok(workspace.target().join("release/hexcab"))
+}
+
 /// Builds all test binaries, and the programs that they start.
 pub fn all_tests(workspace: &Workspace) -> anyhow::Result<Vec<TestBinary>> {
     Ok(targets(workspace, &["--bins", "--tests"])?.test_binaries())

@@ -15,12 +15,8 @@ use crate::{
 };
 
 /// The manual has these pages, and every file to which their links lead.
-const FIRST_PAGES: [&str; 4] = [
-    "README.md",
-    "docs/server.md",
-    "docs/upgrades.md",
-    "docs/backup.md",
-];
+/// `docs` has the contents, and the pages to which earlier releases refer.
+const FIRST_PAGES: [&str; 2] = ["README.md", "docs"];
 /// The notices of Rust's standard library, in the toolchain.
 const STANDARD_LIBRARY: &str = "share/doc/rust/COPYRIGHT-library.html";
 

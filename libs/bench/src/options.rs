@@ -5,14 +5,14 @@ use anyhow::{Context as _, ensure};
 const HELP: &str = "
   --seconds N  length of each measurement (6)
   --rounds N   number of rounds (3); the table has their medians
-  --write      also write the table into docs/benchmarks.md";
+  --write      also write the table into docs/reference/benchmarks.md";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Options {
     /// The length of each measurement.
     pub seconds: u64,
     pub rounds: usize,
-    /// Whether to write the table into docs/benchmarks.md.
+    /// Whether to write the table into docs/reference/benchmarks.md.
     pub write: bool,
 }
 

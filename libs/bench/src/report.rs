@@ -1,9 +1,12 @@
-//! The medians of all rounds, and the tables in docs/benchmarks.md.
+//! The medians of all rounds, and the tables in docs/reference/benchmarks.md.
 
 use anyhow::Context as _;
 use sqlx::{Connection as _, PgConnection};
 
-const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/benchmarks.md");
+const PAGE: &str = concat!(
+    env!("CARGO_MANIFEST_DIR"),
+    "/../../docs/reference/benchmarks.md"
+);
 
 /// The median of a figure over all rounds. There must be one.
 pub fn median<T>(rounds: &[T], of: impl Fn(&T) -> f64) -> f64 {
@@ -28,11 +31,11 @@ pub async fn machine(url: &str) -> anyhow::Result<String> {
     let load = averages.split(' ').next().unwrap_or("unknown").to_owned();
     let cores = std::thread::available_parallelism().map_or(0, usize::from);
     Ok(format!(
-        "{cores} processor cores, PostgreSQL {version}, fsync {fsync}, load average {load}"
+        "{cores} cores, PostgreSQL {version}, fsync {fsync}, load average {load}"
     ))
 }
 
-/// Replaces the tables of `./dev bench NAME` in docs/benchmarks.md.
+/// Replaces the tables of `./dev bench NAME` in docs/reference/benchmarks.md.
 ///
 /// # Errors
 /// Fails if the page has no place for them.
@@ -47,10 +50,10 @@ fn replaced(page: &str, name: &str, tables: &str) -> anyhow::Result<String> {
     let end = format!("<!-- end of ./dev bench {name} -->");
     let (before, rest) = page
         .split_once(&begin)
-        .with_context(|| format!("docs/benchmarks.md has no line {begin}"))?;
+        .with_context(|| format!("docs/reference/benchmarks.md has no line {begin}"))?;
     let (_, after) = rest
         .split_once(&end)
-        .with_context(|| format!("docs/benchmarks.md has no line {end}"))?;
+        .with_context(|| format!("docs/reference/benchmarks.md has no line {end}"))?;
     Ok(format!("{before}{begin}\n{tables}{end}{after}"))
 }
 

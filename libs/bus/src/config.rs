@@ -29,9 +29,9 @@ pub struct BusConfig {
     pub sasl_mechanism: SaslMechanism,
     /// User name for SASL.
     pub sasl_username: String,
+    /// Password for SASL.
     pub sasl_password: Secret,
-    /// PEM file with the certificates of the authorities that sign the brokers' certificates.
-    /// Empty: the system's authorities.
+    /// PEM file with the CAs that sign the brokers' certificates. Empty: the system's CAs.
     pub ssl_ca_location: String,
     /// PEM file with this client's certificate, if the brokers require one.
     pub ssl_certificate_location: String,

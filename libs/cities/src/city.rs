@@ -71,63 +71,85 @@ pub enum CityError {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct City {
-    /// The id of the city, which is the name of its folder.
+    /// Lower-case letters, digits and `_`. It is also the name of the city's directory.
     pub id: CityId,
+    /// The display name.
     pub name: String,
-    /// The time zone, as an IANA name.
+    /// An IANA name, such as `Europe/Berlin`.
     #[serde(with = "time_zone")]
     pub time_zone: Tz,
-    /// The country as written in the file. [`City::country`] adds the default.
+    /// ISO 3166, such as `AT`; by default that of the time zone. Phone numbers without a country
+    /// code belong to it. With `AT`, `DE` or `LI`, SMS and e-mails are in German.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub country: Option<String>,
+    /// ISO 4217, such as `EUR`. All fares of a city have this currency.
     pub currency: Currency,
     /// How long a quote is valid, in seconds.
     pub quote_ttl_s: u32,
-    /// The source of the data for the profile. Maps and statistics must show it.
+    /// The credit for the city's data, which is shown with maps.
     #[serde(default)]
     pub source: String,
+    /// The service area. Pickups outside it are rejected, and so are destinations unless the city
+    /// has a `pickup_area`.
     pub area: Area,
-    /// Where rides can begin. Without it, they begin anywhere in `area`.
+    /// The home area, where rides can begin: the name of a zone, or a table with `south`, `west`,
+    /// `north` and `east`. Without it, they begin anywhere in `area`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pickup_area: Option<PickupArea>,
-    /// Places beyond `area` that belong to the service area, such as an airport.
+    /// Circles beyond `area` in which rides can begin and end, such as an airport. A street graph
+    /// must reach them. With only a profile, their driving times are estimated from the city's mean
+    /// speed, after a restart.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub outlying_areas: Vec<Circle>,
-    /// The products. The first one is the default.
+    /// The vehicle types, each with its fare. The first one is preselected. Drivers select theirs
+    /// when they go online.
     pub products: Vec<Product>,
+    /// Prices rise where more riders want a car than drivers are available, for each H3 cell of
+    /// resolution 8.
     pub surge: SurgeRules,
+    /// How requests are matched with drivers.
     pub dispatch: DispatchRules,
+    /// Pickups, pre-bookings and payment methods.
     pub trip: TripRules,
-    /// The rules for suggestions to idle drivers. Without them, drivers get no suggestions.
+    /// Suggestions to idle drivers where to wait. They need a forecast, `forecast.json`, which a
+    /// city learns every night. Without this table, there are none.
     #[serde(default)]
     pub reposition: Option<RepositionRules>,
-    /// The company as written in the file. [`City::company`] adds the defaults.
+    /// What receipts and invoices show about your company. Without it, they show the city's name.
+    /// Most countries require name, address and tax id.
     #[serde(default)]
     pub company: Company,
+    /// Settings of the exports for accounting software. Your tax adviser has these numbers.
     #[serde(default)]
     pub books: BooksRules,
-    /// The areas between which tariffs differ, by name.
+    /// Areas for tariffs and tax rates, by name: a circle or a polygon.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub zones: BTreeMap<String, TariffZone>,
-    /// The holidays by name. Tariffs can hold on holidays only.
+    /// Public holidays by name, each with one or several dates, such as `12-25`, `2027-06-19` or
+    /// `easter+1`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub holidays: Holidays,
-    /// The prices that differ from the products' fares at some times or places. Of those with other
-    /// rates, the first that fits applies.
+    /// Prices by time, place and need. A condition that is left out always matches; of several
+    /// values, one must match. The first matching rates or fixed price apply, and all matching
+    /// surcharges.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tariffs: Vec<Tariff>,
+    /// Who is notified of an SOS, and which rides raise an alert.
     #[serde(default)]
     pub safety: SafetyRules,
-    /// What riders can ask of a vehicle.
+    /// What riders can require of a vehicle. A list of your own replaces the default: `wheelchair`
+    /// (with `kept_s` 300 and `last_kept_s` 900), `child_seat`, `pets` and `large_luggage`.
     #[serde(default = "needs::usual")]
     pub needs: Vec<Need>,
-    /// The costs that a driver can add to a ride.
+    /// Costs that a driver can add to a ride, and gets in full. A list of your own replaces the
+    /// default, `toll` up to 5000. `extras = []` at the top of the file allows none.
     #[serde(default = "extras::usual")]
     pub extras: Vec<Extra>,
-    /// The limits for shifts and rests of drivers.
+    /// Working time limits. Waiting for a ride counts for the `online_` limits; only the time with
+    /// a trip counts for the `driving_` limits.
     #[serde(default)]
     pub shifts: ShiftRules,
-    /// Where drivers queue for rides.
+    /// Ranks and airports, where the driver who came first gets the next ride.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub queues: Vec<QueueRules>,
 }
@@ -136,9 +158,13 @@ pub struct City {
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Area {
+    /// The southern edge, in degrees of latitude.
     pub south: f64,
+    /// The western edge, in degrees of longitude.
     pub west: f64,
+    /// The northern edge.
     pub north: f64,
+    /// The eastern edge.
     pub east: f64,
 }
 

@@ -49,7 +49,7 @@ pub const COLUMNS: [&str; 15] = [
     "occupied way %",
     "occupied time %",
     "ride time served %",
-    "exchanges per 100 rides",
+    "swaps per 100 rides",
     "their cost, % of fares",
 ];
 

@@ -107,7 +107,7 @@ pub enum EmbeddedError {
     /// The folder belongs to another major version.
     #[error(
         "{dir} holds data of Postgres {wanted}, but only {found} is installed; install postgresql-{wanted}. \
-         docs/upgrades.md#postgresql says where to get it, and how to move the data to a newer version"
+         docs/operate/upgrades.md#postgresql says where to get it, and how to move the data to a newer version"
     )]
     WrongVersion {
         dir: PathBuf,

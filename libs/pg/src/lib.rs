@@ -79,8 +79,8 @@ pub struct PgConfig {
     pub lock_timeout_ms: u64,
     /// `idle_in_transaction_session_timeout`, milliseconds.
     pub idle_in_transaction_timeout_ms: u64,
-    /// Whether a service migrates its database when it starts. If false, `hexcab-… migrate` does it
-    /// once for all replicas, and a service waits for that.
+    /// Whether a service migrates its database when it starts. If false, its command `migrate` does
+    /// it once for all replicas, and the service waits for that.
     pub migrate_at_start: bool,
 }
 

@@ -4,7 +4,7 @@ use hexcab_table::{Column, Important, ReadError, Rows};
 
 use crate::{Options, Renamed};
 
-/// The accepted names of a column. The first one is that of docs/drivers.md.
+/// The accepted names of a column. The first one is that of docs/fleet/drivers.md.
 type Names = &'static [&'static str];
 
 const PHONE: Names = &[

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct SenderConfig {
-    /// The way to send messages.
+    /// How messages are sent: `log`, `http`, `smtp`, `webhook` or `log_and_webhook`.
     pub kind: SenderKind,
     /// For `webhook`, `log_and_webhook` and `http`: the URL that receives messages.
     pub url: String,
@@ -32,7 +32,7 @@ pub struct SenderConfig {
     /// `{phone_digits}` (14155550100), `{text}`, `{id}` (a UUID for each message) and the
     /// placeholder of the service are replaced.
     pub body: String,
-    /// For `http`: how the fields are sent.
+    /// For `http`: how the fields are sent: `json`, `form`, or `query`, in the URL.
     pub format: BodyFormat,
     /// For `smtp`: the address that forwards messages to a phone, such as
     /// `{phone_digits}@sms.example`.

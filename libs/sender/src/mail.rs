@@ -38,9 +38,10 @@ pub struct MailConfig {
     /// The server: `smtp://mail.example:587` for STARTTLS, or `smtps://mail.example:465`. Without
     /// it, no e-mail is sent.
     pub url: String,
-    /// Whether an `smtp://` server must encrypt the connection.
+    /// Whether an `smtp://` server must encrypt the connection: `required`, or `off` for a server
+    /// on the same machine.
     pub tls: MailTls,
-    /// A PEM file with the authority of the server's certificate, if the system does not know it.
+    /// A PEM file with the CA of the server's certificate, if the system does not trust it.
     pub ca_file: Option<PathBuf>,
     /// The user name at the server. Without it, the service does not authenticate.
     pub user: String,

@@ -38,19 +38,20 @@ const VARIABLES: [(&str, &str); 10] = [
     ("RIDER", ID),
     ("TRIP", ID),
 ];
-/// Reports each call as the number of its words, and the words. `cd` is reported too, and has no
-/// effect.
+/// Reports each call as the number of its words, and the words. `cd` and `kill` are reported too,
+/// and have no effect.
 const REPORT_CALLS: &str = r#"
 exec 3>&1 >/dev/null
 PATH=/no-programs
 call() { printf '%s\0' "$#" "$mention" "$@" >&3; }
 command_not_found_handle() { call "$@"; }
 cd() { call cd "$@"; }
+kill() { call kill "$@"; }
 "#;
 
 #[derive(Debug)]
 pub struct Page {
-    /// Its path in the repository, such as `docs/events.md`.
+    /// Its path in the repository, such as `docs/concepts/events.md`.
     pub name: String,
     pub text: String,
 }

@@ -116,15 +116,15 @@ pub enum Command {
     Ledger(LedgerArguments),
     /// Import the drivers of a fleet from a CSV file
     Drivers(DriversArguments),
-    /// Print the sign-in codes of riders and drivers, while no provider sends them as text messages
+    /// Print the sign-in codes of riders and drivers, while no provider sends them by SMS
     Codes(RunningCity),
     /// Invite an operator
     Operator(OperatorArguments),
     /// Show events and dead letters, or publish events again to a broker that lost its data
     Events(EventsArguments),
-    /// Back up the databases, keys and rules of a city into a folder, and delete old backups
+    /// Back up the databases, keys and rules of a city into a directory, and delete old backups
     Backup(BackupArguments),
-    /// Restore a backup into a new folder or server
+    /// Restore a backup into a new directory or server
     Restore(RestoreArguments),
     /// Prepare the databases after pgBackRest or a provider has restored them to a point in time
     Recovered(RecoveredArguments),
@@ -147,7 +147,7 @@ pub enum Command {
 /// Selects a running city.
 #[derive(Debug, Clone, Args)]
 pub struct RunningCity {
-    /// Folder of the running city, which contains city.json [default: the city that you started
+    /// Directory of the running city, which contains city.json [default: the city that you started
     /// last]
     #[arg(long, value_name = "DIR", global = true)]
     pub dir: Option<PathBuf>,
@@ -159,7 +159,7 @@ pub struct LogArguments {
     /// The running city.
     #[command(flatten)]
     pub city: RunningCity,
-    /// Write the log to this file: JSON, one line per request (format: docs/dispatch-quality.md)
+    /// Write the log to this file: JSON, one line per request (format: docs/operate/experiments.md)
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
     /// Id of the experiment [default: the only one that the city has run]
@@ -215,8 +215,8 @@ pub struct ChaosArguments {
     /// The run.
     #[command(flatten)]
     pub run: RunArguments,
-    /// Slow the city's clock down while the platform answers late, as `hexcab city` does. This suits
-    /// a busy machine, but faults slow the clock down too, and so meet fewer rides
+    /// Slow the city's clock down while the platform responds late, as `hexcab city` does. This
+    /// suits a busy machine, but faults slow the clock down too, and so meet fewer rides
     #[arg(long)]
     pub adaptive_clock: bool,
 }
@@ -303,7 +303,7 @@ pub enum TokenRole {
 /// Arguments of `hexcab postgres`.
 #[derive(Debug, Args)]
 pub struct PostgresArguments {
-    /// Data folder; it is created if it does not exist, and reused otherwise
+    /// Data directory; it is created if it does not exist, and reused otherwise
     #[arg(long, value_name = "DIR")]
     pub dir: PathBuf,
     /// Do not wait for the disk at each commit. Faster, but a crash of the machine can lose data
@@ -325,10 +325,10 @@ pub struct BrokerArguments {
 /// Arguments of `hexcab doctor`.
 #[derive(Debug, Args)]
 pub struct DoctorArguments {
-    /// Folder that a city would use for its data [default: the temporary folder]
+    /// Directory that a city would use for its data [default: the temporary directory]
     #[arg(long, value_name = "DIR")]
     pub dir: Option<PathBuf>,
-    /// Data folder to check
+    /// Data directory to check
     #[arg(long, value_name = "DIR", env = "HEXCAB_DATA")]
     pub data: Option<PathBuf>,
 }

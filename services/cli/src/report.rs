@@ -1,4 +1,4 @@
-//! The report of a simulated evening as JSON. It is documented in `docs/report.md`; a test checks
+//! The report of a simulated evening as JSON. It is documented in `docs/reference/report.md`; a test checks
 //! that every field is listed there.
 
 use std::path::Path;
@@ -140,7 +140,7 @@ mod tests {
 
     #[test]
     fn every_field_is_documented() {
-        let document = include_str!("../../../docs/report.md");
+        let document = include_str!("../../../docs/reference/report.md");
         let report = report();
         let mut fields: Vec<&String> = report.as_object().unwrap().keys().collect();
         for value in report
@@ -154,7 +154,7 @@ mod tests {
         for field in fields {
             assert!(
                 document.contains(&format!("`{field}`")),
-                "add the field {field} to docs/report.md"
+                "add the field {field} to docs/reference/report.md"
             );
         }
     }

@@ -411,7 +411,8 @@ impl Default for PeersConfig {
 pub struct DryRunConfig {
     /// The folders with recorded days and the street graph. Without one, rules cannot be tried.
     pub data: Vec<PathBuf>,
-    /// The program `hexcab`.
+    /// The binary `hexcab`. The gateway's image does not have it: `hexcab cluster program` copies
+    /// it to a volume, as the Helm chart does.
     pub program: PathBuf,
     /// Time limit of a dry run, seconds.
     pub max_s: u64,

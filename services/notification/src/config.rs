@@ -210,6 +210,7 @@ pub struct ApnsConfig {
     /// The signing key from your developer account, as PEM. Prefer `key_file`, which reads it from
     /// the `.p8` file.
     pub key: Secret,
+    /// The ID of that key.
     pub key_id: String,
     /// The ID of your team.
     pub team_id: String,

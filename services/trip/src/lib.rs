@@ -15,7 +15,7 @@
 //! - [`city_rules`] has the rules of the cities, which follow their files.
 //! - [`text_offers`] gives drivers without the app more time for their offers.
 //!
-//! The invariants I1 to I9 (docs/guards.md) are enforced in `domain` and again by the database
+//! The invariants I1 to I9 (docs/internals/guards.md) are enforced in `domain` and again by the database
 //! (`migrations/`). This service does not choose drivers, does not track positions and does not
 //! move money.
 

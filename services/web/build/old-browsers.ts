@@ -1,4 +1,4 @@
-// The parts of the build for the oldest supported browsers (docs/browsers.md).
+// The parts of the build for the oldest supported browsers (docs/internals/web-apps.md).
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { AcceptedPlugin } from 'postcss';

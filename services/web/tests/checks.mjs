@@ -11,7 +11,7 @@ export function watch(page, { gateway, problems, name, isAllowed = () => false }
   page.on('request', (request) => {
     const url = new URL(request.url());
     // The apps of a test city ask its sign-in server for codes and drivers.
-    const isTestCity = url.hostname === new URL(gateway).hostname && /^\/v1\/(codes|drivers)\b/.test(url.pathname);
+    const isTestCity = url.hostname === new URL(gateway).hostname && /^\/v1\/(codes|drivers|rush-hour)\b/.test(url.pathname);
     if (url.protocol.startsWith('http') && url.origin !== gateway && !isTestCity && !isAllowed(request)) problems.push(`${name}: a request to ${url.origin}`);
   });
   page.on('pageerror', (error) => problems.push(`${name}: ${error.stack}`));

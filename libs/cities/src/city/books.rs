@@ -12,7 +12,7 @@ const NAME_MAX: usize = 100;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct BooksRules {
-    /// The chart of accounts whose numbers DATEV files have by default.
+    /// The chart of accounts of DATEV files: `SKR03` or `SKR04`.
     pub chart: Chart,
     /// The tax adviser's number at DATEV (Beraternummer).
     pub datev_consultant: u32,
@@ -20,7 +20,7 @@ pub struct BooksRules {
     pub datev_client: u32,
     /// The month in which the fiscal year begins, 1 to 12.
     pub first_month: u32,
-    /// Account numbers that replace those of the chart, by [`BookAccount`] or `sales_<percent>`.
+    /// Account numbers that replace those of the chart, by key, such as `bank` or `sales_19`.
     pub datev_accounts: BTreeMap<String, u32>,
     /// Account names that replace the default ones, by the same keys.
     pub quickbooks_accounts: BTreeMap<String, String>,

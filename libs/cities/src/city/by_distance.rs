@@ -20,7 +20,9 @@ const DISTANCE_MAX_M: u32 = 10_000_000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DistanceStep {
+    /// The distance at which this step begins, in metres.
     pub from_m: u32,
+    /// The price per kilometre after that distance.
     pub per_km_minor: i64,
 }
 
@@ -28,12 +30,13 @@ pub struct DistanceStep {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TaxRate {
-    /// The ride is longer than this.
+    /// Matches a ride that is longer than this, in metres.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub above_m: Option<u32>,
-    /// The pickup, the stops and the destination are in this zone.
+    /// Matches a ride whose pickup, stops and destination are in this zone.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub within: Option<String>,
+    /// The rate for such rides.
     #[serde(deserialize_with = "percent::required")]
     pub tax: BasisPoints,
 }

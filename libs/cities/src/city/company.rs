@@ -23,29 +23,35 @@ const PREFIX_MAX: usize = 12;
 pub struct Company {
     /// The registered name. If it is empty, receipts show the name of the city.
     pub name: String,
+    /// Up to 6 lines.
     pub address: Vec<String>,
+    /// For example, the VAT number.
     pub tax_id: String,
     /// Where riders can ask: an e-mail address, a phone number or a web page.
     pub contact: String,
-    /// The beginning of all receipt numbers. If it is empty, this is the id of the city in upper
-    /// case. Cities with the same prefix share one series of numbers, so they must belong to the
-    /// same company.
+    /// The beginning of receipt numbers: up to 12 of `A-Z`, `0-9`, `-` and `/`; by default the
+    /// city's id in upper case. Cities with the same prefix share one series, so they must belong
+    /// to the same company.
     pub receipt_prefix: String,
-    /// Whether the fees for late cancellations and for riders who do not appear include tax, at the
-    /// rate of the vehicle class. Countries differ.
+    /// Whether cancellation and no-show fees include tax, at the rate of the vehicle type.
+    /// Countries differ.
     pub taxed_fees: bool,
     /// An electronic invoice needs the parts of the address apart. If the street is empty, this is
     /// the first line of `address`.
     pub street: String,
+    /// For invoices. XRechnung requires it.
     pub post_code: String,
+    /// For invoices. XRechnung requires it.
     pub town: String,
     /// ISO 3166-1 alpha-2. If it is empty, this is the country of the city.
     pub country: String,
-    /// Where customers can ask about an invoice.
+    /// For questions about an invoice. XRechnung requires it.
     pub email: String,
+    /// For questions about an invoice. XRechnung requires it.
     pub phone: String,
-    /// The account to which customers pay invoices. [`City::company`] removes its spaces.
+    /// The account to which customers pay invoices. Spaces are ignored.
     pub iban: String,
+    /// The BIC of that account.
     pub bic: String,
     /// Where customers pay if the account has no IBAN, such as a routing and an account number.
     pub bank_details: String,

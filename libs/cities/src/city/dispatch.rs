@@ -6,15 +6,18 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DispatchRules {
-    /// The matching policy.
+    /// `nearest`: each request gets its nearest driver. `batched`: the requests of a window are
+    /// matched together, for the least waiting in total. `swaps`: also swaps trips between drivers
+    /// who are on their way. `chained` is the same as `batched`, except in `hexcab evaluate`, where
+    /// it includes drivers who finish a ride soon.
     pub policy: DispatchPolicy,
     /// How long requests are collected before they are matched together, in milliseconds. With 0,
     /// each request is matched immediately.
     pub window_ms: u32,
     /// How long a driver can accept an offer, in seconds.
     pub offer_ttl_s: u32,
-    /// How long a driver without the app can accept an offer, which they get as a text message, in
-    /// seconds. If `offer_ttl_s` is longer, it applies instead.
+    /// The same for a driver who gets offers by SMS. If `offer_ttl_s` is longer, it applies
+    /// instead.
     #[serde(default = "text_offer_ttl_s")]
     pub text_offer_ttl_s: u32,
     /// How long a request waits for a driver before it expires, in seconds.
@@ -23,7 +26,7 @@ pub struct DispatchRules {
     pub max_candidates: u32,
     /// The maximum great-circle distance between a driver and the pickup, in metres.
     pub radius_m: u32,
-    /// The maximum age of a driver's position, in seconds.
+    /// The maximum age of a driver's position, in seconds; at most 180.
     pub max_position_age_s: u32,
     /// How long riders typically wait for the pickup before they give up, in seconds. Drivers who
     /// would arrive later get no offer. Without a value, there is no limit.
@@ -37,11 +40,12 @@ pub struct DispatchRules {
     /// are scarce, short rides are then served first, and more riders are served in total.
     #[serde(default = "nothing")]
     pub ride_weight: BasisPoints,
-    /// The rules for exchanging trips between drivers who are on the way. Only policies with
-    /// exchanges use them.
+    /// Swaps, for the policy `swaps`. Drivers are notified and do not confirm. The new driver never
+    /// arrives later, and a locked driver keeps the trip.
     #[serde(default)]
     pub exchange: ExchangeRules,
-    /// An experiment that compares two policies in the running city.
+    /// A switchback experiment that compares two policies in the running city. It replaces
+    /// `policy`.
     #[serde(default)]
     pub experiment: Option<ExperimentRules>,
 }
@@ -60,7 +64,8 @@ pub struct ExperimentRules {
     pub arms: [DispatchPolicy; 2],
     /// The length of a period in seconds.
     pub period_s: u32,
-    /// The H3 resolution of the cell groups. The pickup decides the group of a request.
+    /// The H3 resolution of the cell groups, 3 to 9; 6 is about 36 km². The pickup decides the
+    /// group of a request.
     pub cell_resolution: u8,
     /// The seed for the order of the policies.
     pub seed: u32,
@@ -84,21 +89,22 @@ const fn nothing() -> BasisPoints {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ExchangeRules {
-    /// Whether trips are exchanged.
+    /// Whether trips are swapped.
     pub on: bool,
-    /// Whether a free driver may take over another driver's trip. If false, only drivers who are
-    /// both on the way exchange their trips.
+    /// Whether an available driver may take over another driver's trip. If false, only drivers who
+    /// are both on the way swap trips.
     pub takeover: bool,
-    /// A trip is not exchanged when the pickup is less than this many seconds away.
+    /// A trip is not swapped when the pickup is less than this many seconds away.
     pub until_s: u32,
-    /// The minimum gain of each exchange, in seconds of waiting.
+    /// The minimum gain of each swap, in seconds of waiting. In San Francisco's recorded days, 120
+    /// does better than the default.
     pub min_gain_s: u32,
     /// The compensation for a driver who loses a trip and gets no other, in minor units of the
     /// city's currency.
     pub lost_minor: i64,
     /// The compensation for a driver who gets another trip instead.
     pub turned_minor: i64,
-    /// Accepted and not used: a trip is taken from a driver once at most.
+    /// Has no effect: a trip is taken from a driver once at most.
     pub max_per_trip: u32,
 }
 

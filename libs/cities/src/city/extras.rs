@@ -13,6 +13,7 @@ const NAME_MAX: usize = 60;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Extra {
+    /// Lower-case letters, digits and `_`, such as `toll` or `parking`.
     pub id: String,
     /// The line on the receipt.
     pub name: String,

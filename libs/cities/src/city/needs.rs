@@ -29,7 +29,7 @@ pub struct Need {
     #[serde(default)]
     pub kept_s: u32,
     /// How much longer another rider waits, in seconds, if this is the last such vehicle near them.
-    /// At least [`Self::kept_s`].
+    /// At least `kept_s`.
     #[serde(default)]
     pub last_kept_s: u32,
     /// The name that the apps show, by language: `en`, `de`.

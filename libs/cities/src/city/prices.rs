@@ -10,14 +10,19 @@ use super::{DistanceStep, TaxRate, percent, tariffs::changes::FareChange};
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Product {
+    /// The id, such as `xl`.
     pub id: ProductId,
+    /// The display name, such as "XL".
     pub name: String,
+    /// Seats for passengers. An order for more passengers is rejected.
     pub seats: u32,
+    /// The prices. A change applies to new quotes.
     pub fare: FarePolicy,
-    /// Changes of the fare on later dates, in the order of time.
+    /// Tables `[[products.changes]]` in the order of time. Each has a date `from`, and the fields
+    /// of the fare that change on that day.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub changes: Vec<FareChange>,
-    /// Set if the taximeter decides the price, and the price before the ride is an estimate.
+    /// With this table, the taximeter decides the price, and a quote is an estimate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub meter: Option<MeterRules>,
 }
@@ -52,6 +57,7 @@ impl Default for MeterRules {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct FarePolicy {
+    /// The base fare of every ride.
     pub base_minor: i64,
     /// The price per kilometre, up to the first step.
     pub per_km_minor: i64,
@@ -62,8 +68,8 @@ pub struct FarePolicy {
     pub per_minute_minor: i64,
     /// The minimum for the sum of base fare, distance and time, without the booking fee.
     pub minimum_minor: i64,
-    /// The platform's fee for every ride. Surge does not change it, and the driver gets no share of
-    /// it.
+    /// The platform's fee for every ride but a street hail. Surge does not change it, and the
+    /// driver gets no share of it.
     pub booking_fee_minor: i64,
     /// The fee for a late cancellation or a no-show.
     pub cancellation_minor: i64,
@@ -71,20 +77,23 @@ pub struct FarePolicy {
     pub free_cancellation_s: u32,
     /// The time that the driver waits at the pickup without a charge, in seconds.
     pub waiting_free_s: u32,
-    /// The price per minute of waiting after that.
+    /// The price per minute of waiting after that, including tax. Waiting at stops is charged from
+    /// the first minute.
     pub waiting_per_minute_minor: i64,
     /// The driver's share of the fare, without booking fee and tax.
     #[serde(deserialize_with = "percent::required")]
     pub driver_share: BasisPoints,
+    /// The tax on the fare: 1900 or `"19 %"`.
     #[serde(deserialize_with = "percent::required")]
     pub tax: BasisPoints,
-    /// The first of these that fits a ride replaces `tax`.
+    /// Other tax rates. The first that matches a ride replaces `tax`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tax_rates: Vec<TaxRate>,
-    /// Whether the amounts of this fare and of its tariffs include the tax.
+    /// Whether the amounts of this fare and of its tariffs include the tax. By default it is added
+    /// to them.
     #[serde(default, skip_serializing_if = "is_default")]
     pub prices_include_tax: bool,
-    /// The number of passengers who ride without a further charge.
+    /// The number of passengers who ride without a further charge, by default 1.
     #[serde(default = "one", skip_serializing_if = "is_one")]
     pub included_passengers: u8,
     /// The price of each further passenger.
@@ -129,7 +138,7 @@ pub struct SurgeRules {
     pub minimum_samples: u32,
     /// The lowest multiplier. 10,000 means 1.
     pub floor: BasisPoints,
-    /// The highest multiplier.
+    /// The highest multiplier. 10000 turns surge off.
     pub cap: BasisPoints,
     /// Multipliers are rounded to multiples of this value.
     pub step: BasisPoints,

@@ -40,7 +40,7 @@ impl Problem {
         let at = error.span().map(|span| span.start).filter(|at| *at > 0);
         let line = at.map(|at| line_at(text, at));
         if let Some(field) = message.strip_prefix("missing field ") {
-            let text = format!("{field} is missing; docs/city-toml.md describes it");
+            let text = format!("{field} is missing; docs/reference/city-toml.md describes it");
             return Self { line, text };
         }
         let setting = at.and_then(|at| Setting::at(text, at));

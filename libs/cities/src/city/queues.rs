@@ -41,6 +41,7 @@ pub struct Circle {
     pub lat: f64,
     /// The longitude of the centre, in degrees.
     pub lon: f64,
+    /// The radius, in metres.
     pub radius_m: u32,
 }
 

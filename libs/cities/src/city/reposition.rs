@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RepositionRules {
+    /// The method: `flow`.
     pub policy: RepositionPolicy,
     /// Whether drivers get suggestions.
     pub suggestions: bool,

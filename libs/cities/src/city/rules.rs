@@ -1,12 +1,12 @@
-//! The rules of a city one by one, with what `docs/city-toml.md` says about them, so that people
+//! The rules of a city one by one, with what `docs/reference/city-toml.md` says about them, so that people
 //! can read and change them.
 
 use toml::Value;
 
 use super::{City, CityError, percent};
 
-/// The page that describes every field.
-const PAGE: &str = include_str!("../../../../docs/city-toml.md");
+/// A test generates this page from the doc comments, which do not exist at run time.
+const PAGE: &str = include_str!("../../../../docs/reference/city-toml.md");
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rule {
@@ -141,29 +141,19 @@ fn text(value: &Value) -> String {
     }
 }
 
-/// The last column of the row about a field, without the marks of Markdown.
+/// The last column of the row about a field, or else about the field that contains it, such as
+/// `needs.names` for `needs.names.en`.
 fn description(field: &str) -> String {
-    let found = PAGE
-        .lines()
-        .filter(|line| line.starts_with("| `"))
-        .map(|row| row.trim_matches('|').split('|'))
-        .find_map(|mut columns| {
-            let names = columns.next()?;
-            names
-                .split(',')
-                .map(|name| name.trim().trim_matches('`'))
-                .any(|name| name == field)
-                .then(|| columns.next_back())
-        });
-    let mut plain = String::new();
-    let mut rest = found.flatten().unwrap_or_default().trim();
-    // A link is `[text](address)`.
-    while let Some((before, link)) = rest.split_once("](") {
-        plain.extend(before.chars().filter(|letter| *letter != '['));
-        rest = link.split_once(')').map_or("", |(_, after)| after);
+    let start = format!("| `{field}` |");
+    match PAGE.lines().find(|line| line.starts_with(&start)) {
+        Some(row) => {
+            let last_column = row.rsplit('|').nth(1).unwrap_or_default();
+            last_column.trim().replace('`', "")
+        }
+        None => field
+            .rsplit_once('.')
+            .map_or_else(String::new, |(parent, _)| description(parent)),
     }
-    plain.push_str(rest);
-    plain.replace('`', "")
 }
 
 fn find<'a>(city: &'a mut Value, key: &str) -> Option<&'a mut Value> {
@@ -216,9 +206,7 @@ mod tests {
     fn every_rule_has_a_value_and_a_description() {
         let rules = City::built_in("sf").unwrap().rules().unwrap();
         for rule in &rules {
-            // The switch for exchanges needs no words.
-            let is_described = !rule.description.is_empty() || rule.key == "dispatch.exchange.on";
-            assert!(is_described && !rule.description.contains("]("), "{rule:?}");
+            assert!(!rule.description.is_empty(), "{rule:?}");
         }
         let fare = rules
             .iter()
@@ -226,7 +214,7 @@ mod tests {
             .unwrap();
         assert_eq!(
             (fare.value.as_str(), fare.description.as_str()),
-            ("385", "charged for every ride")
+            ("385", "The base fare of every ride.")
         );
     }
 

@@ -17,21 +17,21 @@ const STOP_S: std::ops::RangeInclusive<u32> = 60..=7_200;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct SafetyRules {
-    /// Phone numbers that get a text message about each SOS, in international form.
+    /// Up to 5 phone numbers in international form that get an SMS about each SOS.
     pub phones: Vec<String>,
-    /// E-mail addresses that get a message about each SOS.
+    /// Up to 5 e-mail addresses that get a message about each SOS.
     pub emails: Vec<String>,
-    /// A car that stands still for this long with a rider is reported, in seconds. 0 reports none.
+    /// A car that is stationary for this long with a rider is reported, in seconds. 0 reports none.
     pub stop_s: u32,
-    /// A ride is reported when the driven distance and what is left of the way exceed the expected
-    /// distance by this factor. 10,000 means 1, which reports none.
+    /// A ride is reported when the distance driven and the remaining route exceed the quoted
+    /// distance by this factor. 10000 reports none.
     pub detour: BasisPoints,
     /// The minimum length of a detour that is reported, in metres.
     pub detour_min_m: u32,
 }
 
 impl Default for SafetyRules {
-    /// docs/safety.md has the rate of false alerts with these values.
+    /// docs/fleet/safety.md has the rate of false alerts with these values.
     fn default() -> Self {
         Self {
             phones: Vec::new(),

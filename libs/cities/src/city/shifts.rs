@@ -34,7 +34,7 @@ pub struct ShiftRules {
     pub waiting_is_rest: bool,
     /// The driver is warned this long before a limit, in seconds.
     pub warning_s: u32,
-    /// A shift ends when the driver was offline for this long, in seconds. Papers that expire
+    /// A shift ends when the driver was offline for this long, in seconds. Documents that expire
     /// during a shift are checked when the next one begins.
     pub ends_after_s: u32,
 }

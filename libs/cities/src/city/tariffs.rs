@@ -1,5 +1,5 @@
 //! Tariffs: which price applies at which time, on which day, in which zone and for which needs.
-//! `docs/tariffs.md` explains them to owners of a fleet.
+//! `docs/fleet/tariffs.md` explains them to owners of a fleet.
 //!
 //! A tariff has conditions and one effect: other rates, a surcharge, or a fixed price. The fare of
 //! the product applies to every ride for which no tariff has other rates.
@@ -47,21 +47,26 @@ pub struct Tariff {
     /// The last day on which the tariff is valid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Date>,
-    /// The days on which its hours begin.
+    /// The days on which its hours begin: `mon` to `sun`, `holiday`, or dates such as `12-31`. A
+    /// holiday is not a day of the week.
     #[serde(default, with = "text_list", skip_serializing_if = "Vec::is_empty")]
     pub days: Vec<Day>,
     /// The hours. `22:00-06:00` end on the next day.
     #[serde(default, with = "text_list", skip_serializing_if = "Vec::is_empty")]
     pub hours: Vec<Hours>,
+    /// The zones in which the ride begins.
     #[serde(default, with = "text_list", skip_serializing_if = "Vec::is_empty")]
     pub pickup: Vec<String>,
+    /// The zones in which the ride ends.
     #[serde(default, with = "text_list", skip_serializing_if = "Vec::is_empty")]
     pub dropoff: Vec<String>,
     /// Whether the tariff also applies from the zones of `dropoff` to those of `pickup`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub both_ways: bool,
+    /// The vehicle types.
     #[serde(default, with = "text_list", skip_serializing_if = "Vec::is_empty")]
     pub products: Vec<ProductId>,
+    /// The needs, such as `large_luggage`. The rider must have one of them.
     #[serde(default, with = "text_list", skip_serializing_if = "Vec::is_empty")]
     pub needs: Vec<Feature>,
 

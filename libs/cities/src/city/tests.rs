@@ -1,6 +1,7 @@
 //! Tests which rules are accepted, and that errors name the field.
 
 mod fleet;
+mod reference;
 
 use std::error::Error as _;
 
@@ -311,120 +312,6 @@ fn products_are_found_by_id() {
         city.product(&ProductId::new("helicopter").unwrap())
             .is_none()
     );
-}
-
-/// The keys of a table, with their path: `surge.cap`.
-fn keys(path: &str, value: &toml::Value, found: &mut std::collections::BTreeSet<String>) {
-    match value {
-        toml::Value::Table(table) => {
-            for (key, value) in table {
-                let separator = if path.is_empty() { "" } else { "." };
-                keys(&format!("{path}{separator}{key}"), value, found);
-            }
-        }
-        toml::Value::Array(tables) if tables.iter().any(toml::Value::is_table) => {
-            tables.iter().for_each(|table| keys(path, table, found));
-        }
-        toml::Value::String(_)
-        | toml::Value::Integer(_)
-        | toml::Value::Float(_)
-        | toml::Value::Boolean(_)
-        | toml::Value::Datetime(_)
-        | toml::Value::Array(_) => {
-            found.insert(path.to_owned());
-        }
-    }
-}
-
-#[test]
-fn every_field_is_described() {
-    let mut city = City::built_in("sf").unwrap();
-    city.dispatch.patience_s = Some(480);
-    city.dispatch.experiment = Some(ExperimentRules {
-        id: "batched-against-swaps".into(),
-        arms: [DispatchPolicy::Batched, DispatchPolicy::Swaps],
-        period_s: 3600,
-        cell_resolution: 6,
-        seed: 1,
-    });
-    let optional = r#"
-        [products]
-        meter = {}
-        changes = [{ from = 2027-01-01 }]
-        steps = [{ from_m = 1, per_km_minor = 1 }]
-        tax_rates = [{ above_m = 1, within = "NAME", tax = 700 }]
-        [zones.NAME]
-        lat = 0.0
-        lon = 0.0
-        radius_m = 1
-        corners = [[0.0, 0.0]]
-        waiting_free_s = 1
-        [holidays]
-        NAME = "12-25"
-        [[tariffs]]
-        name = "All"
-        from = 2027-01-01
-        until = 2027-01-01
-        days = "sun"
-        hours = "22:00-06:00"
-        pickup = "NAME"
-        dropoff = "NAME"
-        both_ways = true
-        products = "xl"
-        needs = "pets"
-        base_minor = 1
-        per_km_minor = 1
-        steps = [{ from_m = 1, per_km_minor = 1 }]
-        per_minute_minor = 1
-        minimum_minor = 1
-        surcharge_minor = 1
-        surcharge = 1
-        price_minor = 1
-        [[queues]]
-        id = "airport"
-        name = "Airport"
-        waiting = { lat = 0.0, lon = 0.0, radius_m = 1 }
-        pickups = { lat = 0.0, lon = 0.0, radius_m = 1 }
-    "#;
-    let optional: toml::Table = optional.parse().unwrap();
-    let section = |name: &str| optional[name].clone();
-    let product = section("products");
-    city.products[0].meter = Some(product["meter"].clone().try_into().unwrap());
-    city.products[0].changes = product["changes"].clone().try_into().unwrap();
-    let fare = &mut city.products[0].fare;
-    fare.steps = product["steps"].clone().try_into().unwrap();
-    fare.tax_rates = product["tax_rates"].clone().try_into().unwrap();
-    fare.prices_include_tax = true;
-    fare.included_passengers = 4;
-    fare.per_passenger_minor = 1;
-    fare.group_minor = 1;
-    fare.included_luggage = 1;
-    fare.per_luggage_minor = 1;
-    city.zones = section("zones").try_into().unwrap();
-    city.holidays = section("holidays").try_into().unwrap();
-    city.tariffs = section("tariffs").try_into().unwrap();
-    city.queues = section("queues").try_into().unwrap();
-    city.books.datev_accounts = [("NAME".to_owned(), 1)].into();
-    city.books.quickbooks_accounts = [("NAME".to_owned(), String::new())].into();
-    let mut fields = std::collections::BTreeSet::new();
-    for form in [
-        PickupArea::Bounds(city.area),
-        PickupArea::Zone("NAME".into()),
-    ] {
-        city.pickup_area = Some(form);
-        keys("", &toml::Value::try_from(&city).unwrap(), &mut fields);
-    }
-    let page = include_str!("../../../../docs/city-toml.md");
-    let rows = page.lines().filter(|line| line.starts_with("| `"));
-    let described = rows
-        .filter_map(|row| row.split('|').nth(1))
-        .flat_map(|names| {
-            names
-                .split(',')
-                .map(|name| name.trim().trim_matches('`').to_owned())
-        })
-        .collect();
-    assert_eq!(fields, described, "docs/city-toml.md");
 }
 
 #[test]

@@ -29,6 +29,8 @@ pub struct TripRules {
     /// Whether riders must pay their debts before they can request a trip that is paid by card.
     #[serde(default)]
     pub debts_first: bool,
+    /// Which rides begin with the rider's code: `always`, `app` (those that riders order in the app
+    /// for themselves) or `never`.
     #[serde(default)]
     pub start_code: StartCodeRule,
     /// Whether riders can pay by card at a terminal in the car.
@@ -37,7 +39,7 @@ pub struct TripRules {
     /// Cash payments are rounded to a multiple of this amount, which is the smallest coin.
     #[serde(default = "cash_step_minor")]
     pub cash_step_minor: u32,
-    /// Whether drivers can begin rides with passengers from the street or the rank.
+    /// Whether drivers can take street hails and rank pickups.
     #[serde(default = "street_rides")]
     pub street_rides: bool,
     /// Whether rider and driver get each other's real phone numbers when no provider masks them.
@@ -50,7 +52,7 @@ pub struct TripRules {
     /// time.
     #[serde(default = "rider_open_max")]
     pub rider_open_max: u32,
-    /// How many trips one rider can have booked ahead.
+    /// How many pre-bookings one rider can have.
     #[serde(default = "rider_booked_max")]
     pub rider_booked_max: u32,
     /// Replaces `rider_open_max` for orders of operators and desks, unless it is lower.

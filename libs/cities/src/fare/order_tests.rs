@@ -8,7 +8,7 @@ use super::*;
 use crate::{City, Journey};
 
 const SF: &str = include_str!("../../../../infra/cities/sf/city.toml");
-const PAGE: &str = include_str!("../../../../docs/tariffs.md");
+const PAGE: &str = include_str!("../../../../docs/fleet/tariffs.md");
 
 /// San Francisco with one product that has this fare, and with the zone `town`.
 fn city_with_fare(fare: &str) -> City {

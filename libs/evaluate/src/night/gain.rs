@@ -71,7 +71,7 @@ impl Service {
 }
 
 /// The rules that the console offers. Values that the city has chosen stay, and the others are those
-/// of docs/dispatch-quality.md.
+/// of docs/reference/dispatch-results.md.
 pub fn with_exchanges_and_suggestions(city: &City) -> City {
     let mut city = city.clone();
     city.dispatch.policy = DispatchPolicy::Swaps;

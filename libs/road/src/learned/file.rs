@@ -1,5 +1,5 @@
 //! Reads and writes learned driving times as a CSV file with the columns `kind,key,value`.
-//! docs/driving-times.md describes the rows.
+//! docs/operate/driving-times.md describes the rows.
 
 use std::{
     collections::BTreeMap,

@@ -1,5 +1,5 @@
 //! Properties of the filter on San Francisco's streets and cabs. They need the data folder
-//! (`HEXCAB_DATA`, or `shared/data/sf` beside the checkout). docs/positions.md has their figures,
+//! (`HEXCAB_DATA`, or `shared/data/sf` beside the checkout). docs/fleet/gps.md has their figures,
 //! which `--nocapture` prints.
 
 use std::{collections::BTreeMap, sync::LazyLock};

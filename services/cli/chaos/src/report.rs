@@ -1,4 +1,4 @@
-//! The result of a run with faults, as JSON (documented in docs/reliability.md). [`tables`] shows
+//! The result of a run with faults, as JSON (documented in docs/internals/chaos.md). [`tables`] shows
 //! it as text.
 //!
 //! A run passes when at least one ride was completed, the city recovered in time, a scheduled crash

@@ -1,4 +1,4 @@
-//! Summarises several runs as Markdown, and inserts the text into docs/reliability.md.
+//! Summarises several runs as Markdown, and inserts the text into docs/internals/chaos.md.
 //!
 //! Invariant: only the text between the page's markers is replaced. No run is omitted.
 
@@ -207,7 +207,7 @@ mod tests {
 
     const PAGE: &str = include_str!(concat!(
         env!("CARGO_MANIFEST_DIR"),
-        "/../../../docs/reliability.md"
+        "/../../../docs/internals/chaos.md"
     ));
 
     #[test]
@@ -215,7 +215,7 @@ mod tests {
         let made = replace_between(PAGE, POINTS, &points()).unwrap();
         assert_eq!(
             made, PAGE,
-            "update the page with: hexcab chaos summary REPORT… --into docs/reliability.md"
+            "update the page with: hexcab chaos summary REPORT… --into docs/internals/chaos.md"
         );
     }
 

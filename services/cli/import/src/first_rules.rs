@@ -93,7 +93,7 @@ fn text(request: &ImportRequest, area: Area) -> String {
     format!(
         r#"# {id}: created by `hexcab city import`. Later imports do not change this file.
 # Fares and rules are figures to begin with, no town's. Amounts are minor units of the currency, rates hundredths of a
-# percent (10000 is the whole). docs/city-toml.md of hexcab describes every field, and docs/tariffs.md has official tariffs.
+# percent (10000 is the whole). docs/reference/city-toml.md of hexcab describes every field, and docs/fleet/tariffs.md has official tariffs.
 id = "{id}"
 name = {name}
 time_zone = "{zone}"

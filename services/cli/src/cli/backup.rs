@@ -12,19 +12,19 @@ pub struct BackupArguments {
     /// The running city.
     #[command(flatten)]
     pub city: RunningCity,
-    /// Folder for the backups. Each is a folder in it, named after its time [default on a fleet's
-    /// server: /var/backups/hexcab]
+    /// Directory for the backups. Each is a directory in it, named after its time [default on a
+    /// fleet's server: /var/backups/hexcab]
     #[arg(long, value_name = "DIR")]
     pub to: Option<PathBuf>,
     /// Back up the databases of this server instead, such as postgres://user:password@host:port.
     /// The password can also be in PGPASSWORD
     #[arg(long, value_name = "URL", conflicts_with = "dir")]
     pub postgres: Option<String>,
-    /// With --postgres: also back up this folder with the keys and secrets
+    /// With --postgres: also back up this directory with the keys and secrets
     #[arg(long, value_name = "DIR", requires = "postgres")]
     pub keys: Option<PathBuf>,
-    /// Also back up this folder with a city.toml [default: the folder of the running city, unless
-    /// its rules are built in]
+    /// Also back up this directory with a city.toml [default: the directory of the running city,
+    /// unless its rules are built in]
     #[arg(long, value_name = "DIR")]
     pub rules: Option<PathBuf>,
     /// Delete older backups of this city. All of the last 24 hours stay, of each earlier day the
@@ -43,10 +43,10 @@ pub struct BackupArguments {
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("target"))]
 pub struct RestoreArguments {
-    /// A backup, or a folder with backups, of which the newest one is restored
+    /// A backup, or a directory with backups, of which the newest one is restored
     #[arg(value_name = "BACKUP")]
     pub from: PathBuf,
-    /// Restore into this new folder, for `hexcab up --dir`
+    /// Restore into this new directory, for `hexcab up --dir`
     #[arg(long, value_name = "DIR", group = "target")]
     pub dir: Option<PathBuf>,
     /// Restore into the databases of this server, such as postgres://user:password@host:port. No
@@ -56,7 +56,7 @@ pub struct RestoreArguments {
     /// Restore as the city of this machine, a fleet's server [default after `hexcab setup`]
     #[arg(long, group = "target")]
     pub server: bool,
-    /// With --postgres: write the keys and secrets into this empty folder
+    /// With --postgres: write the keys and secrets into this empty directory
     #[arg(long, value_name = "DIR", requires = "postgres")]
     pub keys: Option<PathBuf>,
     /// With --postgres, for a cell with a name: the server that has the common database identity.
@@ -64,7 +64,7 @@ pub struct RestoreArguments {
     #[arg(long, value_name = "URL", requires = "postgres")]
     pub identity: Option<String>,
     /// Replace the data that is there, when the new data is complete; the disk needs room for both.
-    /// A fleet's server keeps the former data in another folder; with --postgres it is deleted
+    /// A fleet's server keeps the former data in another directory; with --postgres it is deleted
     #[arg(long, conflicts_with = "dir")]
     pub replace: bool,
 }

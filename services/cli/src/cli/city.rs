@@ -25,14 +25,14 @@ pub struct CityArguments {
 /// The subcommands of `hexcab city`.
 #[derive(Debug, Subcommand)]
 pub enum CityCommand {
-    /// Check a city.toml before you save it, or the one of a folder
+    /// Check a city.toml before you save it, or the one of a directory
     Check(CheckArguments),
     /// Compute a city's profile from recorded rides, shifts and a street graph
     Build(BuildArguments),
     /// Compute a city's forecast.json from recorded pickups; repositioning uses it
     Forecast(ForecastArguments),
-    /// Create a data folder and a city.toml from an OpenStreetMap extract and CSV files with rides
-    /// and shifts
+    /// Create a data directory and a city.toml from an OpenStreetMap extract and CSV files with
+    /// rides and shifts
     #[command(after_help = import::EXAMPLE)]
     Import(Box<ImportArguments>),
     /// Write the places of a city, which the address search needs, from a street graph, a map and
@@ -51,11 +51,11 @@ pub enum CityCommand {
 /// Arguments of `hexcab city learn`.
 #[derive(Debug, Args)]
 pub struct LearnArguments {
-    /// Folder with a street graph, recorded rides, and the times that were learned from them
+    /// Directory with a street graph, recorded rides, and the times that were learned from them
     #[arg(long, value_name = "DIR", env = "HEXCAB_DATA")]
     pub data: PathBuf,
-    /// City, for its time zone and boarding time: a built-in city, or a folder with a city.toml
-    /// [default: the --data folder with a city.toml, otherwise sf]
+    /// City, for its time zone and boarding time: a built-in city, or a directory with a city.toml
+    /// [default: the --data directory with a city.toml, otherwise sf]
     #[arg(long, value_name = "CITY")]
     pub city: Option<String>,
 }
@@ -74,17 +74,17 @@ pub struct TimesArguments {
 /// Arguments of `hexcab city check`.
 #[derive(Debug, Default, Args)]
 pub struct CheckArguments {
-    /// Files with the rules of cities, or folders with a city.toml
+    /// Files with the rules of cities, or directories with a city.toml
     #[arg(value_name = "FILE", required = true)]
     pub files: Vec<String>,
-    /// Also read the streets, forecast and texts in each folder, as the services do when they
+    /// Also read the streets, forecast and texts in each directory, as the services do when they
     /// start. Use it with all cities of a cell before you add one
     #[arg(long)]
     pub all_files: bool,
     /// The setting `language` of notification, in which every city must have texts
     #[arg(long, value_name = "CODE", requires = "all_files")]
     pub language: Option<String>,
-    /// Require that each folder has the name of its city's id, as the Helm chart does
+    /// Require that each directory has the name of its city's id, as the Helm chart does
     #[arg(long, requires = "all_files")]
     pub named_by_id: bool,
 }
@@ -92,8 +92,8 @@ pub struct CheckArguments {
 /// Arguments of `hexcab city places`.
 #[derive(Debug, Args)]
 pub struct PlacesArguments {
-    /// Folder with a street graph. If it also has a map (basemap.pmtiles), the names of stations,
-    /// hotels and so on are read from it, and house numbers from addresses.csv.gz
+    /// Directory with a street graph. If it also has a map (basemap.pmtiles), the names of
+    /// stations, hotels and so on are read from it, and house numbers from addresses.csv.gz
     #[arg(long, value_name = "DIR", env = "HEXCAB_DATA")]
     pub data: PathBuf,
     /// Write the places to this file, usually the city's places.csv
@@ -103,8 +103,8 @@ pub struct PlacesArguments {
     /// city's basemap.pmtiles
     #[arg(long, value_name = "FILE")]
     pub map: Option<PathBuf>,
-    /// The city whose area the map shows: a built-in city, or a folder with a city.toml [default:
-    /// the --data folder if it has a city.toml, else sf]
+    /// The city whose area the map shows: a built-in city, or a directory with a city.toml
+    /// [default: the --data directory if it has a city.toml, else sf]
     #[arg(long, value_name = "CITY", requires = "map")]
     pub city: Option<String>,
 }
@@ -112,12 +112,12 @@ pub struct PlacesArguments {
 /// Arguments of `hexcab city forecast`.
 #[derive(Debug, Args)]
 pub struct ForecastArguments {
-    /// City: a built-in city, or a folder with a city.toml [default: the --data folder with a
+    /// City: a built-in city, or a directory with a city.toml [default: the --data directory with a
     /// city.toml, otherwise sf]
     #[arg(long, value_name = "CITY")]
     pub city: Option<String>,
-    /// Folder with rides and shifts. One of the folders must also contain the street graph. Repeat
-    /// the flag for more folders
+    /// Directory with rides and shifts. One of the directories must also contain the street graph.
+    /// Repeat the flag for more directories
     #[arg(long, value_name = "DIR", env = "HEXCAB_DATA", required = true)]
     pub data: Vec<PathBuf>,
     /// Days to count, from 04:00 to 04:00 local time. For several days use commas, a range
@@ -125,7 +125,7 @@ pub struct ForecastArguments {
     #[arg(long = "days", value_name = "DAY", value_delimiter = ',', value_parser = days)]
     pub days: Vec<DaySpan>,
     /// Start time of the clock in the city that will use this forecast. Days that are not complete
-    /// by then are refused [default: the start time of `hexcab city`; if all recorded days are
+    /// by then are rejected [default: the start time of `hexcab city`; if all recorded days are
     /// later, the end of the last recorded day]
     #[arg(long, value_name = "TIME")]
     pub from: Option<String>,
@@ -137,14 +137,14 @@ pub struct ForecastArguments {
 /// Arguments of `hexcab city build`.
 #[derive(Debug, Args)]
 pub struct BuildArguments {
-    /// City: a built-in city, or a folder with a city.toml [default: the --data folder with a
+    /// City: a built-in city, or a directory with a city.toml [default: the --data directory with a
     /// city.toml, otherwise sf]
     #[arg(long, value_name = "CITY")]
     pub city: Option<String>,
-    /// Folder with rides, shifts and a street graph
+    /// Directory with rides, shifts and a street graph
     #[arg(long, value_name = "DIR", env = "HEXCAB_DATA")]
     pub data: PathBuf,
-    /// Write the profile to this folder, usually the city's profile/
+    /// Write the profile to this directory, usually the city's profile/
     #[arg(long, value_name = "DIR")]
     pub out: PathBuf,
 }
@@ -185,7 +185,7 @@ pub struct EveningArguments {
     /// service, and not accounts with which they sign in by phone
     #[arg(long)]
     pub no_accounts: bool,
-    /// Write the report as JSON to this file (format: docs/report.md)
+    /// Write the report as JSON to this file (format: docs/reference/report.md)
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
     /// Keep the city running afterwards, and print a curl and a grpcurl command to try

@@ -11,7 +11,7 @@ pub enum ClusterCommand {
     /// Create missing keys and secrets: for user tokens, sign-in, quotes, service tokens and the
     /// payment processor
     Keys {
-        /// Folder for the keys
+        /// Directory for the keys
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
     },

@@ -23,9 +23,9 @@ pub struct EvaluateArguments {
     /// A question of a fleet's owner. Without one, policies are compared.
     #[command(subcommand)]
     pub question: Option<Question>,
-    /// Folder with recorded data: trips-*.csv.gz and shifts-*.csv.gz. One of the folders must also
-    /// contain road-nodes.csv.gz, road-edges.csv.gz and speed-profile.csv. Repeat the flag for more
-    /// folders. Forecasts are computed from the days before the simulated ones
+    /// Directory with recorded data: trips-*.csv.gz and shifts-*.csv.gz. One of the directories
+    /// must also contain road-nodes.csv.gz, road-edges.csv.gz and speed-profile.csv. Repeat the
+    /// flag for more directories. Forecasts are computed from the days before the simulated ones
     #[arg(
         long,
         value_name = "DIR",
@@ -112,15 +112,15 @@ pub struct EvaluateArguments {
     /// Number of days to simulate in parallel [default: the number of CPU cores]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=256))]
     pub threads: Option<u16>,
-    /// City whose rules and time zone apply: a built-in city, or a folder with a city.toml
-    /// [default: the --data folder with a city.toml, otherwise sf]
+    /// City whose rules and time zone apply: a built-in city, or a directory with a city.toml
+    /// [default: the --data directory with a city.toml, otherwise sf]
     #[arg(long, value_name = "CITY")]
     pub city: Option<String>,
     /// Write the results as JSON, separately for each day and sample
     #[arg(long, value_name = "FILE")]
     pub json: Option<PathBuf>,
     /// Insert the result tables into this Markdown page, between its markers, and write the plots
-    /// to a folder next to it
+    /// to a directory next to it
     #[arg(long, value_name = "FILE")]
     pub into: Option<PathBuf>,
     /// Arguments for experiments.

@@ -16,7 +16,7 @@ Example:
   hexcab city build --city berlin --data berlin --out berlin/profile
   hexcab city --city berlin --data berlin --from 2024-05-31T17:00
 
-docs/cities.md explains each step.";
+docs/operate/cities.md explains each step.";
 
 /// Arguments of `hexcab city import`.
 #[derive(Debug, Args)]
@@ -57,7 +57,7 @@ pub struct ImportArguments {
     /// Display name of the city [default: from its id]
     #[arg(long, value_name = "NAME")]
     pub name: Option<String>,
-    /// Folder for the result; it is created if it does not exist. An existing city.toml is not
+    /// Directory for the result; it is created if it does not exist. An existing city.toml is not
     /// changed
     #[arg(long, value_name = "DIR")]
     pub out: PathBuf,

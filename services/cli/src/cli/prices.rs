@@ -16,7 +16,7 @@ fn length(text: &str) -> Result<f64, String> {
 /// Arguments of `hexcab city prices`.
 #[derive(Debug, Args)]
 pub struct PricesArguments {
-    /// City: a built-in city, a folder with a city.toml, or a file with the rules of a city
+    /// City: a built-in city, a directory with a city.toml, or a file with the rules of a city
     #[arg(value_name = "CITY", default_value = "sf")]
     pub city: String,
     /// Print what a ride costs that begins at this time, such as "2027-01-01 23:00" [default: print

@@ -19,7 +19,7 @@ Examples:
   sudo hexcab setup --domain taxi.example.com
 
 The first asks its questions, the second is a trial for a script, and the third changes only the domain.
-docs/server.md explains each step.";
+docs/operate/server.md explains each step.";
 
 const EXTRACT: &str = "With an extract as --town";
 const RECEIPTS: &str = "On receipts";
@@ -27,7 +27,7 @@ const RECEIPTS: &str = "On receipts";
 /// Arguments of `hexcab setup`.
 #[derive(Debug, Clone, Default, PartialEq, Args)]
 pub struct SetupArguments {
-    /// The town: an OpenStreetMap extract (.osm.pbf), a folder of `hexcab city import`, or sf to
+    /// The town: an OpenStreetMap extract (.osm.pbf), a directory of `hexcab city import`, or sf to
     /// try San Francisco
     #[arg(long, value_name = "TOWN")]
     pub town: Option<PathBuf>,

@@ -34,11 +34,11 @@ pub struct UpArguments {
     /// Which broker and position store to run [default: embedded]
     #[arg(long = "stack", value_name = "STACK", value_enum, env = "HEXCAB_STACK")]
     pub stores: Option<Stores>,
-    /// Keep all data, logs, keys and city.json in this folder [default: a temporary folder, deleted
-    /// at the end]
+    /// Keep all data, logs, keys and city.json in this directory [default: a temporary directory,
+    /// deleted at the end]
     #[arg(long, value_name = "DIR")]
     pub dir: Option<PathBuf>,
-    /// City: a built-in city, or a folder with a city.toml [default: the city of --dir, or sf]
+    /// City: a built-in city, or a directory with a city.toml [default: the city of --dir, or sf]
     #[arg(long, value_name = "CITY")]
     pub city: Option<String>,
     /// Speed of the city's clock, in city seconds per real second [default: 1; in `hexcab city`:
@@ -49,7 +49,7 @@ pub struct UpArguments {
     /// 3339 time [default: now]
     #[arg(long, value_name = "TIME")]
     pub from: Option<String>,
-    /// Folder with recorded rides and shifts and the street graph of the city
+    /// Directory with recorded rides and shifts and the street graph of the city
     #[arg(long, value_name = "DIR", env = "HEXCAB_DATA")]
     pub data: Option<PathBuf>,
     /// Forecast of ride requests for repositioning, from `hexcab city forecast` [default: the

@@ -179,7 +179,7 @@ fn checked(
         ensure!(
             city.trip.cash || city.trip.terminal,
             "nobody could pay for a ride: set cash = true under [trip] in the city.toml of {name}, \
-             or connect a payment processor (docs/processor.md)"
+             or connect a payment processor (docs/operate/stripe.md)"
         );
     }
     let from = arguments

@@ -1,5 +1,5 @@
 //! `hexcab usage`: measures how much processor time, memory, disk and network a running city needs.
-//! docs/machine-sizes.md has results.
+//! docs/operate/sizing.md has results.
 
 mod traffic;
 

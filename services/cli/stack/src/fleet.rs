@@ -28,19 +28,19 @@ pub fn notices(settings: &[ServiceSetting]) -> Vec<String> {
     [
         (
             has_sms_provider(settings),
-            "sign-in codes reach no phone, because identity.sender is not set; `hexcab codes` prints them (docs/sign-in.md)",
+            "sign-in codes reach no phone, because identity.sender is not set; `hexcab codes` prints them (docs/operate/sign-in.md)",
         ),
         (
             sends(settings, Service::Notification, "SMS"),
-            "riders and drivers get no text messages, because notification.sms is not set (docs/notifications.md)",
+            "riders and drivers get no text messages, because notification.sms is not set (docs/operate/messaging.md)",
         ),
         (
             has_processor(settings),
-            "riders pay in the car only, because payment.processor.url is not set (docs/processor.md)",
+            "riders pay in the car only, because payment.processor.url is not set (docs/operate/stripe.md)",
         ),
         (
             ["OWNER__EMAIL", "OWNER__PHONE"].iter().any(|name| value(settings, Service::Notification, name).is_some()),
-            "only the console shows when this server needs help, because notification.owner is not set (docs/server.md)",
+            "only the console shows when this server needs help, because notification.owner is not set (docs/operate/server.md)",
         ),
     ]
     .into_iter()

@@ -2,8 +2,11 @@
 //!
 //! The requests with curl are compared with the API by the gateway's test `documentation`.
 
+mod commands;
+mod contents;
 mod names;
 mod programs;
+mod settings;
 
 use std::collections::BTreeSet;
 

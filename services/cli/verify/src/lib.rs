@@ -1,4 +1,4 @@
-//! Checks the invariants of a city (see `docs/guards.md`), its ledger and its events against the
+//! Checks the invariants of a city (see `docs/internals/guards.md`), its ledger and its events against the
 //! rows of the live databases, and its traces against the rides.
 //!
 //! - [`rows`]: checks that need one SQL statement on one database.

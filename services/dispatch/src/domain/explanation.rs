@@ -115,10 +115,7 @@ fn outcome(made: &Decision) -> String {
 }
 
 fn saved(made: &Decision) -> String {
-    format!(
-        "the exchange saved {} s in all",
-        made.reasons.saved_ms / 1_000
-    )
+    format!("the swap saved {} s in all", made.reasons.saved_ms / 1_000)
 }
 
 fn describe_rival(rival: &Rival, made: &Decision) -> String {

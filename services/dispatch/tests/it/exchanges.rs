@@ -58,7 +58,7 @@ async fn a_closer_driver_takes_over_a_trip_with_an_explanation() {
     assert!(explanation.starts_with(&from), "{explanation}");
     // The saving is calculated from unrounded seconds, so it may differ by one.
     let saved_s = leg.held_eta_s - leg.pickup_eta_s;
-    let about = |s: i32| explanation.contains(&format!("the exchange saved {s} s in all"));
+    let about = |s: i32| explanation.contains(&format!("the swap saved {s} s in all"));
     assert!((saved_s - 1..=saved_s + 1).any(about), "{explanation}");
 }
 

@@ -232,7 +232,7 @@ fn http_status(code: Code) -> (StatusCode, &'static str) {
     }
 }
 
-/// An error, as RFC 9457 defines it. `reason` is for programs.
+/// An error, as RFC 9457 defines it. `reason` is for API clients.
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Problem")]
 pub struct Body<'a> {
@@ -247,7 +247,7 @@ pub struct Body<'a> {
     /// What is wrong, for people.
     #[schemars(example = &"pickup.lat: is required")]
     detail: &'a str,
-    /// The code of the error, for programs.
+    /// The code of the error, for API clients.
     reason: &'a str,
     /// The id of the request's trace, for the support.
     #[serde(skip_serializing_if = "Option::is_none")]

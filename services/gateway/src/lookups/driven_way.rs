@@ -20,7 +20,7 @@ use crate::{
 /// seconds.
 const EARLY_S: i64 = 30;
 
-/// A part of the way.
+/// A part of the route.
 #[derive(Debug, PartialEq, Serialize, JsonSchema)]
 pub struct Leg {
     /// Whether the rider was in the car.
@@ -32,7 +32,7 @@ pub struct Leg {
     /// Its length in metres.
     #[schemars(example = 3_250.0)]
     pub distance_m: f64,
-    /// The way, longitude first.
+    /// The route, longitude first.
     #[schemars(example = [[-122.42, 37.77], [-122.41, 37.78]])]
     pub line: Vec<[f64; 2]>,
 }

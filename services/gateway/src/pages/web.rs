@@ -2,6 +2,7 @@
 //! folder.
 //!
 //! `./dev web` builds them. Each text file has compressed copies with the endings `.br` and `.gz`.
+//! A compressed file without its original, as in the manual, is a file of its own.
 
 use std::{collections::HashMap, path::Path};
 
@@ -47,7 +48,12 @@ impl WebApps {
             Some(folder) => read(folder, "", &mut contents)
                 .with_context(|| format!("web.dir {}", folder.display()))?,
         }
-        let is_copy = |path: &str| ENCODINGS.iter().any(|(_, ending)| path.ends_with(ending));
+        let is_copy = |path: &str| {
+            ENCODINGS
+                .iter()
+                .filter_map(|(_, ending)| path.strip_suffix(ending))
+                .any(|original| contents.contains_key(original))
+        };
         let originals = contents.iter().filter(|(path, _)| !is_copy(path));
         let files = originals.map(|(path, content)| {
             let copy = |(name, ending): (&'static str, &str)| {

@@ -1,9 +1,11 @@
 //! Serves the web apps and the map of the city. These are no routes of the API: they have no access
 //! check, because the files are the same for everybody, and the apps get all data from the API.
 //!
+//! - `manual`: the manual at `/manual/`
 //! - [`start_page`]: the page at `/`
 //! - `visit`: what a page needs to know before somebody signs in
 
+mod manual;
 pub mod start_page;
 mod visit;
 
@@ -37,6 +39,7 @@ use tokio::{
 use crate::{
     api::{encoding, problem::Problem},
     gateway::Gateway,
+    pages::web::WebFile,
     rest::Shared,
 };
 
@@ -75,7 +78,8 @@ pub fn router() -> Router<Arc<Gateway>> {
             .route(&format!("/{name}/"), get(start))
             .route(&format!("/{name}/{{*path}}"), get(file))
     });
-    apps.route("/visit.json", get(visit::visit))
+    apps.merge(manual::router())
+        .route("/visit.json", get(visit::visit))
         // Browsers ask for it on every page without an icon of its own, such as a receipt.
         .route("/favicon.ico", get(icon))
         .route("/map.pmtiles", get(map))
@@ -108,15 +112,11 @@ fn app(State(gateway): &Shared, name: &str, path: &str, headers: &HeaderMap) -> 
             StatusCode::NOT_FOUND.into_response()
         };
     };
-    let is_known = |known: &HeaderValue| {
-        let mut known = known.to_str().unwrap_or_default().split(',');
-        known.any(|known| known.trim().trim_start_matches("W/") == file.etag)
-    };
     let compressed = file
         .compressed
         .iter()
         .find(|(name, _)| encoding::accepts(headers, name));
-    let mut response = if headers.get(IF_NONE_MATCH).is_some_and(is_known) {
+    let mut response = if is_cached(file, headers) {
         StatusCode::NOT_MODIFIED.into_response()
     } else if let Some((name, content)) = compressed {
         ([(CONTENT_ENCODING, *name)], content.clone()).into_response()
@@ -136,6 +136,15 @@ fn app(State(gateway): &Shared, name: &str, path: &str, headers: &HeaderMap) -> 
     }
     let server = visit::sign_in_server(gateway);
     allow_calls_to(server.as_deref(), secured(&path, response))
+}
+
+/// Whether the browser already has this version of the file.
+fn is_cached(file: &WebFile, headers: &HeaderMap) -> bool {
+    let etags = headers.get(IF_NONE_MATCH).and_then(|it| it.to_str().ok());
+    etags
+        .unwrap_or_default()
+        .split(',')
+        .any(|etag| etag.trim().trim_start_matches("W/") == file.etag)
 }
 
 /// Lets the apps of a test city call its sign-in server.

@@ -18,6 +18,6 @@ pub const INTERVAL: Duration = Duration::from_secs(4);
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum HeartbeatMessage {
     /// The connection is alive. Only an app that asks for the subprotocol `hexcab.heartbeat` gets
-    /// this message, and then gets a message at once and at least every 5 seconds.
+    /// this message, and then gets a message immediately and at least every 5 seconds.
     Heartbeat,
 }

@@ -21,7 +21,8 @@ pub struct OrderFormView {
     /// The id of the only city in which it pays for rides.
     #[schemars(example = &"sf")]
     pub city: String,
-    /// The cost centres that this orderer may use. An order need not name the only one.
+    /// The cost centres that this member, desk or voucher may use. An order need not name the only
+    /// one.
     pub cost_centres: Vec<OrderFormCostCentre>,
     /// What the customer needs to know about each ride.
     pub fields: Vec<OrderFormField>,
@@ -49,7 +50,7 @@ pub struct OrderFormField {
     /// The label, for `billing.fields`.
     #[schemars(example = &"Order number")]
     pub label: String,
-    /// Whether an order without it is refused.
+    /// Whether an order without it is rejected.
     pub is_required: bool,
     /// A regular expression that the whole value must match.
     #[schemars(example = &"P-[0-9]{6}")]

@@ -104,7 +104,7 @@ pub struct OperatorDriverView {
     /// The operator who approved or suspended the driver last.
     #[schemars(with = "Option<Uuid>")]
     pub decided_by: Option<String>,
-    /// The partner fleet for which they drive; null for the house.
+    /// The partner fleet for which they drive; null for the host fleet.
     #[schemars(example = &"acme")]
     pub fleet: Option<String>,
 }

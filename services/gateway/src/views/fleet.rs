@@ -37,9 +37,9 @@ pub struct FleetView {
     /// The phone number of its office.
     #[schemars(example = &"+14155550123")]
     pub phone: Option<String>,
-    /// The address for invoices. Only the house and the fleet itself see it.
+    /// The address for invoices. Only the host fleet and the fleet itself see it.
     pub address: Option<String>,
-    /// The tax id for invoices. Only the house and the fleet itself see it.
+    /// The tax id for invoices. Only the host fleet and the fleet itself see it.
     pub tax_id: Option<String>,
     /// Whether it accepts every ride that another fleet offers for at most `max_commission_bp`.
     pub accepts_rides: bool,
@@ -81,7 +81,7 @@ pub struct HandoverView {
     /// The id of the offer.
     #[schemars(with = "Uuid")]
     pub id: String,
-    /// The fleet that offers the ride; `house` for the house.
+    /// The fleet that offers the ride; `house` for the host fleet.
     #[schemars(example = &"acme")]
     pub from: String,
     /// The fleet that got the offer or has accepted it; `house`, or `all` while any fleet can
@@ -125,7 +125,7 @@ pub struct HandedRideView {
     /// The places, stops and counts.
     #[serde(flatten)]
     pub order: OrderView,
-    /// The pickup time of a trip booked ahead.
+    /// The pickup time of a pre-booking.
     pub pickup_at: Option<Timestamp>,
     /// What the vehicle must offer, such as wheelchair.
     pub needs: Vec<String>,

@@ -89,8 +89,8 @@ pub struct OfferView {
     /// The places, stops and counts.
     #[serde(flatten)]
     pub order: OrderView,
-    /// Whether the taximeter or the driven way decides the price. `driver_pay` is then an estimate,
-    /// and for an open order the lowest pay.
+    /// Whether the taximeter or the distance driven decides the price. `driver_pay` is then an
+    /// estimate, and for an open order the lowest pay.
     pub is_estimate: bool,
     /// Estimated drive to the pickup, seconds.
     #[schemars(example = 180)]

@@ -104,7 +104,7 @@ pub struct ConfirmView {
     /// The address of the page on which the rider confirms it.
     #[schemars(example = &"https://hooks.stripe.com/3d_secure_2/hosted?payment_intent=pi_1")]
     pub url: String,
-    /// When it is too late, in the machine's time. The trip is then cancelled, or the tip refused.
+    /// When it is too late, in the machine's time. The trip is then cancelled, or the tip declined.
     pub expires_at: Option<Timestamp>,
 }
 

@@ -41,7 +41,7 @@ pub struct MessageView {
     #[schemars(example = &"Please call the office.")]
     pub text: Option<String>,
     /// The name of the partner fleet whose operator wrote an `OPERATOR_MESSAGE`. Show it as the
-    /// sender. It is missing if the office of the house wrote, and in other kinds.
+    /// sender. It is missing if the host fleet's office wrote, and in other kinds.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(example = &"Acme Taxi")]
     pub fleet_name: Option<String>,
@@ -157,7 +157,7 @@ pub struct WebhookView {
     pub created_at: Option<Timestamp>,
     /// When it ended; null while it works.
     pub ended_at: Option<Timestamp>,
-    /// Whether it ended because its URL answered `410 Gone`.
+    /// Whether it ended because its URL responded with `410 Gone`.
     pub gone: bool,
 }
 
@@ -216,7 +216,7 @@ pub struct DeliveryView {
     /// The number of attempts.
     #[schemars(example = 1)]
     pub attempts: i32,
-    /// The HTTP status of the last attempt; null if there was no answer.
+    /// The HTTP status of the last attempt; null if there was no response.
     #[schemars(example = 200)]
     pub status: Option<i32>,
     /// Why the last attempt failed; null if it did not.

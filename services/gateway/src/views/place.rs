@@ -71,7 +71,7 @@ pub fn destination(trip: &Trip) -> Option<PointView> {
     dropoff.map(Into::into)
 }
 
-/// A stop on the way.
+/// An intermediate stop.
 #[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
 pub struct StopView {
     /// Latitude in degrees.
@@ -169,7 +169,7 @@ pub struct PassengerView {
     #[schemars(example = &"Maria Gruber")]
     pub name: String,
     /// Their phone number, if the order has one. The rider sees it, and so do signed-in operators
-    /// of the house with `trips:write`. Drivers call with `POST /v1/trips/{id}/call`.
+    /// of the host fleet with `trips:write`. Drivers call with `POST /v1/trips/{id}/call`.
     #[schemars(example = &"+14155550101")]
     pub phone: Option<String>,
 }

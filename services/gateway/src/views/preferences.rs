@@ -24,13 +24,13 @@ pub struct QuietHours {
 /// How a user is notified.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct PreferencesView {
-    /// The language of text messages and e-mails; null for that of the city.
+    /// The language of SMS and e-mail; null for that of the city.
     #[schemars(example = &"de")]
     language: Option<String>,
     /// Whether devices get push notifications.
     #[schemars(example = true)]
     push: bool,
-    /// Whether text messages are sent when no device can be reached.
+    /// Whether SMS are sent when no device can be reached.
     #[schemars(example = true)]
     sms: bool,
     /// When devices stay silent; null if they never do.

@@ -36,7 +36,7 @@ pub struct QuoteView {
     pub luggage: i32,
     /// The price that the rider pays, or an estimate (`is_estimate`).
     pub price: Option<MoneyView>,
-    /// Whether the taximeter or the driven way decides the price at the end of the ride.
+    /// Whether the taximeter or the distance driven decides the price at the end of the ride.
     pub is_estimate: bool,
     /// The pickup time for which the price is valid. It is null for a pickup as soon as possible.
     pub pickup_at: Option<Timestamp>,
@@ -44,8 +44,8 @@ pub struct QuoteView {
     #[schemars(example = ["child_seat"])]
     pub needs: Vec<String>,
     /// Whether a vehicle that offers this is online near the pickup. If not, a request now would
-    /// probably find no driver. Null without needs, for a ride that is booked ahead, and while the
-    /// service that knows it is unavailable.
+    /// probably find no driver. Null without needs, for a pre-booked ride, and while the service
+    /// that knows it is unavailable.
     pub is_suitable_online: Option<bool>,
     /// The parts of the price.
     pub lines: Vec<LineView>,
@@ -68,7 +68,7 @@ pub struct QuoteView {
     pub token: String,
 }
 
-/// A stop on the way.
+/// An intermediate stop.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QuotedStop {

@@ -69,12 +69,12 @@ pub struct TripView {
     /// Whether the search for a driver begins only when the passenger is ready. `pickup_at` is then
     /// an estimate.
     pub waits_for_call: bool,
-    /// Whether an exchange between drivers or an operator has given the trip another car.
+    /// Whether a swap or an operator has given the trip another car.
     pub car_changed: bool,
     /// What the driver earns. Only a driver's lists of booked rides have it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub driver_earns: Option<MoneyView>,
-    /// The time of a pickup that was booked ahead, or null for a pickup as soon as possible.
+    /// The time of a pre-booked pickup, or null for a pickup as soon as possible.
     pub pickup_at: Option<Timestamp>,
     /// How the rider pays.
     #[schemars(with = "EnumName<PaymentMethod>")]
@@ -101,7 +101,7 @@ pub struct TripView {
     /// What the vehicle must offer, such as wheelchair. The city's `needs` have the names.
     #[schemars(example = [&"wheelchair"])]
     pub needs: Vec<String>,
-    /// The driver who promised to drive a trip that is booked ahead.
+    /// The driver who accepted the pre-booking.
     pub promise: Option<PromiseView>,
     /// The id of the series, if the trip was booked together with others.
     #[schemars(with = "Option<Uuid>")]
@@ -112,8 +112,8 @@ pub struct TripView {
     /// The driver's position. Only `GET /v1/trips/{id}` sets it, and only for the rider.
     pub driver_position: Option<DriverPositionView>,
     /// The driver's first name and vehicle. `GET /v1/trips/{id}` and the rider's WebSocket set it,
-    /// from the acceptance to the end of the ride; for a trip that is booked ahead, from the
-    /// driver's promise. It is null for drivers without an account.
+    /// from the acceptance to the end of the ride; for a pre-booking, from the moment a driver
+    /// accepts it. It is null for drivers without an account.
     pub driver_profile: Option<DriverProfileView>,
     /// The id of the card that the rider chose for the trip. Without one, their default card pays.
     /// Only the rider sees it.
@@ -160,11 +160,11 @@ pub struct TripView {
 pub struct MeterView {
     /// The highest amount that the driver can enter. An operator can enter more.
     pub limit: Option<MoneyView>,
-    /// Whether the price is that of the driven way, because the car has no taximeter.
+    /// Whether the price is that of the distance driven, because the car has no taximeter.
     pub is_by_way: bool,
 }
 
-/// A driver's promise to drive a trip that is booked ahead.
+/// A driver's acceptance of a pre-booking.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct PromiseView {
     /// The driver.
@@ -172,7 +172,7 @@ pub struct PromiseView {
     pub driver: String,
     /// Whether the driver has confirmed it after the reminder.
     pub confirmed: bool,
-    /// A promise that is not confirmed by then ends; null once it is confirmed.
+    /// The driver loses the pre-booking unless they confirm it by then; null once it is confirmed.
     pub confirm_until: Option<Timestamp>,
 }
 

@@ -86,7 +86,7 @@ pub struct MissedRideView {
     /// Why: FARTHER (the other driver could be there sooner), OTHER_RIDE (this driver was chosen
     /// for another ride), SHORTER_IN_TOTAL (all riders together waited less), QUEUE (the other
     /// driver was first in a queue), KEPT (the vehicle is kept for riders who need it) or NOT_TAKEN
-    /// (this driver had refused the ride).
+    /// (this driver had declined the ride).
     #[schemars(with = "EnumName<MissedReason>")]
     pub reason: &'static str,
     /// The reason as a sentence.

@@ -33,8 +33,8 @@ pub struct QuoteRequest {
     pub product: Option<Label>,
     /// Where the ride begins.
     pub pickup: PointView,
-    /// Where the ride ends. Without it, the order is open: the taximeter or the driven way decides
-    /// the price.
+    /// Where the ride ends. Without it, the order is open: the taximeter or the distance driven
+    /// decides the price.
     #[serde(default)]
     #[schemars(example = json!({"lat": 37.7955, "lon": -122.3937}))]
     pub dropoff: Option<PointView>,
@@ -53,8 +53,8 @@ pub struct QuoteRequest {
     #[serde(default)]
     #[schemars(example = ["child_seat"])]
     pub needs: Vec<Label>,
-    /// When a ride that is booked ahead begins. The price is valid for this time only. Without it,
-    /// the pickup is as soon as possible.
+    /// When a pre-booked ride begins. The price is valid for this time only. Without it, the pickup
+    /// is as soon as possible.
     #[serde(default)]
     pub pickup_at: Option<Timestamp>,
     /// The customer who pays by invoice, at its own prices. Without it, the rider pays.

@@ -50,7 +50,7 @@ pub struct SosView {
     /// The id of the alert.
     #[schemars(with = "Uuid")]
     id: String,
-    /// Whether it is stored. If not, repeat the request after some seconds.
+    /// Whether it is stored. If not, retry after some seconds.
     pub stored: bool,
 }
 

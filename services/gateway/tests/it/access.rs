@@ -244,7 +244,7 @@ fn only_some_roles_move_money_see_everything_about_a_person_or_manage_others() {
 
 #[test]
 fn access_md_lists_the_scopes_of_each_role() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/access.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/operate/access.md");
     let page = std::fs::read_to_string(page).unwrap();
     for role in OperatorRole::ALL {
         let scopes = Scopes::of_role(role);
@@ -259,7 +259,10 @@ fn access_md_lists_the_scopes_of_each_role() {
             scopes.join(", ")
         };
         let row = format!("| `{}` | {listed} |", role.as_str());
-        assert!(page.contains(&row), "docs/access.md needs this row: {row}");
+        assert!(
+            page.contains(&row),
+            "docs/operate/access.md needs this row: {row}"
+        );
     }
 }
 

@@ -395,7 +395,7 @@ async fn the_gateway_serves_the_reference_and_a_page_that_loads_nothing_from_els
     assert!(!html.contains("://"), "the page names another host");
 }
 
-/// The table in docs/rest.md is between these lines.
+/// The table in docs/reference/routes.md is between these lines.
 const BEGIN: &str =
     "<!-- written by the tests of services/gateway from the declarations of the routes -->\n";
 const END: &str = "<!-- end of the table -->\n";
@@ -427,7 +427,7 @@ fn table() -> String {
 /// If the table is out of date, this replaces it and fails.
 #[test]
 fn rest_md_lists_all_routes() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/rest.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/routes.md");
     let text = std::fs::read_to_string(&page).unwrap();
     let (before, rest) = text.split_once(BEGIN).unwrap();
     let (_, after) = rest.split_once(END).unwrap();
@@ -435,7 +435,7 @@ fn rest_md_lists_all_routes() {
     if text != expected {
         std::fs::write(&page, expected).unwrap();
         panic!(
-            "docs/rest.md showed other routes than services/gateway declares. This test has replaced the table: commit the page."
+            "docs/reference/routes.md showed other routes than services/gateway declares. This test has replaced the table: commit the page."
         );
     }
 }

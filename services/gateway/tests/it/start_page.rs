@@ -23,6 +23,8 @@ async fn browsers_get_a_start_page_and_programs_an_error() {
         "\"/console/\"",
         "\"/ride/\"",
         "\"/drive/\"",
+        "\"/console/engineering\"",
+        "\"/manual/\"",
         "San Francisco",
     ] {
         assert!(page.contains(part), "{part}");

@@ -6,7 +6,7 @@
 //! - `pgbench` writes the same rows in the same run: each sign-in by itself, without limits and
 //!   without a service.
 //! - `gateway` sends the same request with a cookie, with a token, and without both.
-//! - `report` has the medians, and writes docs/benchmarks.md.
+//! - `report` has the medians, and writes docs/reference/benchmarks.md.
 //!
 //! The benchmark fails only if something does not work. A low ratio is a valid result.
 

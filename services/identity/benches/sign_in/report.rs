@@ -58,7 +58,7 @@ pub async fn table(stack: &Stack, rounds: &[Figures]) -> anyhow::Result<String> 
     };
     Ok(format!(
         "{CLIENTS} people at the same time, {CONNECTIONS} connections of pgbench, medians of {} rounds, {machine}.\n\n\
-         | processor time of a sign-in | Postgres | ratio | service and clients | sign-ins/s | p50 | p99 |\n|---|---:|---:|---:|---:|---:|---:|\n\
+         | CPU time of a sign-in | Postgres | ratio | service and clients | sign-ins/s | p50 | p99 |\n|---|---:|---:|---:|---:|---:|---:|\n\
          {}{}\n| a call through the gateway | p50 | p99 |\n|---|---:|---:|\n{}{}{}",
         rounds.len(),
         row(
@@ -73,6 +73,6 @@ pub async fn table(stack: &Stack, rounds: &[Figures]) -> anyhow::Result<String> 
         ),
         call("with a browser's cookie", |calls| &calls.with_cookie),
         call("with an access token", |calls| &calls.with_token),
-        call("refused without both", |calls| &calls.without_both),
+        call("rejected without both", |calls| &calls.without_both),
     ))
 }

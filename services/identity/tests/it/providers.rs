@@ -100,9 +100,9 @@ async fn is_unanswered(config: &SenderConfig, mail: &MailConfig) {
     eventually(sending).await;
 }
 
-/// The settings in the example of docs/sign-in.md that calls this host.
+/// The settings in the example of docs/operate/messaging.md that calls this host.
 fn documented(host: &str) -> Vec<(String, String)> {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/sign-in.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/operate/messaging.md");
     let page = std::fs::read_to_string(page).unwrap();
     let example = page.split("```").find(|part| part.contains(host)).unwrap();
     example

@@ -228,7 +228,10 @@ async fn the_query_in_the_upgrade_notes_finds_accounts_with_the_id_of_another_ri
     for sql in [before, MIGRATE_AGAIN, derived] {
         sqlx::raw_sql(sql).execute(pg.pool()).await.unwrap();
     }
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/upgrades.md");
+    let path = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../docs/operate/release-notes.md"
+    );
     let page = std::fs::read_to_string(path).unwrap();
     let start = page.find("SELECT a.account_id, a.phone").unwrap();
     let (query, _) = page[start..].split_once(';').unwrap();

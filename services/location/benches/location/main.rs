@@ -14,7 +14,7 @@
 //!   `inprocess`: the index alone
 //! - `outage`: an outage of the store; `churn`: whether reads of the store skip tombstones
 //! - `replicas`: two replicas that share ten cities through the store
-//! - `report`: the tables for docs/benchmarks.md
+//! - `report`: the tables for docs/reference/benchmarks.md
 //!
 //! A ratio below its target is printed but is not an error.
 
@@ -58,7 +58,7 @@ pub struct Options {
     /// Numbers of drivers to measure, separated by commas
     #[arg(long, value_name = "N,N", value_delimiter = ',', default_values_t = [10_000, 100_000, 1_000_000])]
     pub sizes: Vec<usize>,
-    /// Write the tables to docs/benchmarks.md
+    /// Write the tables to docs/reference/benchmarks.md
     #[arg(long)]
     pub write: bool,
     /// The layout of the store for --replicas

@@ -1,4 +1,4 @@
-//! Creates the tables of docs/benchmarks.md: medians of all rounds, and ratios with their targets.
+//! Creates the tables of docs/reference/benchmarks.md: medians of all rounds, and ratios with their targets.
 
 use std::{fmt::Write as _, path::Path};
 
@@ -10,7 +10,10 @@ use super::{
     process::{load_average, machine},
 };
 
-const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/benchmarks.md");
+const PAGE: &str = concat!(
+    env!("CARGO_MANIFEST_DIR"),
+    "/../../docs/reference/benchmarks.md"
+);
 const BEGIN: &str = "<!-- ./dev bench location -->";
 const END: &str = "<!-- end of ./dev bench location -->";
 /// The fleet sizes that have targets.
@@ -45,7 +48,7 @@ const RATIOS: [(&str, Of, [f64; 3]); 6] = [
     (
         "pings / Redis GEOADD",
         |round| Some(round.pings / round.redis?.0),
-        [2.0, 5.0, 8.0],
+        [4.0, 7.0, 12.0],
     ),
     (
         "pings / decode-only stream",
@@ -65,7 +68,7 @@ const RATIOS: [(&str, Of, [f64; 3]); 6] = [
     (
         "FindNearby / Redis GEOSEARCH",
         |round| Some(round.nearby / round.redis?.1),
-        [1.0, 1.0, 1.0],
+        [4.0, 80.0, 1000.0],
     ),
     (
         "FindNearby / Tile38 NEARBY",
@@ -140,15 +143,12 @@ impl Report {
                     .position(|target_size| *target_size == size)
                     .map(|at| targets[at]);
                 let verdict = target.map_or(String::new(), |target| {
-                    format!(
-                        " (≥ {target}{})",
-                        if ratio < target { ", **missed**" } else { "" }
-                    )
+                    format!(" (≥ {target}{})", missed_if(ratio < target))
                 });
                 Some(format!("{ratio:.2}{verdict}"))
             });
         }
-        self.row(&mut table, "memory, bytes a driver over the base", |size| {
+        self.row(&mut table, "memory per driver, bytes", |size| {
             Some(format!(
                 "{:.0}",
                 self.median(size, |round| Some(round.bytes_each))?
@@ -165,8 +165,9 @@ impl Report {
         ) {
             let _ = writeln!(
                 table,
-                "\nA ping at 1,000,000 drivers costs {:.2} times what it costs at 10,000 (≤ 2).",
-                small / large
+                "\nA ping at 1,000,000 drivers costs {:.2} times what it costs at 10,000 (≤ 2{}).",
+                small / large,
+                missed_if(small / large > 2.0)
             );
         }
         let latencies = |of: fn(&Figures) -> Option<Latency>| {
@@ -178,7 +179,7 @@ impl Report {
             let p99 = quantile(|latency| latency.p99_us)?;
             Some((p50, p99, quantile(|latency| latency.p999_us)?))
         };
-        let said = |(p50, p99, p999): (f64, f64, f64), target| {
+        let said = |(p50, p99, p999): (f64, f64, f64), target: &str| {
             format!("p50 {p50:.2} ms, p99 {p99:.2} ms{target}, p99.9 {p999:.2} ms")
         };
         if let (Some(query), Some(empty)) = (
@@ -187,9 +188,9 @@ impl Report {
         ) {
             let _ = writeln!(
                 table,
-                "\nA query at 100,000 drivers under 50,000 pings a second: {}; an empty call to the bare server, which \
-                 does as much as decode the same pings: {}. Ratio of the p99: {:.2}.",
-                said(query, " (≤ 1 ms)"),
+                "\nA query at 100,000 drivers during 50,000 pings per second: {}. An empty call to a bare server that \
+                 only decodes the same pings: {}. Ratio of the p99: {:.2}.",
+                said(query, &format!(" (≤ 1 ms{})", missed_if(query.1 > 1.0))),
                 said(empty, ""),
                 query.1 / empty.1
             );
@@ -201,13 +202,12 @@ impl Report {
         let _ = writeln!(table, "|---|{}", "---:|".repeat(self.sizes.len()));
     }
 
+    /// Leaves out a row without values: that of a peer that is not installed.
     fn row(&self, table: &mut String, name: &str, cell: impl Fn(usize) -> Option<String>) {
-        let cells: Vec<String> = self
-            .sizes
-            .iter()
-            .map(|size| cell(*size).unwrap_or("not installed".to_owned()))
-            .collect();
-        let _ = writeln!(table, "| {name} | {} |", cells.join(" | "));
+        let cells: Option<Vec<String>> = self.sizes.iter().map(|size| cell(*size)).collect();
+        if let Some(cells) = cells {
+            let _ = writeln!(table, "| {name} | {} |", cells.join(" | "));
+        }
     }
 
     pub fn write(&self, table: &str) -> anyhow::Result<()> {
@@ -224,10 +224,16 @@ impl Report {
     }
 }
 
+fn missed_if(is_missed: bool) -> &'static str {
+    if is_missed { ", **missed**" } else { "" }
+}
+
 fn rate(value: f64) -> String {
     if value >= 1e6 {
         format!("{:.2}M", value / 1e6)
-    } else {
+    } else if value >= 1e3 {
         format!("{:.1}k", value / 1e3)
+    } else {
+        format!("{value:.0}")
     }
 }

@@ -22,7 +22,7 @@
 //! The index does not write to disk. [`crate::store`] calls [`FleetIndex::take_changes`] to save
 //! what has changed.
 //!
-//! The index is finished. Its speed is a headline figure in docs/benchmarks.md. Change it only to
+//! The index is finished. Its speed is a headline figure in docs/reference/benchmarks.md. Change it only to
 //! correct a fault, and run `./dev bench location` before and after.
 
 mod area;

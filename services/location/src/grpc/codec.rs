@@ -1,7 +1,7 @@
 //! Codecs that let the busiest methods read and write their bytes directly. The format is that of
 //! the proto files.
 //!
-//! This code is finished. Its speed is a headline figure in docs/benchmarks.md. Change it only to
+//! This code is finished. Its speed is a headline figure in docs/reference/benchmarks.md. Change it only to
 //! correct a fault, and run `./dev bench location` before and after.
 
 use std::marker::PhantomData;

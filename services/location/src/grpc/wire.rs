@@ -2,7 +2,7 @@
 //! place, and nearby drivers are written directly. The reader accepts exactly the messages that
 //! prost accepts, including unknown fields.
 //!
-//! This code is finished. Its speed is a headline figure in docs/benchmarks.md. Change it only to
+//! This code is finished. Its speed is a headline figure in docs/reference/benchmarks.md. Change it only to
 //! correct a fault, and run `./dev bench location` before and after.
 
 use super::parse;

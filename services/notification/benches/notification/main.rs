@@ -8,7 +8,7 @@
 //!   measures when they arrive.
 //! - `sessions`: 10,000 phones open a session with a real gateway, and each gets a message.
 //! - `stack` starts all parts; `rides` creates events; `report` has the medians, and writes
-//!   docs/benchmarks.md.
+//!   docs/reference/benchmarks.md.
 //!
 //! The benchmark fails only if something does not work. A low number is a valid result.
 

@@ -51,7 +51,7 @@ pub async fn table(stack: &Stack, rounds: &[Figures], memory: &Memory) -> anyhow
     let session = |memory_mb: f64| (memory_mb - memory.idle) * 1e3 / SESSIONS as f64;
     Ok(format!(
         "{CONNECTIONS} connections of pgbench, medians of {} rounds, {machine}.\n\n\
-         | processor time of an event | Postgres | ratio | service, broker and publisher | events/s |\n|---|---:|---:|---:|---:|\n\
+         | CPU time of an event | Postgres | ratio | service, broker and publisher | events/s |\n|---|---:|---:|---:|---:|\n\
          {}{}\n\
          | an offer reaches the push service after | p50 | p99 | longest |\n|---|---:|---:|---:|\n\
          | while {:.0} events per second are recorded | {:.0} ms | {:.0} ms | {:.0} ms |\n\n\

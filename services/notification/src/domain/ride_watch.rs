@@ -1,7 +1,7 @@
 //! Decides whether a ride is reported to the operators: because its car stands still for long, or
 //! because it becomes much longer than the way to its destination.
 //!
-//! docs/safety.md has the rate of alerts on recorded rides, which `tests/it/recorded_rides.rs`
+//! docs/fleet/safety.md has the rate of alerts on recorded rides, which `tests/it/recorded_rides.rs`
 //! measures with this code.
 
 use chrono::TimeDelta;

@@ -1,6 +1,6 @@
 //! Measures how often recorded rides would have been reported to the operators. Nobody was in
 //! danger in them, as far as known, so these are false alerts, except that some of the drivers
-//! really waited for long or drove to several places. docs/safety.md has the result.
+//! really waited for long or drove to several places. docs/fleet/safety.md has the result.
 //!
 //! It needs the data folder (`HEXCAB_DATA`, or `shared/data/sf` beside the checkout) and is skipped
 //! without it.

@@ -39,7 +39,7 @@ pub async fn table(stack: &Stack, rounds: &[Figures]) -> anyhow::Result<String> 
     };
     Ok(format!(
         "{CONNECTIONS} connections of pgbench, medians of {} rounds, {machine}.\n\n\
-         | processor time of a ride | Postgres | ratio | service, processor, broker and publisher | rides/s |\n|---|---:|---:|---:|---:|\n\
+         | CPU time of a ride | Postgres | ratio | service, processor, broker and publisher | rides/s |\n|---|---:|---:|---:|---:|\n\
          {}{}\n\
          | worked off after an outage | per second |\n|---|---:|\n\
          | events of trips | {:.0} |\n\

@@ -33,7 +33,7 @@
 //! processor owes us the captured money. A rider with a negative balance has a debt. A driver with
 //! a negative balance owes commission for cash rides.
 //!
-//! tests/it/rides.rs shows the transfers of a ride. `docs/money.md` lists the transfers of each
+//! tests/it/rides.rs shows the transfers of a ride. `docs/concepts/ledger.md` lists the transfers of each
 //! event.
 //!
 //! # In SQL

@@ -8,7 +8,7 @@
 //! - `stack` starts Postgres, the broker and the service, and `trips` creates the trips.
 //! - `capture` reads the service's statement from the log of Postgres.
 //! - `pgbench` runs (a) and (b), and `load` runs (c).
-//! - `report` computes the medians and writes docs/benchmarks.md.
+//! - `report` computes the medians and writes docs/reference/benchmarks.md.
 //!
 //! The benchmark fails only if something does not work. A low ratio is a valid result. Postgres is
 //! not tuned for it.

@@ -111,7 +111,7 @@ impl Report {
         )?;
         writeln!(
             table,
-            "\nProcessor time of a transition over gRPC: Postgres {:.0} µs, the service {:.0} µs (its relay included), \
+            "\nCPU time of a transition over gRPC: Postgres {:.0} µs, the service {:.0} µs (its relay included), \
              the callers and the broker {:.0} µs. The ratio is the median of the rounds' own ratios.",
             self.median(|round| round.service.cpu.postgres),
             self.median(|round| round.service.cpu.service),

@@ -7,7 +7,7 @@
 //! transaction, which first looks for the stored result and then reads the trip again.
 //!
 //! The path of a single statement is finished. Its speed is a headline figure in
-//! docs/benchmarks.md. Change it only to correct a fault, and run `./dev bench trip` before and
+//! docs/reference/benchmarks.md. Change it only to correct a fault, and run `./dev bench trip` before and
 //! after.
 
 use std::sync::Arc;

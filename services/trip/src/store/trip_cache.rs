@@ -5,7 +5,7 @@
 //! have ended are removed.
 //!
 //! The path of a single statement is finished. Its speed is a headline figure in
-//! docs/benchmarks.md. Change it only to correct a fault, and run `./dev bench trip` before and
+//! docs/reference/benchmarks.md. Change it only to correct a fault, and run `./dev bench trip` before and
 //! after.
 
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Who pays what when a trip ends without a ride. The table in docs/fees.md is written from these
+//! Who pays what when a trip ends without a ride. The table in docs/fleet/fees.md is written from these
 //! cases, so that the rules stand in one place: `domain/cancellation.rs`.
 
 use std::{fmt::Write as _, path::PathBuf};
@@ -170,7 +170,7 @@ fn only_the_rider_pays_for_a_failure_of_the_rider() {
 /// If the table is out of date, the test replaces it and fails.
 #[test]
 fn the_page_about_fees_has_the_rules_of_the_domain() {
-    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/fees.md");
+    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/fleet/fees.md");
     let text = std::fs::read_to_string(&path).unwrap();
     let (before, rest) = text.split_once(BEGIN).unwrap();
     let (_, after) = rest.split_once(END).unwrap();
@@ -178,7 +178,7 @@ fn the_page_about_fees_has_the_rules_of_the_domain() {
     if text != expected {
         std::fs::write(&path, expected).unwrap();
         panic!(
-            "The table in docs/fees.md showed other fees than the domain charges. This test has replaced it: commit the file."
+            "The table in docs/fleet/fees.md showed other fees than the domain charges. This test has replaced it: commit the file."
         );
     }
 }

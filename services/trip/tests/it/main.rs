@@ -18,7 +18,7 @@
 //! - `billing` tests trips that a customer pays by invoice.
 //! - `trip_limits` tests the limit of one rider's trips, and `used_quotes` the quotes of changes.
 //! - `trip_search` tests how operators find trips by words, ids and times, and their totals.
-//! - `fees` writes the table of fees in docs/fees.md. `evidence` tests what positions change of them.
+//! - `fees` writes the table of fees in docs/fleet/fees.md. `evidence` tests what positions change of them.
 //! - `unconfirmed` tests booked rides whose hold the rider has not confirmed.
 //! - `exchanges` tests exchanges in the domain and in the store.
 //! - `single_statement` tests commands in one round trip, and that an outdated cache decides

@@ -61,6 +61,7 @@ export const PAGES: readonly Page[] = [
   { path: '/city/company', title: t('Company', 'Unternehmen'), isForHouse: true, view: lazy(async () => (await import('./city/company')).CompanyPage) },
   { path: '/city/times', title: t('Driving times', 'Fahrzeiten'), isForHouse: true, view: lazy(async () => (await import('./city/times/page')).TimesPage) },
   { path: '/city/closures', title: t('Road closures', 'Straßensperrungen'), isForHouse: true, view: lazy(async () => (await import('./city/closures/page')).ClosuresPage) },
+  { path: '/engineering', title: t('Engineering', 'Technik'), isForHouse: true, view: lazy(async () => (await import('./engineering/page')).EngineeringPage) },
   { path: '/account', title: t('Your account', 'Ihr Konto'), view: lazy(async () => (await import('./sign-in/account')).AccountPage) },
 ];
 

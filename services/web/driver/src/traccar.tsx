@@ -1,6 +1,6 @@
 /**
  * Connects Traccar Client, an app that reports the position also while the screen is off. The app takes its settings from a link on the
- * same phone, or from a QR code on another screen (docs/drivers.md).
+ * same phone, or from a QR code on another screen (docs/fleet/drivers.md).
  */
 import { useEffect, useState } from 'preact/hooks';
 import { get, post, remove, type Schemas } from '../../shared/src/gateway/api';

@@ -1,4 +1,4 @@
-//! Tests of tariffs: the examples of `docs/tariffs.md`, properties over a whole year, and files
+//! Tests of tariffs: the examples of `docs/fleet/tariffs.md`, properties over a whole year, and files
 //! that are refused.
 
 use std::process::Command;
@@ -11,7 +11,7 @@ use super::*;
 use crate::fare::{Fare, Ride};
 
 const SF: &str = include_str!("../../../../../infra/cities/sf/city.toml");
-const PAGE: &str = include_str!("../../../../../docs/tariffs.md");
+const PAGE: &str = include_str!("../../../../../docs/fleet/tariffs.md");
 
 /// San Francisco with its airport and these rules. Rules for the first product are written below
 /// its fare.

@@ -15,9 +15,10 @@ pub struct TariffZone {
     /// The longitude of its centre, degrees.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lon: Option<f64>,
+    /// Its radius, in metres.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub radius_m: Option<u32>,
-    /// Latitude and longitude of the corners of a polygon, one after the other along its border.
+    /// The corners of a polygon along its border, latitude first: `[[37.78, -122.42], …]`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub corners: Vec<[f64; 2]>,
     /// How long drivers wait without a charge for riders who are picked up here, seconds. Without

@@ -6,7 +6,7 @@
 
 #[derive(Debug)]
 pub(super) struct AcceptedNames {
-    /// The names in docs/cities.md.
+    /// The names in docs/operate/cities.md.
     pub own: &'static [&'static str],
     pub published: &'static [&'static str],
 }

@@ -20,7 +20,7 @@ pub struct Reading {
 /// `pickup_time=tpep_pickup_datetime`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ColumnName {
-    /// The name in docs/cities.md.
+    /// The name in docs/operate/cities.md.
     pub ours: String,
     /// The name in the file.
     pub theirs: String,

@@ -1,4 +1,4 @@
-//! Reads rides from a CSV file. docs/cities.md lists the columns. The rows may be in any order. All
+//! Reads rides from a CSV file. docs/operate/cities.md lists the columns. The rows may be in any order. All
 //! rides are in memory, 56 bytes each.
 
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Reads shifts from a CSV file (docs/cities.md lists the columns), or estimates them from rides.
+//! Reads shifts from a CSV file (docs/operate/cities.md lists the columns), or estimates them from rides.
 
 use std::{collections::HashMap, path::Path};
 

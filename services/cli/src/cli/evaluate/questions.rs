@@ -39,15 +39,15 @@ const REPOSITIONING_EXAMPLE: &str =
 const LEARNING_EXAMPLE: &str =
     "Example:\n  hexcab evaluate learning --data berlin --fleet 10%,60% --demand 0.12,1";
 
-/// Where the recorded days are, and how the answer is printed.
+/// Where the recorded days are, and how the response is printed.
 #[derive(Debug, Args)]
 pub struct RecordingArguments {
-    /// Folder with recorded rides, shifts and streets, as `hexcab city import` writes it. Repeat
-    /// the flag for more folders
+    /// Directory with recorded rides, shifts and streets, as `hexcab city import` writes it. Repeat
+    /// the flag for more directories
     #[arg(long, value_name = "DIR", env = "HEXCAB_DATA", required = true)]
     pub data: Vec<PathBuf>,
-    /// City whose rules and time zone apply: a built-in city, or a folder with a city.toml
-    /// [default: the --data folder with a city.toml, otherwise sf]
+    /// City whose rules and time zone apply: a built-in city, or a directory with a city.toml
+    /// [default: the --data directory with a city.toml, otherwise sf]
     #[arg(long, value_name = "CITY")]
     pub city: Option<String>,
     /// Use only these recorded days. For several days use commas, a range FROM..TO, or repeat the
@@ -88,7 +88,7 @@ pub struct CarsArguments {
 /// Arguments of `hexcab evaluate tariff`.
 #[derive(Debug, Args)]
 pub struct TariffArguments {
-    /// city.toml with the prices in question, or its folder. They are compared with those of the
+    /// city.toml with the prices in question, or its directory. They are compared with those of the
     /// city
     #[arg(long, value_name = "FILE")]
     pub with: PathBuf,
@@ -122,7 +122,7 @@ pub struct LearningArguments {
     /// Demand of each town as a multiple of the recorded demand
     #[arg(long = "demand", value_name = "X", default_value = "1", value_delimiter = ',', value_parser = demand_factor)]
     pub demands: Vec<f64>,
-    /// Write a plot for each town to this folder
+    /// Write a plot for each town to this directory
     #[arg(long, value_name = "DIR")]
     pub plots: Option<PathBuf>,
     #[command(flatten)]

@@ -165,7 +165,7 @@ fn disk(dir: &Path, free_bytes: u64, backup_bytes: u64) -> Finding {
 /// Compares the major version of the data, if there is any, with the installed ones.
 fn postgres(of_data: Option<u32>, installed: &[u32]) -> Finding {
     const SUBJECT: &str = "postgres";
-    let steps = format!("{}#postgresql", documentation("upgrades.md"));
+    let steps = format!("{}#postgresql", documentation("operate/upgrades.md"));
     match (of_data, installed.iter().max()) {
         (None, None) => Finding::fault(SUBJECT, "not installed: sudo apt install postgresql"),
         (None, Some(newest)) => Finding::good(SUBJECT, format!("version {newest}")),

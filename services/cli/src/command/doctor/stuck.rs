@@ -40,7 +40,7 @@ async fn payments(city: &CityFile) -> Option<Finding> {
     let message = format!(
         "card payments that are not complete after an hour: {count}{cause}. hexcab keeps retrying; \
          check the processor's status page and your key: {}",
-        documentation("processor.md")
+        documentation("operate/stripe.md")
     );
     Some(Finding::fault(SUBJECT, message))
 }

@@ -54,7 +54,7 @@ pub fn text(
     format!(
         "\n{title}\n{}\n`sudo hexcab doctor` says what is wrong or missing. The manual is {}.",
         numbered.concat(),
-        documentation("server.md")
+        documentation("operate/server.md")
     )
 }
 

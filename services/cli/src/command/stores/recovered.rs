@@ -50,7 +50,7 @@ pub async fn run(arguments: RecoveredArguments) -> anyhow::Result<ExitCode> {
     ));
     terminal::warn(format_args!(
         "what happened after {time} is lost. Before the next payout, read {}#after-a-restore",
-        documentation("backup.md")
+        documentation("operate/backup.md")
     ));
     Ok(ExitCode::SUCCESS)
 }

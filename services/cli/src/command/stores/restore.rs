@@ -80,7 +80,7 @@ pub async fn run(arguments: RestoreArguments, stop: Stop) -> anyhow::Result<Exit
     terminal::warn(format_args!(
         "what happened after {} is lost. Before the next payout, read {}#after-a-restore",
         manifest.time.to_rfc3339_opts(SecondsFormat::Secs, true),
-        documentation("backup.md")
+        documentation("operate/backup.md")
     ));
     if is_for_server {
         fleet_server::start(&layout).await?;

@@ -56,7 +56,7 @@ pub async fn run(arguments: UpgradeArguments) -> anyhow::Result<ExitCode> {
     if let Ok(Some(options)) = OptionsFile::read(&layout.data()) {
         broker::ensure_installed(&layout, &options).context("hexcab was not restarted")?;
     }
-    let notes = documentation("upgrades.md");
+    let notes = documentation("operate/upgrades.md");
     terminal::step(format_args!("the notes for each version are in {notes}"));
     let has_systemd = layout.has_systemd();
     let is_wanted = running.is_some() || unit_property(SERVICE, "UnitFileState") == "enabled";

@@ -13,7 +13,7 @@ use std::{net::SocketAddr, sync::Arc};
 use anyhow::{Context as _, bail};
 use axum::{
     Json, Router,
-    extract::State,
+    extract::{Query, State},
     http::StatusCode,
     middleware,
     response::{IntoResponse, Redirect, Response},
@@ -160,7 +160,7 @@ fn router(issuer: Issuer, city: Option<LocalCity>) -> Router {
     let console = city.as_ref().map(|city| {
         let gateway = city.gateway.clone();
         let issuer = issuer.clone();
-        get(async move || open_console(&issuer, &gateway))
+        get(async move |Query(link): Query<ConsoleLink>| open_console(&issuer, &gateway, link))
     });
     let access = city.as_ref().map(|city| city.access.clone());
     let texts = text_inbox::Texts::default();
@@ -190,16 +190,31 @@ async fn sign_in(State(issuer): State<Issuer>, Json(request): Json<SignIn>) -> i
         .map_err(|error| (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()))
 }
 
+#[derive(Clone, Copy, Deserialize)]
+struct ConsoleLink {
+    page: Option<ConsolePage>,
+}
+
+/// The pages that a link can open. Free text could redirect the token elsewhere.
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum ConsolePage {
+    Engineering,
+}
+
 /// The part of an address after `#` is neither sent to servers nor written to their logs.
-fn open_console(issuer: &Issuer, gateway: &str) -> Response {
+fn open_console(issuer: &Issuer, gateway: &str, link: ConsoleLink) -> Response {
+    let page = match link.page {
+        None => "",
+        Some(ConsolePage::Engineering) => "engineering",
+    };
     let operator = SignIn {
         role: Role::Operator,
         id: None,
     };
     match issuer.issue_for(operator, CONSOLE_TTL_S) {
-        Ok(signed) => {
-            Redirect::to(&format!("{gateway}/console/#token={}", signed.token)).into_response()
-        }
+        Ok(signed) => Redirect::to(&format!("{gateway}/console/{page}#token={}", signed.token))
+            .into_response(),
         Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
     }
 }

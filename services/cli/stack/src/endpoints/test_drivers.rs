@@ -1,4 +1,4 @@
-//! The simulated drivers of a test city, who take the rides that people order.
+//! The simulations of a test city: drivers who take the rides that people order, and a rush hour.
 //!
 //! ```text
 //! POST /v1/drivers/start   →   {"state": "running", "count": 20}
@@ -6,7 +6,9 @@
 //! GET /v1/drivers
 //! ```
 //!
-//! Invariant: at most one simulator runs for them, and it ends with this process.
+//! `/v1/rush-hour` has the same routes.
+//!
+//! Invariant: at most one simulator runs for each, and it ends with this process.
 
 use std::{fs::File, io, path::PathBuf, process::Stdio, sync::Arc, time::Duration};
 
@@ -24,8 +26,29 @@ use tokio::{
 
 use crate::{child, terminal};
 
-/// Enough for a car within minutes of the centre, and few enough for a laptop.
-const COUNT: usize = 20;
+struct Simulation {
+    path: &'static str,
+    /// The name of a log beside [`TestDrivers::log`], if it does not write to that one.
+    log: Option<&'static str>,
+    drivers: usize,
+    /// Further arguments of `hexcab simulate`.
+    arguments: &'static [&'static str],
+}
+
+/// Enough drivers for a car within minutes of the centre, and few enough for a laptop.
+const ON_CALL: Simulation = Simulation {
+    path: "/v1/drivers",
+    log: None,
+    drivers: 20,
+    arguments: &["--on-call", "--for", "168h"],
+};
+/// In San Francisco, this demand causes surge within a minute.
+const RUSH_HOUR: Simulation = Simulation {
+    path: "/v1/rush-hour",
+    log: Some("rush-hour.log"),
+    drivers: 150,
+    arguments: &["--demand-scale", "8", "--for", "5m"],
+};
 /// The simulator gives its drivers 5 s to go offline.
 const STOP_TIMEOUT: Duration = Duration::from_secs(8);
 
@@ -59,29 +82,28 @@ struct DriversView {
 }
 
 struct Simulator {
-    drivers: TestDrivers,
+    drivers: Arc<TestDrivers>,
+    simulation: Simulation,
     /// The process that was started last, or why it could not be started.
     process: Mutex<Option<io::Result<Child>>>,
 }
 
 impl TestDrivers {
     pub fn routes(self) -> Router {
-        let simulator = Simulator {
-            drivers: self,
-            process: Mutex::default(),
-        };
-        Router::new()
-            .route("/v1/drivers", get(show))
-            .route("/v1/drivers/start", post(start))
-            .route("/v1/drivers/stop", post(stop))
-            .with_state(Arc::new(simulator))
+        let drivers = Arc::new(self);
+        simulation_routes(Arc::clone(&drivers), ON_CALL)
+            .merge(simulation_routes(drivers, RUSH_HOUR))
     }
 
-    fn spawn(&self) -> io::Result<Child> {
+    fn spawn(&self, simulation: &Simulation) -> io::Result<Child> {
+        let log = simulation
+            .log
+            .map_or_else(|| self.log.clone(), |name| self.log.with_file_name(name));
         let mut command = Command::new(&self.program);
         command
-            .args(["simulate", "--on-call", "--for", "168h"])
-            .args(["--drivers", &COUNT.to_string()])
+            .arg("simulate")
+            .args(simulation.arguments)
+            .args(["--drivers", &simulation.drivers.to_string()])
             .args(["--gateway", &self.gateway, "--sign-in", &self.sign_in])
             .args(["--city", &self.city])
             // These drivers must not change the speed of the clock.
@@ -93,11 +115,25 @@ impl TestDrivers {
             .env("HEXCAB_EXIT_WITH_PARENT", std::process::id().to_string())
             .stdin(Stdio::null())
             .stdout(Stdio::null())
-            .stderr(File::create(&self.log)?)
+            .stderr(File::create(log)?)
             .process_group(0)
             .kill_on_drop(true)
             .spawn()
     }
+}
+
+fn simulation_routes(drivers: Arc<TestDrivers>, simulation: Simulation) -> Router {
+    let path = simulation.path;
+    let simulator = Simulator {
+        drivers,
+        simulation,
+        process: Mutex::default(),
+    };
+    Router::new()
+        .route(path, get(show))
+        .route(&format!("{path}/start"), post(start))
+        .route(&format!("{path}/stop"), post(stop))
+        .with_state(Arc::new(simulator))
 }
 
 fn state(process: &mut Option<io::Result<Child>>) -> DriversState {
@@ -112,27 +148,28 @@ fn state(process: &mut Option<io::Result<Child>>) -> DriversState {
     }
 }
 
-fn view(process: &mut Option<io::Result<Child>>) -> Json<DriversView> {
+fn view(simulator: &Simulator, process: &mut Option<io::Result<Child>>) -> Json<DriversView> {
     Json(DriversView {
         state: state(process),
-        count: COUNT,
+        count: simulator.simulation.drivers,
     })
 }
 
 async fn show(State(simulator): State<Arc<Simulator>>) -> Json<DriversView> {
     let mut process = simulator.process.lock().await;
-    view(&mut process)
+    view(&simulator, &mut process)
 }
 
 async fn start(State(simulator): State<Arc<Simulator>>) -> Json<DriversView> {
     let mut process = simulator.process.lock().await;
     if state(&mut process) != DriversState::Running {
-        let started = simulator.drivers.spawn().inspect_err(|error| {
-            terminal::warn(format_args!("cannot start the simulated drivers: {error}"));
-        });
+        let started = simulator.drivers.spawn(&simulator.simulation);
+        if let Err(error) = &started {
+            terminal::warn(format_args!("cannot start the simulator: {error}"));
+        }
         *process = Some(started);
     }
-    view(&mut process)
+    view(&simulator, &mut process)
 }
 
 async fn stop(State(simulator): State<Arc<Simulator>>) -> Json<DriversView> {
@@ -140,5 +177,5 @@ async fn stop(State(simulator): State<Arc<Simulator>>) -> Json<DriversView> {
     if let Some(Ok(mut running)) = process.take() {
         child::terminate(&mut running, STOP_TIMEOUT).await;
     }
-    view(&mut process)
+    view(&simulator, &mut process)
 }

@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 pub const PATH: &str = "/v1/texts";
 const TEXTS_MAX: usize = 1_000;
 
-/// A request of notification. docs/notifications.md describes it.
+/// A request of notification. docs/operate/messaging.md describes it.
 #[derive(Deserialize)]
 struct Webhook {
     data: SentText,

@@ -5,10 +5,9 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
     path::{Path, PathBuf},
-    process::Command,
 };
 
-use hexcab_stack::services::{Service, binaries, hexcab};
+use hexcab_stack::services::Service;
 use hexcab_testkit::documentation::{Page, pages, repository};
 use serde_json::Value;
 
@@ -134,16 +133,9 @@ fn settings() -> BTreeMap<String, bool> {
         let is_open = value.is_null() || fields.is_some_and(serde_json::Map::is_empty);
         settings.insert(path.trim_start_matches('.').to_owned(), is_open);
     }
-    let program = hexcab(&binaries().unwrap()).unwrap();
     let mut settings = BTreeMap::new();
     for service in Service::ALL {
-        let output = Command::new(&program)
-            .args(["service", service.program(), "--print-config"])
-            .env_clear()
-            .output()
-            .unwrap();
-        let config = serde_json::from_slice(&output.stdout).unwrap();
-        add(&config, "", &mut settings);
+        add(&super::settings::defaults(service), "", &mut settings);
     }
     settings
 }
@@ -223,7 +215,7 @@ fn names_in_the_documentation_are_defined() {
         "only {} names were found",
         unknown.len()
     );
-    let city_rules = fs::read_to_string(repository().join("docs/city-toml.md")).unwrap();
+    let city_rules = fs::read_to_string(repository().join("docs/reference/city-toml.md")).unwrap();
     let helm = fs::read_to_string(repository().join("infra/helm/values.yaml")).unwrap();
     let file_names: BTreeSet<_> = files
         .iter()

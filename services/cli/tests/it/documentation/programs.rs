@@ -12,6 +12,7 @@ use hexcab_testkit::documentation::{Call, ID, repository};
 
 /// Programs whose commands no test checks, with the reason.
 pub const NOT_CHECKED: &[(&str, &str)] = &[
+    ("awk", "a tool of the system"),
     ("cp", "a tool of the system"),
     ("date", "a tool of the system"),
     ("editor", "the reader changes a file"),
@@ -22,6 +23,7 @@ pub const NOT_CHECKED: &[(&str, &str)] = &[
     ),
     ("install", "a tool of the system"),
     ("jq", "a tool of the system"),
+    ("kill", "a tool of the system"),
     ("kubectl", "needs a Kubernetes cluster"),
     ("mkdir", "a tool of the system"),
     ("grep", "a tool of the system"),
@@ -33,6 +35,7 @@ pub const NOT_CHECKED: &[(&str, &str)] = &[
     ("sed", "a tool of the system"),
     ("sudo", "changes the reader's machine"),
     ("tar", "a tool of the system"),
+    ("tr", "a tool of the system"),
     ("uuidgen", "a tool of the system"),
 ];
 const CONTAINERS_OF_HEXCAB: [&str; 3] = ["hexcab", "topics", "sign-in"];

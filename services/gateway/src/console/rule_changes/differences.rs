@@ -29,7 +29,7 @@ pub struct ValueDifference {
     /// Its place in `city.toml`. For a product it contains the id of the product.
     #[schemars(example = &"products.standard.fare.base_minor")]
     pub key: String,
-    /// The first day on which it differs. It is null if it differs at once.
+    /// The first day on which it differs. It is null if it differs immediately.
     pub from: Option<NaiveDate>,
     /// The old value. It is null if it was not set.
     #[schemars(example = &"220")]

@@ -29,7 +29,7 @@ pub enum Edit {
         #[serde(default)]
         steps: Vec<NewSteps>,
     },
-    /// Adds a vehicle type. The services refuse the file until they are restarted, and keep the
+    /// Adds a vehicle type. The services reject the file until they are restarted, and keep the
     /// rules before it.
     AddProduct {
         /// The new vehicle type.

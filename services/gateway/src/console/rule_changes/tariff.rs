@@ -33,7 +33,7 @@ pub struct TariffView {
     #[schemars(example = ["downtown"])]
     #[serde(default)]
     pub dropoff: Vec<String>,
-    /// Whether it also holds for the way back.
+    /// Whether it also applies to the return trip.
     #[serde(default)]
     pub both_ways: bool,
     /// The ids of the products.

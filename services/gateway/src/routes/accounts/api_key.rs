@@ -39,7 +39,7 @@ pub fn routes() -> Vec<Route> {
             .fails(NOT_CONFIGURED),
         post("/v1/operator/keys", ACCESS, create, "Create an API key")
             .details(
-                "The secret of the key is in the answer, and never shown again. A repeated request replaces the secret of \
+                "The secret of the key is in the response, and never shown again. A retry replaces the secret of \
                  the same key, unless the key has been used.",
             )
             .calls(&["ApiKeyService/CreateApiKey"])
@@ -84,8 +84,7 @@ pub struct NewKeyBody {
     title: FreeText,
     /// What it may do.
     scopes: Vec<ScopeName>,
-    /// The partner fleet to which the key is limited. Without it, the key is for everything of the
-    /// house.
+    /// The partner fleet to which the key is limited. Without it, the key is for all fleets.
     #[serde(default)]
     #[schemars(with = "Option<String>", example = &"acme")]
     fleet: Option<FleetId>,

@@ -72,7 +72,7 @@ pub fn routes() -> Vec<Route> {
             .needs_session()
             .details(
                 "The user confirms it with a code that `POST /v1/sign-in/code` has sent to the new number. Their other sessions end, and \
-                 the earlier number gets a text message.",
+                 the earlier number gets an SMS.",
             ),
         change(put("/v1/operator/riders/{id}/phone", CHANGES_RIDERS, change_of_rider, "Change the phone number of a rider"))
             .details(BY_OPERATOR),

@@ -40,7 +40,7 @@ const LINK: &str = "/v1/operator/link";
 pub fn routes() -> Vec<Route> {
     vec![
         post(LINK, Access::Everybody, open_link, "Open a one-time link of an operator")
-            .details("The answer has the key for an authenticator app. The link can still be used.")
+            .details("The response has the key for an authenticator app. The link can still be used.")
             .calls(&["OperatorService/GetOperatorLink"])
             .fails(NOT_CONFIGURED),
         post("/v1/operator/set-up", Access::Everybody, set_up, "Set up an operator's account with a one-time link")
@@ -60,7 +60,7 @@ pub fn routes() -> Vec<Route> {
             .fails(NOT_CONFIGURED),
         post("/v1/operator/operators", Access::OperatorInPerson, invite, "Invite an operator")
             .details(
-                "The answer has a one-time link for them. It also helps an operator who has lost their password or \
+                "The response has a one-time link for them. It also helps an operator who has lost their password or \
                  their phone.",
             )
             .calls(&["OperatorService/InviteOperator"])

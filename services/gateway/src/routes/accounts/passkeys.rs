@@ -39,7 +39,7 @@ pub fn routes() -> Vec<Route> {
     const ACCESS: Access = Access::OperatorInAnyRole;
     vec![
         post("/v1/operator/sign-in/passkey/options", Access::Everybody, prepare_sign_in, "Start to sign in with a passkey")
-            .details("The answer has the options for `navigator.credentials.get`. They work once, within 5 minutes.")
+            .details("The response has the options for `navigator.credentials.get`. They work once, within 5 minutes.")
             .calls(&["PasskeyService/PreparePasskeySignIn"])
             .fails(NOT_CONFIGURED),
         post("/v1/operator/sign-in/passkey", Access::Everybody, sign_in, "Sign in with a passkey")
@@ -53,7 +53,7 @@ pub fn routes() -> Vec<Route> {
             .fails(NOT_CONFIGURED),
         post("/v1/operator/passkeys/options", ACCESS, prepare, "Start to add a passkey")
             .for_fleets(FleetRule::Own)
-            .details("The answer has the options for `navigator.credentials.create`. They work once, within 5 minutes.")
+            .details("The response has the options for `navigator.credentials.create`. They work once, within 5 minutes.")
             .calls(&["PasskeyService/PreparePasskey"])
             .fails(NOT_CONFIGURED),
         post("/v1/operator/passkeys", ACCESS, add, "Add a passkey")
@@ -76,7 +76,7 @@ pub fn routes() -> Vec<Route> {
             .for_fleets(FleetRule::Own)
             .details(
                 "An operator who has lost their phone signs in with one in place of a code of the authenticator app. The \
-                 codes are in this answer, and never shown again. They replace all earlier ones.",
+                 codes are in this response, and never shown again. They replace all earlier ones.",
             )
             .calls(&["RecoveryCodeService/CreateRecoveryCodes"])
             .fails(NOT_CONFIGURED),

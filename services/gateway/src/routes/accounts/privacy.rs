@@ -65,7 +65,7 @@ pub fn routes() -> Vec<Route> {
             .details("A file with an explanation of each part. Three exports within 24 hours are allowed."),
         erase(post("/v1/account/erase", Access::RiderOrDriver, erase_own, "Erase the own account"))
             .details(
-                "The user confirms it with a code from `POST /v1/sign-in/code`. It is refused while a trip or a payment is open, a \
+                "The user confirms it with a code from `POST /v1/sign-in/code`. It is rejected while a trip or a payment is open, a \
                  debt is unpaid, or the platform owes the driver money. The same phone number can then sign up again.",
             ),
         post("/v1/operator/accounts/find", Access::OperatorWith(Scope::TripsRead), find, "Find the accounts of a phone number")

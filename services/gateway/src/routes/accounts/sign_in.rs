@@ -34,7 +34,7 @@ use crate::{
 pub fn routes() -> Vec<Route> {
     vec![
         post("/v1/sign-in/code", Access::Everybody, send_code, "Send a code to a phone")
-            .details("The code is valid for 5 minutes and 5 tries. A repeated request with the same key sends no second code.")
+            .details("The code is valid for 5 minutes and 5 tries. A retry with the same key sends no second code.")
             .calls(&["IdentityService/SendCode"])
             .fails(NOT_CONFIGURED),
         post("/v1/sign-in", Access::Everybody, sign_in, "Sign in with the code")
@@ -42,7 +42,7 @@ pub fn routes() -> Vec<Route> {
             .calls(&["IdentityService/SignIn"])
             .fails(NOT_CONFIGURED),
         post("/v1/sessions/refresh", Access::Everybody, refresh, "Get new tokens")
-            .details("A client that lost the answer sends the request again, and gets the same refresh token.")
+            .details("A client that lost the response sends the request again, and gets the same refresh token.")
             .calls(&["IdentityService/RefreshSession"])
             .fails(NOT_CONFIGURED),
         get("/v1/sessions", Access::Users(Objects::Own), sessions, "List the devices on which the user is signed in")

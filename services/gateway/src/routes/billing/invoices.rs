@@ -243,7 +243,7 @@ async fn send(
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewCreditNote {
-    /// Why the customer gets credit. It stands on the credit note.
+    /// Why the customer gets credit. It appears on the credit note.
     #[schemars(example = &"The ride was billed by mistake")]
     reason: Line<200>,
     /// Credits everything that is not credited yet. Exactly one of this, `rides` and `amount` is
@@ -299,7 +299,7 @@ async fn credit(
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewInvoicePayment {
-    /// At most what is open. It is negative for money that you paid back, or to correct a mistake.
+    /// At most what is open. It is negative for money that you paid back, or to correct an error.
     amount: AmountParam,
     /// The id of the imported transfer of which this payment is a part.
     #[serde(default)]

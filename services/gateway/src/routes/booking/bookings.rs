@@ -155,7 +155,7 @@ pub struct BookingsQuery {
     #[serde(default)]
     #[schemars(with = "Option<Uuid>")]
     rider: Option<RiderId>,
-    /// Only trips that this driver has promised.
+    /// Only pre-bookings that this driver has accepted.
     #[serde(default)]
     #[schemars(with = "Option<Uuid>")]
     driver: Option<DriverId>,
@@ -163,7 +163,7 @@ pub struct BookingsQuery {
     #[serde(default)]
     #[schemars(with = "Option<Uuid>")]
     series: Option<SeriesId>,
-    /// Only trips that no driver has promised.
+    /// Only pre-bookings that no driver has accepted.
     #[serde(default)]
     without_promise: bool,
     /// Only pickups at this time or later.

@@ -68,9 +68,9 @@ pub fn routes() -> Vec<Route> {
             .for_fleets(FleetRule::Limited)
             .details(
                 "The trip belongs to the rider with this phone number, whose account is created if there is none. They can sign \
-                 in with the number and see the trip. With `pickup_at` the trip is booked ahead; send it with the quote, too. What a \
+                 in with the number and see the trip. With `pickup_at` the trip is pre-booked; send it with the quote, too. What a \
                  partner fleet books for a rider who has never requested one of its rides in the app is paid in the car, and not with \
-                 their card. A caller can have any number of trips at once. Only the house can book with `billing`.",
+                 their card. A caller can have several trips at the same time. Only the host fleet can book with `billing`.",
             )
             .calls(&[
                 "RiderService/FindRider",
@@ -102,8 +102,8 @@ pub struct PhoneQuote {
     product: Option<Label>,
     /// Where the ride begins.
     pickup: PointView,
-    /// Where the ride ends. Without it, the order is open: the taximeter or the driven way decides
-    /// the price.
+    /// Where the ride ends. Without it, the order is open: the taximeter or the distance driven
+    /// decides the price.
     #[serde(default)]
     #[schemars(example = json!({"lat": 37.7955, "lon": -122.3937}))]
     dropoff: Option<PointView>,
@@ -122,8 +122,8 @@ pub struct PhoneQuote {
     #[serde(default)]
     #[schemars(example = ["child_seat"])]
     needs: Vec<Label>,
-    /// When a ride that is booked ahead begins. The price is valid for this time only. Without it,
-    /// the pickup is as soon as possible.
+    /// When a pre-booked ride begins. The price is valid for this time only. Without it, the pickup
+    /// is as soon as possible.
     #[serde(default)]
     pickup_at: Option<Timestamp>,
     /// The customer who pays by invoice, at its own prices. Without it, the caller pays.
@@ -174,8 +174,8 @@ pub struct PhoneOrder {
     /// The `token` of the quote from `POST /v1/operator/quotes` for this phone number.
     #[schemars(with = "String", example = &"eyJ0eXAiOiJxdW90ZStqd3QiLCJhbGciOiJFZERTQSJ9.…")]
     quote_token: QuoteToken,
-    /// The pickup time of a trip booked ahead. Without it, the trip has the pickup time of the
-    /// quote, or it begins as soon as possible.
+    /// The pickup time of a pre-booking. Without it, the trip has the pickup time of the quote, or
+    /// it begins as soon as possible.
     #[serde(default)]
     pickup_at: Option<Timestamp>,
     /// How the caller pays. The default is by card, or on account with `billing`.
@@ -210,7 +210,7 @@ pub struct PhoneOrder {
     #[serde(default)]
     waits_for_call: bool,
     /// The id of this caller's trip that the order corrects. That trip is cancelled without a fee
-    /// and without a message to the rider. It stays as it is if the order is refused. Only the
+    /// and without a message to the rider. It stays as it is if the order is rejected. Only the
     /// host fleet can send this.
     #[serde(default)]
     #[schemars(with = "Option<Uuid>")]

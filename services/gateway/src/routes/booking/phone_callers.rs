@@ -85,7 +85,7 @@ pub struct CallerView {
     /// The name, as an operator wrote it.
     #[schemars(example = &"Ana Silva")]
     name: Option<String>,
-    /// All running trips and those that are booked ahead, the next one first.
+    /// All running trips and pre-bookings, the next one first.
     open_trips: Vec<OperatorTripView>,
     /// Where the last trips began, stopped and ended, the most frequent and recent first. At most 8.
     addresses: Vec<UsualAddress>,

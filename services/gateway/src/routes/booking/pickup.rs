@@ -53,7 +53,7 @@ pub fn routes() -> Vec<Route> {
             .fails(&[DESTINATION_REQUIRED]),
         post("/v1/operator/trips/{id}/keep", WRITE, keep, "Keep the car that a caller was told")
             .for_fleets(FleetRule::OwnTrip)
-            .details("No exchange takes the trip from this driver afterwards. Send it before you read the plate to the caller.")
+            .details("No swap takes the trip from this driver afterwards. Send it before you read the plate to the caller.")
             .calls(&["TripService/GetTrip", "TripService/KeepDriver"]),
         post("/v1/operator/trips/{id}/start", WRITE, start, "Start a ride without the code")
             .for_fleets(FleetRule::OwnTrip)
@@ -96,8 +96,8 @@ pub async fn ready(
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct KeptDriver {
-    /// The id of its driver. If another one has the trip, the answer is `TRIP_CHANGED`. Without it,
-    /// the trip stays with the driver of the answer.
+    /// The id of its driver. If another one has the trip, the response is `TRIP_CHANGED`. Without
+    /// it, the trip stays with the driver in the response.
     #[serde(default)]
     #[schemars(with = "Option<Uuid>")]
     driver: Option<DriverId>,

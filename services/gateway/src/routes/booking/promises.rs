@@ -63,8 +63,7 @@ pub fn routes() -> Vec<Route> {
             .calls(&["BookingService/ListBookings"]),
         post("/v1/trips/{id}/promise", Access::Driver, promise, "Accept a pre-booking")
             .details(
-                "The driver needs enough time between this ride and their others. Before the pickup they get a reminder and confirm \
-                 the promise. Some minutes before others are asked, they get the offer.",
+                "The driver needs enough time between this ride and their others. Before the pickup they get a reminder and confirm the pre-booking. Some minutes before others are asked, they get the offer.",
             )
             .calls(&["TripService/GetTrip", "BookingService/PromiseTrip"])
             .fails(NOT_SUITABLE),
@@ -75,11 +74,11 @@ pub fn routes() -> Vec<Route> {
             .details("The earlier, the more time is left to find another driver.")
             .calls(&["BookingService/EndPromise"]),
         post("/v1/operator/trips/{id}/promise", WRITE, give, "Assign a pre-booking to a driver")
-            .details("The driver gets a message. Another driver who has promised the trip loses it.")
+            .details("The driver gets a message. Another driver who has accepted the pre-booking loses it.")
             .calls(&["TripService/GetTrip", "BookingService/PromiseTrip"])
             .fails(NOT_SUITABLE),
         post("/v1/operator/trips/{id}/promise/end", WRITE, take, "Unassign the driver of a pre-booking")
-            .details("Another driver can promise it.")
+            .details("Another driver can accept it.")
             .calls(&["TripService/GetTrip", "BookingService/EndPromise"]),
     ]
 }

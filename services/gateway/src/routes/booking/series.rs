@@ -163,15 +163,15 @@ pub struct SeriesRequest {
     #[serde(default)]
     #[schemars(example = [&"wheelchair"])]
     needs: Vec<Label>,
-    /// Where the ride begins. The way back ends there.
+    /// Where the ride begins. The return trip ends there.
     pickup: PointView,
-    /// Where the ride ends. The way back begins there. Without it, the orders are open, and there is
-    /// no way back.
+    /// Where the ride ends. The return trip begins there. Without it, the orders are open, and
+    /// there is no return trip.
     #[serde(default)]
     #[schemars(example = json!({"lat": 37.7955, "lon": -122.3937}))]
     dropoff: Option<PointView>,
-    /// The stops between the pickup and the destination, in order. At most 4. The way back has them
-    /// in reverse order.
+    /// The stops between the pickup and the destination, in order. At most 4. The return trip has
+    /// them in reverse order.
     #[serde(default)]
     stops: Vec<QuotedStop>,
     /// The number of passengers, at most the `seats` of the product.
@@ -195,8 +195,8 @@ pub struct SeriesRequest {
     /// The pickup time, by the clocks of the city.
     #[schemars(example = &"07:30")]
     time: Label,
-    /// The pickup time of the way back. If it is not later than `time`, it is on the next day.
-    /// Without it, there is no way back.
+    /// The pickup time of the return trip. If it is not later than `time`, it is on the next day.
+    /// Without it, there is no return trip.
     #[serde(default)]
     #[schemars(example = &"12:15")]
     back: Option<Label>,
@@ -216,7 +216,7 @@ pub struct SeriesRequest {
 pub struct PricedRide {
     /// The pickup time.
     pickup_at: Timestamp,
-    /// Whether this is the way back.
+    /// Whether this is the return trip.
     is_back: bool,
     /// The signed price.
     quote: QuoteView,

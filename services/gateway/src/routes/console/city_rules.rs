@@ -119,7 +119,7 @@ pub struct RulesView {
     /// if the file is used.
     #[schemars(example = &"city.toml: line 57: surge.cap must be 10000 to 1000000, but it is 9000")]
     refused: Option<String>,
-    /// The services that refuse the file. Their logs have the reason.
+    /// The services that reject the file. Their logs have the reason.
     #[schemars(example = ["pricing"])]
     refused_by: Vec<&'static str>,
     /// Whether changed rules can be tried on recorded days.

@@ -111,7 +111,7 @@ pub struct NewClosure {
 pub struct ClosuresView {
     /// Whether the city has a street graph. Without one, no street can be closed.
     has_streets: bool,
-    /// Whether this gateway can write the city's folder.
+    /// Whether this gateway can write the city's directory.
     is_writable: bool,
     /// The closures that have not ended.
     closures: Vec<ClosureView>,

@@ -91,7 +91,7 @@ pub struct LearningUndo {
 pub struct LearningView {
     /// Whether the city has a street graph. Without one it cannot learn.
     has_streets: bool,
-    /// Whether this gateway can write the city's folder. Otherwise it cannot learn.
+    /// Whether this gateway can write the city's directory. Otherwise it cannot learn.
     is_writable: bool,
     /// Whether the city learns every night.
     is_on: bool,
@@ -101,7 +101,7 @@ pub struct LearningView {
     last_run: Option<LearningRunView>,
     /// The runs that have changed the model, the newest first.
     changes: Vec<ModelChangeView>,
-    /// Null unless exchanges and suggestions would have served the riders better.
+    /// Null unless swaps and suggestions would have served the riders better.
     offer: Option<PolicyOfferView>,
 }
 
@@ -150,7 +150,7 @@ struct ModelChangeView {
     run: LearningRunView,
 }
 
-/// A simulation of the city's last days, with its rules and with exchanges and suggestions.
+/// A simulation of the city's last days, with its rules and with swaps and suggestions.
 #[derive(Serialize, JsonSchema)]
 struct PolicyOfferView {
     /// The number of simulated days.
@@ -161,7 +161,7 @@ struct PolicyOfferView {
     requests: usize,
     /// With the rules of that night.
     before: SimulatedServiceView,
-    /// With exchanges and suggestions.
+    /// With swaps and suggestions.
     after: SimulatedServiceView,
     /// The values for `POST /v1/operator/rules/changes` that switch them on.
     values: Vec<NewValue>,

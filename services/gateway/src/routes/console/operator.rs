@@ -68,10 +68,10 @@ pub fn routes() -> Vec<Route> {
             .calls(&["TripService/GetTrip", "PricingService/GetDrivenPrice", "TripService/ForceCompleteTrip"]),
         post("/v1/operator/trips/{id}/reassign", WRITE, reassign, "Take a trip from its driver")
             .for_fleets(FleetRule::OwnTrip)
-            .details("This is possible until the ride starts. The search for another driver begins at once.")
+            .details("This is possible until the ride starts. The search for another driver begins immediately.")
             .calls(&["TripService/ReassignTrip"]),
         get("/v1/operator/status", STATUS, status, "Get the state of services and cities")
-            .details("It answers even when other services are unavailable."),
+            .details("It responds even when other services are unavailable."),
     ]
 }
 
@@ -182,7 +182,7 @@ pub struct Completion {
     #[schemars(example = &"the driver's phone has no power")]
     note: FreeText,
     /// What the taximeter showed, if the trip has `meter`. Without it, the rider pays the estimate,
-    /// or with `meter.is_by_way` the price of the driven way.
+    /// or with `meter.is_by_way` the price of the distance driven.
     #[serde(default)]
     metered: Option<AmountParam>,
     /// The tolls that the driver has paid, at most the city's limit.

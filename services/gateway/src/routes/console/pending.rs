@@ -38,7 +38,7 @@ pub fn routes() -> Vec<Route> {
     vec![
         get("/v1/operator/pending", Access::Operator(Scope::DriversRead), pending, "Count what waits for a decision")
             .for_fleets(FleetRule::Limited)
-            .details("Objections and payouts need the scope `payments:read`, and the rules `status:read`. Partner fleets get only the numbers of their drivers.")
+            .details("Disputes and payouts need the scope `payments:read`, and the rules `status:read`. Partner fleets get only the numbers of their drivers.")
             .calls(&["DriverCountService/GetPendingDriverCounts", "ObjectionService/ListObjections", "PaymentService/ListPayoutBatches"])
             .fails(&[(StatusCode::BAD_REQUEST, "CITY_UNKNOWN")]),
     ]

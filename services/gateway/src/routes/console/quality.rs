@@ -1,6 +1,6 @@
 //! The routes that show how good a city's arrival times are, and what its surge does.
 //!
-//! Both read a sample of the trips, week by week. docs/driving-times.md defines the figures.
+//! Both read a sample of the trips, week by week. docs/operate/driving-times.md defines the figures.
 
 mod arrivals;
 mod surge;

@@ -1,4 +1,4 @@
-//! The route for the figures of a day, beside those of the day before. docs/today.md defines them.
+//! The route for the figures of a day, beside those of the day before. docs/fleet/console.md defines them.
 //!
 //! - [`day`]: days and hours in a city's time zone
 

@@ -52,10 +52,10 @@ pub fn routes() -> Vec<Route> {
     ]
 }
 
-/// The way of a trip's driver.
+/// The route of a trip's driver.
 #[derive(Serialize, JsonSchema)]
 pub struct DrivenRoute {
-    /// The parts of the way, the first one first.
+    /// The parts of the route, in order.
     legs: Vec<Leg>,
 }
 

@@ -82,8 +82,7 @@ pub fn routes() -> Vec<Route> {
             "Import drivers of a fleet, as approved",
         )
         .details(
-            "A driver whose phone number has already applied or was imported stays as they are, so a request can be repeated \
-             after its mistakes were corrected.",
+            "A driver whose phone number has already applied or was imported stays as they are, so the request can be sent again after its errors were corrected.",
         )
         .calls(&["DriverService/ImportDrivers", "DriverService/CheckDriverImport"]),
         post("/v1/operator/driver-files", WRITE, file::read, "Read the drivers in a CSV file")
@@ -409,7 +408,7 @@ pub async fn show(
 #[serde(deny_unknown_fields)]
 pub struct ApprovalBody {
     /// The `version` that the operator has checked. If the driver has submitted something since,
-    /// the request is refused with DRIVER_CHANGED. Without it, photos are not approved.
+    /// the request is rejected with DRIVER_CHANGED. Without it, photos are not approved.
     #[serde(default)]
     version: i32,
 }

@@ -64,13 +64,13 @@ pub fn routes() -> Vec<Route> {
             .for_fleets(FleetRule::OwnTrip)
             .details(
                 "The trip must have no driver. The search among the own cars goes on until another fleet accepts. A fleet that \
-                 accepts rides automatically gets it at once.",
+                 accepts rides automatically gets it immediately.",
             )
             .calls(&["HandoverService/OfferHandover", "FleetService/ListFleets", "HandoverService/AcceptHandover"])
             .fails(FLEET_NOT_FOUND),
         post("/v1/operator/handovers/{id}/accept", WRITE, accept, "Accept a ride of another fleet")
             .for_fleets(FleetRule::Limited)
-            .details("From now on, only cars of the own fleet are asked. What the house accepts, all cars can serve.")
+            .details("From now on, only cars of the own fleet are asked. What the host fleet accepts, all cars can serve.")
             .calls(&["HandoverService/AcceptHandover"]),
         delete("/v1/operator/handovers/{id}", WRITE, end, "Withdraw or decline the offer of a ride")
             .for_fleets(FleetRule::Limited)
@@ -143,8 +143,8 @@ fn name_or_all(fleet: Option<&FleetId>) -> String {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OfferBody {
-    /// The id of the fleet that gets the offer, `house` for the house, or `all`: the first one that
-    /// accepts gets the ride.
+    /// The id of the fleet that gets the offer, `house` for the host fleet, or `all`: the first one
+    /// that accepts gets the ride.
     #[schemars(example = &"all")]
     to: Label,
     /// What the fleet that accepts owes yours, in hundredths of a percent of the charge.

@@ -52,7 +52,7 @@ pub fn routes() -> Vec<Route> {
             .fails(SAVE_ERRORS),
         put("/v1/operator/drivers/{id}/fleet", Access::OperatorInPerson, move_driver, "Move a driver to a partner fleet")
             .details(
-                "Or back to the house. Trips that the driver has had stay with the fleet that they had then. If the driver is \
+                "Or back to the host fleet. Trips that the driver has had stay with the fleet that they had then. If the driver is \
                  online, dispatch knows about it within a minute.",
             )
             .calls(&["FleetService/MoveDriver", "DriverService/GetDriver"])
@@ -154,7 +154,7 @@ pub async fn save(
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FleetOfDriver {
-    /// The id of the fleet. Null moves the driver to the house.
+    /// The id of the fleet. Null moves the driver to the host fleet.
     #[schemars(with = "Option<String>", example = &"acme")]
     fleet: Option<FleetId>,
 }

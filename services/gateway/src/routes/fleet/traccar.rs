@@ -89,7 +89,7 @@ impl Describe for SentPosition {
 pub struct ReportedPosition {
     /// Whether it was accepted. Positions that are older than a known one are accepted, too.
     accepted: bool,
-    /// The reason code if it was refused.
+    /// The reason code if it was rejected.
     #[schemars(example = &"POSITION_MISSING")]
     reason: Option<String>,
     /// What is wrong, for people.

@@ -48,7 +48,7 @@ pub fn routes() -> Vec<Route> {
             .long_report()
             .calls(&["BooksService/GetShiftReport"]),
         get("/v1/operator/books/file", READ, file, "Get a file for the bookkeeper")
-            .details("CSV for a spreadsheet, or the journal for DATEV or QuickBooks. docs/books.md describes each file.")
+            .details("CSV for a spreadsheet, or the journal for DATEV or QuickBooks. docs/fleet/bookkeeping.md describes each file.")
             .long_report()
             .calls(&["BooksService/ExportBooks"]),
     ]

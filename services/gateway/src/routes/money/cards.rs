@@ -42,7 +42,7 @@ pub fn routes() -> Vec<Route> {
             .details("It still pays for the trips that were requested with it.")
             .calls(&["PaymentMethodService/RemoveCard"]),
         get("/v1/debts", Access::Rider, debts, "List what the rider owes")
-            .details("A rider owes money when a card was refused after the ride.")
+            .details("A rider owes money when a card was declined after the ride.")
             .calls(&["DebtService/ListDebts"]),
         post("/v1/debts/pay", Access::Rider, pay, "Start paying a debt")
             .details("The app opens the page at `url`. The rider pays there with any card and then comes to `return_url`.")

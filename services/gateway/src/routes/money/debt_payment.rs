@@ -109,8 +109,8 @@ pub struct DebtRefund {
     #[schemars(example = &"the waiting time was our fault")]
     reason: FreeText,
     /// The sum of the payment's refunds that you know, without declined ones. If there are others
-    /// by now, the answer is 409 REFUNDED_MEANWHILE. Without it, the amount is refunded in addition
-    /// to all others.
+    /// by now, the response is 409 REFUNDED_MEANWHILE. Without it, the amount is refunded in
+    /// addition to all others.
     #[serde(default)]
     refunded: Option<AmountParam>,
 }

@@ -49,9 +49,8 @@ pub fn routes() -> Vec<Route> {
             .calls(&["ObjectionService/ListObjections"]),
         post("/v1/operator/objections/{id}/decide", WRITE, decide, "Resolve a dispute")
             .details(
-                "With an amount, the rider gets it back, or the driver gets it from the platform. What the rider got back since they \
-                 objected is a part of it. Without an amount, the objection is rejected. The person gets the answer as a message. If the answer is an error of the server, the money can have moved: \
-                 the objection has the decision in `pending`, and repeating it completes it.",
+                "With an amount, the rider gets it back, or the driver gets it from the platform. What the rider got back since they opened the dispute is a part of it. Without an amount, the dispute is rejected. The person gets the answer as a message. If the response is an error of the server, the money can have moved: \
+                 the dispute has the decision in `pending`, and a retry completes it.",
             )
             .calls(&[
                 "ObjectionService/ClaimObjection",
@@ -102,10 +101,10 @@ pub async fn create(
     Ok(Created((&objection).into()))
 }
 
-/// The own objection to a trip.
+/// Your dispute about a trip.
 #[derive(Serialize, JsonSchema)]
 pub struct OwnObjection {
-    /// The objection; null if there is none.
+    /// The dispute; null if there is none.
     objection: Option<ObjectionView>,
 }
 
@@ -136,7 +135,7 @@ pub async fn own(
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ObjectionsQuery {
-    /// Only objections in this state.
+    /// Only disputes in this state.
     #[serde(default, deserialize_with = "enum_value")]
     #[schemars(with = "Option<EnumName<ObjectionState>>")]
     state: ObjectionState,
@@ -156,10 +155,10 @@ fn for_operator(objection: &Objection) -> ObjectionView {
     }
 }
 
-/// A page of objections.
+/// A page of disputes.
 #[derive(Serialize, JsonSchema)]
 pub struct Objections {
-    /// The objections, the newest first.
+    /// The disputes, the newest first.
     objections: Vec<ObjectionView>,
     /// The token of the next page, or null on the last page.
     #[schemars(example = &"01980a526f3e7f438e3a1a2b3c4d5e6f")]

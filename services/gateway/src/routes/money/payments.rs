@@ -228,7 +228,7 @@ pub struct RefundRequest {
     #[serde(default)]
     clawback: bool,
     /// The sum of the trip's refunds that you know, without declined ones. If there are others by
-    /// now, such as that of an accepted objection, the answer is 409 REFUNDED_MEANWHILE. Without
+    /// now, such as that of an accepted dispute, the response is 409 REFUNDED_MEANWHILE. Without
     /// it, the amount is refunded in addition to all others.
     #[serde(default)]
     refunded: Option<AmountParam>,

@@ -58,7 +58,7 @@ pub fn routes() -> Vec<Route> {
             preview,
             "Get what a payout batch would pay",
         )
-        .details("Nothing is reserved. A batch with the answer's `as_of` contains nothing that drivers earn after the preview.")
+        .details("Nothing is reserved. A batch with the response's `as_of` contains nothing that drivers earn after the preview.")
         .calls(&["PaymentService/GetPayoutPreview"]),
         get(
             "/v1/operator/payouts",

@@ -61,7 +61,7 @@ pub fn routes() -> Vec<Route> {
         )
         .details(
             "The driver shows it to the passenger, who may have neither the app nor an account. It exists some seconds after the end \
-             of a ride that was paid in cash or at the terminal. Until then, and for other trips, the answer is 404.",
+             of a ride that was paid in cash or at the terminal. Until then, and for other trips, the response is 404.",
         )
         .calls(&["TripService/GetTrip", "ReceiptService/GetReceipt"]),
         get(

@@ -42,13 +42,13 @@ pub fn routes() -> Vec<Route> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PreferencesBody {
-    /// The language of text messages and e-mails; without it, that of the city.
+    /// The language of SMS and e-mail; without it, that of the city.
     #[schemars(example = &"de")]
     language: Option<Label>,
     /// Whether devices get push notifications.
     #[schemars(example = true)]
     push: bool,
-    /// Whether text messages are sent when no device can be reached.
+    /// Whether SMS are sent when no device can be reached.
     #[schemars(example = true)]
     sms: bool,
     /// When devices stay silent.

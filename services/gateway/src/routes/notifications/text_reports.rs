@@ -48,7 +48,7 @@ pub fn routes() -> Vec<Route> {
     vec![
         post(PATH, Access::Everybody, report, "Report whether a text message has arrived")
             .details(
-                "For the provider of text messages. `key` is the `{id}` of the message. The body can also be a form, with the \
+                "For the SMS provider. `key` is the `{id}` of the message. The body can also be a form, with the \
                  fields `MessageStatus` and `ErrorCode`. Reports about unknown messages are ignored.",
             )
             .calls(&["NotificationService/ReportUndeliveredText"])
@@ -56,7 +56,7 @@ pub fn routes() -> Vec<Route> {
     ]
 }
 
-/// What became of a text message. Other fields are ignored.
+/// What became of an SMS. Other fields are ignored.
 #[derive(Debug, Deserialize, JsonSchema)]
 pub struct TextReport {
     /// `undelivered`, `undeliverable`, `failed`, `rejected` and `expired` alert the operators.

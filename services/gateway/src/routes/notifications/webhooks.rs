@@ -38,9 +38,7 @@ pub fn routes() -> Vec<Route> {
             .calls(&["WebhookService/ListWebhooks"])
             .fails(NO_NOTIFICATION),
         post("/v1/operator/webhooks", ACCESS, create, "Create a webhook")
-            .details(
-                "Its URL gets all events from now on. A repeated request returns the same secret.",
-            )
+            .details("Its URL gets all events from now on. A retry returns the same secret.")
             .calls(&["WebhookService/CreateWebhook"])
             .fails(NO_NOTIFICATION),
         delete("/v1/operator/webhooks/{id}", ACCESS, end, "End a webhook")

@@ -49,13 +49,13 @@ pub fn routes() -> Vec<Route> {
     const WRITE: Access = Access::Operator(Scope::TripsWrite);
     vec![
         post("/v1/sos", Access::RiderOrDriver, sos, "Call the operators for help").details(
-            "All consoles show it at once. Repeat the request with the same `Idempotency-Key` until `stored` is true. \
+            "All consoles show it immediately. Retry with the same `Idempotency-Key` until `stored` is true. \
              Another SOS of the same user adds the new position to the open one.",
         ),
         get("/v1/operator/alerts", READ, open, "List the open alerts")
             .for_fleets(FleetRule::Limited)
             .details(
-                "Each SOS, and rides that stand still or leave the way to their destination. With `after`, the answer comes as \
+                "Each SOS, and long stops and detours. With `after`, the response comes as \
                  soon as something has changed, or after 5 s.",
             ),
         get("/v1/operator/closed-alerts", READ, all, "List all alerts")
@@ -86,7 +86,7 @@ pub async fn sos(
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OpenQuery {
-    /// The `version` of the last answer.
+    /// The `version` of the last response.
     #[serde(default)]
     #[schemars(example = &"5c0f1e9a7b3d4a6f")]
     after: Option<String>,
@@ -100,7 +100,7 @@ pub struct OpenAlertsView {
     version: String,
     /// Each SOS, the newest first, and then the newest 500 other alerts.
     alerts: Vec<AlertView>,
-    /// False while the notification service does not answer. Other gateways can then have more
+    /// False while the notification service does not respond. Other gateways can then have more
     /// alerts.
     complete: bool,
 }
@@ -111,11 +111,12 @@ pub struct AlertView {
     /// The id of the alert.
     #[schemars(with = "Uuid")]
     id: String,
-    /// SOS: somebody calls for help. LONG_STOP: the car stands still with the rider, while others
-    /// around it drive. DETOUR: the ride is much longer than the way to its destination.
-    /// NOT_REACHED: a text message has not reached the rider. FAKED_POSITION: a driver's phone has
-    /// marked a position as faked. FEE_WAIVED, DISTANCE_ESTIMATED, ENDED_FAR: see the trip's `evidence`.
-    /// PAYMENT_UNCONFIRMED: the rider of a booked ride has not confirmed its payment for their bank.
+    /// SOS: somebody calls for help. LONG_STOP: the car is stationary with the rider, while others
+    /// around it drive. DETOUR: the ride is much longer than the route to its destination.
+    /// NOT_REACHED: an SMS has not reached the rider. FAKED_POSITION: a driver's phone has marked a
+    /// position as faked. FEE_WAIVED, DISTANCE_ESTIMATED, ENDED_FAR: see the trip's `evidence`.
+    /// PAYMENT_UNCONFIRMED: the rider of a booked ride has not confirmed its payment for their
+    /// bank.
     #[schemars(with = "EnumName<AlertKind>")]
     kind: &'static str,
     /// The id of the city, if it is known.

@@ -235,7 +235,7 @@ async fn change_destination(
     change_trip(gateway, trip, by, key.or_generate(), change).await
 }
 
-/// What the way of a ride costs up to this moment.
+/// What the distance driven costs up to this moment.
 #[derive(Serialize, JsonSchema)]
 pub struct DrivenPriceView {
     /// The price, including tax.

@@ -66,7 +66,7 @@ pub fn routes() -> Vec<Route> {
             .details("The rider tells the driver the code. It can be tried ten times. Without `needs_code`, a driver who has arrived needs none.")
             .calls(&["TripService/StartTrip"]),
         post("/v1/trips/{id}/complete", DRIVER, complete, "Complete the ride")
-            .details("With `meter.is_by_way`, the rider pays the price of the driven way up to `position`.")
+            .details("With `meter.is_by_way`, the rider pays the price of the distance driven up to `position`.")
             .calls(&["TripService/GetTrip", "PricingService/GetDrivenPrice", "TripService/CompleteTrip"]),
         post("/v1/trips/{id}/release", DRIVER, release, "Give the trip back before the ride starts")
             .calls(&["TripService/ReleaseTrip"]),

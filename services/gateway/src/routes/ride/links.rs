@@ -60,7 +60,7 @@ pub fn routes() -> Vec<Route> {
             .calls(&["TripService/GetTrip", "LinkService/CreateFollowLink"]),
         post("/v1/operator/trips/{id}/link", WRITE, of_trip, "Get the link to a trip")
             .for_fleets(FleetRule::Trip)
-            .details("It is the same link that the rider has, and that the text message to them contains.")
+            .details("It is the same link that the rider has, and that the SMS to them contains.")
             .calls(&["LinkService/CreateFollowLink"]),
         delete("/v1/operator/trips/{id}/link", WRITE, end, "End the link to a trip")
             .for_fleets(FleetRule::OwnTrip)
@@ -219,7 +219,7 @@ async fn address(
     with_places(gateway, city, find).await.unwrap_or_default()
 }
 
-/// A stop on the way of a followed trip.
+/// An intermediate stop of a followed trip.
 #[derive(Debug, Serialize, JsonSchema)]
 struct FollowedStop {
     /// Where it is.
@@ -254,21 +254,21 @@ pub struct FollowedTripView {
     /// Its address.
     #[schemars(example = &"1 Market Street")]
     pickup_address: Option<String>,
-    /// The stops on the way, in order.
+    /// The intermediate stops, in order.
     stops: Vec<FollowedStop>,
     /// Where the trip ends; null for an open order.
     dropoff: Option<PointView>,
     /// Its address.
     #[schemars(example = &"Ferry Building")]
     dropoff_address: Option<String>,
-    /// The way along the streets: from the car to where it goes next, or else that of the ride. It
-    /// can be empty.
+    /// The route along the streets: from the car to where it goes next, or else that of the ride.
+    /// It can be empty.
     route: Vec<PointView>,
-    /// The time of a pickup that was booked ahead.
+    /// The time of a pre-booked pickup.
     pickup_at: Option<hexcab_types::Timestamp>,
     /// Whether the search for a driver begins only when the passenger is ready.
     waits_for_call: bool,
-    /// Whether an exchange between drivers has given the trip another car.
+    /// Whether a swap has given the trip another car.
     car_changed: bool,
     /// The time zone of the city, for times on the page.
     #[schemars(example = &"America/Los_Angeles")]

@@ -37,7 +37,7 @@ pub fn routes() -> Vec<Route> {
             .for_fleets(FleetRule::Shared)
             .details(
                 "Streets, house numbers, crossings, and places such as stations and hotels, the best first. The words can be in any \
-                 order, abbreviated, and have typing mistakes. Apps can send what the user has typed so far, or a pasted \
+                 order, abbreviated, and have typos. Apps can send what the user has typed so far, or a pasted \
                  address. A place with `unknown_number` or `unknown_words` is not the one that was typed: say so, and let the user \
                  choose.",
             )

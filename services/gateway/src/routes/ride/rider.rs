@@ -64,7 +64,7 @@ pub fn routes() -> Vec<Route> {
     vec![
         post("/v1/quotes", Access::Rider, quote, "Get the price of a ride")
             .details(
-                "The price is signed and valid for some minutes. For a ride that is booked ahead, send its `pickup_at`: prices depend \
+                "The price is signed and valid for some minutes. For a pre-booked ride, send its `pickup_at`: prices depend \
                  on the time.",
             )
             .calls(&["CustomerService/FindPayer", "PricingService/CreateQuote"])
@@ -72,9 +72,9 @@ pub fn routes() -> Vec<Route> {
         post("/v1/trips", Access::Rider, request, "Book a trip")
             .continues_quote::<TripRequest>()
             .details(
-                "With `pickup_at` the trip is booked ahead, and the search for a driver begins some time before it. Send the same \
+                "With `pickup_at` the trip is pre-booked, and the search for a driver begins some time before it. Send the same \
                  `pickup_at` with the quote. A quote without it counts only if the ride does not cost more at that time. A rider has \
-                 one immediate trip for themselves at a time, and any number that are booked ahead or name a `passenger`.",
+                 one immediate trip for themselves at a time, and any number that are pre-booked or name a `passenger`.",
             )
             .calls(&[
                 "TripService/CreateTrip",
@@ -137,8 +137,8 @@ pub struct TripRequest {
     /// The `token` of the quote.
     #[schemars(with = "String", example = &"eyJ0eXAiOiJxdW90ZStqd3QiLCJhbGciOiJFZERTQSJ9.…")]
     quote_token: QuoteToken,
-    /// The pickup time of a trip booked ahead. Without it, the trip has the pickup time of the
-    /// quote, or it begins as soon as possible.
+    /// The pickup time of a pre-booking. Without it, the trip has the pickup time of the quote, or
+    /// it begins as soon as possible.
     #[serde(default)]
     pickup_at: Option<Timestamp>,
     /// How the rider pays. The default is by card, or on account with `billing`.

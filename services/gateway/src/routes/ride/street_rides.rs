@@ -37,7 +37,7 @@ pub fn routes() -> Vec<Route> {
     vec![
         post("/v1/driver/street-rides", Access::Driver, start, "Start a street hail or a rank pickup")
             .details(
-                "The trip is IN_PROGRESS at once, without a destination. The taximeter or the driven way decides its price, until a \
+                "The trip is IN_PROGRESS immediately, without a destination. The taximeter or the distance driven decides its price, until a \
                  destination is set. The driver must be allowed to go online.",
             )
             .calls(&["PricingService/CreateQuote", "TripService/StartStreetRide"])

@@ -1,5 +1,5 @@
-//! The page at `/`, with links to the three apps. In a test city it also signs operators in, and
-//! starts simulated drivers.
+//! The page at `/`, with links to the three apps and to the console's page for engineers. In a
+//! test city it also signs operators in, and starts simulated drivers.
 //!
 //! It has its style and script in itself, so it also works in a gateway without the web apps.
 
@@ -84,12 +84,17 @@ fn render(language: Language, city: &str, sign_in_server: Option<&str>) -> Strin
         || "/console/".to_owned(),
         |server| format!("{server}/console"),
     );
+    let engineering = sign_in_server.map_or_else(
+        || "/console/engineering".to_owned(),
+        |server| format!("{server}/console?page=engineering"),
+    );
     let page = PAGE.replace("%TEST_CITY%", &test_city.unwrap_or_default());
     // The name of the city is last, so that nothing in it counts as a text or a value.
     translated(&page, language)
         .replace("%STYLE%", STYLE)
         .replace("%SCRIPT%", SCRIPT)
         .replace("%CONSOLE%", &console)
+        .replace("%ENGINEERING%", &engineering)
         .replace("%CITY%", &escaped(city))
 }
 

@@ -26,7 +26,7 @@ pub struct OperatorView {
     /// The address with which they sign in.
     #[schemars(example = &"ana@example.com")]
     pub email: String,
-    /// The partner fleet to which they are limited; null for the house.
+    /// The partner fleet to which they are limited; null for the host fleet.
     #[schemars(example = &"acme")]
     pub fleet: Option<String>,
     /// What they may do.
@@ -140,7 +140,7 @@ pub struct ApiKeyView {
     /// What it may do.
     #[schemars(example = ["trips:read"])]
     pub scopes: Vec<String>,
-    /// The partner fleet to which it is limited; null for the house.
+    /// The partner fleet to which it is limited; null for the host fleet.
     #[schemars(example = &"acme")]
     pub fleet: Option<String>,
     /// The id of the operator who created it.
@@ -207,7 +207,7 @@ pub struct ActionView {
     /// stopped before.
     #[schemars(example = 200)]
     pub status: Option<i32>,
-    /// Why the request was refused; null if it was not.
+    /// Why the request was rejected; null if it was not.
     #[schemars(example = &"TRIP_ENDED")]
     pub reason: Option<String>,
     /// Why they did it, in their words, for requests with such a field.

@@ -46,7 +46,7 @@ pub struct BrowserOptionsView {
     /// The options, for `PublicKeyCredential.parseCreationOptionsFromJSON` or
     /// `parseRequestOptionsFromJSON`.
     pub options: Map<String, Value>,
-    /// How long the browser's answer is accepted, seconds.
+    /// How long the browser's response is accepted, seconds.
     #[schemars(example = 300)]
     pub expires_in_s: i64,
 }

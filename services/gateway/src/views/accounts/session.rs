@@ -42,7 +42,7 @@ pub struct CurrentSessionView {
     /// The address of an operator; null for a rider or driver.
     #[schemars(example = &"ana@example.com")]
     pub email: Option<String>,
-    /// The partner fleet to which an operator is limited; null for the house.
+    /// The partner fleet to which an operator is limited; null for the host fleet.
     #[schemars(example = &"acme")]
     pub fleet: Option<String>,
     /// The name of the fleet's company.

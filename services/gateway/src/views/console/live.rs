@@ -59,7 +59,7 @@ pub struct CityUpdate {
     /// How many seconds pass on the city's clock in one real second.
     #[schemars(example = 1.0)]
     pub speed: f64,
-    /// Services that do not answer. Their part of the map is missing or out of date.
+    /// Services that do not respond. Their part of the map is missing or out of date.
     #[schemars(example = ["location"])]
     pub unavailable: Vec<&'static str>,
     /// The numbers of drivers who went offline.
@@ -127,7 +127,7 @@ pub struct LiveTrip {
     /// The product, such as standard.
     #[schemars(example = &"standard")]
     pub product: String,
-    /// The rider who has ordered. It is missing for a ride from the street, and in recordings.
+    /// The rider who has ordered. It is missing for a street hail, and in recordings.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<Uuid>")]
     pub rider: Option<String>,
@@ -145,7 +145,7 @@ pub struct LiveTrip {
     /// What was chosen for the destination, without its note.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dropoff_place: Option<PlaceView>,
-    /// The stops on the way, without their notes.
+    /// The intermediate stops, without their notes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub stops: Vec<StopView>,
     /// Since when the rider wants to be picked up: the time of the request, or the booked pickup

@@ -26,14 +26,15 @@ pub struct EventView {
     pub kind: &'static str,
     /// When it occurred, by the city's clock.
     pub occurred_at: Option<Timestamp>,
-    /// The driver that the event names. For an exchange, the driver who has the trip after it.
+    /// The driver that the event names. For a swap, the driver who has the trip after it.
     #[schemars(with = "Option<Uuid>")]
     pub driver: Option<String>,
     /// The offer number that the event names.
     #[schemars(example = 1)]
     pub epoch: Option<i32>,
-    /// The operator who chose the driver of an offer or a promise, withdrew it, took the trip from
-    /// its driver, moved or started it, changed its destination, or told a caller which car comes.
+    /// The operator who chose the driver of an offer or a pre-booking, withdrew it, took the trip
+    /// from its driver, moved or started it, changed its destination, or told a caller which car
+    /// comes.
     #[schemars(with = "Option<Uuid>")]
     pub operator: Option<String>,
     /// The operator's reason.
@@ -164,10 +165,10 @@ pub struct DecisionView {
     pub driver: Option<String>,
     /// The drivers that were considered, with the lowest cost first.
     pub considered: Vec<ConsideredView>,
-    /// The driver who had the trip before an exchange; null when the trip had none.
+    /// The driver who had the trip before a swap; null when the trip had none.
     #[schemars(with = "Option<Uuid>")]
     pub held_driver: Option<String>,
-    /// The exchange that the decision is part of; null for an offer.
+    /// The swap that the decision is part of; null for an offer.
     #[schemars(with = "Option<Uuid>")]
     pub exchange: Option<String>,
     /// An explanation in sentences.

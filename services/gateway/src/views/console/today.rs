@@ -103,7 +103,7 @@ impl DayFiguresView {
 }
 
 /// What waits for an operator. A number is null if the caller may not see its list, or if its
-/// service does not answer.
+/// service does not respond.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct PendingWorkView {
     /// Drivers who have applied, or have submitted something new.
@@ -112,14 +112,14 @@ pub struct PendingWorkView {
     /// Drivers with a document that has expired or expires within 30 days.
     #[schemars(example = 2)]
     pub expiring_papers: Option<i64>,
-    /// Open objections in the city, at most 100.
+    /// Open disputes in the city, at most 100.
     #[schemars(example = 1)]
     pub objections: Option<usize>,
     /// Payout batches among the newest 100 that wait for the bank's result.
     #[schemars(example = 1)]
     pub payouts: Option<usize>,
-    /// Whether a service refuses the city's changed rules. Always false for partner fleets.
+    /// Whether a service rejects the city's changed rules. Always false for partner fleets.
     pub rules_refused: bool,
-    /// Whether all services have answered.
+    /// Whether all services have responded.
     pub complete: bool,
 }

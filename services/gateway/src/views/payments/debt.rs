@@ -47,7 +47,7 @@ pub struct DebtRefundView {
     /// The reason for the refund.
     #[schemars(example = &"the waiting time was our fault")]
     pub reason: String,
-    /// The processor's code for a refund that it refused.
+    /// The processor's code for a refund that it declined.
     #[schemars(example = &"charge_already_refunded")]
     pub failure_code: Option<String>,
     /// When the refund was created.

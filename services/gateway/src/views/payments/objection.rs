@@ -14,7 +14,7 @@ use crate::{
     views::{MoneyView, instant, resource_id},
 };
 
-/// An objection.
+/// A dispute.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ObjectionView {
     /// The id.
@@ -48,13 +48,13 @@ pub struct ObjectionView {
     /// What the person gets.
     pub amount: Option<MoneyView>,
     /// What was paid with this decision: `amount`, without what the rider got back since they
-    /// objected. Only the answer to a decision has it.
+    /// opened the dispute. Only the response to a decision has it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub paid: Option<MoneyView>,
     /// When an operator decided.
     pub decided_at: Option<Timestamp>,
     /// A decision that is not complete: its money moves now, or a failure came in between. Only
-    /// this decision is possible; repeating it completes it. Only operators see it.
+    /// this decision is possible; a retry completes it. Only operators see it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pending: Option<PendingDecisionView>,
 }

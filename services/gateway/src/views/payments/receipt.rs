@@ -110,7 +110,7 @@ pub struct ReceiptRideView {
     /// The name of the city.
     #[schemars(example = &"San Francisco")]
     pub city: String,
-    /// The name of the vehicle class.
+    /// The name of the vehicle type.
     #[schemars(example = &"Standard")]
     pub product: String,
     /// When the ride began; null without a ride.
@@ -139,13 +139,13 @@ pub struct ReceiptRouteView {
     /// Where it was to end. Of a ride without a destination it is where it ended, and null if that
     /// is unknown.
     pub dropoff: Option<PointView>,
-    /// The driven way, simplified; empty if it is unknown.
+    /// The route driven, simplified; empty if it is unknown.
     pub line: Vec<PointView>,
     /// The place that was chosen for the pickup.
     pub pickup_place: Option<ReceiptPlaceView>,
     /// The place that was chosen for the destination.
     pub dropoff_place: Option<ReceiptPlaceView>,
-    /// The stops on the way, in order.
+    /// The intermediate stops, in order.
     pub stops: Vec<ReceiptStopView>,
     /// The driver's first name; null if it is unknown, and once their account is erased.
     #[schemars(example = &"Ana")]
@@ -169,7 +169,7 @@ pub struct ReceiptPlaceView {
     pub entrance: Option<String>,
 }
 
-/// A stop on the way.
+/// An intermediate stop.
 #[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
 pub struct ReceiptStopView {
     /// Latitude.

@@ -43,8 +43,8 @@ struct RideToBook {
     quote_token: QuoteToken,
     /// The pickup time of the ride.
     pickup_at: Timestamp,
-    /// Whether this is the way back, as the prices of the series say. Without it, a ride is the way
-    /// back if it begins elsewhere than the first one.
+    /// Whether this is the return trip, as the prices of the series say. Without it, a ride is the
+    /// return trip if it begins elsewhere than the first one.
     #[serde(default)]
     is_back: Option<bool>,
 }
@@ -73,16 +73,16 @@ pub struct SeriesOrder {
     /// Who rides, if it is not the one who orders.
     #[serde(default)]
     passenger: Option<PassengerBody>,
-    /// What was chosen for the pickup. The way back ends there.
+    /// What was chosen for the pickup. The return trip ends there.
     #[serde(default)]
     pickup_place: Option<PlaceBody>,
-    /// What was chosen for the destination. The way back begins there.
+    /// What was chosen for the destination. The return trip begins there.
     #[serde(default)]
     dropoff_place: Option<PlaceBody>,
-    /// What was chosen for the stops, in the order of the way there.
+    /// What was chosen for the stops, in the order of the outward trip.
     #[serde(default)]
     stop_places: Vec<Option<PlaceBody>>,
-    /// Whether each way back begins only when the passenger is ready. Its pickup time is then an
+    /// Whether each return trip begins only when the passenger is ready. Its pickup time is then an
     /// estimate.
     #[serde(default)]
     back_waits_for_call: bool,

@@ -1,6 +1,6 @@
 //! Decides how much can be refunded, from which payment, and who bears the cost.
 //!
-//! The rule (docs/money.md): the tax contained in the refunded amount is no longer due and is taken
+//! The rule (docs/concepts/ledger.md): the tax contained in the refunded amount is no longer due and is taken
 //! from the tax account. Without `clawback` the platform bears the remaining cost. With `clawback`
 //! the driver bears a share in proportion to their earnings, and the platform bears the remainder.
 //! The refund is taken first from the captured payment, then from the additional charge.

@@ -1,7 +1,7 @@
 //! Decides whether a rider can tip the driver after the ride. A tip is an additional charge that
 //! the driver receives in full.
 //!
-//! The rule (docs/money.md): a trip has one tip. The rider can give it until a time limit after the
+//! The rule (docs/concepts/ledger.md): a trip has one tip. The rider can give it until a time limit after the
 //! trip's end. It is at least the minimum charge of cards and at most a multiple of the trip's
 //! charge. A tip that the processor refused does not count. Riders who owe money for the trip
 //! cannot tip, because their card was refused before. A tip needs a card, which the store checks.

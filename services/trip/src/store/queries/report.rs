@@ -1,4 +1,4 @@
-//! Counts what became of the trips that ended in some periods. docs/today.md defines the figures.
+//! Counts what became of the trips that ended in some periods. docs/fleet/console.md defines the figures.
 
 use hexcab_pg::named;
 use hexcab_types::{CityId, Currency, Timestamp, id::FleetId};

@@ -24,6 +24,9 @@ export function CityPage({ city }: { city: LiveCity }) {
           <a class="button" href="/console/city/times">
             {t('Driving times', 'Fahrzeiten')}
           </a>
+          <a class="button" href="/console/engineering">
+            {t('Engineering', 'Technik')}
+          </a>
           <a class="button" href="/console/replay">
             {t('Replay a past time', 'Vergangene Zeit ansehen')}
           </a>

@@ -1,4 +1,4 @@
-/** Changes the phone number with which a rider or driver signs in, or takes it away because somebody else has it now (docs/sign-in.md). */
+/** Changes the phone number with which a rider or driver signs in, or takes it away because somebody else has it now (docs/operate/sign-in.md). */
 import { useState } from 'preact/hooks';
 import { ApiError, post, put } from '../../../shared/src/gateway/api';
 import { isOfHouse } from '../people/fleets/me';

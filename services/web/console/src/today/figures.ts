@@ -1,4 +1,4 @@
-/** The figures of a day: their names, how they are written, and whether more is better. docs/today.md defines them. */
+/** The figures of a day: their names, how they are written, and whether more is better. docs/fleet/console.md defines them. */
 import type { Schemas } from '../../../shared/src/gateway/api';
 import { decimalsOf } from '../../../shared/src/locale/currency';
 import { money } from '../../../shared/src/locale/format';

@@ -2,7 +2,7 @@
  * What each service did for a trip, as a waterfall. A ride lasts many minutes, and each step some milliseconds. So steps that
  * follow each other closely are shown together, with a scale of their own.
  */
-import { useState } from 'preact/hooks';
+import { useCallback, useEffect, useState } from 'preact/hooks';
 import { ApiError, get, type Schemas } from '../../../shared/src/gateway/api';
 import { roughly } from '../../../shared/src/locale/format';
 import { Scrolls } from '../parts/scrolls';
@@ -72,11 +72,12 @@ function shortName(name: string): string {
   return name.replace(/\bhexcab(\.\w+)*\.(?=\w+\/)/, '');
 }
 
-export function TripTrace({ trip }: { trip: string }) {
+/** Without `isShown`, a button loads the trace. */
+export function TripTrace({ trip, isShown = false }: { trip: string; isShown?: boolean }) {
   const [trace, setTrace] = useState<Trace>();
   const [problem, setProblem] = useState<string>();
   const [isLoading, setLoading] = useState(false);
-  const load = () => {
+  const load = useCallback(() => {
     setLoading(true);
     get('/v1/operator/trips/{id}/trace', { id: trip })
       .then(
@@ -87,7 +88,10 @@ export function TripTrace({ trip }: { trip: string }) {
         (error: ApiError) => setProblem(problemText(error)),
       )
       .finally(() => setLoading(false));
-  };
+  }, [trip]);
+  useEffect(() => {
+    if (isShown) load();
+  }, [isShown, load]);
   const groups = trace ? groupsOf(trace.spans) : [];
   const services = new Set(trace?.spans.map((span) => span.service));
   return (

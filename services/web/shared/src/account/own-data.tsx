@@ -1,4 +1,4 @@
-/** What people do with their own data: they download it, or delete their account, which they confirm with a code (docs/privacy.md). */
+/** What people do with their own data: they download it, or delete their account, which they confirm with a code (docs/operate/privacy.md). */
 import { useState } from 'preact/hooks';
 import { account, type AppRole } from './account';
 import { ApiError, download, post } from '../gateway/api';

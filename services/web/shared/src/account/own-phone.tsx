@@ -1,4 +1,4 @@
-/** Somebody has a new phone number. They confirm it with a code that is sent to it, and then sign in with it (docs/sign-in.md). */
+/** Somebody has a new phone number. They confirm it with a code that is sent to it, and then sign in with it (docs/operate/sign-in.md). */
 import { useState } from 'preact/hooks';
 import { account, loadAccount, type AppRole } from './account';
 import { put } from '../gateway/api';

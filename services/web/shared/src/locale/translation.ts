@@ -1,5 +1,5 @@
 /**
- * Translates English texts with the file of a further language (docs/browsers.md). Its keys are the English texts, with `{0}`, `{1}` in
+ * Translates English texts with the file of a further language (docs/internals/web-apps.md). Its keys are the English texts, with `{0}`, `{1}` in
  * place of names and numbers.
  */
 

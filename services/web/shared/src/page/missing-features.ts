@@ -1,5 +1,5 @@
 /**
- * Adds the functions that the oldest supported browsers lack (docs/browsers.md). Pages and workers import this first, because other
+ * Adds the functions that the oldest supported browsers lack (docs/internals/web-apps.md). Pages and workers import this first, because other
  * modules call them while they load.
  */
 

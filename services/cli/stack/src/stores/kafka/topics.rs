@@ -252,7 +252,10 @@ mod tests {
     fn privacy_md_states_how_long_events_are_kept() {
         /// Kafka's default of `segment.ms`. It deletes only whole segments.
         const SEGMENT_DAYS: u64 = 7;
-        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/privacy.md");
+        let page = concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/../../../docs/operate/privacy.md"
+        );
         let page = std::fs::read_to_string(page).unwrap();
         let days = |ms: &str| ms.parse::<u64>().unwrap() / 86_400_000;
         let events = days(EVENTS_KEPT_MS);
@@ -264,14 +267,17 @@ mod tests {
             (letters, SEGMENT_DAYS, "`retention.ms` of `<topic>.dlq`"),
         ] {
             let row = format!("| {kept} days | {} days | {setting} |", kept + delay);
-            assert!(page.contains(&row), "docs/privacy.md needs: {row}");
+            assert!(page.contains(&row), "docs/operate/privacy.md needs: {row}");
         }
         let summary = format!(
             "up to {} days, dead letters up to {}",
             events + SEGMENT_DAYS,
             letters + SEGMENT_DAYS
         );
-        assert!(page.contains(&summary), "docs/privacy.md needs: {summary}");
+        assert!(
+            page.contains(&summary),
+            "docs/operate/privacy.md needs: {summary}"
+        );
     }
 
     #[test]

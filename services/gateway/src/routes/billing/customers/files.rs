@@ -47,7 +47,7 @@ pub fn routes() -> Vec<Route> {
         post("/v1/operator/customers/import", WRITE, import, "Import customers from CSV")
             .details(
                 "The file has some or all columns of the export. A line changes the customer with its number, or without one the \
-                 customer with its title and city; otherwise it creates one. So an import can be repeated. If a line has a \
+                 customer with its title and city; otherwise it creates one. So an import is safe to retry. If a line has a \
                  problem, nothing is saved.",
             )
             .calls(&["CustomerService/ListCustomers", "CustomerService/ImportCustomers"])

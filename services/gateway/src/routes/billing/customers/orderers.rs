@@ -66,11 +66,11 @@ pub fn routes() -> Vec<Route> {
             .calls(&["OrdererService/ListDesks"])
             .fails(NOT_CONFIGURED),
         post(DESKS, IN_PERSON, create_desk, "Create a desk of a customer")
-            .details("The answer has the link of the desk, which is never shown again. Whoever has it can order.")
+            .details("The response has the link of the desk, which is never shown again. Whoever has it can order.")
             .calls(&["OrdererService/CreateDesk"])
             .fails(NOT_CONFIGURED),
         delete(DESKS, WRITE, remove_desk, "Remove a desk of a customer")
-            .details("Its link stops working at once.")
+            .details("Its link stops working immediately.")
             .calls(&["OrdererService/RemoveDesk"])
             .fails(NOT_CONFIGURED),
     ]

@@ -76,10 +76,10 @@ pub struct CustomerData {
     /// The customer's own prices.
     #[serde(default)]
     price_terms: PriceTerms,
-    /// Whether new orders are refused. Rides that were ordered are driven and invoiced.
+    /// Whether new orders are rejected. Rides that were ordered are driven and invoiced.
     #[serde(default)]
     is_blocked: bool,
-    /// Counts the changes. A change is refused if the customer has another version; 0 fits any.
+    /// Counts the changes. A change is rejected if the customer has another version; 0 fits any.
     #[serde(default)]
     version: i32,
     /// When it was created. Requests ignore it.
@@ -126,7 +126,7 @@ enum InvoicePeriod {
     ByRide,
 }
 
-/// A part of a customer whose rides stand together on invoices.
+/// A part of a customer whose rides are grouped on invoices.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CostCentre {
@@ -146,7 +146,7 @@ pub struct CustomerField {
     /// Its name, at most 40 characters.
     #[schemars(example = &"Patient number")]
     label: String,
-    /// Whether an order without it is refused.
+    /// Whether an order without it is rejected.
     #[serde(default)]
     is_required: bool,
     /// A regular expression that the whole value must match, or empty.
@@ -192,7 +192,7 @@ struct OrderHours {
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct OrderArea {
-    /// Its name, which a refusal shows.
+    /// Its name, which a rejection shows.
     #[schemars(example = &"Bay Clinic")]
     title: String,
     /// Its centre.
@@ -209,15 +209,15 @@ struct PriceTerms {
     /// The discount in hundredths of a percent, below 10,000. It also applies to `rates`.
     #[schemars(example = 500)]
     discount_bp: i32,
-    /// At most one for each vehicle class. Other classes have the city's prices.
+    /// At most one for each vehicle type. Other classes have the city's prices.
     rates: Vec<AgreedRate>,
 }
 
-/// Replaces the prices and tariffs of a vehicle class. It includes tax if the city's prices do.
+/// Replaces the prices and tariffs of a vehicle type. It includes tax if the city's prices do.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct AgreedRate {
-    /// The vehicle class.
+    /// The vehicle type.
     #[schemars(example = &"standard")]
     product: String,
     /// The price of each ride.

@@ -46,7 +46,7 @@ pub fn routes() -> Vec<Route> {
             .calls(&["OrdererService/ListVouchers"])
             .fails(NOT_CONFIGURED),
         post(VOUCHERS, WRITE, create, "Create a voucher")
-            .details("It needs `max_uses` or `budget_minor`. It pays a whole ride, or the order is refused.")
+            .details("It needs `max_uses` or `budget_minor`. It pays a whole ride, or the order is rejected.")
             .calls(&["OrdererService/CreateVoucher"])
             .fails(NOT_CONFIGURED),
         delete(VOUCHERS, WRITE, end, "End a voucher")
@@ -77,7 +77,7 @@ pub struct CustomerVoucherView {
     /// The price of all its rides together; null for no limit.
     budget_minor: Option<i64>,
     /// The number of its rides, with those that have not ended. Only a list has it, and only while
-    /// payment answers.
+    /// the payment service responds.
     uses: Option<i32>,
     /// The price of those rides.
     used_minor: Option<i64>,

@@ -52,7 +52,7 @@ pub struct DeskOrder {
     /// The `token` of the desk's quote. The trip has its pickup time.
     #[schemars(with = "String", example = &"eyJ0eXAiOiJxdW90ZStqd3QiLCJhbGciOiJFZERTQSJ9.…")]
     quote_token: QuoteToken,
-    /// Who rides. With a phone number they get text messages, once a driver has accepted the trip.
+    /// Who rides. With a phone number they get SMS, once a driver has accepted the trip.
     passenger: PassengerBody,
     /// The code of a cost centre. It is needed if there are several to choose from.
     #[serde(default)]

@@ -29,7 +29,7 @@ pub fn routes() -> Vec<Route> {
             balance,
             "Get what a customer owes and has ordered",
         )
-        .details("An order is refused if `total` and its price together exceed the credit limit.")
+        .details("An order is rejected if `total` and its price together exceed the credit limit.")
         .calls(&[
             "CustomerService/GetCustomer",
             "CreditService/GetCustomerBalance",
@@ -44,7 +44,7 @@ struct CustomerBalance {
     invoiced: MoneyView,
     /// Trips that have ended and are on no invoice yet.
     uninvoiced: MoneyView,
-    /// Trips that have not ended, also those that are booked ahead.
+    /// Trips that have not ended, including pre-bookings.
     ordered: MoneyView,
     /// The sum of the three.
     total: MoneyView,

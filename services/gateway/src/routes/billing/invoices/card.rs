@@ -36,7 +36,7 @@ pub fn routes() -> Vec<Route> {
     vec![
         post("/invoices/{key}/pay", Access::Everybody, pay, "Pay an invoice by card").details(
             "For the form on the page of the invoice. The browser is sent to a page of the processor that asks for the open amount, \
-             and from there back to the invoice. If nothing is open, it is sent back at once.",
+             and from there back to the invoice. If nothing is open, it is sent back immediately.",
         ),
     ]
 }

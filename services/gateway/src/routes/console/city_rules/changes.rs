@@ -38,7 +38,7 @@ const LOCK_PAUSE: Duration = Duration::from_millis(100);
 /// The `city.toml` of a city as it is saved. The services use it some seconds later.
 #[derive(Serialize, JsonSchema)]
 pub struct RulesFileView {
-    /// Names the present text. A change must repeat it. It is null if the file is refused.
+    /// Names the present text. A change must repeat it. It is null if the file is rejected.
     #[schemars(example = &"q3Jx0Yb7kP2mV9dA")]
     version: Option<String>,
     /// What is wrong with the file. The other fields then have the rules that are in effect.
@@ -126,7 +126,7 @@ pub struct ChangeRequest {
     /// The version of the file from which the change was made.
     #[schemars(example = &"q3Jx0Yb7kP2mV9dA")]
     version: String,
-    /// The first day of new fares or tariffs. Without it, and with today, they count at once.
+    /// The first day of new fares or tariffs. Without it, and with today, they count immediately.
     #[serde(default)]
     from: Option<NaiveDate>,
     /// What changes.

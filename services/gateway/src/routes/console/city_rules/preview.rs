@@ -41,7 +41,7 @@ pub struct PreviewRequest {
     /// The version of the file from which the change was made.
     #[schemars(example = &"q3Jx0Yb7kP2mV9dA")]
     version: String,
-    /// The first day of new fares or tariffs. Without it, and with today, they count at once.
+    /// The first day of new fares or tariffs. Without it, and with today, they count immediately.
     #[serde(default)]
     from: Option<NaiveDate>,
     /// What changes.

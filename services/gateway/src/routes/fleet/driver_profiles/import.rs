@@ -31,7 +31,7 @@ use crate::{
 pub struct ImportBody {
     /// The drivers, at most 100.
     drivers: Vec<NewDriverBody>,
-    /// The partner fleet of the drivers. Without it, they belong to the house.
+    /// The partner fleet of the drivers. Without it, they belong to the host fleet.
     #[serde(default)]
     #[schemars(with = "Option<String>", example = &"acme")]
     fleet: Option<FleetId>,

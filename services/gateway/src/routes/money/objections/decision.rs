@@ -21,7 +21,7 @@ pub struct DecisionBody {
     /// The answer, which the person gets. At most 500 characters.
     #[schemars(example = &"You are right. You get the fee back.")]
     answer: FreeText,
-    /// What the person gets. Without it, the objection is rejected.
+    /// What the person gets. Without it, the dispute is rejected.
     #[serde(default)]
     amount: Option<AmountParam>,
     /// Whether the driver bears their share of a refund to the rider, because the failure was

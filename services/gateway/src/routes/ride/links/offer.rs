@@ -42,7 +42,7 @@ use crate::{
     },
 };
 
-/// Whether a driver gets offers as text messages.
+/// Whether a driver gets offers by SMS.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TextOffers {
@@ -116,9 +116,9 @@ pub struct OfferLinkView {
     passenger_name: Option<String>,
     /// Whether the driver needs the rider's code to start the ride.
     needs_code: bool,
-    /// The way of the ride along the streets. It can be empty.
+    /// The route of the ride along the streets. It can be empty.
     route: Vec<PointView>,
-    /// The time of a pickup that was booked ahead.
+    /// The time of a pre-booked pickup.
     pickup_at: Option<hexcab_types::Timestamp>,
     /// The time zone of the city, for times on the page.
     #[schemars(example = &"America/Los_Angeles")]
@@ -136,9 +136,9 @@ pub struct OfferLinkView {
     terminal: Option<MoneyView>,
     /// Whether the taximeter decides the price. The driver enters it at the end.
     meter: bool,
-    /// Whether the driven way decides the price.
+    /// Whether the distance driven decides the price.
     is_by_way: bool,
-    /// The price of the way up to here, during a ride with `is_by_way`.
+    /// The price of the distance driven so far, during a ride with `is_by_way`.
     driven_price: Option<MoneyView>,
     /// The costs that the driver can enter at the end.
     cost_kinds: Vec<CostKind>,

@@ -50,7 +50,7 @@ struct ContentOfPart {
     /// installation without cells.
     #[schemars(example = &"west", skip_serializing_if = "Option::is_none")]
     cell: Option<String>,
-    /// The entries. They have the same fields as in the answers of the other routes.
+    /// The entries. They have the same fields as in the responses of the other routes.
     data: Vec<Map<String, Value>>,
 }
 
