@@ -47,7 +47,7 @@ keysSecret: ""
 signIn:
   sender: "" # http, smtp, webhook, or for trials log: everyone who can read the log of identity can sign in as anyone
   url: "" # for webhook: receives the codes, in requests that are signed with sender-secret; for http: the provider
-  body: "" # for http: the fields of a request, as in docs/operate/sign-in.md
+  body: "" # for http: the fields of a request, as in docs/operate/messaging.md
   format: json # for http: json, form or query
   headers: false # for http: whether keysSecret has the file sender-headers
   to: "" # for smtp: '{phone_digits}@sms.example'
@@ -64,7 +64,7 @@ singleSignOn:
   label: Single sign-on
   domain: "" # everybody with an address of this domain is an operator; if empty, operators are invited
 
-# The server for e-mail to operators, for signIn.sender=smtp (docs/operate/sign-in.md), and for receipts (notification.publicUrl).
+# The server for e-mail to operators, for signIn.sender=smtp (docs/operate/messaging.md), and for receipts (notification.publicUrl).
 mail:
   url: "" # smtp://mail.example:587
   user: "" # its password is the file mail-password in keysSecret
@@ -82,7 +82,7 @@ notification:
   sms:
     sender: log # http, smtp or webhook; log sends none
     url: "" # for http and webhook, whose requests are signed with sender-secret
-    body: "" # for http: the fields of a request, as in docs/operate/sign-in.md
+    body: "" # for http: the fields of a request, as in docs/operate/messaging.md
     format: json # for http: json, form or query
     headers: false # for http: whether keysSecret has the file sms-headers
     to: "" # for smtp: '{phone_digits}@sms.example'

@@ -1,4 +1,4 @@
-//! The metrics of this crate. docs/operate/monitoring.md lists them.
+//! The metrics of this crate. docs/reference/metrics.md lists them.
 
 use hexcab_telemetry::metrics::{Counter, Gauge, KeyValue};
 

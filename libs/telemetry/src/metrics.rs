@@ -2,7 +2,7 @@
 //!
 //! An instrument is a static beside the code that uses it. It is created on first use after
 //! [`super::init`], because the SDK returns instruments without effect before that. Without an
-//! exporter, recording costs almost nothing. docs/operate/monitoring.md lists all metrics.
+//! exporter, recording costs almost nothing. docs/reference/metrics.md lists all metrics.
 
 use std::sync::{
     Mutex, OnceLock,

@@ -1,4 +1,4 @@
-//! The metrics of the store connection. docs/operate/monitoring.md lists all metrics.
+//! The metrics of the store connection. docs/reference/metrics.md lists all metrics.
 
 use hexcab_telemetry::metrics::{Counter, Gauge};
 

@@ -1,5 +1,4 @@
-//! The result of a run with faults, as JSON (documented in docs/internals/chaos.md). [`tables`] shows
-//! it as text.
+//! The result of a run with faults, as JSON. [`tables`] shows it as text.
 //!
 //! A run passes when at least one ride was completed, the city recovered in time, a scheduled crash
 //! point was reached, no ride is still open, no invariant is violated, and every message arrived
@@ -180,6 +179,12 @@ impl Report {
     pub(crate) fn riders_without_trip(&self) -> u64 {
         let by_reason = self.simulator["requests_refused"].as_object();
         by_reason.map_or(0, |counts| counts.values().filter_map(Value::as_u64).sum())
+    }
+
+    /// The share of completed rides among all riders, including those who could not order.
+    pub(crate) fn served_percent(&self) -> u64 {
+        let riders = self.rides.requested.unsigned_abs() + self.riders_without_trip();
+        self.rides.completed.unsigned_abs() * 100 / riders.max(1)
     }
 
     /// Writes the report as JSON.

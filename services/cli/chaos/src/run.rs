@@ -68,7 +68,7 @@ pub struct RunArguments {
     /// Demand as a multiple of the usual demand, or of the recorded demand with --data
     #[arg(long, value_name = "X", default_value_t = 1.0)]
     pub demand_scale: f64,
-    /// Write the report as JSON to this file (format: docs/internals/chaos.md)
+    /// Write the report as JSON to this file
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
     /// Run this schedule, which --plan wrote and which you may have edited. The seed and the length

@@ -70,8 +70,8 @@ pub fn run(command: ChaosCommand) -> anyhow::Result<()> {
 /// Returns a table with one line for each run, and the totals.
 fn summarize(reports: &[Report]) -> String {
     let mut text = String::from(
-        "| seed | stack | faults for | rides completed | requested | could not order | faults | restarts | recovered after | violations | |\n\
-         |---|---|---|---|---|---|---|---|---|---|---|\n",
+        "| seed | stack | faults for | rides completed | requested | could not order | served | faults | restarts | recovered after | violations | |\n\
+         |---|---|---|---|---|---|---|---|---|---|---|---|\n",
     );
     for report in reports {
         let recovered = report
@@ -81,13 +81,14 @@ fn summarize(reports: &[Report]) -> String {
         let injected_count: usize = report.faults.values().sum();
         let _cannot_fail = writeln!(
             text,
-            "| {} | {} | {:.0} s | {} | {} | {} | {injected_count} | {restarts} | {recovered} | {} | {} |",
+            "| {} | {} | {:.0} s | {} | {} | {} | {} % | {injected_count} | {restarts} | {recovered} | {} | {} |",
             report.seed,
             report.stack,
             report.for_s,
             report.rides.completed,
             report.rides.requested,
             report.riders_without_trip(),
+            report.served_percent(),
             report.verify.violations,
             if report.passed {
                 "passed"
@@ -232,11 +233,13 @@ mod tests {
     #[test]
     fn riders_who_could_not_order_are_counted() {
         let refused = serde_json::json!({"OVERLOADED": 606, "NO_ANSWER": 4});
-        let report = Report {
+        let mut report = Report {
             simulator: serde_json::json!({ "requests_refused": refused }),
             ..Report::default()
         };
-        assert!(summarize(&[report]).contains("| 610 |"));
+        report.rides.requested = 390;
+        report.rides.completed = 350;
+        assert!(summarize(&[report]).contains("| 610 | 35 % |"));
     }
 
     #[test]

@@ -28,11 +28,11 @@ pub fn notices(settings: &[ServiceSetting]) -> Vec<String> {
     [
         (
             has_sms_provider(settings),
-            "sign-in codes reach no phone, because identity.sender is not set; `hexcab codes` prints them (docs/operate/sign-in.md)",
+            "sign-in codes reach no phone, because identity.sender is not set; `hexcab codes` prints them (docs/operate/messaging.md)",
         ),
         (
             sends(settings, Service::Notification, "SMS"),
-            "riders and drivers get no text messages, because notification.sms is not set (docs/operate/messaging.md)",
+            "riders and drivers get no SMS, because notification.sms is not set (docs/operate/messaging.md)",
         ),
         (
             has_processor(settings),

@@ -1,5 +1,5 @@
 //! Metrics of pings and searches. They are recorded once per batch and per search, not per ping.
-//! docs/operate/monitoring.md lists all metrics.
+//! docs/reference/metrics.md lists all metrics.
 
 use hexcab_telemetry::metrics::{Counter, Histogram, KeyValue};
 

@@ -1,4 +1,4 @@
-//! Measures how long riders wait, and whether cars are on time. docs/operate/monitoring.md lists the metrics.
+//! Measures how long riders wait, and whether cars are on time. docs/reference/metrics.md lists the metrics.
 
 use chrono::TimeDelta;
 use hexcab_cities::punctuality::Punctuality;

@@ -31,7 +31,7 @@ pub const PATH: &str = "/v1/codes";
 /// Number of codes that are kept. Programs read a code as soon as it was sent.
 const CODES_MAX: usize = 10_000;
 
-/// A request of identity. docs/operate/sign-in.md describes it.
+/// A request of identity. docs/operate/messaging.md describes it.
 #[derive(Deserialize)]
 #[serde(tag = "type", content = "data")]
 enum Webhook {

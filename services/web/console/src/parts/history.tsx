@@ -1,4 +1,4 @@
-/** What operators and API keys have done to an account, and why: the newest entries of the audit log (docs/operate/sign-in.md). */
+/** What operators and API keys have done to an account, and why: the newest entries of the audit log (docs/operate/access.md). */
 import { get, type Schemas } from '../../../shared/src/gateway/api';
 import { clockTime } from '../../../shared/src/locale/format';
 import { t, words } from '../locale/language';

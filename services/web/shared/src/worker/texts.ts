@@ -1,4 +1,4 @@
-/** The texts of push notifications, by the kind of the message (docs/operate/messaging.md). */
+/** The texts of push notifications, by the kind of the message (docs/integrate/messages.md). */
 export type Language = 'en' | 'de';
 type Texts = Record<string, readonly [title: string, text: string]>;
 

@@ -59,7 +59,7 @@ async function file(request: Request): Promise<Response> {
   return (await caches.match(request, { cacheName: CACHE })) ?? fetch(request);
 }
 
-/** What the service notification sends. It has no personal data (docs/operate/messaging.md). */
+/** What the service notification sends. It has no personal data (docs/integrate/messages.md). */
 interface Push {
   kind: string;
   seq: number;
