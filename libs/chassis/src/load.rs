@@ -27,12 +27,12 @@ use crate::Priority;
 static REFUSED: Counter = Counter::new(
     "hexcab.load.refused",
     "{call}",
-    "calls that were refused because the server had too much work, by priority",
+    "calls that were rejected because the server was overloaded, by priority",
 );
 static LIMIT: Gauge = Gauge::new(
     "hexcab.load.limit",
     "{call}",
-    "how many calls the server (http or grpc) handles at the same time before it refuses some",
+    "how many calls the server (http or grpc) handles concurrently before it sheds load",
 );
 
 /// How often the limit is adjusted: at the shorter interval if there were enough calls.

@@ -44,7 +44,7 @@ const RESTART: &str = "write the old value, or restart location, dispatch, trip,
 static REFUSED: Gauge = Gauge::new(
     "hexcab.rules.refused",
     "{file}",
-    "1 while a service refuses the changed city.toml and keeps the rules before it, by city; under the name city_list while it refuses a new city",
+    "1 while a service rejects the changed city.toml and keeps the previous rules, by city; under the name city_list while it rejects a new city",
 );
 
 pub(crate) fn report_refused(city: &str, is_refused: bool) {

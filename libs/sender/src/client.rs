@@ -16,7 +16,7 @@ use crate::SendError;
 static ACCOUNT_REFUSALS: Counter = Counter::new(
     "hexcab.sender.account_refusals",
     "{message}",
-    "text messages and e-mails that a provider did not take because of the account: a wrong key or password, or no credit",
+    "SMS and e-mails that a provider rejected because of the account: a wrong key or password, or no credit",
 );
 
 /// A client that follows no redirect.

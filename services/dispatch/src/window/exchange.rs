@@ -29,7 +29,7 @@ use crate::{
 static EXCHANGES: Counter = Counter::new(
     "hexcab.dispatch.exchanges",
     "{exchange}",
-    "exchanges that dispatch sent to the trip service, by city and result",
+    "swaps that dispatch sent to the trip service, by city and result",
 );
 
 const EXCHANGES_AT_ONCE: usize = 8;

@@ -69,7 +69,7 @@ use crate::{
 static REQUESTS: Histogram = Histogram::new(
     "http.server.request.duration",
     "s",
-    "time from the request to the start of the response, by route; refused requests count, too",
+    "time from the request to the start of the response, by route; includes rejected requests",
 );
 
 /// How long a client should wait after it sent a body too slowly or too many requests at once.

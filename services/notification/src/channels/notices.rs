@@ -36,7 +36,7 @@ use crate::{
 static NOTICES: Counter = Counter::new(
     "hexcab.notification.notices",
     "{attempt}",
-    "attempts to send a text message or e-mail, by channel and result: sent, retried, refused, unwanted or unknown",
+    "attempts to send an SMS or e-mail, by channel and result: sent, retried, refused, unwanted or unknown",
 );
 
 /// How many messages of a channel are sent at the same time.

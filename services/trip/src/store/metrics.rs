@@ -10,7 +10,7 @@ use crate::domain::{Acceptance, ExclusionReason, Rules, State, Trip, reassignmen
 static MATCHED: Histogram = Histogram::new(
     "hexcab.trip.match.duration",
     "s",
-    "time from a request until a driver is on the way, by the city's clock, per city; later exchanges and booked rides are not counted",
+    "time from a request until a driver is on the way, by the city's clock, per city; later swaps and pre-bookings are not counted",
 );
 static PICKED_UP: Histogram = Histogram::new(
     "hexcab.trip.pickup.duration",

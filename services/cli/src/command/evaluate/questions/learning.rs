@@ -102,6 +102,6 @@ fn print(Answer { size, days }: &Answer) {
             format!("{:.2}", mean(|it| it.empty_m_a_ride) / 1_000.0),
         ]
     });
-    let columns = ["town", "served %", "wait s", "empty km a ride"];
+    let columns = ["town", "served %", "wait s", "empty km per ride"];
     println!("{}", aligned(columns, rows.into_iter(), 1));
 }
