@@ -51,7 +51,7 @@ pub struct ServerConfig {
     /// Maximum number of concurrent calls. Further ones fail with RESOURCE_EXHAUSTED.
     pub max_concurrent_calls: usize,
     /// Milliseconds within which most calls should be done. When more than a tenth take longer, the
-    /// server has too much work, and refuses the least important calls with RESOURCE_EXHAUSTED.
+    /// server has too much work, and rejects the least important calls with RESOURCE_EXHAUSTED.
     pub expected_ms: u64,
     /// Seconds after which a connection is closed gracefully; 0 for never. Its calls and streams
     /// are completed. Clients then reconnect, possibly to another replica, which moves load to new

@@ -66,9 +66,9 @@ pub enum SenderKind {
     Log,
     /// Sends messages to a URL in a signed request (Standard Webhooks).
     Webhook,
-    /// Sends messages through the HTTP API of a provider of text messages.
+    /// Sends messages through the HTTP API of a provider of SMS.
     Http,
-    /// Sends messages by e-mail to a provider that forwards them as text messages.
+    /// Sends messages by e-mail to a provider that forwards them as SMS.
     Smtp,
     /// Both `log` and `webhook`. Test cities use it: people read the log, and programs get their
     /// codes from the URL.

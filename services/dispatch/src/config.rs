@@ -19,17 +19,17 @@ pub struct Config {
     pub telemetry: TelemetryConfig,
     /// The city's clock.
     pub clock: ClockConfig,
-    /// Cities to dispatch: names of built-in cities, or folders.
+    /// Cities to dispatch: names of built-in cities, or directories.
     pub cities: Vec<String>,
-    /// A file with a JSON array of more cities, each the id of a built-in one or a folder. A city
-    /// that is added to the file is served without a restart.
+    /// A file with a JSON array of more cities, each the id of a built-in one or a directory. A
+    /// city that is added to the file is served without a restart.
     pub city_list: Option<PathBuf>,
     /// A policy that replaces the policies and experiments of all cities, such as `swaps+flow`,
     /// `batched` or `nearest`. Without `+flow`, idle drivers get no suggestions where to wait.
     pub policy: Option<String>,
-    /// A folder with third-party data. If it has a street graph, driving times use it.
+    /// A directory with third-party data. If it has a street graph, driving times use it.
     pub data: Option<PathBuf>,
-    /// A forecast file (`hexcab city forecast`) that replaces the one in its city's folder.
+    /// A forecast file (`hexcab city forecast`) that replaces the one in its city's directory.
     pub forecast: Option<PathBuf>,
     /// Endpoints of the other services.
     pub peers: Peers,

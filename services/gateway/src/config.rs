@@ -58,11 +58,11 @@ pub struct Config {
     pub clock: ClockConfig,
     /// Ids of the cities that this gateway serves.
     pub cities: Vec<String>,
-    /// A file with a JSON array of more cities, each the id of a built-in one or a folder. A city
-    /// that is added to the file is served without a restart.
+    /// A file with a JSON array of more cities, each the id of a built-in one or a directory. A
+    /// city that is added to the file is served without a restart.
     pub city_list: Option<PathBuf>,
-    /// A data folder with a street graph, if the cities' own folders have none. Set the same one as
-    /// for pricing and dispatch.
+    /// A data directory with a street graph, if the cities' own directories have none. Set the same
+    /// one as for pricing and dispatch.
     pub data: Option<PathBuf>,
     /// The cell of these cities, and where the other cells are.
     pub cell: CellConfig,
@@ -146,17 +146,17 @@ pub struct HttpConfig {
     pub listen: SocketAddr,
     /// Maximum size of a request body, bytes.
     pub max_body_bytes: usize,
-    /// Maximum number of requests in progress. More are refused with 503 OVERLOADED. A request
+    /// Maximum number of requests in progress. More are rejected with 503 OVERLOADED. A request
     /// counts once its body has arrived, and not while it waits for an event.
     pub max_concurrent: usize,
     /// Milliseconds within which most requests should be answered. When more than a tenth take
-    /// longer, the platform has too much work, and the least important requests are refused with
+    /// longer, the platform has too much work, and the least important requests are rejected with
     /// 503 OVERLOADED.
     pub expected_ms: u64,
-    /// Maximum number of concurrent requests of one user. More are refused with 429 RATE_LIMITED.
+    /// Maximum number of concurrent requests of one user. More are rejected with 429 RATE_LIMITED.
     /// Long polls are counted apart, and a user may have eight times as many.
     pub max_per_user: usize,
-    /// Maximum number of connections from one address. More are refused with 429 RATE_LIMITED. 0
+    /// Maximum number of connections from one address. More are rejected with 429 RATE_LIMITED. 0
     /// means no limit.
     pub connections_per_address: usize,
     /// Number of proxies in front of this gateway that append their caller's address to
@@ -206,14 +206,14 @@ impl Default for HttpConfig {
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct WebConfig {
-    /// The folder with the built web apps. By default the gateway serves those that are in its
+    /// The directory with the built web apps. By default the gateway serves those that are in its
     /// binary.
     pub dir: Option<PathBuf>,
-    /// The cities on the live map, as ids of built-in cities or as folders with a `city.toml`. By
-    /// default the built-in ones of `cities`.
+    /// The cities on the live map, as ids of built-in cities or as directories with a `city.toml`.
+    /// By default the built-in ones of `cities`.
     pub cities: Vec<String>,
     /// A map of these cities as a PMTiles file with the Protomaps basemap schema. By default each
-    /// city has its own: the built-in one, or `basemap.pmtiles` in its folder.
+    /// city has its own: the built-in one, or `basemap.pmtiles` in its directory.
     pub map: Option<PathBuf>,
     /// The address of the sign-in server of a test city, which `hexcab up` sets. Pages on the same
     /// computer then show sign-in codes, and can start simulated drivers. An address that is not a
@@ -409,7 +409,7 @@ impl Default for PeersConfig {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct DryRunConfig {
-    /// The folders with recorded days and the street graph. Without one, rules cannot be tried.
+    /// The directories with recorded days and the street graph. Without one, rules cannot be tried.
     pub data: Vec<PathBuf>,
     /// The binary `hexcab`. The gateway's image does not have it: `hexcab cluster program` copies
     /// it to a volume, as the Helm chart does.
@@ -432,7 +432,7 @@ impl Default for DryRunConfig {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct RecordingConfig {
-    /// The folder for recordings. Without one, nothing is recorded. Replicas can share it.
+    /// The directory for recordings. Without one, nothing is recorded. Replicas can share it.
     pub dir: Option<PathBuf>,
     /// Interval between positions, on the city's clock, milliseconds. A car drives about 50 m in
     /// five seconds.

@@ -41,7 +41,7 @@ pub struct Config {
     pub codes: CodeLimits,
     /// How codes are sent.
     pub sender: SenderConfig,
-    /// The text message to the earlier number of an account whose number was changed. Name your
+    /// The SMS to the earlier number of an account whose number was changed. Name your
     /// company and its number in it.
     pub phone_changed_text: String,
     /// How e-mail is sent to operators.

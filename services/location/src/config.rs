@@ -24,10 +24,10 @@ pub struct Config {
     pub telemetry: TelemetryConfig,
     /// The city's clock.
     pub clock: ClockConfig,
-    /// The cities whose drivers this process accepts, as ids or folders.
+    /// The cities whose drivers this process accepts, as ids or directories.
     pub cities: Vec<String>,
-    /// A file with a JSON array of more cities, each the id of a built-in one or a folder. A city
-    /// that is added to the file is served without a restart.
+    /// A file with a JSON array of more cities, each the id of a built-in one or a directory. A
+    /// city that is added to the file is served without a restart.
     pub city_list: Option<PathBuf>,
     /// Time between two supply counts in milliseconds of the city's clock; 0 turns them off.
     pub supply_interval_ms: u64,

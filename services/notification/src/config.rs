@@ -34,7 +34,7 @@ pub struct Config {
     pub requests: RequestConfig,
     /// Push notifications.
     pub push: PushConfig,
-    /// Text messages to riders whose devices cannot be reached. Without a provider, none are sent.
+    /// SMS to riders whose devices cannot be reached. Without a provider, none are sent.
     pub sms: SenderConfig,
     /// The provider of masked calls between riders and drivers. Without it, they can call each
     /// other only where the city shows real numbers.
@@ -43,11 +43,11 @@ pub struct Config {
     pub mail: MailConfig,
     /// Whom a fleet's server tells when it needs help. Only `hexcab up` sends these messages.
     pub owner: OwnerConfig,
-    /// The cities whose texts are used: names of built-in cities, or folders. Events of other
+    /// The cities whose texts are used: names of built-in cities, or directories. Events of other
     /// cities have the built-in texts.
     pub cities: Vec<String>,
-    /// A file with a JSON array of more cities, each the id of a built-in one or a folder. A city
-    /// that is added to the file is served without a restart.
+    /// A file with a JSON array of more cities, each the id of a built-in one or a directory. A
+    /// city that is added to the file is served without a restart.
     pub city_list: Option<PathBuf>,
     /// The language of users who have chosen none, such as `de`. If it is empty, it is German in
     /// a city in Austria, Germany or Liechtenstein, and English elsewhere.
@@ -55,7 +55,7 @@ pub struct Config {
     /// The address at which riders reach the gateway, for links in e-mails:
     /// `https://rides.example`.
     pub public_url: String,
-    /// The services that know what text messages and e-mails need.
+    /// The services that supply the data for SMS and e-mails.
     pub peers: PeersConfig,
     /// The service token for calls to other services. Prefer `peers_token_file`, which reads it
     /// from a file.
@@ -107,11 +107,11 @@ pub struct OwnerConfig {
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct PeersConfig {
-    /// Identity, which knows phone numbers. Needed for text messages and calls.
+    /// Identity, which knows phone numbers. Needed for SMS and calls.
     pub identity: String,
     /// Payment, which has the receipts and invoices. Needed for e-mail.
     pub payment: String,
-    /// Trip, which has the links to follow a ride. Without it, text messages have no link, drivers
+    /// Trip, which has the links to follow a ride. Without it, SMS have no link, drivers
     /// without the app get no offers, rides are not watched, and there are no conversations.
     pub trip: String,
     /// Location, which knows where cars are. Without it, rides are not watched.

@@ -45,11 +45,12 @@ pub struct Config {
     pub payouts: PayoutsConfig,
     /// Invoices to customers.
     pub invoices: InvoicesConfig,
-    /// The cities whose receipts this process issues: built-in ids or folders. Their `city.toml`
-    /// has the company. All other work is the same for every city and does not need this.
+    /// The cities whose receipts this process issues: built-in ids or directories. Their
+    /// `city.toml` has the company. All other work is the same for every city and does not need
+    /// this.
     pub cities: Vec<String>,
-    /// A file with a JSON array of more cities, each the id of a built-in one or a folder. A city
-    /// that is added to the file is served without a restart.
+    /// A file with a JSON array of more cities, each the id of a built-in one or a directory. A
+    /// city that is added to the file is served without a restart.
     pub city_list: Option<PathBuf>,
     /// Endpoints of the services that know what a receipt shows.
     pub peers: PeersConfig,
@@ -174,7 +175,8 @@ pub struct ProcessorConfig {
     /// account share its limit.
     pub requests_per_s: u32,
     /// How long a rider can confirm a hold if their bank wants that (3-D Secure), in seconds of
-    /// real time. After that the hold counts as declined. The trip is cancelled, unless it is booked.
+    /// real time. After that the hold counts as declined. The trip is cancelled, unless it is
+    /// booked.
     pub confirm_within_s: u32,
     /// How often the processor's fees and its payouts to the bank are posted to the ledger, in
     /// seconds of real time. 0 posts nothing, for those who enter them with SQL.

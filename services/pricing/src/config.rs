@@ -22,12 +22,12 @@ pub struct Config {
     pub telemetry: TelemetryConfig,
     /// The clock of the city.
     pub clock: ClockConfig,
-    /// The cities that this process prices: built-in ids or folders.
+    /// The cities that this process prices: built-in ids or directories.
     pub cities: Vec<String>,
-    /// A file with a JSON array of more cities, each the id of a built-in one or a folder. A city
-    /// that is added to the file is served without a restart.
+    /// A file with a JSON array of more cities, each the id of a built-in one or a directory. A
+    /// city that is added to the file is served without a restart.
     pub city_list: Option<PathBuf>,
-    /// A data folder. If it has a street graph, drive times come from it; they are more accurate
+    /// A data directory. If it has a street graph, drive times come from it; they are more accurate
     /// than the city's profile.
     pub data: Option<PathBuf>,
     /// The Ed25519 private key that signs quotes, as PEM (PKCS #8). Prefer

@@ -42,7 +42,7 @@ pub struct Flags {
     /// rides that people order. Of --data, only the street graph is used
     #[arg(long, conflicts_with = "accounts")]
     pub on_call: bool,
-    /// Id of a built-in city, or the folder that contains its city.toml
+    /// Id of a built-in city, or the directory that contains its city.toml
     #[arg(long, default_value = "sf")]
     pub city: String,
     /// Length of the simulated window in city time, such as 90s, 60m or 2h
@@ -66,7 +66,7 @@ pub struct Flags {
     /// Seed of all random decisions
     #[arg(long, value_name = "N", default_value_t = 7)]
     pub seed: u64,
-    /// Folder with recorded rides and shifts, and the street graph
+    /// Directory with recorded rides and shifts, and the street graph
     #[arg(long, value_name = "DIR")]
     pub data: Option<PathBuf>,
     /// The city's clock: `system`, or `epoch_ms,base_ms,speed` as in HEXCAB_CLOCK of the services.

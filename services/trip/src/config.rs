@@ -27,13 +27,13 @@ pub struct Config {
     pub trips_remembered: u64,
     /// The city's clock.
     pub clock: ClockConfig,
-    /// The cities that this service serves. Each is the name of a built-in one, or a folder.
+    /// The cities that this service serves. Each is the name of a built-in one, or a directory.
     pub cities: Vec<String>,
-    /// A file with a JSON array of more cities, each the id of a built-in one or a folder. A city
-    /// that is added to the file is served without a restart.
+    /// A file with a JSON array of more cities, each the id of a built-in one or a directory. A
+    /// city that is added to the file is served without a restart.
     pub city_list: Option<PathBuf>,
-    /// A folder with third-party data. This service does not use it; the setting exists so that all
-    /// services accept the same configuration.
+    /// A directory with third-party data. This service does not use it; the setting exists so that
+    /// all services accept the same configuration.
     pub data: Option<PathBuf>,
     /// The PEM public key that verifies pricing's quotes. It is usually given as
     /// `quote_public_key_file`.

@@ -25,7 +25,7 @@ pub async fn run(city: RunningCity) -> anyhow::Result<ExitCode> {
     let options = OptionsFile::from_arguments(&city.city, &city.options);
     ensure!(
         !fleet::has_sms_provider(&options.settings),
-        "this city sends its codes as text messages (identity.sender), so only the phones have them"
+        "this city sends its codes by SMS (identity.sender), so only the phones have them"
     );
     let codes = code_inbox::recent(&city.sign_in).await?;
     let rows = rows(codes, Clock::system().now());

@@ -101,7 +101,8 @@ fn hexcab(arguments: &[&str], is_mention: bool) -> Result<(), String> {
             word
         };
         match word {
-            "ID" | "TRIP" => ID.to_owned(),
+            // A variable is empty if the page fills it from the output of another command.
+            "ID" | "TRIP" | "" => ID.to_owned(),
             "LETTER" => "hexcab.trip.v1.dlq:0:17".to_owned(),
             "N" => "1".to_owned(),
             _ => word.replace("{uuid}", ID),

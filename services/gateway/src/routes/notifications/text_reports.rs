@@ -46,7 +46,7 @@ const LANDLINE: &str = "30006";
 pub fn routes() -> Vec<Route> {
     const PATH: &str = "/v1/text-reports/{key}";
     vec![
-        post(PATH, Access::Everybody, report, "Report whether a text message has arrived")
+        post(PATH, Access::Everybody, report, "Report whether an SMS was delivered")
             .details(
                 "For the SMS provider. `key` is the `{id}` of the message. The body can also be a form, with the \
                  fields `MessageStatus` and `ErrorCode`. Reports about unknown messages are ignored.",

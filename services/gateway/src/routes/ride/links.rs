@@ -70,7 +70,7 @@ pub fn routes() -> Vec<Route> {
             "/v1/operator/drivers/{id}/text-offers",
             Access::Operator(Scope::DriversRead),
             offer::text_offers,
-            "See whether a driver gets offers as text messages",
+            "See whether a driver gets offers by SMS",
         )
         .for_fleets(FleetRule::Driver)
         .calls(&["DriverService/GetDriver", "LinkService/ListTextOfferDrivers"]),
@@ -78,7 +78,7 @@ pub fn routes() -> Vec<Route> {
             "/v1/operator/drivers/{id}/text-offers",
             Access::Operator(Scope::DriversWrite),
             offer::set_text_offers,
-            "Send a driver their offers as text messages",
+            "Send a driver their offers by SMS",
         )
         .for_fleets(FleetRule::Driver)
         .details(
