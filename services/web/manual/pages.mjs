@@ -8,7 +8,7 @@ import { renderMermaidSVG } from 'beautiful-mermaid';
 const { basename, dirname, join, relative } = posix;
 const SUMMARY = 'docs/SUMMARY.md';
 /** The summary lists only the index of these directories. */
-const COLLECTIONS = ['docs/adr', 'docs/api', 'docs/runbooks'];
+const COLLECTIONS = new Set(['docs/adr', 'docs/api', 'docs/runbooks']);
 const LINK = /\[((?:[^[\]]|\[[^\]]*\]+)*)\]\(([^)\s]+)\)/g;
 const IMAGE = /\.(png|svg)$/;
 
@@ -30,7 +30,7 @@ function readSummary(root) {
   const summary = readFileSync(join(root, SUMMARY), 'utf8').replace(/^([ -]*)\[(.+)\]\((.+)\)$/gm, (_, indent, title, link) => {
     const path = join('docs', link);
     const directory = dirname(path);
-    const members = COLLECTIONS.includes(directory) ? readdirSync(join(root, directory)).filter((name) => name !== 'README.md') : [];
+    const members = COLLECTIONS.has(directory) ? readdirSync(join(root, directory)).filter((name) => name !== 'README.md') : [];
     const lines = members.toSorted().map((name) => {
       const heading = /^# (.+)/.exec(readFileSync(join(root, directory, name), 'utf8'));
       return entry(`  ${indent}`, heading?.[1] ?? name, join(directory, name));
