@@ -25,9 +25,10 @@ pub fn defaults(service: Service) -> Value {
 }
 
 fn fields(service: Service) -> Vec<Field> {
-    let directory = match service {
-        Service::Sandbox => "payment/sandbox",
-        _ => service.name(),
+    let directory = if service == Service::Sandbox {
+        "payment/sandbox"
+    } else {
+        service.name()
     };
     let mut structs = Structs::default();
     for sources in [&format!("services/{directory}/src"), "libs"] {
@@ -48,7 +49,7 @@ fn rows(field: &Field, defaults: &Value) -> String {
         // The second is a secret.
         Value::String(text) if text.is_empty() || text == "***" => String::new(),
         Value::String(text) => format!("`{text}`"),
-        other => format!("`{other}`"),
+        other @ (Value::Bool(_) | Value::Number(_) | Value::Array(_)) => format!("`{other}`"),
     };
     let key = format!("`{}`", field.key);
     assert!(!field.description.is_empty(), "{key} needs a doc comment");
