@@ -39,8 +39,8 @@ try {
   for (const [path, content] of collectSources(join(here, '../../..'))) write(join(book, 'src', path), content);
   for (const name of ['book.toml', 'manual.css']) write(join(book, name), readFileSync(join(here, name)));
   write(join(book, 'theme/favicon.svg'), readFileSync(join(here, '../../gateway/src/routes/web/icon.svg')));
-  // An empty file replaces mdBook's fonts by those of the system.
-  write(join(book, 'theme/fonts/fonts.css'), '');
+  // This replaces mdBook's fonts. It would link to an empty file without copying it.
+  write(join(book, 'theme/fonts/fonts.css'), '/* The fonts of the system. */');
   execFileSync('mdbook', ['build', book], { stdio: 'inherit', env: { ...process.env, MDBOOK_LOG: 'warn' } });
   rmSync(dist, { recursive: true, force: true });
   for (const name of readdirSync(join(book, 'book'), { recursive: true, encoding: 'utf8' })) {
