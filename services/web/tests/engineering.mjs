@@ -30,9 +30,17 @@ await page.getByText('No surge anywhere.').waitFor();
 await page.getByRole('button', { name: 'Start a rush hour' }).click();
 await page.getByRole('cell', { name: 'OfferAccepted' }).first().waitFor();
 await page.getByText(/^Cells with surge: \d/).waitFor();
-await page.getByRole('button', { name: 'Refresh' }).click();
-await page.locator('summary', { hasText: 'POST /v1/quotes' }).click();
-await page.getByRole('cell', { name: 'pricing', exact: true }).first().waitFor();
+// On a busy machine, the spans of the newest trip can arrive after the page has asked for them.
+for (let tries = 1; ; tries++) {
+  try {
+    await page.locator('summary', { hasText: 'POST /v1/quotes' }).first().click({ timeout: 10_000 });
+    await page.getByRole('cell', { name: 'pricing', exact: true }).first().waitFor({ timeout: 10_000 });
+    break;
+  } catch (error) {
+    if (tries === 10) throw error;
+    await page.getByRole('button', { name: 'Refresh' }).click();
+  }
+}
 await checkAccessibility(page, 'engineering', problems);
 await page.getByRole('button', { name: 'Stop the rush hour' }).click();
 await page.getByRole('button', { name: 'Start a rush hour' }).waitFor();

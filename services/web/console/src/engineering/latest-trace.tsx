@@ -11,11 +11,15 @@ import '../trips/trip.css';
 
 /** How often a city without trips is checked for its first one. */
 const FIRST_TRIP_POLL_MS = 3_000;
+/** Services export their spans once a second, so the trace of a new trip is not there immediately. */
+const SPAN_EXPORT_MS = 2_000;
 
 /** A completed ride has the whole trace, so it is preferred to a newer trip. */
 async function findLatestTrip(city: string, signal: AbortSignal): Promise<string | undefined> {
   const completed = await post('/v1/operator/trip-search', { city, state: 'COMPLETED', page_size: 1 }, { signal });
-  const { trips } = completed.trips.length > 0 ? completed : await post('/v1/operator/trip-search', { city, page_size: 1 }, { signal });
+  if (completed.trips[0]) return completed.trips[0].id;
+  const { trips } = await post('/v1/operator/trip-search', { city, page_size: 1 }, { signal });
+  if (trips[0]) await new Promise((resolve) => setTimeout(resolve, SPAN_EXPORT_MS));
   return trips[0]?.id;
 }
 
