@@ -141,7 +141,7 @@ pub struct PeersConfig {
     /// The pricing service, which has the lines of a fare. Without it, a receipt has one line for
     /// the whole fare.
     pub pricing: String,
-    /// The location service, which has the driven way. Without it, a receipt shows only pickup and
+    /// The location service, which has the route driven. Without it, a receipt shows only pickup and
     /// destination.
     pub location: String,
     /// The identity service, which has the drivers, and the names and addresses of partner fleets.
