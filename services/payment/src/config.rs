@@ -65,7 +65,7 @@ pub struct Config {
     /// This setting has no effect. It remains so that existing configuration files still load.
     pub search_lag_ms: u64,
     /// How much more than the fare is put on hold, in the smallest unit of the currency. A waiting
-    /// fee up to this amount is then captured with the fare, also if holds cannot be increased.
+    /// fee up to this amount is then captured with the fare, even if holds cannot be increased.
     pub waiting_reserve_minor: u32,
     /// How many days after the end of a trip the rider can still tip, in the city's time.
     pub tip_within_days: u32,
