@@ -40,14 +40,18 @@ const VARIABLES: [(&str, &str); 10] = [
 ];
 /// Reports each call as the number of its words, and the words. `cd` and `kill` are reported too,
 /// and have no effect.
+///
+/// The calls of a pipeline report at the same time, so each report must be one write. bash writes
+/// line by line, so a line break in a word is reported as [`LINE_BREAK`].
 const REPORT_CALLS: &str = r#"
 exec 3>&1 >/dev/null
 PATH=/no-programs
-call() { printf '%s\0' "$#" "$mention" "$@" >&3; }
+call() { printf '%s\0' "$#" "$mention" "${@//$'\n'/$'\x1e'}" >&3; }
 command_not_found_handle() { call "$@"; }
 cd() { call cd "$@"; }
 kill() { call kill "$@"; }
 "#;
+const LINE_BREAK: char = '\x1e';
 
 #[derive(Debug)]
 pub struct Page {
@@ -155,6 +159,7 @@ impl Page {
         let problems = String::from_utf8_lossy(&output.stderr);
         assert!(problems.is_empty(), "{}: {problems}", self.name);
         let reported = String::from_utf8(output.stdout).expect("pages are UTF-8");
+        let reported = reported.replace(LINE_BREAK, "\n");
         let mut words = reported.split_terminator('\0').map(str::to_owned);
         let mut calls = Vec::new();
         while let Some(count) = words.next() {

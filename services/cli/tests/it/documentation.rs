@@ -79,6 +79,20 @@ fn the_readme_begins_with_the_two_commands_for_a_fresh_clone() {
 }
 
 #[test]
+fn the_calls_of_a_pipeline_keep_their_arguments_of_several_lines() {
+    let lines = "line\n".repeat(50);
+    let page = Page {
+        name: "pipeline.md".to_owned(),
+        text: format!("```sh\nfor _ in {{1..200}}; do jq '{lines}' | jq '{lines}'; done\n```"),
+    };
+    let calls = page.calls();
+    assert_eq!(calls.len(), 400);
+    for call in calls {
+        assert_eq!(call.words, ["jq", &lines]);
+    }
+}
+
+#[test]
 fn a_wrong_command_is_found() {
     let check = |command: &str, is_mention| {
         let words = command.split(' ').map(str::to_owned).collect();
