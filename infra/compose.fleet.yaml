@@ -49,7 +49,7 @@ services:
     environment:
       DOMAIN: ${DOMAIN}
       CERTIFICATES: ${CERTIFICATES}
-      CITY: ${CITY:?set it in .env to the name of the folder of your town}
+      CITY: ${CITY:?set it in .env to the name of the directory of your city}
       POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:?set it in .env to the output of openssl rand -hex 24}
       TAKES_CARDS: ${TAKES_CARDS}
       PROCESSOR_URL: ${PROCESSOR_URL}

@@ -123,7 +123,7 @@ tests:
         alertname: processor-key-refused
         exp_alerts:
           - exp_labels: { severity: page }
-            exp_annotations: { summary: "the payment processor refuses payment's secret key, or one of its services is down", runbook: docs/runbooks/processor-key-refused.md }
+            exp_annotations: { summary: "the payment processor rejects payment's secret key, or one of its services is down", runbook: docs/runbooks/processor-key-refused.md }
       - { eval_time: 25m, alertname: processor-key-refused, exp_alerts: [] }
 
   - name: a refused account for messages pages
@@ -135,7 +135,7 @@ tests:
         alertname: sender-refused
         exp_alerts:
           - exp_labels: { severity: page, service_name: identity }
-            exp_annotations: { summary: "identity cannot send text messages or e-mails, because the provider refuses the account", runbook: docs/runbooks/sender-refused.md }
+            exp_annotations: { summary: "identity cannot send SMS or e-mails, because the provider rejects the account", runbook: docs/runbooks/sender-refused.md }
       - { eval_time: 25m, alertname: sender-refused, exp_alerts: [] }
 
   - name: a push service that refuses most notifications pages, and one with a single phone of another app does not
@@ -151,7 +151,7 @@ tests:
         alertname: pushes-refused
         exp_alerts:
           - exp_labels: { severity: page, hexcab_push_provider: FCM }
-            exp_annotations: { summary: "FCM refuses 75% of the push notifications", runbook: docs/runbooks/pushes-refused.md }
+            exp_annotations: { summary: "FCM rejects 75% of the push notifications", runbook: docs/runbooks/pushes-refused.md }
 
   - name: a webhook that fails for hours is a ticket, and one that fails for some minutes is not
     interval: 10m
@@ -346,7 +346,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: ticket, service_name: pricing, hexcab_city: berlin }
             exp_annotations:
-              summary: "pricing refuses the changed city.toml of berlin, and keeps the rules before it"
+              summary: "pricing rejects the changed city.toml of berlin, and keeps the rules before it"
               runbook: docs/runbooks/rules-refused.md
       - { eval_time: 5m, alertname: rules-refused, exp_alerts: [] }
 
@@ -362,7 +362,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: page, service_name: gateway }
             exp_annotations:
-              summary: "gateway has too much work, and refuses 10 calls per second"
+              summary: "gateway has too much work, and rejects 10 calls per second"
               runbook: docs/runbooks/overloaded.md
       - { eval_time: 9m, alertname: overloaded, exp_alerts: [] }
 

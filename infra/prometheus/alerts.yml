@@ -76,7 +76,7 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "the payment processor refuses payment's secret key, or one of its services is down"
+          summary: "the payment processor rejects payment's secret key, or one of its services is down"
           runbook: docs/runbooks/processor-key-refused.md
 
   - name: stores
@@ -129,7 +129,7 @@ groups:
         for: 1m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.service_name }} refuses the changed city.toml of {{ $labels.hexcab_city }}, and keeps the rules before it"
+          summary: "{{ $labels.service_name }} rejects the changed city.toml of {{ $labels.hexcab_city }}, and keeps the rules before it"
           runbook: docs/runbooks/rules-refused.md
 
   - name: messages
@@ -139,7 +139,7 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.service_name }} cannot send text messages or e-mails, because the provider refuses the account"
+          summary: "{{ $labels.service_name }} cannot send SMS or e-mails, because the provider rejects the account"
           runbook: docs/runbooks/sender-refused.md
       - alert: pushes-refused
         expr: >
@@ -148,7 +148,7 @@ groups:
         for: 5m
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.hexcab_push_provider }} refuses {{ $value | humanizePercentage }} of the push notifications"
+          summary: "{{ $labels.hexcab_push_provider }} rejects {{ $value | humanizePercentage }} of the push notifications"
           runbook: docs/runbooks/pushes-refused.md
       - alert: webhook-fails
         expr: sum(rate(hexcab_notification_deliveries_total{hexcab_delivery_result=~"retried|failed"}[1h])) > 0
@@ -199,7 +199,7 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.service_name }} has too much work, and refuses {{ $value | humanize }} calls per second"
+          summary: "{{ $labels.service_name }} has too much work, and rejects {{ $value | humanize }} calls per second"
           runbook: docs/runbooks/overloaded.md
       - alert: telemetry-dropped
         expr: >

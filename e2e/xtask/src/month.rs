@@ -16,7 +16,7 @@ pub fn run(workspace: &Workspace, folder: Option<&str>) -> anyhow::Result<()> {
     };
     ensure!(
         !folder.join("city").exists(),
-        "{} has the city of another month; name a new folder",
+        "{} has the city of another month; name a new directory",
         folder.display()
     );
     let mut scenarios = environment::command(compile::scenarios(workspace)?);

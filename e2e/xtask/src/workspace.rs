@@ -53,7 +53,7 @@ impl Workspace {
 /// it, because a Postgres that root starts runs as another user.
 pub fn unique_folder(parent: &Path, prefix: &str) -> anyhow::Result<PathBuf> {
     let folder = nix::unistd::mkdtemp(&parent.join(format!("{prefix}.XXXXXX")))
-        .with_context(|| format!("cannot create a folder in {}", parent.display()))?;
+        .with_context(|| format!("cannot create a directory in {}", parent.display()))?;
     std::fs::set_permissions(&folder, Permissions::from_mode(0o755))?;
     Ok(folder)
 }

@@ -64,7 +64,7 @@ pub enum CityError {
         /// The rule, what is wrong, and the right form.
         problem: String,
     },
-    #[error("there is no built-in city {0:?}; use {known} or the path of a city folder", known = crate::BUILT_IN.join(", "))]
+    #[error("there is no built-in city {0:?}; use {known} or the path of a city directory", known = crate::BUILT_IN.join(", "))]
     NotBuiltIn(String),
 }
 

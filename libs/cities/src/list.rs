@@ -206,7 +206,7 @@ async fn read(file: &Path) -> anyhow::Result<Vec<String>> {
         .with_context(|| format!("cannot read {name} (setting `city_list`)"))?;
     // Editors on Windows begin a file with a byte order mark.
     serde_json::from_str(text.trim_start_matches('\u{feff}')).with_context(|| {
-        format!("{name} must be a JSON array of folders, such as [\"/cities/berlin\"]")
+        format!("{name} must be a JSON array of directories, such as [\"/cities/berlin\"]")
     })
 }
 

@@ -60,10 +60,10 @@ pub enum ProfileError {
     },
     /// The city has no profile. The text is the name of the missing folder.
     #[error(
-        "there is no folder {0}; `hexcab city build` computes it from recorded rides and shifts, and `hexcab up` runs the city without it"
+        "there is no directory {0}; `hexcab city build` computes it from recorded rides and shifts, and `hexcab up` runs the city without it"
     )]
     Missing(String),
-    #[error("there is no built-in profile {0:?}; use {known} or the path of a city folder", known = crate::BUILT_IN.join(", "))]
+    #[error("there is no built-in profile {0:?}; use {known} or the path of a city directory", known = crate::BUILT_IN.join(", "))]
     NotBuiltIn(String),
 }
 

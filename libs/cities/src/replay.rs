@@ -25,7 +25,7 @@ pub enum ReplayError {
     #[error(transparent)]
     Read(#[from] ReadError),
     #[error(
-        "the folder {dir} has no file {pattern}; `hexcab city import` with --trips and --shifts creates it from recorded rides"
+        "the directory {dir} has no file {pattern}; `hexcab city import` with --trips and --shifts creates it from recorded rides"
     )]
     NoFiles { dir: String, pattern: String },
 }

@@ -33,7 +33,7 @@ pub enum EvaluateError {
     )]
     Skipped(NaiveDateTime),
     #[error(
-        "there is no street graph (road-nodes.csv.gz and road-edges.csv.gz) in {0}; add a folder that has one"
+        "there is no street graph (road-nodes.csv.gz and road-edges.csv.gz) in {0}; add a directory that has one"
     )]
     NoGraph(String),
     /// The forecast cannot be made.

@@ -79,13 +79,13 @@ impl Installed {
     pub fn program(&self, home: &Path, ports: Ports) -> anyhow::Result<Program> {
         let text = home
             .to_str()
-            .context("the name of Cassandra's folder is not valid UTF-8")?;
+            .context("the name of Cassandra's directory is not valid UTF-8")?;
         // The name becomes part of URLs and YAML.
         if !home.is_absolute()
             || text.contains(|c: char| c.is_whitespace() || "#?%:\"\\".contains(c))
         {
             bail!(
-                "Cassandra cannot use the folder {text:?}: choose an absolute, plain name without spaces and # ? % : \" \\"
+                "Cassandra cannot use the directory {text:?}: choose an absolute, plain name without spaces and # ? % : \" \\"
             );
         }
         let tmp = home.join("tmp");
@@ -99,7 +99,7 @@ impl Installed {
         write("cassandra.yaml", &settings(ports))?;
         write("logback.xml", LOGGING)?;
         let class_path = self.jars.class_path().into_string().ok().context(
-            "the name of the cache folder is not valid UTF-8; set HEXCAB_CACHE to another",
+            "the name of the cache directory is not valid UTF-8; set HEXCAB_CACHE to another",
         )?;
         Ok(Program {
             program: self.java.clone(),

@@ -141,7 +141,7 @@ fn cache() -> anyhow::Result<PathBuf> {
         return Ok(cache.into());
     }
     let home = std::env::var_os("HOME")
-        .context("cannot find the cache folder: set HEXCAB_CACHE or HOME")?;
+        .context("cannot find the cache directory: set HEXCAB_CACHE or HOME")?;
     Ok(PathBuf::from(home).join(".cache").join("hexcab"))
 }
 

@@ -123,7 +123,7 @@ pub enum EmbeddedError {
     NoUnprivilegedUser,
     /// The unprivileged user has no access to the folder.
     #[error(
-        "user {user} cannot enter {blocked}, so Postgres cannot use {dir}; choose another folder or run `chmod o+x {blocked}`"
+        "user {user} cannot enter {blocked}, so Postgres cannot use {dir}; choose another directory or run `chmod o+x {blocked}`"
     )]
     Unreachable {
         dir: PathBuf,
@@ -131,7 +131,9 @@ pub enum EmbeddedError {
         blocked: PathBuf,
         user: String,
     },
-    #[error("another Postgres (pid {pid}) is running in {dir}; stop it or choose another folder")]
+    #[error(
+        "another Postgres (pid {pid}) is running in {dir}; stop it or choose another directory"
+    )]
     InUse {
         dir: PathBuf,
         /// The process id of the other server.

@@ -11,7 +11,7 @@ const CANDIDATES: usize = 30;
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let dir = std::env::args_os()
         .nth(1)
-        .ok_or("usage: road_time DIR, where DIR is the folder with the road graph")?;
+        .ok_or("usage: road_time DIR, where DIR is the directory with the road graph")?;
     let start = Instant::now();
     let graph = RoadGraph::read(&PathBuf::from(dir))?;
     println!("read and contracted in {:?}", start.elapsed());

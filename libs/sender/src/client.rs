@@ -84,7 +84,7 @@ pub(crate) fn refuses_sender(status: StatusCode) -> bool {
 pub(crate) fn account_refused(error: String) -> SendError {
     tracing::error!(
         error,
-        "a provider refuses the account for text messages or e-mails; check its key and its credit"
+        "an SMS or e-mail provider rejects the account; check its key and its credit"
     );
     ACCOUNT_REFUSALS.add(1, &[]);
     SendError::not_sent(error)

@@ -38,7 +38,7 @@ pub async fn run(dir: &Path, city: CityFile) {
 }
 
 async fn watch(dir: &Path, city: CityFile) -> anyhow::Result<()> {
-    let options = OptionsFile::read(dir)?.context("the folder has no options")?;
+    let options = OptionsFile::read(dir)?.context("the directory has no options")?;
     let owner = owner(&options)?;
     let server = city.address().trim_start_matches("https://").to_owned();
     let mut checks = Checks::new(dir, city, options);

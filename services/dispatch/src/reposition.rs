@@ -42,7 +42,7 @@ pub enum Disabled {
     NoRules,
     #[error("the city's rules disable both suggestions and place values")]
     SwitchedOff,
-    #[error("there is no forecast: add forecast.json to the city's folder or set `forecast`")]
+    #[error("there is no forecast: add forecast.json to the city's directory or set `forecast`")]
     NoForecast,
     /// The forecast includes data of the current day or later.
     #[error("{0}")]

@@ -57,7 +57,7 @@ impl TextDrivers {
                 self.set(ids.flatten());
             }
             Err(error) => {
-                tracing::debug!(%error, "cannot read which drivers get offers as text messages; retrying");
+                tracing::debug!(%error, "cannot read which drivers get offers by SMS; retrying");
             }
         }
     }

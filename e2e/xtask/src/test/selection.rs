@@ -67,7 +67,7 @@ impl<'a> Filters<'a> {
         }
         ensure!(
             !selection.targets.is_empty(),
-            "no test matches; give a part of a test's name, or a folder such as services/trip"
+            "no test matches; give a part of a test's name, or a directory such as services/trip"
         );
         Ok(Some(selection))
     }

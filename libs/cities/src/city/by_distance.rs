@@ -74,7 +74,7 @@ pub(super) fn check_tax_rates(field: &str, rates: &[TaxRate], city: &City) -> Ch
         let is_hidden = rates.iter().take(at).any(|above| {
             above.above_m <= rate.above_m && (above.within.is_none() || above.within == rate.within)
         });
-        let rule = "must have the more special entry first, or it can never apply";
+        let rule = "must have the more specific entry first, or it can never apply";
         require(field, !is_hidden, rule, &format_args!("entry {}", at + 1))?;
     }
     Ok(())

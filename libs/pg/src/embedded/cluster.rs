@@ -58,7 +58,7 @@ pub struct Cluster {
 impl Cluster {
     /// Prepares the folder: afterwards it has a cluster of an installed version and no server.
     pub async fn prepare(dir: &Path, durability: Durability) -> Result<Self, EmbeddedError> {
-        std::fs::create_dir_all(dir).map_err(io("create the folder", dir))?;
+        std::fs::create_dir_all(dir).map_err(io("create the directory", dir))?;
         let dir = dir.canonicalize().map_err(io("find", dir))?;
         let account = Account::unprivileged(&dir)?;
         if let Some(account) = &account {

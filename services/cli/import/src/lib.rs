@@ -131,7 +131,7 @@ pub enum ImportError {
     #[error(transparent)]
     City(#[from] CityError),
     /// A file cannot be written.
-    #[error("cannot write to the folder {dir}")]
+    #[error("cannot write to the directory {dir}")]
     Write {
         dir: String,
         #[source]

@@ -79,7 +79,7 @@ impl fmt::Display for PlacesFound {
         } else {
             writeln!(
                 f,
-                "map      the folder has a map from elsewhere, which was not changed; remove it to get one from the extract"
+                "map      the directory has a map from elsewhere, which was not changed; remove it to get one from the extract"
             )
         }
     }

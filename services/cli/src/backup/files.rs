@@ -24,7 +24,7 @@ pub fn create_private(folder: &Path) -> anyhow::Result<()> {
     std::fs::DirBuilder::new()
         .mode(0o700)
         .create(folder)
-        .with_context(|| format!("cannot create the folder {}", folder.display()))
+        .with_context(|| format!("cannot create the directory {}", folder.display()))
 }
 
 /// Makes sure that only this user can read a file.
@@ -168,12 +168,12 @@ pub fn sync(folder: &Path) -> anyhow::Result<()> {
 /// Fails when the folder contains something.
 pub fn create_empty(folder: &Path) -> anyhow::Result<()> {
     std::fs::create_dir_all(folder)
-        .with_context(|| format!("cannot create the folder {}", folder.display()))?;
+        .with_context(|| format!("cannot create the directory {}", folder.display()))?;
     let mut entries = std::fs::read_dir(folder)
-        .with_context(|| format!("cannot read the folder {}", folder.display()))?;
+        .with_context(|| format!("cannot read the directory {}", folder.display()))?;
     ensure!(
         entries.next().is_none(),
-        "{} is not empty; choose a new folder, so that nothing is overwritten",
+        "{} is not empty; choose a new directory, so that nothing is overwritten",
         folder.display()
     );
     Ok(())

@@ -154,7 +154,7 @@ pub fn time_of(name: &str) -> Option<Timestamp> {
 /// Fails when the folder cannot be read.
 pub fn list(folder: &Path) -> anyhow::Result<Vec<(Timestamp, PathBuf)>> {
     let entries = std::fs::read_dir(folder)
-        .with_context(|| format!("cannot read the folder {}", folder.display()))?;
+        .with_context(|| format!("cannot read the directory {}", folder.display()))?;
     let mut backups = Vec::new();
     for entry in entries {
         let entry = entry.with_context(|| format!("cannot read {}", folder.display()))?;

@@ -180,7 +180,7 @@ async fn restore_dump(server: &Server, dump: &str, database: &str) -> anyhow::Re
     let (rights, others): (Vec<&str>, Vec<&str>) = entries
         .lines()
         .partition(|entry| entry.contains(FUTURE_RIGHTS));
-    let lists = tempfile::tempdir().context("cannot create a temporary folder")?;
+    let lists = tempfile::tempdir().context("cannot create a temporary directory")?;
     let write = |name: &str, entries: &[&str]| {
         let list = lists.path().join(name);
         std::fs::write(&list, entries.join("\n") + "\n")

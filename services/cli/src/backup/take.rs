@@ -64,7 +64,7 @@ pub async fn run(
     folder: &Path,
 ) -> anyhow::Result<(PathBuf, Manifest)> {
     std::fs::create_dir_all(folder)
-        .with_context(|| format!("cannot create the folder {}", folder.display()))?;
+        .with_context(|| format!("cannot create the directory {}", folder.display()))?;
     let target = folder.canonicalize()?;
     let copied = [&sources.keys, &sources.city, &sources.changed_rules];
     for source in copied.into_iter().flatten() {
@@ -73,7 +73,7 @@ pub async fn run(
             .with_context(|| format!("cannot read {}", source.display()))?;
         ensure!(
             !target.starts_with(&source),
-            "{} is in {}, which is a part of the backup; choose a folder outside of it",
+            "{} is in {}, which is a part of the backup; choose a directory outside of it",
             target.display(),
             source.display()
         );

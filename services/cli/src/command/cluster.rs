@@ -28,7 +28,7 @@ pub async fn run(command: ClusterCommand, stop: Stop) -> anyhow::Result<ExitCode
     match command {
         ClusterCommand::Keys { dir } => {
             std::fs::create_dir_all(&dir)
-                .with_context(|| format!("cannot create the folder {}", dir.display()))?;
+                .with_context(|| format!("cannot create the directory {}", dir.display()))?;
             Keys::create_missing(&dir)?;
             terminal::step(format_args!(
                 "{}: all keys and secrets exist",

@@ -34,7 +34,7 @@ pub async fn run(arguments: DoctorArguments) -> anyhow::Result<ExitCode> {
         ensure!(
             is_root(),
             "this machine is a fleet's server, which only root can check: sudo hexcab doctor. \
-             With --dir, it checks a folder for a city of your own"
+             With --dir, it checks a directory for a city of your own"
         );
         check_server(&layout).await
     } else {

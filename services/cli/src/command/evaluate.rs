@@ -44,7 +44,10 @@ pub fn run(arguments: &EvaluateArguments) -> anyhow::Result<ExitCode> {
         return experiment::from_logs(&arguments.experiment, arguments.json.as_deref());
     }
     if let Some(missing) = arguments.data.iter().find(|folder| !folder.is_dir()) {
-        bail!("--data {}: this folder does not exist", missing.display());
+        bail!(
+            "--data {}: this directory does not exist",
+            missing.display()
+        );
     }
     if arguments.background {
         // Without this, the evaluation only takes longer for others.
@@ -197,7 +200,7 @@ fn insert_into_page(file: &Path, report: &Report) -> anyhow::Result<()> {
     let page = page::into_page(&page, report, &name)
         .with_context(|| format!("--into {}", file.display()))?;
     std::fs::create_dir_all(&folder)
-        .with_context(|| format!("cannot create the folder {}", folder.display()))?;
+        .with_context(|| format!("cannot create the directory {}", folder.display()))?;
     for plot in page::plots(report) {
         let path = folder.join(plot.file);
         std::fs::write(&path, plot.svg)

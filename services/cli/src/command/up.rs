@@ -127,7 +127,7 @@ pub fn options(
         let remembered = remembered_options(dir)?;
         ensure!(
             remembered.public_url.is_none(),
-            "{} has the data of a real fleet, and simulated rides would enter its books; choose another folder, or omit --dir",
+            "{} has the data of a real fleet, and simulated rides would enter its books; choose another directory, or omit --dir",
             dir.display()
         );
         chosen.city = chosen.city.or(remembered.city);
@@ -169,7 +169,7 @@ fn checked(
     if let Some(data) = &chosen.data
         && !data.is_dir()
     {
-        bail!("--data {}: this folder does not exist", data.display());
+        bail!("--data {}: this directory does not exist", data.display());
     }
     if let Some(policy) = &chosen.policy {
         let parsed = policy.parse::<PolicyChoice>();

@@ -64,7 +64,7 @@ pub async fn run(arguments: UsageArguments) -> anyhow::Result<ExitCode> {
 }
 
 fn table(before: &Usage, after: &Usage, time: Duration) -> Table {
-    let mut table = crate::table::with_header(["process", "processor", "memory"]);
+    let mut table = crate::table::with_header(["process", "CPU", "memory"]);
     let mut all_share = 0.0;
     let mut all_bytes = 0;
     for (name, (seconds, bytes)) in &after.processes {
@@ -77,7 +77,7 @@ fn table(before: &Usage, after: &Usage, time: Duration) -> Table {
         all_bytes += bytes;
         table.add_row([name.clone(), percent(share), size(*bytes)]);
     }
-    table.add_row(["together".to_owned(), percent(all_share), size(all_bytes)]);
+    table.add_row(["total".to_owned(), percent(all_share), size(all_bytes)]);
     table
 }
 

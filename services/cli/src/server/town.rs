@@ -60,7 +60,7 @@ impl Town {
     pub fn read(folder: &Path) -> anyhow::Result<Self> {
         if !folder.join(CITY_FILE).is_file() {
             bail!(
-                "the folder {} has no {CITY_FILE}; name the folder that `hexcab city import` has made, or an extract",
+                "the directory {} has no {CITY_FILE}; name the directory that `hexcab city import` has made, or an extract",
                 folder.display()
             );
         }
@@ -123,7 +123,7 @@ impl Town {
     }
 
     fn temporary(fill: impl FnOnce(&Path) -> anyhow::Result<()>) -> anyhow::Result<Self> {
-        let temporary = tempfile::tempdir().context("cannot create a temporary folder")?;
+        let temporary = tempfile::tempdir().context("cannot create a temporary directory")?;
         fill(temporary.path())?;
         Ok(Self {
             city: City::read(temporary.path())?,

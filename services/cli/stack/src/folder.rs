@@ -100,7 +100,7 @@ impl Folder {
                 let created = tempfile::Builder::new()
                     .prefix("hexcab-")
                     .tempdir()
-                    .context("cannot create a temporary folder")?;
+                    .context("cannot create a temporary directory")?;
                 (created.path().canonicalize()?, Some(created))
             }
         };
@@ -250,7 +250,7 @@ impl Folder {
             if Instant::now() > deadline {
                 let path = self.path.display();
                 return crate::terminal::warn(format_args!(
-                    "cannot delete the folder {path}: {error}; delete it yourself"
+                    "cannot delete the directory {path}: {error}; delete it yourself"
                 ));
             }
             tokio::time::sleep(REMOVE_POLL).await;
@@ -278,7 +278,7 @@ fn take_over(dir: &Path) -> anyhow::Result<(File, bool)> {
     }
     let process = other.map(|other| format!(" (process {})", other.pid));
     bail!(
-        "a city is already running in {}{}; stop it or choose another folder with --dir",
+        "a city is already running in {}{}; stop it or choose another directory with --dir",
         dir.display(),
         process.unwrap_or_default()
     )
@@ -299,11 +299,13 @@ fn remove_leftovers(dir: &Path) -> anyhow::Result<bool> {
 fn create(dir: &Path) -> anyhow::Result<()> {
     match std::fs::create_dir_all(dir) {
         Err(error) if error.kind() == ErrorKind::PermissionDenied => bail!(
-            "cannot create or enter {}, because a folder above it belongs to the user {}; choose another folder with --dir",
+            "cannot create or enter {}, because a directory above it belongs to the user {}; choose another directory with --dir",
             dir.display(),
             owner::name(dir)
         ),
-        created => created.with_context(|| format!("cannot create the folder {}", dir.display())),
+        created => {
+            created.with_context(|| format!("cannot create the directory {}", dir.display()))
+        }
     }
 }
 

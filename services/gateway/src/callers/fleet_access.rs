@@ -98,7 +98,7 @@ pub async fn check(
     extensions: &Extensions,
 ) -> Result<(), Problem> {
     let Some(rule) = rule else {
-        let detail = "partner fleets may not do this; ask an operator of the house";
+        let detail = "partner fleets may not do this; ask an operator of the host fleet";
         return Err(Problem::new(StatusCode::FORBIDDEN, "WRONG_ROLE", detail));
     };
     let read_id = || PathParameter::get(extensions)?.id();

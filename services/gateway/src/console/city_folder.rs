@@ -73,13 +73,13 @@ pub async fn with_folder<T: Send + 'static>(
             {
                 return read_only();
             }
-            tracing::error!(%error, "cannot read or write the folder of a city");
+            tracing::error!(%error, "cannot read or write the directory of a city");
             Problem::internal()
         })
 }
 
 pub fn read_only() -> Problem {
-    let detail = "the gateway cannot write the city's folder; give its user write access";
+    let detail = "the gateway cannot write the city's directory; give its user write access";
     Problem::new(StatusCode::CONFLICT, "CITY_FOLDER_READ_ONLY", detail)
 }
 

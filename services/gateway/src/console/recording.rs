@@ -170,7 +170,7 @@ async fn delete_recording(folder: Folder) -> anyhow::Result<()> {
     let old = folder.clone();
     if let Err(error) = blocking(move || old.delete()).await {
         let folder = folder.path().display();
-        tracing::warn!(%error, %folder, "cannot delete an old recording; delete the folder yourself");
+        tracing::warn!(%error, %folder, "cannot delete an old recording; delete the directory yourself");
     }
     Ok(())
 }

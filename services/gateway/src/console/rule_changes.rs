@@ -59,14 +59,14 @@ pub enum Refusal {
     #[error("the present file cannot be used; correct it first: {0}")]
     FileRefused(String),
     #[error(
-        "the gateway cannot write the city's folder; save the text of the preview as city.toml"
+        "the gateway cannot write the city's directory; save the text of the preview as city.toml"
     )]
     ReadOnly,
     #[error("this Idempotency-Key was used for another change; send a new one")]
     RequestReused,
     #[error("another change of the rules is being saved; try again")]
     Busy,
-    #[error("cannot read or write the city's folder: {0}")]
+    #[error("cannot read or write the city's directory: {0}")]
     Disk(io::Error),
 }
 

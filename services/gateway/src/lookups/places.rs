@@ -149,7 +149,7 @@ pub async fn with_places<T: Send + 'static>(
         })?;
     found.ok_or_else(|| {
         let detail = format!(
-            "the city {city:?} has no places; write them to its folder with `hexcab city import` or `hexcab city places`, and \
+            "the city {city:?} has no places; write them to its directory with `hexcab city import` or `hexcab city places`, and \
              restart the gateway"
         );
         Problem::new(StatusCode::NOT_FOUND, "PLACES_MISSING", detail)

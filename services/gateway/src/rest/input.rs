@@ -166,7 +166,7 @@ macro_rules! ids_in_path {
 
 ids_in_path! {
     Trip(TripId): "The id of the trip.";
-    ObjectionInPath(ObjectionId): "The id of the objection.";
+    ObjectionInPath(ObjectionId): "The id of the fare dispute.";
     Session(SessionId): "The id of the session.";
     Card(CardId): "The id of the card.";
     DebtPaymentInPath(DebtPaymentId): "The id of the payment.";

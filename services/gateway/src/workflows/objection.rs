@@ -143,7 +143,7 @@ async fn release(gateway: &Gateway, id: ObjectionId, claim: String) {
     let objections = &gateway.peers.objections;
     let released = call!(objections, release_objection(request));
     if let Err(problem) = released.await {
-        tracing::warn!(%problem, objection.id = %id, "cannot open an objection again whose refund was refused");
+        tracing::warn!(%problem, objection.id = %id, "cannot reopen a fare dispute whose refund was rejected");
     }
 }
 
@@ -184,6 +184,6 @@ pub async fn notify(gateway: &Gateway, id: ObjectionId, decided: &Objection) {
     let messages = &notification.messages;
     let sent = call!(messages, send_message(request));
     if let Err(problem) = sent.await {
-        tracing::warn!(%problem, "cannot send the answer to an objection");
+        tracing::warn!(%problem, "cannot send the decision on a fare dispute");
     }
 }

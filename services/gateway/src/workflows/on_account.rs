@@ -176,7 +176,7 @@ impl AccountOrder {
                 ..named
             },
             OrderedBy::Operator(Some(_)) => {
-                let detail = "customers belong to the house, so a partner fleet cannot order on their account; leave out `billing`";
+                let detail = "customers belong to the host fleet, so a partner fleet cannot order on their account; leave out `billing`";
                 return Err(Problem::new(StatusCode::FORBIDDEN, "WRONG_ROLE", detail));
             }
         };

@@ -142,7 +142,7 @@ impl<T: Transport> NoticeSender<T> {
         };
         if let Err(error) = recorded {
             // The lease ends, and the notice is handled as after a crash.
-            tracing::warn!(%error, notice = %notice.id, "cannot record the result of a text message or e-mail");
+            tracing::warn!(%error, notice = %notice.id, "cannot record the result of an SMS or e-mail");
         }
     }
 

@@ -189,7 +189,7 @@ impl RideServices {
         match location.get_driver_track(request).await {
             Ok(track) => track.into_inner().legs,
             Err(error) => {
-                tracing::debug!(trip.id = trip.name, %error, "a receipt has no driven way");
+                tracing::debug!(trip.id = trip.name, %error, "a receipt has no route");
                 Vec::new()
             }
         }

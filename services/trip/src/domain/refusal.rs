@@ -68,7 +68,7 @@ refusals! {
     PickupTimeNotQuoted Malformed "PICKUP_TIME_NOT_QUOTED" "the quote is for another pickup time; request a quote for this time"
     CashNotTaken       State     "CASH_NOT_TAKEN"       "this city does not accept cash; pay by card"
     TerminalNotTaken   State     "TERMINAL_NOT_TAKEN"   "this city does not accept cards in the car; choose another payment method"
-    StreetRidesOff     State     "STREET_RIDES_OFF"     "this city does not allow rides from the street; trip.street_rides in its city.toml allows them"
+    StreetRidesOff     State     "STREET_RIDES_OFF"     "this city does not allow street hails; trip.street_rides in its city.toml allows them"
     // Booked trips.
     TripScheduled      State     "TRIP_SCHEDULED"       "the trip is booked ahead, and the search for a driver has not begun; until then, a driver can promise it"
     NotScheduled       State     "NOT_SCHEDULED"        "the trip is not booked ahead, or the search for its driver has begun; it is offered to drivers nearby"

@@ -58,7 +58,7 @@ impl ObjectionService for ObjectionApi {
                 objection: Some(shown(&saved)),
             })),
             Objected::Before => {
-                let message = "each person can object to a trip once; the answer to the first objection is in the app";
+                let message = "each person can dispute a fare once; the decision on the first dispute is in the app";
                 let code = Code::AlreadyExists;
                 Err(status::error(code, "ALREADY_OBJECTED", DOMAIN, message))
             }
@@ -161,11 +161,11 @@ fn decided(result: Decided) -> Result<Objection, Status> {
         Decided::Unknown => return Err(unknown()),
         Decided::Otherwise => (
             "OBJECTION_DECIDED",
-            "an operator has already decided about this objection",
+            "an operator has already decided this dispute",
         ),
         Decided::Claimed => (
             "OBJECTION_CLAIMED",
-            "another decision about this objection is in progress; load the objection again, and repeat the decision in its `claim` \
+            "another decision on this dispute is in progress; reload the dispute, and retry the decision in its `claim` \
              if it is still there",
         ),
     };
@@ -174,7 +174,7 @@ fn decided(result: Decided) -> Result<Objection, Status> {
 }
 
 fn unknown() -> Status {
-    let message = "there is no such objection; GET /v1/operator/objections lists them";
+    let message = "there is no such fare dispute; GET /v1/operator/objections lists them";
     status::error(Code::NotFound, "OBJECTION_NOT_FOUND", DOMAIN, message)
 }
 
@@ -226,7 +226,7 @@ fn filter(request: &proto::ListObjectionsRequest) -> Result<ObjectionFilter, Fie
     use proto::ObjectionState as State;
     let given = |text: &str| Some(text.to_owned()).filter(|text| !text.is_empty());
     let state = State::try_from(request.state)
-        .map_err(|_| FieldError::new("state", "is not a state of an objection"))?;
+        .map_err(|_| FieldError::new("state", "is not a state of a fare dispute"))?;
     Ok(ObjectionFilter {
         city: given(&request.city)
             .map(|city| parsed::<CityId>(&city, "city"))

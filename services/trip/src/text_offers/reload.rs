@@ -29,7 +29,7 @@ pub async fn run(trips: TripStore, shutdown: CancellationToken) -> anyhow::Resul
 
 async fn load(trips: TripStore) {
     if let Err(error) = trips.load_text_offers().await {
-        tracing::warn!(%error, "cannot read which drivers get offers as text messages; retrying");
+        tracing::warn!(%error, "cannot read which drivers get offers by SMS; retrying");
     }
 }
 

@@ -238,7 +238,7 @@ fn pair(above: &Tariff, below: &Tariff) -> CheckResult {
         (Effect::Rates(_), Effect::Rates(_)) | (Effect::FixedPrice(_), Effect::FixedPrice(_))
     );
     let rule = format!(
-        "can never apply, because {:?} is above it and holds for the same rides; move the more special one up",
+        "can never apply, because {:?} is above it and applies to the same rides; move the more specific one up",
         above.name
     );
     let is_hidden = replaces_same && covers(above, below);

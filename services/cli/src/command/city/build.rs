@@ -15,7 +15,7 @@ use crate::{cli::BuildArguments, command::city::city_for_data};
 pub fn run(arguments: &BuildArguments) -> anyhow::Result<ExitCode> {
     if !arguments.data.is_dir() {
         bail!(
-            "--data {}: this folder does not exist",
+            "--data {}: this directory does not exist",
             arguments.data.display()
         );
     }
@@ -24,7 +24,7 @@ pub fn run(arguments: &BuildArguments) -> anyhow::Result<ExitCode> {
         std::slice::from_ref(&arguments.data),
     )?;
     std::fs::create_dir_all(&arguments.out)
-        .with_context(|| format!("cannot create the folder {}", arguments.out.display()))?;
+        .with_context(|| format!("cannot create the directory {}", arguments.out.display()))?;
     let report = build::build(&city, &arguments.data, &arguments.out, &mut |text| {
         terminal::step(text)
     })?;

@@ -73,12 +73,12 @@ pub(super) fn city_with_streets(arguments: &LearnArguments) -> anyhow::Result<Ci
     let data = &arguments.data;
     ensure!(
         data.is_dir(),
-        "--data {}: this folder does not exist",
+        "--data {}: this directory does not exist",
         data.display()
     );
     ensure!(
         RoadGraph::is_in(data),
-        "--data {}: this folder has no street graph; `hexcab city import` creates one from a map",
+        "--data {}: this directory has no street graph; `hexcab city import` creates one from a map",
         data.display()
     );
     city_for_data(arguments.city.as_deref(), std::slice::from_ref(data))

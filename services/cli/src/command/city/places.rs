@@ -14,7 +14,7 @@ use crate::{cli::PlacesArguments, command::city::city_for_data};
 pub fn run(arguments: &PlacesArguments) -> anyhow::Result<ExitCode> {
     let data = &arguments.data;
     if !data.is_dir() {
-        bail!("--data {}: this folder does not exist", data.display());
+        bail!("--data {}: this directory does not exist", data.display());
     }
     let list = places::from_data(data)?;
     let out = &arguments.out;

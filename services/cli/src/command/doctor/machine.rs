@@ -51,7 +51,9 @@ fn unprivileged_user() -> Finding {
         Ok(Err(error)) => Finding::fault(WHAT, error.to_string()),
         Err(error) => Finding::fault(
             WHAT,
-            format!("cannot write to the temporary folder: {error}; set TMPDIR to another folder"),
+            format!(
+                "cannot write to the temporary directory: {error}; set TMPDIR to another directory"
+            ),
         ),
     }
 }
@@ -87,7 +89,7 @@ async fn try_postgres(dir: Option<&Path>) -> Result<(), EmbeddedError> {
     };
     let path = dir.map_or_else(std::env::temp_dir, PathBuf::from);
     let made = made.map_err(|source| EmbeddedError::Io {
-        what: "create a folder in",
+        what: "create a directory in",
         path,
         source,
     })?;
@@ -124,7 +126,7 @@ fn disk(dir: &Path) -> Finding {
         Ok(free) if free < DISK_BYTES => Finding::fault(
             WHAT,
             format!(
-                "{:.1} GiB free in {}; choose another folder with --dir",
+                "{:.1} GiB free in {}; choose another directory with --dir",
                 gib(free),
                 dir.display()
             ),
@@ -176,7 +178,7 @@ fn data(dir: &Path) -> Finding {
         return Finding::fault(
             WHAT,
             format!(
-                "cannot read the folder {}; omit --data (HEXCAB_DATA) to use the built-in profile",
+                "cannot read the directory {}; omit --data (HEXCAB_DATA) to use the built-in profile",
                 dir.display()
             ),
         );

@@ -31,10 +31,10 @@ pub fn check(layout: &Layout) -> Vec<Finding> {
     let mut findings = vec![match Account::find() {
         Ok(Some(account)) => folders(layout, account.uid),
         Ok(None) => Finding::fault(
-            "folders",
+            "directories",
             format!("there is no user {USER}; `sudo hexcab setup` creates it"),
         ),
-        Err(error) => Finding::fault("folders", format!("{error:#}")),
+        Err(error) => Finding::fault("directories", format!("{error:#}")),
     }];
     findings.extend(replaced_data(layout));
     findings.extend([check_disk(&layout.data()), check_backup_disk(layout)]);
@@ -47,7 +47,7 @@ pub fn check(layout: &Layout) -> Vec<Finding> {
 }
 
 fn folders(layout: &Layout, uid: u32) -> Finding {
-    const SUBJECT: &str = "folders";
+    const SUBJECT: &str = "directories";
     let mut problems = Vec::new();
     for (folder, contents) in [
         (layout.home(), vec![layout.data(), layout.town()]),
@@ -124,7 +124,7 @@ fn replaced_data(layout: &Layout) -> Vec<Finding> {
                 "{} has personal data from before a restore; delete it when you no longer need it",
                 entry.path().display()
             );
-            Finding::note("folders", message)
+            Finding::note("directories", message)
         })
         .collect()
 }

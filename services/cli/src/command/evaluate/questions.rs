@@ -60,7 +60,10 @@ pub fn date_of_prices(cities: &[&City]) -> NaiveDate {
 /// The city whose rules apply.
 fn city(arguments: &RecordingArguments) -> anyhow::Result<City> {
     if let Some(missing) = arguments.data.iter().find(|folder| !folder.is_dir()) {
-        bail!("--data {}: this folder does not exist", missing.display());
+        bail!(
+            "--data {}: this directory does not exist",
+            missing.display()
+        );
     }
     city_for_data(arguments.city.as_deref(), &arguments.data)
 }

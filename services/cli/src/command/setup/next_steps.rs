@@ -150,7 +150,7 @@ fn first_ride(layout: &Layout, plan: &Plan) -> [String; 2] {
     let codes = if fleet::has_sms_provider(&plan.options.settings) {
         ""
     } else {
-        "\nUntil you add a provider of text messages, `sudo hexcab codes` shows the codes for signing in."
+        "\nUntil you add an SMS provider, `sudo hexcab codes` shows the sign-in codes."
     };
     [
         format!(

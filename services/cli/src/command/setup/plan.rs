@@ -92,7 +92,7 @@ The steps:
         let town = layout.town();
         if self.starts_over {
             steps.push(format!(
-                "stop hexcab, move all its trips and accounts to a folder {home}/old-…, and begin without them"
+                "stop hexcab, move all its trips and accounts to a directory {home}/old-…, and begin without them"
             ));
         }
         if !layout.is_set_up() {

@@ -44,7 +44,7 @@ pub async fn run(mut arguments: BackupArguments, stop: Stop) -> anyhow::Result<E
         use_server(&mut arguments, &layout)?;
     }
     let to = arguments.to.clone().context(
-        "name the folder for the backups with --to; on a fleet's server, use sudo instead",
+        "name the directory for the backups with --to; on a fleet's server, use sudo instead",
     )?;
     if arguments.list {
         list(&to)?;
@@ -149,7 +149,7 @@ async fn open_stopped(dir: &Path, rules: Option<&Path>) -> anyhow::Result<Origin
     let city = CityFile {
         city: remembered.with_context(|| {
             format!(
-                "the city in {0} is stopped, and the folder does not remember its rules; start it \
+                "the city in {0} is stopped, and the directory does not remember its rules; start it \
                  with `hexcab up --dir {0}` and its options, and repeat the backup",
                 dir.display()
             )

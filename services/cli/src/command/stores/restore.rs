@@ -32,12 +32,12 @@ pub async fn run(arguments: RestoreArguments, stop: Stop) -> anyhow::Result<Exit
         ensure!(
             arguments.server || layout.is_set_up(),
             "say where to restore: --server to make this machine a fleet's server, --dir for a new \
-             folder, or --postgres"
+             directory, or --postgres"
         );
         ensure!(
             is_root(),
             "only root can restore a fleet's server; repeat the command with sudo, or name a new \
-             folder with --dir"
+             directory with --dir"
         );
     }
     let backup = manifest::find(&arguments.from)?;

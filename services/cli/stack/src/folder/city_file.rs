@@ -204,5 +204,5 @@ pub(super) fn is_server() -> bool {
 }
 
 pub(super) fn none_running() -> anyhow::Error {
-    anyhow!("found no running city; start one with `hexcab up`, or select its folder with --dir")
+    anyhow!("found no running city; start one with `hexcab up`, or select its directory with --dir")
 }

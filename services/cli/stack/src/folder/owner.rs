@@ -32,7 +32,7 @@ pub(super) fn check_for(dir: &Path, user: Uid) -> anyhow::Result<()> {
     };
     bail!(
         "{} belongs to the user {owner}, but hexcab runs as {me}; run it as {owner} (`sudo -u {owner} hexcab …`), \
-         or take the folder over with `sudo chown -R {me}: {}`",
+         or take the directory over with `sudo chown -R {me}: {}`",
         foreign.display(),
         dir.display(),
         owner = name(&foreign),

@@ -24,7 +24,7 @@ pub fn free_bytes(dir: &Path) -> anyhow::Result<u64> {
 pub(crate) fn fullness(dir: &Path) -> Option<String> {
     (free_bytes(dir).ok()? < FULL_BYTES).then(|| {
         format!(
-            "the disk with {} is full; enlarge it, or delete old backups, but nothing in this folder",
+            "the disk with {} is full; enlarge it, or delete old backups, but nothing in this directory",
             dir.display()
         )
     })

@@ -76,7 +76,7 @@ impl Running {
             ));
         }
         let dir = self.folder.path().display();
-        terminal::step(format_args!("folder {dir}   logs in {dir}/logs"));
+        terminal::step(format_args!("directory {dir}   logs in {dir}/logs"));
         self.notices().iter().for_each(terminal::warn);
     }
 

@@ -20,7 +20,7 @@ pub(crate) struct Wanted<'a> {
 pub(crate) async fn check(postgres: &str, dir: &Path, wanted: Wanted<'_>) -> anyhow::Result<()> {
     let stored = stored_ids(postgres)
         .await
-        .context("cannot read which city the folder belongs to")?;
+        .context("cannot read which city the directory belongs to")?;
     compare(&stored, dir, &wanted)
 }
 
@@ -48,8 +48,8 @@ fn compare(stored: &[String], dir: &Path, wanted: &Wanted<'_>) -> anyhow::Result
         return Ok(());
     }
     bail!(
-        "{} has the data of the city {}, so {} was not started there. Give --city the folder whose city.toml has that id \
-         (or the id of a built-in city), or choose an empty folder with --dir",
+        "{} has the data of the city {}, so {} was not started there. Give --city the directory whose city.toml has that id \
+         (or the id of a built-in city), or choose an empty directory with --dir",
         dir.display(),
         stored.join(" and "),
         wanted.id

@@ -284,7 +284,7 @@ async fn priced(
 ) -> Result<PricedSeries, Problem> {
     let city = shown_city(gateway, body.city.as_str())?.rules();
     if body.back.is_some() && body.dropoff.is_none() {
-        return Err(Problem::field("dropoff", "is required for a way back"));
+        return Err(Problem::field("dropoff", "is required for a return trip"));
     }
     let plan = SeriesPlan {
         from: body.from,

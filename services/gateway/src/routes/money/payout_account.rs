@@ -129,7 +129,7 @@ async fn check_phone(gateway: &Gateway, driver: DriverId) -> Result<(), Problem>
     if changed_at.is_none_or(|at| at + DOUBTED_FOR <= machine_now()) {
         return Ok(());
     }
-    let detail = "your fleet has changed your phone number less than 14 days ago; until then, only the house can change your bank account, so \
+    let detail = "your fleet has changed your phone number less than 14 days ago; until then, only the host fleet can change your bank account, so \
                   ask them";
     Err(Problem::new(
         StatusCode::CONFLICT,

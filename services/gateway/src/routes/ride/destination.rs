@@ -264,7 +264,7 @@ pub async fn driven_price(
     let trip = own_trip(&gateway, user, id).await?;
     check_not_ended(&trip)?;
     if !driven::is_by_way(&trip) {
-        let detail = "the price of this trip does not depend on the driven way; see its `fare`";
+        let detail = "the price of this trip does not depend on the route taken; see its `fare`";
         return Err(Problem::new(StatusCode::CONFLICT, NOT_BY_WAY, detail));
     }
     if trip.state() != TripState::InProgress {

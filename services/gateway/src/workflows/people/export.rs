@@ -128,7 +128,7 @@ fn of_cell(peers: &Arc<Peers>, clock: &Clock, person: User) -> Vec<Part> {
     if !matches!(person, User::Operator(_)) {
         parts.push(Part::new(
             "objections",
-            "Your objections to what trips cost or paid, with the answers, the newest first.",
+            "Your fare disputes with their decisions, newest first.",
             objections::objections(peers, person),
         ));
         parts.push(Part::new(

@@ -162,7 +162,7 @@ impl SmsTransport {
                 (format!("{}/f/{key}", self.public_url), created.trip)
             }
             Err(error) => {
-                tracing::info!(notice = %notice.id, %error, "a text message has no link, because the trip service does not answer");
+                tracing::info!(notice = %notice.id, %error, "an SMS has no link, because the trip service does not respond");
                 Default::default()
             }
         }

@@ -20,11 +20,11 @@ pub fn check(cities: &[(&str, City)], arguments: &CheckArguments) -> anyhow::Res
         let path = Path::new(folder);
         ensure!(
             !path.is_file(),
-            "{folder} is a file; with --all-files, name the folder of the city"
+            "{folder} is a file; with --all-files, name the directory of the city"
         );
         ensure!(
             !arguments.named_by_id || path.ends_with(city.id.as_str()),
-            "the city in {folder} has the id {}; set `id` in its city.toml to the name of the folder",
+            "the city in {folder} has the id {}; set `id` in its city.toml to the name of the directory",
             city.id
         );
         // Pricing reads the same driving times. Trip and location need only the rules.
@@ -133,6 +133,6 @@ mod tests {
     fn a_file_is_not_taken_for_a_folder() {
         let (_cities, mut arguments) = with_file(CITY_FILE, &rules("bay"));
         arguments.files[1].push_str("/city.toml");
-        assert_refused(&arguments, "name the folder of the city");
+        assert_refused(&arguments, "name the directory of the city");
     }
 }

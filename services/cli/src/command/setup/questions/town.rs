@@ -23,7 +23,7 @@ use crate::{
 const TOWN_HELP: &str = "\
 Which town do your cabs serve? Enter one of these:
   - the file of an OpenStreetMap extract (.osm.pbf), for example from extract.bbbike.org
-  - a folder that `hexcab city import` has made
+  - a directory that `hexcab city import` has made
   - sf, to try hexcab with San Francisco";
 const AREA_HELP: &str = "\
 If the extract is much larger than the town, enter the town's box with 2 km more on each side, in degrees.";
@@ -76,7 +76,7 @@ impl Interview<'_, '_> {
         let arguments = self.arguments;
         ensure!(
             given.exists() || is_built_in(given),
-            "there is no file or folder {given:?}. hexcab needs the map of the town: download an extract, \
+            "there is no file or directory {given:?}. hexcab needs the map of the town: download an extract, \
              for example from extract.bbbike.org, and enter its path. Or enter sf for a trial"
         );
         ensure!(

@@ -13,7 +13,7 @@ use crate::settings::ServiceSetting;
 const TEMPLATE: &str = r#"# The options of this city. `hexcab up --dir` reads this file at each start, and saves the flags
 # that you give it here. A change takes effect at the next start. `hexcab up --help` explains:
 #
-#   city        a built-in city, or the full path of a folder with a city.toml
+#   city        a built-in city, or the full path of a directory with a city.toml
 #   public_url  the address at which phones reach the city, such as "https://taxi.example"
 #   stack, data, forecast, policy, otlp
 city = "sf"

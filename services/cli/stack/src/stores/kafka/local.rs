@@ -115,7 +115,7 @@ impl Installed {
             let text = argument.into_string();
             arguments.push(text.map_err(|text| {
                 anyhow::anyhow!(
-                    "{} is not valid UTF-8; choose a folder with another name",
+                    "{} is not valid UTF-8; choose a directory with another name",
                     text.display()
                 )
             })?);
@@ -188,7 +188,7 @@ impl KafkaFolder {
         let home = Self(dir.to_owned());
         let tmp = dir.join("tmp");
         std::fs::create_dir_all(&tmp)
-            .with_context(|| format!("cannot create the folder {}", tmp.display()))?;
+            .with_context(|| format!("cannot create the directory {}", tmp.display()))?;
         private_file::write(&home.logging(), LOGGING)?;
         private_file::write(&home.settings(), &settings(node, &home.data())?)?;
         private_file::write(
@@ -226,10 +226,12 @@ fn settings(node: &Node, data: &Path) -> anyhow::Result<String> {
         controller,
     } = node.ports;
     let data = data.to_str().context(
-        "the path of Kafka's folder is not valid UTF-8; choose another folder with --dir",
+        "the path of Kafka's directory is not valid UTF-8; choose another directory with --dir",
     )?;
     if data.contains(['\\', ',', '\n']) {
-        bail!("Kafka cannot use the folder {data:?}; choose a path without backslashes and commas");
+        bail!(
+            "Kafka cannot use the directory {data:?}; choose a path without backslashes and commas"
+        );
     }
     let access = access_settings(node.password.as_deref());
     // Kafka relies on replicas instead of fsync, and this node has none. A relay never repeats an
@@ -285,7 +287,7 @@ impl Prepare for FormatDataFolder {
         }
         if unfinished_data.exists() {
             std::fs::remove_dir_all(&unfinished_data)
-                .context("cannot delete the unfinished data folder")?;
+                .context("cannot delete the unfinished data directory")?;
         }
         let mut format = Command::new(&self.installed.java);
         format
@@ -304,12 +306,12 @@ impl Prepare for FormatDataFolder {
         if !output.status.success() {
             let message = [output.stderr, output.stdout].concat();
             bail!(
-                "format Kafka's data folder: {}",
+                "format Kafka's data directory: {}",
                 String::from_utf8_lossy(&message).trim()
             );
         }
         std::fs::rename(&unfinished_data, &data)
-            .context("cannot rename the formatted data folder")?;
+            .context("cannot rename the formatted data directory")?;
         Ok(Vec::new())
     }
 }

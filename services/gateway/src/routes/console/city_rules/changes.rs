@@ -265,7 +265,7 @@ impl From<Refusal> for Problem {
             Refusal::ReadOnly => (StatusCode::CONFLICT, "RULES_READ_ONLY"),
             Refusal::Busy => (StatusCode::CONFLICT, "RULES_BUSY"),
             Refusal::Disk(error) => {
-                tracing::error!(%error, "cannot read or write the folder of a city");
+                tracing::error!(%error, "cannot read or write the directory of a city");
                 return Self::internal();
             }
         };
