@@ -4,8 +4,8 @@ use std::time::{Duration, Instant};
 
 use super::{BATCH, Options, fleet::Fleet, rpc, turns::Hexcab};
 
-/// By how much memory may change after the first fifth of the time, as a share.
-const DRIFT: f64 = 0.02;
+/// By how much memory may grow after the first fifth of the time, as a share.
+const GROWTH_MAX: f64 = 0.02;
 /// Time between two readings of the memory.
 const LOOK: Duration = Duration::from_secs(10);
 
@@ -75,19 +75,26 @@ pub async fn run(options: &Options, length: Duration) -> anyhow::Result<()> {
         accepted?, asked?
     );
     let settled = &seen[seen.len() / 5..];
-    let (least, most) = settled
-        .iter()
-        .fold((f64::INFINITY, 0.0_f64), |(least, most), now| {
-            (least.min(*now), most.max(*now))
-        });
     if let Some(first) = settled.first() {
-        let drift = (most - first).max(first - least) / first;
+        let growth = largest_rise(settled) / first;
         println!(
-            "memory after the first fifth: {:.1} MB, ±{:.2} %",
+            "memory after the first fifth: {:.1} MB, growing by at most {:.2} %",
             first / 1e6,
-            drift * 100.0
+            growth * 100.0
         );
-        anyhow::ensure!(drift <= DRIFT, "memory has grown too much");
+        anyhow::ensure!(growth <= GROWTH_MAX, "memory has grown too much");
     }
     Ok(())
+}
+
+/// The most that a reading exceeds an earlier one. Memory also falls, when the kernel evicts pages
+/// of the binary, and that must neither fail the run nor hide a leak.
+fn largest_rise(readings: &[f64]) -> f64 {
+    let mut least = f64::INFINITY;
+    let mut largest: f64 = 0.0;
+    for &reading in readings {
+        least = least.min(reading);
+        largest = largest.max(reading - least);
+    }
+    largest
 }
