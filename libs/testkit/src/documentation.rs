@@ -159,8 +159,9 @@ impl Page {
         let problems = String::from_utf8_lossy(&output.stderr);
         assert!(problems.is_empty(), "{}: {problems}", self.name);
         let reported = String::from_utf8(output.stdout).expect("pages are UTF-8");
-        let reported = reported.replace(LINE_BREAK, "\n");
-        let mut words = reported.split_terminator('\0').map(str::to_owned);
+        let mut words = reported
+            .split_terminator('\0')
+            .map(|word| word.replace(LINE_BREAK, "\n"));
         let mut calls = Vec::new();
         while let Some(count) = words.next() {
             let is_mention = words.next().is_some_and(|mention| !mention.is_empty());
