@@ -23,7 +23,7 @@ use tokio::process::{Child, Command};
 
 pub(crate) use clock::CityClock;
 pub use requirement::Requirement;
-pub use start::{embedded_settings, old_rules, san_francisco};
+pub use start::{embedded_settings, old_rules, san_francisco, san_francisco_without_streets};
 
 use crate::{
     Api,

@@ -32,7 +32,7 @@ use std::{
 pub use api::{Api, Response, new_key};
 pub use city::{
     City, Requirement, binary, embedded_settings, month_folder, old_release, old_rules, run,
-    san_francisco,
+    san_francisco, san_francisco_without_streets,
 };
 pub use driver::{Driver, wait_until_no_drivers_near};
 pub use process_control::{REPLICATED, SERVICES};

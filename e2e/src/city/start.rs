@@ -183,6 +183,12 @@ pub fn san_francisco(folder: &Path, changes: &[(&str, &str)]) {
     write_rules(&sources, folder, changes);
 }
 
+/// Writes the same folder without the street graph, which three services prepare at every start.
+pub fn san_francisco_without_streets(folder: &Path, changes: &[(&str, &str)]) {
+    san_francisco(folder, changes);
+    std::fs::remove_file(folder.join("road-edges.csv.gz")).expect("remove the streets");
+}
+
 /// Writes the same folder for an older release, which does not know all of today's rules.
 pub fn old_rules(folder: &Path) {
     let binaries = old_release();
@@ -322,7 +328,7 @@ impl City {
     ) -> Self {
         launcher
             .env("HEXCAB_EXIT_WITH_PARENT", std::process::id().to_string())
-            // Street data would change the durations and prices.
+            // Other street data would change the durations and prices.
             .env_remove("HEXCAB_DATA")
             .stdin(Stdio::null())
             .stdout(Stdio::null())

@@ -8,7 +8,9 @@ use std::{
     sync::Arc,
 };
 
-use hexcab_e2e::{City, Rider, binary, embedded_settings, eventually, run, san_francisco};
+use hexcab_e2e::{
+    City, Rider, binary, embedded_settings, eventually, run, san_francisco_without_streets,
+};
 use hexcab_pg::embedded::{Account, Durability, Options, Postgres, USER};
 use hexcab_testkit::ReservedPort;
 use reqwest::Url;
@@ -223,7 +225,7 @@ pub async fn restores_a_point_in_time_and_finds_the_lost_payment(_: Arc<City>) {
     let scratch = tempfile::tempdir().unwrap();
     let dir = scratch.path().join("city");
     let rules = scratch.path().join("rules");
-    san_francisco(&rules, &[]);
+    san_francisco_without_streets(&rules, &[]);
     let server = Machine::new().start().await;
     server
         .run("pgbackrest", &["--stanza=hexcab", "stanza-create"])

@@ -3,7 +3,9 @@
 
 use std::{path::Path, sync::Arc};
 
-use hexcab_e2e::{City, Driver, FAR_SOUTH, Rider, binary, eventually, san_francisco};
+use hexcab_e2e::{
+    City, Driver, FAR_SOUTH, Rider, binary, eventually, san_francisco_without_streets,
+};
 use hexcab_proto::payment::v1::IntentState;
 use serde_json::Value;
 
@@ -100,7 +102,7 @@ async fn messages(rider: &Rider, since: i64) -> Vec<(i64, String)> {
 
 pub async fn bring_back_a_city_whose_machine_was_lost(_: Arc<City>) {
     let rules = tempfile::tempdir().unwrap();
-    san_francisco(rules.path(), &[]);
+    san_francisco_without_streets(rules.path(), &[]);
     let city = City::start_with_rules(rules.path()).await;
     let paid = accepted_trip(&city).await;
     paid.finish(&city).await;

@@ -4,7 +4,9 @@
 
 use std::{path::Path, sync::Arc};
 
-use hexcab_e2e::{Api, City, Driver, Rider, binary, embedded_settings, eventually, san_francisco};
+use hexcab_e2e::{
+    Api, City, Driver, Rider, binary, embedded_settings, eventually, san_francisco_without_streets,
+};
 use serde_json::{Value, json};
 
 use crate::{
@@ -28,7 +30,7 @@ const DIRECTORY: &str = "cells.json";
 /// Writes the rules of San Francisco under this id, and returns their folder.
 pub fn write_city(scratch: &Path, id: &str) -> String {
     let folder = scratch.join(format!("rules-{id}"));
-    san_francisco(&folder, &[("id = \"sf\"", &format!("id = \"{id}\""))]);
+    san_francisco_without_streets(&folder, &[("id = \"sf\"", &format!("id = \"{id}\""))]);
     // Dispatch refuses the forecast of a city with another id.
     std::fs::remove_file(folder.join("forecast.json")).unwrap();
     folder.display().to_string()

@@ -363,9 +363,10 @@ pub async fn without_the_gateway_nothing_is_lost(city: Arc<City>) {
     check_messages(&city.api, &token, &RIDER_MESSAGES).await;
 }
 
-/// A city without a data folder has no street graph. Durations and distances are then estimated
-/// from the speed profile.
-pub async fn without_a_street_graph_prices_use_the_speed_profile(city: Arc<City>) {
+pub async fn without_a_street_graph_prices_use_the_speed_profile(_: Arc<City>) {
+    let rules = tempfile::tempdir().expect("create a folder");
+    hexcab_e2e::san_francisco_without_streets(rules.path(), &[]);
+    let city = City::start_with_rules(rules.path()).await;
     let rider = Rider::new(&city.api).await;
     let quote = rider.quote(PICKUP, DROPOFF).await.ok();
     let metres = quote["distance_m"].as_f64().expect("a distance");
@@ -373,6 +374,7 @@ pub async fn without_a_street_graph_prices_use_the_speed_profile(city: Arc<City>
     assert!((2_800.0..6_000.0).contains(&metres), "{quote}");
     let seconds = quote["duration_s"].as_f64().expect("a duration");
     assert!(seconds > 120.0, "{quote}");
+    city.stop().await;
 }
 
 /// Enough calls to fill a service's span queue if each of them waited for the collector.

@@ -4,7 +4,7 @@
 
 use std::{collections::BTreeSet, path::Path, sync::Arc};
 
-use hexcab_e2e::{City, Driver, FAR_SOUTH, Rider, eventually, san_francisco};
+use hexcab_e2e::{City, Driver, FAR_SOUTH, Rider, eventually, san_francisco_without_streets};
 use hexcab_types::Timestamp;
 use serde_json::Value;
 
@@ -21,7 +21,7 @@ const PAIRS_MAX: usize = 4;
 
 /// Creates a data folder for San Francisco with an experiment.
 fn create_rules(folder: &Path) {
-    san_francisco(folder, &[]);
+    san_francisco_without_streets(folder, &[]);
     let experiment = format!(
         "\n[dispatch.experiment]\nid = \"night\"\narms = [\"batched\", \"swaps\"]\nperiod_s = {PERIOD_S}\n\
          cell_resolution = 9\nseed = 7\n"

@@ -186,6 +186,7 @@ fn all() -> Vec<Scenario> {
         // These start their own cities, so they are skipped if the tests run against an existing
         // one.
         OwnCity Metrics Embedded suggestions::are_followed_or_dismissed,
+        OwnCity Launcher Embedded degraded::without_a_street_graph_prices_use_the_speed_profile,
         OwnCity Metrics Embedded experiments::are_explained_logged_and_analysed,
         OwnCity Launcher Embedded backups::bring_back_a_city_whose_machine_was_lost,
         OwnCity Launcher Embedded archiving::restores_a_point_in_time_and_finds_the_lost_payment,
@@ -199,7 +200,6 @@ fn all() -> Vec<Scenario> {
         City TwoReplicas Local crashes::of_each_replica_only_delay_rides,
         City Processes Both stores::a_crash_of_the_broker_only_delays_a_ride,
         City Processes Local stores::a_crash_of_the_database_only_delays_a_ride,
-        City Services Local degraded::without_a_street_graph_prices_use_the_speed_profile,
         City SingleReplicas Local degraded::without_a_collector_everything_works,
         City SingleReplicas Local degraded::without_trip_prices_and_positions_work,
         City SingleReplicas Local degraded::without_dispatch_requests_are_accepted_and_wait,

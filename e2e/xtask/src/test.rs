@@ -5,6 +5,7 @@
 
 mod plan;
 mod postgres;
+mod recorded;
 mod selection;
 mod skipped;
 
@@ -19,7 +20,9 @@ use std::{
 
 use anyhow::{Context as _, ensure};
 
-use self::{plan::Job, postgres::Postgres, selection::Filters, skipped::Skipped};
+use self::{
+    plan::Job, postgres::Postgres, recorded::RecordedSuite, selection::Filters, skipped::Skipped,
+};
 use crate::{
     compile::{self, SCENARIOS},
     environment::{self, variable},
@@ -78,6 +81,7 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
         postgres,
         arguments: &filters.arguments,
         skipped: Skipped::default(),
+        recorded: RecordedSuite::default(),
     };
 
     let began = Instant::now();
@@ -96,9 +100,11 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
     }
     drop(runner.postgres);
     let skipped = runner.skipped.summary();
-    let but = skipped
-        .as_ref()
-        .map_or_else(String::new, |skipped| format!("; {skipped}"));
+    let but: String = skipped
+        .iter()
+        .chain(&runner.recorded.summary())
+        .flat_map(|remark| ["; ", remark])
+        .collect();
     ensure!(
         failed.is_empty(),
         "{} of {count} test binaries failed after {seconds} s{but}",
@@ -123,6 +129,7 @@ struct Runner<'a> {
     postgres: Option<Postgres>,
     arguments: &'a [&'a str],
     skipped: Skipped,
+    recorded: RecordedSuite,
 }
 
 impl Runner<'_> {
@@ -143,7 +150,9 @@ impl Runner<'_> {
         let name = job.name(self.root);
         let seconds = began.elapsed().as_secs();
         let printed = fs::read(&log)?;
-        self.skipped.read(&String::from_utf8_lossy(&printed));
+        let text = String::from_utf8_lossy(&printed);
+        self.skipped.read(&text);
+        self.recorded.read(&text);
         let mut stdout = io::stdout().lock();
         writeln!(stdout, "\n     Running {name} ({seconds} s)")?;
         stdout.write_all(&printed)?;

@@ -96,9 +96,8 @@ pub struct City {
     /// `north` and `east`. Without it, they begin anywhere in `area`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pickup_area: Option<PickupArea>,
-    /// Circles beyond `area` in which rides can begin and end, such as an airport. A street graph
-    /// must reach them. With only a profile, their driving times are estimated from the city's mean
-    /// speed, after a restart.
+    /// Circles beyond `area` in which rides can begin and end, such as an airport. Beyond the
+    /// street graph or the profile, their driving times are estimates, from the next restart on.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub outlying_areas: Vec<Circle>,
     /// The vehicle types, each with its fare. The first one is preselected. Drivers select theirs

@@ -6,6 +6,7 @@ use std::{
 };
 
 use hexcab_road::{ReadError, rows::Rows};
+use hexcab_types::Point;
 
 /// The ids of the cities that are built into the binary.
 pub const BUILT_IN: [&str; 1] = ["sf"];
@@ -124,6 +125,16 @@ impl Folder {
         Ok(names)
     }
 
+    /// The centres and radii of the city's outlying areas, in metres. There are none if `city.toml`
+    /// has a mistake, which is reported by whoever reads the rules.
+    pub(crate) fn outlying_areas(&self) -> Vec<(Point, f64)> {
+        crate::City::from_folder(self)
+            .into_iter()
+            .flat_map(|city| city.outlying_areas)
+            .filter_map(|area| Some((area.centre()?, f64::from(area.radius_m))))
+            .collect()
+    }
+
     pub(crate) fn rows(&self, name: &str) -> Result<Rows, ReadError> {
         match self {
             Self::BuiltIn { .. } => Rows::from_text(&self.file(name), &self.text(name)?),
@@ -155,6 +166,13 @@ pub fn built_in_files(id: &str) -> Option<&'static [(&'static str, &'static str)
         Folder::BuiltIn { files, .. } => Some(files),
         Folder::Disk(_) => None,
     }
+}
+
+/// The names and contents of the files of a built-in city's street graph.
+pub fn built_in_street_files(id: &str) -> Option<&'static [(&'static str, &'static [u8])]> {
+    BUILT_IN
+        .contains(&id)
+        .then_some(&crate::built_in_streets::FILES)
 }
 
 fn optional_rows(folder_or_id: &str, name: &str) -> Result<Option<Rows>, ReadError> {

@@ -22,6 +22,7 @@
 //! Fares and surge are computed by the pricing service.
 
 pub mod build;
+mod built_in_streets;
 pub mod city;
 pub mod closures;
 pub mod current;

@@ -1,5 +1,4 @@
-//! Tests the built-in city against the data from which it was computed. It needs the data folder
-//! (`HEXCAB_DATA`, or `shared/data/sf` beside the checkout) and is skipped without it.
+//! Tests the built-in city: its streets, and in the suite `recorded` the data behind its profile.
 #![allow(clippy::unwrap_used, reason = "a test's helpers fail as the test does")]
 
 use std::path::{Path, PathBuf};
@@ -100,7 +99,7 @@ fn a_friday_evening_replays() {
 
 #[test]
 fn the_table_and_the_graph_give_similar_times_for_drawn_rides() {
-    let Some(data) = data() else { return };
+    let data = hexcab_fixtures::built_in_city();
     println!("seed {SEED}");
     let profile = Profile::built_in("sf").unwrap();
     let mut rng = ChaCha8Rng::seed_from_u64(SEED);
@@ -140,7 +139,7 @@ fn the_table_and_the_graph_give_similar_times_for_drawn_rides() {
 
 #[test]
 fn the_profile_has_the_traffic_factors_of_the_data() {
-    let Some(data) = data() else { return };
+    let data = hexcab_fixtures::built_in_city();
     let profile = Profile::built_in("sf").unwrap();
     let graph = RoadGraph::read(&data).unwrap();
     assert_eq!(profile.factors(), graph.factors());
@@ -153,4 +152,62 @@ fn the_profile_has_the_traffic_factors_of_the_data() {
             && (table.metres - street.metres).abs() <= 5.0 + 1e-6,
         "{table:?} {street:?}"
     );
+}
+
+const AIRPORT: (f64, f64) = (37.6164, -122.386);
+const UNION_SQUARE: (f64, f64) = (37.7880, -122.4075);
+
+fn point((lat, lon): (f64, f64)) -> hexcab_types::Point {
+    hexcab_types::Point::from_degrees(lat, lon).unwrap()
+}
+
+#[test]
+fn the_built_in_city_and_its_folder_drive_to_the_airport_and_back() {
+    let hour = hexcab_road::HourOfWeek::of_day(5, 17);
+    let [town, airport] = [UNION_SQUARE, AIRPORT].map(point);
+    for city in ["sf", hexcab_fixtures::built_in_city().to_str().unwrap()] {
+        let roads = hexcab_cities::CityRoads::load(city, None).unwrap().times();
+        assert_eq!(roads.meeting_point(airport), None);
+        for (from, to) in [(town, airport), (airport, town)] {
+            let route = roads.route(from, to, hour).unwrap();
+            let leg = route.leg();
+            assert!((20_000.0..27_000.0).contains(&leg.metres), "{leg:?}");
+            assert!((900.0..2_100.0).contains(&leg.seconds), "{leg:?}");
+            assert_eq!(roads.legs_to(&[from], to, hour), [Some(leg)]);
+            assert!(roads.street_line(from, to).unwrap().len() > 50);
+            // The car has an arrival time during the whole ride.
+            for tenth in 0..10 {
+                let car = route.at(leg.seconds * f64::from(tenth) / 10.0);
+                assert!(roads.leg(car, to, hour).is_some(), "{car:?}");
+            }
+        }
+        let rank = point((37.6200, -122.3950));
+        assert!(roads.leg(rank, airport, hour).unwrap().metres < 1_500.0);
+        let oakland = point((37.8044, -122.2712));
+        assert_eq!(roads.leg(airport, oakland, hour), None);
+    }
+}
+
+#[test]
+fn estimates_for_the_airport_are_near_the_recorded_durations() {
+    let Some(data) = data() else { return };
+    let city = City::built_in("sf").unwrap();
+    let roads = hexcab_cities::CityRoads::load("sf", None).unwrap().times();
+    let mut ratios: Vec<f64> = replay::rides(&data, local(29, 0)..local(30, 0))
+        .unwrap()
+        .map(Result::unwrap)
+        .filter(|ride| {
+            [ride.pickup, ride.dropoff]
+                .iter()
+                .any(|end| end.distance_m(point(AIRPORT)) < 1_000.0)
+        })
+        .filter_map(|ride| {
+            let leg = roads.leg(ride.pickup, ride.dropoff, city.hour_of_week(ride.pickup_at))?;
+            Some(leg.seconds / f64::from(ride.duration_s))
+        })
+        .collect();
+    ratios.sort_by(f64::total_cmp);
+    let median = ratios[ratios.len() / 2];
+    println!("{} rides, median ratio {median:.2}", ratios.len());
+    assert!((0.8..1.3).contains(&median), "{median}");
 }

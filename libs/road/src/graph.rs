@@ -32,7 +32,7 @@ use crate::{
     hours::HourFactors,
     labels::{Arc, HubLabels},
     learned::{LearnedTimes, USUAL_PROMISE_FACTOR},
-    rows::ReadError,
+    rows::{ReadError, Rows},
 };
 use streets::Streets;
 
@@ -135,9 +135,20 @@ impl RoadGraph {
     /// # Errors
     /// Fails for the same reasons as [`Self::read`].
     pub fn read_with(dir: &Path, learned: Option<&LearnedTimes>) -> Result<Self, GraphError> {
+        Self::read_files(&|name| Rows::open(&dir.join(name)), learned)
+    }
+
+    /// Like [`Self::read_with`], for files that `open` finds by their names.
+    ///
+    /// # Errors
+    /// Fails for the same reasons as [`Self::read`].
+    pub fn read_files(
+        open: &dyn Fn(&str) -> Result<Rows, ReadError>,
+        learned: Option<&LearnedTimes>,
+    ) -> Result<Self, GraphError> {
         Ok(Self {
             promise_factor: learned.map_or(USUAL_PROMISE_FACTOR, LearnedTimes::promise_factor),
-            ..read::folder(dir, learned)?
+            ..read::files(open, learned)?
         })
     }
 
@@ -226,6 +237,11 @@ impl RoadGraph {
                 .nearest(point, MEETING_RADIUS_M)
                 .filter(|snapped| snapped.distance_m <= MEETING_RADIUS_M)
         })
+    }
+
+    /// The nearest point where people can board within a radius, or else the nearest on any street.
+    pub(crate) fn boarding_point(&self, point: Point, radius_m: f64) -> Option<Point> {
+        Some(self.streets.nearest(point, radius_m)?.point)
     }
 
     /// The junctions, most important first, and the edges that leave each junction. Between two

@@ -199,7 +199,7 @@ impl HubLabels {
             metres: up,
         });
         steps[turn..].reverse();
-        debug_assert_eq!(steps.last().map(|step| step.ms), Some(total));
+        assert_eq!(steps.last().map(|step| step.ms), Some(total));
         Some(steps)
     }
 

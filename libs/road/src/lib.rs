@@ -10,6 +10,7 @@
 //!   matching and evaluations
 //! - [`learning`]: learns driving times from finished rides; [`learned`] is the result, which a
 //!   street graph applies
+//! - [`OutlyingRoads`]: estimates for places beyond the street graph, such as an airport
 //! - [`table`]: driving times from a small table between H3 cells, for a city without a street
 //!   graph
 //! - [`rows`]: the reader of its CSV files
@@ -21,6 +22,7 @@ pub mod hours;
 pub mod labels;
 pub mod learned;
 pub mod learning;
+mod outlying;
 pub mod route;
 pub mod table;
 
@@ -29,6 +31,7 @@ pub use hexcab_table as rows;
 pub use hours::{HourFactors, HourOfWeek};
 pub use labels::{HubLabels, OneToMany};
 pub use learned::LearnedTimes;
+pub use outlying::OutlyingRoads;
 pub use route::{Leg, Movement, Origin, RoadTimes, Route, RoutePoint};
 pub use rows::ReadError;
 pub use table::{CELL_RESOLUTION, CellTable, TableError};

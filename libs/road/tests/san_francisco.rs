@@ -1,5 +1,4 @@
-//! Tests the street graph of San Francisco. It needs the data folder (`HEXCAB_DATA`, or
-//! `shared/data/sf` beside the checkout) and is skipped without it.
+//! Tests the street graph of San Francisco, in the suite `recorded` also against its rides.
 #![allow(clippy::unwrap_used, reason = "a test's helpers fail as the test does")]
 
 use std::{path::PathBuf, time::Instant};
@@ -122,7 +121,7 @@ fn the_graph_predicts_real_rides() {
 
 #[test]
 fn a_route_follows_the_streets() {
-    let Some(dir) = data() else { return };
+    let dir = hexcab_fixtures::built_in_city();
     let graph = RoadGraph::read(&dir).unwrap();
     let ferry = point(37.7955, -122.3937);
     let ocean = point(37.7694, -122.5107);
@@ -152,7 +151,7 @@ fn a_route_follows_the_streets() {
 
 #[test]
 fn a_point_outside_the_map_has_no_drive() {
-    let Some(dir) = data() else { return };
+    let dir = hexcab_fixtures::built_in_city();
     let graph = RoadGraph::read(&dir).unwrap();
     let airport = point(37.6165, -122.3860);
     assert_eq!(

@@ -155,6 +155,14 @@ impl Rows {
         Self::new(name.to_owned(), Box::new(text), &[])
     }
 
+    /// Like [`Rows::open`], for a file that is built into the program.
+    ///
+    /// # Errors
+    /// Fails if the bytes are not a CSV file or have no header.
+    pub fn from_static(name: &str, bytes: &'static [u8]) -> Result<Self, ReadError> {
+        Self::new(name.to_owned(), source::unpack(name, bytes)?, &[])
+    }
+
     /// Like [`Rows::open_with`], for an uploaded file. It is not decompressed, so that its size
     /// limits the work.
     ///

@@ -74,20 +74,24 @@ const OTHER_FORMATS: [(&[u8], &str); 17] = [
 ];
 
 pub(super) fn open(path: &Path) -> Result<Text, ReadError> {
-    let name = || path.display().to_string();
-    let unread = |source| ReadError::Read {
-        file: name(),
-        source,
-    };
+    let name = path.display().to_string();
     let file = File::open(path).map_err(|source| ReadError::Open {
-        file: name(),
+        file: name.clone(),
         source,
     })?;
+    unpack(&name, file)
+}
+
+pub(super) fn unpack(name: &str, file: impl Read + Send + 'static) -> Result<Text, ReadError> {
+    let unread = |source| ReadError::Read {
+        file: name.to_owned(),
+        source,
+    };
     let (mut head, mut bytes) = peek(Box::new(file)).map_err(unread)?;
     if head.starts_with(GZIP) {
         (head, bytes) = peek(Box::new(MultiGzDecoder::new(bytes))).map_err(unread)?;
     }
-    require_text(&name(), &head)?;
+    require_text(name, &head)?;
     Ok(decoded(&head, bytes))
 }
 

@@ -11,9 +11,7 @@ use std::{
 use hexcab_basemap::MapFile;
 use hexcab_chassis::{Clock, config::state_directory};
 use hexcab_cities::{
-    City, CurrentRoads, CurrentRules, PerCity, Profile,
-    current::{RulesFile, StreetFolders},
-    load_road_times,
+    City, CurrentRoads, CurrentRules, PerCity, Profile, current::RulesFile, load_road_times,
     messages::ReceiptLanguages,
 };
 use hexcab_places::Places;
@@ -187,9 +185,7 @@ impl ShownCity {
             folder_or_id: folder_or_id.to_owned(),
             receipt_languages: ReceiptLanguages::load(folder_or_id),
             places: OnceLock::new(),
-            streets: StreetFolders::find(folder_or_id, data_dir)
-                .map(CurrentRoads::load)
-                .transpose()?,
+            streets: CurrentRoads::find(folder_or_id, data_dir)?,
             table: OnceLock::new(),
         })))
     }

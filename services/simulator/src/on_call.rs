@@ -36,8 +36,8 @@ pub fn roads(
     city: &City,
     data: Option<&Path>,
 ) -> anyhow::Result<Arc<dyn RoadTimes>> {
-    let roads = hexcab_cities::load_road_times(folder_or_id, data)?;
-    if roads.streets().is_none()
+    let roads = hexcab_cities::CityRoads::load(folder_or_id, data)?.times();
+    if !roads.has_streets()
         && let Some(file) = map::find(folder_or_id)
         && let Some(streets) = map::streets(&file, city.area).context("cannot read the map")?
     {

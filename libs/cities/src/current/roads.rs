@@ -16,21 +16,23 @@ use anyhow::Context as _;
 use arc_swap::ArcSwap;
 use hexcab_chassis::{Clock, Schedule, Tasks};
 use hexcab_road::{
-    HourOfWeek, LearnedTimes, Leg, Origin, ReadError, RoadGraph, RoadTimes, Route,
-    graph::OpenStreets, learned::LEARNED_FILE,
+    GraphError, HourOfWeek, LearnedTimes, Leg, Origin, OutlyingRoads, ReadError, RoadGraph,
+    RoadTimes, Route, graph::OpenStreets, learned::LEARNED_FILE,
 };
 use hexcab_types::{Point, Timestamp};
 
 use super::{Followed, READ_EVERY, RulesFile};
 use crate::{
-    BUILT_IN,
+    BUILT_IN, built_in_streets,
     closures::{CLOSURES_FILE, Closures},
+    folder::Folder,
     load_road_times,
 };
 
 /// Where the street graph of a city is, and where its services find what changes while they run.
 #[derive(Debug, Clone)]
 pub struct StreetFolders {
+    /// Empty for the graph that is built into the binary.
     pub graph: PathBuf,
     /// The folder of `city.toml`. `None` for a built-in city whose rules never change.
     pub city: Option<PathBuf>,
@@ -60,8 +62,30 @@ impl StreetFolders {
             .transpose()
     }
 
+    /// Reads the graph with these learned times, or with those of the map.
+    ///
+    /// # Errors
+    /// Fails if one of its files is missing or invalid.
+    pub fn read_graph(&self, learned: Option<&LearnedTimes>) -> Result<RoadGraph, GraphError> {
+        match self.graph_on_disk() {
+            Some(dir) => RoadGraph::read_with(dir, learned),
+            None => built_in_streets::read(learned),
+        }
+    }
+
+    fn built_in(id: &str) -> Option<Self> {
+        BUILT_IN.contains(&id).then(|| Self {
+            graph: PathBuf::new(),
+            city: RulesFile::find(id).folder().map(Path::to_owned),
+        })
+    }
+
+    fn graph_on_disk(&self) -> Option<&PathBuf> {
+        Some(&self.graph).filter(|dir| !dir.as_os_str().is_empty())
+    }
+
     fn with_times(&self) -> impl Iterator<Item = &PathBuf> {
-        self.city.iter().chain([&self.graph])
+        self.city.iter().chain(self.graph_on_disk())
     }
 }
 
@@ -71,9 +95,10 @@ pub struct CurrentRoads(Arc<Shared>);
 
 struct Shared {
     folders: StreetFolders,
-    graph: Followed<RoadGraph>,
+    graph: Followed<Arc<RoadGraph>>,
     closures: Followed<Closures>,
-    now: ArcSwap<OpenStreets>,
+    outlying_areas: Vec<(Point, f64)>,
+    now: ArcSwap<OutlyingRoads>,
     /// Whether each new graph gets its labels before it is used.
     is_prepared: Arc<AtomicBool>,
 }
@@ -84,12 +109,32 @@ impl CurrentRoads {
     /// # Errors
     /// Fails if the graph, the learned times or the closures are invalid.
     pub fn load(folders: StreetFolders) -> anyhow::Result<Self> {
+        Self::with_outlying_areas(folders, Vec::new())
+    }
+
+    /// The streets of a city and its outlying areas. The graph is that of the data folder, or else
+    /// the city's own, which can be built in. `None` if there is none.
+    ///
+    /// # Errors
+    /// Fails for the same reasons as [`Self::load`].
+    pub fn find(folder_or_id: &str, data_dir: Option<&Path>) -> anyhow::Result<Option<Self>> {
+        let areas = Folder::named(folder_or_id).outlying_areas();
+        StreetFolders::find(folder_or_id, data_dir)
+            .or_else(|| StreetFolders::built_in(folder_or_id))
+            .map(|folders| Self::with_outlying_areas(folders, areas))
+            .transpose()
+    }
+
+    fn with_outlying_areas(
+        folders: StreetFolders,
+        outlying_areas: Vec<(Point, f64)>,
+    ) -> anyhow::Result<Self> {
         let is_prepared = Arc::new(AtomicBool::new(false));
         let graph = follow_graph(folders.clone(), is_prepared.clone()).with_context(|| {
-            format!(
-                "cannot load the street graph in {}",
-                folders.graph.display()
-            )
+            match folders.graph_on_disk() {
+                Some(dir) => format!("cannot load the street graph in {}", dir.display()),
+                None => "cannot load the built-in street graph".to_owned(),
+            }
         })?;
         let file = folders.city.as_ref().map(|dir| dir.join(CLOSURES_FILE));
         let closures = Followed::load(Vec::from_iter(file.clone()), move || {
@@ -99,8 +144,10 @@ impl CurrentRoads {
                 .transpose()?
                 .unwrap_or_default())
         })?;
+        let all_open = OpenStreets::new(Arc::unwrap_or_clone(graph.get()), []);
         Ok(Self(Arc::new(Shared {
-            now: ArcSwap::from_pointee(OpenStreets::new(graph.get(), [])),
+            now: ArcSwap::from_pointee(OutlyingRoads::new(all_open, &outlying_areas)),
+            outlying_areas,
             folders,
             graph,
             closures,
@@ -130,18 +177,19 @@ impl CurrentRoads {
 
     /// The graph with all streets, also the closed ones.
     pub fn graph(&self) -> Arc<RoadGraph> {
-        self.0.graph.get()
+        Arc::unwrap_or_clone(self.0.graph.get())
     }
 
     fn advance_to(&self, now: Timestamp) {
         self.0.now.store(Arc::new(self.open_at(now)));
     }
 
-    fn open_at(&self, time: Timestamp) -> OpenStreets {
-        OpenStreets::new(self.graph(), self.0.closures.get().points_at(time))
+    fn open_at(&self, time: Timestamp) -> OutlyingRoads {
+        let streets = OpenStreets::new(self.graph(), self.0.closures.get().points_at(time));
+        OutlyingRoads::new(streets, &self.0.outlying_areas)
     }
 
-    fn now(&self) -> Arc<OpenStreets> {
+    fn now(&self) -> Arc<OutlyingRoads> {
         self.0.now.load_full()
     }
 }
@@ -149,10 +197,13 @@ impl CurrentRoads {
 fn follow_graph(
     folders: StreetFolders,
     is_prepared: Arc<AtomicBool>,
-) -> anyhow::Result<Followed<RoadGraph>> {
+) -> anyhow::Result<Followed<Arc<RoadGraph>>> {
     let files = folders.with_times().map(|dir| dir.join(LEARNED_FILE));
     Followed::load(files.collect(), move || {
-        let graph = RoadGraph::read_with(&folders.graph, folders.learned_times()?.as_ref())?;
+        let graph = match folders.learned_times()? {
+            None if folders.graph_on_disk().is_none() => built_in_streets::shared(),
+            learned => Arc::new(folders.read_graph(learned.as_ref())?),
+        };
         if is_prepared.load(Ordering::Relaxed) {
             graph.prepare();
         }
@@ -228,8 +279,8 @@ impl CityRoads {
     /// # Errors
     /// Fails if the street graph or the profile exists, but cannot be read.
     pub fn load(folder_or_id: &str, data_dir: Option<&Path>) -> anyhow::Result<Self> {
-        match StreetFolders::find(folder_or_id, data_dir) {
-            Some(folders) => CurrentRoads::load(folders).map(Self::Streets),
+        match CurrentRoads::find(folder_or_id, data_dir)? {
+            Some(roads) => Ok(Self::Streets(roads)),
             None => load_road_times(folder_or_id, None).map(Self::Table),
         }
     }

@@ -43,14 +43,7 @@ pub(super) fn profile(folder: &Folder) -> Result<Profile, ProfileError> {
         }
     }
 
-    // A file with a mistake is reported by whoever reads the rules.
-    let outlying = crate::City::from_folder(folder)
-        .map(|city| city.outlying_areas)
-        .unwrap_or_default();
-    let outlying = outlying
-        .iter()
-        .filter_map(|area| Some((area.centre()?, f64::from(area.radius_m))));
-    let travel = travel(folder, &places, &names)?.with_outlying(outlying.collect());
+    let travel = travel(folder, &places, &names)?.with_outlying(folder.outlying_areas());
     let rides: HashMap<Cell, Vec<Option<f64>>> = rides.into_iter().collect();
     let origins = HourOfWeek::all()
         .map(|hour| {

@@ -6,7 +6,7 @@ use hexcab_types::Point;
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
-use crate::{san_francisco::data, town::Town};
+use crate::town::Town;
 
 /// Checks random pairs of places: no drive is shorter than its bound, and the bounds reach at least
 /// this share of the driving times on average.
@@ -49,6 +49,6 @@ fn no_drive_is_shorter_than_its_bound() {
 
 #[test]
 fn no_drive_in_san_francisco_is_shorter_than_its_bound() {
-    let Some(dir) = data() else { return };
+    let dir = hexcab_fixtures::built_in_city();
     check(RoadGraph::read(&dir).unwrap(), 0.8);
 }

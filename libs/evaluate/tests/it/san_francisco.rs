@@ -1,5 +1,4 @@
-//! Tests a recorded day in San Francisco. It needs the data folder (`HEXCAB_DATA`, or
-//! `shared/data/sf` beside the checkout) and is skipped without it.
+//! Tests a recorded day in San Francisco, in the suite `recorded`.
 
 use std::path::PathBuf;
 

@@ -35,7 +35,7 @@ pub struct StreetSection {
 
 /// A street graph without some of its streets.
 pub struct OpenStreets {
-    graph: Arc<RoadGraph>,
+    pub(crate) graph: Arc<RoadGraph>,
     closed: Vec<u32>,
 }
 

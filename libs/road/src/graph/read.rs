@@ -1,6 +1,6 @@
 //! Reads the files of a road graph: junctions, directed edges, forbidden turns and traffic factors.
 
-use std::{collections::HashMap, path::Path};
+use std::{collections::HashMap, io::ErrorKind};
 
 use hexcab_types::Point;
 
@@ -15,24 +15,21 @@ use crate::{
     rows::{Column, ReadError, Row, Rows},
 };
 
-pub(super) fn folder(dir: &Path, learned: Option<&LearnedTimes>) -> Result<RoadGraph, GraphError> {
-    let junctions = junctions(Rows::open(&dir.join(NODES_FILE))?)?;
-    let speed = dir.join(SPEED_FILE);
-    let factors = if let Some(learned) = learned {
-        learned.hours.clone()
-    } else if speed.is_file() {
-        HourFactors::read(Rows::open(&speed)?)?
-    } else {
-        HourFactors::flat()
+pub(super) fn files(
+    open: &dyn Fn(&str) -> Result<Rows, ReadError>,
+    learned: Option<&LearnedTimes>,
+) -> Result<RoadGraph, GraphError> {
+    let optional = |name: &str| match open(name) {
+        Err(ReadError::Open { source, .. }) if source.kind() == ErrorKind::NotFound => Ok(None),
+        rows => rows.map(Some),
     };
-    let turns = dir.join(TURNS_FILE);
-    let forbidden = if turns.is_file() {
-        forbidden_turns(Rows::open(&turns)?)?
-    } else {
-        Vec::new()
+    let junctions = junctions(open(NODES_FILE)?)?;
+    let factors = match learned {
+        Some(learned) => learned.hours.clone(),
+        None => optional(SPEED_FILE)?.map_or_else(|| Ok(HourFactors::flat()), HourFactors::read)?,
     };
-    let edges = Rows::open(&dir.join(EDGES_FILE))?;
-    graph(&junctions, edges, &forbidden, factors, learned)
+    let forbidden = optional(TURNS_FILE)?.map_or_else(|| Ok(Vec::new()), forbidden_turns)?;
+    graph(&junctions, open(EDGES_FILE)?, &forbidden, factors, learned)
 }
 
 fn forbidden_turns(mut rows: Rows) -> Result<Vec<Vec<u64>>, ReadError> {

@@ -1,6 +1,5 @@
-//! Properties of the filter on San Francisco's streets and cabs. They need the data folder
-//! (`HEXCAB_DATA`, or `shared/data/sf` beside the checkout). docs/fleet/gps.md has their figures,
-//! which `--nocapture` prints.
+//! Properties of the filter on San Francisco's streets, and in the suite `recorded` on its cabs.
+//! docs/fleet/gps.md has their figures, which `--nocapture` prints.
 
 use std::{collections::BTreeMap, sync::LazyLock};
 
@@ -32,9 +31,9 @@ struct City {
     drives: Vec<Drive>,
 }
 
-fn city() -> Option<&'static City> {
+fn city() -> &'static City {
     static CITY: LazyLock<City> = LazyLock::new(|| {
-        let graph = RoadGraph::read(&hexcab_fixtures::san_francisco(&[]).unwrap()).unwrap();
+        let graph = RoadGraph::read(&hexcab_fixtures::built_in_city()).unwrap();
         let mut rng = ChaCha8Rng::seed_from_u64(SEED);
         let drives = std::iter::repeat_with(|| {
             let [from, to] = [(); 2].map(|()| rng.random_range(0..graph.nodes().len()));
@@ -46,7 +45,7 @@ fn city() -> Option<&'static City> {
         let drives = drives.flatten().take(DRIVES).collect();
         City { graph, drives }
     });
-    hexcab_fixtures::san_francisco(&["road-edges.csv.gz"]).map(|_| &*CITY)
+    &CITY
 }
 
 fn route(graph: &RoadGraph, from: Point, to: Point) -> Vec<Point> {
@@ -112,7 +111,7 @@ fn phones(states_speed: bool) -> impl Iterator<Item = Phone> {
 
 #[test]
 fn noise_and_stops_change_no_distance_by_more_than_5_percent() {
-    let Some(city) = city() else { return };
+    let city = city();
     for phone in phones(true) {
         let errors = Errors::measure(city, phone, |_, _| ());
         assert_eq!(errors.share_within_5_percent(), 1.0, "{phone:?}");
@@ -121,7 +120,7 @@ fn noise_and_stops_change_no_distance_by_more_than_5_percent() {
 
 #[test]
 fn jumps_change_hardly_any_distance_by_more_than_5_percent() {
-    let Some(city) = city() else { return };
+    let city = city();
     for phone in phones(true) {
         let errors = Errors::measure(city, phone, |fixes, rng| add_jumps(fixes, rng));
         assert!(errors.share_within_5_percent() >= 0.98, "{phone:?}");
@@ -130,7 +129,7 @@ fn jumps_change_hardly_any_distance_by_more_than_5_percent() {
 
 #[test]
 fn a_tunnel_changes_hardly_any_distance_by_more_than_5_percent() {
-    let Some(city) = city() else { return };
+    let city = city();
     for phone in phones(true) {
         let errors = Errors::measure(city, phone, add_tunnel);
         assert!(errors.share_within_5_percent() >= 0.97, "{phone:?}");
@@ -139,7 +138,7 @@ fn a_tunnel_changes_hardly_any_distance_by_more_than_5_percent() {
 
 #[test]
 fn without_speeds_the_usual_distance_is_still_right() {
-    let Some(city) = city() else { return };
+    let city = city();
     let silent = Phone {
         noise_m: 50.0,
         states_accuracy: false,
@@ -160,7 +159,7 @@ fn without_speeds_the_usual_distance_is_still_right() {
 
 #[test]
 fn backlogs_and_repeated_positions_change_nothing() {
-    let Some(city) = city() else { return };
+    let city = city();
     let mut rng = ChaCha8Rng::seed_from_u64(SEED);
     for drive in &city.drives {
         let mut fixes = PHONE.record(drive, &mut rng);

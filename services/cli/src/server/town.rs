@@ -14,7 +14,7 @@ use hexcab_cities::{
     Area, City, Company,
     city::CITY_FILE,
     current::RulesFile,
-    folder::{OWN_PLACES_FILE, built_in_files},
+    folder::{OWN_PLACES_FILE, built_in_files, built_in_street_files},
     map,
 };
 use hexcab_import::{ImportProgress, ImportRequest, recording::Reading, streets::Times};
@@ -80,6 +80,9 @@ impl Town {
         Self::temporary(|folder| {
             for (name, text) in texts {
                 files::write_file(&folder.join(name), text, READABLE)?;
+            }
+            for (name, bytes) in built_in_street_files(id).unwrap_or_default() {
+                fs::write(folder.join(name), bytes)?;
             }
             let rules = RulesFile::new(id, changed_rules).text()?;
             fs::write(folder.join(CITY_FILE), rules)?;

@@ -18,7 +18,6 @@ use hexcab_cities::{
     forecast::{DAY_BEGINS_H, day_of},
 };
 use hexcab_evaluate::night::{Learned, Night, PastTrip};
-use hexcab_road::RoadGraph;
 use hexcab_types::Timestamp;
 use tokio::sync::{Mutex, oneshot};
 
@@ -166,7 +165,7 @@ fn compute(
     let forecast = Forecast::load_current(folder_or_id, city)?;
     let night = Night {
         city,
-        map: RoadGraph::read_with(&folders.graph, None)?,
+        map: folders.read_graph(None)?,
         times: times.as_ref(),
         forecast: forecast.as_ref(),
         today: day_of(city, now),

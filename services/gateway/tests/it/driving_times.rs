@@ -222,7 +222,9 @@ async fn a_closure_needs_a_street_and_an_end_in_the_future() {
 
 #[tokio::test]
 async fn a_city_without_streets_says_why_it_cannot_learn() {
-    let harness = Harness::open().await;
+    let town = town();
+    fs::remove_file(town.path().join(EDGES_FILE)).unwrap();
+    let harness = gateway(&town).await;
     let owner = harness.user(&owner());
     let learning = owner.get(&format!("{LEARNING}?city=sf")).await;
     assert_eq!(learning.body["has_streets"], false);

@@ -2,8 +2,7 @@
 //! danger in them, as far as known, so these are false alerts, except that some of the drivers
 //! really waited for long or drove to several places. docs/fleet/safety.md has the result.
 //!
-//! It needs the data folder (`HEXCAB_DATA`, or `shared/data/sf` beside the checkout) and is skipped
-//! without it.
+//! It belongs to the suite `recorded`.
 
 use std::{
     collections::{HashMap, VecDeque},

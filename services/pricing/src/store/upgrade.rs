@@ -1,6 +1,6 @@
 //! Migrations of a database that replicas of an earlier release still use.
 //!
-//! The first release (commit aedfbb1) reads quotes with `SELECT *`. After a migration has added a
+//! Release 0.1.1 reads quotes with `SELECT *`. After a migration has added a
 //! column, Postgres refuses this statement in each session that has prepared it ("cached plan must
 //! not change result type"), until the session ends. So the migrations and the end of these
 //! sessions are one transaction. A call that loses its session fails with `UNAVAILABLE`, and the

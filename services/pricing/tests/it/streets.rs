@@ -48,6 +48,27 @@ async fn the_built_in_city_has_routes_as_long_as_its_prices_say() {
 }
 
 #[tokio::test]
+async fn a_city_without_a_graph_draws_routes_on_the_streets_of_its_map() {
+    let rules = City::built_in("sf").unwrap().to_toml().unwrap();
+    let service = TestService::start_with_rules_only(&rules).await;
+    let map = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../infra/cities/sf/basemap.pmtiles"
+    );
+    std::fs::copy(
+        map,
+        service
+            .city
+            .as_ref()
+            .unwrap()
+            .path()
+            .join("basemap.pmtiles"),
+    )
+    .unwrap();
+    assert!(route(&service, PICKUP, DROPOFF).await.len() > 30);
+}
+
+#[tokio::test]
 async fn a_ride_from_a_field_begins_at_the_nearest_street() {
     let rules = City::built_in("sf").unwrap().to_toml().unwrap();
     let nodes = "node,lat,lon\n1,37.76,-122.42\n2,37.76,-122.44\n3,37.77,-122.44\n";

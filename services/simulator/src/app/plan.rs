@@ -36,7 +36,7 @@ impl Plan {
         } else {
             Self::with_riders(flags, city, window, random)?
         };
-        if flags.data.is_some() || flags.on_call {
+        if plan.roads.has_streets() {
             snap_to_streets(
                 |point| plan.roads.kerb(point),
                 &mut plan.requests,
@@ -54,8 +54,7 @@ impl Plan {
     ) -> anyhow::Result<Self> {
         let profile =
             Profile::load(&flags.city).with_context(|| format!("--city {}", flags.city))?;
-        let roads = hexcab_cities::road_times(&profile, flags.data.as_deref())
-            .context("cannot read the street graph of --data")?;
+        let roads = hexcab_cities::CityRoads::load(&flags.city, flags.data.as_deref())?.times();
         let (requests, drivers) = plan(flags, city, &profile, window, random)?;
         Ok(Self {
             roads,
@@ -70,7 +69,6 @@ impl Plan {
         from: Timestamp,
         random: SeededRandom,
     ) -> anyhow::Result<Self> {
-        // This also fails if the city has a profile that cannot be read.
         let roads = on_call::roads(&flags.city, city, flags.data.as_deref())?;
         let profile = Profile::load(&flags.city).ok();
         let count = flags.drivers.unwrap_or(on_call::DRIVERS);

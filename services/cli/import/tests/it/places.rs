@@ -111,8 +111,7 @@ fn an_import_writes_streets_house_numbers_and_places() {
     assert_eq!(places.search("second 7", None, 1)[0].name, "Second 7");
 }
 
-/// It needs the data folder (`HEXCAB_DATA`, or `shared/data/sf` beside the checkout) and is skipped
-/// without it.
+/// It belongs to the suite `recorded`.
 #[test]
 fn the_built_in_places_match_the_data() {
     let repository = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../..");

@@ -1,5 +1,4 @@
-//! Tests imports of the street graph and the rides of San Francisco. It needs the data folder
-//! (`HEXCAB_DATA`, or `shared/data/sf` beside the checkout) and is skipped without it.
+//! Tests imports of San Francisco's street graph, and in the suite `recorded` of its rides.
 
 use std::{path::PathBuf, time::Instant};
 
@@ -49,7 +48,7 @@ fn write_and_read(data: &std::path::Path, dir: &std::path::Path) -> Network {
 
 #[test]
 fn an_exported_and_imported_street_graph_gives_the_same_routes() {
-    let Some(data) = data() else { return };
+    let data = hexcab_fixtures::built_in_city();
     println!("seed {SEED}");
     let dir = tempfile::tempdir().unwrap();
     let network = write_and_read(&data, dir.path());

@@ -1,0 +1,190 @@
+//! Extends a street graph to outlying areas, such as an airport beyond the map.
+//!
+//! A drive follows the streets as far as the one that is nearest to the outlying point. The rest is
+//! a straight line with an estimated time and distance.
+
+use hexcab_types::Point;
+
+use crate::{
+    RoadGraph,
+    graph::{MEETING_RADIUS_M, OpenStreets},
+    hours::HourOfWeek,
+    route::{Leg, Origin, RoadTimes, Route, RouteLine},
+};
+
+/// The distance driven beyond the map, per metre of the straight line.
+const DETOUR_FACTOR: f64 = 1.2;
+/// The speed on main roads out of town, before the traffic factor.
+const SPEED_M_S: f64 = 25.0;
+
+/// Driving times on open streets, and estimates from there to outlying areas.
+pub struct OutlyingRoads {
+    streets: OpenStreets,
+    areas: Vec<OutlyingArea>,
+}
+
+struct OutlyingArea {
+    centre: Point,
+    radius_m: f64,
+    /// A car between the map and the area is within this distance of the centre.
+    approach_m: f64,
+}
+
+impl OutlyingRoads {
+    /// Each area is a centre with a radius in metres.
+    pub fn new(streets: OpenStreets, areas: &[(Point, f64)]) -> Self {
+        let areas = areas
+            .iter()
+            // The graph serves an area that it covers, with meeting points instead of estimates.
+            .filter(|(centre, _)| streets.graph.stop_for(*centre).is_none())
+            .map(|&(centre, radius_m)| OutlyingArea {
+                centre,
+                radius_m,
+                approach_m: centre.distance_m(streets.kerb(centre)) + radius_m,
+            })
+            .collect();
+        Self { streets, areas }
+    }
+
+    fn is_beyond_map(&self, point: Point) -> bool {
+        self.areas
+            .iter()
+            .any(|area| area.centre.distance_m(point) <= area.approach_m)
+            && self.streets.graph.snap(point).is_none()
+    }
+
+    /// Whether a car has to leave the map, because the point has no meeting point on it.
+    fn is_remote(&self, point: Point) -> bool {
+        self.is_beyond_map(point) && self.meeting_point(point).is_none()
+    }
+
+    fn leaves_map(&self, from: Point, to: Point) -> bool {
+        self.is_beyond_map(from) || self.is_beyond_map(to)
+    }
+
+    /// Where a drive to this point leaves the streets, or a drive from it joins them.
+    fn on_map(&self, point: Point) -> Point {
+        if !self.is_beyond_map(point) {
+            return point;
+        }
+        // The nearest street can be one carriageway of a motorway, which leads in one direction.
+        let nearest = self.streets.kerb(point);
+        self.streets
+            .graph
+            .boarding_point(nearest, MEETING_RADIUS_M)
+            .unwrap_or(nearest)
+    }
+
+    fn estimate(&self, from: Point, to: Point, hour: HourOfWeek) -> Leg {
+        let metres = from.distance_m(to) * DETOUR_FACTOR;
+        Leg {
+            seconds: metres / SPEED_M_S * self.streets.graph.factors().at(hour),
+            metres,
+        }
+    }
+
+    fn route_beyond_map(&self, from: Origin, to: Point, hour: HourOfWeek) -> Option<Route> {
+        let entry = self.on_map(from.at);
+        let exit = self.on_map(to);
+        let inbound = self.estimate(from.at, entry, hour);
+        let outbound = self.estimate(exit, to, hour);
+        let direct = self.estimate(from.at, to, hour);
+        if entry != from.at && exit != to && direct.metres <= inbound.metres + outbound.metres {
+            return Some(Route::straight(from.at, to, direct));
+        }
+        let start = if entry == from.at {
+            from
+        } else {
+            Origin::standing(entry)
+        };
+        let mut line = RouteLine::new(from.at);
+        line.push(entry, inbound.seconds, inbound.metres);
+        for [before, next] in self
+            .streets
+            .route_from(start, exit, hour)?
+            .points()
+            .array_windows()
+        {
+            line.push(
+                next.point,
+                next.seconds - before.seconds,
+                next.metres - before.metres,
+            );
+        }
+        line.push(to, outbound.seconds, outbound.metres);
+        Some(line.finish())
+    }
+}
+
+impl RoadTimes for OutlyingRoads {
+    fn leg(&self, from: Point, to: Point, hour: HourOfWeek) -> Option<Leg> {
+        if self.leaves_map(from, to) {
+            return Some(self.route(from, to, hour)?.leg());
+        }
+        self.streets.leg(from, to, hour)
+    }
+
+    fn legs_to(&self, from: &[Point], to: Point, hour: HourOfWeek) -> Vec<Option<Leg>> {
+        let from: Vec<Origin> = from.iter().copied().map(Origin::standing).collect();
+        self.legs_from(&from, to, hour)
+    }
+
+    fn legs_from(&self, from: &[Origin], to: Point, hour: HourOfWeek) -> Vec<Option<Leg>> {
+        let mut legs = self.streets.legs_from(from, to, hour);
+        for (leg, &origin) in legs.iter_mut().zip(from) {
+            if leg.is_none() && self.leaves_map(origin.at, to) {
+                *leg = self
+                    .route_beyond_map(origin, to, hour)
+                    .map(|route| route.leg());
+            }
+        }
+        legs
+    }
+
+    fn kerb(&self, of: Point) -> Point {
+        if self.is_remote(of) {
+            of
+        } else {
+            self.streets.kerb(of)
+        }
+    }
+
+    fn meeting_point(&self, point: Point) -> Option<Point> {
+        if self
+            .areas
+            .iter()
+            .any(|area| area.centre.distance_m(point) <= area.radius_m)
+        {
+            return None;
+        }
+        self.streets.meeting_point(point)
+    }
+
+    fn streets(&self) -> Option<&RoadGraph> {
+        self.streets.streets()
+    }
+
+    fn street_line(&self, from: Point, to: Point) -> Option<Vec<Point>> {
+        if !self.is_remote(from) && !self.is_remote(to) {
+            return self.streets.street_line(from, to);
+        }
+        // The line is the same at every hour.
+        let route = self.route(from, to, HourOfWeek::of_day(0, 0))?;
+        Some(route.points().iter().map(|step| step.point).collect())
+    }
+
+    fn promise_factor(&self) -> f64 {
+        self.streets.promise_factor()
+    }
+
+    fn route(&self, from: Point, to: Point, hour: HourOfWeek) -> Option<Route> {
+        self.route_from(Origin::standing(from), to, hour)
+    }
+
+    fn route_from(&self, from: Origin, to: Point, hour: HourOfWeek) -> Option<Route> {
+        if self.leaves_map(from.at, to) {
+            return self.route_beyond_map(from, to, hour);
+        }
+        self.streets.route_from(from, to, hour)
+    }
+}
