@@ -6,8 +6,10 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use prost_types::FileDescriptorProto;
 
-/// The generated files of the services that tests of other services implement as fakes.
-const WITH_FAKES: [&str; 5] = [
+/// The generated files of the services whose methods have defaults, so that fakes in tests and
+/// programs of earlier releases need not implement every RPC.
+const WITH_FAKES: [&str; 6] = [
+    "hexcab.pricing.v1.rs",
     "hexcab.identity.v1.rs",
     "hexcab.location.v1.rs",
     "hexcab.trip.v1.rs",

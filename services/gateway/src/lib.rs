@@ -32,6 +32,9 @@
 //! Trips, prices and positions belong to other services. The gateway applies only the rules that
 //! need several of them, such as open debts before a trip and the hours of drivers.
 
+// `api::quote_token` reads quotes without verifying them.
+#![deny(deprecated)]
+
 pub mod api;
 pub mod app;
 pub mod callers;

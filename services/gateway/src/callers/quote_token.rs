@@ -1,7 +1,7 @@
 //! Verifies the tokens of quotes with the key of pricing.
 //!
-//! Invariant: only [`QuoteVerifier::verify`] creates a [`VerifiedQuote`], and no other type gives
-//! access to a token's claims.
+//! Invariant: only [`QuoteVerifier::verify`] creates a [`VerifiedQuote`], and the gateway reads a
+//! token's claims through no other type.
 //!
 //! The gateway gets the key from pricing, so it has no setting for it. Every cell has its own key.
 //! An order for another cell is forwarded before its body is parsed.
@@ -14,7 +14,6 @@ use hexcab_proto::pricing::v1::GetQuoteRequest;
 use hexcab_types::{QUOTE_TOKEN_TYPE, QuoteClaims};
 use http::StatusCode;
 use parking_lot::RwLock;
-use serde::Deserialize;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tonic::{Code, Status};
@@ -23,16 +22,9 @@ use crate::{api::problem::Problem, call, peers::Peers};
 
 const RETRY_AFTER: Duration = Duration::from_secs(2);
 
-/// What a client has sent as the token of a quote.
-#[derive(Debug, Clone, Deserialize)]
-#[serde(from = "String")]
-pub struct QuoteToken(String);
-
-impl From<String> for QuoteToken {
-    fn from(text: String) -> Self {
-        Self(text)
-    }
-}
+/// What a client has sent as the token of a quote. It is an alias because releases name both types
+/// in the signatures of `Quoted::parse` and `RideStep::Request`.
+pub type QuoteToken = String;
 
 /// A quote that pricing has signed. It may be expired, used or for another rider: the trip service
 /// checks that, because a retry of an order is valid after its quote has expired.
@@ -82,7 +74,7 @@ impl QuoteVerifier {
             None => self.ask_pricing(token).await?,
         };
         Ok(VerifiedQuote {
-            token: token.0.clone(),
+            token: token.clone(),
             claims: Arc::new(claims),
         })
     }
@@ -109,7 +101,7 @@ impl QuoteVerifier {
 
     fn signed_claims(&self, token: &QuoteToken) -> Option<QuoteClaims> {
         let key = self.key.read().clone()?;
-        key.verifier().verify(QUOTE_TOKEN_TYPE, &token.0).ok()
+        key.verifier().verify(QUOTE_TOKEN_TYPE, token).ok()
     }
 
     async fn learn_key(&self) -> Result<(), Status> {
@@ -142,7 +134,7 @@ impl QuoteVerifier {
             Err(problem) if problem.reason == "QUOTE_UNKNOWN" => return Err(forged()),
             Err(problem) => return Err(problem),
         };
-        if stored.token == token.0 {
+        if stored.token == *token {
             return Ok(stated);
         }
         // During an upgrade, replicas of two releases can write the same quote with different
@@ -155,7 +147,7 @@ impl QuoteVerifier {
 }
 
 fn unverified_claims(token: &QuoteToken) -> Option<QuoteClaims> {
-    let json = URL_SAFE_NO_PAD.decode(token.0.split('.').nth(1)?).ok()?;
+    let json = URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?;
     serde_json::from_slice(&json).ok()
 }
 

@@ -46,6 +46,19 @@ pub async fn list(
         .memberships)
 }
 
+/// The rider's memberships if they have a confirmed e-mail address in this cell, and else none.
+///
+/// # Errors
+/// The error of a service.
+#[deprecated = "it misses the addresses in other cells; use `confirmed_emails` and `list_all`"]
+pub async fn to_erase(peers: &Peers, rider: RiderId) -> Result<Vec<Membership>, Problem> {
+    let email = confirmed_email(peers, rider).await?;
+    if email.is_empty() {
+        return Ok(Vec::new());
+    }
+    list(peers, rider, email).await
+}
+
 /// The memberships of a number that has no account.
 ///
 /// # Errors

@@ -171,7 +171,7 @@ async fn bill(
     let mut quotes = Vec::new();
     let mut rides = Vec::new();
     for request in &requests {
-        let token = request.quote_token.clone().into();
+        let token = request.quote_token.clone();
         let quote = gateway.quote_verifier.verify(&token).await?;
         check_rider(&quote, &request.rider)?;
         let pickup_at = instant(request.pickup_time)

@@ -52,6 +52,7 @@ mod quote_tokens;
 mod ratings;
 mod receipts;
 mod reference;
+mod released;
 mod rest;
 mod rider_ws;
 mod sign_in;

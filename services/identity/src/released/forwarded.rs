@@ -64,7 +64,7 @@ use crate::{
             operator_links::{NewLink, SetUp},
             operators::{Changed, Credentials, Operator, OperatorSignIn, Profile},
             passkeys::{AddedPasskey, NewPasskey, Passkey, PasskeyKey, PasskeySignIn},
-            recovery_codes::NewCodes,
+            recovery_codes::{NewCodes, Unused},
             single_sign_on::{ProviderSignIn, ProviderSignedIn, SingleSignOn},
             tries::NewTry,
         },
@@ -202,6 +202,7 @@ forward! {
             now: Timestamp,
         ) -> Result<Option<Session>, PgError>;
         fn replace_recovery_codes(new: &NewCodes, now: Timestamp) -> Result<Uuid, PgError>;
+        fn unused_recovery_codes(operator: OperatorId) -> Result<Unused, PgError>;
         fn create_single_sign_on(new: &SingleSignOn) -> Result<(), PgError>;
         fn single_sign_on(id: Uuid) -> Result<Option<SingleSignOn>, PgError>;
         fn sign_in_from_provider(

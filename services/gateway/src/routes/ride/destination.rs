@@ -229,7 +229,7 @@ async fn change_destination(
     key: IdempotencyKey,
     body: DestinationRequest,
 ) -> Result<TripProto, Problem> {
-    let token = body.quote_token.into();
+    let token = body.quote_token;
     let quote = gateway.quote_verifier.verify(&token).await?;
     let change = Change::Destination(quote, chosen_place(body.dropoff_place));
     change_trip(gateway, trip, by, key.or_generate(), change).await

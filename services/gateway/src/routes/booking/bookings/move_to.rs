@@ -197,7 +197,7 @@ async fn move_all(
 }
 
 async fn time_change(gateway: &Gateway, quote_token: String) -> Result<Change, Problem> {
-    let quote = gateway.quote_verifier.verify(&quote_token.into()).await?;
+    let quote = gateway.quote_verifier.verify(&quote_token).await?;
     Ok(Change::Time(quote))
 }
 
