@@ -13,7 +13,7 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka_2.13</artifactId>
-      <version>4.1.1</version>
+      <version>4.3.2</version>
     </dependency>
     <!-- Kafka's own distribution adds this logging backend for slf4j. -->
     <dependency>

@@ -5,7 +5,10 @@
 //! node's ports) and the node's data. The data survives a killed node, and the ports may change
 //! with each start.
 
-use std::path::{Path, PathBuf};
+use std::{
+    ops::RangeInclusive,
+    path::{Path, PathBuf},
+};
 
 use anyhow::{Context as _, bail};
 
@@ -13,8 +16,9 @@ use crate::{Jars, java};
 
 /// The node's name in a city, and the name of its folder.
 pub const NAME: &str = "cassandra";
-/// The Java version for Cassandra 5. Kafka 4 runs on it, too.
-const JAVA_MAJOR: u32 = 17;
+/// Cassandra 5 installs a security manager, which Java 24 has removed. Kafka 4 runs on these
+/// versions, too. `infra/dev/stores.sh` selects one of them.
+const JAVA_MAJORS: RangeInclusive<u32> = 17..=21;
 const SETTINGS: &str = include_str!(concat!(
     env!("CARGO_MANIFEST_DIR"),
     "/../../infra/local/cassandra/cassandra.yaml"
@@ -58,7 +62,7 @@ impl Installed {
     /// If one is missing. The error says how to install it.
     pub fn find() -> anyhow::Result<Self> {
         let jars = Jars::find(crate::CASSANDRA).context("Cassandra is not installed")?;
-        let java = java(JAVA_MAJOR..=JAVA_MAJOR).context("Cassandra needs another Java version")?;
+        let java = java(JAVA_MAJORS).context("Cassandra needs another Java version")?;
         Ok(Self { java, jars })
     }
 
@@ -80,12 +84,11 @@ impl Installed {
         let text = home
             .to_str()
             .context("the name of Cassandra's directory is not valid UTF-8")?;
-        // The name becomes part of URLs and YAML.
-        if !home.is_absolute()
-            || text.contains(|c: char| c.is_whitespace() || "#?%:\"\\".contains(c))
+        // The name becomes part of a URL.
+        if !home.is_absolute() || text.contains(|c: char| c.is_control() || "#?%:\"\\".contains(c))
         {
             bail!(
-                "Cassandra cannot use the directory {text:?}: choose an absolute, plain name without spaces and # ? % : \" \\"
+                "Cassandra cannot use the directory {text:?}: choose an absolute, plain name without # ? % : \" \\"
             );
         }
         let tmp = home.join("tmp");
@@ -121,7 +124,10 @@ fn arguments(home: &str, class_path: String) -> anyhow::Result<Vec<String>> {
         .collect();
     all.extend([
         format!("-javaagent:{agent}"),
-        format!("-Dcassandra.config=file://{home}/cassandra.yaml"),
+        format!(
+            "-Dcassandra.config=file://{}/cassandra.yaml",
+            home.replace(' ', "%20")
+        ),
         format!("-Dlogback.configurationFile={home}/logback.xml"),
         format!("-Dcassandra.storagedir={home}"),
         format!("-Djava.io.tmpdir={home}/tmp"),
@@ -173,11 +179,11 @@ mod tests {
             clients: 1,
             nodes: 2,
         };
-        for folder in ["/a b", "relative", "/a#b"] {
+        for folder in ["/a\nb", "relative", "/a#b"] {
             let error = installed.program(Path::new(folder), ports).unwrap_err();
             assert!(error.to_string().contains("plain name"), "{error}");
         }
-        let dir = tempfile::tempdir().unwrap();
+        let dir = tempfile::TempDir::with_prefix("a b").unwrap();
         let program = installed.program(dir.path(), ports).unwrap();
         assert!(
             program

@@ -37,7 +37,7 @@ const PACKAGE_FOLDERS: [&str; 2] = ["usr/share/hexcab", "usr/local/share/hexcab"
 
 #[derive(Debug, Clone)]
 pub struct Jars {
-    /// The name with the version, such as `kafka-4.1.1`.
+    /// The name with the version, such as `kafka-4.3.2`.
     name: &'static str,
     folder: PathBuf,
     /// File names with their SHA-256 in hexadecimal.
@@ -231,7 +231,7 @@ mod tests {
 
     #[test]
     fn the_lists_can_be_read() {
-        for (list, name) in [(KAFKA, "kafka-4.1."), (CASSANDRA, "cassandra-5.0.")] {
+        for (list, name) in [(KAFKA, "kafka-4."), (CASSANDRA, "cassandra-5.0.")] {
             let jars = Jars::listed(Path::new("/c"), list).unwrap();
             assert!(jars.name().starts_with(name), "{}", jars.name());
             assert!(jars.files.len() > 40);

@@ -5,8 +5,6 @@ use std::{fs, process::Command};
 use hexcab_pg::embedded::Binaries;
 use hexcab_testkit::{TestDb, documentation::repository};
 
-/// Each version of PostgreSQL prints the same schema a little differently.
-const POSTGRES_MAJOR: &str = "15";
 /// The names of the services with a database, and their folders.
 const SERVICES: [(&str, &str); 6] = [
     ("identity", "identity"),
@@ -44,17 +42,33 @@ fn statements(dump: &str) -> String {
         .map(|object| object.split_once("\n--\n").unwrap())
         .filter(|(name, _)| is_shown(name))
         .map(|(_, statement)| statement.split("\nSET default_").next().unwrap())
-        .flat_map(|statement| ["\n", statement.trim(), "\n"])
+        .map(|statement| format!("\n{}\n", without_needless_qualifiers(statement.trim())))
         .collect()
+}
+
+/// Before version 16, PostgreSQL qualifies the columns of a view even if it reads only one table.
+fn without_needless_qualifiers(statement: &str) -> String {
+    let tables: Vec<&str> = statement
+        .lines()
+        .filter_map(|line| line.trim().strip_prefix("FROM "))
+        .collect();
+    match tables[..] {
+        [table] if statement.starts_with("CREATE VIEW") && !statement.contains(" JOIN ") => {
+            let name = table
+                .trim_end_matches(';')
+                .rsplit(['.', ' '])
+                .next()
+                .unwrap();
+            statement.replace(&format!("{name}."), "")
+        }
+        _ => statement.to_owned(),
+    }
 }
 
 /// If a file is out of date, the test replaces it and fails.
 #[tokio::test]
 async fn each_service_has_its_current_schema_in_one_file() {
     let postgres = Binaries::find(None).unwrap();
-    if postgres.major != POSTGRES_MAJOR {
-        return hexcab_fixtures::skip(format!("the schemas need PostgreSQL {POSTGRES_MAJOR}"));
-    }
     let mut replaced = Vec::new();
     for (service, folder) in SERVICES {
         let url = TestDb::create("schema").await.url();

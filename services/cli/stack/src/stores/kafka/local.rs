@@ -82,7 +82,7 @@ impl Installed {
         Ok(Self { java, jars })
     }
 
-    /// Returns the program with its version, such as `kafka-4.1.1`.
+    /// Returns the program with its version, such as `kafka-4.3.2`.
     pub fn name(&self) -> &'static str {
         self.jars.name()
     }

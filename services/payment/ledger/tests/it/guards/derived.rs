@@ -231,7 +231,7 @@ async fn the_partition_of_a_month_has_the_guards_of_the_entries() {
             ("DELETE FROM %s", "ledger_append_only"),
             ("TRUNCATE %s", "ledger_append_only"),
             (
-                "INSERT INTO %s SELECT * FROM %s",
+                "INSERT INTO %s OVERRIDING SYSTEM VALUE SELECT * FROM %s",
                 "entries_follow_transfers",
             ),
         ] {
@@ -253,7 +253,7 @@ async fn the_partition_of_a_month_has_the_guards_of_the_entries() {
                 "ALTER TABLE ledger.entries_{partition} DISABLE TRIGGER entries_follow_transfers"
             ),
             format!(
-                "INSERT INTO ledger.entries_{partition} VALUES (0, gen_random_uuid(), 'debit', 'bank', 'USD', 5, 0, '{time}')"
+                "INSERT INTO ledger.entries_{partition} OVERRIDING SYSTEM VALUE VALUES (0, gen_random_uuid(), 'debit', 'bank', 'USD', 5, 0, '{time}')"
             ),
         ];
         assert_eq!(refused_by(&rig, &one_side).await, "entries_sum_to_zero");
