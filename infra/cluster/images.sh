@@ -60,7 +60,7 @@ load_service_images() {
     load_program_images "$1" "${images[@]}"
 }
 
-# Argument: the folder with the binaries of an earlier release. 7129c272 has one for each service.
+# Argument: the folder with the binaries of an earlier release. Release 0.1.2 has one for each service.
 load_earlier_images() {
     local pair
     [ -x "$1/hexcab-trip" ] || { load_service_images "$1/hexcab" "$EARLIER_TAG"; return; }

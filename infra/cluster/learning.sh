@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # Lets the city of the test cluster learn from its simulated rides, and closes a street. Needs the other scripts of this folder.
 
-STREETS=${HEXCAB_DATA:-$infra/../../shared/data/sf}
+STREETS=$infra/cities/sf
 # A city learns from 400 rides or more, and some of the simulator's end too far from a street.
 RIDES_TO_LEARN=450
 # More quotes than there are pairs of a gateway and a pricing replica.

@@ -109,7 +109,8 @@ fn the_package_of_features_has_those_of_a_whole_build() {
         let tree = String::from_utf8(tree.stdout).unwrap();
         tree.lines()
             .map(|line| line.trim_end_matches("(*)").trim().to_owned())
-            .filter(|line| !line.starts_with("xtask"))
+            // A package without a library cannot be a dependency.
+            .filter(|line| !line.starts_with("xtask") && !line.starts_with("hexcab-api-check"))
             .collect()
     };
     let listed = features("--package=hexcab-features");

@@ -135,6 +135,9 @@ mod tests {
 
     #[test]
     fn clippy_checks_the_features_that_are_built() {
-        assert!(include_str!("../../../dev").contains(&format!("--features {FEATURES} ")));
+        assert!(
+            include_str!("../../../infra/dev/checks.sh")
+                .contains(&format!("--features {FEATURES} "))
+        );
     }
 }

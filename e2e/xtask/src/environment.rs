@@ -16,6 +16,8 @@ pub fn variable(name: &str) -> Option<String> {
 /// depend on them, and then cargo would build its crate again whenever it is called without xtask.
 pub fn command(program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new(program);
+    // Cargo sets it again for its builds. A script that runs as another user may not read the file.
+    command.env_remove("BASH_ENV");
     for (name, _) in std::env::vars_os() {
         let text = name.to_string_lossy();
         if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {

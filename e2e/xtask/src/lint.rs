@@ -11,9 +11,9 @@ use std::{
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
 
-use crate::{compile, crate_cache, environment, process, terminal, workspace::Workspace};
+use crate::{compile, crate_cache, environment, process, releases, terminal, workspace::Workspace};
 
-const BASELINE: &str = "ac4a85da";
+const BASELINE: &str = "0.1.3";
 const SCRIPT_EXTENSIONS: [&str; 5] = ["ts", "tsx", "js", "jsx", "mjs"];
 
 pub fn run(workspace: &Workspace) -> anyhow::Result<()> {
@@ -30,7 +30,7 @@ pub fn run(workspace: &Workspace) -> anyhow::Result<()> {
     let rust = with_extension(&["rs"]);
     let scripts = with_extension(&SCRIPT_EXTENSIONS);
     terminal::step(format_args!(
-        "linting {} Rust files and {} scripts that were added after {BASELINE}",
+        "linting {} Rust files and {} scripts that were added after release {BASELINE}",
         rust.len(),
         scripts.len()
     ));
@@ -60,9 +60,9 @@ fn added_files() -> anyhow::Result<String> {
         "--diff-filter=A",
         "-M",
         "-l0",
-        BASELINE,
+        releases::commit(BASELINE)?,
     ])
-    .with_context(|| format!("this clone needs commit {BASELINE}; fetch the whole history"))?;
+    .with_context(|| format!("this clone needs release {BASELINE}; fetch the whole history"))?;
     Ok(committed + &git(&["ls-files", "--others", "--exclude-standard"])?)
 }
 

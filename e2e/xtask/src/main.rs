@@ -16,6 +16,7 @@ mod month;
 mod package;
 mod parallel;
 mod process;
+mod releases;
 mod terminal;
 mod test;
 mod upgrade;
@@ -28,8 +29,8 @@ use anyhow::bail;
 use crate::{process::Failed, workspace::Workspace};
 
 const USAGE: &str = "usage: cargo xtask test | test-files | lint | chaos | guards | upgrade-test | \
-                     month | bench | build-hexcab | build-tests | build-scenarios | \
-                     build-release COMMIT | package-docs (`./dev help` lists the options)";
+                     api | month | bench | build-hexcab | build-tests | build-scenarios | \
+                     build-release RELEASE | package-docs (`./dev help` lists the options)";
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -56,6 +57,7 @@ fn run(arguments: &[&str]) -> anyhow::Result<()> {
         "test" => test::run(&workspace, options),
         "test-files" => test::print_files(&workspace, options),
         "lint" => lint::run(&workspace),
+        "api" => api(&workspace, options),
         "chaos" => chaos::run(&workspace, options),
         "guards" => guards(&workspace, options),
         "upgrade-test" => upgrade::run(&workspace, options.first().copied()),
@@ -80,4 +82,13 @@ fn run(arguments: &[&str]) -> anyhow::Result<()> {
 fn guards(workspace: &Workspace, options: &[&str]) -> anyhow::Result<()> {
     let guards = compile::binary(workspace, "guards")?;
     process::exec(environment::command(guards).args(options))
+}
+
+fn api(workspace: &Workspace, options: &[&str]) -> anyhow::Result<()> {
+    // The check reads the list of built libraries that this leaves in the target folder.
+    compile::targets(
+        workspace,
+        &["--lib", "--bin", "api-check", "--test", "errors"],
+    )?;
+    process::exec(environment::command(workspace.binary("api-check")).args(options))
 }

@@ -10,19 +10,17 @@ use std::{
 use anyhow::{anyhow, ensure};
 
 use crate::{
-    compile, crate_cache, environment, process, terminal,
+    compile, crate_cache, environment, process, releases, terminal,
     workspace::{Workspace, create_folder},
 };
 
-/// The first release whose data can be upgraded.
-const FIRST_RELEASE: &str = "aedfbb1";
 /// Names the folder with the binaries of the older release.
 const OLD_RELEASE: &str = "HEXCAB_OLD_RELEASE";
 /// The profiles are the last tables of the workspace's manifest.
 const PROFILES: &str = "\n[profile.";
 
 pub fn run(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()> {
-    let old_release = release(workspace, commit.unwrap_or(FIRST_RELEASE))?;
+    let old_release = release(workspace, commit.unwrap_or("first"))?;
     let mut scenarios = environment::command(compile::scenarios(workspace)?);
     scenarios
         .arg("upgrades::")
@@ -41,7 +39,7 @@ pub fn release(workspace: &Workspace, commit: &str) -> anyhow::Result<PathBuf> {
 
 /// Builds the binaries of a commit, unless that was done before, and returns their folder.
 fn build_release(workspace: &Workspace, revision: &str) -> anyhow::Result<PathBuf> {
-    let commit = short_hash(revision)?;
+    let commit = short_hash(releases::commit(revision)?)?;
     let folder = workspace.target().join("releases").join(&commit);
     let target = folder.join("target");
     let complete = folder.join("complete");

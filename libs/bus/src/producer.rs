@@ -4,18 +4,19 @@
 //! again, so [`Producer`] replaces it. It does not retry failed events, because only the caller
 //! knows whether they still matter.
 
-mod client;
-
 use std::{sync::Arc, time::Duration};
 
 use anyhow::Context as _;
 use hexcab_types::EventId;
 use parking_lot::RwLock;
-use rdkafka::{error::KafkaError, types::RDKafkaErrorCode};
+use rdkafka::{
+    error::KafkaError,
+    producer::{FutureProducer, FutureRecord, Producer as _, PurgeConfig},
+    types::RDKafkaErrorCode,
+};
 use tracing::{Instrument as _, Span};
 use uuid::Uuid;
 
-use self::client::{Client, Parts};
 use crate::{
     BusConfig, Outgoing, Prefix,
     event::{self, Record},
@@ -50,7 +51,7 @@ pub struct Producer {
 
 struct Shared {
     config: BusConfig,
-    client: RwLock<Arc<Client>>,
+    client: RwLock<Arc<FutureProducer>>,
 }
 
 impl Producer {
@@ -98,20 +99,23 @@ impl Producer {
         let own = hexcab_telemetry::traceparent_of(&span);
         let headers = event::headers(event, id, own.as_deref().or(event.traceparent));
         let topic = self.prefix().topic(event.topic);
-        let record = Parts {
-            topic: &topic,
-            key: event.key.as_bytes(),
-            payload: event.payload,
-        };
+        let record = FutureRecord::to(&topic)
+            .key(event.key)
+            .payload(event.payload)
+            .headers(headers);
         let client = self.client();
-        let delivery = match client.enqueue(record, headers) {
+        let delivery = match client.send_result(record) {
             Ok(delivery) => delivery,
-            Err(source) => return Err(self.failed(&client, topic, source)),
+            Err((source, _)) => return Err(self.failed(&client, topic.clone(), source)),
         };
         let producer = self.clone();
         let delivered = async move {
-            let result = delivery.await;
-            result.map_err(|source| producer.failed(&client, topic, source))
+            let source = match delivery.await {
+                Ok(Ok(_)) => return Ok(()),
+                Ok(Err((source, _))) => source,
+                Err(_) => KafkaError::Canceled,
+            };
+            Err(producer.failed(&client, topic, source))
         };
         Ok(delivered.instrument(span))
     }
@@ -126,11 +130,17 @@ impl Producer {
         let topic_name = self.prefix().topic(topic);
         // The metadata request blocks its thread.
         let counted = tokio::task::spawn_blocking(move || {
-            let count = client
-                .partitions(&topic_name, METADATA_WAIT)
+            let metadata = client
+                .client()
+                .fetch_metadata(Some(&topic_name), METADATA_WAIT)
                 .with_context(|| {
                     format!("cannot read the partitions of Kafka topic {topic_name}")
                 })?;
+            let count = metadata
+                .topics()
+                .iter()
+                .find(|topic| topic.name() == topic_name)
+                .map_or(0, |topic| topic.partitions().len());
             anyhow::ensure!(
                 count > 0,
                 "Kafka topic {topic_name} does not exist or has no partitions"
@@ -145,14 +155,14 @@ impl Producer {
         &self.shared.config.prefix
     }
 
-    fn client(&self) -> Arc<Client> {
+    fn client(&self) -> Arc<FutureProducer> {
         self.shared.client.read().clone()
     }
 
     /// Converts a failure of `client` to an error, and replaces the client if it failed
     /// permanently.
-    fn failed(&self, client: &Arc<Client>, topic: String, source: KafkaError) -> BusError {
-        match client.fatal_error() {
+    fn failed(&self, client: &Arc<FutureProducer>, topic: String, source: KafkaError) -> BusError {
+        match client.client().fatal_error() {
             Some((code, text)) => {
                 self.replace(client, code, &text);
                 BusError::Client(source)
@@ -161,7 +171,7 @@ impl Producer {
         }
     }
 
-    fn replace(&self, failed: &Arc<Client>, code: RDKafkaErrorCode, text: &str) {
+    fn replace(&self, failed: &Arc<FutureProducer>, code: RDKafkaErrorCode, text: &str) {
         let mut current = self.shared.client.write();
         if !Arc::ptr_eq(&current, failed) {
             // A concurrent failure already replaced the client.
@@ -190,34 +200,37 @@ impl Producer {
         headers: rdkafka::message::OwnedHeaders,
     ) -> Result<(), BusError> {
         let topic = self.prefix().topic(topic);
-        let record = Parts {
-            topic: &topic,
-            key,
-            payload,
-        };
+        let record = FutureRecord::to(&topic)
+            .key(key)
+            .payload(payload)
+            .headers(headers);
         let client = self.client();
-        let sent = client.send(record, headers, QUEUE_WAIT).await;
-        sent.map_err(|source| self.failed(&client, topic, source))
+        let sent = client.send(record, QUEUE_WAIT).await;
+        sent.map(drop)
+            .map_err(|(source, _)| self.failed(&client, topic, source))
     }
 
     /// Discards all events that are not acknowledged, at once, so that none overtakes another.
-    /// Dropping the producer does the same, but only seconds later.
+    /// Dropping the producer does the same, but only when its last clone is gone.
     pub(crate) async fn discard(&self) {
         let client = self.client();
+        let unacknowledged = PurgeConfig::default().queue().inflight();
         // This blocks until the client's threads have emptied their queues.
-        let _ = tokio::task::spawn_blocking(move || client.discard()).await;
+        let _ = tokio::task::spawn_blocking(move || client.purge(unacknowledged)).await;
     }
 
     /// Waits until all queued events are sent, for at most `timeout`.
     pub async fn flush(&self, timeout: Duration) {
         let client = self.client();
         // Flushing blocks its thread.
-        let _ = tokio::task::spawn_blocking(move || client.flush(timeout)).await;
+        if let Ok(Err(error)) = tokio::task::spawn_blocking(move || client.flush(timeout)).await {
+            tracing::warn!(%error, "not all events could be sent to Kafka in time");
+        }
     }
 }
 
-fn create(config: &BusConfig) -> Result<Arc<Client>, BusError> {
-    let client = Client::create(&config.producer()).map_err(BusError::Client)?;
+fn create(config: &BusConfig) -> Result<Arc<FutureProducer>, BusError> {
+    let client = config.producer().create().map_err(BusError::Client)?;
     Ok(Arc::new(client))
 }
 

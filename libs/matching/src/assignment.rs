@@ -312,7 +312,7 @@ impl<'a> Solver<'a> {
             let Label { row, edge, .. } = self.labels[column];
             self.assigned_row[column] = Some(row);
             open = self.chosen[row as usize].replace(edge).map(Edge::column);
-            debug_assert_eq!(
+            assert_eq!(
                 open.is_none(),
                 row as usize == root,
                 "a path starts at its root"

@@ -343,4 +343,12 @@ mod tests {
     fn the_command_line_is_consistent() {
         Cli::command().debug_assert();
     }
+
+    #[test]
+    #[should_panic(expected = "Argument names must be unique")]
+    fn an_inconsistent_command_line_is_noticed() {
+        clap::Command::new("twice")
+            .args([clap::Arg::new("name"), clap::Arg::new("name")])
+            .debug_assert();
+    }
 }

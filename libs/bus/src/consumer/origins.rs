@@ -46,7 +46,7 @@ impl Origins {
     /// partition's offset belongs to.
     ///
     /// `current` is called only for the first record after an assignment or an outage, because
-    /// rdkafka 0.39 leaks the memory of each id that it returns.
+    /// rdkafka 0.40 leaks the memory of each id that it returns.
     pub fn has_changed(
         &mut self,
         partition: &Partition,

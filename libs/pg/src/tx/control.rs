@@ -1,12 +1,9 @@
 //! Begins and ends a transaction, so that sqlx and the server agree on whether one is open.
 //!
-//! sqlx (0.8.4 to 0.9.0) records BEGIN, COMMIT and ROLLBACK only after they have succeeded:
-//! - If the caller stops waiting for a BEGIN, the connection returns to the pool with an open
-//!   transaction (issue 4385). Later statements on it would never be committed.
-//! - If the caller stops waiting for a COMMIT or ROLLBACK, or the COMMIT fails, sqlx rolls back a
-//!   transaction that has ended. Postgres warns that "there is no transaction in progress".
-//!
-//! So these statements are completed in the background when their futures are dropped.
+//! sqlx 0.9.1 records COMMIT and ROLLBACK only after they have succeeded. If the caller stops
+//! waiting for one, or the COMMIT fails, sqlx rolls back a transaction that has ended, and Postgres
+//! warns that "there is no transaction in progress". So both statements are completed in the
+//! background when their futures are dropped.
 
 use std::{
     future::Future,
@@ -15,7 +12,7 @@ use std::{
 };
 
 use futures::future::BoxFuture;
-use sqlx::{Executor as _, PgPool, Postgres, SqlStr, Transaction, postgres::PgTransactionManager};
+use sqlx::{Executor as _, PgPool, Postgres, Transaction, postgres::PgTransactionManager};
 use sqlx_core::transaction::TransactionManager as _;
 use tokio::runtime::Handle;
 
@@ -24,12 +21,7 @@ const BEGIN: &str = "BEGIN ISOLATION LEVEL SERIALIZABLE";
 /// Begins a SERIALIZABLE transaction. If the future is dropped, the transaction is rolled back.
 pub fn begin(pool: &PgPool) -> BoxFuture<'_, sqlx::Result<Transaction<'static, Postgres>>> {
     // In a box, sqlx's pool is compiled and checked here, and not for each transaction's body.
-    Box::pin(async move {
-        // Safe to drop: the connection then stays in the pool.
-        let connection = pool.acquire().await?;
-        let statement = SqlStr::from_static(BEGIN);
-        CompleteOnDrop(Some(Transaction::begin(connection, Some(statement)))).await
-    })
+    Box::pin(pool.begin_with(BEGIN))
 }
 
 pub async fn commit(mut transaction: Transaction<'static, Postgres>) -> sqlx::Result<()> {

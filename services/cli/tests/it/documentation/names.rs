@@ -237,7 +237,9 @@ fn names_in_the_documentation_are_defined() {
     let is_source = |file: &&PathBuf| match file.extension() {
         // This file has the exceptions.
         Some(ending) => {
-            (endings.iter().any(|known| ending == *known) || file.starts_with("infra/grafana"))
+            (endings.iter().any(|known| ending == *known)
+                || file.starts_with("infra/grafana")
+                || file.starts_with("infra/dev"))
                 && !file.ends_with("documentation/names.rs")
         }
         None => file.ends_with("dev"),

@@ -168,11 +168,12 @@ fn dev(arguments: &[&str], is_mention: bool) -> Result<(), String> {
         .filter_map(|line| line.strip_prefix("    ")?.split_once(')'))
         .any(|(pattern, _)| pattern.split('|').any(|name| name == *command));
     ensure(is_handled, || "./dev has no such command".to_owned())?;
+    let examples = read("infra/dev/examples.sh");
     let choices = match *command {
         "hexcab" => return hexcab(rest, is_mention),
         "city" | "evaluate" | "ride" | "up" => return hexcab(arguments, is_mention),
         "bench" => benchmarks(help),
-        "example" => choices(&script, "case $which in"),
+        "example" => choices(&examples, "case $which in"),
         "setup" => choices(&script, "\n    setup)"),
         "web" => choices(&script, "\n    web)"),
         _ => Vec::new(),

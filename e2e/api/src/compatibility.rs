@@ -1,0 +1,129 @@
+//! The rules for public items: nothing is removed or changed, a released type grows only if the
+//! release notes name it, and a new type has room to grow.
+
+use crate::items::{EXHAUSTIVE, Items, REQUIRES};
+
+/// Released structs that are aliases of a type with all their abilities. The gateway's test
+/// `released` compiles their uses.
+const ALIASES: [&str; 1] = ["hexcab_gateway::callers::quote_token::QuoteToken"];
+/// prost generates exhaustive types.
+const GENERATED: &str = "hexcab_proto::";
+
+/// Describes each broken rule. `notes` is the section of the release notes for this version.
+pub(crate) fn breaks(released: &Items, present: &Items, notes: &str) -> Vec<String> {
+    let is_announced = |path: &str| notes.split('`').any(|named| is_same_type(named, path));
+    let mut breaks = Vec::new();
+    for (path, before) in released {
+        let Some(now) = present.get(path) else {
+            breaks.push(format!("{path} was removed; restore it"));
+            continue;
+        };
+        if !ALIASES.contains(&path.as_str()) {
+            let lost = before
+                .difference(now)
+                .filter(|it| !it.starts_with(REQUIRES));
+            breaks.extend(lost.map(|fact| format!("{path} has lost `{fact}`; restore it")));
+        }
+        for member in now
+            .difference(before)
+            .filter_map(|it| it.strip_prefix(REQUIRES))
+        {
+            if !is_announced(path) {
+                breaks.push(format!(
+                    "{path} has gained `{member}`; add a type beside it, or name it in the release \
+                     notes if it mirrors a format that must grow"
+                ));
+            }
+        }
+    }
+    for (path, facts) in present {
+        if facts.contains(EXHAUSTIVE)
+            && !released.contains_key(path)
+            && !path.starts_with(GENERATED)
+            && !is_announced(path)
+            && !released
+                .keys()
+                .any(|old| is_same_type(old, path) && present.get(old) == Some(facts))
+        {
+            breaks.push(format!(
+                "{path} is new and cannot grow; make it `pub(crate)` or `#[non_exhaustive]`"
+            ));
+        }
+    }
+    breaks
+}
+
+/// Compares crate and name, because re-exports give a type several paths.
+fn is_same_type(a: &str, b: &str) -> bool {
+    a.split("::").next() == b.split("::").next() && a.rsplit("::").next() == b.rsplit("::").next()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{items, rustdoc::Library};
+
+    const RELEASED: &str = "
+        pub struct Fare { pub minor: i64 }
+        impl Fare { pub fn add(&self, tip: u32) -> Fare { todo!() } }
+        #[derive(Clone)] pub struct Meter { ticks: u8 }
+        pub enum Event { Started, Ended { fare: Fare } }
+        pub trait Store { fn get(&self); }
+    ";
+
+    fn items_of(code: &str) -> Items {
+        let folder = tempfile::tempdir().unwrap();
+        let library = Library {
+            name: "cab".to_owned(),
+            source: folder.path().join("lib.rs"),
+            output: folder.path().to_owned(),
+            ..Library::default()
+        };
+        std::fs::write(&library.source, code).unwrap();
+        items::read(&library.document().unwrap()).unwrap()
+    }
+
+    #[test]
+    fn each_change_that_breaks_a_program_is_named() {
+        let released = items_of(RELEASED);
+        for (from, to, expected) in [
+            ("pub trait", "trait", "cab::Store was removed"),
+            ("pub fn add", "fn add", "cab::Fare has lost"),
+            ("tip: u32", "tip: u64", "cab::Fare has lost"),
+            ("i64", "i64, pub tax: i64", "cab::Fare has gained `tax`"),
+            ("i64", "i64, tax: i64", "cab::Fare has lost `exhaustive`"),
+            ("Started,", "Started, Paid,", "cab::Event has gained `Paid`"),
+            ("fare: Fare", "fare: Fare, at: u8", "Ended has gained `at`"),
+            ("pub enum", "#[non_exhaustive] pub enum", "Event has lost"),
+            ("fn get", "fn put(); fn get", "cab::Store has gained `put`"),
+            ("#[derive(Clone)]", "", "lost `impl Clone for Meter`"),
+            (
+                "ticks: u8",
+                "ticks: *const u8",
+                "lost `impl Send for Meter`",
+            ),
+            (
+                "pub trait",
+                "pub enum Tip { A } pub trait",
+                "cab::Tip is new",
+            ),
+        ] {
+            let found = breaks(&released, &items_of(&RELEASED.replace(from, to)), "");
+            assert!(found.concat().contains(expected), "{to}: {found:?}");
+        }
+    }
+
+    #[test]
+    fn additions_moves_and_announced_growth_are_compatible() {
+        let changed = RELEASED
+            .replace("pub fn add(&self, tip", "pub const fn add(&self, gratuity")
+            .replace("ticks: u8", "ticks: u16, pub rate: u8")
+            .replace("fn get(&self);", "fn get(&self) {} fn put(&self) {}")
+            .replace("Started,", "Started, Paid,");
+        let present = items_of(&format!(
+            "pub mod ride {{ {changed} }} pub use ride::*; #[non_exhaustive] pub enum Tip {{ A }}"
+        ));
+        let found = breaks(&items_of(RELEASED), &present, "`cab::Event` has grown");
+        assert!(found.is_empty(), "{found:?}");
+    }
+}

@@ -1,0 +1,69 @@
+# shellcheck shell=bash
+# Builds and runs the example clients of docs/examples.
+
+# The example clients and their dependencies are built in target/tools. Lockfiles define the dependencies.
+examples=$root/target/tools/examples
+
+setup_python() { setup_venv docs/examples/python "$examples/python/venv"; }
+
+setup_typescript() {
+    local home=$examples/typescript from=docs/examples/typescript sum
+    setup_node
+    sum=$(sum_of "$from/package-lock.json")
+    ! is_made "$home/node_modules" "$sum" || return 0
+    say "installing the dependencies of docs/examples/typescript"
+    mkdir -p "$home"
+    cp "$from/package.json" "$from/package-lock.json" "$home"
+    npm --prefix "$home" ci --loglevel=error --no-audit --no-fund >&2
+    echo "$sum" >"$home/node_modules/made-of"
+}
+
+# A consumer of webhooks, with the official library of Standard Webhooks.
+setup_webhooks() { setup_venv docs/examples/webhooks "$examples/webhooks"; }
+
+# Prepares the examples before a scenario runs them. Without buf the TypeScript example is skipped.
+setup_examples() {
+    setup_example python
+    setup_webhooks
+    ! can_have_buf || setup_example typescript
+}
+
+# Builds an example client of docs/examples.
+setup_example() {
+    local which=$1 home=$examples/$1 from=docs/examples/$1 sum
+    case $which in
+        python)     setup_python ;;
+        typescript) setup_buf; setup_typescript ;;
+        *)          die "there is no example $which: use python or typescript" ;;
+    esac
+    sum=$(sum_of proto "$from" dev)
+    is_made "$home" "$sum" || { "make_$which" "$home" "$from"; echo "$sum" >"$home/made-of"; }
+}
+
+# Runs an example client of docs/examples.
+example() {
+    local which=${1:-} home=$examples/${1:-} from=docs/examples/${1:-}
+    [ $# -eq 0 ] || shift
+    setup_example "$which"
+    if [ $# -eq 0 ]; then
+        eval "$("$root/target/debug/hexcab" env)"
+        set -- "$GATEWAY" "$GATEWAY_GRPC" "$SIGN_IN" "$CLOCK"
+    fi
+    case $which in
+        python)     PYTHONPATH=$home/gen exec "$home/venv/bin/python" "$from/ride.py" "$@" ;;
+        typescript) exec node "$home/dist/src/ride.js" "$@" ;;
+    esac
+}
+
+make_python() {
+    rm -rf "$1/gen"
+    mkdir -p "$1/gen"
+    find proto -name '*.proto' -exec "$1/venv/bin/python" -m grpc_tools.protoc --proto_path proto \
+        --python_out "$1/gen" --grpc_python_out "$1/gen" {} +
+}
+
+make_typescript() {
+    rm -rf "$1/src" "$1/gen" "$1/dist"
+    cp -r "$2/src" "$2/tsconfig.json" "$2/buf.gen.yaml" "$1"
+    (cd "$1" && buf generate "$root/proto" --template buf.gen.yaml && node_modules/.bin/tsc)
+}

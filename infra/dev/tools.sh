@@ -1,0 +1,120 @@
+# shellcheck shell=bash
+# Installs the tools of tests, checks and benchmarks to target/tools.
+
+# Go is needed only to build tools for the tests, such as grpcurl and stripe-mock. Older versions cannot build them.
+go_minor() { go version 2>/dev/null | sed -n 's/^go version go1\.\([0-9]*\).*/\1/p'; }
+GO_NEEDED=19
+
+check_go() {
+    local minor
+    minor=$(go_minor || true)
+    [ "${minor:-0}" -ge "$GO_NEEDED" ] || die "Go 1.$GO_NEEDED or newer is needed to build $1; found ${minor:+1.}${minor:-none}"
+}
+
+# Builds a Go tool once, into target/tools. Arguments: name, module, version, and a version that Debian 12's Go can
+# build.
+setup_go_tool() {
+    local name=$1 module=$2 version=$3
+    export PATH="$root/target/tools/bin:$PATH"
+    ! have "$name" || return 0
+    check_go "$name"
+    [ "$(go_minor)" -ge 21 ] || version=$4
+    say "building $name $version"
+    CGO_ENABLED=0 GOBIN="$root/target/tools/bin" go install "$module@$version"
+}
+
+# An end-to-end test calls every service with grpcurl. Building it takes a minute, so a download is tried first.
+GRPCURL_VERSION=1.9.3
+setup_grpcurl() {
+    local home=$root/target/tools/grpcurl
+    if ! has_tool grpcurl && have micromamba; then
+        say "installing grpcurl $GRPCURL_VERSION from conda-forge to target/tools"
+        mkdir -p "$root/target/tools/bin"
+        micromamba create --quiet --yes --prefix "$home" --channel conda-forge "grpcurl=$GRPCURL_VERSION" >&2 &&
+            ln -sf ../grpcurl/bin/grpcurl "$root/target/tools/bin/grpcurl"
+    fi
+    setup_go_tool grpcurl github.com/fullstorydev/grpcurl/cmd/grpcurl "v$GRPCURL_VERSION" v1.8.9
+}
+
+# Stripe's mock server checks payment's requests against Stripe's OpenAPI description.
+setup_stripe_mock() { setup_go_tool stripe-mock github.com/stripe/stripe-mock v0.203.0 v0.180.0; }
+
+# buf lints and compares the protos, and runs the generators for the TypeScript example. Go 1.21 downloads the newer Go
+# version that buf's module requires. Older Go versions cannot build a buf that supports proto/buf.yaml.
+BUF_VERSION=v1.59.0
+BUF_GO_NEEDED=21
+BUF_SUM="78be0aded8b8735a46b15dae97681e08ee60cee4d7208c95b797cdf74c159d84  bufbuild-buf-linux-x64-${BUF_VERSION#v}.tgz"
+can_fetch_buf() { have npm && [ "$(uname -sm)" = "Linux x86_64" ]; }
+can_have_buf() { has_tool buf || can_fetch_buf || [ "$(go_minor || true)" -ge "$BUF_GO_NEEDED" ] 2>/dev/null; }
+
+# Unpacks the program that buf's makers publish for npm. Building it takes two minutes.
+fetch_buf() (
+    say "downloading buf $BUF_VERSION to target/tools"
+    mkdir -p "$root/target/tools/bin" && cd "$root/target/tools" || exit
+    file=$(npm pack --silent "@bufbuild/buf-linux-x64@${BUF_VERSION#v}") || die "cannot download buf: put $BUF_VERSION on the PATH yourself"
+    [ "$(sha256sum "$file")" = "$BUF_SUM" ] || die "the download of buf does not match its SHA-256 in ./dev"
+    tar -xf "$file" --strip-components=1 package/bin/buf
+    rm "$file"
+)
+
+setup_buf() {
+    can_have_buf || setup_node
+    can_have_buf || die "Go 1.$BUF_GO_NEEDED or newer is needed to build buf"
+    if ! has_tool buf && can_fetch_buf; then fetch_buf; fi
+    setup_go_tool buf github.com/bufbuild/buf/cmd/buf "$BUF_VERSION" "$BUF_VERSION"
+}
+
+# For `bench location`. Debian's redis-server package would start a server. The package redis-tools does not, and its
+# redis-check-rdb is the same program: it is a server if it is called redis-server.
+setup_redis() {
+    export PATH="$root/target/tools/bin:$PATH"
+    ! have redis-server || return 0
+    have redis-check-rdb || install_packages redis-tools
+    mkdir -p "$root/target/tools/bin"
+    ln -sf "$(command -v redis-check-rdb)" "$root/target/tools/bin/redis-server"
+}
+
+setup_python3() { python3 -c 'import ensurepip' 2>/dev/null || install_packages "python3 python3-venv"; }
+
+# The peer of `bench matching`.
+setup_or_tools() {
+    local venv=$root/target/tools/or-tools
+    export PATH="$venv/bin:$PATH"
+    ! python3 -c 'import ortools' 2>/dev/null || return 0
+    setup_python3
+    say "installing OR-tools to target/tools"
+    python3 -m venv "$venv"
+    "$venv/bin/pip" install --quiet --disable-pip-version-check ortools==9.15.6755
+}
+
+# Installs the Python packages of the folder $1, whose versions are in its requirements.txt, in the virtual environment $2.
+setup_venv() {
+    local lock=$1/requirements.txt venv=$2 sum
+    setup_python3
+    sum=$(sum_of "$lock")
+    ! is_made "$venv" "$sum" || return 0
+    say "installing the Python packages of $1"
+    rm -rf "$venv"
+    python3 -m venv "$venv"
+    "$venv/bin/pip" install --quiet --no-compile --disable-pip-version-check --require-hashes --requirement "$lock"
+    echo "$sum" >"$venv/made-of"
+}
+
+# The schema of pain.001, for payment's tests.
+setup_pain001() { setup_venv services/payment/tests/pain001 "$root/target/tools/pain001"; }
+
+# A property-based client and a validator of OpenAPI, for the gateway's tests.
+setup_openapi() { setup_venv services/gateway/tests/openapi "$root/target/tools/openapi"; }
+
+# Installs a Rust tool from conda-forge, or else compiles it without optimisation. Arguments: name, version, and options of
+# `cargo install`.
+setup_rust_tool() {
+    local name=$1 version=$2 home=$root/target/tools/$1
+    shift 2
+    export PATH="$home/bin:$PATH"
+    [[ $("$name" --version 2>/dev/null) != *"$version" ]] || return 0
+    say "installing $name $version to target/tools"
+    have micromamba && micromamba create --quiet --yes --prefix "$home" --channel conda-forge "$name=$version" >&2 ||
+        CARGO_PROFILE_DEV_DEBUG=false cargo install --locked --quiet --debug --root "$home" "$name" --version "$version" "$@"
+    hash -r
+}
