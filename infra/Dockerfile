@@ -8,7 +8,13 @@ ARG BASE_IMAGE=gcr.io/distroless/cc-debian13:nonroot
 ARG NODE_IMAGE=node:24-trixie-slim
 
 FROM --platform=$BUILDPLATFORM ${RUST_IMAGE} AS mdbook
-RUN cargo install --locked --debug --no-default-features --features search --root /out mdbook --version 0.5.2
+RUN CARGO_PROFILE_DEV_DEBUG=false cargo install --locked --debug --no-default-features --features search --root /out mdbook --version 0.5.2
+
+# Picks the pages and pictures of the manual. This stage runs after any change, but later ones only if its result differs.
+FROM --platform=$BUILDPLATFORM ${NODE_IMAGE} AS pages
+WORKDIR /src
+RUN --mount=target=/src mkdir /out \
+    && find . -type f \( -name '*.md' -o -name '*.png' -o -name '*.svg' \) -exec cp --parents --target-directory=/out {} +
 
 # The web apps and the manual are files for browsers, the same for every platform. The binary contains them.
 FROM --platform=$BUILDPLATFORM ${NODE_IMAGE} AS web
@@ -18,21 +24,35 @@ RUN --mount=type=cache,target=/root/.npm npm ci --no-audit --no-fund
 COPY services/web .
 RUN npm run build
 COPY --from=mdbook /out/bin/mdbook /usr/local/bin/
-COPY . /src
+COPY --from=pages /out /src
 RUN npm run manual
 
 FROM ${RUST_IMAGE} AS build
 ARG TARGETARCH
 WORKDIR /src
-COPY . .
+# Only what the compiler reads. With rust-toolchain.toml, rustup would download the linters.
+COPY Cargo.toml Cargo.lock LICENSE ./
+COPY .cargo .cargo
+COPY docs/reference/city-toml.md docs/reference/
+COPY infra/cities/sf infra/cities/sf
+COPY infra/images/jobs infra/images/
+COPY infra/local infra/local
+COPY e2e e2e
+COPY proto proto
+COPY libs libs
+COPY services services
 COPY --from=web /src/services/web/dist services/web/dist
+# Cargo's profile: release, or dev for a trial.
+ARG PROFILE=release
+ENV CARGO_INCREMENTAL=0
 # The cache mounts stay on the building host, so a changed source rebuilds only what depends on it. Images get only what is
 # copied to /out.
 RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked \
     --mount=type=cache,target=/src/target,id=hexcab-target-${TARGETARCH},sharing=locked \
-    cargo build --locked --release --package hexcab \
+    jobs=$(infra/images/jobs "$PROFILE") \
+    && cargo build --locked --profile "$PROFILE" --jobs "$jobs" --package hexcab \
     && mkdir -p /out/volume /out/root/etc/ssl/certs /out/root/usr/share/doc/hexcab \
-    && strip -o /out/root/service target/release/hexcab \
+    && strip -o /out/root/service "target/$(echo "$PROFILE" | sed s/^dev$/debug/)/hexcab" \
     && cp /etc/ssl/certs/ca-certificates.crt /out/root/etc/ssl/certs/ \
     && cp LICENSE /out/root/usr/share/doc/hexcab/
 

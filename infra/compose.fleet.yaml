@@ -14,6 +14,9 @@ x-container: &container
 x-memory: &memory
   mem_limit: 1g
 
+x-release: &release
+  build: { args: { PROFILE: release } }
+
 services:
   # The only container with published ports.
   caddy:
@@ -89,6 +92,11 @@ services:
       - --identity=http://identity:7000
       - --service-token-file=/keys/service-token
     volumes: [keys:/keys:ro]
+
+  # The containers that build images.
+  keys: *release
+  hexcab: *release
+  backups: *release
 
   postgres:
     depends_on: *prepared

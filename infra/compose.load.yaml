@@ -3,8 +3,8 @@
 
 services:
   simulator:
-    image: ${HEXCAB_IMAGE}/simulator:${HEXCAB_VERSION}
-    build: { context: .., dockerfile: infra/Dockerfile, args: { BINARY: hexcab-simulator, RUST_IMAGE: "${RUST_IMAGE}", NODE_IMAGE: "${NODE_IMAGE}", BASE_IMAGE: "${BASE_IMAGE}" } }
+    image: ${HEXCAB_IMAGE}/cli:${HEXCAB_VERSION}
+    environment: { IMAGE_BINARY: hexcab-simulator }
     pull_policy: ${HEXCAB_PULL:-never}
     user: "65532:65532"
     read_only: true

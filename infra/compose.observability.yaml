@@ -14,14 +14,17 @@ x-container: &container
   read_only: true
   cap_drop: [ALL]
 
+# The collector has no pipeline for logs; `docker compose logs` shows them.
 x-telemetry: &telemetry
   environment:
     HEXCAB_TELEMETRY__OTLP_ENDPOINT: http://collector:4317
+    HEXCAB_TELEMETRY__OTLP_LOGS: "false"
 
 # The console shows the trace of a trip.
 x-gateway: &gateway
   environment:
     HEXCAB_TELEMETRY__OTLP_ENDPOINT: http://collector:4317
+    HEXCAB_TELEMETRY__OTLP_LOGS: "false"
     HEXCAB_TRACES__JAEGER: http://jaeger:16686
 
 services:

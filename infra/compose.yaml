@@ -15,16 +15,22 @@ x-container: &container
   logging: *logging
   security_opt: ["no-new-privileges:true"]
 
-# For the build stages of the Dockerfile.
-x-images: &images
-  RUST_IMAGE: ${RUST_IMAGE}
-  NODE_IMAGE: ${NODE_IMAGE}
-  BASE_IMAGE: ${BASE_IMAGE}
+x-build: &build
+  context: ..
+  dockerfile: infra/Dockerfile
+  args: &arguments
+    RUST_IMAGE: ${RUST_IMAGE}
+    NODE_IMAGE: ${NODE_IMAGE}
+    BASE_IMAGE: ${BASE_IMAGE}
+    PROFILE: ${BUILD_PROFILE:-dev}
+    BINARY: hexcab
 
 # Containers of hexcab: not root, a read-only file system, no capabilities. By default Compose pulls a missing image before it tries
 # to build it, and would run whatever the owner of the same name in a public registry has published.
 x-ours: &ours
   <<: *container
+  # One image has all programs. The variable IMAGE_BINARY selects a service instead of the command line.
+  image: ${HEXCAB_IMAGE}/cli:${HEXCAB_VERSION}
   pull_policy: ${HEXCAB_PULL:-never}
   user: "65532:65532"
   read_only: true
@@ -154,6 +160,7 @@ services:
       interval: 3s
       timeout: 3s
       retries: 20
+      start_period: 5m
 
   kafka:
     <<: *container
@@ -202,6 +209,7 @@ services:
       interval: 3s
       timeout: 3s
       retries: 30
+      start_period: 5m
 
   # The image writes to its settings in /etc, so its file system cannot be read-only. ScyllaDB takes mem_limit as the machine's
   # memory, and starts only if --memory and --reserve-memory fit into it; the reserve is at least 1.5 GB by default. Developer mode
@@ -220,7 +228,7 @@ services:
       interval: 5s
       timeout: 10s
       retries: 30
-      start_period: 20s
+      start_period: 5m
 
   # Has an open-source licence; hexcab uses it with the same schema and driver.
   cassandra:
@@ -241,15 +249,14 @@ services:
 
   keys:
     <<: *job
-    image: ${HEXCAB_IMAGE}/cli:${HEXCAB_VERSION}
-    build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab } }
+    # Only this container builds the image, because two concurrent builds of one image can fail.
+    build: *build
     command: [cluster, keys, --dir, /keys]
     volumes: [keys:/keys]
     network_mode: none
 
   topics:
     <<: *job
-    image: ${HEXCAB_IMAGE}/cli:${HEXCAB_VERSION}
     command: [cluster, topics, --brokers, "kafka:9092"]
     depends_on: { kafka: { condition: service_healthy } }
 
@@ -271,64 +278,55 @@ services:
 
   trip-migrate:
     <<: *job
-    image: ${HEXCAB_IMAGE}/trip:${HEXCAB_VERSION}
     command: [migrate]
-    environment: { <<: *postgres, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/trip" }
+    environment: { <<: *postgres, IMAGE_BINARY: hexcab-trip, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/trip" }
     depends_on: &databases { databases: { condition: service_completed_successfully } }
 
   pricing-migrate:
     <<: *job
-    image: ${HEXCAB_IMAGE}/pricing:${HEXCAB_VERSION}
     command: [migrate]
-    environment: { <<: *postgres, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/pricing" }
+    environment: { <<: *postgres, IMAGE_BINARY: hexcab-pricing, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/pricing" }
     depends_on: *databases
 
   payment-migrate:
     <<: *job
-    image: ${HEXCAB_IMAGE}/payment:${HEXCAB_VERSION}
     command: [migrate]
-    environment: { <<: *postgres, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/payment" }
+    environment: { <<: *postgres, IMAGE_BINARY: hexcab-payment, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/payment" }
     depends_on: *databases
 
   sandbox-migrate:
     <<: *job
-    image: ${HEXCAB_IMAGE}/sandbox:${HEXCAB_VERSION}
     command: [migrate]
-    environment: { <<: *postgres, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/sandbox" }
+    environment: { <<: *postgres, IMAGE_BINARY: hexcab-payment-sandbox, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/sandbox" }
     depends_on: *databases
 
   identity-migrate:
     <<: *job
-    image: ${HEXCAB_IMAGE}/identity:${HEXCAB_VERSION}
     command: [migrate]
-    environment: { <<: *postgres, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/identity" }
+    environment: { <<: *postgres, IMAGE_BINARY: hexcab-identity, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/identity" }
     depends_on: *databases
 
   notification-migrate:
     <<: *job
-    image: ${HEXCAB_IMAGE}/notification:${HEXCAB_VERSION}
     command: [migrate]
-    environment: { <<: *postgres, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/notification" }
+    environment: { <<: *postgres, IMAGE_BINARY: hexcab-notification, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/notification" }
     depends_on: *databases
 
   location-migrate:
     <<: *job
-    image: ${HEXCAB_IMAGE}/location:${HEXCAB_VERSION}
     command: [migrate]
-    environment: { HEXCAB_STORE__NODES: "store:9042" }
+    environment: { IMAGE_BINARY: hexcab-location, HEXCAB_STORE__NODES: "store:9042" }
     depends_on:
       scylla: { condition: service_healthy, required: false }
       cassandra: { condition: service_healthy, required: false }
 
   # --- services -------------------------------------------------------------------------------------------------------
-  # The replicas reuse what is under an anchor. `build` is outside of it, because two concurrent builds of one image can fail.
 
   sandbox:
     <<: *service
-    image: ${HEXCAB_IMAGE}/sandbox:${HEXCAB_VERSION}
-    build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-payment-sandbox } }
     environment:
       <<: [*log, *postgres]
+      IMAGE_BINARY: hexcab-payment-sandbox
       HEXCAB_LISTEN: 0.0.0.0:7000
       HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/sandbox
       HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
@@ -342,188 +340,171 @@ services:
       keys: { condition: service_completed_successfully }
       sandbox-migrate: { condition: service_completed_successfully }
 
-  location:
-    build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-location } }
-    <<: &location
-      <<: *service
-      image: ${HEXCAB_IMAGE}/location:${HEXCAB_VERSION}
-      mem_limit: 512m # grows with the drivers (docs/operate/sizing.md)
-      environment:
-        <<: [*log, *kafka, *peer, *city]
-        HEXCAB_STORE__NODES: store:9042
-        HEXCAB_STORE__MAKE_TABLES: "false"
-      depends_on:
-        <<: *after
-        location-migrate: { condition: service_completed_successfully }
+  location: &location
+    <<: *service
+    mem_limit: 512m # grows with the drivers (docs/operate/sizing.md)
+    environment:
+      <<: [*log, *kafka, *peer, *city]
+      IMAGE_BINARY: hexcab-location
+      HEXCAB_STORE__NODES: store:9042
+      HEXCAB_STORE__MAKE_TABLES: "false"
+    depends_on:
+      <<: *after
+      location-migrate: { condition: service_completed_successfully }
 
-  trip:
-    build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-trip } }
-    <<: &trip
-      <<: *service
-      image: ${HEXCAB_IMAGE}/trip:${HEXCAB_VERSION}
-      environment:
-        <<: [*log, *kafka, *peer, *city, *postgres]
-        HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/trip
-        HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
-        HEXCAB_QUOTE_PUBLIC_KEY_FILE: /keys/quote-public.pem
-      depends_on:
-        <<: *after
-        trip-migrate: { condition: service_completed_successfully }
+  trip: &trip
+    <<: *service
+    environment:
+      <<: [*log, *kafka, *peer, *city, *postgres]
+      IMAGE_BINARY: hexcab-trip
+      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/trip
+      HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
+      HEXCAB_QUOTE_PUBLIC_KEY_FILE: /keys/quote-public.pem
+    depends_on:
+      <<: *after
+      trip-migrate: { condition: service_completed_successfully }
 
-  pricing:
-    build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-pricing } }
-    <<: &pricing
-      <<: *service
-      image: ${HEXCAB_IMAGE}/pricing:${HEXCAB_VERSION}
-      mem_limit: 512m # grows with the city's streets (docs/operate/sizing.md)
-      environment:
-        <<: [*log, *kafka, *peer, *city, *postgres]
-        HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/pricing
-        HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
-        HEXCAB_QUOTE_PRIVATE_KEY_FILE: /keys/quote-private.pem
-      depends_on:
-        <<: *after
-        pricing-migrate: { condition: service_completed_successfully }
+  pricing: &pricing
+    <<: *service
+    mem_limit: 512m # grows with the city's streets (docs/operate/sizing.md)
+    environment:
+      <<: [*log, *kafka, *peer, *city, *postgres]
+      IMAGE_BINARY: hexcab-pricing
+      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/pricing
+      HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
+      HEXCAB_QUOTE_PRIVATE_KEY_FILE: /keys/quote-private.pem
+    depends_on:
+      <<: *after
+      pricing-migrate: { condition: service_completed_successfully }
 
-  payment:
-    build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-payment } }
-    <<: &payment
-      <<: *service
-      volumes:
-        - keys:/keys:ro
-        - ${CITIES}:/cities:ro
-        - ${PROCESSOR_KEYS}:/processor:ro
-        - /state
-      image: ${HEXCAB_IMAGE}/payment:${HEXCAB_VERSION}
-      environment:
-        <<: [*log, *kafka, *peer, *city, *postgres]
-        HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/payment
-        HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
-        HEXCAB_PROCESSOR__URL: ${PROCESSOR_URL}
-        HEXCAB_PROCESSOR__API_KEY_FILE: /processor/processor-key
-        HEXCAB_PROCESSOR__TIMEOUT_MS: ${PROCESSOR_TIMEOUT_MS}
-        HEXCAB_PROCESSOR__INCREMENTAL_AUTHORIZATION:
-        HEXCAB_WEBHOOK__LISTEN: 0.0.0.0:7001
-        HEXCAB_WEBHOOK__SECRETS_FILE: /processor/webhook-secret
-        # For receipts and invoices.
-        HEXCAB_PEERS__TRIP: http://trip:7000
-        HEXCAB_PEERS__PRICING: http://pricing:7000
-        HEXCAB_PEERS__LOCATION: http://location:7000
-        HEXCAB_PEERS__IDENTITY: http://identity:7000
-        HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
-        # At least PROCESSOR_TIMEOUT_MS and 10 s, whatever stands here.
-        HEXCAB_LEASE_S: "20"
-        HEXCAB_PAYOUTS__DEBTOR_NAME: ${PAYOUT_DEBTOR_NAME}
-        HEXCAB_PAYOUTS__DEBTOR_IBAN: ${PAYOUT_DEBTOR_IBAN}
-        HEXCAB_PAYOUTS__DEBTOR_BIC: ${PAYOUT_DEBTOR_BIC}
-        HEXCAB_PAYOUTS__DEBTOR_STREET: ${PAYOUT_DEBTOR_STREET}
-        HEXCAB_PAYOUTS__DEBTOR_POSTCODE: ${PAYOUT_DEBTOR_POSTCODE}
-        HEXCAB_PAYOUTS__DEBTOR_TOWN: ${PAYOUT_DEBTOR_TOWN}
-        HEXCAB_PAYOUTS__DEBTOR_COUNTRY: ${PAYOUT_DEBTOR_COUNTRY}
-      # Webhooks of Stripe arrive here through a proxy with TLS (docs/operate/stripe.md).
-      ports: ["127.0.0.1:${WEBHOOK_PORT}:7001"]
-      depends_on:
-        <<: *after
-        payment-migrate: { condition: service_completed_successfully }
+  payment: &payment
+    <<: *service
+    volumes:
+      - keys:/keys:ro
+      - ${CITIES}:/cities:ro
+      - ${PROCESSOR_KEYS}:/processor:ro
+      - /state
+    environment:
+      <<: [*log, *kafka, *peer, *city, *postgres]
+      IMAGE_BINARY: hexcab-payment
+      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/payment
+      HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
+      HEXCAB_PROCESSOR__URL: ${PROCESSOR_URL}
+      HEXCAB_PROCESSOR__API_KEY_FILE: /processor/processor-key
+      HEXCAB_PROCESSOR__TIMEOUT_MS: ${PROCESSOR_TIMEOUT_MS}
+      HEXCAB_PROCESSOR__INCREMENTAL_AUTHORIZATION:
+      HEXCAB_WEBHOOK__LISTEN: 0.0.0.0:7001
+      HEXCAB_WEBHOOK__SECRETS_FILE: /processor/webhook-secret
+      # For receipts and invoices.
+      HEXCAB_PEERS__TRIP: http://trip:7000
+      HEXCAB_PEERS__PRICING: http://pricing:7000
+      HEXCAB_PEERS__LOCATION: http://location:7000
+      HEXCAB_PEERS__IDENTITY: http://identity:7000
+      HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
+      # At least PROCESSOR_TIMEOUT_MS and 10 s, whatever stands here.
+      HEXCAB_LEASE_S: "20"
+      HEXCAB_PAYOUTS__DEBTOR_NAME: ${PAYOUT_DEBTOR_NAME}
+      HEXCAB_PAYOUTS__DEBTOR_IBAN: ${PAYOUT_DEBTOR_IBAN}
+      HEXCAB_PAYOUTS__DEBTOR_BIC: ${PAYOUT_DEBTOR_BIC}
+      HEXCAB_PAYOUTS__DEBTOR_STREET: ${PAYOUT_DEBTOR_STREET}
+      HEXCAB_PAYOUTS__DEBTOR_POSTCODE: ${PAYOUT_DEBTOR_POSTCODE}
+      HEXCAB_PAYOUTS__DEBTOR_TOWN: ${PAYOUT_DEBTOR_TOWN}
+      HEXCAB_PAYOUTS__DEBTOR_COUNTRY: ${PAYOUT_DEBTOR_COUNTRY}
+    # Webhooks of Stripe arrive here through a proxy with TLS (docs/operate/stripe.md).
+    ports: ["127.0.0.1:${WEBHOOK_PORT}:7001"]
+    depends_on:
+      <<: *after
+      payment-migrate: { condition: service_completed_successfully }
 
-  dispatch:
-    build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-dispatch } }
-    <<: &dispatch
-      <<: *service
-      image: ${HEXCAB_IMAGE}/dispatch:${HEXCAB_VERSION}
-      mem_limit: 1g # grows with the city's streets (docs/operate/sizing.md)
-      environment:
-        <<: [*log, *kafka, *peer, *city]
-        HEXCAB_PEERS__TRIP: http://trip:7000
-        HEXCAB_PEERS__LOCATION: http://location:7000
-        HEXCAB_PEERS__DISPATCH: http://dispatch:7000
-        HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
-      depends_on: *after
+  dispatch: &dispatch
+    <<: *service
+    mem_limit: 1g # grows with the city's streets (docs/operate/sizing.md)
+    environment:
+      <<: [*log, *kafka, *peer, *city]
+      IMAGE_BINARY: hexcab-dispatch
+      HEXCAB_PEERS__TRIP: http://trip:7000
+      HEXCAB_PEERS__LOCATION: http://location:7000
+      HEXCAB_PEERS__DISPATCH: http://dispatch:7000
+      HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
+    depends_on: *after
 
   # Writes the codes for signing in to its log. docs/operate/compose.md says how to send them to phones.
-  identity:
-    build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-identity } }
-    <<: &identity
-      <<: *service
-      image: ${HEXCAB_IMAGE}/identity:${HEXCAB_VERSION}
-      volumes: *with-secrets
-      environment:
-        <<: [*log, *kafka, *postgres, *codes, *mail]
-        HEXCAB_SERVER__LISTEN: 0.0.0.0:7000
-        HEXCAB_SERVER__SERVICE_TOKEN_FILE: /keys/service-token
-        HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/identity
-        HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
-        HEXCAB_USER_PRIVATE_KEY_FILE: /keys/user-private.pem
-        HEXCAB_SECRET_FILE: /keys/identity-secret
-        HEXCAB_SENDER__SECRET_FILE: /keys/sender-secret
-      depends_on:
-        <<: *after
-        identity-migrate: { condition: service_completed_successfully }
+  identity: &identity
+    <<: *service
+    volumes: *with-secrets
+    environment:
+      <<: [*log, *kafka, *postgres, *codes, *mail]
+      IMAGE_BINARY: hexcab-identity
+      HEXCAB_SERVER__LISTEN: 0.0.0.0:7000
+      HEXCAB_SERVER__SERVICE_TOKEN_FILE: /keys/service-token
+      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/identity
+      HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
+      HEXCAB_USER_PRIVATE_KEY_FILE: /keys/user-private.pem
+      HEXCAB_SECRET_FILE: /keys/identity-secret
+      HEXCAB_SENDER__SECRET_FILE: /keys/sender-secret
+    depends_on:
+      <<: *after
+      identity-migrate: { condition: service_completed_successfully }
 
   # Text messages, e-mail, and push notifications through FCM and APNs need settings of your providers: docs/operate/messaging.md.
-  notification:
-    build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-notification } }
-    <<: &notification
-      <<: *service
-      image: ${HEXCAB_IMAGE}/notification:${HEXCAB_VERSION}
-      volumes: *with-secrets
-      environment:
-        <<: [*log, *kafka, *peer, *city, *postgres, *texts, *mail, *calls]
-        HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/notification
-        HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
-        HEXCAB_SECRET_FILE: /keys/notification-secret
-        HEXCAB_PUBLIC_URL: http://127.0.0.1:${GATEWAY_PORT}
-        HEXCAB_PEERS__IDENTITY: http://identity:7000
-        HEXCAB_PEERS__PAYMENT: http://payment:7000
-        HEXCAB_PEERS__TRIP: http://trip:7000
-        HEXCAB_PEERS__LOCATION: http://location:7000
-        HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
-      depends_on:
-        <<: *after
-        notification-migrate: { condition: service_completed_successfully }
+  notification: &notification
+    <<: *service
+    volumes: *with-secrets
+    environment:
+      <<: [*log, *kafka, *peer, *city, *postgres, *texts, *mail, *calls]
+      IMAGE_BINARY: hexcab-notification
+      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/notification
+      HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
+      HEXCAB_SECRET_FILE: /keys/notification-secret
+      HEXCAB_PUBLIC_URL: http://127.0.0.1:${GATEWAY_PORT}
+      HEXCAB_PEERS__IDENTITY: http://identity:7000
+      HEXCAB_PEERS__PAYMENT: http://payment:7000
+      HEXCAB_PEERS__TRIP: http://trip:7000
+      HEXCAB_PEERS__LOCATION: http://location:7000
+      HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
+    depends_on:
+      <<: *after
+      notification-migrate: { condition: service_completed_successfully }
 
-  gateway:
-    build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab-gateway } }
-    <<: &gateway
-      <<: *service
-      image: ${HEXCAB_IMAGE}/gateway:${HEXCAB_VERSION}
-      mem_limit: 1g # grows with the open sessions, and while the city learns (docs/operate/sizing.md)
-      volumes:
-        - keys:/keys:ro
-        # The console saves changed prices here, if the user 65532 may write the city's folder (docs/operate/compose.md).
-        - ${CITIES}:/cities
-        - recording:/recording
-        - /state
-      environment:
-        <<: [*log, *kafka]
-        STATE_DIRECTORY: /state
-        HEXCAB_CLOCK: ${CITY_CLOCK}
-        # Apps name the city by its id. The console also shows its rules.
-        HEXCAB_CITIES: '["${CITY}"]'
-        HEXCAB_WEB__CITIES: '["/cities/${CITY}"]'
-        HEXCAB_RECORDING__DIR: /recording
-        HEXCAB_SERVER__LISTEN: 0.0.0.0:7000
-        HEXCAB_HTTP__LISTEN: 0.0.0.0:8080
-        HEXCAB_AUTH__PUBLIC_KEY_FILE: /keys/user-public.pem
-        HEXCAB_PEERS__TRIP: http://trip:7000
-        HEXCAB_PEERS__PRICING: http://pricing:7000
-        HEXCAB_PEERS__LOCATION: http://location:7000
-        HEXCAB_PEERS__DISPATCH: http://dispatch:7000
-        HEXCAB_PEERS__PAYMENT: http://payment:7000
-        HEXCAB_PEERS__IDENTITY: http://identity:7000
-        HEXCAB_PEERS__NOTIFICATION: http://notification:7000
-        HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
-      ports:
-        - ${PUBLISH_ADDRESS}:${GATEWAY_PORT}:8080
-        - ${PUBLISH_ADDRESS}:${GATEWAY_GRPC_PORT}:7000
-      depends_on: *after
+  gateway: &gateway
+    <<: *service
+    mem_limit: 1g # grows with the open sessions, and while the city learns (docs/operate/sizing.md)
+    volumes:
+      - keys:/keys:ro
+      # The console saves changed prices here, if the user 65532 may write the city's folder (docs/operate/compose.md).
+      - ${CITIES}:/cities
+      - recording:/recording
+      - /state
+    environment:
+      <<: [*log, *kafka]
+      IMAGE_BINARY: hexcab-gateway
+      STATE_DIRECTORY: /state
+      HEXCAB_CLOCK: ${CITY_CLOCK}
+      # Apps name the city by its id. The console also shows its rules.
+      HEXCAB_CITIES: '["${CITY}"]'
+      HEXCAB_WEB__CITIES: '["/cities/${CITY}"]'
+      HEXCAB_RECORDING__DIR: /recording
+      HEXCAB_SERVER__LISTEN: 0.0.0.0:7000
+      HEXCAB_HTTP__LISTEN: 0.0.0.0:8080
+      HEXCAB_AUTH__PUBLIC_KEY_FILE: /keys/user-public.pem
+      HEXCAB_PEERS__TRIP: http://trip:7000
+      HEXCAB_PEERS__PRICING: http://pricing:7000
+      HEXCAB_PEERS__LOCATION: http://location:7000
+      HEXCAB_PEERS__DISPATCH: http://dispatch:7000
+      HEXCAB_PEERS__PAYMENT: http://payment:7000
+      HEXCAB_PEERS__IDENTITY: http://identity:7000
+      HEXCAB_PEERS__NOTIFICATION: http://notification:7000
+      HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
+    ports:
+      - ${PUBLISH_ADDRESS}:${GATEWAY_PORT}:8080
+      - ${PUBLISH_ADDRESS}:${GATEWAY_GRPC_PORT}:7000
+    depends_on: *after
 
   # Gives a token for any user to anyone who can connect, so its port is not published and it needs its profile. A token:
   # docker compose exec sign-in /service token --sign-in http://127.0.0.1:7000 --role rider
   sign-in:
     <<: *service
     profiles: [sign-in]
-    image: ${HEXCAB_IMAGE}/cli:${HEXCAB_VERSION}
     command: [cluster, sign-in, --listen, "0.0.0.0:7000", --key, /keys/user-private.pem]
     healthcheck:
       <<: *healthcheck
@@ -537,7 +518,7 @@ services:
     restart: "no"
     profiles: [tools]
     image: ${HEXCAB_IMAGE}/tools:${HEXCAB_VERSION}
-    build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab, BASE_IMAGE: "${POSTGRES_IMAGE}" } }
+    build: { <<: *build, args: { <<: *arguments, BASE_IMAGE: "${POSTGRES_IMAGE}" } }
     environment: { <<: *postgres, HEXCAB_CITY_DIR: /city, HEXCAB_CLOCK: "${CITY_CLOCK}" }
     volumes:
       - keys:/keys
@@ -557,7 +538,7 @@ services:
     <<: *ours
     profiles: [backups]
     image: ${HEXCAB_IMAGE}/tools:${HEXCAB_VERSION}
-    build: { context: .., dockerfile: infra/Dockerfile, args: { <<: *images, BINARY: hexcab, BASE_IMAGE: "${POSTGRES_IMAGE}" } }
+    build: { <<: *build, args: { <<: *arguments, BASE_IMAGE: "${POSTGRES_IMAGE}" } }
     entrypoint: [bash, /nightly]
     environment:
       <<: *postgres

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Functions that make the images of hexcab from one binary, for `build` in this folder and for infra/offline/images.
 
-# Each image and the program that its /service stands for. The compose files have the same pairs; a test compares them.
+# Each image and the program that its /service stands for. compose.images.yaml has the same pairs; a test compares them.
 HEXCAB_IMAGES=(
     cli:hexcab
     dispatch:hexcab-dispatch

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# A Docker engine that can lose its power, for fleet-test. It has its own processes, network and /run, which end with it; only its
+# A Docker engine that can lose its power, for fleet-test and readme-test. It has its own processes, network and /run, which end with it; only its
 # data stays. Needs the variables `work` and `cache`.
 
 export DOCKER_HOST=unix://$work/docker.sock

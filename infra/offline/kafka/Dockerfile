@@ -1,4 +1,4 @@
-FROM hexcab-offline/debian
+FROM hexcab-offline/debian:13
 RUN useradd --uid 1000 appuser && mkdir -p /opt/kafka/config /opt/kafka/logs /var/lib/kafka/data \
     && chown -R appuser /opt/kafka /var/lib/kafka
 COPY jars /opt/kafka/libs

@@ -1,4 +1,4 @@
-FROM hexcab-offline/debian
+FROM hexcab-offline/debian:13
 RUN mkdir /prometheus && chown 65534:65534 /prometheus
 USER 65534:65534
 VOLUME /prometheus

@@ -1,4 +1,4 @@
-FROM hexcab-offline/debian
+FROM hexcab-offline/debian:13
 RUN mkdir -p /var/lib/scylla /etc/cassandra
 COPY jars /opt/cassandra/libs
 COPY cassandra.yaml logback.xml java.options /etc/cassandra/

@@ -62,7 +62,8 @@ export function collectSources(root) {
       if (address.startsWith('#') || address.includes(':')) return link;
       const [file = '', heading] = address.split('#');
       const target = join(dirname(page), file);
-      if (!existsSync(join(root, target))) throw new Error(`${page}: the link ${address} is broken`);
+      // The build of an image has only pages and pictures. The tests of the documentation check the other links.
+      if (target.endsWith('.md') && !existsSync(join(root, target))) throw new Error(`${page}: the link ${address} is broken`);
       if (IMAGE.test(target)) sources.set(bookPath(target), readFileSync(join(root, target)));
       else if (!pages.includes(target)) return text;
       return `[${text}](${relative(directory, bookPath(target))}${heading ? `#${heading}` : ''})`;

@@ -48,7 +48,7 @@ fn released_images() -> BTreeSet<String> {
 
 #[test]
 fn a_release_has_the_images_that_compose_builds() {
-    let compose = read("infra/compose.yaml") + &read("infra/compose.load.yaml");
+    let compose = read("infra/compose.images.yaml");
     // An empty line separates the containers.
     let built = compose.split("\n\n").filter_map(|container| {
         let (_, image) = container.split_once("image: ${HEXCAB_IMAGE}/")?;
@@ -57,6 +57,39 @@ fn a_release_has_the_images_that_compose_builds() {
         Some(format!("{image}:{}", binary.split([',', ' ']).next()?))
     });
     assert_eq!(built.collect::<BTreeSet<_>>(), released_images());
+}
+
+#[test]
+fn a_fleet_makes_a_release_build_of_every_image() {
+    let fleet = read("infra/compose.fleet.yaml");
+    assert!(fleet.contains("&release\n  build: { args: { PROFILE: release } }\n"));
+    assert_eq!(
+        fleet.matches(": *release\n").count(),
+        read("infra/compose.yaml").matches("\n    build: ").count()
+    );
+}
+
+#[test]
+fn compose_and_a_server_run_the_same_kafka() {
+    let jars = read("infra/local/kafka/jars.sha256");
+    let version = jars.lines().next().unwrap().trim_start_matches("# kafka-");
+    assert!(read("infra/.env").contains(&format!("=apache/kafka:{version}\n")));
+}
+
+#[test]
+fn the_compilers_of_an_image_fit_into_the_memory() {
+    for (profile, cores, memory_mib, jobs) in [
+        ("release", "16", "8000", "2"),
+        ("release", "2", "64000", "2"),
+        ("release", "8", "2000", "1"),
+        ("dev", "16", "8000", "3"),
+    ] {
+        let output = Command::new(repository().join("infra/images/jobs"))
+            .args([profile, cores, memory_mib])
+            .output()
+            .unwrap();
+        assert_eq!(String::from_utf8_lossy(&output.stdout).trim(), jobs);
+    }
 }
 
 #[test]
