@@ -1,4 +1,4 @@
-//! Summarises several runs as Markdown, and inserts the text into docs/internals/chaos.md.
+//! Summarises several runs as Markdown, and inserts their totals into docs/internals/chaos.md.
 //!
 //! Invariant: only the text between the page's markers is replaced. No run is omitted.
 
@@ -28,7 +28,7 @@ pub enum ChaosCommand {
         /// Reports that `hexcab chaos --report` wrote
         #[arg(required = true, value_name = "REPORT")]
         reports: Vec<PathBuf>,
-        /// Insert the summary into this Markdown page, between its markers
+        /// Insert the totals into this Markdown page, between its markers
         #[arg(long, value_name = "FILE")]
         into: Option<PathBuf>,
         /// Fail if no run reached one of the crash points
@@ -50,11 +50,10 @@ pub fn run(command: ChaosCommand) -> anyhow::Result<()> {
     } = command;
     let read: anyhow::Result<Vec<Report>> = reports.iter().map(|file| Report::read(file)).collect();
     let reports = read?;
-    let text = summarize(&reports);
     match into {
-        None => println!("{text}"),
+        None => println!("{}", summarize(&reports)),
         Some(page) => {
-            insert_into_page(&page, FIGURES, &text)?;
+            insert_into_page(&page, FIGURES, &totals(&reports))?;
             insert_into_page(&page, POINTS, &points())?;
         }
     }
@@ -97,7 +96,12 @@ fn summarize(reports: &[Report]) -> String {
             },
         );
     }
-    let _cannot_fail = write!(text, "\n{}", totals(reports));
+    let commits: BTreeSet<&str> = reports
+        .iter()
+        .map(|report| report.commit.as_str())
+        .collect();
+    let commits: Vec<&str> = commits.into_iter().collect();
+    let _cannot_fail = writeln!(text, "\n{} Commit {}.", totals(reports), commits.join(", "));
     text
 }
 
@@ -121,11 +125,7 @@ fn totals(reports: &[Report]) -> String {
     let slowest = slowest
         .last()
         .map_or_else(|| "–".to_owned(), |s| format!("{s:.1} s"));
-    let commits: BTreeSet<&str> = reports
-        .iter()
-        .map(|report| report.commit.as_str())
-        .collect();
-    let commits: Vec<&str> = commits.into_iter().collect();
+    let served = reports.iter().map(Report::served_percent);
     let never = never_reached(reports);
     let points = if never.is_empty() {
         format!("all {} crash points were reached", points::POINTS.len())
@@ -134,10 +134,11 @@ fn totals(reports: &[Report]) -> String {
     };
     format!(
         "Total: {passed} of {} runs passed. {rides} rides were completed during {faults} faults ({}); {points}. The slowest \
-         recovery took {slowest}. Commit {}.\n",
+         recovery took {slowest}. The runs served {} to {} % of their riders.",
         reports.len(),
         each.join(", "),
-        commits.join(", "),
+        served.clone().min().unwrap_or_default(),
+        served.max().unwrap_or_default(),
     )
 }
 
