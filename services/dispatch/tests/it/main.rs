@@ -49,6 +49,8 @@ struct Harness {
     location: FakeLocation,
     peers: Peers,
     cities: Vec<String>,
+    /// San Francisco without streets, so that driving times grow with the steps of [`place`].
+    _city: tempfile::TempDir,
     policy: Option<String>,
     /// Whether dispatchers join, leave or restart in this test.
     members_change: bool,
@@ -120,6 +122,7 @@ impl Harness {
             addr: at_trip,
             client: connect(at_trip),
         };
+        let city = experiments::city_with("");
         Self {
             broker,
             closed_port: ReservedPort::reserve(),
@@ -128,7 +131,8 @@ impl Harness {
             trip,
             location,
             peers,
-            cities: Config::default().cities,
+            cities: vec![city.path().display().to_string()],
+            _city: city,
             policy: None,
             members_change: false,
             resync_s: 1,
