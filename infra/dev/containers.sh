@@ -50,7 +50,6 @@ setup_compose() {
     setup_engine
     setup_helm
     export HEXCAB_COMPOSE="docker compose"
-    ! have micromamba || setup_docker_plugins
     docker compose version >/dev/null 2>&1 && return
     HEXCAB_COMPOSE=$cache/offline/docker-compose-$COMPOSE_VERSION
     mkdir -p "$cache/offline"
@@ -73,15 +72,12 @@ setup_scenarios() {
     export HEXCAB_SCENARIOS
 }
 
-# Makes `docker compose` and `docker buildx` available, without changing the user's own settings of Docker.
+has_docker_plugins() { { docker compose version && docker buildx version; } >/dev/null 2>&1; }
+
 setup_docker_plugins() {
-    local home=$cache/offline/plugins
-    ! { docker compose version && docker buildx version; } >/dev/null 2>&1 || return 0
-    have micromamba || die "please install Docker's plugins Compose and Buildx"
-    [ -d "$home" ] || micromamba create --quiet --yes --prefix "$home" --channel conda-forge docker-compose=5.5.1 docker-buildx=0.34.1 >&2
-    export DOCKER_CONFIG=$cache/offline/docker-config
-    mkdir -p "$DOCKER_CONFIG/cli-plugins"
-    find "$home" -type f \( -name docker-compose -o -name docker-buildx \) -exec ln -sf -t "$DOCKER_CONFIG/cli-plugins" {} \;
+    # Debian has them from version 13 on.
+    has_docker_plugins || ! apt-cache show docker-buildx >/dev/null 2>&1 || install_packages "docker-cli docker-compose docker-buildx"
+    has_docker_plugins || die "please install Docker's plugins Compose and Buildx, for example in ~/.docker/cli-plugins"
 }
 
 readme_test() {
