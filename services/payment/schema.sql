@@ -1342,14 +1342,14 @@ CREATE TABLE ledger.entries (
 PARTITION BY RANGE (at);
 
 CREATE VIEW ledger.entered AS
- SELECT (entries.account)::text AS account,
-    (entries.currency)::text AS currency,
-    COALESCE(sum(entries.posted_minor) FILTER (WHERE (entries.side = 'debit'::text)), (0)::numeric) AS debits_posted,
-    COALESCE(sum(entries.posted_minor) FILTER (WHERE (entries.side = 'credit'::text)), (0)::numeric) AS credits_posted,
-    COALESCE(sum(entries.pending_minor) FILTER (WHERE (entries.side = 'debit'::text)), (0)::numeric) AS debits_pending,
-    COALESCE(sum(entries.pending_minor) FILTER (WHERE (entries.side = 'credit'::text)), (0)::numeric) AS credits_pending
+ SELECT (account)::text AS account,
+    (currency)::text AS currency,
+    COALESCE(sum(posted_minor) FILTER (WHERE (side = 'debit'::text)), (0)::numeric) AS debits_posted,
+    COALESCE(sum(posted_minor) FILTER (WHERE (side = 'credit'::text)), (0)::numeric) AS credits_posted,
+    COALESCE(sum(pending_minor) FILTER (WHERE (side = 'debit'::text)), (0)::numeric) AS debits_pending,
+    COALESCE(sum(pending_minor) FILTER (WHERE (side = 'credit'::text)), (0)::numeric) AS credits_pending
    FROM ledger.entries
-  GROUP BY entries.account, entries.currency;
+  GROUP BY account, currency;
 
 CREATE TABLE ledger.entries_rest (
     seq bigint NOT NULL,
@@ -1381,14 +1381,14 @@ CREATE TABLE ledger.settings (
 );
 
 CREATE VIEW ledger.trial_balance AS
- SELECT (balances.account)::text AS account,
-    (balances.currency)::text AS currency,
-    (sum(balances.debits_posted))::bigint AS debits_posted,
-    (sum(balances.credits_posted))::bigint AS credits_posted,
-    (sum(balances.debits_pending))::bigint AS debits_pending,
-    (sum(balances.credits_pending))::bigint AS credits_pending
+ SELECT (account)::text AS account,
+    (currency)::text AS currency,
+    (sum(debits_posted))::bigint AS debits_posted,
+    (sum(credits_posted))::bigint AS credits_posted,
+    (sum(debits_pending))::bigint AS debits_pending,
+    (sum(credits_pending))::bigint AS credits_pending
    FROM ledger.balances
-  GROUP BY balances.account, balances.currency;
+  GROUP BY account, currency;
 
 CREATE VIEW ledger.violations AS
  SELECT 'entries sum to zero'::text AS rule,
