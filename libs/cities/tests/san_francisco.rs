@@ -209,5 +209,5 @@ fn estimates_for_the_airport_are_near_the_recorded_durations() {
     ratios.sort_by(f64::total_cmp);
     let median = ratios[ratios.len() / 2];
     println!("{} rides, median ratio {median:.2}", ratios.len());
-    assert!((0.8..1.3).contains(&median), "{median}");
+    assert!((0.8..1.25).contains(&median), "{median}");
 }

@@ -1,7 +1,7 @@
 //! Extends a street graph to outlying areas, such as an airport beyond the map.
 //!
-//! A drive follows the streets as far as the one that is nearest to the outlying point. The rest is
-//! a straight line with an estimated time and distance.
+//! A drive follows the streets to the edge of the map. The rest is a straight line with an
+//! estimated time and distance.
 
 use hexcab_types::Point;
 
@@ -16,6 +16,10 @@ use crate::{
 const DETOUR_FACTOR: f64 = 1.2;
 /// The speed on main roads out of town, before the traffic factor.
 const SPEED_M_S: f64 = 25.0;
+/// The edge of a map cuts main roads, so its nearest street can mean a long detour. The straight
+/// line may therefore reach into the map, by this share of its length and at most this far.
+const OVERLAP_SHARE: f64 = 0.4;
+const OVERLAP_MAX_M: f64 = 3_000.0;
 
 /// Driving times on open streets, and estimates from there to outlying areas.
 pub struct OutlyingRoads {
@@ -40,7 +44,7 @@ impl OutlyingRoads {
             .map(|&(centre, radius_m)| OutlyingArea {
                 centre,
                 radius_m,
-                approach_m: centre.distance_m(streets.kerb(centre)) + radius_m,
+                approach_m: centre.distance_m(streets.kerb(centre)) + radius_m + OVERLAP_MAX_M,
             })
             .collect();
         Self { streets, areas }
@@ -62,17 +66,19 @@ impl OutlyingRoads {
         self.is_beyond_map(from) || self.is_beyond_map(to)
     }
 
-    /// Where a drive to this point leaves the streets, or a drive from it joins them.
-    fn on_map(&self, point: Point) -> Point {
+    /// Where a drive between this point and another one can join or leave the streets.
+    fn connections(&self, point: Point, other_end: Point) -> Vec<Point> {
         if !self.is_beyond_map(point) {
-            return point;
+            return vec![point];
         }
-        // The nearest street can be one carriageway of a motorway, which leads in one direction.
         let nearest = self.streets.kerb(point);
-        self.streets
-            .graph
-            .boarding_point(nearest, MEETING_RADIUS_M)
-            .unwrap_or(nearest)
+        let overlap_m = (point.distance_m(nearest) * OVERLAP_SHARE).min(OVERLAP_MAX_M);
+        let overlap = (overlap_m / nearest.distance_m(other_end)).min(1.0);
+        [0.0, 0.5, 1.0]
+            .into_iter()
+            .map(|share| nearest.toward(other_end, overlap * share))
+            .filter_map(|near| self.streets.graph.boarding_point(near, MEETING_RADIUS_M))
+            .collect()
     }
 
     fn estimate(&self, from: Point, to: Point, hour: HourOfWeek) -> Leg {
@@ -84,8 +90,25 @@ impl OutlyingRoads {
     }
 
     fn route_beyond_map(&self, from: Origin, to: Point, hour: HourOfWeek) -> Option<Route> {
-        let entry = self.on_map(from.at);
-        let exit = self.on_map(to);
+        let exits = self.connections(to, from.at);
+        self.connections(from.at, to)
+            .into_iter()
+            .flat_map(|entry| {
+                exits
+                    .iter()
+                    .filter_map(move |&exit| self.route_via(from, entry, exit, to, hour))
+            })
+            .min_by(|a, b| a.leg().seconds.total_cmp(&b.leg().seconds))
+    }
+
+    fn route_via(
+        &self,
+        from: Origin,
+        entry: Point,
+        exit: Point,
+        to: Point,
+        hour: HourOfWeek,
+    ) -> Option<Route> {
         let inbound = self.estimate(from.at, entry, hour);
         let outbound = self.estimate(exit, to, hour);
         let direct = self.estimate(from.at, to, hour);
