@@ -37,7 +37,20 @@ setup_grpcurl() {
 }
 
 # Stripe's mock server checks payment's requests against Stripe's OpenAPI description.
-setup_stripe_mock() { setup_go_tool stripe-mock github.com/stripe/stripe-mock v0.203.0 v0.180.0; }
+STRIPE_MOCK=github.com/stripe/stripe-mock@v0.203.0
+setup_stripe_mock() {
+    local module sources=$root/target/tools/stripe-mock
+    export PATH="$root/target/tools/bin:$PATH"
+    ! have stripe-mock || return 0
+    check_go stripe-mock
+    say "building ${STRIPE_MOCK##*/}"
+    module=$(go mod download -json "$STRIPE_MOCK" | jq --raw-output .Dir)
+    mkdir -p "$sources"
+    cp -r --no-preserve=mode "$module/." "$sources"
+    # Debian 12's Go compiles this code, but cannot read the version in its go.mod. An older mock has other responses.
+    sed -i "s/^go .*/go 1.$GO_NEEDED/" "$sources/go.mod"
+    (cd "$sources" && CGO_ENABLED=0 go build -mod=mod -buildvcs=false -o ../bin/stripe-mock .)
+}
 
 # buf lints and compares the protos, and runs the generators for the TypeScript example. Go 1.21 downloads the newer Go
 # version that buf's module requires. Older Go versions cannot build a buf that supports proto/buf.yaml.
