@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a failed test panics")]
 
 mod architecture;
+mod build_hook;
 mod idiom;
 
 use std::{
