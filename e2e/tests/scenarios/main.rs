@@ -26,6 +26,7 @@ mod customers;
 mod dashboards;
 mod degraded;
 mod dispatcher;
+mod edits;
 mod evening;
 mod exchanges;
 mod experiments;
@@ -183,6 +184,8 @@ fn all() -> Vec<Scenario> {
         Pickup Services Local payments::are_followed_by_tips_refunds_and_payouts,
         Pickup Services Local cards::of_riders_pay_for_their_rides,
         Pickup Services Embedded customers::get_an_invoice_and_pay_it_by_transfer,
+        Pickup Services Embedded edits::keep_the_trip_and_its_driver_and_change_who_pays,
+        Pickup Services Embedded edits::use_a_voucher_once_and_give_it_back,
         // These start their own cities, so they are skipped if the tests run against an existing
         // one.
         OwnCity Metrics Embedded suggestions::are_followed_or_dismissed,

@@ -1,5 +1,5 @@
-//! The note of a trip that was cancelled because an operator edited it. The edited booking is a
-//! new trip, so the rider must not be told that their ride is cancelled.
+//! A trip that was cancelled because an operator booked another one instead. The rider must not be
+//! told that their ride is cancelled. Trips of 0.1.4 name their replacement only in a note.
 
 use crate::trip::v1::{CancelledBy, Trip};
 
@@ -12,5 +12,8 @@ pub fn note(replacement: &str) -> String {
 
 pub fn was_replaced(trip: &Trip) -> bool {
     let cancellation = trip.cancellation.as_ref();
-    cancellation.is_some_and(|it| it.by() == CancelledBy::Operator && it.note.starts_with(PREFIX))
+    cancellation.is_some_and(|it| {
+        !it.replaced_by.is_empty()
+            || (it.by() == CancelledBy::Operator && it.note.starts_with(PREFIX))
+    })
 }

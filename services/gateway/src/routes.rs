@@ -36,6 +36,7 @@ pub fn groups() -> Vec<reference::Group> {
         ("Cards and debts", money::cards::routes()),
         ("Drivers", ride::driver::routes()),
         ("No-shows", ride::no_show::routes()),
+        ("Editing bookings", booking::edits::routes()),
         ("Unconfirmed payments", booking::pay_in_car::routes()),
         ("Street hails", ride::street_rides::routes()),
         ("Destinations", ride::destination::routes()),

@@ -5,6 +5,7 @@
 //! driver does.
 
 mod bookings;
+mod edits;
 pub mod payments;
 
 use hexcab_proto::{
@@ -52,10 +53,12 @@ impl TripNews {
     /// Whether the trip itself has changed, and not its payment. Earlier text messages about it are
     /// then outdated for everybody who gets a message about the change. Others still need theirs: a
     /// driver who has lost the trip must know it. Another destination outdates nothing, because
-    /// the rider still needs the plate and the code.
+    /// the rider still needs the plate and the code. Neither does an edit that keeps the driver.
     pub fn changes_trip(&self) -> bool {
-        self.webhook_event
-            .is_some_and(|event| event != WebhookEvent::DestinationChanged)
+        self.webhook_event.is_some_and(|event| {
+            self.ends_offer
+                || ![WebhookEvent::DestinationChanged, WebhookEvent::Edited].contains(&event)
+        })
     }
 
     /// Reads a trip event. Returns `None` for an event that this version does not know.
@@ -137,6 +140,8 @@ fn webhook_event(event: &Event) -> WebhookEvent {
         Event::PickupReminded(_) => WebhookEvent::PickupReminded,
         Event::HandedOver(_) => WebhookEvent::HandedOver,
         Event::Moved(_) => WebhookEvent::Moved,
+        Event::Edited(_) => WebhookEvent::Edited,
+        Event::Overdue(_) => WebhookEvent::Overdue,
         Event::OfferMade(_) => WebhookEvent::OfferMade,
         Event::OfferAccepted(_) => WebhookEvent::OfferAccepted,
         Event::OfferDeclined(_) => WebhookEvent::OfferDeclined,
@@ -162,7 +167,9 @@ fn ends_offer(event: &Event) -> bool {
         | Event::OfferDeclined(_)
         | Event::OfferExpired(_)
         | Event::Moved(_)
+        | Event::Overdue(_)
         | Event::Cancelled(_) => true,
+        Event::Edited(edited) => !edited.former_driver.is_empty(),
         Event::Requested(_)
         | Event::Scheduled(_)
         | Event::Activated(_)
@@ -202,6 +209,8 @@ fn messages(event: &Event, after: &Trip, at: Timestamp) -> Result<Vec<NewMessage
         // An operator gets an alert, and calls the rider.
         Event::PaymentUnconfirmed(_) | Event::PaymentMethodChanged(_) => Vec::new(),
         Event::DestinationChanged(changed) => of_new_destination(changed, after, rider)?,
+        Event::Edited(edited) => edits::of_edited(edited, after, rider)?,
+        Event::Overdue(overdue) => edits::of_overdue(overdue, after)?,
         Event::Promised(promised) => bookings::of_promised(promised, rider)?,
         Event::PromiseEnded(ended) => bookings::of_promise_ended(ended, rider)?,
         Event::PickupReminded(reminded) => bookings::of_reminded(reminded, after, rider)?,

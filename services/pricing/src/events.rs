@@ -78,6 +78,7 @@ impl TripHandler {
                 Event::Requested(_)
                     | Event::Scheduled(_)
                     | Event::Moved(_)
+                    | Event::Edited(_)
                     | Event::DestinationChanged(_)
             )
         );

@@ -10,6 +10,7 @@
 //! - `offer`, `ride`, `waiting`, `destination`, `unfinished` and `cancellation` have one rule each.
 //!   `settlement`, [`meter`] and `tax` compute what a ride costs, and `evidence` what the
 //!   driver's positions change about it.
+//! - `edit` applies an operator's correction of the order.
 //! - [`booked`] has the rules of trips that are booked ahead.
 //! - [`reassignment`] gives a trip to another driver or fleet.
 //! - [`records`] has the rules for links, objections, the search and erasure.
@@ -27,6 +28,7 @@ pub mod trip;
 pub(crate) mod booked;
 mod cancellation;
 mod destination;
+mod edit;
 mod evidence;
 mod offer;
 pub(crate) mod order;
@@ -51,13 +53,14 @@ use chrono::TimeDelta;
 use hexcab_types::{BasisPoints, CityId, Money, ProductId, Timestamp};
 
 pub use command::{
-    Assignment, Canceller, Command, CurrentDriver, Deadline, EnteredExtra, NewDestination,
+    Assignment, Canceller, Command, CurrentDriver, Deadline, Edit, EnteredExtra, NewDestination,
     NewOffer, NewPromise, NewTime, OfferRef, RiderReason, Settlement, Takeover,
 };
-pub use deadline::deadline;
+pub use deadline::{deadline, due_command};
 pub use decide::decide;
 pub use event::{
-    Actor, Event, Exchanged, FormerDriver, Intervention, Moved, PromiseEnd, Redirected, ReleasedBy,
+    Actor, Edited, EditedPart, Event, Exchanged, FormerDriver, Intervention, Moved, PromiseEnd,
+    Redirected, ReleasedBy,
 };
 pub use evidence::{Evidence, Finding};
 pub use order::directions::{Passenger, Place, Places};

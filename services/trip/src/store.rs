@@ -3,7 +3,8 @@
 //! - A command is one SERIALIZABLE transaction: the state, the event, the outbox row and the result
 //!   are committed together (I7). It takes one round trip if the trip is cached
 //!   (`single_statement`), and otherwise four (`postgres`).
-//! - The rides of a series are created in one SERIALIZABLE transaction (`book_trips`).
+//! - The rides of a series are created in one SERIALIZABLE transaction (`book_trips`), and
+//!   edited in one (`edit`). A trip and its replacement change together, too (`replace`).
 //! - When an account is erased, its trips lose personal data (`erasure`).
 //! - An operator's choice of a driver is one SERIALIZABLE transaction with up to two events
 //!   (`assignment`).

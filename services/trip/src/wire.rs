@@ -1,6 +1,7 @@
 //! Converts trips and their events to protos, for responses and for published events.
 
 mod details;
+mod edit;
 pub(crate) mod evidence;
 
 use hexcab_proto::{convert::to_timestamp, trip::v1 as proto};
@@ -180,6 +181,8 @@ fn event_body(event: &Event) -> proto::trip_event::Event {
             operator: moved.operator.map(OperatorId::name).unwrap_or_default(),
             offered_driver: name_or_empty(moved.offered_driver),
         }),
+        Event::Edited(edited) => Proto::Edited(edit::edited(edited)),
+        Event::Overdue { former_state, .. } => Proto::Overdue(edit::overdue(former_state)),
         Event::DestinationChanged(changed) => {
             Proto::DestinationChanged(proto::DestinationChanged {
                 by: match changed.by {
@@ -437,15 +440,11 @@ fn cancellation(state: &State) -> Option<proto::Cancellation> {
         return None;
     };
     use proto::{CancelReason as Reason, CancelledBy as By};
-    let (operator, note) = match by {
-        CancelledBy::Operator { operator, note } => (operator.name(), note.clone()),
-        CancelledBy::RiderChangedMind
-        | CancelledBy::RiderWaitedTooLong
-        | CancelledBy::PaymentDeclined
-        | CancelledBy::RiderBusy
-        | CancelledBy::NotCalled
-        | CancelledBy::NoShow => Default::default(),
-    };
+    let (operator, note) = by
+        .operator_and_note()
+        .map(|(operator, note)| (operator.name(), note))
+        .unwrap_or_default();
+    let replaced_by = by.replacement().map(TripId::name).unwrap_or_default();
     let (by, reason) = match by {
         CancelledBy::RiderChangedMind => (By::Rider, Reason::ChangedMind),
         CancelledBy::RiderWaitedTooLong => (By::Rider, Reason::WaitedTooLong),
@@ -453,7 +452,9 @@ fn cancellation(state: &State) -> Option<proto::Cancellation> {
         CancelledBy::RiderBusy => (By::System, Reason::RiderBusy),
         CancelledBy::NotCalled => (By::System, Reason::NotCalled),
         CancelledBy::NoShow => (By::Driver, Reason::NoShow),
-        CancelledBy::Operator { .. } => (By::Operator, Reason::Operator),
+        CancelledBy::Operator { .. } | CancelledBy::Replaced { .. } => {
+            (By::Operator, Reason::Operator)
+        }
     };
     Some(proto::Cancellation {
         by: by.into(),
@@ -461,6 +462,7 @@ fn cancellation(state: &State) -> Option<proto::Cancellation> {
         fee: Some((*fee).into()),
         note,
         operator,
+        replaced_by,
     })
 }
 

@@ -36,11 +36,10 @@ export async function bookOnAccount(page, check) {
   await page.getByText('P-42').waitFor();
   // The form of an edit has the payer and their fields.
   await page.getByRole('link', { name: 'Edit the booking' }).click();
-  await page.getByText('Price before this change').waitFor();
+  await page.getByText('The price stays').waitFor();
   assert.equal(await patient.inputValue(), 'P-42');
   await patient.fill('P-43');
   await page.getByLabel('Note for the driver').fill('Second door');
-  await page.locator('#price').getByText('$').first().waitFor();
   await check('an edit');
   await page.getByRole('button', { name: 'Save changes' }).click();
   await page.getByText('P-43').waitFor();

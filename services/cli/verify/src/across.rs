@@ -92,15 +92,15 @@ fn flows(databases: &mut Databases) -> Vec<&'static EventFlow> {
 static EVENT_FLOWS: [EventFlow; 5] = [
     EventFlow {
         name: "events trip→payment",
-        rule: "payment has processed every request, activation, exchange, change of destination and end of a trip, every start with a waiting fee, and every booking on account, exactly once",
+        rule: "payment has processed every request, activation, exchange, edit, change of destination and end of a trip, every start with a waiting fee, and every booking on account, exactly once",
         from: ServiceDatabase::Trip,
         to: ServiceDatabase::Payment,
         published: "SELECT event_id FROM outbox, substr(kind, length('hexcab.trip.v1.') + 1) AS event
                WHERE topic = 'hexcab.trip.v1' AND CASE
                    WHEN event = 'TripStarted' THEN (SELECT waiting_fee_minor > 0 FROM trips WHERE id = right(subject, 36)::uuid LIMIT 1)
-                   WHEN event IN ('TripScheduled', 'TripMoved')
-                       THEN (SELECT payment_method = 'ACCOUNT' FROM trips WHERE id = right(subject, 36)::uuid LIMIT 1)
-                   ELSE event IN ('TripRequested', 'TripActivated', 'TripExchanged', 'DestinationChanged', 'TripCompleted',
+                   -- An edit can have changed the payer since. Only the event of a trip on account names a customer.
+                   WHEN event IN ('TripScheduled', 'TripMoved') THEN position('\\x0a2e'::bytea || 'customers/'::bytea IN payload) > 0
+                   ELSE event IN ('TripEdited', 'TripRequested', 'TripActivated', 'TripExchanged', 'DestinationChanged', 'TripCompleted',
                                   'TripCancelled', 'TripExpired') END",
         processed: "SELECT event_id FROM inbox WHERE consumer = 'payment'",
         since: ALWAYS,

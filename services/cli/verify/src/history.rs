@@ -132,6 +132,8 @@ impl HistoryChecks {
             Event::Exchanged(by) => self.exchange(message, by),
             Event::Cancelled(_) => self.open = None,
             Event::PaymentUnconfirmed(_) | Event::PaymentMethodChanged(_) => {}
+            Event::Edited(edited) => self.lose_driver(message, &edited.former_driver),
+            Event::Overdue(overdue) => self.lose_driver(message, &overdue.former_driver),
             Event::Moved(moved)
                 if self
                     .open
@@ -163,6 +165,23 @@ impl HistoryChecks {
                     self.outcome_findings.push(self.finding(text));
                 }
             }
+        }
+    }
+
+    /// An edit ends only the offer or the trip of the driver whom it names.
+    fn lose_driver(&mut self, message: &TripEvent, driver: &str) {
+        self.open.take_if(|open| open.driver == driver);
+        self.accepted.take_if(|accepted| accepted == driver);
+        let agrees = message.after.as_ref().is_some_and(|after| {
+            after.offer.is_some() == self.open.is_some()
+                && after.driver == self.accepted.as_deref().unwrap_or_default()
+        });
+        if !agrees {
+            let text = format!(
+                "event {}: the driver changed without being told",
+                message.version
+            );
+            self.outcome_findings.push(self.finding(text));
         }
     }
 

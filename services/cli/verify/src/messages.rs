@@ -16,7 +16,8 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use anyhow::Context as _;
 use futures::TryStreamExt as _;
 use hexcab_proto::trip::v1::{
-    CancelledBy, PromiseEndReason, ReleaseReason, Trip, TripEvent, trip_event::Event,
+    CancelledBy, EditedPart, PromiseEndReason, ReleaseReason, State, Trip, TripEdited, TripEvent,
+    trip_event::Event,
 };
 use prost::Message as _;
 use sqlx::{Connection as _, PgConnection};
@@ -28,7 +29,7 @@ use payments::{ExpectedPayments, TripMessageCounts};
 mod payments;
 
 /// The kinds of messages that follow from events of trips.
-const KINDS: [&str; 17] = [
+const KINDS: [&str; 18] = [
     "OFFER_MADE",
     "OFFER_WITHDRAWN",
     "TRIP_ASSIGNED",
@@ -45,6 +46,7 @@ const KINDS: [&str; 17] = [
     "RIDE_PROMISED",
     "PROMISE_ENDED",
     "RIDE_MOVED",
+    "RIDE_EDITED",
     "DESTINATION_CHANGED",
 ];
 
@@ -279,6 +281,35 @@ fn notified(event: &TripEvent) -> Vec<(String, &'static str)> {
     all
 }
 
+fn notified_of_edit(edited: &TripEdited, after: &Trip) -> Vec<(String, &'static str)> {
+    let mut all = former_driver(&edited.former_driver, edited.former_state());
+    let Some(part) = edited.parts().next() else {
+        return all;
+    };
+    match &after.promise {
+        Some(promise) if part == EditedPart::Time => {
+            all.push((promise.driver.clone(), "RIDE_MOVED"))
+        }
+        Some(promise) => all.push((promise.driver.clone(), "RIDE_EDITED")),
+        None if after.driver.is_empty() => {}
+        None => all.push((after.driver.clone(), "RIDE_EDITED")),
+    }
+    if !edited.is_further_trip {
+        all.push((after.rider.clone(), "RIDE_EDITED"));
+    }
+    all
+}
+
+fn former_driver(driver: &str, state: State) -> Vec<(String, &'static str)> {
+    let kind = match state.as_str_name() {
+        _ if driver.is_empty() => return Vec::new(),
+        "STATE_SCHEDULED" => "PROMISE_ENDED",
+        "STATE_OFFERED" => "OFFER_WITHDRAWN",
+        _ => "TRIP_TAKEN",
+    };
+    vec![(driver.to_owned(), kind)]
+}
+
 /// Who is notified if the trip is no street ride.
 fn notified_of_order(event: &TripEvent, what: &Event, after: &Trip) -> Vec<(String, &'static str)> {
     let rider = |kind| (after.rider.clone(), kind);
@@ -296,6 +327,8 @@ fn notified_of_order(event: &TripEvent, what: &Event, after: &Trip) -> Vec<(Stri
             .filter(|user| **user != changed.by)
             .map(|user| (user.clone(), "DESTINATION_CHANGED"))
             .collect(),
+        Event::Edited(edited) => notified_of_edit(edited, after),
+        Event::Overdue(overdue) => former_driver(&overdue.former_driver, overdue.former_state()),
         Event::Promised(promised) => {
             let mut all = vec![rider("RIDE_PROMISED")];
             if !promised.operator.is_empty() {

@@ -116,6 +116,12 @@ fn wrong_trips(records: &TripBatch) -> Vec<Finding> {
             (Some(_), _) if trip.state == "SCHEDULED" && !trip.was_moved => {
                 Some("has an intent although the ride is only scheduled".to_owned())
             }
+            // Payment follows an edit of such a trip when its next search begins.
+            (Some(intent), _)
+                if trip.state == "SCHEDULED" && intent.state.starts_with("AWAITS_") =>
+            {
+                None
+            }
             (None, false) => None,
             (None, true) => Some("has no intent".to_owned()),
             (Some(intent), _) => compare_money(trip, intent),

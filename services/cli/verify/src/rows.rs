@@ -62,7 +62,8 @@ pub const TRIP: &[SqlCheck] = &[
         count_sql: "SELECT count(*) FROM trip_events",
         violations_sql: concat!("WITH known (was, kind, becomes) AS (VALUES ", trip_transitions!(), "),
               -- An event that leads to no other state keeps the one of the last event that did.
-              becomes AS (SELECT DISTINCT kind, becomes FROM known WHERE was <> becomes),
+              -- Only the payload of an edit has its state, so any is accepted here, and `history` checks it.
+              becomes AS (SELECT DISTINCT kind, CASE kind WHEN 'TripEdited' THEN '%' ELSE becomes END AS becomes FROM known WHERE was <> becomes),
               changes AS (SELECT e.trip, e.version, e.kind, b.becomes,
                                  count(b.becomes) OVER (PARTITION BY e.trip ORDER BY e.version) AS change
                           FROM trip_events e LEFT JOIN becomes b USING (kind)),
@@ -73,10 +74,10 @@ pub const TRIP: &[SqlCheck] = &[
                         FROM states WINDOW trip_history AS (PARTITION BY trip ORDER BY version))
               SELECT trip::text AS id, format('event %s: %s is not allowed in state %s', version, kind, coalesce(was, 'none')) AS detail
               FROM lives l WHERE NOT EXISTS
-                  (SELECT FROM known k WHERE (k.was, k.kind, k.becomes) = (l.was, l.kind, l.becomes))
+                  (SELECT FROM known k WHERE k.kind = l.kind AND k.was LIKE l.was AND k.becomes LIKE l.becomes)
               UNION ALL
               SELECT t.id::text, format('state is %s, but its events lead to %s', t.state, l.becomes)
-              FROM trips t JOIN lives l ON l.trip = t.id AND l.is_last WHERE l.becomes IS DISTINCT FROM t.state"),
+              FROM trips t JOIN lives l ON l.trip = t.id AND l.is_last WHERE (t.state = l.becomes OR (l.becomes = '%' AND coalesce(t.started_at, t.ended_at) IS NULL)) IS NOT TRUE"),
     },
     SqlCheck {
         name: "I3 terminal",
@@ -85,6 +86,13 @@ pub const TRIP: &[SqlCheck] = &[
         violations_sql: "SELECT DISTINCT e.trip::text AS id, format('%s after %s', later.kind, e.kind) AS detail
               FROM trip_events e JOIN trip_events later ON later.trip = e.trip AND later.version > e.version
               WHERE e.kind IN ('TripCompleted', 'TripCancelled', 'TripExpired')",
+    },
+    SqlCheck {
+        name: "replaced trips",
+        rule: "a trip is replaced only before its ride starts",
+        count_sql: "SELECT count(*) FROM trips WHERE cancel_note LIKE 'Replaced by trips/%'",
+        violations_sql: "SELECT id::text, 'was cancelled with the rider in the car: ' || cancel_note AS detail
+              FROM trips WHERE cancel_note LIKE 'Replaced by trips/%' AND started_at IS NOT NULL",
     },
     SqlCheck {
         name: "I6 requests",

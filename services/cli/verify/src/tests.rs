@@ -356,6 +356,10 @@ async fn the_known_transitions_are_those_of_the_trip_service() {
 async fn violations_in_a_completed_trip_are_found() {
     let violations: &[(&str, &str)] = &[
         ("I2 numbers", "UPDATE trips SET version = 7"),
+        (
+            "replaced trips",
+            "UPDATE trips SET cancel_operator = gen_random_uuid(), cancel_note = 'Replaced by trips/' || gen_random_uuid()",
+        ),
         ("I2 numbers", "DELETE FROM trip_events WHERE version = 3"),
         (
             "I2 orphans",

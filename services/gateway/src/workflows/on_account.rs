@@ -9,6 +9,7 @@
 
 pub mod change;
 pub mod check;
+pub mod correction;
 pub mod credit;
 pub mod ordered_ride;
 

@@ -1,11 +1,13 @@
 //! What the orders of riders, operators and series share: who rides, the chosen places, how a
 //! caller pays, and the calls that create trips.
 //!
-//! Invariant: only this module and [`change`] send orders and their changes to the trip service, so
-//! no route can leave out [`check_order`]. A test reads the source for other calls.
+//! Invariant: only this module and its children send orders and their changes to the trip service,
+//! so no route can leave out [`check_order`]. A test reads the source for other calls.
 
 mod call_price;
 pub mod change;
+pub mod edit;
+pub mod edit_quote;
 pub mod replace;
 
 use hexcab_cities::TripRules;

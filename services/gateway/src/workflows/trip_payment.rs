@@ -50,6 +50,21 @@ pub fn check_cards_taken(gateway: &Gateway) -> Result<(), Problem> {
     Err(Problem::new(status, reason, detail))
 }
 
+/// Checks the card that an operator chooses for an existing trip; empty for the default card.
+///
+/// # Errors
+/// CARDS_NOT_TAKEN, CARD_NOT_FOUND, CARD_REMOVED or CARD_EXPIRED.
+pub(crate) async fn check_card(gateway: &Gateway, rider: &str, card: &str) -> Result<(), Problem> {
+    check_cards_taken(gateway)?;
+    let request = CheckTripPaymentRequest {
+        rider: rider.to_owned(),
+        card: card.to_owned(),
+        debts_first: false,
+    };
+    call!(gateway.peers.cards, check_trip_payment(request)).await?;
+    Ok(())
+}
+
 /// Checks whether the rider can pay for the trip. Most trips need no check: it is made for a card
 /// that the rider chose, and in cities where debts are paid first.
 ///

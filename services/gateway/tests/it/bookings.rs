@@ -92,6 +92,28 @@ impl pb::booking_service_server::BookingService for FakeServer {
         Ok(Response::new(pb::CallTripResponse { trip: Some(trip) }))
     }
 
+    async fn replace_trip(
+        &self,
+        request: Request<pb::ReplaceTripRequest>,
+    ) -> GrpcResult<pb::ReplaceTripResponse> {
+        let request = self.0.record("replace_trip", request)?;
+        let trip = Some(found(&self.0, &request.name)?);
+        Ok(Response::new(pb::ReplaceTripResponse { trip }))
+    }
+
+    async fn edit_trips(
+        &self,
+        request: Request<pb::EditTripsRequest>,
+    ) -> GrpcResult<pb::EditTripsResponse> {
+        let request = self.0.record("edit_trips", request)?;
+        let trips = request
+            .edits
+            .iter()
+            .map(|edit| found(&self.0, &edit.name))
+            .collect::<Result<_, _>>()?;
+        Ok(Response::new(pb::EditTripsResponse { trips }))
+    }
+
     async fn pay_in_car(
         &self,
         request: Request<pb::PayInCarRequest>,

@@ -1,4 +1,4 @@
-//! Tests of bookings that an operator edits, which replaces their trip.
+//! Refusals of `replaces`. The scenarios `edits` change bookings with the real services.
 
 use hexcab_proto::trip::v1::{State, Trip};
 use serde_json::json;
@@ -31,22 +31,7 @@ async fn edit(harness: &Harness, old: &Trip) -> HttpResponse {
 }
 
 #[tokio::test]
-async fn the_old_trip_ends_with_a_note_that_names_the_new_one() {
-    let harness = Harness::open().await;
-    let old = booking(&harness, State::Scheduled);
-    let new = edit(&harness, &old).await;
-    assert_eq!(new.status, 201, "{new:?}");
-
-    let ended = harness.peers.calls("force_end_trip");
-    assert_eq!(ended.len(), 1);
-    let note = format!("Replaced by trips/{}", new.body["id"].as_str().unwrap());
-    for sent in [&old.name, &note] {
-        assert!(ended[0].body.contains(sent), "{sent}: {ended:?}");
-    }
-}
-
-#[tokio::test]
-async fn a_refused_edit_leaves_the_booking_as_it_was() {
+async fn a_ride_that_has_begun_or_ended_is_not_replaced() {
     let harness = Harness::open().await;
     for state in [State::InProgress, State::Completed, State::Cancelled] {
         let refused = edit(&harness, &booking(&harness, state)).await;
@@ -55,24 +40,10 @@ async fn a_refused_edit_leaves_the_booking_as_it_was() {
     let of_another_caller = trip(State::Scheduled, 1);
     harness.peers.put(&of_another_caller);
     assert_eq!(edit(&harness, &of_another_caller).await.status, 400);
-    assert!(harness.peers.calls("create_trip").is_empty());
+    assert!(harness.peers.calls("replace_trip").is_empty());
 
-    let expired = refuse(Code::FailedPrecondition, "QUOTE_EXPIRED");
-    harness.peers.fail_next("create_trip", expired);
-    let refused = edit(&harness, &booking(&harness, State::Scheduled)).await;
-    refused.refused(409, "QUOTE_EXPIRED");
-    assert!(harness.peers.calls("force_end_trip").is_empty());
-}
-
-#[tokio::test]
-async fn the_new_trip_is_cancelled_if_the_old_one_has_ended_meanwhile() {
-    let harness = Harness::open().await;
-    let old = booking(&harness, State::Arrived);
-    let ended = refuse(Code::FailedPrecondition, "TRIP_ENDED");
-    harness.peers.fail_next("force_end_trip", ended);
-    edit(&harness, &old).await.refused(409, "NOT_EDITABLE");
-
-    let ended = harness.peers.calls("force_end_trip");
-    let is_old = |n: usize| ended[n].body.contains(&old.name);
-    assert_eq!((ended.len(), is_old(0), is_old(1)), (2, true, false));
+    let started = refuse(Code::FailedPrecondition, "TRIP_STARTED");
+    harness.peers.fail_next("replace_trip", started);
+    let refused = edit(&harness, &booking(&harness, State::Arrived)).await;
+    refused.refused(409, "NOT_EDITABLE");
 }

@@ -1,5 +1,5 @@
 //! Finds the trip events about which an operator should decide: a fee that was waived, a price that
-//! the track does not fully support, and a booked ride without a hold.
+//! the track does not fully support, and a booked ride that is overdue or has no hold.
 
 use hexcab_proto::{
     convert::{name, timestamp},
@@ -17,6 +17,7 @@ pub fn alert(event: &TripEvent) -> Option<NewAlert> {
     let trip = event.after.as_ref()?;
     let (kind, measured) = match (event.event.as_ref()?, &trip.evidence) {
         (Event::PaymentUnconfirmed(_), _) => (AlertKind::PaymentUnconfirmed, Measured::default()),
+        (Event::Overdue(_), _) => (AlertKind::BookingOverdue, Measured::default()),
         (Event::Cancelled(_), Some(evidence)) if evidence.waived.is_some() => {
             (AlertKind::FeeWaived, Measured::default())
         }

@@ -27,6 +27,8 @@ text_enum! {
         EndedFar = "ENDED_FAR",
         /// The rider of a booked ride has not confirmed its payment for their bank.
         PaymentUnconfirmed = "PAYMENT_UNCONFIRMED",
+        /// The pickup time of a booking has passed during an outage.
+        BookingOverdue = "BOOKING_OVERDUE",
     }
 }
 
@@ -44,6 +46,7 @@ impl AlertKind {
             Self::DistanceEstimated => "alert.distance_estimated",
             Self::EndedFar => "alert.ended_far",
             Self::PaymentUnconfirmed => "alert.payment_unconfirmed",
+            Self::BookingOverdue => "alert.booking_overdue",
         }
     }
 }

@@ -36,6 +36,7 @@ impl Channel {
                 | Kind::NoDriverFound
                 | Kind::PickupReminder
                 | Kind::RideMoved
+                | Kind::RideEdited
                 | Kind::LineWritten
                 | Kind::DestinationChanged
                 | Kind::ConfirmationRequired
@@ -75,6 +76,7 @@ impl Channel {
             | Kind::RidePromised
             | Kind::PromiseEnded
             | Kind::RideMoved
+            | Kind::RideEdited
             | Kind::LineWritten
             | Kind::DestinationChanged => Some(Self::Sms),
             Kind::OfferWithdrawn
@@ -147,6 +149,7 @@ mod tests {
             "LINE_WRITTEN",
             "DESTINATION_CHANGED",
             "DRIVER_LATE",
+            "RIDE_EDITED",
         ];
         assert_eq!(kinds(Channel::Sms, rider), expected);
         assert_eq!(kinds(Channel::Email, rider), ["RECEIPT_ISSUED"]);

@@ -60,6 +60,8 @@ text_enum! {
         DestinationChanged = "DESTINATION_CHANGED",
         /// To the rider: the car will be at the pickup much later than announced.
         DriverLate = "DRIVER_LATE",
+        /// To both: an operator corrected the order. The reason names what has changed.
+        RideEdited = "RIDE_EDITED",
     }
 }
 
@@ -95,6 +97,7 @@ impl Kind {
             | Self::RidePromised
             | Self::PromiseEnded
             | Self::RideMoved
+            | Self::RideEdited
             | Self::LineWritten
             | Self::DestinationChanged
             | Self::DriverLate
@@ -122,6 +125,7 @@ impl Kind {
             | Self::PickupReminder
             | Self::PromiseEnded
             | Self::RideMoved
+            | Self::RideEdited
             | Self::LineWritten
             | Self::DestinationChanged
             | Self::DriverLate
@@ -168,9 +172,13 @@ impl NewMessage {
     }
 
     /// Whether the message is only in the log. A trip for which nobody called ends 12 hours after
-    /// its estimate, which is usually at night, and nobody waits for its car.
+    /// its estimate, which is usually at night, and nobody waits for its car. A note is for
+    /// the driver, and the fields of an invoice concern neither side.
     pub fn is_silent(&self) -> bool {
-        self.reason == NOT_CALLED
+        matches!(
+            (self.reason, self.user),
+            (NOT_CALLED | "INVOICE", _) | ("NOTE", User::Rider(_))
+        )
     }
 }
 

@@ -49,6 +49,17 @@ const OPTIONAL_RECEIPT_LINES: [&str; 5] = [
 ];
 /// The texts of a receipt's page that its e-mail has, too.
 const RECEIPT_HEADINGS: [&str; 4] = ["passenger", "from", "via", "to"];
+/// What a text message about an edit can name.
+const EDITED_PARTS: [&str; 8] = [
+    "TIME",
+    "PICKUP",
+    "DESTINATION",
+    "VEHICLE",
+    "PAYMENT",
+    "PRICE",
+    "PASSENGER",
+    "NOTE",
+];
 /// The text that is sent instead of `sms.DRIVER_FOUND` after an exchange.
 pub const CAR_CHANGED: &str = "sms.CAR_CHANGED";
 /// The beginning of a text message to somebody who ordered the trip for another person.
@@ -113,6 +124,7 @@ pub fn slots() -> Vec<TextSlot> {
             is_optional: [
                 Kind::PickupReminder,
                 Kind::RideMoved,
+                Kind::RideEdited,
                 Kind::LineWritten,
                 Kind::DestinationChanged,
                 Kind::DriverLate,
@@ -177,6 +189,7 @@ pub fn slots() -> Vec<TextSlot> {
         .map(|line| format!("receipt.{line}"))
         .into_iter()
         .chain(RECEIPT_HEADINGS.map(|heading| format!("receipt_page.{heading}")))
+        .chain(EDITED_PARTS.map(|part| format!("edited.{part}")))
         .chain(Sentence::ALL.map(|sentence| format!("sentence.{}", sentence.as_str())));
     slots.extend(plain.map(|name| optional(name, &[], &[])));
     slots

@@ -44,5 +44,9 @@ text_enum! {
         Cancelled = "trip.cancelled",
         /// Nobody took the trip.
         Expired = "trip.expired",
+        /// An operator corrected the order.
+        Edited = "trip.edited",
+        /// The pickup time has passed during an outage, and the trip waits for an operator.
+        Overdue = "trip.overdue",
     }
 }

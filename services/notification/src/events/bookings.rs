@@ -80,7 +80,7 @@ pub fn of_moved(
 }
 
 /// A message to the driver who promised the trip. It expires when they can no longer confirm it.
-fn question(driver: User, kind: Kind, after: &Trip) -> Result<NewMessage, FieldError> {
+pub fn question(driver: User, kind: Kind, after: &Trip) -> Result<NewMessage, FieldError> {
     let promise = after.promise.as_ref();
     let confirm_until = promise.and_then(|promise| promise.confirm_until_time);
     let expires_at = confirm_until

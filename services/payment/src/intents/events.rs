@@ -31,6 +31,17 @@ pub enum TripUpdate {
     /// The trip was given to another driver. The former driver, if there was one, may receive a
     /// compensation.
     Exchanged(Option<Compensation>),
+    /// An operator has corrected the order, which can change its price and its payer.
+    Edited(Box<EditedTrip>),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct EditedTrip {
+    pub(crate) notice: TripNotice,
+    pub(crate) version: i64,
+    /// The hold of a scheduled trip is placed when its search begins.
+    pub(crate) is_scheduled: bool,
+    pub(crate) account_ride: Option<Box<AccountRide>>,
 }
 
 /// Decodes a trip event. Returns `None` if the event does not matter for payments. `has_taxed_fees`
@@ -50,9 +61,24 @@ pub fn read(
         Some(trip_event::Event::Scheduled(_) | trip_event::Event::Moved(_)) => {
             read_account_ride(&event).map(|ride| ride.map(TripUpdate::Booked))
         }
+        Some(trip_event::Event::Edited(_)) => edited(event, incoming.id, has_taxed_fees),
         Some(_) | None => payment(event, incoming.id, has_taxed_fees),
     };
     said.map_err(|error| Failure::Poison(error.to_string()))
+}
+
+fn edited(
+    event: trip::TripEvent,
+    id: EventId,
+    has_taxed_fees: impl Fn(&str) -> bool,
+) -> Result<Option<TripUpdate>, FieldError> {
+    let edited = EditedTrip {
+        version: event.version,
+        is_scheduled: event.after.as_ref().map(trip::Trip::state) == Some(trip::State::Scheduled),
+        account_ride: read_account_ride(&event)?,
+        notice: convert::required(notice(event, id, has_taxed_fees)?, "edited")?,
+    };
+    Ok(Some(TripUpdate::Edited(Box::new(edited))))
 }
 
 fn payment(
@@ -105,7 +131,7 @@ fn compensation(trip: &str, by: &trip::TripExchanged) -> Result<Option<Compensat
 enum TripPhase {
     Begun,
     Waited,
-    DestinationChanged,
+    Requoted,
     Ended { is_completed: bool },
 }
 
@@ -135,7 +161,7 @@ fn notice(
             }
             TripProgress::Repriced { fee }
         }
-        TripPhase::DestinationChanged => TripProgress::Repriced {
+        TripPhase::Requoted => TripProgress::Repriced {
             fee: or_zero(after.waiting_fee.clone(), fare, "after.waiting_fee")?,
         },
         TripPhase::Ended { is_completed } => {
@@ -168,7 +194,7 @@ fn phase(event: trip_event::Event) -> Option<TripPhase> {
     match event {
         E::Requested(_) | E::Activated(_) => Some(TripPhase::Begun),
         E::Started(_) => Some(TripPhase::Waited),
-        E::DestinationChanged(_) => Some(TripPhase::DestinationChanged),
+        E::DestinationChanged(_) | E::Edited(_) => Some(TripPhase::Requoted),
         E::Completed(_) => Some(TripPhase::Ended { is_completed: true }),
         E::Cancelled(_) | E::Expired(_) => Some(TripPhase::Ended {
             is_completed: false,
@@ -181,6 +207,7 @@ fn phase(event: trip_event::Event) -> Option<TripPhase> {
         | E::PickupReminded(_)
         | E::HandedOver(_)
         | E::Moved(_)
+        | E::Overdue(_)
         | E::DriverKept(_)
         | E::PaymentUnconfirmed(_)
         | E::PaymentMethodChanged(_)

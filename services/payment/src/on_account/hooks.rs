@@ -4,5 +4,5 @@
 pub(crate) use super::{
     domain::account_ride::AccountRide,
     events::{customer as read_customer, read as read_account_ride},
-    store::account_rides::save as write_account_ride,
+    store::account_rides::{remove as remove_account_ride, save as write_account_ride},
 };

@@ -69,3 +69,36 @@ async fn the_driver_gets_the_extras_and_the_house_the_rounding() {
     assert_eq!(balances["platform:tax"], (2 * 150, 0));
     rig.assert_settled().await;
 }
+
+fn edited(ride: &Ride, fare: i64) -> Incoming {
+    let after = trip::Trip {
+        fare: usd(fare),
+        ..ride.trip_state()
+    };
+    incoming(
+        after,
+        trip::trip_event::Event::Edited(trip::TripEdited::default()),
+    )
+}
+
+#[tokio::test]
+async fn the_hold_follows_an_edit_of_the_price_or_from_cash_to_the_card() {
+    let rig = Rig::start().await;
+    for ordered_with in [trip::PaymentMethod::Card, trip::PaymentMethod::Cash] {
+        let ride = Ride::new();
+        rig.deliver(&Ride::paid_with(&ride.requested(), ordered_with))
+            .await;
+        rig.deliver(&edited(&ride, 3_100)).await;
+        rig.run_due_steps().await;
+        let intent = rig.intent(&ride).await;
+        assert_eq!(intent.amount.minor + intent.increment.minor, 3_100);
+
+        rig.deliver(&ride.completed(3_100)).await;
+        rig.run_due_steps().await;
+        assert_eq!(
+            rig.sandbox.payments(&ride).await,
+            [("succeeded".to_owned(), 3_100)]
+        );
+    }
+    rig.assert_settled().await;
+}

@@ -20,6 +20,7 @@
 //! | `TWO_TRIPS` | 2 | 2 | 1 | none | no | no | no |
 //! | `TAKEOVERS` | 1 | 3 | 2 | 2 | no | yes | no |
 //! | `EXCHANGES` | 2 | 2 | 1 | 1 | no | yes | no |
+//! | `EDIT` | 1 | 2 | 2 | none | no | yes | edits once |
 //!
 //! With two offers, a driver can miss one and get another, and an answer to the first can arrive
 //! during the second. Each test prints its number of states.
@@ -62,6 +63,7 @@ const ONE_TRIP: Bounds = Bounds {
     crashes: true,
     late: true,
     operator: true,
+    edit: false,
     exchanges: 0,
 };
 
@@ -102,6 +104,14 @@ const EXCHANGES: Bounds = Bounds {
     late: true,
     exchanges: 1,
     ..TWO_TRIPS
+};
+
+/// An edit that keeps the driver or takes the trip from them, and can arrive at any later time.
+const EDIT: Bounds = Bounds {
+    crashes: false,
+    operator: false,
+    edit: true,
+    ..ONE_TRIP
 };
 
 struct CheckResult {
@@ -351,4 +361,22 @@ fn the_model_finds_a_partial_exchange() {
 #[test]
 fn the_model_finds_an_arrival_of_a_former_driver() {
     finds(EXCHANGES, Mistake::AcceptsArrivalOfAnyDriver, monitor::I5);
+}
+
+#[test]
+fn the_invariants_hold_whenever_an_edit_arrives() {
+    holds(
+        EDIT,
+        &[
+            ("edit", "TripEdited"),
+            ("edit", "TRIP_CHANGED"),
+            ("edit", "TRIP_STARTED"),
+            ("accept", "NO_OPEN_OFFER"),
+        ],
+    );
+}
+
+#[test]
+fn the_model_finds_an_edit_without_a_version() {
+    finds(EDIT, Mistake::EditsWithoutVersion, monitor::I3);
 }

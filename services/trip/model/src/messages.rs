@@ -5,9 +5,10 @@ use uuid::Uuid;
 
 use crate::{
     plan::ExchangePlan,
-    row::Row,
+    row::{Row, quote_for_another_pickup},
     service::domain::{
-        Canceller, Command, NewOffer, OfferRef, RiderReason, Settlement, State, Trip, deadline,
+        Canceller, Command, Edit, NewOffer, OfferRef, RiderReason, Settlement, State, Trip,
+        deadline,
     },
 };
 
@@ -66,6 +67,12 @@ pub enum Message {
     },
     Reassign {
         trip: usize,
+    },
+    /// The operator corrects the order, if the trip still has this version.
+    Edit {
+        trip: usize,
+        version: i64,
+        moves_pickup: bool,
     },
     /// The sweeper has read that this deadline has passed.
     Deadline {
@@ -133,6 +140,7 @@ impl Message {
             | Self::Complete { trip, .. }
             | Self::Cancel { trip }
             | Self::Reassign { trip }
+            | Self::Edit { trip, .. }
             | Self::Deadline { trip, .. } => trip,
         }
     }
@@ -157,7 +165,7 @@ impl Message {
             | Self::Complete { driver, .. } => Some(Sender::Driver(driver)),
             Self::Cancel { trip } => Some(Sender::Rider(trip)),
             Self::Deadline { .. } => Some(Sender::Sweeper),
-            Self::Reassign { .. } => None,
+            Self::Reassign { .. } | Self::Edit { .. } => None,
         }
     }
 
@@ -222,6 +230,15 @@ impl Message {
                 operator: OperatorId::from(Uuid::from_u128(0xf000)),
                 note: String::from("why"),
             },
+            Self::Edit {
+                version,
+                moves_pickup,
+                ..
+            } => Command::Edit(Box::new(Edit {
+                quote: moves_pickup.then(|| quote_for_another_pickup(trip)),
+                note: Some(Some(String::from("ring twice"))),
+                ..Edit::new(OperatorId::from(Uuid::from_u128(0xf000)), version)
+            })),
             Self::Deadline { command, .. } => command.command(),
         }
     }

@@ -4,7 +4,9 @@
 
 use hexcab_types::DriverId;
 
-use crate::service::domain::{Command, Event, Exchanged, ExclusionReason, OfferRef, Refusal};
+use crate::service::domain::{
+    Command, Edited, Event, Exchanged, ExclusionReason, OfferRef, Refusal,
+};
 
 pub const I1: &str = "I1: a driver has one trip at a time";
 pub const I3: &str = "I3: a terminal state never changes, and no change is lost";
@@ -28,6 +30,7 @@ enum OfferEnd {
     PickupTimeout,
     Reassigned,
     Exchanged,
+    Edited,
 }
 
 /// An offer or an accepted trip of a driver. `ticks_left` is -1 after the deadline.
@@ -72,9 +75,9 @@ impl Monitor {
 
     /// Whether this driver declined or lost the trip.
     fn is_barred(&self, driver: DriverId) -> bool {
-        self.offers
-            .iter()
-            .any(|(asked, ended)| *asked == driver && *ended != Some(OfferEnd::TimedOut))
+        self.offers.iter().any(|(asked, ended)| {
+            *asked == driver && !matches!(ended, Some(OfferEnd::TimedOut | OfferEnd::Edited))
+        })
     }
 
     pub fn tick(&mut self) {
@@ -190,7 +193,9 @@ impl Monitor {
                 self.end_trip(Refusal::TripExpired);
             }
             Event::Exchanged(exchanged) => self.exchange(command, exchanged),
+            Event::Edited(edited) => self.edit(command, edited),
             Event::Scheduled { .. }
+            | Event::Overdue { .. }
             | Event::Activated { .. }
             | Event::Promised { .. }
             | Event::PromiseConfirmed { .. }
@@ -203,6 +208,23 @@ impl Monitor {
             | Event::PaymentUnconfirmed
             | Event::PaymentMethodChanged { .. }
             | Event::HandedOver { .. } => self.expect(I3, false),
+        }
+    }
+
+    /// Checks that an edit is of the trip as the operator saw it, and leaves a running ride alone.
+    fn edit(&mut self, command: &Command, edited: &Edited) {
+        let Command::Edit(edit) = command else {
+            return self.expect(I3, false);
+        };
+        self.expect(I3, edit.version == self.version - 1);
+        self.expect(I5, self.progress != DriverProgress::InRide);
+        let ended = self.open.or(self.engaged).filter(|_| edit.quote.is_some());
+        self.expect(I5, edited.former_driver() == ended.map(|it| it.driver));
+        if let Some(it) = ended {
+            self.open = None;
+            self.engaged = None;
+            self.progress = DriverProgress::OnTheWay;
+            self.end_offer(ended, it.driver, it.offer_number, OfferEnd::Edited);
         }
     }
 
@@ -279,6 +301,7 @@ impl Monitor {
                     OfferEnd::PickupTimeout => Refusal::TripStalled,
                     OfferEnd::Reassigned => Refusal::TripReassigned,
                     OfferEnd::Exchanged => Refusal::TripExchanged,
+                    OfferEnd::Edited => Refusal::NoOpenOffer,
                 })
             }
         }

@@ -38,6 +38,8 @@ pub struct Bounds {
     pub late: bool,
     /// Whether an operator can reassign the trip.
     pub operator: bool,
+    /// Whether an operator can send one edit.
+    pub edit: bool,
     /// The maximum number of exchanges on their way at the same time.
     pub exchanges: usize,
 }
@@ -59,6 +61,7 @@ pub enum Action {
         trip: usize,
     },
     DispatchPlans(Message),
+    OperatorEdits(Message),
     /// A message arrives at the trip service. It can arrive again later.
     Deliver(Message),
     Crash(Sender),
@@ -280,6 +283,20 @@ impl Model for Protocol {
                 .filter(|message| snapshot.is_canonical(*message));
             actions.extend(plans.map(Action::DispatchPlans));
         }
+        if self.bounds.edit
+            && !snapshot
+                .messages
+                .iter()
+                .any(|it| matches!(it, Message::Edit { .. }))
+        {
+            actions.extend([false, true].map(|moves_pickup| {
+                Action::OperatorEdits(Message::Edit {
+                    trip: 0,
+                    version: snapshot.rows[0].0.version,
+                    moves_pickup,
+                })
+            }));
+        }
         if self.bounds.crashes {
             let senders: BTreeSet<Sender> = snapshot
                 .messages
@@ -307,7 +324,7 @@ impl Model for Protocol {
                     snapshot.stale[trip] = Some(row.clone());
                 }
             }
-            Action::DispatchPlans(message) => {
+            Action::DispatchPlans(message) | Action::OperatorEdits(message) => {
                 snapshot.messages.insert(message);
             }
             Action::Deliver(message) => self.deliver(&mut snapshot, message),
@@ -382,6 +399,7 @@ impl Snapshot {
             | Message::Complete { .. }
             | Message::Cancel { .. }
             | Message::Reassign { .. }
+            | Message::Edit { .. }
             | Message::Deadline { .. } => true,
         };
         in_order && (message.trip() == 0 || self.rows[0].0.version > 1)
@@ -401,6 +419,7 @@ impl Snapshot {
             | Message::Complete { .. }
             | Message::Cancel { .. }
             | Message::Reassign { .. }
+            | Message::Edit { .. }
             | Message::Deadline { .. } => None,
         })
     }

@@ -11,9 +11,10 @@ use hexcab_types::{
 use uuid::Uuid;
 
 use crate::service::domain::{
-    ACCEPTANCE_GRACE, Acceptance, Arrival, Command, Event, Exchange, ExchangeRules, Exclusion,
-    ExclusionReason, NewTrip, OfferRef, PaymentMethod, Places, Refusal, Ride, Rules, StartCode,
-    StartCodeRule, State, Takeover, Trip, TripLimit, TripLimits, decide, exchange, request,
+    ACCEPTANCE_GRACE, Acceptance, Arrival, Command, Edit, Event, Exchange, ExchangeRules,
+    Exclusion, ExclusionReason, NewTrip, OfferRef, PaymentMethod, Places, Refusal, Ride, Rules,
+    StartCode, StartCodeRule, State, Takeover, Trip, TripLimit, TripLimits, decide, exchange,
+    request,
 };
 
 /// A mistake that the service could make.
@@ -49,6 +50,8 @@ pub enum Mistake {
     SavesPartialExchange,
     /// An arrival counts for the current driver, although another driver sent it.
     AcceptsArrivalOfAnyDriver,
+    /// An edit ignores the version that the operator has seen.
+    EditsWithoutVersion,
 }
 
 /// The durations in the model. An offer lasts one tick and a search two. The way to the pickup, the
@@ -119,6 +122,13 @@ pub fn decide_with(
     let without_mistake = || decide(row, command, &rules(), at(now));
     let overdue = row.updated_at + tick(100);
     match (&row.state, command) {
+        (_, Command::Edit(edit)) if mistake == Mistake::EditsWithoutVersion => {
+            let changed = Edit {
+                version: row.version,
+                ..*edit.clone()
+            };
+            decide(row, &Command::Edit(Box::new(changed)), &rules(), at(now))
+        }
         (State::Offered(open), Command::Accept(_)) if mistake == Mistake::AcceptsAnyOffer => {
             decide(
                 row,
@@ -362,6 +372,17 @@ impl Row {
                 .map(|by| (by.driver, by.offer_number, driver_ticks)),
             ..digest
         }
+    }
+}
+
+/// A quote whose pickup is so far away that a driver loses the trip.
+pub fn quote_for_another_pickup(trip: &Trip) -> QuoteClaims {
+    QuoteClaims {
+        quote: QuoteId::from(Uuid::from_u128(0x9900)),
+        rider: trip.order.rider,
+        pickup: Point::from_degrees(37.7, -122.42).unwrap(),
+        expires_at: at(u8::MAX),
+        ..new_trip(0).quote
     }
 }
 

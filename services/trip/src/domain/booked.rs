@@ -3,5 +3,6 @@
 pub mod booking;
 pub mod call;
 pub(super) mod new_time;
+pub(crate) mod overdue;
 pub(super) mod schedule;
 pub mod unconfirmed;

@@ -4,11 +4,11 @@
 //! the fee of the quote, of which the driver gets a share. There is no fee if the driver is late,
 //! or if a service or an operator cancels.
 
-use hexcab_types::{Money, OperatorId, Timestamp};
+use hexcab_types::{Money, OperatorId, Timestamp, TripId};
 
 use super::{
     Acceptance, Arrival, Cancellation, CancelledBy, Canceller, Event, Progress, Refusal,
-    RiderReason, Rules, State, Trip, reassignment::exchange,
+    RiderReason, Rules, State, Trip, booked::overdue, reassignment::exchange,
 };
 
 /// Cancels the trip before the ride starts.
@@ -35,6 +35,16 @@ pub fn by_operator(trip: &Trip, operator: OperatorId, note: &str) -> Event {
     without_fee(trip, by)
 }
 
+pub fn replaced(trip: &Trip, operator: OperatorId, replacement: TripId) -> Event {
+    without_fee(
+        trip,
+        CancelledBy::Replaced {
+            operator,
+            replacement,
+        },
+    )
+}
+
 pub fn not_called(trip: &Trip) -> Event {
     without_fee(trip, CancelledBy::NotCalled)
 }
@@ -56,7 +66,7 @@ fn is_late(trip: &Trip, acceptance: &Acceptance, at: Timestamp, rules: &Rules) -
     let expected_at = trip
         .order
         .not_before_pickup_time(exchange::expected_at(acceptance, rules));
-    at > expected_at + rules.late_after
+    at > expected_at + rules.late_after || overdue::was_sent_late(trip, acceptance, rules)
 }
 
 /// What the rider owes if they cancel now.

@@ -1,12 +1,12 @@
 //! The commands to an existing trip, and their data.
 
 use hexcab_types::{
-    BasisPoints, DecisionId, DriverId, ExchangeId, Money, OperatorId, Point, QuoteClaims, RiderId,
-    Timestamp, TripId,
+    BasisPoints, Billing, CardId, DecisionId, DriverId, ExchangeId, Money, OperatorId, Point,
+    QuoteClaims, RiderId, Timestamp, TripId,
     id::{FleetId, HandoverId},
 };
 
-use super::{Evidence, Intervention, PaymentMethod, Place, PromiseEnd, StartCode};
+use super::{Evidence, Intervention, Passenger, PaymentMethod, Place, PromiseEnd, StartCode};
 
 // Released paths.
 pub use super::Actor;
@@ -131,6 +131,15 @@ pub enum Command {
         command: Box<Command>,
         evidence: Evidence,
     },
+    /// An operator corrects the order before the ride starts.
+    Edit(Box<Edit>),
+    /// An operator has booked another trip instead, before the ride starts.
+    Replace {
+        operator: OperatorId,
+        replacement: TripId,
+    },
+    /// The pickup time of a booked trip has passed while no deadline was executed.
+    NoteOverdue,
 }
 
 impl Command {
@@ -192,6 +201,9 @@ impl Command {
             Self::ForceEnd { .. } => "force end",
             Self::NoteUnconfirmedHold => "note unconfirmed hold",
             Self::PayInCar { .. } => "pay in car",
+            Self::Edit(_) => "edit",
+            Self::Replace { .. } => "replace",
+            Self::NoteOverdue => "note overdue",
             Self::WithEvidence { command, .. } => command.name(),
         }
     }
@@ -295,6 +307,56 @@ pub struct NewDestination {
     /// The caller has verified its signature.
     pub quote: QuoteClaims,
     pub place: Option<Place>,
+}
+
+/// An operator's changes to an order. `None` keeps a part, and `Some(None)` removes it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Edit {
+    pub operator: OperatorId,
+    /// The version of the trip that the operator has seen.
+    pub version: i64,
+    /// The quote for the whole corrected ride. The caller has verified its signature.
+    pub quote: Option<QuoteClaims>,
+    /// Whether a quote without a pickup time gives up the booked one.
+    pub is_for_now: bool,
+    pub waits_for_call: Option<bool>,
+    pub note: Option<Option<String>>,
+    pub passenger: Option<Option<Passenger>>,
+    pub pickup_place: Option<Option<Place>>,
+    pub dropoff_place: Option<Option<Place>>,
+    pub stop_places: Option<Vec<Option<Place>>>,
+    /// `card` and `billing` count only with it.
+    pub payment_method: Option<PaymentMethod>,
+    pub card: Option<CardId>,
+    pub billing: Option<Billing>,
+    /// The store sets it if the corrected ride overlaps another one of the promised driver.
+    pub(crate) ends_promise: bool,
+    /// The store sets it from the rider's second trip on, so that they get one message for a series.
+    pub(crate) is_further_trip: bool,
+}
+
+impl Edit {
+    /// An edit that changes nothing.
+    pub const fn new(operator: OperatorId, version: i64) -> Self {
+        Self {
+            operator,
+            version,
+            quote: None,
+            is_for_now: false,
+            waits_for_call: None,
+            note: None,
+            passenger: None,
+            pickup_place: None,
+            dropoff_place: None,
+            stop_places: None,
+            payment_method: None,
+            card: None,
+            billing: None,
+            ends_promise: false,
+            is_further_trip: false,
+        }
+    }
 }
 
 /// What a driver or an operator enters at the end of a ride.

@@ -3,7 +3,12 @@
 //! Postgres computes the same instant (`trips.due_at`, and `trip_booking_due_at` for a booked
 //! trip), and the sweeper executes the command. `decide` can refuse it like any other command.
 
-use super::{ACCEPTANCE_GRACE, Arrival, Command, State, Trip, booked::booking};
+use hexcab_types::Timestamp;
+
+use super::{
+    ACCEPTANCE_GRACE, Arrival, Command, State, Trip,
+    booked::{booking, overdue},
+};
 
 // Released paths.
 pub use super::Deadline;
@@ -29,4 +34,12 @@ pub fn deadline(trip: &Trip) -> Option<Deadline> {
         State::Completed { .. } | State::Cancelled { .. } | State::Expired { .. } => return None,
     };
     Some(Deadline { due_at, command })
+}
+
+/// The command that the sweeper executes at this time, after the deadline.
+pub fn due_command(trip: &Trip, now: Timestamp) -> Option<Command> {
+    if overdue::is_overdue(trip, now) {
+        return Some(Command::NoteOverdue);
+    }
+    deadline(trip).map(|deadline| deadline.command)
 }

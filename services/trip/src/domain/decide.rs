@@ -15,8 +15,8 @@ use hexcab_types::Timestamp;
 
 use super::{
     Arrival, Booking, Command, Event, Refusal, Ride, Rules, State, Trip,
-    booked::{booking, call, new_time, schedule, unconfirmed},
-    cancellation, destination, evidence, offer,
+    booked::{booking, call, new_time, overdue, schedule, unconfirmed},
+    cancellation, destination, edit, evidence, offer,
     order::search,
     reassignment::{assignment, exchange, handover, release},
     ride, unfinished, waiting,
@@ -34,10 +34,10 @@ pub fn decide(
 ) -> Result<Event, Refusal> {
     use Command::{
         Accept, Activate, Arrive, Assign, Call, Cancel, ChangeDestination, CloseRide, Complete,
-        ConfirmPromise, Decline, EndPromise, Exchange, ExpireOffer, ExpireRequest, ForceComplete,
-        ForceEnd, ForceStart, GiveUpCall, HandOver, KeepDriver, Move, NoShow, NoteUnconfirmedHold,
-        Offer, OrderAgain, PayInCar, PickupTimeout, Promise, Reassign, Release, Remind, Start,
-        WithEvidence, Withdraw,
+        ConfirmPromise, Decline, Edit, EndPromise, Exchange, ExpireOffer, ExpireRequest,
+        ForceComplete, ForceEnd, ForceStart, GiveUpCall, HandOver, KeepDriver, Move, NoShow,
+        NoteOverdue, NoteUnconfirmedHold, Offer, OrderAgain, PayInCar, PickupTimeout, Promise,
+        Reassign, Release, Remind, Replace, Start, WithEvidence, Withdraw,
     };
     use State::{
         Arrived, Cancelled, Completed, EnRoute, Expired, InProgress, Offered, Requested, Scheduled,
@@ -264,7 +264,14 @@ pub fn decide(
         )),
         (
             InProgress(_),
-            Cancel(_) | PickupTimeout { .. } | Reassign { .. } | Exchange(_) | ForceStart(_),
+            Cancel(_)
+            | PickupTimeout { .. }
+            | Reassign { .. }
+            | Exchange(_)
+            | ForceStart(_)
+            | Edit(_)
+            | Replace { .. }
+            | NoteOverdue,
         ) => Err(Refusal::TripStarted),
 
         (
@@ -281,6 +288,19 @@ pub fn decide(
             offer::refusal_after_acceptance(trip, &ride.arrival.acceptance, answer),
         ),
 
+        (Scheduled(_) | Requested | Offered(_) | EnRoute(_) | Arrived(_), Edit(changes)) => {
+            edit::apply(trip, changes, rules, now)
+        }
+        (
+            Scheduled(_) | Requested | Offered(_) | EnRoute(_) | Arrived(_),
+            Replace {
+                operator,
+                replacement,
+            },
+        ) => Ok(cancellation::replaced(trip, *operator, *replacement)),
+        (Scheduled(_) | Requested | Offered(_) | EnRoute(_) | Arrived(_), NoteOverdue) => {
+            overdue::note(trip, now)
+        }
         (Scheduled(_) | Requested | Offered(_) | EnRoute(_) | Arrived(_), Cancel(canceller)) => {
             cancellation::cancel(trip, *canceller, rules, now)
         }
@@ -332,6 +352,9 @@ pub fn decide(
             | HandOver(_)
             | NoteUnconfirmedHold
             | PayInCar { .. }
+            | Edit(_)
+            | Replace { .. }
+            | NoteOverdue
             | ForceEnd { .. },
         ) => Err(refusal_after_end(&trip.state)),
     }

@@ -162,6 +162,16 @@ pub enum Event {
         method: PaymentMethod,
         operator: OperatorId,
     },
+    /// An operator corrected the order.
+    Edited(Box<Edited>),
+    /// The booked trip is long overdue, and waits for an operator's call.
+    Overdue {
+        former_state: Box<State>,
+        /// The last instant of the call.
+        call_until: Timestamp,
+        /// See [`super::Trip::held_since`].
+        held_since: Option<Timestamp>,
+    },
 }
 
 /// What an operator did, and why.
@@ -228,6 +238,8 @@ impl Event {
         matches!(
             self,
             Self::Moved(_)
+                | Self::Edited(_)
+                | Self::Overdue { .. }
                 | Self::Called { .. }
                 | Self::DestinationChanged(_)
                 | Self::PaymentMethodChanged { .. }
@@ -266,6 +278,8 @@ impl Event {
             Self::Cancelled { .. } => "TripCancelled",
             Self::Released { .. } => "TripReleased",
             Self::Exchanged(_) => "TripExchanged",
+            Self::Edited(_) => "TripEdited",
+            Self::Overdue { .. } => "TripOverdue",
             Self::Expired => "TripExpired",
             Self::PaymentUnconfirmed => "PaymentUnconfirmed",
             Self::PaymentMethodChanged { .. } => "PaymentMethodChanged",
@@ -301,6 +315,46 @@ pub struct Moved {
     /// The planned last instant of the search.
     pub request_expires_at: Timestamp,
     pub booking: Booking,
+}
+
+/// How an operator corrected an order.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Edited {
+    pub operator: OperatorId,
+    pub parts: Vec<EditedPart>,
+    pub former_state: State,
+    pub former_fare: Money,
+    pub is_further_trip: bool,
+    pub order: Order,
+    pub state: State,
+    /// See [`super::Trip::held_since`].
+    pub held_since: Option<Timestamp>,
+    pub request_expires_at: Timestamp,
+}
+
+impl Edited {
+    /// The driver whose promise, offer or trip ends. They can get the trip again.
+    pub fn former_driver(&self) -> Option<DriverId> {
+        self.former_state
+            .expected_driver()
+            .filter(|_| self.state.expected_driver().is_none())
+    }
+}
+
+/// The proto of this name describes each part.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum EditedPart {
+    Time,
+    Pickup,
+    Destination,
+    Vehicle,
+    Payment,
+    Price,
+    Passenger,
+    Note,
+    Invoice,
 }
 
 /// How the destination of a trip was changed.

@@ -7,7 +7,8 @@ pub mod trip_limit;
 
 use hexcab_types::{
     BasisPoints, Billing, CardId, CityId, FeatureSet, Journey, MeterTerms, Money, OperatorId,
-    Point, ProductId, QuoteId, RiderId, SeriesId, Timestamp, WaitingTerms, id::CustomerId,
+    Point, ProductId, QuoteClaims, QuoteId, RiderId, SeriesId, Timestamp, WaitingTerms,
+    id::CustomerId,
 };
 
 use super::{Passenger, Places, Refusal, Rules};
@@ -142,6 +143,25 @@ impl Order {
     /// pickup time, and the rider does not pay for waiting before it.
     pub fn not_before_pickup_time(&self, at: Timestamp) -> Timestamp {
         self.pickup_time.map_or(at, |wanted| wanted.max(at))
+    }
+
+    /// The order with the price, the fees and the estimates of this quote.
+    pub(super) fn priced_by(self, quote: &QuoteClaims) -> Self {
+        Self {
+            quote: quote.quote,
+            fare: quote.price,
+            driver_pay: quote.driver_pay,
+            tax: quote.tax,
+            tax_rate: quote.tax_rate,
+            cancellation_fee: quote.cancellation_fee,
+            taxed_fees: quote.taxed_fees,
+            duration_s: quote.duration_s,
+            distance_m: quote.distance_m,
+            waiting_free_s: quote.waiting_free_s,
+            waiting: quote.waiting,
+            meter: quote.meter,
+            ..self
+        }
     }
 
     /// The order after a call at this time.

@@ -126,7 +126,7 @@ refusals! {
     ExtraTooHigh       Malformed "EXTRA_TOO_HIGH"       "an extra is higher than the city allows; check the amount"
     PaymentNotConfirmed Malformed "PAYMENT_NOT_CONFIRMED" "confirm how the passenger has paid: at the terminal, or in cash"
     NotPaidInCar       Malformed "NOT_PAID_IN_CAR"      "this trip is paid in the app or by invoice; do not take money in the car"
-    PaymentMethodFixed State     "PAYMENT_METHOD_FIXED" "only a booked ride whose rider has not confirmed the hold in time can change to cash or the terminal"
+    PaymentMethodFixed State     "PAYMENT_METHOD_FIXED" "the card has a hold, or the ride has no unconfirmed payment; to pay in another way, edit the booking before the search, or replace it"
     NoShowTooEarly     Early     "NO_SHOW_TOO_EARLY"    "the driver has not waited long enough for a no-show; wait until the time in no_show_at"
     NoDriver           State     "NO_DRIVER"            "the trip has no driver; assign one first"
     AlreadyAssigned    State     "ALREADY_ASSIGNED"     "the driver already has this trip or its offer"

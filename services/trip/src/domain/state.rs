@@ -1,6 +1,6 @@
 //! The states of a trip, each with its own data. `decide` has the transitions between them.
 
-use hexcab_types::{DecisionId, DriverId, Money, OperatorId, Timestamp};
+use hexcab_types::{DecisionId, DriverId, Money, OperatorId, Timestamp, TripId};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -143,9 +143,40 @@ pub enum CancelledBy {
         operator: OperatorId,
         note: String,
     },
+    /// An operator has booked another trip instead.
+    Replaced {
+        operator: OperatorId,
+        replacement: TripId,
+    },
 }
 
 impl CancelledBy {
+    /// The operator who cancelled, and their reason. Released clients recognise a replaced trip by
+    /// these words.
+    pub(crate) fn operator_and_note(&self) -> Option<(OperatorId, String)> {
+        match self {
+            Self::Operator { operator, note } => Some((*operator, note.clone())),
+            Self::Replaced {
+                operator,
+                replacement,
+            } => Some((*operator, format!("Replaced by {}", replacement.name()))),
+            Self::RiderChangedMind
+            | Self::RiderWaitedTooLong
+            | Self::PaymentDeclined
+            | Self::RiderBusy
+            | Self::NotCalled
+            | Self::NoShow => None,
+        }
+    }
+
+    pub(crate) const fn replacement(&self) -> Option<TripId> {
+        if let Self::Replaced { replacement, .. } = self {
+            Some(*replacement)
+        } else {
+            None
+        }
+    }
+
     /// The text in the database.
     pub const fn as_str(&self) -> &'static str {
         match self {
@@ -155,7 +186,7 @@ impl CancelledBy {
             Self::RiderBusy => "RIDER_BUSY",
             Self::NotCalled => "NOT_CALLED",
             Self::NoShow => "NO_SHOW",
-            Self::Operator { .. } => "OPERATOR",
+            Self::Operator { .. } | Self::Replaced { .. } => "OPERATOR",
         }
     }
 }
@@ -219,6 +250,21 @@ impl State {
                 Progress::Started(ride.clone())
             }
             Self::Cancelled { progress, .. } => progress.clone(),
+        }
+    }
+
+    /// The driver who has promised the trip, has its open offer, or has accepted it.
+    pub(crate) fn expected_driver(&self) -> Option<DriverId> {
+        match self {
+            Self::Scheduled(booking) => booking.promise.as_ref().map(|promise| promise.driver),
+            Self::Offered(offer) => Some(offer.driver),
+            Self::EnRoute(acceptance) => Some(acceptance.driver),
+            Self::Arrived(arrival) => Some(arrival.acceptance.driver),
+            Self::InProgress(ride) => Some(ride.arrival.acceptance.driver),
+            Self::Requested
+            | Self::Completed { .. }
+            | Self::Cancelled { .. }
+            | Self::Expired { .. } => None,
         }
     }
 

@@ -10,7 +10,8 @@ use hexcab_types::{
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Acceptance, Additions, Arrival, Event, Evidence, Exclusion, ExclusionReason, Ride, State,
+    Acceptance, Additions, Arrival, Booking, Event, Evidence, Exclusion, ExclusionReason, Ride,
+    State,
 };
 
 // Released paths.
@@ -19,8 +20,7 @@ pub use super::{Order, PaymentMethod, StartCode};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Trip {
     pub id: TripId,
-    /// What the rider ordered. Only the pickup time, the destination with its price, and at the
-    /// end the tax rate and the way of paying can change ([`Event::changes_order`]).
+    /// What the rider ordered. Few events change it ([`Event::changes_order`]).
     pub order: Order,
     /// The partner fleet whose cars alone serve the trip; `None` if all cars do.
     pub fleet: Option<FleetId>,
@@ -39,7 +39,7 @@ pub struct Trip {
     /// The last instant of the search for a driver, by the city's clock. For a booked trip it is
     /// the planned one.
     pub request_expires_at: Timestamp,
-    /// When payment placed the hold on the card, if the trip was moved afterwards.
+    /// When payment placed the hold on the card, if the order was changed afterwards.
     pub held_since: Option<Timestamp>,
     /// What the driver's positions showed when a fee or the price was decided.
     pub evidence: Option<Evidence>,
@@ -110,6 +110,25 @@ impl Trip {
                 self.held_since = moved.held_since;
                 self.request_expires_at = moved.request_expires_at;
                 State::Scheduled(moved.booking.clone())
+            }
+            Event::Edited(edited) => {
+                self.order = edited.order.clone();
+                self.held_since = edited.held_since;
+                self.request_expires_at = edited.request_expires_at;
+                edited.state.clone()
+            }
+            Event::Overdue {
+                call_until,
+                held_since,
+                ..
+            } => {
+                self.order.waits_for_call = true;
+                self.order.activates_at = Some(*call_until);
+                self.held_since = *held_since;
+                State::Scheduled(Booking {
+                    is_reminded: true,
+                    promise: None,
+                })
             }
             Event::HandedOver {
                 handover,
@@ -249,6 +268,7 @@ impl Trip {
             }
             Event::PaymentMethodChanged { method, .. } => {
                 self.is_payment_unconfirmed = false;
+                self.held_since = self.held_since.or(Some(at));
                 self.order.payment_method = *method;
                 self.order.card = None;
                 self.state

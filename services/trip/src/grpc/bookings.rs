@@ -123,6 +123,44 @@ impl BookingService for BookingApi {
         }))
     }
 
+    async fn edit_trips(
+        &self,
+        request: Request<proto::EditTripsRequest>,
+    ) -> Result<Response<proto::EditTripsResponse>, Status> {
+        let request = request.into_inner();
+        if !(1..=TRIPS_MAX).contains(&request.edits.len()) {
+            let problem = format!("must have 1 to {TRIPS_MAX} entries");
+            return Err(FieldError::new("edits", problem).into());
+        }
+        let (key, edits) = parse::edits(request, &self.quotes)?;
+        let mut trips = Vec::new();
+        for result in self.trips.edit(key, &edits).await? {
+            trips.extend(answer(&result)?);
+        }
+        Ok(Response::new(proto::EditTripsResponse { trips }))
+    }
+
+    async fn replace_trip(
+        &self,
+        request: Request<proto::ReplaceTripRequest>,
+    ) -> Result<Response<proto::ReplaceTripResponse>, Status> {
+        let request = request.into_inner();
+        let key = request_key("ReplaceTrip", &request.request_id, &request)?;
+        let old = parse::trip(&request.name)?;
+        let replacement = proto::CreateTripRequest {
+            request_id: request.request_id,
+            ..convert::required(request.replacement, "replacement")?
+        };
+        let (_, new) = parse::create_trip(replacement, &self.quotes)?;
+        let operator = convert::required(new.booked_by, "replacement.booked_by")?;
+        let limits = self.trips.trip_limits(&new.quote.city, &new.quote.product);
+        let replaced = self.trips.replace(key, old, &new, operator).await;
+        let answered = replaced.map_err(|error| trip_limit::order_error(error, limits))?;
+        Ok(Response::new(proto::ReplaceTripResponse {
+            trip: answer(&answered)?,
+        }))
+    }
+
     async fn call_trip(
         &self,
         request: Request<proto::CallTripRequest>,

@@ -1,6 +1,7 @@
 //! Converts the fields of requests to domain types. An error names the invalid field.
 
 mod details;
+mod edit;
 
 use chrono::SubsecRound as _;
 use hexcab_chassis::token::Verifier;
@@ -14,6 +15,7 @@ use tonic::Status;
 use uuid::Uuid;
 
 pub use self::details::{driver_settlement, settlement};
+pub use self::edit::edits;
 use crate::{
     domain::{
         Actor, Assignment, Canceller, Exchange, ExchangeLeg, Intervention, NewDestination,

@@ -3,3 +3,5 @@
 mod book_trips;
 pub(crate) mod bookings;
 mod call;
+mod edit;
+mod replace;

@@ -5,7 +5,9 @@ use hexcab_cities::punctuality::Punctuality;
 use hexcab_telemetry::metrics::{Counter, Histogram, KeyValue};
 use hexcab_types::Timestamp;
 
-use crate::domain::{Acceptance, ExclusionReason, Rules, State, Trip, reassignment::exchange};
+use crate::domain::{
+    Acceptance, Arrival, ExclusionReason, Rules, State, Trip, reassignment::exchange,
+};
 
 static MATCHED: Histogram = Histogram::new(
     "hexcab.trip.match.duration",
@@ -61,6 +63,9 @@ pub fn record_arrivals(trip: &Trip, rules: impl FnOnce() -> Option<Rules>) {
 /// Records the waiting times that end with this change of a trip.
 pub fn record_change(trip: &Trip) {
     match &trip.state {
+        // An edit or a new destination leaves the state as it is.
+        State::EnRoute(Acceptance { at, .. }) | State::Arrived(Arrival { at, .. })
+            if *at != trip.updated_at => {}
         State::EnRoute(acceptance) if is_taken_over(trip, acceptance) => {}
         State::EnRoute(acceptance) => record_wait(&MATCHED, trip, acceptance.at),
         State::Arrived(_) => record_wait(&PICKED_UP, trip, trip.updated_at),

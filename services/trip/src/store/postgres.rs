@@ -298,10 +298,10 @@ impl TripStore {
             let Some(trip) = fetch::lock_due(&mut tx, id, now).await? else {
                 return Ok(None);
             };
-            let Some(deadline) = domain::deadline(&trip) else {
+            let Some(command) = domain::due_command(&trip, now) else {
                 return Ok(None);
             };
-            let commands = match (deadline.command, start) {
+            let commands = match (command, start) {
                 (Command::Activate, SearchStart::WithPromisedDriver) => {
                     booking::search_commands(&trip, start)
                 }

@@ -122,6 +122,7 @@ trip_columns! {
         cancelled_by: Option<String>,
         cancel_operator: Option<Uuid>,
         cancel_note: Option<String>,
+        replaced_by: Option<Uuid>,
         updated_at: Timestamp,
         fleet: Option<String>,
         commissions: Option<Json<Vec<Commission>>>,
@@ -340,6 +341,9 @@ impl StateColumns {
             cancelled_by: cancelled_by.map(|by| by.as_str().to_owned()),
             cancel_operator,
             cancel_note,
+            replaced_by: cancelled_by
+                .and_then(CancelledBy::replacement)
+                .map(TripId::uuid),
             updated_at: after.updated_at,
             fleet: after.fleet.as_ref().map(ToString::to_string),
             commissions: unless_default(&after.commissions),
@@ -458,6 +462,10 @@ impl StateColumns {
             "RIDER_BUSY" => CancelledBy::RiderBusy,
             "NOT_CALLED" => CancelledBy::NotCalled,
             "NO_SHOW" => CancelledBy::NoShow,
+            "OPERATOR" if self.replaced_by.is_some() => CancelledBy::Replaced {
+                operator: OperatorId::from(self.cancel_operator?),
+                replacement: TripId::from(self.replaced_by?),
+            },
             "OPERATOR" => CancelledBy::Operator {
                 operator: OperatorId::from(self.cancel_operator?),
                 note: self.cancel_note.clone()?,
@@ -497,15 +505,10 @@ fn or_default<T: Clone + Default>(column: Option<&Json<T>>) -> T {
 fn end_columns(state: &State) -> (Option<&CancelledBy>, Option<(Uuid, String)>) {
     match state {
         State::Cancelled { cancellation, .. } => {
-            let operator = match &cancellation.by {
-                CancelledBy::Operator { operator, note } => Some((operator.uuid(), note.clone())),
-                CancelledBy::RiderChangedMind
-                | CancelledBy::RiderWaitedTooLong
-                | CancelledBy::PaymentDeclined
-                | CancelledBy::RiderBusy
-                | CancelledBy::NotCalled
-                | CancelledBy::NoShow => None,
-            };
+            let operator = cancellation
+                .by
+                .operator_and_note()
+                .map(|(operator, note)| (operator.uuid(), note));
             (Some(&cancellation.by), operator)
         }
         State::Completed { completion, .. } => {

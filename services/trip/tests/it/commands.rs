@@ -56,13 +56,13 @@ pub const STATES: [&str; 6] = [
 
 /// Declares [`COMMANDS`]. It does not compile while the pattern of a command is missing.
 macro_rules! commands {
-    ($($pattern:pat, $command:expr, [$($answer:literal),+];)+) => {
+    ($($pattern:pat $(if $guard:expr)?, $command:expr, [$($answer:literal),+];)+) => {
         pub const COMMANDS: &[CommandRow] =
             &[$(CommandRow { command: $command, answers: [$($answer),+] }),+];
 
         const _: fn(&Command) = |command| {
             use Command::*;
-            match command { $($pattern => {})+ }
+            match command { $($pattern $(if $guard)? => {})+ }
         };
     };
 }
@@ -143,6 +143,16 @@ commands! {
         ["PaymentUnconfirmed", "TripCancelled", "TripCancelled",      "TripCancelled", "TripCancelled",     "TRIP_STARTED"];
     PayInCar { .. }, |_| pay_in_car(PaymentMethod::Cash),
         ["PAYMENT_METHOD_FIXED", "PAYMENT_METHOD_FIXED", "PAYMENT_METHOD_FIXED", "PAYMENT_METHOD_FIXED", "PAYMENT_METHOD_FIXED", "PAYMENT_METHOD_FIXED"];
+    Edit(edit) if edit.quote.is_none(), |it| Command::Edit(Box::new(new_note(it.version))),
+        ["TripEdited",       "TripEdited",      "TripEdited",         "TripEdited",    "TripEdited",        "TRIP_STARTED"];
+    Edit(edit) if edit.waits_for_call.is_none(), |it| Command::Edit(Box::new(far_pickup(it.trip))),
+        ["TripEdited",       "TripEdited",      "TripEdited",         "TripEdited",    "TripEdited",        "TRIP_STARTED"];
+    Edit(_), |it| Command::Edit(Box::new(postponed(it.trip))),
+        ["TripEdited",       "TripEdited",      "TripEdited",         "TripEdited",    "TripEdited",        "TRIP_STARTED"];
+    Replace { .. }, |_| Command::Replace { operator: operator(), replacement: Uuid::from_u128(7).into() },
+        ["TripCancelled",    "TripCancelled",   "TripCancelled",      "TripCancelled", "TripCancelled",     "TRIP_STARTED"];
+    NoteOverdue, |_| Command::NoteOverdue,
+        ["NOT_STALLED",      "NOT_STALLED",     "NOT_STALLED",        "NOT_STALLED",   "NOT_STALLED",       "TRIP_STARTED"];
     WithEvidence { .. }, |it| with_finding(cancel(it.rider), Finding::DidNotApproach),
         ["TripCancelled",    "TripCancelled",   "TripCancelled",      "TripCancelled", "TripCancelled",     "TRIP_STARTED"];
 }

@@ -393,6 +393,8 @@ fn operations_of_the_sweeper(events: &[TripEvent]) -> Vec<Operation> {
             | Event::PickupReminded(_)
             | Event::HandedOver(_)
             | Event::Moved(_)
+            | Event::Edited(_)
+            | Event::Overdue(_)
             | Event::DestinationChanged(_)
             | Event::DriverKept(_)
             | Event::PaymentUnconfirmed(_)

@@ -1,6 +1,7 @@
 //! Trips, people, rules and a store for tests.
 
 mod database;
+mod edits;
 
 use chrono::TimeDelta;
 use hexcab_trip::domain::{
@@ -16,7 +17,7 @@ use hexcab_types::{
 };
 use uuid::Uuid;
 
-pub use self::database::*;
+pub use self::{database::*, edits::*};
 
 pub fn start() -> Timestamp {
     "2026-06-05T18:00:00Z".parse().unwrap()

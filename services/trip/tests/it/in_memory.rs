@@ -67,7 +67,8 @@ impl InMemoryStore {
         due.iter()
             .filter(|(_, id)| {
                 is_due(&self.trips[id])
-                    .is_some_and(|due| self.execute_deadline(*id, due.command, now))
+                    .and_then(|_| hexcab_trip::domain::due_command(&self.trips[id], now))
+                    .is_some_and(|command| self.execute_deadline(*id, command, now))
             })
             .count()
     }

@@ -187,7 +187,7 @@ impl TripBatch {
         const INTENTS: &str = concat!(intents!(), " WHERE trip BETWEEN $1 AND $2");
         const TRIPS: &str = "SELECT id, rider, state, driver, currency, payment_method, fare_minor, coalesce(metered_tax_minor, tax_minor) AS tax_minor,
                  waiting_fee_minor, charge_minor, driver_due_minor, extras_minor, rounding_minor,
-                 state = 'SCHEDULED' AND EXISTS (SELECT FROM trip_events e WHERE e.trip = t.id AND e.kind = 'TripMoved') AS was_moved,
+                 state = 'SCHEDULED' AND EXISTS (SELECT FROM trip_events e WHERE e.trip = t.id AND e.kind IN ('TripMoved', 'TripEdited', 'TripOverdue')) AS was_moved,
                  ended_at IS NULL AND EXISTS (SELECT FROM trip_events e WHERE e.trip = t.id AND e.kind = 'PaymentUnconfirmed') AS was_unconfirmed
                  FROM trips t WHERE id BETWEEN $1 AND $2";
         let next: Option<Uuid> = sqlx::query_scalar(NEXT)

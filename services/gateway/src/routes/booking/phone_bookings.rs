@@ -82,7 +82,7 @@ pub fn routes() -> Vec<Route> {
                 "CustomerService/AuthorizeOrder",
                 "CreditService/ReserveCredit",
                 "TripService/GetTrip",
-                "TripService/ForceEndTrip",
+                "BookingService/ReplaceTrip",
             ])
             .fails(&[trip_payment::CARDS_NOT_TAKEN, (StatusCode::CONFLICT, DEBTS_OPEN), NO_IDENTITY, on_account::DESTINATION_REQUIRED, replace::NOT_EDITABLE]),
     ]
@@ -211,7 +211,7 @@ pub struct PhoneOrder {
     waits_for_call: bool,
     /// The id of this caller's trip that the order corrects. That trip is cancelled without a fee
     /// and without a message to the rider. It stays as it is if the order is rejected. Only the
-    /// host fleet can send this.
+    /// host fleet can send this. To keep the trip, use `POST /v1/operator/trips/{id}/edit`.
     #[serde(default)]
     #[schemars(with = "Option<Uuid>")]
     replaces: Option<TripId>,
@@ -232,8 +232,7 @@ pub async fn book(
     details: ActionDetails,
     Quoted(body, quote): Quoted<PhoneOrder>,
 ) -> Result<Created<OperatorTripView>, Problem> {
-    let id = key.id()?;
-    let request_id = id.to_string();
+    let request_id = key.id()?.to_string();
     let quote = &quote;
     let replaced = match body.replaces {
         None => None,
@@ -243,7 +242,7 @@ pub async fn book(
                 "is only for operators of the host fleet",
             ));
         }
-        Some(id) => Some(replace::editable(&gateway, id).await?),
+        Some(id) => Some(gateway.peers.get_trip(id).await?),
     };
     if replaced
         .as_ref()
@@ -253,6 +252,12 @@ pub async fn book(
             "replaces",
             "is a trip of another caller; cancel it and book a new one",
         ));
+    }
+    if let Some(old) = &replaced
+        && let Some(trip) = replace::earlier_result(&gateway, old, quote).await?
+    {
+        details.set_object(&trip.name);
+        return Ok(Created(OperatorTripView::with_phone(&trip)));
     }
     let caller = PhoneRider {
         phone: caller_phone(&gateway, &body.phone, Some(quote.claims().city.as_str()))?,
@@ -296,11 +301,11 @@ pub async fn book(
         waits_for_call: body.waits_for_call,
         ..order
     };
-    let trip = create_trip(&gateway, request, account.as_ref()).await?;
+    let trip = match &replaced {
+        Some(old) => replace::replace(&gateway, old, request, quote, account.as_ref()).await?,
+        None => create_trip(&gateway, request, account.as_ref()).await?,
+    };
     details.set_object(&trip.name);
-    if let Some(old) = &replaced {
-        replace::finish(&gateway, old, &trip, operator, id).await?;
-    }
     Ok(Created(OperatorTripView::with_phone(&trip)))
 }
 

@@ -115,6 +115,7 @@ pub struct AlertView {
     /// around it drive. DETOUR: the ride is much longer than the route to its destination.
     /// NOT_REACHED: an SMS has not reached the rider. FAKED_POSITION: a driver's phone has marked a
     /// position as faked. FEE_WAIVED, DISTANCE_ESTIMATED, ENDED_FAR: see the trip's `evidence`.
+    /// BOOKING_OVERDUE: the pickup time has passed during an outage, and no car is sent.
     /// PAYMENT_UNCONFIRMED: the rider of a booked ride has not confirmed its payment for their
     /// bank.
     #[schemars(with = "EnumName<AlertKind>")]

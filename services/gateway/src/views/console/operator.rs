@@ -3,7 +3,7 @@
 use hexcab_proto::{
     convert::EnumText as _,
     dispatch::v1::{ConsideredDriver, DecisionMade, GetCityStatusResponse},
-    trip::v1::{State, TripEvent, trip_event::Event},
+    trip::v1::{State, TripEdited, TripEvent, TripOverdue, trip_event::Event},
 };
 use hexcab_types::Timestamp;
 use schemars::JsonSchema;
@@ -33,7 +33,7 @@ pub struct EventView {
     #[schemars(example = 1)]
     pub epoch: Option<i32>,
     /// The operator who chose the driver of an offer or a pre-booking, withdrew it, took the trip
-    /// from its driver, moved or started it, changed its destination, or told a caller which car
+    /// from its driver, moved, edited or started it, changed its destination, or told a caller which car
     /// comes.
     #[schemars(with = "Option<Uuid>")]
     pub operator: Option<String>,
@@ -59,6 +59,7 @@ impl From<&TripEvent> for EventView {
             Some(Event::Promised(promised)) => (promised.operator.as_str(), promised.note.as_str()),
             Some(Event::PromiseEnded(ended)) => (ended.operator.as_str(), ended.note.as_str()),
             Some(Event::Moved(moved)) => (moved.operator.as_str(), ""),
+            Some(Event::Edited(edited)) => (edited.operator.as_str(), ""),
             Some(Event::Started(started)) => (started.operator.as_str(), started.note.as_str()),
             Some(Event::DriverKept(kept)) => (kept.operator.as_str(), ""),
             Some(Event::PaymentMethodChanged(changed)) => (changed.operator.as_str(), ""),
@@ -97,6 +98,8 @@ fn parts(event: Option<&Event>) -> (&'static str, Option<&str>, Option<i32>) {
         Some(Event::PickupReminded(e)) => ("PickupReminded", Some(&e.driver), None),
         Some(Event::HandedOver(_)) => ("TripHandedOver", None, None),
         Some(Event::Moved(e)) => ("TripMoved", Some(&e.driver), None),
+        Some(Event::Edited(e)) => ("TripEdited", Some(&e.former_driver), None),
+        Some(Event::Overdue(e)) => ("TripOverdue", Some(&e.former_driver), None),
         Some(Event::OfferMade(e)) => ("OfferMade", Some(&e.driver), Some(e.epoch)),
         Some(Event::OfferAccepted(e)) => ("OfferAccepted", Some(&e.driver), Some(e.epoch)),
         Some(Event::OfferDeclined(e)) => ("OfferDeclined", Some(&e.driver), Some(e.epoch)),
@@ -121,6 +124,14 @@ fn parts(event: Option<&Event>) -> (&'static str, Option<&str>, Option<i32>) {
 pub fn named_driver(event: &TripEvent) -> Option<&str> {
     if let Some(Event::Moved(moved)) = &event.event {
         return non_empty(moved.offered_driver.as_str());
+    }
+    if let Some(
+        Event::Edited(TripEdited { former_state, .. })
+        | Event::Overdue(TripOverdue { former_state, .. }),
+    ) = event.event
+        && former_state == State::Scheduled as i32
+    {
+        return None;
     }
     if let Some(
         Event::Promised(_)

@@ -1,72 +1,98 @@
-//! Edits a booking by replacing its trip. Price, payer, credit limit and dispatch are then decided
-//! as for any order, and no service needs a second set of rules for a changed one.
-//!
-//! Invariant: the new trip is created first, so a refused edit leaves the booking as it was.
+//! Books a trip instead of another one. The trip service does both in one transaction.
 
-use hexcab_proto::{
-    replacement,
-    trip::v1::{ForceEndTripRequest, State, Trip},
-};
-use hexcab_types::{OperatorId, RequestId, TripId};
+use hexcab_proto::trip::v1::{CreateTripRequest, ReplaceTripRequest, State, Trip};
+use hexcab_types::TripId;
 use http::StatusCode;
 
-use crate::{api::problem::Problem, call, callers::request_ids, gateway::Gateway};
+use crate::{
+    api::problem::Problem,
+    call,
+    callers::quote_token::VerifiedQuote,
+    gateway::Gateway,
+    peers::required_trip,
+    views::instant,
+    workflows::on_account::{
+        AccountOrder,
+        correction::check_correction,
+        credit::{self, Reservation},
+        ordered_ride::OrderedRide,
+    },
+};
 
 pub const NOT_EDITABLE: (StatusCode, &str) = (StatusCode::CONFLICT, "NOT_EDITABLE");
 
-/// The trip, if its ride has not begun. One that was replaced passes, too, because this request may
-/// have done that before its response was lost.
+/// The trip that has already replaced this one with this quote, if the request is a retry.
 ///
 /// # Errors
-/// 409 NOT_EDITABLE, or the error of the trip service.
-pub async fn editable(gateway: &Gateway, id: TripId) -> Result<Trip, Problem> {
-    let trip = gateway.peers.get_trip(id).await?;
-    let is_editable = match trip.state() {
-        State::Scheduled | State::Requested | State::Offered | State::EnRoute | State::Arrived => {
-            true
+/// 409 NOT_EDITABLE if the ride has begun or ended otherwise, or the error of the trip service.
+pub async fn earlier_result(
+    gateway: &Gateway,
+    old: &Trip,
+    quote: &VerifiedQuote,
+) -> Result<Option<Trip>, Problem> {
+    if let Some(cancellation) = &old.cancellation
+        && let Ok(id) = TripId::from_name(&cancellation.replaced_by)
+    {
+        let new = gateway.peers.get_trip(id).await?;
+        if new.quote == quote.claims().quote.name() {
+            return Ok(Some(new));
         }
-        State::Cancelled => replacement::was_replaced(&trip),
-        State::Unspecified | State::InProgress | State::Completed | State::Expired => false,
-    };
-    if is_editable {
-        Ok(trip)
-    } else {
-        Err(not_editable())
+        return Err(Problem {
+            detail: format!("somebody has replaced this booking meanwhile; edit the trip {id}"),
+            ..not_editable()
+        });
+    }
+    match old.state() {
+        State::Scheduled | State::Requested | State::Offered | State::EnRoute | State::Arrived => {
+            Ok(None)
+        }
+        State::Unspecified
+        | State::InProgress
+        | State::Completed
+        | State::Cancelled
+        | State::Expired => Err(not_editable()),
     }
 }
 
-/// Cancels the old trip without a fee. If it has ended meanwhile, the new one is cancelled instead.
-///
 /// # Errors
-/// 409 NOT_EDITABLE, or the error of the trip service, after which the request can be retried.
-pub async fn finish(
+/// 409 NOT_EDITABLE, or the error of a service. A refusal leaves the old trip as it is.
+pub async fn replace(
     gateway: &Gateway,
     old: &Trip,
-    new: &Trip,
-    operator: OperatorId,
-    key: RequestId,
-) -> Result<(), Problem> {
-    let end = async |trip: &Trip, part: &str, note: String| {
-        let request = ForceEndTripRequest {
-            name: trip.name.clone(),
-            request_id: request_ids::part(key, part).to_string(),
-            operator: operator.name(),
-            note,
-        };
-        call!(gateway.peers.trip, force_end_trip(request)).await
+    mut new: CreateTripRequest,
+    quote: &VerifiedQuote,
+    account: Option<&AccountOrder>,
+) -> Result<Trip, Problem> {
+    let mut reservation = Reservation::default();
+    if let Some(order) = account {
+        let pickup_at = instant(new.pickup_time)
+            .or(quote.claims().pickup_at)
+            .unwrap_or_else(|| gateway.clock.now());
+        let ride = OrderedRide::new(quote, pickup_at, new.passenger.is_some());
+        let (billing, reserved) =
+            check_correction(gateway, order, &new.request_id, old, ride).await?;
+        new.billing = Some(billing);
+        reservation = reserved;
+    }
+    let request = ReplaceTripRequest {
+        name: old.name.clone(),
+        request_id: new.request_id.clone(),
+        replacement: Some(new),
     };
-    match end(old, "replaced", replacement::note(&new.name)).await {
-        Ok(_) => Ok(()),
-        Err(problem) if problem.comes_back() => Err(problem),
-        Err(_) => {
-            end(
-                new,
-                "undone",
-                "The edited booking had already ended".to_owned(),
-            )
-            .await?;
-            Err(not_editable())
-        }
+    let replaced = call!(gateway.peers.bookings, replace_trip(request)).await;
+    // Without an answer the trip may exist, so its price stays reserved.
+    if replaced.as_ref().is_err_and(credit::has_no_trip) {
+        reservation.release(&gateway.peers).await;
+    }
+    let trip = required_trip(replaced.map_err(too_late_as_not_editable)?.trip)?;
+    super::observe(gateway, &trip);
+    Ok(trip)
+}
+
+pub(super) fn too_late_as_not_editable(problem: Problem) -> Problem {
+    match problem.reason.as_str() {
+        "TRIP_STARTED" | "TRIP_COMPLETED" | "TRIP_CANCELLED" | "TRIP_EXPIRED" => not_editable(),
+        _ => problem,
     }
 }
 

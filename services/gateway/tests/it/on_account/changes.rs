@@ -328,13 +328,20 @@ fn only_the_module_that_checks_orders_sends_them_to_the_trip_service() {
         "move_trip",
         "change_destination",
         "call_trip",
+        "edit_trips",
+        "replace_trip",
     ];
     let src = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
     let mut callers = BTreeSet::new();
     find_callers(&src, &methods, &mut callers);
     assert_eq!(
         Vec::from_iter(callers),
-        ["workflows/order.rs", "workflows/order/change.rs"],
+        [
+            "workflows/order.rs",
+            "workflows/order/change.rs",
+            "workflows/order/edit.rs",
+            "workflows/order/replace.rs"
+        ],
         "use `create_trip`, `book_trips` or `change_trip` of `workflows::order`, which check the customer's limits"
     );
 }

@@ -58,10 +58,15 @@ pub fn for_rider(notice: &Notice, facts: &RideFacts, language: &Language) -> Str
     text::one_line(&format!("{beginning} {message}"))
 }
 
-/// What the other side wrote, with a ready sentence in the reader's language. It is empty in other
-/// messages.
+/// What the other side wrote, with a ready sentence in the reader's language, or what an edit has
+/// changed. It is empty in other messages.
 pub fn line<'a>(notice: &'a Notice, language: &'a Language) -> &'a str {
-    let sentence = language.find(&format!("sentence.{}", notice.reason));
+    let table = if notice.kind == Kind::RideEdited {
+        "edited"
+    } else {
+        "sentence"
+    };
+    let sentence = language.find(&format!("{table}.{}", notice.reason));
     sentence.unwrap_or(&notice.text)
 }
 

@@ -4,9 +4,10 @@
 use hexcab_proto::{
     convert::to_timestamp,
     trip::v1::{
-        Cancellation, CancelledBy, DestinationChanged, Exclusion, Offer, OfferMade, PickupReminded,
-        PromiseEndReason, PromiseEnded, ReleaseReason, Trip, TripCancelled, TripEvent,
-        TripExchanged, TripMoved, TripPromised, TripReleased, trip_event::Event,
+        Cancellation, CancelledBy, DestinationChanged, EditedPart, Exclusion, Offer, OfferMade,
+        PickupReminded, PromiseEndReason, PromiseEnded, ReleaseReason, State, Trip, TripCancelled,
+        TripEdited, TripEvent, TripExchanged, TripMoved, TripOverdue, TripPromised, TripReleased,
+        trip_event::Event,
     },
 };
 use hexcab_types::Timestamp;
@@ -246,6 +247,35 @@ pub fn samples() -> Vec<(TripEvent, Vec<(String, &'static str)>)> {
         trip(true),
         vec![],
     ));
+    let new_pickup = TripEdited {
+        parts: vec![EditedPart::Pickup.into()],
+        ..TripEdited::default()
+    };
+    all.push((
+        Event::Edited(new_pickup.clone()),
+        trip(true),
+        vec![to(&driver, "RIDE_EDITED"), to(&rider, "RIDE_EDITED")],
+    ));
+    all.push((Event::Edited(TripEdited::default()), trip(true), vec![]));
+    for (state, kind) in [
+        (State::Scheduled, "PROMISE_ENDED"),
+        (State::Offered, "OFFER_WITHDRAWN"),
+        (State::Arrived, "TRIP_TAKEN"),
+    ] {
+        let of_series = TripEdited {
+            former_state: state.into(),
+            former_driver: driver.clone(),
+            is_further_trip: true,
+            ..new_pickup.clone()
+        };
+        let overdue = TripOverdue {
+            former_state: state.into(),
+            former_driver: driver.clone(),
+        };
+        for event in [Event::Edited(of_series), Event::Overdue(overdue)] {
+            all.push((event, trip(false), vec![to(&driver, kind)]));
+        }
+    }
     let moved_during_offer = TripMoved {
         offered_driver: driver.clone(),
         ..TripMoved::default()

@@ -166,6 +166,25 @@ pub fn required_steps(
     }
 }
 
+/// The steps of a trip whose payment method an operator has changed, if its intent must begin
+/// again. That is possible because only an intent by card has moved money before the end.
+pub(crate) fn steps_of_other_method(
+    intent: &Intent,
+    notice: &TripNotice,
+) -> Result<Option<SettlementSteps>, SettlementError> {
+    let is_chosen_in_car = matches!(notice.progress, TripProgress::Ended(_))
+        && intent.method.is_in_car()
+        && notice.method.is_in_car();
+    if [Method::Card, notice.method].contains(&intent.method)
+        || intent.ending.is_some()
+        || is_chosen_in_car
+    {
+        return Ok(None);
+    }
+    check(notice.fare, intent.amount.currency)?;
+    Ok(Some(required_steps(None, notice)?).filter(|steps| steps.open.is_some()))
+}
+
 impl TripNotice {
     /// Lets the hold of a trip by card cover a waiting fee of up to `reserve_minor`. Many accounts
     /// at a processor cannot increase a hold, and a second payment costs a second fee.

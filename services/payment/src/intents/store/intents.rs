@@ -338,8 +338,36 @@ pub async fn insert(
     Ok(())
 }
 
-/// Stores how the trip ended, and the intent's method, which can change only at this moment. The
-/// name of the state follows the method.
+/// Stores the payment method that an operator has chosen, so the rider is not at their phone.
+pub(super) async fn save_method(
+    conn: &mut PgConnection,
+    intent: &Intent,
+    chosen: Option<CardId>,
+) -> Result<(), StoreError> {
+    named!(
+        query,
+        "UPDATE intents i
+         SET method = $method, state = $state, amount_minor = $amount_minor, updated_at = $updated_at, trip_event = $trip_event,
+             rider_absent = true,
+             card = (SELECT id FROM cards
+                     WHERE rider = i.rider AND $method = 'CARD' AND (is_default OR (id = $chosen_card AND removed_at IS NULL))
+                     ORDER BY id IS NOT DISTINCT FROM $chosen_card DESC LIMIT 1)
+         WHERE id = $id",
+        id = intent.id.uuid(),
+        method = intent.method.as_str(),
+        state = state_name(intent),
+        amount_minor = intent.amount.minor,
+        updated_at = intent.updated_at,
+        chosen_card = chosen.map(CardId::uuid),
+        trip_event = intent.trip_event.map(EventId::uuid),
+    )
+    .execute(conn)
+    .await?;
+    Ok(())
+}
+
+/// Stores how the trip ended, and how it was paid in the car. The name of the state follows the
+/// method.
 pub async fn save_ending(
     conn: &mut PgConnection,
     intent: &Intent,

@@ -25,7 +25,7 @@ use crate::{
         events::TripUpdate,
         journal,
     },
-    on_account::hooks::{AccountRide, write_account_ride},
+    on_account::hooks::{AccountRide, remove_account_ride, write_account_ride},
     payouts::hooks::compensation_transfers,
 };
 
@@ -60,9 +60,9 @@ impl IntentStore {
                     if !new.remove(&event.id.uuid()) {
                         continue;
                     }
+                    let trace = current_trace.as_deref().or(event.traceparent.as_deref());
                     match update {
                         TripUpdate::Payment(notice, commissions, account_ride) => {
-                            let trace = current_trace.as_deref().or(event.traceparent.as_deref());
                             let notice =
                                 &notice.with_waiting_reserve(self.db.rules.waiting_reserve_minor);
                             let before = known.remove(&notice.trip);
@@ -75,6 +75,24 @@ impl IntentStore {
                             // A later event of the same trip in this batch must see this change.
                             known.extend(after.map(|intent| (notice.trip, intent)));
                             begun.extend(steps);
+                        }
+                        TripUpdate::Edited(edited) => {
+                            let notice = &edited.notice;
+                            match &edited.account_ride {
+                                Some(ride) => write_account_ride(&mut tx, ride, None).await?,
+                                None => {
+                                    remove_account_ride(&mut tx, notice.trip, edited.version)
+                                        .await?
+                                }
+                            }
+                            if !edited.is_scheduled {
+                                let before = known.remove(&notice.trip);
+                                let (after, steps) = self
+                                    .apply_notice(&mut tx, before, notice, &[], trace, now)
+                                    .await?;
+                                known.extend(after.map(|intent| (notice.trip, intent)));
+                                begun.extend(steps);
+                            }
                         }
                         TripUpdate::Booked(ride) => {
                             write_account_ride(&mut tx, ride, None).await?;
@@ -106,6 +124,11 @@ impl IntentStore {
         now: Timestamp,
     ) -> Result<(Option<Intent>, Vec<HoldStep>), StoreError> {
         let mut required = settlement::required_steps(known.as_ref(), notice)?;
+        if let Some(intent) = &known
+            && let Some(steps) = settlement::steps_of_other_method(intent, notice)?
+        {
+            required = steps;
+        }
         if !self.db.rules.incremental_authorization {
             // What exceeds the hold is charged as the remainder when the trip ends.
             required
@@ -114,8 +137,8 @@ impl IntentStore {
         }
         warn_about_second_ending(known.as_ref(), notice);
         let mut intent = match (known, required.open) {
-            (Some(intent), _) => intent,
-            (None, Some(amount)) => open(conn, notice, amount, now).await?,
+            (known, Some(amount)) => open(conn, known.as_ref(), notice, amount, now).await?,
+            (Some(intent), None) => intent,
             (None, None) => return Ok((None, Vec::new())),
         };
         if let Some(ending) = required.ending {
@@ -178,6 +201,7 @@ async fn known_intents(
 ) -> Result<HashMap<TripId, Intent>, StoreError> {
     let trips = updates.iter().filter_map(|(_, update)| match update {
         TripUpdate::Payment(notice, ..) => Some(notice.trip),
+        TripUpdate::Edited(edited) => Some(edited.notice.trip),
         TripUpdate::Booked(_) | TripUpdate::Exchanged(_) => None,
     });
     let known = intents::by_trips(conn, trips).await?;
@@ -214,14 +238,16 @@ fn warn_about_second_ending(known: Option<&Intent>, notice: &TripNotice) {
     }
 }
 
+/// Creates the intent, or lets the known one begin again with another method.
 async fn open(
     conn: &mut PgConnection,
+    known: Option<&Intent>,
     notice: &TripNotice,
     amount: Money,
     now: Timestamp,
 ) -> Result<Intent, StoreError> {
     let intent = Intent {
-        id: IntentId::from(Uuid::now_v7()),
+        id: known.map_or_else(|| IntentId::from(Uuid::now_v7()), |known| known.id),
         trip: notice.trip,
         rider: notice.rider,
         method: notice.method,
@@ -235,10 +261,14 @@ async fn open(
         ending: None,
         version: 0,
         trip_event: Some(notice.event),
-        created_at: now,
+        created_at: known.map_or(now, |known| known.created_at),
         updated_at: now,
     };
-    intents::insert(conn, &intent, notice.card, notice.is_rider_absent).await?;
+    if known.is_some() {
+        intents::save_method(conn, &intent, notice.card).await?;
+    } else {
+        intents::insert(conn, &intent, notice.card, notice.is_rider_absent).await?;
+    }
     if intent.method == Method::Card {
         submit(conn, &journal::hold(&intent, now)).await?;
     }

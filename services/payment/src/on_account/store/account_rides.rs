@@ -23,6 +23,16 @@ pub async fn save(
     ride: &AccountRide,
     ending: Option<&Ending>,
 ) -> Result<(), StoreError> {
+    // With another payer the ride counts against other limits, from now on.
+    sqlx::query(
+        "DELETE FROM account_rides WHERE trip = $1 AND version < $2 AND ended_at IS NULL AND (customer, voucher) IS DISTINCT FROM ($3, $4)",
+    )
+    .bind(ride.trip.uuid())
+    .bind(ride.version)
+    .bind(ride.customer.uuid())
+    .bind(ride.voucher.map(VoucherId::uuid))
+    .execute(&mut *conn)
+    .await?;
     let charge = ending.map(|ending| ending.charge);
     let driven = ending.filter(|ending| ending.is_driven());
     let has_no_ride = ending.is_some() && driven.is_none();
@@ -75,6 +85,20 @@ pub async fn save(
     .await?;
     sqlx::query("UPDATE credit_reservations SET has_trip = true WHERE quote = $1 AND NOT has_trip")
         .bind(ride.quote.uuid())
+        .execute(conn)
+        .await?;
+    Ok(())
+}
+
+/// Forgets a ride that is not on account at this version of its trip.
+pub(crate) async fn remove(
+    conn: &mut PgConnection,
+    trip: TripId,
+    version: i64,
+) -> Result<(), StoreError> {
+    sqlx::query("DELETE FROM account_rides WHERE trip = $1 AND version < $2 AND ended_at IS NULL")
+        .bind(trip.uuid())
+        .bind(version)
         .execute(conn)
         .await?;
     Ok(())

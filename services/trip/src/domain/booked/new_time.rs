@@ -53,10 +53,7 @@ pub fn move_to(
     let is_planned = [order.booked_by, new.operator].iter().any(Option::is_some);
     let is_planned = is_planned || order.series.is_some();
     schedule::activates_at(Some(pickup_time), is_planned, rules, now)?;
-    let held_since = held_since(trip);
-    if held_since.is_some_and(|since| pickup_time - since > HOLD_MAX) {
-        return Err(Refusal::ScheduleTooFar);
-    }
+    check_hold_lasts(trip, pickup_time)?;
     let activates_at = if order.waits_for_call {
         pickup_time + CALL_WINDOW
     } else {
@@ -69,35 +66,32 @@ pub fn move_to(
         None
     };
     let order = Order {
-        quote: quote.quote,
-        fare: quote.price,
-        driver_pay: quote.driver_pay,
-        tax: quote.tax,
-        tax_rate: quote.tax_rate,
-        cancellation_fee: quote.cancellation_fee,
-        taxed_fees: quote.taxed_fees,
-        duration_s: quote.duration_s,
-        distance_m: quote.distance_m,
         pickup_time: Some(pickup_time),
         activates_at: Some(activates_at),
-        waiting_free_s: quote.waiting_free_s,
-        waiting: quote.waiting,
-        meter: quote.meter,
-        ..order.clone()
+        ..order.clone().priced_by(quote)
     };
     Ok(Event::Moved(Box::new(Moved {
         from: trip.order.pickup_time,
         operator: new.operator,
         offered_driver,
-        held_since,
+        held_since: held_since(trip),
         request_expires_at: schedule::search_deadline(&order, rules, activates_at.max(now)),
         booking: booking.moved(&order, now),
         order,
     })))
 }
 
+pub fn check_hold_lasts(trip: &Trip, pickup_time: Timestamp) -> Result<(), Refusal> {
+    if trip.order.payment_method == PaymentMethod::Card
+        && held_since(trip).is_some_and(|since| pickup_time - since > HOLD_MAX)
+    {
+        return Err(Refusal::ScheduleTooFar);
+    }
+    Ok(())
+}
+
 /// When payment placed the hold of a trip by card, which it does when the first search begins.
-fn held_since(trip: &Trip) -> Option<Timestamp> {
+pub fn held_since(trip: &Trip) -> Option<Timestamp> {
     let order = &trip.order;
     let is_held =
         order.payment_method == PaymentMethod::Card && !matches!(trip.state, State::Scheduled(_));

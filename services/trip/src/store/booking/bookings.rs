@@ -155,7 +155,7 @@ impl TripStore {
         self.finish_all(id, key, result.await).await
     }
 
-    fn check_time(&self, trip: &Trip, others: &[Trip]) -> Result<(), Refusal> {
+    pub(super) fn check_time(&self, trip: &Trip, others: &[Trip]) -> Result<(), Refusal> {
         let rules = self.rules_of(trip)?;
         let mut others = others.iter();
         others.try_for_each(|other| booking::check_time(trip, other, &rules))
@@ -163,7 +163,10 @@ impl TripStore {
 }
 
 /// The trips that the driver has, has an offer for, or has promised.
-async fn rides_of(conn: &mut PgConnection, driver: DriverId) -> Result<Vec<Trip>, ExecuteError> {
+pub(super) async fn rides_of(
+    conn: &mut PgConnection,
+    driver: DriverId,
+) -> Result<Vec<Trip>, ExecuteError> {
     let rows: Vec<TripRow> = sqlx::query_as(concat!(
         "SELECT ",
         columns!(),

@@ -70,7 +70,7 @@ impl TripStore {
                         greatest(extract(epoch FROM t.arrived_at - waits.since), 0) AS wait_s,
                         ", is_unserved!(), " AS is_unserved
                  FROM trips t, LATERAL (SELECT greatest(t.pickup_time, t.created_at) AS since) waits
-                 WHERE t.city = $city AND t.ended_at >= $first AND t.ended_at < $last
+                 WHERE t.city = $city AND t.ended_at >= $first AND t.ended_at < $last AND t.replaced_by IS NULL
                    AND ($fleet::text IS NULL OR (t.driver IS NULL AND t.fleet = $fleet)
                         OR EXISTS (SELECT FROM trip_fleets f WHERE f.trip = t.id AND f.fleet = $fleet AND f.drives))
              ) ended

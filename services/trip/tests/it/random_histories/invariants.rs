@@ -54,6 +54,15 @@ impl EventChecker {
                 let offered = self.open.take().map(|number| self.offers[&number].0);
                 assert_eq!(moved.offered_driver, offered, "I5");
             }
+            Event::Edited(edited) if edited.former_driver().is_none() => {
+                assert_eq!(after.driver(), self.accepted.map(|(driver, _)| driver));
+            }
+            Event::Edited(_) | Event::Overdue { .. } => {
+                assert_eq!(after.driver(), None);
+                self.promised = false;
+                self.open = None;
+                self.accepted = None;
+            }
             Event::Called { .. } => {
                 assert_eq!(after.order.pickup_time, Some(at));
                 self.promised = false;

@@ -4,27 +4,25 @@
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { ApiError, post, type Schemas } from '../../../shared/src/gateway/api';
-import type { Place as Point } from '../../../shared/src/gateway/cities';
-import { money } from '../../../shared/src/locale/format';
-import { lineName } from '../../../shared/src/trip/line-names';
 import { persistently } from '../../../shared/src/gateway/persistent';
-import { useServedCity, type ServedCity } from '../city/served';
+import { useServedCity } from '../city/served';
 import type { LiveCity } from '../live/feed';
-import { t, words } from '../locale/language';
+import { t } from '../locale/language';
 import { problemText } from '../locale/problems';
 import { AccountFields, useAccount } from './account';
-import { offerToSameDriver, type Edited } from './edit';
+import { NoteField, PaymentField, ProductField } from './fields';
 import { Folds } from './folds';
 import { useNearest } from './free-cars';
+import { useMapChoice } from './map-choice';
 import { NeedsField } from './needs';
 import { OpenTrips } from './open-trips';
 import { PhoneField } from './phone';
 import { PlaceField } from './place-field';
-import { NO_DESTINATION, placeAt, usualPlaces, type Caller, type Place } from './places';
+import { NO_DESTINATION, usualPlaces, type Caller, type Place } from './places';
 import { bookingText, Price, usePrice } from './price';
 import { destinationOf, emptyRide, missingIn, orderFields, quoteFields, type Ride } from './ride';
 import { bookSeries, Prices, seriesText, usePrices, type BookedSeries } from './several';
-import { Way, type End } from './way';
+import { Way } from './way';
 import { timeFields, WhenFields, type When } from './when';
 
 /** What the form has when it opens. Another cab of a call has the pickup and the time of the one before. */
@@ -36,8 +34,6 @@ export interface Start {
   isAnother?: boolean;
   /** The id of the customer who pays. */
   customer?: string | undefined;
-  /** The booking that the form corrects. */
-  edited?: Edited;
 }
 
 export interface Booking {
@@ -56,7 +52,6 @@ interface Props {
 
 export function BookingForm({ city: live, start, booked, bookedSeries }: Props) {
   const { city } = live;
-  const { edited } = start;
   const served = useServedCity(city.id);
   const phone = useRef<HTMLInputElement>(null);
   const nameField = useRef<HTMLInputElement>(null);
@@ -66,7 +61,7 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
   const button = useRef<HTMLButtonElement>(null);
   const [caller, setCaller] = useState<Caller>();
   const [name, setName] = useState('');
-  const [ride, setRide] = useState<Ride>(edited?.ride ?? { ...emptyRide(city.products[0]?.id ?? ''), pickup: start.pickup, dropoff: start.dropoff });
+  const [ride, setRide] = useState<Ride>({ ...emptyRide(city.products[0]?.id ?? ''), pickup: start.pickup, dropoff: start.dropoff });
   const [when, setWhen] = useState<When>(start.when ?? { kind: 'now' });
   const [problem, setProblem] = useState<string>();
   const [isBusy, setBusy] = useState(false);
@@ -78,35 +73,24 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
   const wanted = route && account.isKnown ? { ...route, ...account.quoteFields } : undefined;
   const time = timeFields(when, city.time_zone);
   const plan = when.kind === 'several' ? when.plan : undefined;
-  const price = usePrice(live, caller && wanted && time && { phone: caller.phone, ...wanted, ...time });
+  const price = usePrice(live, caller && wanted && time && { phone: caller.phone, ...wanted, ...time }, (body) => post('/v1/operator/quotes', body));
   const prices = usePrices(live, caller && wanted && plan && { phone: caller.phone, ride: wanted, plan });
   const pricing = plan ? prices : price;
   const nearest = useNearest(city.id, ride, when.kind === 'now');
-  /** The end of the ride that a click on the map sets: the one whose field had the focus last. */
-  const [end, setEnd] = useState<End>(start.pickup ? 'dropoff' : 'pickup');
-  const clicksRef = useRef(0);
-  const chooseOnMap = async (at: Point) => {
-    const click = ++clicksRef.current;
-    const place = await placeAt(city, at);
-    if (click !== clicksRef.current) return;
-    change({ [end]: place });
-    // With both ends known, the next click corrects this one.
-    if (end === 'pickup' && !ride.dropoff) setEnd('dropoff');
-  };
+  const { end, setEnd, chooseOnMap } = useMapChoice(city, ride, change);
   useEffect(() => {
     phone.current?.focus();
     // Leaving the field finds the caller.
-    if (start.phone) (start.edited ? button : start.isAnother ? passengerField : start.pickup ? to : from).current?.focus();
+    if (start.phone) (start.isAnother ? passengerField : start.pickup ? to : from).current?.focus();
   }, [start]);
 
   const book = async (person: Caller, form: FormData) => {
     const who = { phone: person.phone, ...(name.trim() && { name: name.trim() }) };
     const order = { ...orderFields(ride, form), ...account.orderFields(form) };
     if (plan) return bookedSeries(await bookSeries(prices.priced!, { ...who, order, plan }), order.passenger?.name ?? who.name ?? who.phone);
-    const body = { ...who, ...order, ...time, quote_token: price.quote!.token, waits_for_call: when.kind === 'later' && when.waitsForCall, ...(edited && { replaces: edited.trip.id }) };
+    const body = { ...who, ...order, ...time, quote_token: price.quote!.token, waits_for_call: when.kind === 'later' && when.waitsForCall };
     // An order without an answer is sent again at once. Later it would have a new price, and count as a second ride.
     const trip = await persistently(() => post('/v1/operator/trips', body));
-    if (edited) await offerToSameDriver(edited.trip, trip);
     return booked({ trip, name: who.name ?? who.phone, another: { phone: who.phone, pickup: ride.pickup, when, isAnother: true, customer: account.form?.id ?? '' } });
   };
   const submit = (event: SubmitEvent) => {
@@ -135,7 +119,6 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
             input={phone}
             caller={caller}
             known={start.phone}
-            isFixed={!!edited}
             found={(person) => {
               setCaller(person);
               if (person) setName(person.name ?? '');
@@ -162,7 +145,7 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
           </label>
         </div>
         {/* During one call, its rides are above the form. */}
-        {caller && !start.isAnother && !edited && <OpenTrips city={live} caller={caller} />}
+        {caller && !start.isAnother && <OpenTrips city={live} caller={caller} />}
         <PlaceField
           label={t('Pickup', 'Abholort')}
           city={city}
@@ -200,58 +183,22 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
           passengerField={passengerField}
           next={() => (!ride.pickup ? from : !ride.dropoff ? to : button).current?.focus()}
         />
-        <WhenFields city={live} when={when} change={setWhen} isSingle={!!edited} />
+        <WhenFields city={live} when={when} change={setWhen} />
         <div class="pair">
-          {city.products.length > 1 && (
-            <label>
-              {t('Vehicle type', 'Fahrzeugart')}
-              <select value={ride.product} onChange={(event) => change({ product: event.currentTarget.value })}>
-                {city.products.map((one) => (
-                  <option key={one.id} value={one.id}>
-                    {lineName(served?.price_lines, one.name)}
-                  </option>
-                ))}
-              </select>
-            </label>
-          )}
-          {!account.choice && <PaymentField served={served} caller={caller} before={edited?.trip} />}
+          <ProductField city={city} served={served} product={ride.product} change={(product) => change({ product })} />
+          {!account.choice && <PaymentField served={served} caller={caller} />}
         </div>
-        <AccountFields account={account} caller={caller} before={edited?.billing} />
+        <AccountFields account={account} caller={caller} />
         <NeedsField needs={served?.needs ?? []} wanted={ride.needs} change={(needs) => change({ needs })} />
-        <label>
-          {t('Note for the driver', 'Notiz für den Fahrer')}
-          <input name="note" defaultValue={edited?.trip.note_to_driver ?? ''} maxLength={200} autocomplete="off" placeholder={t('Needs help with the stairs', 'Braucht Hilfe auf der Treppe')} />
-        </label>
+        <NoteField />
         {plan ? <Prices prices={prices} zone={city.time_zone} /> : <Price price={price} />}
-        {edited?.trip.dropoff && <p class="hint">{t(`Price before this change: ${money(edited.trip.fare)}`, `Preis vor dieser Änderung: ${money(edited.trip.fare)}`)}</p>}
         {nearest && <p class="nearest">{nearest.driver ? t(`Nearest available car: ${nearest.minutes} min`, `Nächster freier Wagen: ${nearest.minutes} min`) : t('No suitable car is available right now.', 'Im Moment ist kein passender Wagen frei.')}</p>}
         {problem && <p role="alert">{problem}</p>}
         <button class="main" ref={button} disabled={isBusy} aria-describedby="price">
-          {edited ? t('Save changes', 'Änderungen speichern') : prices.priced ? seriesText(prices.priced) : bookingText(price.quote)}
+          {prices.priced ? seriesText(prices.priced) : bookingText(price.quote)}
         </button>
       </form>
       <Way city={live} pickup={ride.pickup} dropoff={dropoff} stops={ride.stops} nearest={nearest} end={end} choose={(at) => void chooseOnMap(at)} />
     </div>
-  );
-}
-
-/** Until the city is loaded there is no option, and the gateway chooses the first way to pay in the car. */
-function PaymentField({ served, caller, before }: { served: ServedCity | undefined; caller: Caller | undefined; before: Booking['trip'] | undefined }) {
-  const card = before?.payment_method === 'CARD' ? (before.card ?? caller?.cards.find((one) => one.is_default)?.id) : undefined;
-  const chosen = (value: string) => value === (card ?? before?.payment_method) && { defaultSelected: true };
-  return (
-    <label>
-      {t('Payment', 'Zahlung')}
-      <select name="payment">
-        {served?.cash && <option value="CASH">{words('CASH')}</option>}
-        {served?.terminal && <option value="TERMINAL" {...chosen('TERMINAL')}>{words('TERMINAL')}</option>}
-        {served &&
-          caller?.cards.map((one) => (
-            <option key={one.id} value={one.id} {...chosen(one.id)}>
-              {one.brand} …{one.last4}
-            </option>
-          ))}
-      </select>
-    </label>
   );
 }

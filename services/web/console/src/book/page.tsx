@@ -1,15 +1,12 @@
 /** Books rides for somebody who calls: the form, and above it what was booked last. */
 import { useSignalEffect } from '@preact/signals';
 import { useState } from 'preact/hooks';
-import { open, query } from '../../../shared/src/page/address';
+import { query } from '../../../shared/src/page/address';
 import type { LiveCity } from '../live/feed';
 import { bookingWish, takeWish } from '../search/wish';
 import { t } from '../locale/language';
-import { Waiting } from '../parts/layout';
-import { useLoaded } from '../parts/data/load';
-import { say } from '../parts/notice';
 import { Booked } from './booked';
-import { startOfEdit } from './edit';
+import { EditBooking } from './edit/page';
 import { BookingForm, type Booking, type Start } from './form';
 import { coordinatesIn, placeFrom } from './places';
 import { SeriesResult, type BookedSeries } from './several';
@@ -25,28 +22,6 @@ function wishedStart(): Start {
 export function BookPage({ city }: { city: LiveCity }) {
   const edited = query.value.get('edit');
   return edited ? <EditBooking key={edited} city={city} id={edited} /> : <NewBookings city={city} />;
-}
-
-function saved({ trip }: Booking): void {
-  open(`/console/trips/${trip.id}`);
-  say(t('Booking updated.', 'Die Bestellung ist geändert.'));
-}
-
-function EditBooking({ city, id }: { city: LiveCity; id: string }) {
-  const { value: start, problem, reload } = useLoaded(id, (signal) => startOfEdit(city.city, id, signal));
-  const trip = start?.edited?.trip;
-  return (
-    <main class="page">
-      <div class="page-head">
-        <a class="back" href={`/console/trips/${id}`}>
-          {t('View trip', 'Zur Fahrt')}
-        </a>
-        <h1>{t('Edit the booking', 'Bestellung ändern')}</h1>
-      </div>
-      {(trip?.driver || trip?.promise) && <p class="hint">{t('The driver has to accept the changed booking again.', 'Der Fahrer muss die geänderte Bestellung noch einmal annehmen.')}</p>}
-      {start ? <BookingForm city={city} start={start} booked={saved} bookedSeries={() => undefined} /> : <Waiting problem={problem} reload={reload} lines={8} />}
-    </main>
-  );
 }
 
 function NewBookings({ city }: { city: LiveCity }) {

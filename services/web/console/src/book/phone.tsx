@@ -12,13 +12,11 @@ interface Props {
   caller: Caller | undefined;
   /** The number, if the form was opened for a rider. */
   known: string;
-  /** An edited booking keeps its caller. */
-  isFixed: boolean;
   /** Called with the caller, or with nothing when the number changes. */
   found: (caller: Caller | undefined) => void;
 }
 
-export function PhoneField({ city, input, caller, known, isFixed, found }: Props) {
+export function PhoneField({ city, input, caller, known, found }: Props) {
   const [problem, setProblem] = useState<string>();
   const [isBusy, setBusy] = useState(false);
   const find = async () => {
@@ -47,7 +45,6 @@ export function PhoneField({ city, input, caller, known, isFixed, found }: Props
           autocomplete="off"
           placeholder={t('With or without country code', 'Mit oder ohne Landesvorwahl')}
           required
-          readOnly={isFixed}
           aria-describedby="caller-is"
           onInput={() => caller && found(undefined)}
           onBlur={() => void find()}

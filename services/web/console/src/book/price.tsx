@@ -1,20 +1,19 @@
 /** The price of one ride for a caller. */
 import { useEffect } from 'preact/hooks';
-import { post, type Schemas } from '../../../shared/src/gateway/api';
+import type { Schemas } from '../../../shared/src/gateway/api';
 import { distance, money, roughly } from '../../../shared/src/locale/format';
 import type { LiveCity } from '../live/feed';
 import { useLoaded } from '../parts/data/load';
 import { decimal, t } from '../locale/language';
 import { problemText } from '../locale/problems';
-import type { QuoteFields } from './ride';
 
 /** A price is requested again this long before it expires, so that it still counts when the operator presses the button. */
 const RENEW_MS = 15_000;
 
 /** The price of the ride, as soon as everything that it depends on is known. */
-export function usePrice(live: LiveCity, wanted: (QuoteFields & { phone: string; pickup_at?: string }) | undefined) {
+export function usePrice<Wanted extends object>(live: LiveCity, wanted: Wanted | undefined, ask: (wanted: Wanted) => Promise<Schemas['QuoteView']>) {
   const key = wanted && JSON.stringify(wanted);
-  const loaded = useLoaded(key, async () => ({ key, quote: await post('/v1/operator/quotes', wanted!) }));
+  const loaded = useLoaded(key, async () => ({ key, quote: await ask(wanted!) }));
   const isCurrent = loaded.value?.key === key;
   const quote = isCurrent ? loaded.value?.quote : undefined;
   const renew = loaded.reload;

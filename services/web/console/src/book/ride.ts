@@ -35,6 +35,10 @@ const point = ({ lat, lon }: Place) => ({ lat, lon });
 /** What keeps the ride from having a price. */
 export function missingIn(ride: Ride, caller: Caller | undefined): string | undefined {
   if (!caller) return t('Type the phone number, and press Enter.', 'Geben Sie die Telefonnummer ein, und drücken Sie die Eingabetaste.');
+  return missingPlace(ride);
+}
+
+export function missingPlace(ride: Ride): string | undefined {
   if (!ride.pickup) return t('Choose the pickup from the list or on the map.', 'Wählen Sie den Abholort aus der Liste oder auf der Karte.');
   if (!ride.dropoff) return t('Choose the destination from the list or on the map.', 'Wählen Sie das Ziel aus der Liste oder auf der Karte.');
   if (ride.stops.some((stop) => !stop.place)) return t('Choose a place for each stop.', 'Wählen Sie für jeden Zwischenhalt einen Ort.');
@@ -44,10 +48,13 @@ export function missingIn(ride: Ride, caller: Caller | undefined): string | unde
 
 /** What the price depends on, apart from the time. It is undefined while something is missing. */
 export function quoteFields(city: string, ride: Ride, caller: Caller | undefined) {
-  if (missingIn(ride, caller)) return undefined;
+  return missingIn(ride, caller) ? undefined : { city, ...routeFields(ride) };
+}
+
+/** For a ride without a missing place. */
+export function routeFields(ride: Ride) {
   const dropoff = destinationOf(ride);
   return {
-    city,
     pickup: point(ride.pickup!),
     ...(dropoff && { dropoff: point(dropoff) }),
     ...(ride.stops.length > 0 && { stops: ride.stops.map(({ place, waitMin }) => ({ lat: place!.lat, lon: place!.lon, wait_s: Math.round(Number(waitMin) * 60) })) }),

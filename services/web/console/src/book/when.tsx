@@ -17,7 +17,8 @@ export function timeFields(when: When, zone: string): { pickup_at?: string } | u
   return isComplete ? { pickup_at: new Date(instantOf(when.at, zone)).toISOString() } : undefined;
 }
 
-export function WhenFields({ city: live, when, change, isSingle }: { city: LiveCity; when: When; change: (when: When) => void; isSingle: boolean }) {
+/** `booked` is the time of an edited booking, which may stay although it has passed. */
+export function WhenFields({ city: live, when, change, booked }: { city: LiveCity; when: When; change: (when: When) => void; booked?: When }) {
   const { name, time_zone: zone } = live.city;
   const now = localText(live.now(), zone);
   const choice = (kind: When['kind'], text: string, first: () => When) => (
@@ -31,10 +32,10 @@ export function WhenFields({ city: live, when, change, isSingle }: { city: LiveC
         <legend>{t('When', 'Wann')}</legend>
         {choice('now', t('Now', 'Jetzt'), () => ({ kind: 'now' }))}
         {choice('later', t('Later', 'Später'), () => ({ kind: 'later', at: localText(live.now() + AHEAD_MS, zone), waitsForCall: false }))}
-        {!isSingle && choice('several', t('Repeat booking', 'Dauerauftrag'), () => ({ kind: 'several', plan: firstPlan(live.now(), zone) }))}
+        {!booked && choice('several', t('Repeat booking', 'Dauerauftrag'), () => ({ kind: 'several', plan: firstPlan(live.now(), zone) }))}
         {when.kind === 'later' && (
           <>
-            <input type="datetime-local" name="at" aria-label={t(`Pickup time in ${name}`, `Abholzeit in ${name}`)} value={when.at} onInput={(event) => change({ ...when, at: event.currentTarget.value })} min={now} required />
+            <input type="datetime-local" name="at" aria-label={t(`Pickup time in ${name}`, `Abholzeit in ${name}`)} value={when.at} onInput={(event) => change({ ...when, at: event.currentTarget.value })} min={booked?.kind === 'later' && booked.at === when.at ? undefined : now} required />
             <label class="choice">
               <input type="checkbox" checked={when.waitsForCall} onChange={() => change({ ...when, waitsForCall: !when.waitsForCall })} /> {t('Will-call', 'Auf Abruf')}
             </label>

@@ -19,7 +19,7 @@ import './bookings.css';
 type Trip = Schemas['OperatorTripView'];
 
 /** The events that change this list. */
-const CHANGES = new Set(['TripScheduled', 'TripActivated', 'TripCancelled', 'TripPromised', 'PromiseConfirmed', 'PromiseEnded', 'TripMoved']);
+const CHANGES = new Set(['TripScheduled', 'TripActivated', 'TripCancelled', 'TripPromised', 'PromiseConfirmed', 'PromiseEnded', 'TripMoved', 'TripEdited', 'TripOverdue']);
 /** A trip without a driver is marked when its pickup is nearer than this. */
 const SOON_MS = 3 * 3_600_000;
 

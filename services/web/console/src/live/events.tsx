@@ -17,6 +17,8 @@ export const EVENTS: Record<string, [text: string, kind: 'good' | 'bad' | 'new' 
   TripPromised: [t('Driver accepted the pre-booking', 'Fahrer hat eine Vorbestellung zugesagt'), 'good'],
   PromiseConfirmed: [t('Driver confirmed the pre-booking', 'Fahrer hat eine Vorbestellung bestätigt'), 'good'],
   PromiseEnded: [t('Pre-booking unassigned', 'Vorbestellung ohne Fahrer'), 'bad'],
+  TripEdited: [t('Booking edited', 'Bestellung geändert'), 'plain'],
+  TripOverdue: [t('Pre-booking overdue', 'Vorbestellung überfällig'), 'bad'],
   TripMoved: [t('Pre-booking rescheduled', 'Vorbestellung verschoben'), 'plain'],
   PickupReminded: [t('Pre-booking reminder', 'Erinnerung an eine Vorbestellung'), 'plain'],
   TripHandedOver: [t('Another fleet took over', 'Andere Flotte hat übernommen'), 'new'],

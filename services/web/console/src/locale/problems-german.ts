@@ -96,7 +96,7 @@ export const PROBLEMS: Record<string, string> = {
   TRIP_CANCELLED: 'Die Fahrt ist schon storniert.',
   TRIP_EXPIRED: 'Für diese Fahrt wurde kein Fahrer gefunden. Bestellen Sie sie neu.',
   TRIP_STARTED: 'Die Fahrt hat schon begonnen. Sie können sie beenden oder stornieren.',
-  PAYMENT_METHOD_FIXED: 'Nur eine Vorbestellung, deren Kartenzahlung nicht rechtzeitig bestätigt wurde, kann im Wagen bezahlt werden.',
+  PAYMENT_METHOD_FIXED: 'Auf der Karte ist schon ein Betrag reserviert. Für eine andere Zahlung muss die Fahrt neu bestellt werden.',
   TRIP_TAKEN: 'Ein Fahrer hat die Fahrt schon angenommen.',
   TRIP_SCHEDULED: 'Die Fahrt ist vorbestellt, und die Suche hat noch nicht begonnen. Bis dahin kann ein Fahrer sie zusagen.',
   OFFER_PENDING: 'Die Fahrt ist gerade einem anderen Fahrer angeboten. Warten Sie auf seine Antwort.',

@@ -57,6 +57,8 @@ export class Shift {
   readonly ended = signal<Trip | undefined>(undefined);
   /** The trip whose destination the rider or an operator has changed, until the driver has seen it. */
   readonly redirected = signal<string | undefined>(undefined);
+  /** The office's last change of a trip, until the driver has seen it. */
+  readonly edited = signal<Message | undefined>(undefined);
   /** What the driver earns with their last trip. */
   readonly pay = signal<{ trip: string; amount: Schemas['MoneyView'] | null } | undefined>(undefined);
   /** Why the driver cannot be online. */
@@ -210,6 +212,10 @@ export class Shift {
     this.redirected.value = undefined;
   }
 
+  closeEdited(): void {
+    this.edited.value = undefined;
+  }
+
   private opened(): void {
     this.commands.repeat();
     // The newest position is the first, so that nobody takes an old one for it.
@@ -308,6 +314,7 @@ export class Shift {
     remember('seq', message.seq);
     if (message.kind === 'RIDE_COMPLETED' && message.trip) this.pay.value = { trip: message.trip, amount: message.amount };
     if (message.kind === 'DESTINATION_CHANGED') this.redirected.value = message.trip ?? undefined;
+    if (message.kind === 'RIDE_EDITED') this.edited.value = message;
     noteMessage(message);
     if (isFromOperator(message)) this.keepMessages([...this.messages.value, message]);
     // Nobody sees a hidden page. Without this answer, the phone shows a notification.

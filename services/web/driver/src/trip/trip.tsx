@@ -10,6 +10,7 @@ import { texts } from '../../../shared/src/locale/texts';
 import { inCash } from './bill';
 import { Complete } from './complete';
 import { Confirm } from '../parts/confirm';
+import { EditNotice } from './edit-notice';
 import { directions } from './navigation';
 import { isNear } from './near';
 import { Needs } from './needs';
@@ -106,6 +107,7 @@ export function TripPanel({ shift, trip }: { shift: Shift; trip: Trip }) {
           </button>
         </div>
       )}
+      <EditNotice shift={shift} trip={trip.id} />
       <PlaceName city={city} at={target.at} chosen={target.chosen} />
       <MeetingPoint city={city} end={isRiding ? 'dropoff' : 'pickup'} place={target.at} stop={kerb} />
       {!isRiding && trip.passenger_name && (

@@ -26,6 +26,7 @@ export const notificationTexts: Record<Language, Texts> = {
     PICKUP_REMINDER: ['A scheduled ride is coming up', 'Open the app for details. Drivers confirm it there.'],
     RIDE_PROMISED: ['Driver assigned to a scheduled ride', 'Open the app for details.'],
     PROMISE_ENDED: ['A scheduled ride is being reassigned', 'Open the app for details.'],
+    RIDE_EDITED: ['The office has changed your ride', 'Open the app for details.'],
     RIDE_MOVED: ['A ride has been rescheduled', 'Open the app for details. Drivers confirm it there.'],
   },
   de: {
@@ -50,6 +51,7 @@ export const notificationTexts: Record<Language, Texts> = {
     PICKUP_REMINDER: ['Eine Vorbestellung steht bevor', 'Einzelheiten stehen in der App. Fahrer bestätigen sie dort.'],
     RIDE_PROMISED: ['Eine Vorbestellung hat ihren Fahrer', 'Einzelheiten stehen in der App.'],
     PROMISE_ENDED: ['Eine Vorbestellung bekommt einen anderen Fahrer', 'Einzelheiten stehen in der App.'],
+    RIDE_EDITED: ['Die Zentrale hat Ihre Fahrt geändert', 'Einzelheiten stehen in der App.'],
     RIDE_MOVED: ['Eine Vorbestellung wurde verschoben', 'Einzelheiten stehen in der App. Fahrer bestätigen sie dort.'],
   },
 };

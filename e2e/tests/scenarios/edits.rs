@@ -1,0 +1,108 @@
+//! The office corrects bookings, and payment follows.
+
+use std::sync::Arc;
+
+use hexcab_e2e::{City, Driver, eventually};
+use hexcab_proto::payment::v1::IntentState;
+use serde_json::{Value, json};
+
+use crate::{
+    DROPOFF, PICKUP,
+    customers::{Office, id},
+    sign_in::Phone,
+    start_code, wait_for_payment,
+};
+
+async fn add_hotel(office: &Office<'_>) -> String {
+    let hotel = json!({
+        "city": "sf", "title": format!("Hotel {}", hexcab_e2e::new_key()),
+        "address": {"street": "1 Main St", "post_code": "94105", "town": "San Francisco", "country": "US"},
+    });
+    id(&office.post("customers", hotel).await).to_owned()
+}
+
+async fn book(office: &Office<'_>, mut order: Value) -> Value {
+    let ride = json!({
+        "city": "sf", "pickup": PICKUP.json(), "dropoff": DROPOFF.json(),
+        "phone": order["phone"], "billing": order["billing"], "pickup_at": order["pickup_at"],
+    });
+    order["quote_token"] = office.post("quotes", ride).await["token"].take();
+    office.post("trips", order).await
+}
+
+/// Saves the changes, with a quote for `ride` if there is one.
+async fn edit(office: &Office<'_>, trip: &str, ride: Option<Value>, mut changes: Value) -> Value {
+    if let Some(ride) = ride {
+        let mut quote = office.post(&format!("trips/{trip}/edit/quote"), ride).await;
+        changes["quote_token"] = quote["token"].take();
+    }
+    changes["version"] = office.get(&format!("trips/{trip}")).await["trip"]["version"].take();
+    office.post(&format!("trips/{trip}/edit"), changes).await
+}
+
+pub async fn keep_the_trip_and_its_driver_and_change_who_pays(city: Arc<City>) {
+    let office = Office::new(&city).await;
+    let billing = json!({"billing": {"customer": add_hotel(&office).await}});
+    let driver = Driver::new(&city, PICKUP).await;
+    let booked = book(
+        &office,
+        json!({"phone": Phone::new("rider").number, "payment_method": "cash"}),
+    )
+    .await;
+    let trip = id(&booked);
+    let offer = driver.wait_for_offer(trip).await;
+    driver.accept(trip, &offer).await.ok();
+
+    let noted = edit(&office, trip, None, json!({"note": "ring twice"})).await;
+    assert_eq!(noted["fare"], booked["fare"]);
+    let billed = edit(&office, trip, Some(billing.clone()), billing).await;
+    assert_eq!(billed["state"], "EN_ROUTE");
+    assert_eq!(billed["note_to_driver"], "ring twice");
+
+    let path = format!("/v1/operator/trips/{trip}/edit");
+    let outdated = json!({"version": noted["version"], "note": "back door"});
+    let refused = city.api.post(&office.token, &path, &outdated).await;
+    assert_eq!(refused.body["reason"], "TRIP_CHANGED");
+
+    driver
+        .drive(trip, &start_code(&booked), PICKUP, DROPOFF)
+        .await;
+    wait_for_payment(&city, trip, IntentState::Billed).await;
+    driver.go_offline(&city).await;
+}
+
+pub async fn use_a_voucher_once_and_give_it_back(city: Arc<City>) {
+    let office = Office::new(&city).await;
+    let vouchers = format!("customers/{}/vouchers", add_hotel(&office).await);
+    let voucher = office
+        .post(&vouchers, json!({"title": "Gala", "max_uses": 1}))
+        .await;
+    let mut order = json!({
+        "phone": Phone::new("rider").number, "billing": {"voucher": voucher["code"]},
+        "pickup_at": city.now().await + chrono::TimeDelta::days(2),
+    });
+    order["replaces"] = book(&office, order.clone()).await["id"].take();
+    let replacement = book(&office, order).await;
+    let trip = id(&replacement);
+
+    let reversed = json!({"pickup": DROPOFF.json(), "dropoff": PICKUP.json()});
+    let edited = edit(&office, trip, Some(reversed), json!({})).await;
+    assert_eq!(edited["billing"], replacement["billing"]);
+    assert_eq!(edited["pickup_at"], replacement["pickup_at"]);
+    let has_uses = async |uses: i32| {
+        (office.get(&vouchers).await["vouchers"][0]["uses"] == uses).then_some(())
+    };
+    eventually("the voucher has one use", || has_uses(1)).await;
+
+    edit(
+        &office,
+        trip,
+        Some(json!({"billing": null})),
+        json!({"payment_method": "cash"}),
+    )
+    .await;
+    eventually("the voucher is unused", || has_uses(0)).await;
+    office
+        .post(&format!("trips/{trip}/end"), json!({"note": "not needed"}))
+        .await;
+}
