@@ -244,6 +244,13 @@ const CHECKS: &[SqlCheck] = &[
               FROM due FULL JOIN posted USING (id, account) WHERE coalesce(minor, 0) <> coalesce(posted, 0)",
     },
     SqlCheck {
+        name: "invoices paid",
+        rule: "no more is taken back than was paid for an invoice",
+        count_sql: "SELECT count(*) FROM invoice_payments",
+        violations_sql: "SELECT invoice::text AS id, format('its payments sum to %s; record the opposite amount as a payment', sum(amount_minor)) AS detail
+              FROM invoice_payments GROUP BY invoice HAVING sum(amount_minor) < 0",
+    },
+    SqlCheck {
         name: "customers owe",
         rule: "a customer's account in the ledger equals their open invoices and the charges that are on no invoice yet",
         count_sql: "SELECT count(DISTINCT customer) FROM account_rides",

@@ -191,6 +191,9 @@ pub(crate) fn bookings(file: &[u8]) -> Result<Vec<bank::Booking>, ReadError> {
     Ok(bookings)
 }
 
+/// The end of a [`bank::Booking::source`] whose keys contain the payers' end-to-end ids.
+pub const WITH_PAYER_IDS: &str = " with end-to-end ids";
+
 /// ISO 20022 demands UTF-8, but some banks write ISO 8859-1.
 fn decoded(file: &[u8]) -> Cow<'_, str> {
     match str::from_utf8(file) {
@@ -225,6 +228,9 @@ struct Booking<'a> {
     direction: Direction,
     is_reversal: bool,
     reference: Option<&'a str>,
+    /// Whether only end-to-end ids tell its payments from others that look the same. An entry
+    /// without a date does not use them: only the key from its texts finds a row of 0.1.4.
+    has_only_payer_ids: bool,
 }
 
 impl<'a> Booking<'a> {
@@ -238,7 +244,12 @@ impl<'a> Booking<'a> {
             element,
             &["BookgDt/Dt", "BookgDt/DtTm", "ValDt/Dt", "ValDt/DtTm"],
         );
+        let transactions = element.all("NtryDtls/TxDtls");
+        let has = |path| transactions.iter().any(|it| reference(it, path).is_some());
+        let has_bank_reference =
+            reference(element, "AcctSvcrRef").is_some() || has("Refs/AcctSvcrRef");
         Ok(Self {
+            has_only_payer_ids: day.is_some() && !has_bank_reference && has("Refs/EndToEndId"),
             element,
             account,
             booked_on: day.or(file_created_on).ok_or("BookgDt")?,
@@ -257,6 +268,7 @@ impl<'a> Booking<'a> {
         // A bank can leave the reference out during the day, and the key then comes from the texts.
         let source = match any_reference {
             Some(_) => message.to_owned(),
+            None if self.has_only_payer_ids => format!("{message}{WITH_PAYER_IDS}"),
             None => format!("{message} without references"),
         };
         let Some(amounts) = self.batch_amounts(&transactions) else {
@@ -334,8 +346,14 @@ impl<'a> Booking<'a> {
             .chain([bank_text.as_str()])
             .chain(note.iter().copied());
         // The bank's own texts differ between a notification and the statement of that day.
-        let distinction =
-            bank_reference.map_or_else(|| format!("{counterparty}\n{payer_text}"), limited);
+        let distinction = match bank_reference {
+            Some(reference) => limited(reference),
+            None if self.has_only_payer_ids => format!(
+                "{counterparty}\n{payer_text}\n{}",
+                texts(&["Refs/EndToEndId"])
+            ),
+            None => format!("{counterparty}\n{payer_text}"),
+        };
         // The date of the file changes with each download.
         let day = if self.has_own_date {
             self.booked_on.to_string()

@@ -178,6 +178,10 @@ async fn violations_in_invoices_are_found() {
         ),
         ("ledger references", "DELETE FROM invoice_payments"),
         (
+            "invoices paid",
+            "UPDATE invoice_payments SET amount_minor = -1",
+        ),
+        (
             "customers owe",
             "UPDATE invoice_balances SET open_minor = 0",
         ),

@@ -9,7 +9,7 @@
 use std::collections::HashSet;
 
 use chrono::NaiveDate;
-use hexcab_invoice::camt::Entry;
+use hexcab_invoice::camt::{Entry, WITH_PAYER_IDS};
 use hexcab_types::id::BankEntryId;
 
 /// Two texts are alike if this share of one is in the other. Exports cut texts and add their own.
@@ -78,13 +78,25 @@ pub fn reported_again(
             .filter(|it| {
                 it.account == entry.account || it.account.is_empty() || entry.account.is_empty()
             })
-            .filter(|it| !it.sources.is_empty() || !source.starts_with("camt"))
+            .filter(|it| may_have_another_key(source, &texts, it))
             .filter(|it| !it.keys.iter().any(|key| file_keys.contains(key.as_str())))
             .filter_map(|it| Some((it, fit(&texts, source, it)?)))
             .max_by_key(|(_, fit)| *fit)
             .map(|(it, _)| it)
     };
     by_key.or_else(by_text).map(|it| it.id)
+}
+
+/// Two reports that make their keys in the same way are of one movement only if the keys are equal.
+fn may_have_another_key(source: &str, texts: &Texts, stored: &StoredMovement) -> bool {
+    if !source.ends_with(WITH_PAYER_IDS) {
+        return !stored.sources.is_empty() || !source.starts_with("camt");
+    }
+    stored.texts == *texts
+        || stored
+            .sources
+            .iter()
+            .any(|it| !it.ends_with(WITH_PAYER_IDS))
 }
 
 /// How well the texts of a report fit a stored movement. `None` if it is another one.
@@ -110,25 +122,25 @@ impl Texts {
         self.payer.is_empty() && self.remittance.is_empty()
     }
 
+    fn repeats(&self, other: &Self) -> bool {
+        let repeated = squeezed(&other.remittance);
+        !repeated.is_empty() && squeezed(&self.remittance).contains(&repeated)
+    }
+
     fn may_be_batch(&self) -> bool {
         let text = squeezed(&self.remittance);
         self.is_empty() || BATCH_WORDS.iter().any(|word| text.contains(word))
     }
 }
 
-/// The other half of a reversed transfer, of those with the same amount, the nearest in time first.
-/// If it could be that of several payers, an operator decides.
+/// The other half of a reversed transfer, of those with the same amount: the only one that shares
+/// an invoice or the whole text. Otherwise an operator decides.
 pub fn counterpart(texts: &Texts, candidates: &[Counterpart]) -> Option<BankEntryId> {
-    if let Some(named) = candidates.iter().find(|it| it.shares_invoice) {
-        return Some(named.id);
-    }
-    let mut alike = candidates
+    let mut fitting = candidates
         .iter()
-        .filter(|it| likeness(&it.texts, texts).is_some_and(|likeness| likeness >= ALIKE_PERCENT));
-    let nearest = alike.next()?;
-    alike
-        .all(|it| it.texts == nearest.texts)
-        .then_some(nearest.id)
+        .filter(|it| it.shares_invoice || it.texts.repeats(texts) || texts.repeats(&it.texts));
+    let first = fitting.next()?;
+    fitting.next().is_none().then_some(first.id)
 }
 
 /// The share of one text's letters that are in words of the other, in percent. `None` if one of
@@ -204,10 +216,10 @@ mod tests {
             counterpart(&reversal, &[hotel.clone(), transfer(2, "Clinic", false)]),
             None
         );
-        let clinic = transfer(2, "Clinic", true);
+        // One of two equal payments has paid the invoice, and the bank may take back the other.
         assert_eq!(
-            counterpart(&reversal, &[hotel, clinic.clone()]),
-            Some(clinic.id)
+            counterpart(&reversal, &[hotel, transfer(2, "Hotel", true)]),
+            None
         );
     }
 }

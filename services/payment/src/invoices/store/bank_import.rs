@@ -186,7 +186,8 @@ async fn record(conn: &mut PgConnection, report: Report<'_>) -> Result<BankEntry
         return Ok(known.into());
     }
     let stored = similar(conn, report).await?;
-    let id = match movement::reported_again(entry, source, &report.import.keys, &stored) {
+    let earlier = movement::reported_again(entry, source, &report.import.keys, &stored);
+    let id = match earlier {
         Some(id) => id,
         None => add(conn, report).await?,
     };
@@ -194,8 +195,12 @@ async fn record(conn: &mut PgConnection, report: Report<'_>) -> Result<BankEntry
         .bind(source)
         .bind(&entry.key)
         .bind(id.uuid())
-        .execute(conn)
+        .execute(&mut *conn)
         .await?;
+    // This file can bring the bank's flag for a reversal that an export has reported before.
+    if !report.is_covered && (earlier.is_none() || report.takes_back()) {
+        reversals::pair(conn, id, report.import.operator, report.import.now).await?;
+    }
     Ok(id)
 }
 
@@ -268,7 +273,6 @@ async fn add(conn: &mut PgConnection, report: Report<'_>) -> Result<BankEntryId,
     if !entry.is_reversal {
         pay_named_invoices(conn, report).await?;
     }
-    reversals::pair(conn, id, import.operator, import.now).await?;
     Ok(id)
 }
 

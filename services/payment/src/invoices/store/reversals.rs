@@ -1,5 +1,8 @@
 //! Takes back a transfer that the bank has reversed, and so reopens the invoices that it paid. The
 //! two can be imported in either order.
+//!
+//! A wrong guess would send reminders to a customer who has paid, so what is not certain stays in
+//! the list for an operator.
 
 use chrono::Days;
 use hexcab_invoice::camt::mentions;
@@ -37,10 +40,7 @@ pub(super) async fn pair(
             Counterpart {
                 id: other.id,
                 texts: texts(other),
-                shares_invoice: transfer
-                    .invoice_numbers
-                    .iter()
-                    .any(|number| mentions(&reversal.remittance, number)),
+                shares_invoice: shares_invoice(transfer, reversal),
             }
         })
         .collect();
@@ -49,6 +49,9 @@ pub(super) async fn pair(
         return Ok(());
     };
     let (transfer, reversal) = in_order(&new, other);
+    if !is_certain(conn, transfer, reversal).await? {
+        return Ok(());
+    }
     reopen_invoices(conn, transfer, reversal, operator, now).await?;
     sqlx::query("UPDATE bank_entries SET closed_as = 'reversed', dismissed_by = coalesce(dismissed_by, $2) WHERE id = ANY ($1)")
         .bind([transfer.id.uuid(), reversal.id.uuid()])
@@ -56,6 +59,39 @@ pub(super) async fn pair(
         .execute(conn)
         .await?;
     Ok(())
+}
+
+fn shares_invoice(transfer: &BankEntry, reversal: &BankEntry) -> bool {
+    transfer
+        .invoice_numbers
+        .iter()
+        .any(|number| mentions(&reversal.remittance, number))
+}
+
+/// Only camt has the bank's own flag: in a CSV export, the fleet's refund has the same words. And a
+/// negative payment that an operator has entered may already be this reversal.
+async fn is_certain(
+    conn: &mut PgConnection,
+    transfer: &BankEntry,
+    reversal: &BankEntry,
+) -> Result<bool, StoreError> {
+    let is_same_payer =
+        !transfer.payer.is_empty() && transfer.payer.eq_ignore_ascii_case(&reversal.payer);
+    if !(transfer.invoice_numbers.is_empty() || is_same_payer || shares_invoice(transfer, reversal))
+    {
+        return Ok(false);
+    }
+    let is_certain = sqlx::query_scalar(
+        "SELECT EXISTS (SELECT FROM bank_reports r JOIN bank_entries e ON e.id = r.entry
+                        WHERE e.id = $2 AND e.dismissed_by IS NULL AND r.source LIKE 'camt%')
+            AND NOT EXISTS (SELECT FROM invoice_payments paid JOIN invoice_payments back USING (invoice)
+                            WHERE paid.bank_entry = $1 AND back.bank_entry IS NULL AND back.amount_minor < 0 AND NOT back.is_moved)",
+    )
+    .bind(transfer.id.uuid())
+    .bind(reversal.id.uuid())
+    .fetch_one(conn)
+    .await?;
+    Ok(is_certain)
 }
 
 const fn in_order<'a>(a: &'a BankEntry, b: &'a BankEntry) -> (&'a BankEntry, &'a BankEntry) {

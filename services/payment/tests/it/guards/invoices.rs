@@ -49,6 +49,7 @@ async fn invoices_never_change_and_what_is_open_follows_from_them() {
         (counted_note, "open_amount_agrees"),
         (payment("'amount_minor', 1"), "open_amount_agrees"),
         (sql("UPDATE invoice_balances SET open_minor = 1"), "open_amount_agrees"),
+        (payment("'amount_minor', -1000000"), "invoice_payments_not_below_zero"),
         (payment("'amount_minor', 0"), "invoice_payment_has_an_amount"),
         (payment("'method', 'cash'"), "invoice_payment_method_known"),
         (copy("bank_entries", "true", "'payer', ''"), "bank_entry_once"),

@@ -312,3 +312,54 @@ async fn waiting_money_holds_the_reminder_and_a_deducted_rest_is_written_off() {
     assert_eq!(rig.open_minor(&invoice).await, 0);
     rig.assert_ledger_agrees().await;
 }
+
+#[tokio::test]
+async fn a_reversal_that_is_not_certain_waits_for_an_operator() {
+    let rig = InvoiceRig::start().await;
+    rig.save_layout().await;
+    let invoice = rig.invoice(1).await;
+    let paying = |reference, number: &str| {
+        Movement::new(
+            reference,
+            "2008-05-19",
+            20,
+            &format!("Payment for taxi rides in February invoice {number}"),
+        )
+    };
+    let hotel = paying("hotel", &invoice.number);
+    rig.report(Format::Statement, std::slice::from_ref(&hotel))
+        .await;
+
+    let school = Movement {
+        day: "2008-05-20".to_owned(),
+        ..paying("school", "SF-INV-2008-000987")
+    };
+    rig.report(Format::Statement, &[school.reversed()]).await;
+    rig.report(Format::Csv, &[hotel.reversed()]).await;
+    assert_eq!(
+        (rig.open_minor(&invoice).await, rig.waiting_minor().await),
+        (0, -4_000)
+    );
+
+    rig.report(Format::Statement, &[hotel.reversed()]).await;
+    assert_eq!(
+        (rig.open_minor(&invoice).await, rig.waiting_minor().await),
+        (2_000, -2_000)
+    );
+}
+
+#[tokio::test]
+async fn equal_payments_with_different_end_to_end_ids_count_once_each() {
+    let rig = InvoiceRig::start().await;
+    let report = file(
+        Format::Report,
+        &[Movement::new("", "2008-05-19", 42, "Rides in May")],
+    );
+    for (id, expected) in [(1, 4_200), (2, 8_400), (1, 8_400)] {
+        let with_id = format!("<TxDtls><Refs><EndToEndId>ORDER-{id}</EndToEndId></Refs>");
+        rig.import_file(report.replace("<TxDtls>", &with_id), &new_id())
+            .await
+            .unwrap();
+        assert_eq!(rig.waiting_minor().await, expected);
+    }
+}
