@@ -184,6 +184,7 @@ fn all() -> Vec<Scenario> {
         Pickup Services Local payments::are_followed_by_tips_refunds_and_payouts,
         Pickup Services Local cards::of_riders_pay_for_their_rides,
         Pickup Services Embedded customers::get_an_invoice_and_pay_it_by_transfer,
+        Pickup Services Embedded payments::that_an_owner_enters_are_posted_once,
         Pickup Services Embedded edits::keep_the_trip_and_its_driver_and_change_who_pays,
         Pickup Services Embedded edits::use_a_voucher_once_and_give_it_back,
         // These start their own cities, so they are skipped if the tests run against an existing

@@ -298,3 +298,34 @@ fn row(table: &str, cell: &str) -> Vec<String> {
         .find(|row: &Vec<String>| row.iter().any(|one| one == cell))
         .unwrap_or_else(|| panic!("{cell}: {table}"))
 }
+
+pub async fn that_an_owner_enters_are_posted_once(city: Arc<City>) {
+    let id = hexcab_e2e::new_key();
+    for (amount, debit, credit, expected) in [
+        (
+            "12.50",
+            "terminal",
+            "bank",
+            "debits bank and credits terminal",
+        ),
+        ("12.50", "bank", "terminal", "posted 12.50 USD"),
+        ("12.50", "bank", "terminal", "posted 12.50 USD"),
+        ("13.50", "bank", "terminal", "the id of another transfer"),
+    ] {
+        let (_, output) = city
+            .hexcab(&[
+                "ledger",
+                "post",
+                "settlement",
+                amount,
+                "--debit",
+                debit,
+                "--credit",
+                credit,
+                "--id",
+                &id,
+            ])
+            .await;
+        assert!(output.contains(expected), "{output}");
+    }
+}

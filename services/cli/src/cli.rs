@@ -40,7 +40,9 @@ pub use evaluate::{
 };
 pub use events::{EventsArguments, EventsCommand};
 pub use import::{ImportArguments, bbox};
-pub use ledger::{LedgerArguments, LedgerCommand, ReconcileArguments, ReconcileCommand};
+pub use ledger::{
+    LedgerArguments, LedgerCommand, PostArguments, ReconcileArguments, ReconcileCommand,
+};
 pub use operator::{InviteArguments, OperatorArguments, OperatorCommand};
 pub use overload::OverloadArguments;
 pub use prices::PricesArguments;

@@ -179,7 +179,7 @@ pub struct ProcessorConfig {
     /// booked.
     pub confirm_within_s: u32,
     /// How often the processor's fees and its payouts to the bank are posted to the ledger, in
-    /// seconds of real time. 0 posts nothing, for those who enter them with SQL.
+    /// seconds of real time. 0 posts nothing, for those who enter them by hand.
     pub balance_interval_s: u32,
     /// Whether a waiting fee or a new destination increases the hold. Otherwise the amount above
     /// the hold is charged separately. Stripe rejects every hold if this is set and the account

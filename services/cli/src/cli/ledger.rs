@@ -42,6 +42,28 @@ pub enum LedgerCommand {
         #[arg(long, value_name = "TIME")]
         to: Option<String>,
     },
+    /// Post a transfer that hexcab cannot know, such as the payout of the terminals' provider
+    Post(PostArguments),
+}
+
+/// Arguments of `hexcab ledger post`.
+#[derive(Debug, Args)]
+#[non_exhaustive]
+pub struct PostArguments {
+    /// debt_payment, commission_payment, settlement, processor_fee, write_off, payout_return or
+    /// adjustment
+    pub code: String,
+    /// The amount in the city's currency, such as 1250.00
+    pub amount: String,
+    /// The account that is debited, such as bank
+    #[arg(long, value_name = "ACCOUNT")]
+    pub debit: String,
+    /// The account that is credited, such as terminal or riders/UUID
+    #[arg(long, value_name = "ACCOUNT")]
+    pub credit: String,
+    /// The id of the transfer. A retry with the same id posts nothing [default: a new one]
+    #[arg(long, value_name = "UUID")]
+    pub id: Option<uuid::Uuid>,
 }
 
 /// Arguments of `hexcab reconcile`.

@@ -14,15 +14,18 @@ use hexcab_proto::payment::v1::{
     GetIntentRequest, GetIntentResponse, GetPayoutAccountRequest, GetPayoutAccountResponse,
     GetPayoutBatchRequest, GetPayoutBatchResponse, GetPayoutFileRequest, GetPayoutFileResponse,
     GetTrialBalanceRequest, GetTrialBalanceResponse, ListIntentsRequest, ListIntentsResponse,
-    ListPayoutBatchesRequest, ListPayoutBatchesResponse, RecordDriverPaymentRequest,
-    RecordDriverPaymentResponse, RefundTripRequest, RefundTripResponse, SetPayoutAccountRequest,
-    SetPayoutAccountResponse, TipTripRequest, TipTripResponse,
+    ListPayoutBatchesRequest, ListPayoutBatchesResponse, PostTransferRequest, PostTransferResponse,
+    RecordDriverPaymentRequest, RecordDriverPaymentResponse, RefundTripRequest, RefundTripResponse,
+    SetPayoutAccountRequest, SetPayoutAccountResponse, TipTripRequest, TipTripResponse,
     payment_service_server::PaymentService,
 };
 use tonic::{Request, Response, Status};
 
 use crate::{
-    books::{grpc::trial_balance::get_trial_balance, store::BookStore},
+    books::{
+        grpc::{manual_transfer::post_transfer, trial_balance::get_trial_balance},
+        store::BookStore,
+    },
     database::Database,
     intents::{
         grpc::{get_intent, list_intents, refund_trip, tip_trip},
@@ -157,6 +160,13 @@ impl PaymentService for Payments {
         request: Request<RecordDriverPaymentRequest>,
     ) -> Result<Response<RecordDriverPaymentResponse>, Status> {
         record_driver_payment(&self.payouts(), request).await
+    }
+
+    async fn post_transfer(
+        &self,
+        request: Request<PostTransferRequest>,
+    ) -> Result<Response<PostTransferResponse>, Status> {
+        post_transfer(&self.books(), request).await
     }
 
     async fn get_trial_balance(

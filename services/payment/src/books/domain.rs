@@ -10,6 +10,7 @@ use hexcab_types::{BasisPoints, Currency, Money};
 
 pub mod datev;
 pub mod journal;
+pub(crate) mod manual_transfer;
 pub mod quickbooks;
 pub mod reports;
 pub mod table;

@@ -1,5 +1,6 @@
 //! The gRPC service `hexcab.payment.v1.BooksService`: reports and files for the bookkeeper.
 
+pub(crate) mod manual_transfer;
 pub mod trial_balance;
 
 use std::{

@@ -1,5 +1,7 @@
 //! Reads the reports and the journal for the bookkeeper. The statements are in the folder `books`.
 
+mod manual_transfer;
+
 use chrono::NaiveDate;
 use chrono_tz::Tz;
 use hexcab_cities::City;

@@ -1,4 +1,5 @@
-//! `hexcab ledger`: prints the trial balance or the statement of a driver or a customer.
+//! `hexcab ledger`: prints the trial balance or the statement of a driver or a customer, and posts
+//! manual transfers.
 //!
 //! The totals of the trial balance must be zero for every currency.
 
@@ -28,6 +29,7 @@ use crate::{
 };
 
 mod customer;
+mod post;
 
 /// Runs the subcommand. The exit code is 1 when the trial balance does not sum to zero.
 ///
@@ -39,6 +41,10 @@ pub async fn run(arguments: LedgerArguments) -> anyhow::Result<ExitCode> {
     match arguments.command {
         LedgerCommand::Balance { all } => {
             balance(PaymentServiceClient::new(channel), all, arguments.json).await
+        }
+        LedgerCommand::Post(transfer) => {
+            post::run(channel, &city.city, transfer, arguments.json).await?;
+            Ok(ExitCode::SUCCESS)
         }
         LedgerCommand::Statement { account, from, to } => {
             let rules = City::load(&city.city)

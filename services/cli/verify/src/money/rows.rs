@@ -229,6 +229,10 @@ pub async fn driver_amounts(databases: &mut Databases) -> anyhow::Result<Vec<Dri
          SELECT 'drivers/' || i.driver, i.currency, i.charge_minor FROM account_rides a JOIN intents i USING (trip)
          WHERE a.moved_at IS NOT NULL AND i.method = 'CASH'
          UNION ALL
+         SELECT side.account::text, t.currency::text, side.minor::bigint
+         FROM ledger.transfers t, LATERAL (VALUES (t.credit, t.amount_minor::bigint), (t.debit, -t.amount_minor)) AS side (account, minor)
+         WHERE t.reference = t.id AND t.code IN ('payout_return', 'adjustment') AND side.account LIKE 'drivers/%'
+         UNION ALL
          SELECT 'drivers/' || driver, currency, -amount_minor FROM payout_lines WHERE state = 'PAID'
          UNION ALL
          SELECT account::text, currency::text, -sum(CASE side WHEN 'credit' THEN posted_minor ELSE -posted_minor END)::bigint
