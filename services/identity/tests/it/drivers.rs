@@ -439,3 +439,33 @@ async fn an_invalid_field_of_an_application_is_named() {
         assert_eq!(refusal::<()>(Err(status)).0, "FIELD_INVALID");
     }
 }
+
+#[tokio::test]
+async fn a_second_import_adds_a_missing_vehicle_and_replaces_none() {
+    let mut fleet = Fleet::start().await;
+    for (plate, expected) in [
+        (None, None),
+        (Some("9CAB001"), Some("9CAB001")),
+        (Some("9CAB002"), Some("9CAB001")),
+    ] {
+        let new = NewDriver {
+            phone: PHONE.to_owned(),
+            first_name: "Li".to_owned(),
+            vehicles: Vec::from_iter(plate.map(vehicle)),
+            ..NewDriver::default()
+        };
+        let driver = fleet
+            .import(&new_id(), vec![new])
+            .await
+            .remove(0)
+            .driver
+            .unwrap();
+        let plates: Vec<_> = driver
+            .vehicles
+            .iter()
+            .filter(|it| it.approved)
+            .map(|it| it.plate.as_str())
+            .collect();
+        assert_eq!(plates, Vec::from_iter(expected));
+    }
+}

@@ -171,6 +171,29 @@ impl Driver {
         Ok(())
     }
 
+    /// What a second import adds: a first vehicle, and documents of other kinds. `None` also if an
+    /// operator has decided about the driver, or has something of theirs to approve.
+    pub(crate) fn missing_since_import(&self, imported: &Changes) -> Option<Changes> {
+        let known = self.application.as_ref()?;
+        let is_as_imported = known.state == State::Approved
+            && known.decided_by.is_none()
+            && known.new_name.is_none()
+            && known.vehicles.iter().all(|it| it.approved)
+            && known.documents.iter().all(|it| it.approved);
+        let mut missing = Changes {
+            name: None,
+            ..imported.clone()
+        };
+        if !known.vehicles.is_empty() {
+            missing.vehicles.clear();
+        }
+        missing
+            .documents
+            .retain(|new| known.documents.iter().all(|it| it.item.kind != new.kind));
+        (is_as_imported && !(missing.vehicles.is_empty() && missing.documents.is_empty()))
+            .then_some(missing)
+    }
+
     /// Suspends the driver, or rejects the application.
     ///
     /// # Errors

@@ -362,17 +362,24 @@ async fn import(
     let id = DriverId::from(id);
     let found = driver(&mut *connection, id).await?;
     let mut driver = found.ok_or(DriverFailure::NotFound)?;
-    if driver.application.is_some() {
+    let profile = if driver.application.is_none() {
+        Some(new.profile.clone())
+    } else {
+        driver
+            .missing_since_import(&new.profile)
+            .filter(|_| driver.fleet == new.fleet)
+    };
+    let Some(profile) = profile else {
         // A repeated request finds the driver whom it has added, and must report the
         // same result.
         let is_own = was_imported_by(connection, id, request).await?;
         return Ok((driver, is_own));
-    }
-    if new.fleet.is_some() {
+    };
+    if new.fleet.is_some() && new.fleet != driver.fleet {
         fleets::move_driver(connection, id, new.fleet.as_ref(), now).await?;
         driver.fleet.clone_from(&new.fleet);
     }
-    driver.submit(new.profile.clone(), now)?;
+    driver.submit(profile, now)?;
     driver.approve(None, None)?;
     save(connection, &mut driver, Some(request)).await?;
     publish(connection, &driver, Some(events::driver_approved), now).await?;

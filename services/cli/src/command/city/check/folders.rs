@@ -49,11 +49,17 @@ fn check_places(folder: &str) -> anyhow::Result<()> {
         "the address search would leave out these places:\n{}",
         lines.join("\n")
     );
-    let Some(rows) = hexcab_cities::folder::own_places(folder)? else {
+    let Some(mut rows) = hexcab_cities::folder::own_places(folder)? else {
         return Ok(());
     };
     if let Some(note) = hexcab_road::rows::unused_note(&PlaceList::unused_columns(&rows)?) {
         println!("{folder}/{OWN_PLACES_FILE}: {note}");
+    }
+    while rows.next_row()?.is_some() {}
+    if let Some(line) = rows.not_utf8() {
+        println!(
+            "{folder}/{OWN_PLACES_FILE}:{line}: the line is not UTF-8 and is read as Windows-1252, which garbles letters such as Ł; save the file as \"CSV UTF-8\""
+        );
     }
     Ok(())
 }

@@ -8,6 +8,9 @@ use hexcab_table::{Important, LineProblem, ReadError, Row, Rows};
 use super::{COLUMNS, Column, PAYMENT_DAYS, unquoted};
 use crate::views::table::FILE_NAME;
 
+const LOST_ZEROS: &str =
+    "has lost its leading zeros; format the column as text, and enter them again";
+
 /// The other names of a column.
 const SYNONYMS: [(&str, &[&str]); 11] = [
     (
@@ -183,6 +186,7 @@ fn apply(
         number => customer.number == number,
     });
     let Some(stored) = same.next() else {
+        check_post_code(row, &new)?;
         return Ok(Change {
             line: row.line(),
             customer: new,
@@ -198,6 +202,9 @@ fn apply(
         ));
     }
     let customer = fill(row, columns, stored.clone())?;
+    if customer.address != stored.address {
+        check_post_code(row, &customer)?;
+    }
     let changed = COLUMNS
         .iter()
         .filter(|column| (column.get)(&customer) != (column.get)(stored));
@@ -220,9 +227,31 @@ fn fill(row: &Row<'_>, columns: &[Found], mut customer: Customer) -> Result<Cust
         if let Err(Ok(damaged)) = row.intact(theirs).map_err(ReadError::into_line_problem) {
             return Err(damaged);
         }
+        let before = (ours.get)(&customer);
+        if !cell.is_empty() && before.trim_start_matches('0') == cell {
+            return Err(mistake(row, ours.name, LOST_ZEROS));
+        }
         (ours.set)(&mut customer, cell).map_err(|problem| mistake(row, ours.name, problem))?;
     }
     Ok(customer)
+}
+
+fn check_post_code(row: &Row<'_>, customer: &Customer) -> Result<(), LineProblem> {
+    let Some(address) = &customer.address else {
+        return Ok(());
+    };
+    // The countries whose numeric post codes can begin with a zero.
+    let digits = match address.country.to_uppercase().as_str() {
+        "AU" | "NO" | "NZ" | "ZA" => 4,
+        "DE" | "ES" | "FI" | "FR" | "IT" | "KR" | "LT" | "MX" | "MY" | "SK" | "TR" | "UA"
+        | "US" => 5,
+        "RO" | "SG" => 6,
+        _ => return Ok(()),
+    };
+    if address.post_code.len() < digits && address.post_code.parse::<u32>().is_ok() {
+        return Err(mistake(row, "post_code", LOST_ZEROS));
+    }
+    Ok(())
 }
 
 fn mistake(row: &Row<'_>, column: &str, problem: &str) -> LineProblem {

@@ -170,3 +170,15 @@ fn a_table_is_read_as_spreadsheets_save_it() {
     let damaged = read("title\nMÃ¼ller\n", "sf", &[]).unwrap().mistakes;
     assert!(damaged[0].problem.contains("wrong encoding"), "{damaged:?}");
 }
+
+#[test]
+fn a_value_that_has_lost_its_leading_zero_is_refused() {
+    let file = "number;title;post_code;country\n;Elbe;1067;DE\n;Donau;3500;AT\n10001;Known;1067;\n";
+    let changes = read(file, "sf", &known()).unwrap();
+    let lines: Vec<_> = changes
+        .mistakes
+        .iter()
+        .map(|it| (it.line, it.column.as_deref()))
+        .collect();
+    assert_eq!(lines, [(2, Some("post_code")), (4, Some("post_code"))]);
+}
