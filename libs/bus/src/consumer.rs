@@ -24,6 +24,7 @@ mod batch;
 mod broker_health;
 mod client;
 mod depth;
+mod disconnection;
 mod handling;
 mod lag;
 mod origins;
@@ -206,6 +207,16 @@ impl Consumer {
     }
 
     async fn run_until(self, shutdown: CancellationToken) -> anyhow::Result<()> {
+        loop {
+            self.run_client(shutdown.clone()).await?;
+            if shutdown.is_cancelled() {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Consumes with one client, until shutdown or until that client must be replaced.
+    async fn run_client(&self, shutdown: CancellationToken) -> anyhow::Result<()> {
         let (changes, changed) = mpsc::unbounded_channel();
         let group = self
             .group
@@ -226,11 +237,25 @@ impl Consumer {
             () = watchdog.stalled(stall_timeout) => {
                 Err(anyhow!("the consumer {} made no progress for {stall_timeout:?}", self.name))
             }
+            () = disconnection::detect(&self.config, &self.topics, &client, disconnection::CHECK_INTERVAL) => {
+                tracing::warn!(consumer = self.name, "the Kafka client has not reconnected, although a broker answers; replacing it");
+                self.give_up_partitions(&client).await
+            }
             never = depth::watch(&self.config, &self.name, &self.topics, &client) => match never {},
         };
         self.component.set(false);
         client.close().await;
         result
+    }
+
+    /// Another member of the group may get them.
+    async fn give_up_partitions(&self, client: &Client) -> anyhow::Result<()> {
+        let partitions = client::names(&client.assignment()?);
+        lag::forget(&self.name, &partitions);
+        self.handler
+            .revoked(&self.without_prefix(&partitions))
+            .await;
+        Ok(())
     }
 
     async fn consume(

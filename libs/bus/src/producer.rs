@@ -1,14 +1,18 @@
 //! Publishes events with an idempotent producer and waits for the acknowledgement of all replicas.
 //!
 //! After a fatal error, such as the loss of its producer id, an idempotent client cannot publish
-//! again, so [`Producer`] replaces it. It does not retry failed events, because only the caller
-//! knows whether they still matter.
+//! again, so [`Producer`] replaces it. It also replaces one that no broker answers, which may never
+//! reconnect (see `consumer::disconnection`). It does not retry failed events, because only the
+//! caller knows whether they still matter.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use anyhow::Context as _;
 use hexcab_types::EventId;
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use rdkafka::{
     error::KafkaError,
     producer::{FutureProducer, FutureRecord, Producer as _, PurgeConfig},
@@ -26,6 +30,9 @@ use crate::{
 const METADATA_WAIT: Duration = Duration::from_secs(2);
 /// Longest wait for space in a full queue.
 const QUEUE_WAIT: Duration = Duration::from_secs(5);
+
+/// A client whose request times out is replaced if no broker has answered it for so long.
+const SILENCE_MAX: Duration = Duration::from_secs(20);
 
 /// Why an event was not published.
 #[derive(Debug, thiserror::Error)]
@@ -52,6 +59,8 @@ pub struct Producer {
 struct Shared {
     config: BusConfig,
     client: RwLock<Arc<FutureProducer>>,
+    /// When the client was created or last got an answer.
+    answered_at: Mutex<Instant>,
 }
 
 impl Producer {
@@ -63,6 +72,7 @@ impl Producer {
         let shared = Shared {
             config: config.clone(),
             client: RwLock::new(create(config)?),
+            answered_at: Mutex::new(Instant::now()),
         };
         Ok(Self {
             shared: Arc::new(shared),
@@ -111,7 +121,10 @@ impl Producer {
         let producer = self.clone();
         let delivered = async move {
             let source = match delivery.await {
-                Ok(Ok(_)) => return Ok(()),
+                Ok(Ok(_)) => {
+                    producer.note_answer();
+                    return Ok(());
+                }
                 Ok(Err((source, _))) => source,
                 Err(_) => KafkaError::Canceled,
             };
@@ -128,11 +141,14 @@ impl Producer {
     pub async fn partition_of(&self, topic: &str, key: &str) -> anyhow::Result<i32> {
         let client = self.client();
         let topic_name = self.prefix().topic(topic);
+        let producer = self.clone();
         // The metadata request blocks its thread.
         let counted = tokio::task::spawn_blocking(move || {
             let metadata = client
                 .client()
                 .fetch_metadata(Some(&topic_name), METADATA_WAIT)
+                .inspect(|_| producer.note_answer())
+                .inspect_err(|error| producer.replace_if_silent(&client, error))
                 .with_context(|| {
                     format!("cannot read the partitions of Kafka topic {topic_name}")
                 })?;
@@ -164,29 +180,61 @@ impl Producer {
     fn failed(&self, client: &Arc<FutureProducer>, topic: String, source: KafkaError) -> BusError {
         match client.client().fatal_error() {
             Some((code, text)) => {
-                self.replace(client, code, &text);
+                if self.replace(client) {
+                    tracing::error!(
+                        ?code,
+                        text,
+                        "the Kafka producer failed permanently and is replaced"
+                    );
+                }
                 BusError::Client(source)
             }
-            None => BusError::NotPublished { topic, source },
+            None => {
+                self.replace_if_silent(client, &source);
+                BusError::NotPublished { topic, source }
+            }
         }
     }
 
-    fn replace(&self, failed: &Arc<FutureProducer>, code: RDKafkaErrorCode, text: &str) {
+    fn note_answer(&self) {
+        *self.shared.answered_at.lock() = Instant::now();
+    }
+
+    fn replace_if_silent(&self, client: &Arc<FutureProducer>, error: &KafkaError) {
+        use RDKafkaErrorCode::{
+            AllBrokersDown, BrokerTransportFailure, MessageTimedOut, OperationTimedOut,
+        };
+
+        let is_unanswered = matches!(
+            error.rdkafka_error_code(),
+            Some(AllBrokersDown | BrokerTransportFailure | MessageTimedOut | OperationTimedOut)
+        );
+        let silence = self.shared.answered_at.lock().elapsed();
+        if is_unanswered && silence > SILENCE_MAX && self.replace(client) {
+            tracing::warn!(
+                ?silence,
+                "no broker answers the Kafka producer; it is replaced"
+            );
+            // Its events must not arrive after those of the new client.
+            client.purge(PurgeConfig::default().queue().inflight().non_blocking());
+        }
+    }
+
+    /// Returns false if a concurrent failure has already replaced the client, or none can be made.
+    fn replace(&self, failed: &Arc<FutureProducer>) -> bool {
         let mut current = self.shared.client.write();
         if !Arc::ptr_eq(&current, failed) {
-            // A concurrent failure already replaced the client.
-            return;
+            return false;
         }
-        tracing::error!(
-            ?code,
-            text,
-            "the Kafka producer failed permanently and is replaced"
-        );
         match create(&self.shared.config) {
-            Ok(fresh) => *current = fresh,
-            // The next failure tries again.
+            Ok(fresh) => {
+                *current = fresh;
+                self.note_answer();
+                true
+            }
             Err(error) => {
-                tracing::error!(%error, "cannot create a new Kafka producer; the next event tries again")
+                tracing::error!(%error, "cannot create a new Kafka producer; the next event tries again");
+                false
             }
         }
     }
@@ -256,4 +304,22 @@ fn span(event: Record<'_>, id: EventId) -> Span {
     );
     hexcab_telemetry::set_parent(&span, traceparent);
     span
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_client_that_no_broker_has_answered_for_long_is_replaced() {
+        let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let config = BusConfig::for_tests(silent.local_addr().unwrap().to_string());
+        let producer = Producer::connect(&config).unwrap();
+        let first = producer.client();
+        *producer.shared.answered_at.lock() -= SILENCE_MAX;
+
+        producer.partition_of("trips", "sf").await.unwrap_err();
+
+        assert!(!Arc::ptr_eq(&first, &producer.client()));
+    }
 }
