@@ -124,7 +124,7 @@ where
 {
     connector.enforce_http(false);
     connector.set_nodelay(true);
-    let endpoint = Endpoint::from_shared(endpoint.to_owned())
+    let endpoint = Endpoint::new(endpoint.to_owned())
         .with_context(|| format!("invalid endpoint {endpoint:?} of a service"))?
         .connect_timeout(CONNECT_TIMEOUT)
         .http2_keep_alive_interval(Duration::from_secs(30))

@@ -13,7 +13,9 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use opentelemetry::KeyValue;
-use opentelemetry_otlp::WithExportConfig as _;
+use opentelemetry_otlp::{
+    WithExportConfig as _, WithTonicConfig, tonic_types::transport::ClientTlsConfig,
+};
 use opentelemetry_sdk::{
     Resource,
     error::OTelSdkResult,
@@ -43,10 +45,18 @@ static LOG_LINES: Counter = Counter::new(
     "exported log lines; with error.type those that were lost",
 );
 
+/// By itself, the exporter trusts no certificate. A machine without any must still use plain HTTP.
+fn with_tls<B: WithTonicConfig>(builder: B, endpoint: &str) -> B {
+    if endpoint.to_ascii_lowercase().starts_with("https:") {
+        builder.with_tls_config(ClientTlsConfig::new().with_enabled_roots())
+    } else {
+        builder
+    }
+}
+
 macro_rules! exporter {
     ($kind:ident, $endpoint:expr, $timeout:expr) => {
-        opentelemetry_otlp::$kind::builder()
-            .with_tonic()
+        with_tls(opentelemetry_otlp::$kind::builder().with_tonic(), $endpoint)
             .with_endpoint($endpoint)
             .with_timeout($timeout)
             .build()

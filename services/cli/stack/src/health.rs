@@ -56,7 +56,7 @@ pub async fn problem(probe: &Probe) -> Option<String> {
 }
 
 async fn check_grpc(url: &str) -> Option<String> {
-    let endpoint = match Endpoint::from_shared(url.to_owned()) {
+    let endpoint = match Endpoint::new(url.to_owned()) {
         Ok(endpoint) => endpoint,
         Err(error) => return Some(error.to_string()),
     };

@@ -179,8 +179,7 @@ struct Collector<'a> {
 
 impl<'a> Collector<'a> {
     fn new(url: &'a str, tasks: &'a Tasks) -> anyhow::Result<Self> {
-        let endpoint =
-            Endpoint::from_shared(url.to_owned()).with_context(|| format!("--otlp {url}"))?;
+        let endpoint = Endpoint::new(url.to_owned()).with_context(|| format!("--otlp {url}"))?;
         let channel = endpoint.timeout(FORWARD_TIMEOUT).connect_lazy();
         Ok(Self {
             url,
@@ -314,4 +313,28 @@ fn span_id(bytes: &[u8]) -> Option<u64> {
         .ok()
         .map(u64::from_be_bytes)
         .filter(|id| *id != 0)
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::{io::AsyncReadExt as _, net::TcpListener};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn an_https_collector_gets_no_clear_text() {
+        const TLS_HANDSHAKE: u8 = 22;
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("https://{}", listener.local_addr().unwrap());
+        let tasks = Tasks::new();
+        let spans = Collector::new(&url, &tasks).unwrap().spans();
+
+        spans
+            .send(ExportTraceServiceRequest::default())
+            .await
+            .unwrap();
+
+        let (mut connection, _) = listener.accept().await.unwrap();
+        assert_eq!(connection.read_u8().await.unwrap(), TLS_HANDSHAKE);
+    }
 }
