@@ -16,12 +16,14 @@
 //! Invariants: a backup has its final name only when all of it was read again and is on the disk.
 //! Only the owner of its files can read them. A restore never replaces data unless it was told to.
 
+pub(crate) mod access;
 pub mod continuation;
 pub(crate) mod failure;
 pub mod files;
 pub mod fleet_server;
 pub mod installation;
 pub mod manifest;
+pub(crate) mod named_files;
 pub mod restore;
 pub mod retention;
 pub mod server;

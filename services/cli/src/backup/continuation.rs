@@ -4,11 +4,12 @@
 
 use anyhow::Context as _;
 use hexcab_chassis::Clock;
-use hexcab_stack::outboxes;
+use hexcab_stack::{outboxes, terminal};
 use hexcab_types::Timestamp;
 use sqlx::Connection as _;
 
 use super::{
+    access,
     manifest::Manifest,
     server::{Server, has_table},
 };
@@ -21,7 +22,7 @@ const ADD_LOGS: &str =
     ON CONFLICT (user_name) DO NOTHING";
 const ACCOUNTS: &str = "SELECT lower(role) || 's/' || account_id FROM accounts";
 
-/// Changes what must not continue where the backup ends.
+/// Changes what must not continue where the backup ends, and prints what the owner has to check.
 ///
 /// # Errors
 /// Fails when a database refuses a change.
@@ -38,6 +39,9 @@ pub async fn prepare(server: &Server, manifest: &Manifest) -> anyhow::Result<()>
                 .with_context(|| format!("cannot renumber the events of {database}"))?;
         }
         connection.close().await?;
+    }
+    if has("identity") {
+        access::sign_out_operators(server).await?;
     }
     if has("payment") {
         begin_number_series(server, manifest, now).await?;
@@ -58,6 +62,7 @@ pub async fn prepare(server: &Server, manifest: &Manifest) -> anyhow::Result<()>
         continue_messages(server, &accounts, now).await?;
     }
     outboxes::republish_after_loss(server.url(), manifest.time).await?;
+    terminal::warn(access::checklist(server).await?);
     Ok(())
 }
 

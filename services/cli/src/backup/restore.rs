@@ -12,7 +12,7 @@ use hexcab_stack::{
 };
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
-use super::{continuation, files, manifest::Manifest, server::Server};
+use super::{access, continuation, files, manifest::Manifest, server::Server};
 
 const HAS_TABLES: &str = "SELECT EXISTS (SELECT FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
     WHERE c.relkind IN ('r', 'p') AND n.nspname <> 'information_schema' AND n.nspname NOT LIKE 'pg\\_%')";
@@ -45,11 +45,15 @@ pub async fn into_folder(
     let restored = stop
         .or("the backup was restored", async {
             let server = Server::open(&postgres.url("postgres")).await?;
-            into_server(backup, manifest, &server, false).await
+            into_server(backup, manifest, &server, false).await?;
+            access::checklist(&server).await
         })
         .await;
     postgres.stop().await;
-    restored?;
+    let checklist = folder.join(access::CHECKLIST_FILE);
+    std::fs::write(&checklist, restored? + "\n")
+        .with_context(|| format!("cannot write {}", checklist.display()))?;
+    files::make_private(&checklist)?;
     for name in [KEYS, CHANGED_RULES] {
         if backup.join(name).is_dir() {
             files::copy(&backup.join(name), &folder.join(name))?;

@@ -18,7 +18,7 @@ use super::{
     files,
     installation::Installation,
     manifest::{self, CityStart, FILE, Manifest},
-    retention,
+    named_files, retention,
     server::{Server, has_table},
     snapshot::Snapshots,
 };
@@ -171,6 +171,9 @@ async fn write(
     }
     if let Some(options) = &sources.options_file {
         files::copy_file(options, &backup.join(OPTIONS_FILE))?;
+        named_files::copy_into(backup)?
+            .iter()
+            .for_each(terminal::warn);
     }
     for database in databases {
         let dump = backup.join(format!("{database}.dump"));

@@ -9,9 +9,9 @@ use hexcab_stack::{stop::Stop, terminal};
 
 use crate::{
     backup::{
-        age, continuation, fleet_server,
+        access, age, continuation, fleet_server,
         manifest::{self, CityStart, Manifest},
-        restore,
+        named_files, restore,
         server::Server,
         size,
     },
@@ -47,6 +47,10 @@ pub async fn run(arguments: RestoreArguments, stop: Stop) -> anyhow::Result<Exit
     let mut start = None;
     if is_for_server {
         fleet_server::restore(&layout, &backup, &manifest, arguments.replace, &stop).await?;
+        terminal::warn(format_args!(
+            "confirm the operators, API keys and desks in {}",
+            layout.data().join(access::CHECKLIST_FILE).display()
+        ));
     }
     if let Some(dir) = &arguments.dir {
         let rules = restore::into_folder(&backup, &manifest, dir, &stop).await?;
@@ -82,6 +86,9 @@ pub async fn run(arguments: RestoreArguments, stop: Stop) -> anyhow::Result<Exit
         manifest.time.to_rfc3339_opts(SecondsFormat::Secs, true),
         documentation("operate/backup.md")
     ));
+    named_files::missing(&backup)
+        .iter()
+        .for_each(terminal::warn);
     if is_for_server {
         fleet_server::start(&layout).await?;
     }
