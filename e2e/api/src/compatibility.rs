@@ -21,7 +21,12 @@ pub(crate) fn breaks(released: &Items, present: &Items, notes: &str) -> Vec<Stri
         if !ALIASES.contains(&path.as_str()) {
             let lost = before
                 .difference(now)
-                .filter(|it| !it.starts_with(REQUIRES));
+                .filter(|it| !it.starts_with(REQUIRES))
+                .filter(|it| {
+                    !(is_announced(path)
+                        && is_list_of_variants(it)
+                        && now.iter().any(|it| is_list_of_variants(it)))
+                });
             breaks.extend(lost.map(|fact| format!("{path} has lost `{fact}`; restore it")));
         }
         for member in now
@@ -51,6 +56,11 @@ pub(crate) fn breaks(released: &Items, present: &Items, notes: &str) -> Vec<Stri
         }
     }
     breaks
+}
+
+/// Its length grows with the enum.
+fn is_list_of_variants(fact: &str) -> bool {
+    fact.contains("::ALL: [Self; ")
 }
 
 /// Compares crate and name, because re-exports give a type several paths.

@@ -79,7 +79,7 @@ pub async fn use_a_voucher_once_and_give_it_back(city: Arc<City>) {
         .await;
     let mut order = json!({
         "phone": Phone::new("rider").number, "billing": {"voucher": voucher["code"]},
-        "pickup_at": city.now().await + chrono::TimeDelta::days(2),
+        "pickup_at": city.clock().now() + chrono::TimeDelta::days(2),
     });
     order["replaces"] = book(&office, order.clone()).await["id"].take();
     let replacement = book(&office, order).await;
