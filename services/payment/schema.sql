@@ -809,6 +809,16 @@ BEGIN
         RETURN NEW;
     END IF;
     was := OLD.state || coalesce(':' || OLD.asked, '');
+    -- An event of the trip lets an intent that has moved no money begin again with another method.
+    IF was IN ('AWAITS_CASH', 'AWAITS_TERMINAL', 'AWAITS_BILLING') AND NEW.ended_at IS NULL AND NEW.method <> OLD.method
+        AND NEW.trip_event IS DISTINCT FROM OLD.trip_event
+        AND (NEW.method, becomes) IN (('CASH', 'AWAITS_CASH'), ('TERMINAL', 'AWAITS_TERMINAL'), ('ACCOUNT', 'AWAITS_BILLING'),
+                                      ('CARD', 'REQUIRES_HOLD'))
+    THEN
+        was := becomes;
+        OLD.method := NEW.method;
+        OLD.amount_minor := NEW.amount_minor;
+    END IF;
     is_paid_otherwise := OLD.ended_at IS NULL AND NEW.ended_at IS NOT NULL
         AND (was, becomes) IN (('AWAITS_CASH', 'AWAITS_TERMINAL'), ('AWAITS_TERMINAL', 'AWAITS_CASH'),
                                ('DECLINED', 'AWAITS_CASH'), ('DECLINED', 'AWAITS_TERMINAL'));
@@ -932,6 +942,16 @@ CREATE FUNCTION public.parts_agree() RETURNS trigger
     LANGUAGE plpgsql
     AS $$
 BEGIN PERFORM intent_agrees_with_ledger(NEW.intent); RETURN NULL; END $$;
+
+CREATE FUNCTION public.payments_stay_positive() RETURNS trigger
+    LANGUAGE plpgsql
+    AS $$
+BEGIN
+    IF (SELECT sum(amount_minor) FROM invoice_payments WHERE invoice = NEW.invoice) < 0 THEN
+        PERFORM refuse('invoice_payments_not_below_zero', format('more is taken back than was paid for invoice %s', NEW.invoice));
+    END IF;
+    RETURN NULL;
+END $$;
 
 CREATE FUNCTION public.payout_accounts_are_fixed() RETURNS trigger
     LANGUAGE plpgsql
@@ -2608,7 +2628,7 @@ CREATE TRIGGER transfers_post AFTER INSERT ON ledger.transfers REFERENCING NEW T
 
 CREATE TRIGGER account_rides_are_final BEFORE UPDATE ON public.account_rides FOR EACH ROW EXECUTE FUNCTION public.account_rides_are_final();
 
-CREATE TRIGGER account_rides_are_kept BEFORE DELETE OR TRUNCATE ON public.account_rides FOR EACH STATEMENT EXECUTE FUNCTION public.are_kept('account_rides_kept');
+CREATE TRIGGER account_rides_are_kept BEFORE TRUNCATE ON public.account_rides FOR EACH STATEMENT EXECUTE FUNCTION public.are_kept('account_rides_kept');
 
 CREATE TRIGGER account_rides_lose_personal_data BEFORE INSERT OR UPDATE ON public.account_rides FOR EACH ROW WHEN ((new.is_erased OR (new.invoice IS NOT NULL) OR (new.charge_minor = 0))) EXECUTE FUNCTION public.account_rides_lose_personal_data();
 
@@ -2646,13 +2666,15 @@ CREATE CONSTRAINT TRIGGER driver_payments_agree AFTER INSERT ON public.driver_pa
 
 CREATE TRIGGER driver_payments_are_kept BEFORE DELETE OR UPDATE OR TRUNCATE ON public.driver_payments FOR EACH STATEMENT EXECUTE FUNCTION public.are_kept('driver_payments_kept');
 
+CREATE TRIGGER ended_account_rides_are_kept BEFORE DELETE ON public.account_rides FOR EACH ROW WHEN ((old.ended_at IS NOT NULL)) EXECUTE FUNCTION public.are_kept('account_rides_kept');
+
 CREATE CONSTRAINT TRIGGER extras_agree AFTER INSERT OR UPDATE ON public.extras DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION public.parts_agree();
 
 CREATE TRIGGER extras_are_final BEFORE INSERT OR UPDATE ON public.extras FOR EACH ROW EXECUTE FUNCTION public.answers_are_final();
 
 CREATE TRIGGER extras_are_kept BEFORE DELETE OR TRUNCATE ON public.extras FOR EACH STATEMENT EXECUTE FUNCTION public.are_kept('extras_kept');
 
-CREATE TRIGGER intent_card_is_fixed BEFORE UPDATE ON public.intents FOR EACH ROW WHEN ((new.card IS DISTINCT FROM old.card)) EXECUTE FUNCTION public.intent_card_is_fixed();
+CREATE TRIGGER intent_card_is_fixed BEFORE UPDATE ON public.intents FOR EACH ROW WHEN (((new.card IS DISTINCT FROM old.card) AND ((old.method = 'CARD'::text) OR (new.method <> 'CARD'::text)))) EXECUTE FUNCTION public.intent_card_is_fixed();
 
 CREATE CONSTRAINT TRIGGER intents_agree AFTER INSERT OR UPDATE ON public.intents DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION public.intents_agree();
 
@@ -2677,6 +2699,8 @@ CREATE CONSTRAINT TRIGGER open_amounts_agree AFTER INSERT OR UPDATE OF open_mino
 CREATE CONSTRAINT TRIGGER open_amounts_agree AFTER INSERT ON public.invoice_payments DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION public.open_amounts_agree('invoice');
 
 CREATE CONSTRAINT TRIGGER open_amounts_agree AFTER INSERT ON public.invoices DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN ((new.corrects IS NOT NULL)) EXECUTE FUNCTION public.open_amounts_agree('corrects');
+
+CREATE TRIGGER payments_stay_positive AFTER INSERT ON public.invoice_payments FOR EACH ROW WHEN (((new.amount_minor < 0) AND (NOT new.is_moved))) EXECUTE FUNCTION public.payments_stay_positive();
 
 CREATE TRIGGER payout_accounts_are_fixed BEFORE UPDATE ON public.payout_accounts FOR EACH ROW EXECUTE FUNCTION public.payout_accounts_are_fixed();
 

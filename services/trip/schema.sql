@@ -233,6 +233,27 @@ BEGIN
         -- The card has no hold, so the rider cannot pay twice.
         OLD.payment_method := NEW.payment_method;
         OLD.card := NULL;
+    ELSIF NEW.last_event = 'TripEdited' AND NEW.quote = OLD.quote THEN
+        -- Without a quote, nothing changes that the price depends on.
+        OLD.note := NEW.note;
+        OLD.passenger := NEW.passenger;
+        OLD.places := NEW.places;
+        OLD.waits_for_call := NEW.waits_for_call;
+        OLD.activates_at := NEW.activates_at;
+        OLD.payment_method := NEW.payment_method;
+        OLD.card := NEW.card;
+        IF NEW.billing -> 'customer' = OLD.billing -> 'customer' THEN
+            OLD.billing := NEW.billing;
+        END IF;
+    ELSIF NEW.last_event = 'TripEdited' THEN
+        IF (NEW.id, NEW.rider, NEW.city, NEW.currency, NEW.start_code, NEW.booked_by, NEW.series, NEW.is_street_ride, NEW.created_at)
+           IS NOT DISTINCT FROM
+           (OLD.id, OLD.rider, OLD.city, OLD.currency, OLD.start_code, OLD.booked_by, OLD.series, OLD.is_street_ride, OLD.created_at) THEN
+            RETURN NEW;
+        END IF;
+    ELSIF NEW.last_event = 'TripOverdue' THEN
+        OLD.waits_for_call := true;
+        OLD.activates_at := NEW.activates_at;
     ELSIF NEW.last_event = 'TripCompleted' THEN
         -- The tax rate can depend on the driven distance.
         OLD.meter_tax_bp := NEW.meter_tax_bp;
@@ -360,6 +381,9 @@ BEGIN
     IF ((NEW.driver, NEW.accepted_epoch, NEW.accepted_at, NEW.exchange_until) IS DISTINCT FROM
         (OLD.driver, OLD.accepted_epoch, OLD.accepted_at, OLD.exchange_until)
         OR (NEW.stalls_at IS DISTINCT FROM OLD.stalls_at AND NEW.last_event NOT IN ('DriverArrived', 'TripStarted', 'DestinationChanged')))
+       -- These events can take the trip from its driver or move their deadline, but never give it to another one.
+       AND NOT (NEW.last_event IN ('TripEdited', 'TripOverdue')
+                AND (NEW.driver IS NULL OR (NEW.driver, NEW.accepted_epoch, NEW.accepted_at) = (OLD.driver, OLD.accepted_epoch, OLD.accepted_at)))
        AND NEW.last_event NOT IN ('OfferAccepted', 'TripReleased', 'TripExchanged') THEN
         PERFORM refuse('trips_driver_is_who_accepted', 'the driver changed without an acceptance');
     END IF;
@@ -643,7 +667,8 @@ CREATE TABLE public.trips (
     tax_bp integer,
     taxed_fees boolean,
     evidence jsonb,
-    payment_unconfirmed boolean DEFAULT false NOT NULL
+    payment_unconfirmed boolean DEFAULT false NOT NULL,
+    replaced_by uuid
 )
 WITH (fillfactor='80');
 
@@ -992,7 +1017,7 @@ ALTER TABLE ONLY public.trip_ratings
     ADD CONSTRAINT trip_ratings_pkey PRIMARY KEY (trip);
 
 ALTER TABLE ONLY public.trip_transitions
-    ADD CONSTRAINT trip_transitions_pkey PRIMARY KEY (from_state, event, cause);
+    ADD CONSTRAINT trip_transitions_pkey PRIMARY KEY (from_state, event, cause, to_state);
 
 ALTER TABLE public.trips
     ADD CONSTRAINT trips_are_sound CHECK (public.trip_is_sound(trips.*)) NO INHERIT NOT VALID;

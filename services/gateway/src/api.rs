@@ -11,7 +11,6 @@
 //! - [`spans`]: the trace of a ride
 
 pub mod billing;
-pub(crate) mod edit;
 pub mod encoding;
 pub mod money;
 pub mod operation;

@@ -1,4 +1,5 @@
 -- Until a ride begins, an operator can change who pays it and how.
+GRANT DELETE ON account_rides TO hexcab_payment;
 DROP TRIGGER account_rides_are_kept ON account_rides;
 CREATE TRIGGER account_rides_are_kept BEFORE TRUNCATE ON account_rides EXECUTE FUNCTION are_kept('account_rides_kept');
 CREATE TRIGGER ended_account_rides_are_kept BEFORE DELETE ON account_rides

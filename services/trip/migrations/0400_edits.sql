@@ -2,6 +2,9 @@
 -- an operator.
 ALTER TABLE trips ADD COLUMN replaced_by uuid;
 
+-- The state after an edit depends on what it changes.
+ALTER TABLE trip_transitions DROP CONSTRAINT trip_transitions_pkey, ADD PRIMARY KEY (from_state, event, cause, to_state);
+
 INSERT INTO trip_transitions
 SELECT DISTINCT was, event, '', becomes
 FROM unnest('{SCHEDULED,REQUESTED,OFFERED,EN_ROUTE,ARRIVED}'::text[]) AS was,

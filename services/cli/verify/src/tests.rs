@@ -358,7 +358,7 @@ async fn violations_in_a_completed_trip_are_found() {
         ("I2 numbers", "UPDATE trips SET version = 7"),
         (
             "replaced trips",
-            "UPDATE trips SET cancel_operator = gen_random_uuid(), cancel_note = 'Replaced by trips/' || gen_random_uuid()",
+            "UPDATE trips SET started_at = now(), cancel_note = 'Replaced by trips/' || gen_random_uuid()",
         ),
         ("I2 numbers", "DELETE FROM trip_events WHERE version = 3"),
         (

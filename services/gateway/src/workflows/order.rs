@@ -8,6 +8,7 @@ mod call_price;
 pub mod change;
 pub mod edit;
 pub mod edit_quote;
+pub mod edit_request;
 pub mod replace;
 
 use hexcab_cities::TripRules;

@@ -17,4 +17,5 @@ BEGIN
     LOOP
         EXECUTE format('GRANT SELECT, INSERT, UPDATE ON %s TO hexcab_payment', one);
     END LOOP;
+    GRANT DELETE ON account_rides TO hexcab_payment;
 END $$;

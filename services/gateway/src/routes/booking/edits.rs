@@ -8,10 +8,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use crate::{
-    api::{
-        edit::{EditBody, RideChanges},
-        problem::Problem,
-    },
+    api::problem::Problem,
     callers::access::{Access, Scope},
     peers::required_trip,
     rest::{
@@ -24,7 +21,12 @@ use crate::{
     views::{quote::QuoteView, trip::OperatorTripView},
     workflows::{
         on_account,
-        order::{edit::edit, edit_quote::quote_edit, replace::NOT_EDITABLE},
+        order::{
+            edit::edit,
+            edit_quote::quote_edit,
+            edit_request::{EditBody, RideChanges},
+            replace::NOT_EDITABLE,
+        },
         series::plan::RIDES_MAX,
         trip_payment::CARDS_NOT_TAKEN,
     },

@@ -6,9 +6,9 @@
 use hexcab_proto::trip::v1::{EditTripsRequest, Passenger, PaymentMethod, Trip, TripEdit};
 use hexcab_types::{CardId, OperatorId, RequestId};
 
-use super::replace::too_late_as_not_editable;
+use super::{edit_request::EditBody, replace::too_late_as_not_editable};
 use crate::{
-    api::{billing::BillingBody, edit::EditBody, problem::Problem},
+    api::{billing::BillingBody, problem::Problem},
     call,
     gateway::Gateway,
     views::instant,

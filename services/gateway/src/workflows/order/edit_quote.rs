@@ -6,8 +6,9 @@ use hexcab_proto::{
 };
 use hexcab_types::{RequestId, RiderId, Timestamp, id::FleetId};
 
+use super::edit_request::RideChanges;
 use crate::{
-    api::{edit::RideChanges, problem::Problem, text::Label},
+    api::{problem::Problem, text::Label},
     gateway::Gateway,
     views::{
         PointView, instant,

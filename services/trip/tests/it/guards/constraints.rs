@@ -47,7 +47,7 @@ async fn checks_and_keys_hold_without_triggers() {
             Guard::Table("trip_transitions"),
             "trip_transitions_pkey",
             "INSERT INTO trip_transitions VALUES ('COMPLETED', 'TripCancelled', 'OPERATOR', 'CANCELLED'), \
-             ('COMPLETED', 'TripCancelled', 'OPERATOR', 'REQUESTED')",
+             ('COMPLETED', 'TripCancelled', 'OPERATOR', 'CANCELLED')",
         ),
         (
             Guard::Table("requests"),

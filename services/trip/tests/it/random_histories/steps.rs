@@ -218,8 +218,9 @@ impl RandomRun {
 
     /// I9: when only the clock and the sweeper continue, every trip ends.
     pub fn end_all_trips(&mut self) {
-        for _ in 0..8 {
-            self.now += TimeDelta::days(8);
+        // After the longer pauses, a booking is overdue.
+        for pause in [[TimeDelta::minutes(5); 8], [TimeDelta::days(8); 8]].concat() {
+            self.now += pause;
             self.store.sweep(self.now);
         }
         for trip in self.store.trips.values() {

@@ -6,18 +6,20 @@ import type { Shift } from '../shift/shift';
 const t = texts(
   {
     notice: (part: string) => `The office has changed the ${part}. Tap to acknowledge.`,
-    parts: { TIME: 'pickup time', PICKUP: 'pickup', DESTINATION: 'destination', VEHICLE: 'requirements', PAYMENT: 'payment', PRICE: 'price', PASSENGER: 'passengers', NOTE: 'note' },
   },
   {
     notice: (part: string) => `Die Zentrale hat ${part} geändert. Tippen Sie hier, wenn Sie es gesehen haben.`,
-    parts: { TIME: 'die Abholzeit', PICKUP: 'den Abholort', DESTINATION: 'das Ziel', VEHICLE: 'die Merkmale', PAYMENT: 'die Zahlung', PRICE: 'den Preis', PASSENGER: 'die Fahrgäste', NOTE: 'die Notiz' },
   },
+);
+
+const parts: () => Record<string, string> = texts(
+  { TIME: 'pickup time', PICKUP: 'pickup', DESTINATION: 'destination', VEHICLE: 'requirements', PAYMENT: 'payment', PRICE: 'price', PASSENGER: 'passengers', NOTE: 'note' },
+  { TIME: 'die Abholzeit', PICKUP: 'den Abholort', DESTINATION: 'das Ziel', VEHICLE: 'die Merkmale', PAYMENT: 'die Zahlung', PRICE: 'den Preis', PASSENGER: 'die Fahrgäste', NOTE: 'die Notiz' },
 );
 
 export function EditNotice({ shift, trip }: { shift: Shift; trip: string }): JSX.Element | null {
   const message = shift.edited.value;
-  const parts: Record<string, string> = t().parts;
-  const part = parts[message?.reason ?? ''];
+  const part = parts()[message?.reason ?? ''];
   if (message?.trip !== trip || !part) return null;
   return (
     <div role="alert">

@@ -1,12 +1,12 @@
 /** Finds what the operator has changed in the form. Nothing else is sent, so nothing else changes. */
-import type { Schemas } from '../../../../shared/src/gateway/api';
+import type { post } from '../../../../shared/src/gateway/api';
 import type { Account } from '../account';
 import { missingPlace, orderFields, routeFields, type Ride } from '../ride';
 import { timeFields, type When } from '../when';
 import type { Booking } from './booking';
 
-export type RideChanges = Schemas['RideChanges'];
-export type Edit = Omit<Schemas['EditBody'], 'version'>;
+export type RideChanges = Parameters<typeof post<'/v1/operator/trips/{id}/edit/quote'>>[1];
+export type Edit = Omit<Parameters<typeof post<'/v1/operator/trips/{id}/edit'>>[1], 'version'>;
 
 export interface Entered {
   ride: Ride;

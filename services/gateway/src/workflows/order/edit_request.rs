@@ -6,12 +6,14 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 use uuid::Uuid;
 
-use super::{
-    billing::BillingBody,
-    order::{PassengerBody, PlaceBody},
-    text::{EnumName, FreeText, Label, optional_enum_value},
+use crate::{
+    api::{
+        billing::BillingBody,
+        order::{PassengerBody, PlaceBody},
+        text::{EnumName, FreeText, Label, optional_enum_value},
+    },
+    views::{PointView, quote::QuotedStop},
 };
-use crate::views::{PointView, quote::QuotedStop};
 
 /// The changes that affect the price. What is left out stays as the trip has it.
 #[derive(Deserialize, JsonSchema)]
