@@ -240,6 +240,9 @@ impl BusConfig {
             SecurityProtocol::SaslPlaintext => ("sasl_plaintext", true),
             SecurityProtocol::SaslSsl => ("sasl_ssl", true),
         };
+        // Each new thread of librdkafka asks OpenSSL for a seed, also while the process exits. That
+        // crashes once OpenSSL's exit handler has run. Initialised like this, it installs none.
+        openssl_sys::init();
         let mut client = ClientConfig::new();
         client.set("security.protocol", protocol);
         if has_sasl {

@@ -30,6 +30,8 @@ impl Broker {
         let (started, address) = mpsc::channel();
         // The cluster cannot be moved to another thread.
         std::thread::spawn(move || {
+            // Prevents OpenSSL's exit handler, under which librdkafka's threads crash.
+            openssl_sys::init();
             let cluster = Cluster::new(1).expect("start the embedded broker");
             let brokers = cluster.bootstrap_servers();
             let addr = brokers.parse().expect("one broker has one address");

@@ -61,6 +61,8 @@ impl Broker {
         let thread = std::thread::Builder::new()
             .name("broker".into())
             .spawn(move || {
+                // Prevents OpenSSL's exit handler, under which librdkafka's threads crash.
+                openssl_sys::init();
                 let cluster = MockCluster::new(BROKER).context("cannot start the embedded broker");
                 let cluster = match cluster {
                     Ok(cluster) => {

@@ -167,6 +167,8 @@ async fn a_commit_for_an_earlier_brokers_log_is_not_stored() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_proxy_answers_a_fetch_exactly_as_the_cluster_does() {
+    // Prevents OpenSSL's exit handler, under which librdkafka's threads crash.
+    openssl_sys::init();
     let cluster = MockCluster::new(BROKER).unwrap();
     create_topics(&cluster, 3).unwrap();
     let direct: SocketAddr = cluster.bootstrap_servers().parse().unwrap();
