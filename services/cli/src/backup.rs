@@ -8,6 +8,7 @@
 //! - [`restore`] writes it into a new folder or server, and [`continuation`] changes what must not
 //!   simply continue where the backup ends, such as the numbers of receipts.
 //! - [`fleet_server`] puts a restored city in the place of that of a fleet's server.
+//! - `archive` has what happened on that server between two backups.
 //! - `failure` remembers a failed backup of that server.
 //! - [`retention`] decides which old backups are deleted. [`installation`] makes sure that they are
 //!   of the same city.
@@ -17,6 +18,7 @@
 //! Only the owner of its files can read them. A restore never replaces data unless it was told to.
 
 pub(crate) mod access;
+pub(crate) mod archive;
 pub mod continuation;
 pub(crate) mod failure;
 pub mod files;

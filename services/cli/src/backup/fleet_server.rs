@@ -12,6 +12,7 @@ use std::{
 use anyhow::{Context as _, ensure};
 use hexcab_chassis::Clock;
 use hexcab_stack::{folder, options_file::OptionsFile, stop::Stop, terminal};
+use hexcab_types::Timestamp;
 
 use super::{files, manifest::Manifest, restore::CITY};
 use crate::{
@@ -38,6 +39,18 @@ pub async fn restore(
         "{} is the backup of a cluster; restore it with --postgres",
         backup.display()
     );
+    let copy = |to: &Path| files::copy(backup, to);
+    restore_copy(layout, copy, None, replace, stop).await
+}
+
+/// Like [`restore`], for a backup or an archive that `copy` writes into a new folder.
+pub(crate) async fn restore_copy(
+    layout: &Layout,
+    copy: impl FnOnce(&Path) -> anyhow::Result<()>,
+    time: Option<Timestamp>,
+    replace: bool,
+    stop: &Stop,
+) -> anyhow::Result<()> {
     ensure!(
         replace || !has_city(layout),
         "this server has a city in {}; add --replace to move it aside",
@@ -54,12 +67,13 @@ pub async fn restore(
         .tempdir_in(layout.home())
         .with_context(|| format!("cannot write to {}", layout.home().display()))?;
     // The server's user may be unable to read the backup where it is.
-    files::copy(backup, &work.path().join("backup"))?;
+    copy(&work.path().join("backup"))?;
     account.give(work.path())?;
     let restored = work.path().join("data");
     let mut command = supervision::as_user(account, supervision::THIS_PROGRAM);
     command.arg("restore").arg(work.path().join("backup"));
     command.arg("--dir").arg(&restored);
+    command.args(time.map(|time| format!("--time={}", time.to_rfc3339())));
     stop.or("the backup was restored", supervision::output(command))
         .await?;
     adapt_options(layout, &restored)?;

@@ -37,6 +37,12 @@ fn named_files(backup: &Path) -> anyhow::Result<Vec<NamedFile>> {
     Ok(named.collect())
 }
 
+/// The files that the options in this folder name.
+pub fn originals(folder: &Path) -> Vec<PathBuf> {
+    let named = named_files(folder).unwrap_or_default();
+    named.into_iter().map(|file| file.original).collect()
+}
+
 /// Copies the files into a backup that already has its options. Returns a warning for each one
 /// that it lacks, which must not cost the backup of the databases.
 ///

@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 use chrono::{TimeDelta, Utc};
 use hexcab_types::Timestamp;
 
+/// The default of `--keep-days`.
+pub(crate) const KEEP_DAYS: u32 = 14;
 /// For this time, every backup stays. Of each earlier day, the newest one stays.
-const ALL_KEPT_FOR: TimeDelta = TimeDelta::hours(24);
+pub(crate) const ALL_KEPT_FOR: TimeDelta = TimeDelta::hours(24);
 /// A fault of a new version can show only at the end of a month.
 const KEPT_AFTER_UPGRADE: TimeDelta = TimeDelta::days(30);
 

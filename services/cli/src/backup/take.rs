@@ -9,12 +9,18 @@ use std::{
 
 use anyhow::{Context as _, ensure};
 use chrono::TimeDelta;
-use hexcab_chassis::Clock;
-use hexcab_stack::{folder::CHANGED_RULES, options_file::OPTIONS_FILE, terminal};
+use hexcab_chassis::{Clock, ClockConfig};
+use hexcab_cities::BUILT_IN;
+use hexcab_stack::{
+    folder::{CHANGED_RULES, CityFile},
+    options_file::OPTIONS_FILE,
+    terminal,
+};
 use hexcab_types::Timestamp;
 use sqlx::Connection as _;
 
 use super::{
+    archive::Archive,
     files,
     installation::Installation,
     manifest::{self, CityStart, FILE, Manifest},
@@ -53,6 +59,32 @@ pub struct Sources {
     pub is_before_upgrade: bool,
 }
 
+impl Sources {
+    /// What belongs to a city. `rules` replaces the folder with its rules.
+    pub(crate) fn for_city(dir: &Path, city: &CityFile, rules: Option<&Path>) -> Self {
+        let own = (!BUILT_IN.contains(&city.city.as_str())).then_some(Path::new(&city.city));
+        let rules = rules.or(own).map(Path::to_owned);
+        Self {
+            keys: city.service_token_file.parent().map(Path::to_owned),
+            start: Some(CityStart {
+                options: city.options.clone(),
+                built_in: rules.is_none().then(|| city.city.clone()),
+                clock: clock_after_restore(&city.clock),
+            }),
+            changed_rules: Some(dir.join(CHANGED_RULES)).filter(|changed| changed.is_dir()),
+            options_file: Some(dir.join(OPTIONS_FILE)).filter(|file| file.is_file()),
+            city: rules,
+            is_before_upgrade: false,
+        }
+    }
+}
+
+/// The clock of the restored city. It cannot use a file in the folder of this one.
+fn clock_after_restore(clock: &str) -> String {
+    let config = clock.parse::<ClockConfig>();
+    config.map_or_else(|_| clock.to_owned(), |config| config.fixed().to_string())
+}
+
 /// Makes a backup in this folder. Returns its path and description.
 ///
 /// # Errors
@@ -85,11 +117,7 @@ pub async fn run(
     );
     let mut attempt = 1;
     loop {
-        // In the same folder, because a rename is atomic only within one file system.
-        let unfinished = tempfile::Builder::new()
-            .prefix(UNFINISHED)
-            .tempdir_in(folder)
-            .with_context(|| format!("cannot write to {}", folder.display()))?;
+        let unfinished = begin(folder)?;
         match write(server, sources, &databases, unfinished.path()).await {
             Ok(manifest) => {
                 let backup = publish(&unfinished.keep(), folder, manifest.time)?;
@@ -105,9 +133,21 @@ pub async fn run(
     }
 }
 
+/// It is in the folder of the backups, because a rename is atomic only within one file system.
+pub(super) fn begin(folder: &Path) -> anyhow::Result<tempfile::TempDir> {
+    tempfile::Builder::new()
+        .prefix(UNFINISHED)
+        .tempdir_in(folder)
+        .with_context(|| format!("cannot write to {}", folder.display()))
+}
+
 /// Gives a complete backup its name. If another city has made a backup in the same second, it gets
 /// the next one.
-fn publish(unfinished: &Path, folder: &Path, time: Timestamp) -> anyhow::Result<PathBuf> {
+pub(super) fn publish(
+    unfinished: &Path,
+    folder: &Path,
+    time: Timestamp,
+) -> anyhow::Result<PathBuf> {
     let mut named = time;
     loop {
         let backup = folder.join(manifest::name(named));
@@ -134,12 +174,20 @@ async fn write(
     databases: &[&str],
     backup: &Path,
 ) -> anyhow::Result<Manifest> {
+    let mut manifest = dump(server, databases, backup).await?;
+    complete(sources, &mut manifest, backup)?;
+    Ok(manifest)
+}
+
+pub(super) async fn dump(
+    server: &Server,
+    databases: &[&str],
+    backup: &Path,
+) -> anyhow::Result<Manifest> {
     let snapshots = Snapshots::take(server, databases).await?;
     let mut manifest = Manifest::new(snapshots.time);
     manifest.is_one_moment = snapshots.is_one_moment;
     manifest.databases = databases.iter().map(ToString::to_string).collect();
-    manifest.is_before_upgrade = sources.is_before_upgrade;
-    manifest.city.clone_from(&sources.start);
     manifest.installation = Installation::read(server, databases).await?;
     manifest.roles = {
         let mut connection = server.connect("postgres").await?;
@@ -160,6 +208,21 @@ async fn write(
     }
     // Their open transactions keep VACUUM from removing old rows.
     drop(snapshots);
+    for database in databases {
+        let dump = backup.join(format!("{database}.dump"));
+        server.check_dump(&dump.display().to_string()).await?;
+    }
+    Ok(manifest)
+}
+
+/// Adds the files of the city and the manifest.
+pub(super) fn complete(
+    sources: &Sources,
+    manifest: &mut Manifest,
+    backup: &Path,
+) -> anyhow::Result<()> {
+    manifest.is_before_upgrade = sources.is_before_upgrade;
+    manifest.city.clone_from(&sources.start);
     for (name, source) in [
         ("keys", &sources.keys),
         ("city", &sources.city),
@@ -175,18 +238,18 @@ async fn write(
             .iter()
             .for_each(terminal::warn);
     }
-    for database in databases {
-        let dump = backup.join(format!("{database}.dump"));
-        server.check_dump(&dump.display().to_string()).await?;
-    }
+    seal(manifest, backup)
+}
+
+/// Writes the manifest with the checksums of all files.
+pub(super) fn seal(manifest: &mut Manifest, backup: &Path) -> anyhow::Result<()> {
     manifest.files = files::sums(backup)?;
     let file = backup.join(FILE);
     std::fs::write(&file, serde_json::to_string_pretty(&manifest)?)
         .with_context(|| format!("cannot write {}", file.display()))?;
     files::make_private(&file)?;
     // Before the rename, so that a power failure cannot leave a named backup with missing data.
-    files::sync(backup)?;
-    Ok(manifest)
+    files::sync(backup)
 }
 
 /// Stores the time of the backup, so that payment can report its age and an alert can watch it.
@@ -245,6 +308,24 @@ pub fn delete_expired(
     Ok((backups.len() - expired.len(), expired.len()))
 }
 
+/// Deletes the backups of earlier days that an archive can restore, too. Returns their number.
+pub(crate) fn delete_covered(folder: &Path) -> anyhow::Result<usize> {
+    let archives = Archive::list(folder);
+    let now = Clock::system().now();
+    let mut covered = manifest::list(folder)?;
+    covered.retain(|(time, backup)| {
+        now - *time > retention::ALL_KEPT_FOR
+            && Manifest::read(backup).is_ok_and(|manifest| {
+                !manifest.is_before_upgrade && archives.iter().any(|it| it.covers(&manifest))
+            })
+    });
+    for (_, backup) in &covered {
+        std::fs::remove_dir_all(backup)
+            .with_context(|| format!("cannot delete {}", backup.display()))?;
+    }
+    Ok(covered.len())
+}
+
 /// The space that the next backup in this folder will need: that of the newest one. It is 0 while
 /// one is being written, which is taking that space.
 pub fn next_backup_bytes(folder: &Path) -> u64 {
@@ -263,7 +344,7 @@ fn is_unfinished(entry: &DirEntry) -> bool {
     name.as_encoded_bytes().starts_with(UNFINISHED.as_bytes())
 }
 
-fn delete_abandoned(folder: &Path) -> anyhow::Result<()> {
+pub(super) fn delete_abandoned(folder: &Path) -> anyhow::Result<()> {
     for entry in std::fs::read_dir(folder)? {
         let entry = entry?;
         let age = entry.metadata()?.modified()?.elapsed().unwrap_or_default();
@@ -307,6 +388,23 @@ mod tests {
         let newest = write_backup(folder.path(), 0, Timestamp::UNIX_EPOCH);
         assert_eq!(delete_expired(folder.path(), &newest, 14).unwrap(), (2, 1));
         assert!(held.is_dir());
+    }
+
+    #[test]
+    fn only_backups_that_an_archive_covers_are_deleted_early() {
+        let folder = tempfile::tempdir().unwrap();
+        let ours = Timestamp::UNIX_EPOCH;
+        let archive = folder.path().join("archive");
+        std::fs::create_dir(&archive).unwrap();
+        let from = write_backup(&archive, 100, ours).time;
+        let range = serde_json::json!({ "from": from, "until": Clock::system().now() });
+        std::fs::write(archive.join("range.json"), range.to_string()).unwrap();
+        let [_before_the_archive, covered, _of_today] =
+            [120, 48, 2].map(|age_h| write_backup(folder.path(), age_h, ours));
+        write_backup(folder.path(), 72, ours + TimeDelta::days(1));
+
+        assert_eq!(delete_covered(folder.path()).unwrap(), 1);
+        assert!(!folder.path().join(manifest::name(covered.time)).exists());
     }
 
     #[test]

@@ -3,8 +3,10 @@
 use std::path::PathBuf;
 
 use clap::{ArgGroup, Args};
+use hexcab_types::Timestamp;
 
 use super::RunningCity;
+use crate::backup::retention::KEEP_DAYS;
 
 /// Arguments of `hexcab backup`.
 #[derive(Debug, Args)]
@@ -28,8 +30,9 @@ pub struct BackupArguments {
     #[arg(long, value_name = "DIR")]
     pub rules: Option<PathBuf>,
     /// Delete older backups of this city. All of the last 24 hours stay, of each earlier day the
-    /// newest one, and always the newest of all
-    #[arg(long, value_name = "DAYS", default_value_t = 14)]
+    /// newest one, and always the newest of all. With the default, a server's continuous archive
+    /// replaces those of earlier days
+    #[arg(long, value_name = "DAYS", default_value_t = KEEP_DAYS)]
     pub keep_days: u32,
     /// Keep this backup for at least 30 days; `hexcab upgrade` uses this
     #[arg(long, hide = true)]
@@ -43,9 +46,13 @@ pub struct BackupArguments {
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("target"))]
 pub struct RestoreArguments {
-    /// A backup, or a directory with backups, of which the newest one is restored
+    /// A backup, or a directory with backups, of which the newest state is restored
     #[arg(value_name = "BACKUP")]
     pub from: PathBuf,
+    /// Restore this moment from the continuous archive of a fleet's server, such as
+    /// 2026-12-22T04:15:00Z; `hexcab backup --list` shows which times it has
+    #[arg(long, value_name = "TIME")]
+    pub time: Option<Timestamp>,
     /// Restore into this new directory, for `hexcab up --dir`
     #[arg(long, value_name = "DIR", group = "target")]
     pub dir: Option<PathBuf>,

@@ -4,6 +4,7 @@
 //! `stuck`. Elsewhere it checks whether the `machine` can start a city.
 
 pub(crate) mod address;
+pub(crate) mod archive;
 mod city;
 pub(crate) mod finding;
 mod machine;
@@ -65,5 +66,7 @@ async fn check_server(layout: &Layout) -> Vec<Finding> {
         findings.extend(address::check(layout, options).await);
     }
     findings.extend(storage::check_backups(layout));
+    findings.push(archive::check(layout));
+    findings.extend(archive::check_disk(layout));
     findings
 }

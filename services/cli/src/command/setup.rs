@@ -50,6 +50,7 @@ pub async fn run(arguments: SetupArguments) -> anyhow::Result<ExitCode> {
         start::stop_city(&layout)?;
     }
     let account = Account::create(&layout)?;
+    install::add_pgbackrest();
     let changes = install::write_files(&layout, &plan, account, Clock::system().now())?;
     postgres::keep_package(&layout);
     let city = start::city(&layout, &plan, changes)?;

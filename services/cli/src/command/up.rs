@@ -5,6 +5,7 @@ mod dead_letters;
 use std::{path::Path, process::ExitCode};
 
 use anyhow::{Context as _, anyhow, bail, ensure};
+use futures::future::{OptionFuture, join};
 use hexcab_chassis::{Clock, ClockConfig};
 use hexcab_cities::{BUILT_IN, Forecast};
 use hexcab_evaluate::PolicyChoice;
@@ -20,8 +21,11 @@ use hexcab_stack::{
 
 use super::accounts::operator;
 use crate::{
+    backup::archive::Archiver,
     cli::{UpArguments, UpCommand},
-    local_time, watch,
+    local_time,
+    server::Layout,
+    watch,
 };
 use dead_letters::LetterFile;
 
@@ -33,16 +37,23 @@ pub async fn run(command: UpCommand, stop: Stop) -> anyhow::Result<ExitCode> {
     let options = options_of_up(&command)?;
     let is_fleet = options.public_url.is_some();
     let is_kept = options.dir.is_some();
-    let stack = Stack::start(options, &stop).await?;
+    let archiver = archiver(&options)?;
+    let settings = archiver
+        .iter()
+        .flat_map(Archiver::postgres_settings)
+        .collect();
+    let stack = Stack::start_with_postgres_settings(options, settings, &stop).await?;
     let letters = LetterFile::new(stack.dir(), &stack.file());
     letters.restore().await;
     print_first_link(&stack).await;
     terminal::title("hexcab: the city is up; Ctrl-C stops it");
     systemd::notify_ready();
     if is_fleet {
+        let city = stack.file();
+        let archiving = OptionFuture::from(archiver.as_ref().map(|it| it.run(&city)));
         tokio::select! {
             () = stop.cancelled() => {}
-            () = watch::run(stack.dir(), stack.file()) => {}
+            _ = Box::pin(join(watch::run(stack.dir(), stack.file()), archiving)) => {}
         }
     }
     stop.cancelled().await;
@@ -55,6 +66,15 @@ pub async fn run(command: UpCommand, stop: Stop) -> anyhow::Result<ExitCode> {
     }
     stack.stop().await;
     Ok(ExitCode::SUCCESS)
+}
+
+/// Only the server's own folder is archived, so that a copy of it cannot write to the same archive.
+fn archiver(options: &Options) -> anyhow::Result<Option<Archiver>> {
+    let layout = Layout::system();
+    let is_server = options.public_url.is_some() && options.dir == Some(layout.data());
+    (is_server && layout.archiving().exists())
+        .then(|| Archiver::prepare(&layout).context("cannot prepare the continuous archive"))
+        .transpose()
 }
 
 /// Prints the link for the first operator, if there is none yet.

@@ -77,6 +77,11 @@ impl Layout {
         self.home().join("own-proxy")
     }
 
+    /// The file that says that the city archives continuously, which its unit must allow.
+    pub(crate) fn archiving(&self) -> PathBuf {
+        self.home().join("continuous-archive")
+    }
+
     /// The root certificate of Caddy's local authority. Caddy creates it when it first needs it.
     pub fn root_certificate(&self) -> PathBuf {
         self.path("var/lib/caddy/.local/share/caddy/pki/authorities/local/root.crt")

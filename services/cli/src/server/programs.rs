@@ -5,7 +5,8 @@ use std::{
     process::{Command, Stdio},
 };
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, bail, ensure};
+use hexcab_stack::terminal;
 
 /// `su` without a dash leaves the folders `sbin` out of `PATH`.
 const SYSTEM_PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -59,6 +60,29 @@ pub fn output(command: &mut Command) -> anyhow::Result<String> {
 /// Fails like [`output`].
 pub fn systemctl(arguments: &[&str]) -> anyhow::Result<String> {
     output(command("systemctl").args(arguments))
+}
+
+/// Installs a Debian package.
+pub(crate) fn install(package: &str) -> anyhow::Result<()> {
+    ensure!(find("apt-get").is_some(), "this machine has no apt");
+    terminal::step(format_args!("installing {package}"));
+    let apt = |arguments: &[&str]| {
+        let mut apt = command("apt-get");
+        // A new machine is often busy with its automatic updates.
+        apt.args(["--yes", "-o", "DPkg::Lock::Timeout=300"])
+            .args(["-o", "Dpkg::Options::=--force-confold"])
+            .args(arguments)
+            .env("DEBIAN_FRONTEND", "noninteractive")
+            // Otherwise Ubuntu restarts other services after the installation.
+            .env("NEEDRESTART_MODE", "l");
+        output(&mut apt)
+    };
+    let install = ["install", "--no-install-recommends", "--no-remove", package];
+    if apt(&install).is_err() {
+        apt(&["update"])?;
+        apt(&install)?;
+    }
+    Ok(())
 }
 
 #[cfg(test)]

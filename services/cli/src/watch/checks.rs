@@ -9,7 +9,7 @@ use hexcab_stack::{control::ServiceView, folder::CityFile, options_file::Options
 
 use crate::{
     command::doctor::{
-        address,
+        address, archive,
         finding::{Finding, Severity},
         postgres, storage, stuck,
     },
@@ -71,6 +71,7 @@ fn check_storage(dir: &Path, server: Option<&Layout>) -> Vec<Finding> {
     if let Some(layout) = server {
         findings.push(note_as_fault(storage::check_backup_disk(layout)));
         findings.extend(storage::check_backups(layout));
+        findings.push(archive::check(layout));
     }
     findings
 }

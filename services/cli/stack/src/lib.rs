@@ -185,8 +185,29 @@ impl Stack {
     /// # Errors
     /// See [`Self::start`].
     pub async fn start_with_gateways(
+        options: Options,
+        gateways: u8,
+        stop: &Stop,
+    ) -> anyhow::Result<Self> {
+        Self::launch(options, gateways, Vec::new(), stop).await
+    }
+
+    /// Starts a city whose Postgres has these settings (`name=value`).
+    ///
+    /// # Errors
+    /// See [`Self::start`].
+    pub async fn start_with_postgres_settings(
+        options: Options,
+        settings: Vec<String>,
+        stop: &Stop,
+    ) -> anyhow::Result<Self> {
+        Self::launch(options, 1, settings, stop).await
+    }
+
+    async fn launch(
         mut options: Options,
         gateways: u8,
+        postgres_settings: Vec<String>,
         stop: &Stop,
     ) -> anyhow::Result<Self> {
         let started_at = Instant::now();
@@ -211,7 +232,8 @@ impl Stack {
             .map(|_| ports.take(None))
             .collect::<anyhow::Result<_>>()?;
         terminal::step("preparing postgres");
-        let started = start_database(&options, &folder, plan.postgres, stop).await;
+        let started =
+            start_database(&options, &folder, plan.postgres, postgres_settings, stop).await;
         let database = match started {
             Ok(database) => Arc::new(database),
             Err(error) => {
@@ -318,6 +340,7 @@ async fn start_database(
     options: &Options,
     folder: &Folder,
     port: u16,
+    settings: Vec<String>,
     stop: &Stop,
 ) -> anyhow::Result<Database> {
     let id = rules::load(&options.city, Some(folder.path()))?
@@ -325,7 +348,8 @@ async fn start_database(
         .id
         .to_string();
     let home = folder.path().join("postgres");
-    let database = Database::start(home, port, options.durability, stop).await?;
+    let database =
+        Database::start_with_settings(home, port, options.durability, settings, stop).await?;
     let wanted = stored_city::Wanted {
         id: &id,
         is_default: options.is_default_city,

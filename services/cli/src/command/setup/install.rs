@@ -12,11 +12,15 @@ use hexcab_stack::{options_file::OPTIONS_FILE, terminal};
 use hexcab_types::Timestamp;
 
 use super::plan::Plan;
-use crate::server::{
-    Account, Layout, by_hand,
-    files::{self, READABLE},
-    town::rules_with_company,
-    units,
+use crate::{
+    backup::archive,
+    server::{
+        Account, Layout, by_hand,
+        files::{self, READABLE},
+        programs,
+        town::rules_with_company,
+        units,
+    },
 };
 
 const SECRET: u32 = 0o600;
@@ -28,6 +32,18 @@ pub enum Changes {
     /// Nothing has changed, or only `city.toml`, which services read again by themselves.
     InEffect,
     NeedRestart,
+}
+
+/// A server without it still has its nightly backups.
+pub fn add_pgbackrest() {
+    if programs::find(archive::PROGRAM).is_none()
+        && let Err(error) = programs::install(archive::PROGRAM)
+    {
+        terminal::warn(format_args!(
+            "cannot install pgBackRest: {error:#}\nWithout it, a restore loses up to a day. Install \
+             it, and run `sudo hexcab setup` again."
+        ));
+    }
 }
 
 pub fn write_files(
@@ -53,6 +69,11 @@ pub fn write_files(
         needs_restart = true;
     }
     needs_restart |= units::install(layout, &plan.program, plan.town.city.time_zone)?;
+    if programs::find(archive::PROGRAM).is_some() && !layout.archiving().exists() {
+        files::write_file(&layout.archiving(), "", READABLE)?;
+        account.give(&layout.archiving())?;
+        needs_restart = true;
+    }
     if !layout.has_systemd() {
         create_log(&by_hand::log(layout))?;
     }

@@ -124,6 +124,12 @@ The steps:
                 layout.backups().display()
             )
         });
+        if !layout.archiving().exists() {
+            steps.push(format!(
+                "archive all changes to {} every minute with pgBackRest, and install that if it is missing",
+                layout.backups().display()
+            ));
+        }
         steps.extend(self.steps_for_caddy(layout));
         steps
     }

@@ -118,7 +118,7 @@ pub async fn proxy(layout: &Layout, plan: &Plan) -> anyhow::Result<ProxyState> {
         return Ok(ProxyState::Own);
     }
     if !caddy::is_installed() {
-        install_caddy().map_err(|error| {
+        programs::install("caddy").map_err(|error| {
             anyhow!(
                 "cannot install Caddy: {error:#}\nInstall its package as https://caddyserver.com/docs/install \
                  describes, and run `sudo hexcab setup` again; it keeps your answers."
@@ -141,31 +141,6 @@ pub async fn proxy(layout: &Layout, plan: &Plan) -> anyhow::Result<ProxyState> {
         Ok(()) => ProxyState::Serving,
         Err(_) => ProxyState::WithoutCertificate,
     })
-}
-
-fn install_caddy() -> anyhow::Result<()> {
-    ensure!(
-        programs::find("apt-get").is_some(),
-        "this machine has no apt"
-    );
-    terminal::step("installing Caddy");
-    let apt = |arguments: &[&str]| {
-        let mut apt = programs::command("apt-get");
-        // A new machine is often busy with its automatic updates.
-        apt.args(["--yes", "-o", "DPkg::Lock::Timeout=300"])
-            .args(["-o", "Dpkg::Options::=--force-confold"])
-            .args(arguments)
-            .env("DEBIAN_FRONTEND", "noninteractive")
-            // Otherwise Ubuntu restarts other services after the installation.
-            .env("NEEDRESTART_MODE", "l");
-        programs::output(&mut apt)
-    };
-    let install = ["install", "--no-install-recommends", "--no-remove", "caddy"];
-    if apt(&install).is_err() {
-        apt(&["update"])?;
-        apt(&install)?;
-    }
-    Ok(())
 }
 
 /// A reload ends the WebSockets of all apps, so it happens only after a change.

@@ -4,19 +4,21 @@ use std::{os::unix::fs::MetadataExt as _, path::Path, process::ExitCode, time::I
 
 use anyhow::{Context as _, ensure};
 use hexcab_chassis::{Clock, ClockConfig};
-use hexcab_cities::BUILT_IN;
 use hexcab_pg::embedded::{Options, Postgres};
 use hexcab_stack::{
-    folder::{self, CHANGED_RULES, CityFile},
-    options_file::{OPTIONS_FILE, OptionsFile},
+    folder::{self, CityFile},
+    options_file::OptionsFile,
     stop::Stop,
     terminal,
 };
 
 use crate::{
     backup::{
-        age, failure,
-        manifest::{self, CityStart, Manifest},
+        age,
+        archive::Archive,
+        failure,
+        manifest::{self, Manifest},
+        retention::KEEP_DAYS,
         server::Server,
         size,
         take::{self, Sources},
@@ -70,6 +72,12 @@ async fn back_up(arguments: &BackupArguments, to: &Path, stop: &Stop) -> anyhow:
         postgres.stop().await;
     }
     let (backup, manifest) = made?;
+    // An owner who has chosen a number of days gets all those backups.
+    let covered = if arguments.keep_days == KEEP_DAYS {
+        take::delete_covered(to)?
+    } else {
+        0
+    };
     let (left, deleted) = take::delete_expired(to, &manifest, arguments.keep_days)?;
     if !manifest.is_one_moment {
         terminal::warn(
@@ -78,11 +86,12 @@ async fn back_up(arguments: &BackupArguments, to: &Path, stop: &Stop) -> anyhow:
         );
     }
     println!(
-        "{}: {} databases, {}, in {:.1} s; backups kept: {left}, deleted: {deleted}",
+        "{}: {} databases, {}, in {:.1} s; backups kept: {left}, deleted: {}",
         backup.display(),
         manifest.databases.len(),
         size(manifest.bytes()),
         started_at.elapsed().as_secs_f64(),
+        covered + deleted,
     );
     Ok(())
 }
@@ -126,7 +135,7 @@ async fn origin(arguments: &BackupArguments) -> anyhow::Result<Origin> {
     let named = arguments.city.dir.as_deref();
     match CityFile::find(named) {
         Ok((dir, city)) => Ok(Origin {
-            sources: sources(&dir, &city, rules),
+            sources: Sources::for_city(&dir, &city, rules),
             postgres_url: city.postgres,
             started: None,
         }),
@@ -164,34 +173,10 @@ async fn open_stopped(dir: &Path, rules: Option<&Path>) -> anyhow::Result<Origin
         postgres_url: postgres.url("postgres"),
         sources: Sources {
             keys: Some(dir.join("keys")),
-            ..sources(dir, &city, rules)
+            ..Sources::for_city(dir, &city, rules)
         },
         started: Some(postgres),
     })
-}
-
-/// What belongs to a city. `rules` replaces the folder with its rules.
-fn sources(dir: &Path, city: &CityFile, rules: Option<&Path>) -> Sources {
-    let own = (!BUILT_IN.contains(&city.city.as_str())).then_some(Path::new(&city.city));
-    let rules = rules.or(own).map(Path::to_owned);
-    Sources {
-        keys: city.service_token_file.parent().map(Path::to_owned),
-        start: Some(CityStart {
-            options: city.options.clone(),
-            built_in: rules.is_none().then(|| city.city.clone()),
-            clock: clock_after_restore(&city.clock),
-        }),
-        changed_rules: Some(dir.join(CHANGED_RULES)).filter(|changed| changed.is_dir()),
-        options_file: Some(dir.join(OPTIONS_FILE)).filter(|file| file.is_file()),
-        city: rules,
-        is_before_upgrade: false,
-    }
-}
-
-/// The clock of the restored city. It cannot use a file in the folder of this one.
-fn clock_after_restore(clock: &str) -> String {
-    let config = clock.parse::<ClockConfig>();
-    config.map_or_else(|_| clock.to_owned(), |config| config.fixed().to_string())
 }
 
 fn list(folder: &Path) -> anyhow::Result<()> {
@@ -210,6 +195,9 @@ fn list(folder: &Path) -> anyhow::Result<()> {
                 ""
             }
         );
+    }
+    for archive in Archive::list(folder) {
+        println!("{}  any --time {}", archive.folder.display(), archive.range);
     }
     Ok(())
 }

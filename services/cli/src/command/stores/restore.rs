@@ -1,15 +1,23 @@
 //! `hexcab restore`: writes a backup into a new folder, a database server, or a fleet's server.
 
-use std::{path::Path, process::ExitCode, time::Instant};
+use std::{
+    path::{Path, PathBuf},
+    process::ExitCode,
+    time::Instant,
+};
 
-use anyhow::ensure;
+use anyhow::{Context as _, ensure};
 use chrono::SecondsFormat;
 use hexcab_chassis::{Clock, ClockConfig};
 use hexcab_stack::{stop::Stop, terminal};
+use hexcab_types::Timestamp;
+use tempfile::TempDir;
 
 use crate::{
     backup::{
-        access, age, continuation, fleet_server,
+        access, age,
+        archive::{Archive, recovery},
+        continuation, files, fleet_server,
         manifest::{self, CityStart, Manifest},
         named_files, restore,
         server::Server,
@@ -25,78 +33,154 @@ use crate::{
 /// # Errors
 /// Fails when the backup is damaged, or when there is already something in its place.
 pub async fn run(arguments: RestoreArguments, stop: Stop) -> anyhow::Result<ExitCode> {
+    if arguments.dir.is_none() && arguments.postgres.is_none() {
+        restore_fleet_server(&arguments, &stop).await?;
+    } else if let Some(archive) = Archive::choose(&arguments.from, arguments.time)? {
+        announce(
+            &archive.folder,
+            arguments.time.unwrap_or(archive.range.until),
+        );
+        let work = work_folder(arguments.dir.as_deref())?;
+        let (backup, manifest) =
+            recovery::to_backup(&archive, arguments.time, work.path(), &stop).await?;
+        let city_files = archive.files_at(arguments.time)?;
+        restore_elsewhere(&arguments, &backup, &manifest, &stop).await?;
+        print_next_steps(&arguments, &city_files, &manifest)?;
+    } else {
+        let (backup, manifest) = open_backup(&arguments.from)?;
+        restore_elsewhere(&arguments, &backup, &manifest, &stop).await?;
+        print_next_steps(&arguments, &backup, &manifest)?;
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn open_backup(from: &Path) -> anyhow::Result<(PathBuf, Manifest)> {
+    let backup = manifest::find(from)?;
+    let manifest = Manifest::open(&backup)?;
+    announce(&backup, manifest.time);
+    Ok((backup, manifest))
+}
+
+fn announce(source: &Path, time: Timestamp) {
+    let old = age((Clock::system().now() - time).num_seconds());
+    terminal::step(format_args!("restoring {}, {old} old", source.display()));
+}
+
+/// It gets a copy of the databases, so it is beside the target, and not in `/tmp`, which can be in
+/// memory.
+fn work_folder(target: Option<&Path>) -> anyhow::Result<TempDir> {
+    let mut parent = PathBuf::from("/var/tmp");
+    if let Some(target) = target {
+        files::create_empty(target)?;
+        parent = target.canonicalize()?;
+        parent.pop();
+    }
+    TempDir::with_prefix_in(".hexcab-recovery-", &parent).with_context(|| {
+        format!(
+            "cannot write to {}, where the archive is unpacked",
+            parent.display()
+        )
+    })
+}
+
+async fn restore_fleet_server(arguments: &RestoreArguments, stop: &Stop) -> anyhow::Result<()> {
     let started_at = Instant::now();
     let layout = Layout::system();
-    let is_for_server = arguments.dir.is_none() && arguments.postgres.is_none();
-    if is_for_server {
-        ensure!(
-            arguments.server || layout.is_set_up(),
-            "say where to restore: --server to make this machine a fleet's server, --dir for a new \
-             directory, or --postgres"
-        );
-        ensure!(
-            is_root(),
-            "only root can restore a fleet's server; repeat the command with sudo, or name a new \
-             directory with --dir"
-        );
-    }
-    let backup = manifest::find(&arguments.from)?;
-    let manifest = Manifest::open(&backup)?;
-    let old = age((Clock::system().now() - manifest.time).num_seconds());
-    terminal::step(format_args!("restoring {}, {old} old", backup.display()));
-    let mut start = None;
-    if is_for_server {
-        fleet_server::restore(&layout, &backup, &manifest, arguments.replace, &stop).await?;
-        terminal::warn(format_args!(
-            "confirm the operators, API keys and desks in {}",
-            layout.data().join(access::CHECKLIST_FILE).display()
+    ensure!(
+        arguments.server || layout.is_set_up(),
+        "say where to restore: --server to make this machine a fleet's server, --dir for a new \
+         directory, or --postgres"
+    );
+    ensure!(
+        is_root(),
+        "only root can restore a fleet's server; repeat the command with sudo, or name a new \
+         directory with --dir"
+    );
+    if let Some(archive) = Archive::choose(&arguments.from, arguments.time)? {
+        let time = arguments.time.unwrap_or(archive.range.until);
+        announce(&archive.folder, time);
+        let copy = |to: &Path| archive.copy_to(to, arguments.time);
+        fleet_server::restore_copy(&layout, copy, arguments.time, arguments.replace, stop).await?;
+        terminal::step(format_args!(
+            "restored in {:.1} s",
+            started_at.elapsed().as_secs_f64()
         ));
+        warn_about_losses(&archive.files_at(arguments.time)?, time);
+    } else {
+        let (backup, manifest) = open_backup(&arguments.from)?;
+        fleet_server::restore(&layout, &backup, &manifest, arguments.replace, stop).await?;
+        print_summary(&manifest, started_at);
+        warn_about_losses(&backup, manifest.time);
     }
+    terminal::warn(format_args!(
+        "confirm the operators, API keys and desks in {}",
+        layout.data().join(access::CHECKLIST_FILE).display()
+    ));
+    fleet_server::start(&layout).await
+}
+
+async fn restore_elsewhere(
+    arguments: &RestoreArguments,
+    backup: &Path,
+    manifest: &Manifest,
+    stop: &Stop,
+) -> anyhow::Result<()> {
+    let started_at = Instant::now();
     if let Some(dir) = &arguments.dir {
-        let rules = restore::into_folder(&backup, &manifest, dir, &stop).await?;
-        start = manifest
-            .city
-            .as_ref()
-            .map(|city| start_command(dir, rules.as_deref(), city));
+        restore::into_folder(backup, manifest, dir, stop).await?;
     }
     if let Some(url) = &arguments.postgres {
         if let Some(keys) = &arguments.keys {
-            restore::check_keys(&backup, keys)?;
+            restore::check_keys(backup, keys)?;
         }
         let server = Server::open(url).await?;
         // Read first, so that a wrong URL is noticed before anything is replaced.
         let accounts = continuation::common_accounts(arguments.identity.as_deref()).await?;
         let work = async {
-            restore::into_server(&backup, &manifest, &server, arguments.replace).await?;
+            restore::into_server(backup, manifest, &server, arguments.replace).await?;
             continuation::add_accounts(&server, &accounts).await
         };
         stop.or("the backup was restored", work).await?;
         if let Some(keys) = &arguments.keys {
-            restore::copy_keys(&backup, keys)?;
+            restore::copy_keys(backup, keys)?;
         }
     }
+    print_summary(manifest, started_at);
+    Ok(())
+}
+
+fn print_summary(manifest: &Manifest, started_at: Instant) {
     terminal::step(format_args!(
         "restored {} databases, {}, in {:.1} s",
         manifest.databases.len(),
         size(manifest.bytes()),
         started_at.elapsed().as_secs_f64()
     ));
+}
+
+fn warn_about_losses(backup: &Path, time: Timestamp) {
     terminal::warn(format_args!(
         "what happened after {} is lost. Before the next payout, read {}#after-a-restore",
-        manifest.time.to_rfc3339_opts(SecondsFormat::Secs, true),
+        time.to_rfc3339_opts(SecondsFormat::Secs, true),
         documentation("operate/backup.md")
     ));
-    named_files::missing(&backup)
-        .iter()
-        .for_each(terminal::warn);
-    if is_for_server {
-        fleet_server::start(&layout).await?;
-    }
-    if let Some(start) = start {
+    named_files::missing(backup).iter().for_each(terminal::warn);
+}
+
+fn print_next_steps(
+    arguments: &RestoreArguments,
+    backup: &Path,
+    manifest: &Manifest,
+) -> anyhow::Result<()> {
+    warn_about_losses(backup, manifest.time);
+    if let Some(dir) = &arguments.dir
+        && let Some(city) = &manifest.city
+    {
+        let rules = dir.join(restore::CITY).canonicalize().ok();
         terminal::step("start the city with this command:");
-        println!("{}", start?);
+        println!("{}", start_command(dir, rules.as_deref(), city)?);
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(())
 }
 
 /// The command for a shell that starts the restored city with its former options. Its clock goes on

@@ -58,9 +58,20 @@ impl Database {
         durability: Durability,
         stop: &Stop,
     ) -> anyhow::Result<Self> {
+        Self::start_with_settings(dir, port, durability, Vec::new(), stop).await
+    }
+
+    pub(crate) async fn start_with_settings(
+        dir: PathBuf,
+        port: u16,
+        durability: Durability,
+        settings: Vec<String>,
+        stop: &Stop,
+    ) -> anyhow::Result<Self> {
         let options = Options {
             port: Some(port),
             durability,
+            settings,
             ..Options::new(dir)
         };
         let postgres = match start_unless_stopped(stop, &options).await {
