@@ -110,6 +110,18 @@ pub trait Processor: Send + Sync {
         within: TimeRange,
         after: Option<&str>,
     ) -> Result<Page<Payment>, Failure>;
+    /// Lists the payments of trips in the same way. The default has none, so a processor without
+    /// this method can charge a trip again after a restore.
+    async fn trip_payments(
+        &self,
+        _within: TimeRange,
+        _after: Option<&str>,
+    ) -> Result<Page<(TripId, Payment)>, Failure> {
+        Ok(Page {
+            items: Vec::new(),
+            next: None,
+        })
+    }
     /// Lists refunds in the same way.
     async fn refunds(
         &self,

@@ -86,14 +86,15 @@ pub enum ReconcileCommand {
         #[arg(long)]
         all: bool,
     },
-    /// Record a refund that somebody has made at the processor, for example in its dashboard
+    /// Record a refund that somebody has made at the processor, for example in its dashboard, or a
+    /// payment that a restore has lost
     Adopt {
-        /// Id of the mismatch MISSING_HERE
+        /// Id of the mismatch
         mismatch: Uuid,
         /// Id of the operator who takes it over
         #[arg(long, value_name = "UUID")]
         operator: Uuid,
-        /// Why the money was refunded; the rider sees it
+        /// Why the money has moved; the rider sees the reason of a refund
         #[arg(long, value_name = "TEXT")]
         reason: String,
         /// Deduct the driver's share of it

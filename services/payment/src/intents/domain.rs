@@ -5,6 +5,7 @@
 //! - [`step`]: the steps that the processor carries out; [`plan`]: the request that a step
 //!   requires, and what the responses mean
 //! - [`reported`]: what the processor reports about payments, refunds and disputes
+//! - `replay`: what the processor did between a backup and its restore is not repeated
 //! - [`settlement`]: the steps that follow from a trip event
 //! - [`answer`]: the state of an additional charge or a refund at the processor; [`purpose`]: what
 //!   a payment is for
@@ -48,6 +49,7 @@ pub mod dispute;
 pub mod plan;
 pub mod purpose;
 pub mod refund;
+pub(crate) mod replay;
 pub mod reported;
 #[cfg(test)]
 pub(crate) mod samples;

@@ -29,6 +29,7 @@ mod confirmations;
 pub(crate) mod disputes;
 pub(crate) mod due;
 pub(crate) mod intents;
+mod lost_payments;
 mod open_confirmation;
 pub(crate) mod reads;
 mod refunds_and_tips;

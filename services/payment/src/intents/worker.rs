@@ -11,16 +11,19 @@
 //!
 //! [`super::domain::plan`] decides what a response of the processor means.
 
+mod lost_period;
+
 use std::{sync::Arc, time::Duration};
 
 use hexcab_chassis::Clock;
 use hexcab_pg::leased::{Backoff, LeasedWork, Round, Runner};
 use hexcab_stripe::card;
 use hexcab_types::Timestamp;
-use tokio::sync::{Notify, Semaphore};
+use tokio::sync::{Notify, OnceCell, Semaphore};
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument as _, Span};
 
+use self::lost_period::LostPeriod;
 use super::{
     crash,
     domain::{
@@ -62,6 +65,7 @@ pub struct Worker {
     processor: Arc<dyn Processor>,
     wake: Arc<Notify>,
     reads: Arc<Semaphore>,
+    lost_period: Arc<OnceCell<LostPeriod>>,
 }
 
 impl Worker {
@@ -72,6 +76,7 @@ impl Worker {
             processor,
             wake,
             reads: Arc::new(Semaphore::new(READS_AT_ONCE)),
+            lost_period: Arc::default(),
         }
     }
 
@@ -238,6 +243,15 @@ impl Worker {
     /// Asks the processor for the result of an earlier attempt, and sends the request if there was
     /// none.
     async fn query_or_send(&self, claim: &Claim, call: &ProcessorCall) -> ProcessorResult {
+        match self.replay(claim, call).await {
+            Ok(ProcessorResult::NotYet) => {}
+            Ok(replayed) => return replayed,
+            Err(error) => {
+                return ProcessorResult::Lost(format!(
+                    "cannot tell what happened before a restore: {error:#}"
+                ));
+            }
+        }
         if claim.attempt > 1 {
             let earlier = self.query(claim, call).await;
             // The query was rejected, not the payment request, so nothing is known about the

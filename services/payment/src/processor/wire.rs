@@ -6,7 +6,7 @@
 use std::collections::HashMap;
 
 use hexcab_stripe::card;
-use hexcab_types::{Currency, Money, Timestamp};
+use hexcab_types::{Currency, Money, Timestamp, TripId};
 use serde::Deserialize;
 
 use super::{
@@ -151,6 +151,19 @@ pub trait Listed<T> {
     fn id(&self) -> &str;
     /// Converts the object; `None` if its currency is unknown, or if it is of no concern.
     fn item(self) -> Option<T>;
+}
+
+#[derive(Debug, Deserialize)]
+pub struct TripPayment(PaymentIntent);
+
+impl Listed<(TripId, Payment)> for TripPayment {
+    fn id(&self) -> &str {
+        &self.0.id
+    }
+
+    fn item(self) -> Option<(TripId, Payment)> {
+        Some((self.0.metadata.get("trip")?.parse().ok()?, self.0.item()?))
+    }
 }
 
 #[derive(Debug, Deserialize)]

@@ -111,6 +111,22 @@ pub fn payment(ours: Option<&OurRecords>, theirs: &Payment) -> Option<Finding> {
     })
 }
 
+/// What our records say was taken with this payment, in minor units.
+pub(super) fn taken_here(ours: &OurRecords, theirs: &Payment) -> Option<i64> {
+    let ExpectedState::Taken(minor) = known(ours, theirs)?.expected else {
+        return None;
+    };
+    Some(minor)
+}
+
+/// The sum that the rider gets back, in minor units.
+pub(super) fn refunded(payment: &Payment, refunds: &[Refund]) -> i64 {
+    let counted = refunds
+        .iter()
+        .filter(|refund| is_refunded(refund) && !is_release(payment, refund));
+    counted.map(|refund| refund.amount.minor).sum()
+}
+
 /// The intent that a payment belongs to according to our records, or else to its metadata.
 fn intent(ours: Option<&OurRecords>, theirs: &Payment) -> Option<IntentId> {
     let label = theirs.label.as_ref().map(|label| label.purpose);

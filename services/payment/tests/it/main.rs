@@ -26,6 +26,7 @@ mod guards;
 mod invoice_cards;
 mod invoices;
 mod lost_answers;
+mod lost_period;
 mod metered;
 mod migrate;
 mod on_account;

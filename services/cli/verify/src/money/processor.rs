@@ -26,12 +26,20 @@ fn payments(records: &ProcessorRecords) -> CheckResult {
         .map(|payment| (payment.id.as_str(), payment))
         .collect();
     let mut findings = Vec::new();
-    let mut known = HashSet::new();
-    for intent in &records.intents {
+    let mut known: HashSet<&str> = records.adopted.keys().map(String::as_str).collect();
+    for intent in records
+        .intents
+        .iter()
+        .filter(|it| !is_adopted(records, it.processor_id.as_deref()))
+    {
         findings.extend(check_hold(intent, &by_id));
         known.extend(intent.processor_id.as_deref());
     }
-    for extra in &records.extras {
+    for extra in records
+        .extras
+        .iter()
+        .filter(|it| !is_adopted(records, it.processor_id.as_deref()))
+    {
         findings.extend(check_extra(extra, &by_id));
         known.extend(extra.processor_id.as_deref());
     }
@@ -57,6 +65,11 @@ fn payments(records: &ProcessorRecords) -> CheckResult {
         records.payments.len(),
         findings,
     )
+}
+
+/// Such a payment differs from its intent. [`account`] checks that the ledger has the difference.
+fn is_adopted(records: &ProcessorRecords, payment: Option<&str>) -> bool {
+    payment.is_some_and(|payment| records.adopted.contains_key(payment))
 }
 
 fn check_hold(intent: &Intent, by_id: &HashMap<&str, &ProcessorPayment>) -> Option<Finding> {
@@ -166,7 +179,7 @@ fn refunds(records: &ProcessorRecords) -> CheckResult {
     }
     let mut findings: Vec<Finding> = differences
         .iter()
-        .filter(|(_, difference)| **difference != 0)
+        .filter(|(payment, difference)| **difference != 0 && !is_adopted(records, Some(payment)))
         .map(|(payment, difference)| {
             finding(
                 payment,
@@ -254,6 +267,9 @@ fn account(records: &ProcessorRecords) -> CheckResult {
         .filter(|dispute| dispute.status != "won")
     {
         subtract(&dispute.payment_intent, dispute.amount);
+    }
+    for (payment, minor) in &records.adopted {
+        subtract(payment, *minor);
     }
     for (currency, balance) in &records.processor_balances {
         // The amount that the processor owes us is negative in the ledger.

@@ -1,5 +1,7 @@
 //! Reads the records of trip, payment, the ledger and the payment processor.
 
+use std::collections::HashMap;
+
 use anyhow::Context as _;
 use hexcab_proto::trip::v1::{TripEvent, trip_event::Event};
 use hexcab_types::{DriverId, Money};
@@ -250,11 +252,30 @@ pub struct ProcessorRecords {
     pub disputes: Vec<Dispute>,
     /// The processor's ids of payments with which riders paid a debt.
     pub debt_payments: Vec<(String,)>,
+    /// What the ledger has of payments that a restore has lost, beyond their intents.
+    pub adopted: HashMap<String, i64>,
     /// The balance of the processor's account for each currency.
     pub processor_balances: Vec<(String, i64)>,
     pub payments: Vec<ProcessorPayment>,
     pub processor_refunds: Vec<ProcessorRefund>,
     pub processor_disputes: Vec<ProcessorDispute>,
+}
+
+async fn adopted(payment: &mut PgConnection) -> anyhow::Result<HashMap<String, i64>> {
+    // The data of 0.1.4 can be verified before it is migrated.
+    let has_table: bool = sqlx::query_scalar("SELECT to_regclass('adopted_payments') IS NOT NULL")
+        .fetch_one(&mut *payment)
+        .await?;
+    if !has_table {
+        return Ok(HashMap::new());
+    }
+    let rows: Vec<(String, i64)> = all(
+        payment,
+        "SELECT a.payment, coalesce(sum(CASE t.debit WHEN 'processor' THEN t.amount_minor ELSE -t.amount_minor END), 0)::bigint
+         FROM adopted_payments a LEFT JOIN ledger.transfers t ON t.id = a.transfer GROUP BY a.payment",
+    )
+    .await?;
+    Ok(rows.into_iter().collect())
 }
 
 impl ProcessorRecords {
@@ -299,6 +320,7 @@ impl ProcessorRecords {
                 "SELECT payment FROM checkout_sessions WHERE payment IS NOT NULL",
             )
             .await?,
+            adopted: adopted(payment).await?,
             // Transfers that belong to no payment of a rider, such as settlements with the bank and
             // fees, are not in the processor's records of payments.
             processor_balances: all(

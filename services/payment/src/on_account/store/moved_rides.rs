@@ -40,7 +40,7 @@ struct MovedRow {
 }
 
 impl OnAccountStore {
-    /// A ride that was already moved to this customer stays as it is.
+    /// A repeated move has no effect. One with another customer, cost centre or fields is refused.
     pub async fn move_ride(
         &self,
         ride: &AccountRide,
@@ -49,10 +49,12 @@ impl OnAccountStore {
         let now = self.db.now();
         let moved = self.db.in_turn("payment.move_ride", |mut tx| async move {
             let known: Option<bool> = sqlx::query_scalar(
-                "SELECT moved_at IS NOT NULL AND customer = $2 FROM account_rides WHERE trip = $1",
+                "SELECT moved_at IS NOT NULL AND (customer, cost_centre, fields) = ($2, $3, $4) FROM account_rides WHERE trip = $1",
             )
             .bind(ride.trip.uuid())
             .bind(ride.customer.uuid())
+            .bind(&ride.cost_centre)
+            .bind(Json(&ride.fields))
             .fetch_optional(&mut *tx)
             .await?;
             if let Some(is_same) = known {

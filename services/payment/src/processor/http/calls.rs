@@ -5,7 +5,7 @@
 
 use async_trait::async_trait;
 use hexcab_stripe::card;
-use hexcab_types::{Money, Timestamp};
+use hexcab_types::{Money, Timestamp, TripId};
 use reqwest::Method;
 use serde::de::DeserializeOwned;
 
@@ -380,6 +380,15 @@ impl Processor for HttpProcessor {
         after: Option<&str>,
     ) -> Result<Page<Payment>, Failure> {
         self.page::<wire::PaymentIntent, _>(PAYMENTS, within, after)
+            .await
+    }
+
+    async fn trip_payments(
+        &self,
+        within: TimeRange,
+        after: Option<&str>,
+    ) -> Result<Page<(TripId, Payment)>, Failure> {
+        self.page::<wire::TripPayment, _>(PAYMENTS, within, after)
             .await
     }
 
