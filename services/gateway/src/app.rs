@@ -67,6 +67,7 @@ use crate::{
         snapshot::Snapshots,
         trip_cache::TripCache,
     },
+    workflows::unfinished::{self, UnfinishedWorkflows},
 };
 
 static SESSIONS: Gauge = Gauge::new(
@@ -374,6 +375,11 @@ fn start_upkeep(gateway: &Arc<Gateway>) -> anyhow::Result<()> {
         let gateway = gateway.clone();
         tasks.every("cells", schedule, move || refresh_cells(gateway.clone()));
     }
+    tasks.every(
+        "unfinished-workflows",
+        unfinished::SCHEDULE,
+        UnfinishedWorkflows::new(gateway.clone()),
+    );
     disk::start(config.recording.dir.clone(), tasks);
     certificates::start(config.certificates.clone(), tasks)
 }

@@ -54,6 +54,7 @@ use hexcab_types::{CityId, DriverId, Page, RiderId, TripId, id::FleetId};
 use crate::domain::{Event, Refusal, Trip};
 
 pub use booking::bookings::BookingFilter;
+pub(crate) use booking::changes::{BookingAction, BookingChange};
 pub use postgres::TripStore;
 pub use queries::report::{Figures, ReportFilter};
 pub use queries::trip_records::TripRecord;

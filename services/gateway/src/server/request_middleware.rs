@@ -277,11 +277,13 @@ async fn process(
         .insert(Authentication(authentication));
     if let Some(recording) = &mut recording {
         recording.begin(&gateway.audit).await;
+        hexcab_chassis::crash::point("gateway.action.begun");
     }
     let handled = capacity.scope(handle(late, request, next));
     let response = handled.instrument(span.clone()).await;
     let response = finish(&span, response);
     if let Some(mut recording) = recording {
+        hexcab_chassis::crash::point("gateway.action.done");
         recording.set_result(&response);
         recording.end(&gateway.audit).await;
     }

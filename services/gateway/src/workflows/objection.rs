@@ -10,9 +10,10 @@
 //!    refuses the refund, the claim ends, and the objection is open again.
 //! 3. Trip records the decision.
 //!
-//! After a failure in between, any operator can repeat the decision, which continues with the first
-//! claim.
+//! After a failure in between, [`super::unfinished`] continues with the claim. So does an operator who
+//! repeats the decision.
 
+use hexcab_chassis::crash;
 use hexcab_proto::{
     common::v1::Money,
     notification::v1::SendMessageRequest,
@@ -47,7 +48,7 @@ const REFUSALS: [&str; 8] = [
 
 /// The reason of a refund. It is not the answer, which can be erased with the person's account: a
 /// repeated request must be equal to the first one, and payment needs a reason.
-const REFUND_REASON: &str = "objection accepted";
+pub(super) const REFUND_REASON: &str = "objection accepted";
 
 /// Claims the objection, moves the money, and records the decision. Returns what was paid.
 pub async fn accept(
@@ -73,7 +74,19 @@ pub async fn accept(
         // The same decision was recorded before.
         return Ok((objection, None));
     };
-    let paid = match move_money(gateway, id, &objection, &claim).await {
+    crash::point("gateway.dispute.claimed");
+    carry_out(gateway, id, &objection, claim, wanted.answer).await
+}
+
+/// Moves the money of a claim, and records its decision.
+pub(super) async fn carry_out(
+    gateway: &Gateway,
+    id: ObjectionId,
+    objection: &Objection,
+    claim: ObjectionClaim,
+    fallback_answer: String,
+) -> Result<(Objection, Option<Money>), Problem> {
+    let paid = match move_money(gateway, id, objection, &claim).await {
         Ok(paid) => paid,
         Err(problem) => {
             // After any other error the money can have moved, so the claim must stay.
@@ -83,8 +96,9 @@ pub async fn accept(
             return Err(problem);
         }
     };
+    crash::point("gateway.dispute.paid");
     // The answer of a claim is empty if it was erased with the person's account.
-    let answer = non_empty(claim.answer).unwrap_or(wanted.answer);
+    let answer = non_empty(claim.answer).unwrap_or(fallback_answer);
     // The operator of the claim, who may not be the one who repeats the decision.
     let recorded = record(gateway, id, claim.operator, answer, claim.amount);
     Ok((recorded.await?, paid))
@@ -171,8 +185,19 @@ pub async fn record(
 /// Sends the answer to the person, once. The decision counts also if notification is not available;
 /// the app shows it.
 pub async fn notify(gateway: &Gateway, id: ObjectionId, decided: &Objection) {
+    crash::point("gateway.dispute.decided");
+    if let Err(problem) = send_answer(gateway, id, decided).await {
+        tracing::warn!(%problem, "cannot send the decision on a fare dispute; retrying");
+    }
+}
+
+pub(super) async fn send_answer(
+    gateway: &Gateway,
+    id: ObjectionId,
+    decided: &Objection,
+) -> Result<(), Problem> {
     let Ok(notification) = gateway.peers.notification() else {
-        return;
+        return Ok(());
     };
     let request = SendMessageRequest {
         request_id: request_ids::part(RequestId::from(id.uuid()), "message").to_string(),
@@ -181,9 +206,7 @@ pub async fn notify(gateway: &Gateway, id: ObjectionId, decided: &Objection) {
         trip: decided.trip.clone(),
         fleet_title: String::new(),
     };
-    let messages = &notification.messages;
-    let sent = call!(messages, send_message(request));
-    if let Err(problem) = sent.await {
-        tracing::warn!(%problem, "cannot send the decision on a fare dispute");
-    }
+    call!(notification.messages, send_message(request))
+        .await
+        .map(drop)
 }

@@ -4,6 +4,7 @@
 //! Invariant: only this module and its children send orders and their changes to the trip service,
 //! so no route can leave out [`check_order`]. A test reads the source for other calls.
 
+pub mod bookings;
 mod call_price;
 pub mod change;
 pub mod edit;

@@ -1,5 +1,6 @@
 //! Finds or creates the rider for whom an operator books a trip on the phone.
 
+use hexcab_chassis::crash;
 use hexcab_proto::{
     identity::v1::{AddRiderRequest, FindRiderRequest, FindRiderResponse},
     trip::v1::ListTripsRequest,
@@ -124,6 +125,7 @@ pub async fn rider_of(
         Err(problem) if problem.reason == "RIDER_ID_USED" => None,
         Err(problem) => return Err(problem),
     };
+    crash::point("gateway.caller.added");
     if rider == Some(quoted_rider.name()) {
         return Ok(quoted_rider);
     }

@@ -3,7 +3,7 @@
 
 use std::mem;
 
-use hexcab_chassis::token::Verifier;
+use hexcab_chassis::{status, token::Verifier};
 use hexcab_proto::{
     convert::{self, FieldError, name, optional_name, parsed, request_key, timestamp},
     trip::v1::{self as proto, booking_service_server::BookingService},
@@ -11,7 +11,11 @@ use hexcab_proto::{
 use hexcab_types::{CityId, QuoteId, RequestKey};
 use tonic::{Request, Response, Status};
 
-use super::{answer, log_operator, parse, trip_limit};
+use super::{
+    answer, log_operator,
+    parse::{self, booking_change::booking_change},
+    trip_limit,
+};
 use crate::{
     domain::{
         Actor, Command, Intervention, NewPromise, NewTime, NewTrip, PaymentMethod, PromiseEnd,
@@ -138,6 +142,36 @@ impl BookingService for BookingApi {
             trips.extend(answer(&result)?);
         }
         Ok(Response::new(proto::EditTripsResponse { trips }))
+    }
+
+    async fn change_bookings(
+        &self,
+        request: Request<proto::ChangeBookingsRequest>,
+    ) -> Result<Response<proto::ChangeBookingsResponse>, Status> {
+        let sent = request.into_inner().changes;
+        if !(1..=TRIPS_MAX).contains(&sent.len()) {
+            let problem = format!("must have 1 to {TRIPS_MAX} entries");
+            return Err(FieldError::new("changes", problem).into());
+        }
+        let changes = sent
+            .into_iter()
+            .map(|change| booking_change(change, &self.quotes))
+            .collect::<Result<Vec<_>, _>>()?;
+        let results = self.trips.change_bookings(&changes).await?;
+        let mut trips = Vec::new();
+        for (change, result) in changes.iter().zip(results) {
+            let mut booked = proto::BookedTrip::default();
+            match result {
+                Ok(changed) => booked.trip = answer(&changed)?,
+                Err(error) => {
+                    let refusal = trip_limit::change_error(error, &self.trips, change.trip).await;
+                    booked.reason = status::reason(&refusal).unwrap_or_default();
+                    booked.detail = refusal.message().to_owned();
+                }
+            }
+            trips.push(booked);
+        }
+        Ok(Response::new(proto::ChangeBookingsResponse { trips }))
     }
 
     async fn replace_trip(

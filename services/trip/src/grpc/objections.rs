@@ -76,6 +76,17 @@ impl ObjectionService for ObjectionApi {
         }))
     }
 
+    async fn get_recent_decisions(
+        &self,
+        request: Request<proto::GetRecentDecisionsRequest>,
+    ) -> Result<Response<proto::GetRecentDecisionsResponse>, Status> {
+        let since = convert::timestamp(request.into_inner().since_time, "since_time")?;
+        let objections = self.trips.recent_decisions(since).await?;
+        Ok(Response::new(proto::GetRecentDecisionsResponse {
+            objections: objections.iter().map(shown).collect(),
+        }))
+    }
+
     async fn list_objections(
         &self,
         request: Request<proto::ListObjectionsRequest>,

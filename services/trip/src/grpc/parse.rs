@@ -1,5 +1,6 @@
 //! Converts the fields of requests to domain types. An error names the invalid field.
 
+pub(super) mod booking_change;
 mod details;
 mod edit;
 

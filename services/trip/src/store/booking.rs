@@ -3,5 +3,6 @@
 mod book_trips;
 pub(crate) mod bookings;
 mod call;
+pub(crate) mod changes;
 mod edit;
 mod replace;

@@ -176,37 +176,47 @@ impl TripStore {
             return Ok(executed(trip));
         }
         let result = self.pg.idempotent("trip.execute", |mut tx| async move {
-            let now = self.clock.now();
-            let (claimed, trip) = fetch::claim_and_fetch(&mut tx, key, id, now).await?;
-            if !claimed {
-                return replayed(requests::replay(&mut tx, key).await);
-            }
-            let mut trip = trip.ok_or(ExecuteError::NoSuchTrip)?;
-            // The wrong codes are in a table of their own, and only this command needs them.
-            if let Command::Start { .. } = command.without_evidence() {
-                trip.wrong_codes = start_codes::wrong_codes(&mut tx, id).await?;
-            }
-            let wrong_codes = trip.wrong_codes;
-            match self
-                .apply_command(&mut tx, trip, command, now, Some(key))
-                .await?
-            {
-                Ok((trip, location)) => Ok(Ok((CommandResult::Executed(trip), Some(location)))),
-                // A refusal is committed and not rolled back, so the wrong code counts. A repeated
-                // request gets the stored refusal above and does not count again.
-                Err(refusal) => {
-                    let is_guess = matches!(
-                        command.without_evidence(),
-                        Command::Start { code: Some(_), .. }
-                    );
-                    if is_guess && refusal == Refusal::WrongStartCode {
-                        start_codes::count_wrong_code(&mut tx, id, wrong_codes).await?;
-                    }
-                    self.record_refusal(&mut tx, key, refusal).await
-                }
-            }
+            self.claim_and_execute(&mut tx, key, id, command).await
         });
         self.finish(key, result.await).await
+    }
+
+    pub(super) async fn claim_and_execute(
+        &self,
+        conn: &mut PgConnection,
+        key: &RequestKey,
+        id: TripId,
+        command: &Command,
+    ) -> Result<TransactionResult, ExecuteError> {
+        let now = self.clock.now();
+        let (claimed, trip) = fetch::claim_and_fetch(conn, key, id, now).await?;
+        if !claimed {
+            return replayed(requests::replay(conn, key).await);
+        }
+        let mut trip = trip.ok_or(ExecuteError::NoSuchTrip)?;
+        // The wrong codes are in a table of their own, and only this command needs them.
+        if let Command::Start { .. } = command.without_evidence() {
+            trip.wrong_codes = start_codes::wrong_codes(conn, id).await?;
+        }
+        let wrong_codes = trip.wrong_codes;
+        match self
+            .apply_command(conn, trip, command, now, Some(key))
+            .await?
+        {
+            Ok((trip, location)) => Ok(Ok((CommandResult::Executed(trip), Some(location)))),
+            // A refusal is committed and not rolled back, so the wrong code counts. A repeated
+            // request gets the stored refusal above and does not count again.
+            Err(refusal) => {
+                let is_guess = matches!(
+                    command.without_evidence(),
+                    Command::Start { code: Some(_), .. }
+                );
+                if is_guess && refusal == Refusal::WrongStartCode {
+                    start_codes::count_wrong_code(conn, id, wrong_codes).await?;
+                }
+                self.record_refusal(conn, key, refusal).await
+            }
+        }
     }
 
     /// Executes the command that follows from another service's event. The inbox row and the change

@@ -220,6 +220,7 @@ async fn erase(
         && !erased.email_members_erased
         && !emails.is_empty()
     {
+        hexcab_chassis::crash::point("gateway.account.erased");
         let members = memberships::list_all(&gateway.peers, rider, &emails).await?;
         memberships::erase(&gateway.peers, members).await?;
     }

@@ -51,7 +51,11 @@ pub fn routes() -> Vec<Route> {
             "Cancel your pre-bookings",
         )
         .details(CANCEL)
-        .calls(&["TripService/GetTrip", "TripService/CancelTrip"]),
+        .calls(&[
+            "TripService/GetTrip",
+            "TripService/CancelTrip",
+            "BookingService/ChangeBookings",
+        ]),
         post(
             "/v1/bookings/move",
             Access::Rider,
@@ -78,7 +82,11 @@ pub fn routes() -> Vec<Route> {
             "Cancel pre-bookings",
         )
         .details(CANCEL)
-        .calls(&["TripService/GetTrip", "TripService/ForceEndTrip"]),
+        .calls(&[
+            "TripService/GetTrip",
+            "TripService/ForceEndTrip",
+            "BookingService/ChangeBookings",
+        ]),
         post(
             "/v1/operator/bookings/move",
             WRITE,
@@ -103,6 +111,7 @@ const MOVED_BY: &[&str] = &[
     "TripService/GetTrip",
     "PricingService/CreateQuote",
     "BookingService/MoveTrip",
+    "BookingService/ChangeBookings",
 ];
 
 #[derive(Deserialize, JsonSchema)]

@@ -4,12 +4,9 @@
 //! - [`statement`]: the file with what they owe each other
 
 use axum::{Json, extract::State, response::NoContent};
-use hexcab_proto::{
-    identity::v1::Fleet,
-    trip::v1::{
-        AcceptHandoverRequest, EndHandoverRequest, Handover, HandoverState, ListHandoversRequest,
-        OfferHandoverRequest,
-    },
+use hexcab_proto::trip::v1::{
+    AcceptHandoverRequest, EndHandoverRequest, Handover, HandoverState, ListHandoversRequest,
+    OfferHandoverRequest,
 };
 use hexcab_types::{TripId, id::FleetId};
 use http::StatusCode;
@@ -38,12 +35,10 @@ use crate::{
         route::{Route, delete, get, post},
     },
     views::fleet::{ALL, HOUSE, HandoverView},
+    workflows::handover::{ALL_FLEETS, accept_automatically, send_acceptance},
 };
 
 mod statement;
-
-/// The resource name that stands for all fleets in calls to other services.
-const ALL_FLEETS: &str = "fleets/-";
 
 pub fn routes() -> Vec<Route> {
     const READ: Access = Access::Operator(Scope::TripsRead);
@@ -203,52 +198,6 @@ pub async fn offer(
         .ok_or_else(Problem::internal)?;
     let accepted = accept_automatically(&gateway, trip, &offered, &fleets).await;
     Ok(Created(accepted.unwrap_or(offered).into()))
-}
-
-/// Accepts an offer for the first fleet that wants every ride. If that fails, the offer stays open.
-async fn accept_automatically(
-    gateway: &Gateway,
-    trip: TripId,
-    offered: &Handover,
-    fleets: &[Fleet],
-) -> Option<Handover> {
-    if offered.state() != HandoverState::Open {
-        return None;
-    }
-    let accepts = |fleet: &&Fleet| {
-        fleet.accepts_rides
-            && offered.commission_bp <= fleet.max_commission_bp
-            && fleet.name != offered.from_fleet
-            && (offered.to_fleet == ALL_FLEETS || offered.to_fleet == fleet.name)
-    };
-    let willing: Vec<&Fleet> = fleets.iter().filter(accepts).collect();
-    // The ids of trips are random, so every fleet gets the same part of the rides.
-    let chosen = trip.uuid().as_u128().checked_rem(willing.len() as u128)?;
-    let fleet = willing.get(usize::try_from(chosen).ok()?)?;
-    let request = AcceptHandoverRequest {
-        request_id: Uuid::now_v7().to_string(),
-        name: offered.name.clone(),
-        fleet: fleet.name.clone(),
-        operator: String::new(),
-    };
-    match send_acceptance(gateway, request).await {
-        Ok(accepted) => Some(accepted),
-        Err(problem) => {
-            tracing::info!(%problem, fleet = fleet.name, "a fleet could not accept a ride automatically");
-            None
-        }
-    }
-}
-
-async fn send_acceptance(
-    gateway: &Gateway,
-    request: AcceptHandoverRequest,
-) -> Result<Handover, Problem> {
-    let handovers = &gateway.peers.handovers;
-    call!(handovers, accept_handover(request))
-        .await?
-        .handover
-        .ok_or_else(Problem::internal)
 }
 
 /// `POST /v1/operator/handovers/{id}/accept`

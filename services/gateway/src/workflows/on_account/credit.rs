@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use hexcab_chassis::crash;
 use hexcab_proto::{
     common::v1::Money,
     identity::v1::AuthorizeOrderResponse,
@@ -34,6 +35,7 @@ impl Reservation {
         if self.quotes.is_empty() {
             return;
         }
+        crash::point("gateway.credit.unused");
         let request = ReleaseCreditRequest {
             request_id: self.request_id,
             quotes: self.quotes.into_iter().collect(),
@@ -103,6 +105,7 @@ pub(super) async fn reserve(
         is_change: first.former_price_minor.is_some(),
     };
     call!(peers.credit, reserve_credit(request)).await?;
+    crash::point("gateway.credit.reserved");
     Ok(Reservation {
         request_id: request_id.to_owned(),
         quotes,

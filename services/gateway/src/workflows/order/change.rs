@@ -5,12 +5,12 @@
 //! refuses it if another change came in between.
 
 use hexcab_proto::trip::v1::{
-    CallTripRequest, ChangeDestinationRequest, MoveTripRequest, Place, State, Trip,
+    CallTripRequest, ChangeDestinationRequest, MoveTripRequest, Place, State, Trip, booking_change,
 };
 use hexcab_types::{DriverId, OperatorId, RequestId, RiderId, Timestamp, id::FleetId};
 
-use super::call_price;
 pub use super::call_price::CALL_TOO_LATE;
+use super::{bookings::CheckedChange, call_price};
 use crate::{
     api::problem::Problem,
     call,
@@ -102,27 +102,78 @@ pub async fn change_trip(
     change: Change,
 ) -> Result<Trip, Problem> {
     let request_id = request_id.to_string();
-    let reservation = match by {
-        ChangedBy::Office(_) => Reservation::default(),
-        ChangedBy::Rider(_) => {
-            let reservation = check(gateway, &trip, &request_id, &change).await?;
-            // This change keeps the price, so it has reserved nothing.
-            if matches!(change, Change::Ready) && !change.is_done(&trip) {
-                call_price::check(&gateway.peers, &trip, gateway.clock.now()).await?;
-            }
-            reservation
-        }
-        ChangedBy::Driver(_) | ChangedBy::PartnerFleet(_) => {
-            let checked = check(gateway, &trip, &request_id, &change).await;
-            checked.map_err(without_customer)?
-        }
-    };
+    let reservation = check_as(gateway, &trip, by, &request_id, &change).await?;
     let changed = send(&gateway.peers, trip, by, request_id, change).await;
     // Without an answer the trip may have changed, so the increase stays reserved.
     if changed.as_ref().is_err_and(credit::has_no_trip) {
         reservation.release(&gateway.peers).await;
     }
     changed
+}
+
+/// Checks a move, which is then sent together with others.
+///
+/// # Errors
+/// Those of [`change_trip`].
+pub async fn check_move(
+    gateway: &Gateway,
+    trip: Trip,
+    by: ChangedBy,
+    request_id: RequestId,
+    quote: VerifiedQuote,
+) -> Result<CheckedChange, Problem> {
+    let request = move_request(&trip, by, request_id.to_string(), &quote);
+    Ok(CheckedChange {
+        reservation: check_as(
+            gateway,
+            &trip,
+            by,
+            &request.request_id,
+            &Change::Time(quote),
+        )
+        .await?,
+        change: booking_change::Change::Move(request),
+    })
+}
+
+fn move_request(
+    trip: &Trip,
+    by: ChangedBy,
+    request_id: String,
+    quote: &VerifiedQuote,
+) -> MoveTripRequest {
+    let is_rider = matches!(by, ChangedBy::Rider(_));
+    MoveTripRequest {
+        name: trip.name.clone(),
+        request_id,
+        quote_token: quote.token().to_owned(),
+        operator: if is_rider { String::new() } else { by.name() },
+        checked_quote: trip.quote.clone(),
+    }
+}
+
+async fn check_as(
+    gateway: &Gateway,
+    trip: &Trip,
+    by: ChangedBy,
+    request_id: &str,
+    change: &Change,
+) -> Result<Reservation, Problem> {
+    Ok(match by {
+        ChangedBy::Office(_) => Reservation::default(),
+        ChangedBy::Rider(_) => {
+            let reservation = check(gateway, trip, request_id, change).await?;
+            // This change keeps the price, so it has reserved nothing.
+            if matches!(change, Change::Ready) && !change.is_done(trip) {
+                call_price::check(&gateway.peers, trip, gateway.clock.now()).await?;
+            }
+            reservation
+        }
+        ChangedBy::Driver(_) | ChangedBy::PartnerFleet(_) => {
+            let checked = check(gateway, trip, request_id, change).await;
+            checked.map_err(without_customer)?
+        }
+    })
 }
 
 /// Checks the customer's rules for a rider's change whose price is only shown.
@@ -195,14 +246,7 @@ async fn send(
 ) -> Result<Trip, Problem> {
     let changed = match change {
         Change::Time(quote) => {
-            let is_rider = matches!(by, ChangedBy::Rider(_));
-            let request = MoveTripRequest {
-                name: trip.name,
-                request_id,
-                quote_token: quote.token().to_owned(),
-                operator: if is_rider { String::new() } else { by.name() },
-                checked_quote: trip.quote,
-            };
+            let request = move_request(&trip, by, request_id, &quote);
             call!(peers.bookings, move_trip(request)).await?.trip
         }
         // The new quote names the one that it replaces.

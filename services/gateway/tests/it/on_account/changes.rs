@@ -329,6 +329,7 @@ fn only_the_module_that_checks_orders_sends_them_to_the_trip_service() {
         "change_destination",
         "call_trip",
         "edit_trips",
+        "change_bookings",
         "replace_trip",
     ];
     let src = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
@@ -338,6 +339,7 @@ fn only_the_module_that_checks_orders_sends_them_to_the_trip_service() {
         Vec::from_iter(callers),
         [
             "workflows/order.rs",
+            "workflows/order/bookings.rs",
             "workflows/order/change.rs",
             "workflows/order/edit.rs",
             "workflows/order/replace.rs"

@@ -13,7 +13,7 @@ use crate::{
     domain::{Command, NewPromise, NewTime, PromiseEnd, Refusal, Trip, booked::booking},
     store::{
         CommandResult, ExecuteError, fetch,
-        postgres::TripStore,
+        postgres::{TransactionResult, TripStore},
         requests,
         row::{TripRow, columns},
         trip_limit::rider_lock::lock_and_count,
@@ -122,37 +122,50 @@ impl TripStore {
         checked_quote: Option<QuoteId>,
     ) -> Result<CommandResult, ExecuteError> {
         let key = &key;
-        let is_by_operator = new.operator.is_some();
-        let command = &Command::Move(Box::new(new));
+        let new = &new;
         let result = self.pg.idempotent("trip.move", |mut tx| async move {
-            let now = self.clock.now();
-            let (claimed, trip) = fetch::claim_and_fetch(&mut tx, key, id, now).await?;
-            if !claimed {
-                let result = requests::replay(&mut tx, key).await?;
-                return Ok(result.map(|result| (result, None)));
-            }
-            let trip = trip.ok_or(ExecuteError::NoSuchTrip)?;
-            trip.order.ensure_quote_is(checked_quote)?;
-            let counted = lock_and_count(&mut tx, trip.order.rider).await?;
-            let driver = booking::promised_driver(&trip);
-            let others = match driver {
-                Some(driver) => rides_of(&mut tx, driver).await?,
-                None => Vec::new(),
-            };
-            let moved = std::slice::from_ref(command);
-            let mut changes = self.decide_in_order(trip.clone(), moved, now);
-            if let (Some(driver), Ok([(after, _)])) = (driver, changes.as_deref())
-                && self.check_time(after, &others).is_err()
-            {
-                let by = PromiseEnd::Moved;
-                let released = [Command::EndPromise { driver, by }, command.clone()];
-                changes = self.decide_in_order(trip, &released, now);
-            }
-            let changes = changes
-                .and_then(|changes| self.within_limit(changes, &counted, is_by_operator, now));
-            self.execute_all(&mut tx, changes, key).await
+            self.claim_and_move(&mut tx, key, id, new, checked_quote)
+                .await
         });
         self.finish_all(id, key, result.await).await
+    }
+
+    pub(super) async fn claim_and_move(
+        &self,
+        conn: &mut PgConnection,
+        key: &RequestKey,
+        id: TripId,
+        new: &NewTime,
+        checked_quote: Option<QuoteId>,
+    ) -> Result<TransactionResult, ExecuteError> {
+        let is_by_operator = new.operator.is_some();
+        let command = &Command::Move(Box::new(new.clone()));
+        let now = self.clock.now();
+        let (claimed, trip) = fetch::claim_and_fetch(conn, key, id, now).await?;
+        if !claimed {
+            let result = requests::replay(conn, key).await?;
+            return Ok(result.map(|result| (result, None)));
+        }
+        let trip = trip.ok_or(ExecuteError::NoSuchTrip)?;
+        trip.order.ensure_quote_is(checked_quote)?;
+        let counted = lock_and_count(conn, trip.order.rider).await?;
+        let driver = booking::promised_driver(&trip);
+        let others = match driver {
+            Some(driver) => rides_of(conn, driver).await?,
+            None => Vec::new(),
+        };
+        let moved = std::slice::from_ref(command);
+        let mut changes = self.decide_in_order(trip.clone(), moved, now);
+        if let (Some(driver), Ok([(after, _)])) = (driver, changes.as_deref())
+            && self.check_time(after, &others).is_err()
+        {
+            let by = PromiseEnd::Moved;
+            let released = [Command::EndPromise { driver, by }, command.clone()];
+            changes = self.decide_in_order(trip, &released, now);
+        }
+        let changes =
+            changes.and_then(|changes| self.within_limit(changes, &counted, is_by_operator, now));
+        self.execute_all(conn, changes, key).await
     }
 
     pub(super) fn check_time(&self, trip: &Trip, others: &[Trip]) -> Result<(), Refusal> {

@@ -185,6 +185,22 @@ impl TripStore {
         row.map(Row::read).transpose()
     }
 
+    /// The claimed objections, and those that were decided since this time.
+    pub(crate) async fn recent_decisions(
+        &self,
+        since: Timestamp,
+    ) -> Result<Vec<Objection>, ExecuteError> {
+        let sql = format!(
+            "SELECT {COLUMNS} FROM trip_objections WHERE (decided_at IS NULL AND claim IS NOT NULL) OR decided_at >= $1
+             ORDER BY decided_at DESC LIMIT 1000"
+        );
+        let rows: Vec<Row> = sqlx::query_as(sqlx::AssertSqlSafe(sql))
+            .bind(since)
+            .fetch_all(self.pg.pool())
+            .await?;
+        rows.into_iter().map(Row::read).collect()
+    }
+
     /// Reads a page of objections, the newest first, and the token of the next page.
     pub async fn objections(
         &self,

@@ -7,17 +7,16 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use uuid::Uuid;
 
-use super::change::{ChangedBookings, booked, cancel_trip, change_all};
+use super::change::{ChangedBookings, booked, cancellation, change_all};
 use crate::{
     api::{problem::Problem, text::FreeText},
-    call,
     callers::request_ids,
-    peers::required_trip,
     rest::{
         Shared,
         input::{Body, Operator, RequiredKey, Rider},
     },
     views::trip::{OperatorTripView, TripView},
+    workflows::order::bookings::CheckedChange,
 };
 
 #[derive(Deserialize, JsonSchema)]
@@ -49,11 +48,11 @@ pub async fn cancel_own(
     let key = key.id()?;
     let by = By::Rider(rider.name());
     let gateway = &gateway;
-    let changed = change_all(body.trips, |id| {
+    let changed = change_all(gateway, body.trips, |id| {
         let by = by.clone();
         async move {
             let trip = booked(gateway, id, Some(rider)).await?;
-            cancel_trip(gateway, &trip, request_ids::part(key, id), by).await
+            Ok(cancellation(gateway, &trip, request_ids::part(key, id), by).await)
         }
     });
     Ok(Json(changed.await?.with(TripView::for_rider)))
@@ -72,7 +71,7 @@ pub async fn cancel(
         return Err(Problem::field("note", "is required: state the reason"));
     }
     let gateway = &gateway;
-    let changed = change_all(body.trips, |id| {
+    let changed = change_all(gateway, body.trips, |id| {
         let request = ForceEndTripRequest {
             name: id.name(),
             request_id: request_ids::part(key, id).to_string(),
@@ -81,9 +80,7 @@ pub async fn cancel(
         };
         async move {
             booked(gateway, id, None).await?;
-            let trips = &gateway.peers.trip;
-            let ended = call!(trips, force_end_trip(request));
-            required_trip(ended.await?.trip)
+            Ok(CheckedChange::force_end(request))
         }
     });
     Ok(Json(

@@ -1,6 +1,6 @@
 //! Changes several booked trips at once. A trip that cannot be changed does not stop the others.
 
-use futures::{StreamExt as _, stream};
+use futures::{StreamExt as _, TryFutureExt as _, stream};
 use hexcab_proto::{
     convert::EnumText as _,
     trip::v1::{
@@ -16,12 +16,13 @@ use uuid::Uuid;
 
 use crate::{
     api::problem::Problem,
-    call,
     gateway::Gateway,
-    peers::required_trip,
     sessions::tracks::pickup::{Occasion, check_trip},
     views::resource_id,
-    workflows::series::plan::RIDES_MAX,
+    workflows::{
+        order::bookings::{self, CheckedChange},
+        series::plan::RIDES_MAX,
+    },
 };
 
 /// How many trips are changed at the same time.
@@ -51,11 +52,21 @@ struct UnchangedTrip {
     detail: String,
 }
 
-/// Changes each trip. A trip that cannot be changed does not stop the others.
-///
-/// # Errors
-/// If a service is not available. Then the request can be repeated.
-pub(super) async fn change_all<T, F: Future<Output = Result<T, Problem>>>(
+/// Checks each trip, and then changes those that have passed in one transaction.
+pub(super) async fn change_all<F: Future<Output = Result<CheckedChange, Problem>>>(
+    gateway: &Gateway,
+    trips: Vec<TripId>,
+    check: impl Fn(TripId) -> F,
+) -> Result<ChangedBookings<TripProto>, Problem> {
+    let checked = for_each_trip(trips, |id| check(id).map_ok(move |change| (id, change))).await?;
+    let (ids, changes): (Vec<TripId>, Vec<CheckedChange>) = checked.trips.into_iter().unzip();
+    let results = bookings::apply(&gateway.peers, changes).await;
+    let mut changed = sort_out(ids.into_iter().zip(results).collect())?;
+    changed.failed.splice(..0, checked.failed);
+    Ok(changed)
+}
+
+pub(super) async fn for_each_trip<T, F: Future<Output = Result<T, Problem>>>(
     trips: Vec<TripId>,
     change: impl Fn(TripId) -> F,
 ) -> Result<ChangedBookings<T>, Problem> {
@@ -71,6 +82,11 @@ pub(super) async fn change_all<T, F: Future<Output = Result<T, Problem>>>(
         .buffered(AT_ONCE)
         .collect()
         .await;
+    sort_out(results)
+}
+
+/// An error that a retry can resolve fails the whole request.
+fn sort_out<T>(results: Vec<(TripId, Result<T, Problem>)>) -> Result<ChangedBookings<T>, Problem> {
     let mut all = ChangedBookings {
         trips: Vec::new(),
         failed: Vec::new(),
@@ -148,12 +164,12 @@ async fn own_trip(
     Ok(trip)
 }
 
-pub(super) async fn cancel_trip(
+pub(super) async fn cancellation(
     gateway: &Gateway,
     trip: &TripProto,
     request_id: RequestId,
     by: By,
-) -> Result<TripProto, Problem> {
+) -> CheckedChange {
     let request = CancelTripRequest {
         name: trip.name.clone(),
         request_id: request_id.to_string(),
@@ -161,7 +177,5 @@ pub(super) async fn cancel_trip(
         reason: CancelReason::ChangedMind.into(),
         evidence: check_trip(&gateway.driver_context, trip, Occasion::Cancellation).await,
     };
-    let trips = &gateway.peers.trip;
-    let cancelled = call!(trips, cancel_trip(request));
-    required_trip(cancelled.await?.trip)
+    CheckedChange::cancel(request)
 }

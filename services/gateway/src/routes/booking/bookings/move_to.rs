@@ -1,7 +1,7 @@
 //! Moves booked trips to another time, with the price of that time. The price can be asked for
 //! before, and the move then names it.
 //!
-//! Each trip is moved by one command of the trip service, which also asks its driver again. A
+//! One command of the trip service moves them all, and asks their drivers again. A
 //! repeated request moves nothing twice.
 
 use std::collections::HashMap;
@@ -20,7 +20,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::change::{ChangedBookings, change_all, movable};
+use super::change::{ChangedBookings, change_all, for_each_trip, movable};
 use crate::{
     api::{problem::Problem, text::Label},
     call,
@@ -36,7 +36,7 @@ use crate::{
         trip::{OperatorTripView, TripView},
     },
     workflows::{
-        order::change::{Change, ChangedBy, change_trip, preview},
+        order::change::{Change, ChangedBy, check_move, preview},
         series::plan::local_time,
     },
 };
@@ -113,7 +113,7 @@ async fn price_all(
     body: MoveBody,
 ) -> Result<ChangedBookings<MovePrice>, Problem> {
     let time = body.time()?;
-    change_all(body.trips, |id| async move {
+    for_each_trip(body.trips, |id| async move {
         let trip = movable(gateway, id, owner).await?;
         let pickup_at = new_time(gateway, &trip, body.date, time)?;
         let quote = quote(gateway, &trip, request_ids::part(key, id), pickup_at).await?;
@@ -178,7 +178,7 @@ async fn move_all(
     let tokens: HashMap<TripId, String> =
         body.trips.iter().copied().zip(body.quote_tokens).collect();
     let tokens = &tokens;
-    let changed = change_all(body.trips, |id| async move {
+    let changed = change_all(gateway, body.trips, |id| async move {
         let trip = movable(gateway, id, owner).await?;
         let key = request_ids::part(key, id);
         let quote_token = match tokens.get(&id) {
@@ -190,8 +190,8 @@ async fn move_all(
                     .token
             }
         };
-        let change = time_change(gateway, quote_token).await?;
-        change_trip(gateway, trip, by, key, change).await
+        let quote = gateway.quote_verifier.verify(&quote_token).await?;
+        check_move(gateway, trip, by, key, quote).await
     });
     changed.await
 }
