@@ -41,7 +41,7 @@ package() {
 
 package_test() {
     local option options=() installed=$root/target/tools/cargo-install
-    { [ -x /usr/sbin/debootstrap ] && have pgrep; } || install_packages "debootstrap procps"
+    { [ -x /usr/sbin/debootstrap ] && [ -x /usr/sbin/mkfs.ext4 ] && have pgrep; } || install_packages "debootstrap e2fsprogs procps"
     for option in "$@"; do
         if [ "$option" = --cargo-install ]; then
             setup

@@ -106,3 +106,42 @@ pub async fn use_a_voucher_once_and_give_it_back(city: Arc<City>) {
         .post(&format!("trips/{trip}/end"), json!({"note": "not needed"}))
         .await;
 }
+
+pub async fn of_several_bookings_are_made_once_and_a_refusal_stops_no_other(city: Arc<City>) {
+    let office = Office::new(&city).await;
+    let mut trips = Vec::new();
+    for days in 2..5 {
+        let order = json!({
+            "phone": Phone::new("rider").number, "payment_method": "cash",
+            "pickup_at": city.clock().now() + chrono::TimeDelta::days(days),
+        });
+        trips.push(id(&book(&office, order).await).to_owned());
+    }
+    office
+        .post(
+            &format!("trips/{}/end", trips[1]),
+            json!({"note": "not needed"}),
+        )
+        .await;
+
+    for (action, body, version) in [
+        ("move", json!({"trips": trips, "time": "08:15"}), 2),
+        ("cancel", json!({"trips": trips, "note": "in hospital"}), 3),
+    ] {
+        let path = format!("/v1/operator/bookings/{action}");
+        let key = hexcab_e2e::new_key();
+        for _attempt in 0..2 {
+            let changed = city
+                .api
+                .post_with_key(&office.token, &path, &key, &body)
+                .await
+                .ok();
+            assert_eq!(changed["failed"][0]["trip"], trips[1], "{changed}");
+            assert_eq!(changed["failed"][0]["reason"], "TRIP_CANCELLED");
+            assert_eq!(
+                [0, 1].map(|at| &changed["trips"][at]["version"]),
+                [version; 2]
+            );
+        }
+    }
+}

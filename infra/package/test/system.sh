@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154
-# Runs the throwaway system in the folder $system. All its mounts and processes are in namespaces of its own, so they end with
-# its first process.
+# Runs the throwaway system in the folder $system. Its processes, and its mounts except for one disk, are in namespaces of its
+# own, so they end with its first process.
 
 environment=(env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8 TERM=dumb
     DEBIAN_FRONTEND=noninteractive container=hexcab-test)
@@ -52,4 +52,22 @@ power_off() {
     fi
     [ -z "$cgroup" ] || find "$cgroup" -depth -type d -delete
     launcher="" cgroup=""
+}
+
+# The server's data is on a loop device, whose image has only what the kernel has written.
+add_disk() {
+    truncate --size 10G "$work/disk"
+    mkfs.ext4 -q "$work/disk"
+    mkdir -p "$system/var/lib/hexcab"
+    mount -o loop "$work/disk" "$system/var/lib/hexcab"
+    chmod 750 "$system/var/lib/hexcab"
+}
+
+remove_disk() { ! mountpoint -q "$system/var/lib/hexcab" || umount "$system/var/lib/hexcab"; }
+
+lose_unwritten_data() {
+    cp --sparse=always "$work/disk" "$work/written"
+    remove_disk
+    mv "$work/written" "$work/disk"
+    mount -o loop "$work/disk" "$system/var/lib/hexcab"
 }

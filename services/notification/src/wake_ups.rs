@@ -5,8 +5,11 @@ use std::{sync::Arc, time::Duration};
 
 use hexcab_chassis::{Schedule, Tasks};
 use hexcab_pg::Pg;
-use sqlx::postgres::PgListener;
-use tokio::sync::broadcast;
+use sqlx::{
+    Executor as _,
+    postgres::{PgListener, PgNotification},
+};
+use tokio::{sync::broadcast, time::timeout};
 use tokio_util::sync::CancellationToken;
 
 /// The channel in Postgres. Its notifications contain the name of a user.
@@ -16,6 +19,8 @@ pub const CHANNEL: &str = "messages";
 const BEHIND_MAX: usize = 4_096;
 /// Pause before listening again after a failure.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// After this time without a notification, the connection is tested, with the same time limit.
+const SILENCE_MAX: Duration = Duration::from_secs(20);
 
 /// Who has new messages.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -66,7 +71,7 @@ impl WakeUps {
             // A connection that was lost may have missed notifications. This is also true for a new
             // one.
             self.send(NewMessages::ForEverybody);
-            while let Some(notification) = listener.try_recv().await? {
+            while let Some(notification) = next(&mut listener, SILENCE_MAX).await? {
                 self.send(NewMessages::ForUser(notification.payload().into()));
             }
         }
@@ -75,5 +80,20 @@ impl WakeUps {
     /// Sending fails only if no stream is open. Then nobody needs to be woken.
     fn send(&self, wake_up: NewMessages) {
         let _ = self.0.send(wake_up);
+    }
+}
+
+/// A listener sends nothing, so it would never notice that a router has forgotten its connection.
+async fn next(
+    listener: &mut PgListener,
+    silence_max: Duration,
+) -> Result<Option<PgNotification>, sqlx::Error> {
+    loop {
+        if let Ok(received) = timeout(silence_max, listener.try_recv()).await {
+            return received;
+        }
+        timeout(silence_max, listener.execute("SELECT 1"))
+            .await
+            .map_err(std::io::Error::from)??;
     }
 }

@@ -8,6 +8,7 @@
 //! by [`remove_all_faults`].
 
 pub mod events;
+pub mod increases;
 mod point;
 
 use std::{

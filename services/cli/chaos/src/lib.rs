@@ -5,7 +5,7 @@
 //! - [`fault`] defines the faults; [`schedule`] plans them from a random seed; [`execution`]
 //!   injects each at its time.
 //! - [`inject`] injects one fault; [`log_watcher`] searches a process's log for its effect.
-//! - [`operator`] refunds rides during the run.
+//! - [`office`] books, edits, refunds and invoices during the run.
 //! - [`phones`] checks which messages, push notifications and webhook events really arrive.
 //! - [`backlog`] measures how long the city needs to complete its open work after the last fault.
 //! - [`report`] contains the result of a run; [`summary`] combines several runs.
@@ -17,7 +17,7 @@ mod execution;
 mod fault;
 mod inject;
 mod log_watcher;
-mod operator;
+mod office;
 mod phones;
 mod points;
 mod report;

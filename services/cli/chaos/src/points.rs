@@ -132,6 +132,66 @@ pub const POINTS: &[CrashPoint] = &[
         "consumer.handled",
         "the app opens a new session and receives the current state",
     ),
+    point(
+        Service::Gateway,
+        "gateway.action.begun",
+        "an action that is in the audit log but was not carried out has no effect",
+    ),
+    point(
+        Service::Gateway,
+        "gateway.action.done",
+        "an action whose result was not recorded or sent has its effect once",
+    ),
+    point(
+        Service::Gateway,
+        "gateway.caller.added",
+        "a caller who got an account but no trip can order again",
+    ),
+    point(
+        Service::Gateway,
+        "gateway.credit.reserved",
+        "credit that was reserved for no trip is never billed",
+    ),
+    rare(late(point(
+        Service::Gateway,
+        "gateway.credit.unused",
+        "credit that was not released after a refusal is never billed",
+    ))),
+    rare(late(point(
+        Service::Gateway,
+        "gateway.handover.offered",
+        "a ride that was offered to a fleet is accepted without a retry",
+    ))),
+    rare(late(point(
+        Service::Gateway,
+        "gateway.dispute.claimed",
+        "a claimed decision is paid and recorded without a retry",
+    ))),
+    rare(late(point(
+        Service::Gateway,
+        "gateway.dispute.paid",
+        "a decision whose money has moved is recorded, and not paid again",
+    ))),
+    rare(late(point(
+        Service::Gateway,
+        "gateway.dispute.decided",
+        "the answer to a recorded decision is sent once, without a retry",
+    ))),
+    rare(late(point(
+        Service::Payment,
+        "payment.invoice.prepared",
+        "an invoice that was not committed leaves no gap in the numbers",
+    ))),
+    rare(late(point(
+        Service::Payment,
+        "payment.invoice.issued",
+        "the rides of a committed invoice are not invoiced again",
+    ))),
+    rare(late(point(
+        Service::Payment,
+        "payment.bank_entry.recorded",
+        "a bank file that is imported again pays nothing twice",
+    ))),
     point(Service::Trip, "relay.read", AFTER_READ),
     point(Service::Trip, "relay.sent", AFTER_SENT),
     point(Service::Trip, "relay.moved", AFTER_MOVED),
@@ -312,18 +372,20 @@ mod tests {
     use super::*;
 
     /// Crash points that no run can reach, with the reason.
-    const UNREACHABLE: [(&str, &str); 5] = [
+    const UNREACHABLE: [(&str, &str); 3] = [
         (
             "payment.charge.noted",
             "the remaining amount is stored in the transaction that records the capture, which has the crash point payment.capture.recorded",
         ),
-        ("payment.invoice.prepared", NO_CUSTOMERS),
-        ("payment.invoice.issued", NO_CUSTOMERS),
-        ("payment.reminder.sent", NO_CUSTOMERS),
-        ("payment.bank_entry.recorded", NO_CUSTOMERS),
+        (
+            "payment.reminder.sent",
+            "no invoice of a run becomes overdue; a test of payment kills its process at this point",
+        ),
+        (
+            "gateway.account.erased",
+            "only the identity service of 0.1.3 needs a second call",
+        ),
     ];
-    const NO_CUSTOMERS: &str =
-        "no rider of a run pays by invoice; a test of payment kills its process at this point";
 
     /// Returns the Rust files of the libraries and services, without those of this crate.
     fn sources() -> Vec<(PathBuf, String)> {

@@ -13,7 +13,7 @@ use hexcab_verify::{funnel::Funnel, rides::Traces, summary::CheckSummary};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{execution::ExecutedFault, phones::Notified, schedule::Schedule};
+use super::{execution::ExecutedFault, office::OfficeReport, phones::Notified, schedule::Schedule};
 
 /// The version of the format. It changes when a field is removed or changes its meaning.
 pub const SCHEMA: u32 = 1;
@@ -64,6 +64,8 @@ pub struct Report {
     /// What phones and a webhook got.
     #[serde(default)]
     pub notified: Notified,
+    #[serde(default)]
+    pub office: OfficeReport,
     /// All faults in the order in which they started.
     pub schedule: Vec<ExecutedFault>,
     /// The simulator's own report, or null when there is none.
@@ -136,6 +138,7 @@ impl Report {
 
     fn failures(&self) -> Vec<String> {
         let mut complaints = self.notified.problems.clone();
+        complaints.extend_from_slice(&self.office.problems);
         if self.notified.messages == 0 {
             complaints.push("no phone got a message".to_owned());
         }

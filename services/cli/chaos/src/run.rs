@@ -28,7 +28,8 @@ use hexcab_verify::{
 use crate::{
     backlog::{self, Recovery},
     execution::{self, ExecutedFault},
-    inject, operator,
+    inject,
+    office::{Office, OfficeReport},
     phones::{Notified, Phones},
     points::POINTS,
     report::{Report, Rides, commit},
@@ -234,16 +235,20 @@ impl Run<'_> {
         let simulator_report = tempfile::NamedTempFile::new()
             .context("cannot create a file for the simulator's report")?;
         let phones = Phones::new(self.stack.file()).await?;
+        let office = Office::new(self.stack.file());
         let work = async {
-            let faults = Box::pin(self.inject_all());
+            let faults = Box::pin(self.inject_all(&office));
             let ((), faults_result) = tokio::try_join!(
                 self.simulate(simulator_report.path()),
                 self.stop.or("the last fault ended", faults)
             )?;
             terminal::title("hexcab chaos: all rides have ended; checking the result");
+            let closing = office.close(self.arguments.converge_within);
+            let office = self.stop.or("the office had closed", closing).await?;
             let notified = phones.check(self.arguments.converge_within.max(NOTIFIED_TIMEOUT_MIN));
             let notified = self.stop.or("all messages arrived", notified).await?;
-            let checked = Box::pin(self.check(faults_result, notified, simulator_report.path()));
+            let checked =
+                Box::pin(self.check(faults_result, notified, office, simulator_report.path()));
             self.stop.or("all checks were done", checked).await
         };
         let report = tokio::select! {
@@ -276,14 +281,15 @@ impl Run<'_> {
             .await
     }
 
-    async fn inject_all(&self) -> anyhow::Result<FaultsResult> {
+    async fn inject_all(&self, office: &Office) -> anyhow::Result<FaultsResult> {
         let began = tokio::time::Instant::now();
         let end = began + self.schedule.length;
-        // The operator may still wait for a response at the end. That must not delay the recovery.
-        let (injected, recovery, _over) = tokio::join!(
+        // An operator may still wait for a response at the end. That must not delay the recovery.
+        let (injected, recovery, ..) = tokio::join!(
             execution::execute(self.schedule, self.stack, began),
             self.wait_for_recovery(end),
-            tokio::time::timeout_at(end, operator::create_payment_work(self.stack)),
+            tokio::time::timeout_at(end, office.work()),
+            tokio::time::timeout_at(end, inject::increases::refuse_some(self.stack)),
         );
         Ok(FaultsResult {
             injected,
@@ -320,6 +326,7 @@ impl Run<'_> {
         &self,
         faults_result: FaultsResult,
         notified: Notified,
+        office: OfficeReport,
         simulator_report: &Path,
     ) -> anyhow::Result<Report> {
         let file = self.stack.file();
@@ -356,6 +363,7 @@ impl Run<'_> {
             verify: CheckSummary::new(&results),
             traces,
             notified,
+            office,
             simulator: simulator.unwrap_or_default(),
             ..Report::of_faults(self.schedule, faults_result.injected)
         };

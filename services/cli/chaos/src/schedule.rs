@@ -38,6 +38,8 @@ const RESTART_TIME: Duration = Duration::from_secs(2);
 /// The time for one crash point. The service starts, reaches the point, exits, restarts, and gets
 /// its Kafka partitions back. The last step takes a session timeout of six seconds and a rebalance.
 const CRASH_POINT_TIME: Duration = Duration::from_secs(17);
+/// The same for the gateway, whose crash disconnects all drivers. They need time to drive, too.
+const GATEWAY_CRASH_TIME: Duration = Duration::from_secs(50);
 /// The time after which the first rides have ended, at the usual speed of the city.
 const FIRST_RIDES: Duration = Duration::from_secs(35);
 /// The retry time at the end is the length of the run divided by this number, …
@@ -292,9 +294,13 @@ fn crash_points(
     }
     let mut planned = Vec::new();
     let time = length.saturating_sub(LEAD);
-    let room =
-        usize::try_from(time.as_millis() / CRASH_POINT_TIME.as_millis()).unwrap_or(usize::MAX);
-    for points in by_service.into_values() {
+    for (service, points) in by_service {
+        let needed = if service == Service::Gateway {
+            GATEWAY_CRASH_TIME
+        } else {
+            CRASH_POINT_TIME
+        };
+        let room = usize::try_from(time.as_millis() / needed.as_millis()).unwrap_or(usize::MAX);
         let fit = room.clamp(1, points.len());
         let slot = time / u32::try_from(fit).unwrap_or(u32::MAX);
         let begins: Vec<Duration> = (0..).map(|nth| LEAD + slot * nth).take(fit).collect();

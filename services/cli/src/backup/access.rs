@@ -45,7 +45,7 @@ const LOST: &str = "\
 These are lost if they are newer than the backup:
   pre-bookings, and their edits and cancellations; those callers still expect a car
   rides in cash, at the terminal and on account, with their receipts and invoices
-  card payments and refunds; `hexcab reconcile` lists them, so run it before you refund again
+  card payments and refunds; `hexcab reconcile` lists and adopts them
   suspensions of drivers, their new bank accounts, changed passwords and revoked vouchers";
 
 /// # Errors

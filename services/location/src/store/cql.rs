@@ -48,6 +48,9 @@ const WRITE_TIMEOUT: Duration = Duration::from_millis(500);
 const SCAN_TIMEOUT: Duration = Duration::from_secs(5);
 const TABLES_TIMEOUT: Duration = Duration::from_secs(30);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+/// A connection that has silently died is replaced after twice this time. With the driver's default
+/// of 30 s and its pause before reconnecting, that would take more than a minute.
+const KEEPALIVE: Duration = Duration::from_secs(10);
 /// When a node has not responded after this time, the request is also sent to another node.
 const SPECULATE_AFTER: Duration = Duration::from_millis(100);
 const SCAN_PAGE: i32 = 5_000;
@@ -313,6 +316,8 @@ pub async fn open_session(config: &StoreConfig) -> Result<Session, StoreError> {
     let mut builder = SessionBuilder::new()
         .known_nodes(nodes.filter(|node| !node.is_empty()))
         .connection_timeout(CONNECT_TIMEOUT)
+        .keepalive_interval(KEEPALIVE)
+        .keepalive_timeout(KEEPALIVE)
         // With the keyspace's metadata the driver sends each request to a node that has the
         // row.
         .keyspaces_to_fetch([&config.keyspace])

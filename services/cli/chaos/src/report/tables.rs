@@ -56,6 +56,14 @@ impl Report {
                 "faults",
                 format!("{injected_count}: {}", listed(&self.faults)),
             ),
+            (
+                "office",
+                format!(
+                    "{} requests succeeded, {} were refused",
+                    self.office.done.values().sum::<usize>(),
+                    self.office.refused.values().sum::<usize>()
+                ),
+            ),
             ("not injected", self.missed.to_string()),
             (
                 "crash points",
