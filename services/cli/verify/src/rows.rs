@@ -87,12 +87,24 @@ pub const TRIP: &[SqlCheck] = &[
               FROM trip_events e JOIN trip_events later ON later.trip = e.trip AND later.version > e.version
               WHERE e.kind IN ('TripCompleted', 'TripCancelled', 'TripExpired')",
     },
+    // An ended trip cannot be corrected, so these two stop reporting it when its time for disputes is over.
     SqlCheck {
         name: "replaced trips",
-        rule: "a trip is replaced only before its ride starts",
+        rule: "in the last 30 days, no trip was replaced after its ride had started",
         count_sql: "SELECT count(*) FROM trips WHERE cancel_note LIKE 'Replaced by trips/%'",
         violations_sql: "SELECT id::text, 'was cancelled with the rider in the car: ' || cancel_note AS detail
-              FROM trips WHERE cancel_note LIKE 'Replaced by trips/%' AND started_at IS NOT NULL",
+              FROM trips WHERE cancel_note LIKE 'Replaced by trips/%' AND started_at IS NOT NULL
+                AND ended_at > (SELECT max(created_at) FROM trips) - interval '30 days'",
+    },
+    SqlCheck {
+        name: "overdue fees",
+        rule: "in the last 30 days, nobody paid a fee for a booking whose search began over 30 minutes late",
+        count_sql: "SELECT count(*) FROM trips WHERE state = 'CANCELLED' AND pickup_time IS NOT NULL",
+        violations_sql: "SELECT id::text, format('cost a fee of %s; refund it', charge_minor) AS detail
+              FROM trips t WHERE state = 'CANCELLED' AND charge_minor > 0 AND NOT waits_for_call
+                AND ended_at > (SELECT max(created_at) FROM trips) - interval '30 days'
+                AND EXISTS (SELECT FROM trip_events e
+                            WHERE e.trip = t.id AND e.kind = 'TripActivated' AND e.occurred_at > t.pickup_time + interval '30 minutes')",
     },
     SqlCheck {
         name: "I6 requests",

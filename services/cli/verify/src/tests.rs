@@ -357,8 +357,13 @@ async fn violations_in_a_completed_trip_are_found() {
     let violations: &[(&str, &str)] = &[
         ("I2 numbers", "UPDATE trips SET version = 7"),
         (
+            "overdue fees",
+            "WITH late AS (UPDATE trip_events SET kind = 'TripActivated' WHERE version = 2 RETURNING occurred_at)
+             UPDATE trips SET state = 'CANCELLED', charge_minor = 500, ended_at = created_at, pickup_time = (TABLE late) - interval '8 hours'",
+        ),
+        (
             "replaced trips",
-            "UPDATE trips SET started_at = now(), cancel_note = 'Replaced by trips/' || gen_random_uuid()",
+            "UPDATE trips SET started_at = now(), ended_at = created_at, cancel_note = 'Replaced by trips/' || gen_random_uuid()",
         ),
         ("I2 numbers", "DELETE FROM trip_events WHERE version = 3"),
         (

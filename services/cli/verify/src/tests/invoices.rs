@@ -182,6 +182,13 @@ async fn violations_in_invoices_are_found() {
             "UPDATE invoice_payments SET amount_minor = -1",
         ),
         (
+            "reversals",
+            "WITH transfer AS (
+                 INSERT INTO bank_entries (id, entry_key, booked_on, currency, amount_minor, payer, remittance, imported_at, imported_by, unassigned_minor, closed_as)
+                 VALUES (gen_random_uuid(), 'hotel', now(), 'USD', 500, 'Hotel', '', now(), gen_random_uuid(), 0, 'reversed') RETURNING id)
+             UPDATE invoice_payments SET bank_entry = (TABLE transfer)",
+        ),
+        (
             "customers owe",
             "UPDATE invoice_balances SET open_minor = 0",
         ),
