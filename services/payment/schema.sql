@@ -1595,6 +1595,12 @@ CREATE TABLE public.account_rides (
     CONSTRAINT invoiced_ride_has_charge CHECK (((invoice IS NULL) OR (COALESCE(charge_minor, (0)::bigint) > 0)))
 );
 
+CREATE TABLE public.adopted_payments (
+    payment text NOT NULL,
+    transfer uuid NOT NULL,
+    amount_minor bigint NOT NULL
+);
+
 CREATE TABLE public.backups (
     backup_time timestamp with time zone NOT NULL,
     size_bytes bigint NOT NULL
@@ -2217,6 +2223,9 @@ ALTER TABLE ONLY public._hexcab_ledger_migrations
 
 ALTER TABLE ONLY public._hexcab_months_migrations
     ADD CONSTRAINT _hexcab_months_migrations_pkey PRIMARY KEY (version);
+
+ALTER TABLE ONLY public.adopted_payments
+    ADD CONSTRAINT adopted_payments_pkey PRIMARY KEY (payment, transfer);
 
 ALTER TABLE ONLY public.backups
     ADD CONSTRAINT backups_pkey PRIMARY KEY (backup_time);

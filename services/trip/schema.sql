@@ -1039,6 +1039,8 @@ CREATE INDEX trip_fleets_newest ON public.trip_fleets USING btree (fleet, create
 
 CREATE INDEX trip_objections_by_city ON public.trip_objections USING btree (city, created_at DESC, id DESC);
 
+CREATE INDEX trip_objections_by_decision ON public.trip_objections USING btree (decided_at);
+
 CREATE INDEX trip_objections_by_person ON public.trip_objections USING btree (person, created_at DESC, id DESC);
 
 CREATE INDEX trip_objections_newest ON public.trip_objections USING btree (created_at DESC, id DESC);

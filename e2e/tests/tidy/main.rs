@@ -182,7 +182,7 @@ fn every_mutation_has_a_request_id() {
     // replaces the earlier one, and newer queues the older ones. Work that is recorded twice counts
     // once. A fleet replaces its earlier data, a driver who is moved twice is in the same fleet,
     // and an offer between fleets ends only once, like the claim of an objection. Trips that are
-    // booked together have a request id each. A block exists or not, and a report about a vehicle
+    // booked or changed together have a request id each. A block exists or not, and a report about a vehicle
     // replaces the last one. Authorizing an order and exporting the books only read. A position is
     // saved once.
     let others = [
@@ -204,6 +204,7 @@ fn every_mutation_has_a_request_id() {
         "EndHandover",
         "ReleaseObjection",
         "BookTrips",
+        "ChangeBookings",
         "CreateBlock",
         "DeleteBlock",
         "ReportVehicleUse",
@@ -446,6 +447,7 @@ fn cluster_images_are_pinned_in_infra_env() {
 fn degraded_rows() -> Vec<(String, Vec<String>)> {
     let page = std::fs::read_to_string(root().join("docs/concepts/guarantees.md")).unwrap();
     let (outages, _) = page.split_once("\n## Overload").unwrap();
+    let (_, outages) = outages.split_once("\n## During an outage").unwrap();
     let rows = outages.lines().filter(|line| {
         line.starts_with("| ") && !line.starts_with("| down |") && !line.starts_with("|---")
     });

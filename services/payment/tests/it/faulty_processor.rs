@@ -206,6 +206,13 @@ impl Processor for FaultyProcessor {
     ) -> Result<Page<Payment>, Failure> {
         self.inner.payments(within, after).await
     }
+    async fn trip_payments(
+        &self,
+        within: TimeRange,
+        after: Option<&str>,
+    ) -> Result<Page<(hexcab_types::TripId, Payment)>, Failure> {
+        self.inner.trip_payments(within, after).await
+    }
     async fn refunds(
         &self,
         within: TimeRange,
