@@ -9,6 +9,7 @@
 
 use std::{
     ffi::OsString,
+    fs::File,
     path::{Path, PathBuf},
     process::Stdio,
 };
@@ -310,10 +311,20 @@ impl Prepare for FormatDataFolder {
                 String::from_utf8_lossy(&message).trim()
             );
         }
-        std::fs::rename(&unfinished_data, &data)
-            .context("cannot rename the formatted data directory")?;
+        publish(&unfinished_data, &data).context("cannot rename the formatted data directory")?;
         Ok(Vec::new())
     }
+}
+
+/// The storage tool does not sync `bootstrap.checkpoint`. If a power cut left that file empty, Kafka
+/// would never start again.
+fn publish(formatted: &Path, data: &Path) -> std::io::Result<()> {
+    for entry in std::fs::read_dir(formatted)? {
+        File::open(entry?.path())?.sync_all()?;
+    }
+    File::open(formatted)?.sync_all()?;
+    std::fs::rename(formatted, data)?;
+    File::open(data.join(".."))?.sync_all()
 }
 
 /// Returns a random cluster id in Kafka's format, a UUID in base 64. An id that starts with a dash
