@@ -9,15 +9,16 @@ use crate::{
 };
 
 /// What programs write for unknown data.
-const UNKNOWN: [&str; 14] = [
-    "NULL", "null", "Null", "(null)", "\\N", "None", "NaN", "nan", "NA", "N/A", "n/a", "#N/A", "-",
-    "?",
+const UNKNOWN: [&str; 17] = [
+    "NULL", "null", "Null", "(null)", "\\N", "None", "NaN", "nan", "NA", "N/A", "n/a", "#N/A",
+    "#NV", "#N/D", "#N/B", "-", "?",
 ];
 
 /// The beginnings of what Excel shows for a failed formula, in English and German, and for a column
 /// that is too narrow.
-const FORMULA_ERRORS: [&str; 7] = [
-    "#REF!", "#VALUE!", "#NAME?", "#DIV/0!", "#BEZUG!", "#WERT!", "####",
+const FORMULA_ERRORS: [&str; 11] = [
+    "#NUM!", "#ZAHL!", "#NULL!", "#SPILL!", "#REF!", "#VALUE!", "#NAME?", "#DIV/0!", "#BEZUG!",
+    "#WERT!", "####",
 ];
 
 impl<'a> Row<'a> {

@@ -22,11 +22,12 @@ impl AcceptedCopy {
 
     /// The rules are in effect without a copy, too, so a failure is only logged.
     pub(super) fn write(&self, text: &str) {
-        // A process that is killed while it writes must leave the copy before it.
+        // A kill or a power cut during the write must leave the previous copy.
         let new = self.0.with_extension(format!("{}.new", std::process::id()));
         let directory = self.0.parent().unwrap_or(Path::new("."));
         let written = std::fs::create_dir_all(directory)
             .and_then(|()| std::fs::write(&new, text))
+            .and_then(|()| std::fs::File::open(&new)?.sync_all())
             .and_then(|()| std::fs::rename(&new, &self.0));
         if let Err(error) = written {
             tracing::warn!(%error, file = %self.0.display(), "cannot keep a copy of the city's rules for the next start");

@@ -129,6 +129,9 @@ fn ensure_stopped(layout: &Layout) -> anyhow::Result<()> {
 fn adapt_options(layout: &Layout, restored: &Path) -> anyhow::Result<()> {
     let mut options = OptionsFile::read(restored)?.unwrap_or_default();
     if restored.join(CITY).is_dir() {
+        if options.data == options.city.as_ref().map(PathBuf::from) {
+            options.data = Some(layout.town());
+        }
         options.city = Some(layout.town().display().to_string());
     }
     // A damaged file must not prevent the restore that replaces it.
@@ -138,7 +141,8 @@ fn adapt_options(layout: &Layout, restored: &Path) -> anyhow::Result<()> {
         options.ports = present.ports;
         options.stack = present.stack;
     }
-    for path in [&options.data, &options.forecast].into_iter().flatten() {
+    let used = [&options.data, &options.forecast].into_iter().flatten();
+    for path in used.filter(|path| !path.starts_with(layout.town())) {
         terminal::warn(format_args!(
             "the city uses {}, which no backup contains; the server's user must be able to read it",
             path.display()

@@ -88,6 +88,10 @@ fn restore_options(
     }
     let mut options = OptionsFile::read(folder)?
         .unwrap_or_else(|| OptionsFile::from_arguments(&city, &start.options));
+    // A server reads its streets from the folder of its town.
+    if options.data.is_some() && options.data == options.city.as_ref().map(PathBuf::from) {
+        options.data = Some(PathBuf::from(&city));
+    }
     options.city = Some(city);
     options.write(folder)
 }

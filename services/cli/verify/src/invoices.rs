@@ -254,14 +254,14 @@ const CHECKS: &[SqlCheck] = &[
         name: "reversals",
         rule: "a reversal that has reopened an invoice names the invoice, or is of the same payer",
         count_sql: "SELECT count(*) FROM bank_entries WHERE is_reversal",
-        violations_sql: "SELECT t.id::text, format('the transfer of %s was taken back for the reversal of another payer; record it again', t.payer) AS detail
+        violations_sql: "SELECT t.id::text, format('the transfer of %s may have been taken back for the reversal of another payer; check the statement, and record it again', t.payer) AS detail
               FROM bank_entries t
-              WHERE t.closed_as = 'reversed' AND NOT t.is_reversal AND t.payer <> ''
+              WHERE t.closed_as = 'reversed' AND NOT t.is_reversal
                 AND EXISTS (SELECT FROM invoice_payments p JOIN invoice_balances b USING (invoice) WHERE p.bank_entry = t.id AND b.open_minor > 0)
                 AND NOT EXISTS (
                     SELECT FROM bank_entries r, invoice_payments p JOIN invoices i ON i.id = p.invoice
                     WHERE p.bank_entry = t.id AND r.is_reversal AND r.closed_as = 'reversed' AND r.amount_minor = t.amount_minor
-                      AND (upper(r.payer) IN ('', upper(t.payer))
+                      AND (upper(r.payer) = upper(t.payer)
                            OR strpos(regexp_replace(r.remittance, '[^0-9]', '', 'g'), lpad(i.number::text, 6, '0')) > 0))",
     },
     SqlCheck {

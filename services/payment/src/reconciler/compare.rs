@@ -252,6 +252,11 @@ pub fn refunds(ours: Option<&OurRecords>, payment: &Payment, theirs: &[Refund]) 
         ours,
         theirs,
     };
+    // A resolved mismatch opens again when its text changes. That is needed when a trip takes over an
+    // adopted payment, because the adoption included its refunds.
+    let is_lost = matches!(payment.status, PaymentStatus::Captured { .. })
+        && ours.and_then(|ours| taken_here(ours, payment)).is_none();
+    let missing = if is_lost { "no capture" } else { "nothing" };
     let mut found = Vec::new();
     for refund in theirs {
         let same = own.iter().find(|own| is_same(own, refund));
@@ -260,9 +265,7 @@ pub fn refunds(ours: Option<&OurRecords>, payment: &Payment, theirs: &[Refund]) 
                 Some(kind) => (kind, own.to_string()),
                 None => continue,
             },
-            (None, true) if !is_release(payment, refund) => {
-                (Kind::MissingHere, "nothing".to_owned())
-            }
+            (None, true) if !is_release(payment, refund) => (Kind::MissingHere, missing.to_owned()),
             (None, true | false) => continue,
         };
         found.push(finding(kind, &refund.id, ours, describe_refund(refund)));

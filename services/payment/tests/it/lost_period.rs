@@ -133,4 +133,11 @@ async fn an_adopted_payment_is_in_the_ledger_once_even_if_its_trip_returns() {
     assert_processor_and_ledger_have(&rig, 3_500).await;
     drive(&rig, &returning, 2_000).await;
     assert_processor_and_ledger_have(&rig, 3_500).await;
+    drive(&rig, &refunded, 2_000).await;
+    assert_eq!(
+        adopt_all(&rig).await,
+        1,
+        "its refund now belongs to the trip"
+    );
+    assert_processor_and_ledger_have(&rig, 3_500).await;
 }

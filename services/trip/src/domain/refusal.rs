@@ -84,7 +84,7 @@ refusals! {
     // Hand-overs to other fleets.
     SameFleet          Malformed "SAME_FLEET"           "the cars of this fleet serve the trip already; choose another fleet"
     // Offers.
-    TripChanged        Stale     "TRIP_CHANGED"         "the trip has another version; read it again and retry"
+    TripChanged        Stale     "TRIP_CHANGED"         "the trip has another version; read it again, get a new quote if the change has one, and retry"
     OfferPending       State     "OFFER_PENDING"        "the trip is offered to another driver; wait for the answer"
     TripTaken          State     "TRIP_TAKEN"           "a driver has accepted the trip; read the trip again to see who"
     DriverExcluded     State     "DRIVER_EXCLUDED"      "the driver declined, missed or lost this trip, or cannot drive it; choose another driver"

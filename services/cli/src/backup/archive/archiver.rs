@@ -122,6 +122,8 @@ impl Archiver {
             // Without the log, a base backup would fail only at its end.
             self.pgbackrest.flush_log(&server).await?;
             self.pgbackrest.back_up(&server, BaseKind::Full).await?;
+            // The range begins with the next whole second.
+            tokio::time::sleep(Duration::from_secs(1)).await;
             return self.extend_range(city).await;
         }
         self.extend_range(city).await?;

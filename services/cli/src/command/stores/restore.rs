@@ -200,7 +200,16 @@ fn start_command(dir: &Path, rules: Option<&Path>, city: &CityStart) -> anyhow::
         words.extend(["--from".to_owned(), now]);
         words.extend(["--speed".to_owned(), clock.speed().to_string()]);
     }
-    words.extend(city.options.iter().cloned());
+    let mut options = city.options.clone();
+    // The restored folder remembers the new place of a server's streets.
+    let town = Layout::system().town();
+    if let Some(at) = options
+        .array_windows()
+        .position(|[flag, path]| flag == "--data" && Path::new(path) == town)
+    {
+        options.drain(at..at + 2);
+    }
+    words.extend(options);
     let quoted: Vec<String> = words.iter().map(|word| quoted(word)).collect();
     Ok(quoted.join(" "))
 }

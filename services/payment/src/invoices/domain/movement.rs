@@ -9,7 +9,7 @@
 use std::collections::HashSet;
 
 use chrono::NaiveDate;
-use hexcab_invoice::camt::{Entry, WITH_PAYER_IDS};
+use hexcab_invoice::camt::{Entry, WITH_PAYER_IDS, mentions};
 use hexcab_types::id::BankEntryId;
 
 /// Two texts are alike if this share of one is in the other. Exports cut texts and add their own.
@@ -127,6 +127,17 @@ impl Texts {
         !repeated.is_empty() && squeezed(&self.remittance).contains(&repeated)
     }
 
+    /// Whether each has a reference that the other lacks, such as another end-to-end id.
+    fn contradicts(&self, other: &Self) -> bool {
+        self.has_reference_beyond(other) && other.has_reference_beyond(self)
+    }
+
+    fn has_reference_beyond(&self, other: &Self) -> bool {
+        self.remittance.split_whitespace().any(|word| {
+            word.contains(|it: char| it.is_ascii_digit()) && !mentions(&other.remittance, word)
+        })
+    }
+
     fn may_be_batch(&self) -> bool {
         let text = squeezed(&self.remittance);
         self.is_empty() || BATCH_WORDS.iter().any(|word| text.contains(word))
@@ -134,11 +145,12 @@ impl Texts {
 }
 
 /// The other half of a reversed transfer, of those with the same amount: the only one that shares
-/// an invoice or the whole text. Otherwise an operator decides.
+/// an invoice or the whole text, and has no other reference. Otherwise an operator decides.
 pub fn counterpart(texts: &Texts, candidates: &[Counterpart]) -> Option<BankEntryId> {
     let mut fitting = candidates
         .iter()
-        .filter(|it| it.shares_invoice || it.texts.repeats(texts) || texts.repeats(&it.texts));
+        .filter(|it| it.shares_invoice || it.texts.repeats(texts) || texts.repeats(&it.texts))
+        .filter(|it| !it.texts.contradicts(texts));
     let first = fitting.next()?;
     fitting.next().is_none().then_some(first.id)
 }
@@ -221,5 +233,30 @@ mod tests {
             counterpart(&reversal, &[hotel, transfer(2, "Hotel", true)]),
             None
         );
+    }
+
+    #[test]
+    fn a_reversal_with_another_end_to_end_id_is_not_of_this_transfer() {
+        let texts = |remittance: &str| Texts {
+            payer: String::new(),
+            remittance: remittance.to_owned(),
+        };
+        let transfer = [Counterpart {
+            id: uuid::Uuid::nil().into(),
+            texts: texts("SF-INV-2026-000001 G1"),
+            shares_invoice: true,
+        }];
+        for (reversal, fits) in [
+            ("SF-INV-2026-000001 G1 returned AC04", true),
+            ("Return of SF-INV-2026-000001", true),
+            ("SF-INV-2026-000001 G2", false),
+            ("SF-INV-2026-000001 G12", false),
+        ] {
+            assert_eq!(
+                counterpart(&texts(reversal), &transfer).is_some(),
+                fits,
+                "{reversal}"
+            );
+        }
     }
 }
