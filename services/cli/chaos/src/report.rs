@@ -186,8 +186,14 @@ impl Report {
 
     /// The share of completed rides among all riders, including those who could not order.
     pub(crate) fn served_percent(&self) -> u64 {
-        let riders = self.rides.requested.unsigned_abs() + self.riders_without_trip();
-        self.rides.completed.unsigned_abs() * 100 / riders.max(1)
+        // The database also has the office's bookings, most of which are cancelled on purpose.
+        let count = |name: &str, of_all: i64| {
+            self.simulator[name]
+                .as_u64()
+                .unwrap_or(of_all.unsigned_abs())
+        };
+        let riders = count("requests", self.rides.requested) + self.riders_without_trip();
+        count("completed", self.rides.completed) * 100 / riders.max(1)
     }
 
     /// Writes the report as JSON.
