@@ -27,6 +27,15 @@ use crate::breaker::Breaker;
 /// Time without a response after which a connection counts as lost. Postgres cancels statements
 /// much earlier. Short interruptions of the network do no harm, because TCP repeats what was lost.
 pub const SILENCE_MAX: Duration = Duration::from_secs(30);
+/// The server gives up a silent connection soon after [`SILENCE_MAX`], too. By default it keeps the
+/// session for two hours, and with it the lock of the relay, so that no event would be published.
+pub const SERVER_KEEPALIVE: [(&str, &str); 4] = [
+    ("tcp_keepalives_idle", "15s"),
+    ("tcp_keepalives_interval", "5s"),
+    ("tcp_keepalives_count", "4"),
+    // Keepalives are not sent while a response is unacknowledged.
+    ("tcp_user_timeout", "35s"),
+];
 /// Pause between two requests, and before a new connection.
 const INTERVAL: Duration = Duration::from_secs(5);
 /// A server that stops closes all its connections within this time.
@@ -142,6 +151,26 @@ mod tests {
         proxy.set(Mode::HalfOpen);
         let breaker = Breaker::new(server).unwrap();
         within_timeout(until_lost(&pg.pool, &breaker, Duration::from_millis(100))).await;
+    }
+
+    #[tokio::test]
+    async fn the_server_ends_a_silent_session_within_a_minute() {
+        let db = TestDb::create("keepalive").await;
+        let config = PgConfig {
+            url: Secret::new(db.url()),
+            acquire_timeout_ms: TEST_TIMEOUT.as_millis() as u64,
+            ..PgConfig::default()
+        };
+        let pg = Pg::connect(&config, "test").await.unwrap();
+        let mut session = pg.session().await.unwrap();
+        let silence_s: i32 = sqlx::query_scalar(
+            "SELECT current_setting('tcp_keepalives_idle')::int
+                  + current_setting('tcp_keepalives_interval')::int * current_setting('tcp_keepalives_count')::int",
+        )
+        .fetch_one(&mut session)
+        .await
+        .unwrap();
+        assert!((31..60).contains(&silence_s), "{silence_s}");
     }
 
     /// A proxy that a test can cut, and the way to the server through it.

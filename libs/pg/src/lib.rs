@@ -160,6 +160,7 @@ impl Pg {
                     format!("{}ms", config.idle_in_transaction_timeout_ms),
                 ),
             ])
+            .options(heartbeat::SERVER_KEEPALIVE)
             .options(more.iter().copied());
         // A process may have several pools of one database, each with another role.
         let role = more.iter().find(|(key, _)| *key == "role");

@@ -22,6 +22,7 @@ pub mod recovery;
 mod tests;
 
 use std::{
+    collections::BTreeSet,
     fs,
     path::{Path, PathBuf},
 };
@@ -119,25 +120,32 @@ impl Archive {
             };
             return Ok(Some(archive.clone()));
         }
-        let Some(archive) = archives.pop() else {
-            return Ok(None);
-        };
-        if named.is_some() || manifest::list(path)?.is_empty() {
-            return Ok(Some(archive));
+        if named.is_some() || archives.is_empty() {
+            return Ok(named);
         }
-        let backup = manifest::find(path)?;
-        let newest = Manifest::read(&backup)?;
-        if newest.time >= archive.range.until {
-            return Ok(None);
-        }
+        let backup = manifest::list(path)?
+            .pop()
+            .and_then(|(_, backup)| Manifest::read(&backup).ok());
+        // A server that has lost its data begins as a new, empty city, whose archive is the newest.
+        let cities: BTreeSet<Timestamp> = archives
+            .iter()
+            .filter_map(|archive| archive.manifest().ok())
+            .chain(backup.clone())
+            .filter_map(|manifest| manifest.installation_created_at())
+            .collect();
         ensure!(
-            newest.installation.is_none() || archive.is_of_same_city(&newest),
-            "{} has backups of several cities; choose one of them:\n  {}\n  {}",
-            path.display(),
-            backup.display(),
-            archive.folder.display()
+            cities.len() <= 1,
+            "{0} has backups of several cities, or of one that has started over; name one of those \
+             that `hexcab backup --list --to {0}` shows",
+            path.display()
         );
-        Ok(Some(archive))
+        Ok(archives
+            .pop()
+            .filter(|archive| backup.is_none_or(|backup| backup.time < archive.range.until)))
+    }
+
+    fn manifest(&self) -> anyhow::Result<Manifest> {
+        Manifest::read(&self.files_at(None)?)
     }
 
     /// Whether the archive can restore the state of this backup.
@@ -146,8 +154,7 @@ impl Archive {
     }
 
     fn is_of_same_city(&self, backup: &Manifest) -> bool {
-        self.files_at(None)
-            .and_then(|files| Manifest::read(&files))
+        self.manifest()
             .is_ok_and(|own| own.installation_created_at() == backup.installation_created_at())
     }
 

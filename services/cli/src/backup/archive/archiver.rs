@@ -199,7 +199,7 @@ impl Archiver {
             folder: self.folder.clone(),
             range,
         };
-        let city = Manifest::read(&own.files_at(None)?)?;
+        let city = own.manifest()?;
         for former in Archive::list(&self.layout.backups()) {
             if range.until - former.range.until > FORMER_KEPT_FOR && former.is_of_same_city(&city) {
                 fs::remove_dir_all(&former.folder)

@@ -11,7 +11,7 @@ use super::{
     *,
 };
 use crate::{
-    backup::{server::Server, take},
+    backup::{installation::Installation, server::Server, take},
     server::{Layout, programs},
 };
 
@@ -177,4 +177,33 @@ fn a_differential_backup_is_due_each_day_and_a_full_one_each_week() {
     let due = [47, 49, 169]
         .map(|hours| archiver::due(&bases, Timestamp::UNIX_EPOCH + TimeDelta::hours(hours)));
     assert_eq!(due, [None, Some(BaseKind::Diff), Some(BaseKind::Full)]);
+}
+
+#[test]
+fn the_archive_of_a_new_city_is_not_taken_for_the_newest_state_of_the_lost_one() {
+    let backups = tempfile::tempdir().unwrap();
+    for (name, days) in [("lost", 0), ("empty", 9)] {
+        let time = Timestamp::UNIX_EPOCH + TimeDelta::days(days);
+        let folder = backups.path().join(name);
+        let files = folder.join(manifest::name(time));
+        let mut manifest = Manifest::new(time);
+        manifest.installation = Some(Installation {
+            created_at: time,
+            cities: Vec::new(),
+        });
+        fs::create_dir_all(&files).unwrap();
+        take::seal(&mut manifest, &files).unwrap();
+        let range = Range {
+            from: time,
+            until: time,
+        };
+        fs::write(folder.join(RANGE), serde_json::to_vec(&range).unwrap()).unwrap();
+    }
+    let error = Archive::choose(backups.path(), None).unwrap_err();
+    assert!(error.to_string().contains("name one"), "{error}");
+    assert!(
+        Archive::choose(&backups.path().join("lost"), None)
+            .unwrap()
+            .is_some()
+    );
 }
