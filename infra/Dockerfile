@@ -52,6 +52,7 @@ RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked \
     jobs=$(infra/images/jobs "$PROFILE") \
     && cargo build --locked --profile "$PROFILE" --jobs "$jobs" --package hexcab \
     && mkdir -p /out/volume /out/root/etc/ssl/certs /out/root/usr/share/doc/hexcab \
+    && for service in dispatch gateway identity location notification payment pricing sandbox trip; do mkdir -p "/out/shares/$service"; done \
     && strip -o /out/root/service "target/$(echo "$PROFILE" | sed s/^dev$/debug/)/hexcab" \
     && cp /etc/ssl/certs/ca-certificates.crt /out/root/etc/ssl/certs/ \
     && cp LICENSE /out/root/usr/share/doc/hexcab/
@@ -67,6 +68,7 @@ COPY --from=build /out/root/ /
 COPY --from=build --chown=65532:65532 /out/volume /keys
 COPY --from=build --chown=65532:65532 /out/volume /recording
 COPY --from=build --chown=65532:65532 /out/volume /state
+COPY --from=build --chown=65532:65532 /out/shares /shares
 ENTRYPOINT ["/service"]
 # The program that /service stands for (services/cli/src/image.rs). It comes last, so that the images share all layers.
 ARG BINARY

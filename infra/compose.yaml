@@ -40,10 +40,6 @@ x-ours: &ours
 
 x-service: &service
   <<: *ours
-  volumes:
-    - keys:/keys:ro
-    - ${CITIES}:/cities:ro
-    - /state
   stop_grace_period: 30s
   healthcheck: &healthcheck
     test: [CMD, /service, --healthcheck]
@@ -67,7 +63,7 @@ x-kafka: &kafka
 
 x-peer: &peer
   HEXCAB_SERVER__LISTEN: 0.0.0.0:7000
-  HEXCAB_SERVER__SERVICE_TOKEN_FILE: /keys/service-token
+  HEXCAB_SERVER__CALLER_HASHES_FILE: /keys/caller-hashes
   HEXCAB_CLOCK: ${CITY_CLOCK}
 
 x-city: &city
@@ -119,12 +115,6 @@ x-calls: &calls
   HEXCAB_CALLS__HEADERS_FILE:
   HEXCAB_CALLS__FROM:
   HEXCAB_CALLS__TIMEOUT_MS:
-
-x-with-secrets: &with-secrets
-  - keys:/keys:ro
-  - ${CITIES}:/cities:ro
-  - ${SECRETS}:/secrets:ro
-  - /state
 
 x-after: &after
   keys: { condition: service_completed_successfully }
@@ -251,8 +241,19 @@ services:
     <<: *job
     # Only this container builds the image, because two concurrent builds of one image can fail.
     build: *build
-    command: [cluster, keys, --dir, /keys]
-    volumes: [keys:/keys]
+    # The volume `keys` has all keys. Each service gets a volume with only those that it needs (docs/operate/trust.md).
+    command: [cluster, credentials, --dir, /keys, --share-to, /shares]
+    volumes:
+      - keys:/keys
+      - keys-dispatch:/shares/dispatch
+      - keys-gateway:/shares/gateway
+      - keys-identity:/shares/identity
+      - keys-location:/shares/location
+      - keys-notification:/shares/notification
+      - keys-payment:/shares/payment
+      - keys-pricing:/shares/pricing
+      - keys-sandbox:/shares/sandbox
+      - keys-trip:/shares/trip
     network_mode: none
 
   topics:
@@ -324,6 +325,7 @@ services:
 
   sandbox:
     <<: *service
+    volumes: ["keys-sandbox:/keys:ro", "${CITIES}:/cities:ro", /state]
     environment:
       <<: [*log, *postgres]
       IMAGE_BINARY: hexcab-payment-sandbox
@@ -342,6 +344,7 @@ services:
 
   location: &location
     <<: *service
+    volumes: ["keys-location:/keys:ro", "${CITIES}:/cities:ro", /state]
     mem_limit: 512m # grows with the drivers (docs/operate/sizing.md)
     environment:
       <<: [*log, *kafka, *peer, *city]
@@ -354,6 +357,7 @@ services:
 
   trip: &trip
     <<: *service
+    volumes: ["keys-trip:/keys:ro", "${CITIES}:/cities:ro", /state]
     environment:
       <<: [*log, *kafka, *peer, *city, *postgres]
       IMAGE_BINARY: hexcab-trip
@@ -366,6 +370,7 @@ services:
 
   pricing: &pricing
     <<: *service
+    volumes: ["keys-pricing:/keys:ro", "${CITIES}:/cities:ro", /state]
     mem_limit: 512m # grows with the city's streets (docs/operate/sizing.md)
     environment:
       <<: [*log, *kafka, *peer, *city, *postgres]
@@ -380,7 +385,7 @@ services:
   payment: &payment
     <<: *service
     volumes:
-      - keys:/keys:ro
+      - keys-payment:/keys:ro
       - ${CITIES}:/cities:ro
       - ${PROCESSOR_KEYS}:/processor:ro
       - /state
@@ -400,7 +405,7 @@ services:
       HEXCAB_PEERS__PRICING: http://pricing:7000
       HEXCAB_PEERS__LOCATION: http://location:7000
       HEXCAB_PEERS__IDENTITY: http://identity:7000
-      HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
+      HEXCAB_PEERS_TOKEN_FILE: /keys/payment-credential
       # At least PROCESSOR_TIMEOUT_MS and 10 s, whatever stands here.
       HEXCAB_LEASE_S: "20"
       HEXCAB_PAYOUTS__DEBTOR_NAME: ${PAYOUT_DEBTOR_NAME}
@@ -418,6 +423,7 @@ services:
 
   dispatch: &dispatch
     <<: *service
+    volumes: ["keys-dispatch:/keys:ro", "${CITIES}:/cities:ro", /state]
     mem_limit: 1g # grows with the city's streets (docs/operate/sizing.md)
     environment:
       <<: [*log, *kafka, *peer, *city]
@@ -425,18 +431,18 @@ services:
       HEXCAB_PEERS__TRIP: http://trip:7000
       HEXCAB_PEERS__LOCATION: http://location:7000
       HEXCAB_PEERS__DISPATCH: http://dispatch:7000
-      HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
+      HEXCAB_PEERS_TOKEN_FILE: /keys/dispatch-credential
     depends_on: *after
 
   # Writes the codes for signing in to its log. docs/operate/compose.md says how to send them to phones.
   identity: &identity
     <<: *service
-    volumes: *with-secrets
+    volumes: ["keys-identity:/keys:ro", "${CITIES}:/cities:ro", "${SECRETS:-keys-identity}:/secrets:ro", /state]
     environment:
       <<: [*log, *kafka, *postgres, *codes, *mail]
       IMAGE_BINARY: hexcab-identity
       HEXCAB_SERVER__LISTEN: 0.0.0.0:7000
-      HEXCAB_SERVER__SERVICE_TOKEN_FILE: /keys/service-token
+      HEXCAB_SERVER__CALLER_HASHES_FILE: /keys/caller-hashes
       HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/identity
       HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
       HEXCAB_USER_PRIVATE_KEY_FILE: /keys/user-private.pem
@@ -449,7 +455,7 @@ services:
   # Text messages, e-mail, and push notifications through FCM and APNs need settings of your providers: docs/operate/messaging.md.
   notification: &notification
     <<: *service
-    volumes: *with-secrets
+    volumes: ["keys-notification:/keys:ro", "${CITIES}:/cities:ro", "${SECRETS:-keys-notification}:/secrets:ro", /state]
     environment:
       <<: [*log, *kafka, *peer, *city, *postgres, *texts, *mail, *calls]
       IMAGE_BINARY: hexcab-notification
@@ -461,7 +467,7 @@ services:
       HEXCAB_PEERS__PAYMENT: http://payment:7000
       HEXCAB_PEERS__TRIP: http://trip:7000
       HEXCAB_PEERS__LOCATION: http://location:7000
-      HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
+      HEXCAB_PEERS_TOKEN_FILE: /keys/notification-credential
     depends_on:
       <<: *after
       notification-migrate: { condition: service_completed_successfully }
@@ -470,7 +476,7 @@ services:
     <<: *service
     mem_limit: 1g # grows with the open sessions, and while the city learns (docs/operate/sizing.md)
     volumes:
-      - keys:/keys:ro
+      - keys-gateway:/keys:ro
       # The console saves changed prices here, if the user 65532 may write the city's folder (docs/operate/compose.md).
       - ${CITIES}:/cities
       - recording:/recording
@@ -494,7 +500,8 @@ services:
       HEXCAB_PEERS__PAYMENT: http://payment:7000
       HEXCAB_PEERS__IDENTITY: http://identity:7000
       HEXCAB_PEERS__NOTIFICATION: http://notification:7000
-      HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
+      HEXCAB_PEERS_TOKEN_FILE: /keys/gateway-credential
+      HEXCAB_CELL__KEY_FILE: /keys/cell-key
     ports:
       - ${PUBLISH_ADDRESS}:${GATEWAY_PORT}:8080
       - ${PUBLISH_ADDRESS}:${GATEWAY_GRPC_PORT}:7000
@@ -505,6 +512,7 @@ services:
   sign-in:
     <<: *service
     profiles: [sign-in]
+    volumes: ["keys:/keys:ro", "${CITIES}:/cities:ro", /state]
     command: [cluster, sign-in, --listen, "0.0.0.0:7000", --key, /keys/user-private.pem]
     healthcheck:
       <<: *healthcheck
@@ -613,6 +621,15 @@ services:
 
 volumes:
   keys:
+  keys-dispatch:
+  keys-gateway:
+  keys-identity:
+  keys-location:
+  keys-notification:
+  keys-payment:
+  keys-pricing:
+  keys-sandbox:
+  keys-trip:
   recording:
   postgres:
   kafka:

@@ -176,7 +176,14 @@ impl Api {
     }
 
     pub async fn send(&self, request: reqwest::RequestBuilder) -> Response {
-        let Ok(response) = request.send().await else {
+        let (http, request) = request.build_split();
+        let request = request.expect("a valid request");
+        if let Some(transport) = crate::grpc::Transport::current()
+            && let Some(response) = Box::pin(transport.send(&request)).await
+        {
+            return response;
+        }
+        let Ok(response) = http.execute(request).await else {
             return Response {
                 status: 0,
                 body: Value::Null,

@@ -1,9 +1,9 @@
-//! A driver who is online over a WebSocket, sends their position, receives offers, and acts through
-//! the REST API.
+//! A driver who is online in a session, sends their position, receives offers, and acts through
+//! the API.
 
 use std::{sync::Arc, time::Duration};
 
-use futures::{SinkExt as _, StreamExt as _};
+use futures::{FutureExt as _, SinkExt as _, StreamExt as _};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::{
@@ -12,7 +12,9 @@ use tokio::{
 };
 use tokio_tungstenite::tungstenite::Message;
 
-use crate::{Api, City, LatLon, Response, TEST_TIMEOUT, city::CityClock, eventually};
+use crate::{
+    Api, City, LatLon, Response, TEST_TIMEOUT, city::CityClock, eventually, grpc::Transport,
+};
 
 /// The time between two pings, in city time.
 const PING_INTERVAL: Duration = Duration::from_secs(4);
@@ -41,6 +43,14 @@ struct DriverApp {
     /// Signals that the position or the status is another one. The app does not wait for the next
     /// ping.
     has_changed: Notify,
+}
+
+impl DriverApp {
+    fn ping(&self, clock: &CityClock) -> Value {
+        let position = *self.position.lock();
+        json!({"type": "ping", "lat": position.lat, "lon": position.lon, "status": *self.status.lock(),
+               "recorded_at_ms": clock.current().now().timestamp_millis()})
+    }
 }
 
 impl Driver {
@@ -74,8 +84,19 @@ impl Driver {
             "{}/v1/driver/ws?city={city_id}&access_token={token}",
             city.api.gateway().replacen("http", "ws", 1),
         );
+        let session = match Transport::current() {
+            Some(transport) => stay_connected_over_grpc(
+                transport,
+                token.clone(),
+                city_id.to_owned(),
+                app.clone(),
+                city.clock.clone(),
+            )
+            .boxed(),
+            None => stay_connected(url, app.clone(), city.clock.clone()).boxed(),
+        };
         #[expect(clippy::disallowed_methods, reason = "a test's own task")]
-        let task = tokio::spawn(stay_connected(url, app.clone(), city.clock.clone()));
+        let task = tokio::spawn(session);
         Self {
             api: city.api.clone(),
             token,
@@ -228,6 +249,34 @@ async fn stay_connected(url: String, app: Arc<DriverApp>, clock: CityClock) {
     }
 }
 
+async fn stay_connected_over_grpc(
+    transport: Arc<Transport>,
+    token: String,
+    city: String,
+    app: Arc<DriverApp>,
+    clock: CityClock,
+) {
+    loop {
+        let (mut pings, sent) = futures::channel::mpsc::channel(1);
+        let send = async {
+            while pings.send(app.ping(&clock)).await.is_ok() {
+                let interval = clock.current().to_real(PING_INTERVAL);
+                let _ = tokio::time::timeout(interval, app.has_changed.notified()).await;
+            }
+        };
+        let receive = async {
+            let Ok(mut messages) = transport.clone().open_session(&token, &city, sent).await else {
+                return;
+            };
+            while let Some(Ok(message)) = messages.next().await {
+                app.received.send_modify(|received| received.push(message));
+            }
+        };
+        futures::future::select(Box::pin(send), Box::pin(receive)).await;
+        tokio::time::sleep(RECONNECT_DELAY).await;
+    }
+}
+
 /// Sends and receives messages until the connection is lost.
 async fn run_session<S>(
     socket: tokio_tungstenite::WebSocketStream<S>,
@@ -244,11 +293,7 @@ async fn run_session<S>(
     loop {
         tokio::select! {
             _ = pings.tick() => {
-                let position = *app.position.lock();
-                let status = *app.status.lock();
-                let ping = json!({"type": "ping", "lat": position.lat, "lon": position.lon, "status": status,
-                                  "recorded_at_ms": clock.current().now().timestamp_millis()});
-                if outgoing.send(Message::text(ping.to_string())).await.is_err() {
+                if outgoing.send(Message::text(app.ping(clock).to_string())).await.is_err() {
                     return;
                 }
             }

@@ -111,7 +111,10 @@ fn spans(found: JaegerTrace) -> Vec<Span> {
                     .iter()
                     .filter(move |reference| reference.ref_type == kind)
             };
-            let text = |tag: &Tag| Some((tag.key.clone(), tag.value.as_str()?.to_owned()));
+            let text = |tag: &Tag| match tag.value.as_i64() {
+                Some(number) => Some((format!("{}:int", tag.key), number.to_string())),
+                None => Some((tag.key.clone(), tag.value.as_str()?.to_owned())),
+            };
             let attributes: std::collections::BTreeMap<_, _> =
                 span.tags.iter().filter_map(text).collect();
             Span {

@@ -16,6 +16,7 @@ mod api;
 mod city;
 pub mod collector;
 mod driver;
+pub mod grpc;
 pub mod guards;
 mod jaeger;
 mod process_control;

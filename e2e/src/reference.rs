@@ -9,6 +9,7 @@
 //! The examples are run by the scenario `api`, not here.
 
 mod comments;
+pub mod events;
 mod page;
 
 use std::{collections::BTreeMap, path::Path};
@@ -22,9 +23,7 @@ pub const FOLDER: &str = "docs/api";
 /// The index page. It is written by hand, except for the list of the other pages.
 pub const INDEX: &str = "README.md";
 
-/// The generated list is between these lines.
-const BEGIN: &str = "<!-- services: begin -->\n";
-const END: &str = "<!-- services: end -->";
+const PUBLIC_PACKAGE: &str = "hexcab.gateway.v1";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rpc {
@@ -52,7 +51,9 @@ impl Example {
     pub fn command(&self) -> String {
         let service = self.path.split('.').nth(1).unwrap_or_default();
         let token = match service {
-            "gateway" => "DRIVER_TOKEN",
+            "gateway" if self.path.contains(".Driver") => "DRIVER_TOKEN",
+            "gateway" if self.path.contains(".Caller") => "OPERATOR_TOKEN",
+            "gateway" => "RIDER_TOKEN",
             _ => "SERVICE_TOKEN",
         };
         let address = service.to_uppercase();
@@ -72,7 +73,7 @@ impl Example {
 ///
 /// # Errors
 /// If the descriptors cannot be read.
-fn pool() -> anyhow::Result<DescriptorPool> {
+pub(crate) fn pool() -> anyhow::Result<DescriptorPool> {
     DescriptorPool::decode(hexcab_proto::FILE_DESCRIPTOR_SET).context("cannot read the descriptors")
 }
 
@@ -101,17 +102,17 @@ pub fn rpcs() -> anyhow::Result<Vec<Rpc>> {
 /// If a comment cannot be parsed, or the index page has no markers for the list.
 pub fn pages(index: &str) -> anyhow::Result<BTreeMap<String, String>> {
     let pool = pool()?;
-    let (before, rest) = index
-        .split_once(BEGIN)
-        .context("the line that begins the list is missing")?;
-    let (_, after) = rest
-        .split_once(END)
-        .context("the line that ends the list is missing")?;
     let mut pages = BTreeMap::new();
-    let mut list = String::from("| service | RPCs | |\n|---|---|---|\n");
+    let mut public = String::from("| service | RPCs | |\n|---|---|---|\n");
+    let mut internal = public.clone();
     for service in services(&pool) {
         let file = format!("{}.md", service.name());
-        list += &page::row(&service, &file);
+        let list = if service.package_name() == PUBLIC_PACKAGE {
+            &mut public
+        } else {
+            &mut internal
+        };
+        *list += &page::row(&service, &file);
         let page = page::generate(&service).with_context(|| service.full_name().to_owned())?;
         ensure!(
             pages.insert(file, page).is_none(),
@@ -119,11 +120,29 @@ pub fn pages(index: &str) -> anyhow::Result<BTreeMap<String, String>> {
             service.name()
         );
     }
+    pages.insert(events::MESSAGES_PAGE.to_owned(), events::messages(&pool)?);
     pages.insert(
         INDEX.to_owned(),
-        format!("{before}{BEGIN}{list}{END}{after}"),
+        replace_part(
+            &replace_part(index, "public", &public)?,
+            "services",
+            &internal,
+        )?,
     );
     Ok(pages)
+}
+
+/// Replaces what stands between `<!-- NAME: begin -->` and `<!-- NAME: end -->`.
+fn replace_part(page: &str, name: &str, text: &str) -> anyhow::Result<String> {
+    let begin = format!("<!-- {name}: begin -->\n");
+    let end = format!("<!-- {name}: end -->");
+    let (before, rest) = page
+        .split_once(&begin)
+        .with_context(|| format!("missing: {begin}"))?;
+    let (_, after) = rest
+        .split_once(&end)
+        .with_context(|| format!("missing: {end}"))?;
+    Ok(format!("{before}{begin}{text}{end}{after}"))
 }
 
 /// Writes all pages, and removes the pages of services that no longer exist.
@@ -138,6 +157,11 @@ pub fn write(root: &Path) -> anyhow::Result<()> {
             std::fs::remove_file(folder.join(name))?;
         }
     }
+    let of_events = root.join(events::PAGE);
+    std::fs::write(
+        &of_events,
+        events::page(&std::fs::read_to_string(&of_events)?)?,
+    )?;
     for (name, page) in pages {
         std::fs::write(folder.join(name), page)?;
     }

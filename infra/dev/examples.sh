@@ -34,7 +34,8 @@ setup_example() {
     case $which in
         python)     setup_python ;;
         typescript) setup_buf; setup_typescript ;;
-        *)          die "there is no example $which: use python or typescript" ;;
+        go)         setup_buf; check_go "the example" ;;
+        *)          die "there is no example $which: use go, python, typescript or events" ;;
     esac
     sum=$(sum_of proto "$from" dev)
     is_made "$home" "$sum" || { "make_$which" "$home" "$from"; echo "$sum" >"$home/made-of"; }
@@ -44,13 +45,19 @@ setup_example() {
 example() {
     local which=${1:-} home=$examples/${1:-} from=docs/examples/${1:-}
     [ $# -eq 0 ] || shift
+    if [ "$which" = events ]; then
+        setup_example python
+        PYTHONPATH=$examples/python/gen exec "$examples/python/venv/bin/python" docs/examples/python/events.py "$@"
+    fi
     setup_example "$which"
     if [ $# -eq 0 ]; then
         eval "$("$root/target/debug/hexcab" env)"
         set -- "$GATEWAY" "$GATEWAY_GRPC" "$SIGN_IN" "$CLOCK"
+        [ "$which" != go ] || set -- "$GATEWAY_GRPC" "$RIDER_TOKEN" "$DRIVER_TOKEN"
     fi
     case $which in
         python)     PYTHONPATH=$home/gen exec "$home/venv/bin/python" "$from/ride.py" "$@" ;;
+        go)         exec "$home/ride" "$@" ;;
         typescript) exec node "$home/dist/src/ride.js" "$@" ;;
     esac
 }
@@ -66,4 +73,27 @@ make_typescript() {
     rm -rf "$1/src" "$1/gen" "$1/dist"
     cp -r "$2/src" "$2/tsconfig.json" "$2/buf.gen.yaml" "$1"
     (cd "$1" && buf generate "$root/proto" --template buf.gen.yaml && node_modules/.bin/tsc)
+}
+
+make_go() {
+    rm -rf "$1"
+    mkdir -p "$1"
+    cp "$2"/{go.mod,go.sum,ride.go} "$1"
+    (cd "$1" && buf generate "$root/proto" --template "$root/proto/buf.gen.yaml" && go build ./gen/hexcab/... && go build -o ride .)
+}
+
+# Generates and compiles Go, Java and Python from proto/, and lets the Go client drive a ride in a city of its own.
+clients_test() {
+    setup_example python
+    setup_example go
+    setup_java
+    have mvn || install_packages "maven default-jdk-headless"
+    mvn --quiet --batch-mode --file docs/examples/java package
+    binaries
+    # shellcheck source=city.sh
+    . infra/dev/city.sh
+    start_city "$root/target/debug/hexcab"
+    "$examples/go/ride" "$GATEWAY_GRPC" "$RIDER_TOKEN" "$DRIVER_TOKEN"
+    "$root/target/debug/hexcab" verify --dir "$city_dir" >"$city_dir.log" || die "$(cat "$city_dir.log")"
+    say "clients-test passed"
 }

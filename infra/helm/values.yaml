@@ -43,6 +43,14 @@ certificatesSecret: ""
 # read only the files that it needs.
 keysSecret: ""
 
+# How services authenticate to each other (docs/operate/trust.md). Set `own` for a new installation: each service has a credential
+# of its own, for which keysSecret needs caller-hashes, cell-key and the files NAME-credential. With `shared`, all use service-token.
+# `both` is the step between the two.
+serviceCredentials: shared
+# Whether a service accepts connections only from its callers, and from pods with the label hexcab/operator-tool=true. If empty,
+# it does with serviceCredentials=own.
+networkPolicy: ""
+
 # Sign-in of riders and drivers by phone. Without a sender the service identity does not run, and apps get their tokens elsewhere.
 signIn:
   sender: "" # http, smtp, webhook, or for trials log: everyone who can read the log of identity can sign in as anyone

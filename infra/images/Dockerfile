@@ -13,6 +13,7 @@ COPY /out/root/ /
 COPY --chown=65532:65532 /out/volume /keys
 COPY --chown=65532:65532 /out/volume /recording
 COPY --chown=65532:65532 /out/volume /state
+COPY --chown=65532:65532 /out/shares /shares
 ENTRYPOINT ["/service"]
 # The program that /service stands for (services/cli/src/image.rs). It comes last, so that the images share all layers.
 ARG BINARY

@@ -25,6 +25,7 @@ prepare_context() {
     local folder=$1 binary=$2 root=$1/out/root
     shift 2
     mkdir -p "$folder/out/volume" "$root/etc/ssl/certs" "$root/usr/share/doc/hexcab"
+    mkdir -p "$folder"/out/shares/{dispatch,gateway,identity,location,notification,payment,pricing,sandbox,trip}
     cp "$(dirname "${BASH_SOURCE[0]}")/Dockerfile" "$folder"
     cp "$binary" "$root/service"
     cp -L /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"

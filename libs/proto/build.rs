@@ -35,6 +35,7 @@ fn main() -> anyhow::Result<()> {
         out.join("hexcab.bin"),
         compiler.encode_file_descriptor_set(),
     )?;
+    std::fs::write(out.join("rest_routes.rs"), rest_routes(&compiler)?)?;
     let files = compiler.file_descriptor_set();
     let texts: String = files.file.iter().flat_map(enum_texts).collect();
     std::fs::write(out.join("enum_texts.rs"), texts)?;
@@ -64,6 +65,26 @@ fn main() -> anyhow::Result<()> {
         }
     }
     Ok(())
+}
+
+/// The value of `REST_ROUTES` in `src/lib.rs`.
+fn rest_routes(compiler: &protox::Compiler) -> anyhow::Result<String> {
+    let pool = compiler.descriptor_pool();
+    let option = pool
+        .get_extension_by_name("hexcab.gateway.v1.rest_route")
+        .context("the option rest_route is not declared")?;
+    let mut routes = Vec::new();
+    for service in pool.services() {
+        for rpc in service.methods() {
+            let options = rpc.options();
+            let route = options.get_extension(&option);
+            if let Some((method, path)) = route.as_str().and_then(|text| text.split_once(' ')) {
+                let name = format!("{}/{}", service.full_name(), rpc.name());
+                routes.push((name, method.to_owned(), path.to_owned()));
+            }
+        }
+    }
+    Ok(format!("&{routes:?}"))
 }
 
 /// Makes every generated server accept gzip. tonic has no option for that, only a method of each

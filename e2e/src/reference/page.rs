@@ -52,6 +52,12 @@ pub(super) fn generate(service: &ServiceDescriptor) -> anyhow::Result<String> {
     Ok(page)
 }
 
+/// Describes these messages, and the types that they use.
+pub(super) fn types(messages: Vec<MessageDescriptor>) -> anyhow::Result<String> {
+    let used = messages.into_iter().map(Type::Message).collect();
+    Types { used }.text()
+}
+
 pub(super) fn row(service: &ServiceDescriptor, page: &str) -> String {
     let file = service.parent_file();
     format!(
@@ -65,6 +71,12 @@ pub(super) fn row(service: &ServiceDescriptor, page: &str) -> String {
 fn rpc(method: &MethodDescriptor, types: &mut Types) -> anyhow::Result<String> {
     let documented = comments::rpc(method)?;
     let mut text = format!("\n## {}\n{}\n", method.name(), documented.description);
+    if let Some((_, verb, path)) = hexcab_proto::REST_ROUTES
+        .iter()
+        .find(|(rpc, ..)| *rpc == documented.path)
+    {
+        writeln!(text, "\nAccess and limits are those of `{verb} {path}`.")?;
+    }
     if let Some(example) = &documented.example {
         let note = match &example.code[..] {
             "OK" => String::new(),
@@ -115,6 +127,7 @@ fn fields(message: &MessageDescriptor, types: &mut Types) -> anyhow::Result<Stri
             ""
         };
         let one_of = match field.containing_oneof() {
+            Some(one) if one.is_synthetic() => ", optional".to_owned(),
             Some(one) => format!(", one of `{}`", one.name()),
             None => String::new(),
         };
@@ -185,10 +198,20 @@ impl Types {
 
     fn link(&mut self, one: Type) -> String {
         let name = one.name().to_owned();
+        // Headings with the same text get numbered anchors.
+        let namesakes = self
+            .used
+            .iter()
+            .take_while(|used| **used != one)
+            .filter(|used| used.name() == name)
+            .count();
         if !self.used.contains(&one) {
             self.used.push(one);
         }
-        format!("[{name}](#{})", name.to_lowercase())
+        match namesakes {
+            0 => format!("[{name}](#{})", name.to_lowercase()),
+            number => format!("[{name}](#{}-{number})", name.to_lowercase()),
+        }
     }
 
     fn text(mut self) -> anyhow::Result<String> {

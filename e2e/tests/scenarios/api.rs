@@ -37,13 +37,13 @@ enum Fixture {
     After(&'static [&'static str]),
     /// A completed ride.
     CompletedRide,
+    /// Another completed ride, because a ride gets only one tip.
+    AppRide,
     /// The code that the example of SendCode sent.
-    SentCode,
+    SentCode(&'static str),
     /// A driver who has signed in by phone.
     SignedInDriver,
 }
-
-const PHONE: &str = "+14155550100";
 
 fn is_too_late(response: &str) -> bool {
     TOO_LATE.iter().any(|reason| response.contains(reason))
@@ -70,11 +70,16 @@ fn fixture(path: &str) -> Fixture {
             | "InvoiceService",
             _,
         ) => Fixture::CompletedRide,
-        ("IdentityService", "SignIn") => Fixture::SentCode,
+        ("IdentityService", "SignIn") => Fixture::SentCode("+14155550100"),
+        ("SignInService", "SignIn") => Fixture::SentCode("+14155550177"),
+        ("RiderAppService", "WatchTrip" | "GetPayment" | "GetReceipt" | "TipTrip") => {
+            Fixture::AppRide
+        }
+        ("DriverTripService", "ReportNoShow") => Fixture::After(ACCEPTED),
         ("LocationService", "GetDriverPosition" | "GetDriverPositions" | "GetDriverTrack") => {
             Fixture::After(&["StreamPings"])
         }
-        ("DriverService", "SubmitDriver") => Fixture::SignedInDriver,
+        (_, "SubmitDriver" | "SubmitProfile") => Fixture::SignedInDriver,
         (_, "CreateTrip") => Fixture::After(&["CreateQuote"]),
         // Objections are possible after the end of a trip, and links to follow it until some time
         // after.
@@ -96,6 +101,7 @@ struct Shell<'a> {
     rpcs: Vec<Rpc>,
     variables: BTreeMap<String, String>,
     trips: BTreeSet<String>,
+    app_ride: BTreeMap<String, String>,
 }
 
 pub async fn examples_return_the_documented_results(city: Arc<City>) {
@@ -107,13 +113,17 @@ pub async fn examples_return_the_documented_results(city: Arc<City>) {
         rpcs: reference::rpcs().unwrap(),
         variables: BTreeMap::new(),
         trips: BTreeSet::new(),
+        app_ride: complete_app_ride(&city).await,
     };
     let completed = complete_ride(&city).await;
     let paths: Vec<String> = shell.rpcs.iter().map(|rpc| rpc.path.clone()).collect();
     // A driver is compensated only after an objection. `hexcab verify` finds any other
     // compensation.
-    let later = ["/ReportNoShow", "/CompensateDriver"];
-    for path in &paths {
+    let later = [".TripService/ReportNoShow", "/CompensateDriver"];
+    // The examples of internal services use each other's variables.
+    let (public, internal): (Vec<_>, Vec<_>) =
+        paths.iter().partition(|path| path.contains(".gateway."));
+    for path in internal.into_iter().chain(public) {
         if !later.iter().any(|rpc| path.ends_with(rpc)) {
             shell.run_example(path, &completed).await;
         }
@@ -149,7 +159,8 @@ impl Shell<'_> {
     /// Fails if a call is too late, which can happen on a busy machine.
     async fn try_to_prepare(&mut self, what: &str, before: &[&str]) -> Result<(), String> {
         for name in ["RIDER", "DRIVER"] {
-            let new = uuid::Uuid::now_v7().to_string();
+            let (token, new) = self.city.api.sign_in(&name.to_lowercase()).await;
+            self.variables.insert(format!("{name}_TOKEN"), token);
             self.variables.insert(name.to_owned(), new);
         }
         for rpc in before {
@@ -176,9 +187,10 @@ impl Shell<'_> {
                 Fixture::Nothing => {}
                 Fixture::After(before) => self.prepare(path, before).await,
                 Fixture::CompletedRide => self.variables.extend(completed.clone()),
-                Fixture::SentCode => {
+                Fixture::AppRide => self.variables.extend(self.app_ride.clone()),
+                Fixture::SentCode(phone) => {
                     let code = eventually("the code is sent", || async {
-                        self.city.sign_in_codes(PHONE).await.pop()
+                        self.city.sign_in_codes(phone).await.pop()
                     })
                     .await;
                     self.variables.insert("CODE".to_owned(), code);
@@ -187,6 +199,11 @@ impl Shell<'_> {
                     let session = Phone::new("driver").sign_in(self.city).await;
                     let id = session["id"].as_str().expect("an id").to_owned();
                     self.variables.insert("DRIVER".to_owned(), id);
+                    let token = session["access_token"]
+                        .as_str()
+                        .expect("a token")
+                        .to_owned();
+                    self.variables.insert("DRIVER_TOKEN".to_owned(), token);
                 }
             }
             response = Some(self.call(path).await).filter(|(_, text)| !is_too_late(text));
@@ -227,7 +244,10 @@ impl Shell<'_> {
     fn rpc(&self, name: &str) -> &Rpc {
         self.rpcs
             .iter()
-            .find(|rpc| rpc.path == name || rpc.path.ends_with(&format!("/{name}")))
+            .find(|rpc| {
+                rpc.path == name
+                    || !rpc.path.contains(".gateway.") && rpc.path.ends_with(&format!("/{name}"))
+            })
             .unwrap_or_else(|| panic!("no RPC {name}"))
     }
 
@@ -309,6 +329,18 @@ impl Shell<'_> {
         }
         wait_until_no_drivers_near(self.city, PICKUP).await;
     }
+}
+
+async fn complete_app_ride(city: &City) -> BTreeMap<String, String> {
+    let ride = accepted_trip(city).await;
+    ride.finish(city).await;
+    ride.receipt_number().await;
+    ride.driver.go_offline(city).await;
+    [
+        ("TRIP".to_owned(), ride.trip),
+        ("RIDER_TOKEN".to_owned(), ride.rider.token),
+    ]
+    .into()
 }
 
 /// Completes a ride and its payment. Returns variables with its trip, rider and driver, a card of

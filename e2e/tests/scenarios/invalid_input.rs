@@ -66,7 +66,7 @@ pub async fn gets_a_clear_error(city: Arc<City>) {
         .await
         .expect_error(400, "QUOTE_FORGED");
     let response = api
-        .post_with_key(&rider.token, "/v1/trips", "not a uuid", &body)
+        .post_with_key(&rider.token, "/v1/trips", &"7".repeat(256), &body)
         .await;
     assert_eq!(response.status, 400, "{response:?}");
     api.get(&rider.token, &format!("/v1/trips/{}", new_key()))

@@ -28,6 +28,7 @@ mod degraded;
 mod dispatcher;
 mod edits;
 mod evening;
+mod events;
 mod exchanges;
 mod experiments;
 mod grpc;
@@ -48,6 +49,7 @@ mod stores;
 mod suggestions;
 mod telemetry;
 mod trace;
+mod transports;
 mod tutorial;
 mod upgrades;
 mod websocket;
@@ -70,7 +72,7 @@ use libtest_mimic::{Arguments, Failed, Trial};
 use serde_json::Value;
 use tokio::sync::{Mutex, RwLock};
 
-type Run = fn(Arc<City>) -> Pin<Box<dyn Future<Output = ()> + Send>>;
+type Run = Arc<dyn Fn(Arc<City>) -> Pin<Box<dyn Future<Output = ()> + Send>> + Send + Sync>;
 
 /// What a scenario cannot share with the others that run at the same time.
 #[derive(Clone, Copy)]
@@ -126,7 +128,7 @@ macro_rules! scenarios {
             exclusive: Exclusive::$exclusive,
             requirement: Requirement::$requirement,
             stacks: Stacks::$stacks,
-            run: |city| Box::pin($($name)::+(city)),
+            run: Arc::new(|city| Box::pin($($name)::+(city))),
         }),+]
     };
 }
@@ -139,7 +141,42 @@ struct Scenario {
     run: Run,
 }
 
+/// The scenarios whose names begin so run a second time, over gRPC.
+const RIDES: [&str; 11] = [
+    "ride::is_",
+    "sign_in::by_phone_is_",
+    "offers::",
+    "cancellations::",
+    "bookings::can_",
+    "invalid_input::cannot_",
+    "dispatcher::",
+    "payments::declined_",
+    "payments::in_cash_",
+    "payments::are_",
+    "cards::of_",
+];
+
 fn all() -> Vec<Scenario> {
+    let mut all = Vec::new();
+    for scenario in over_rest() {
+        if RIDES.iter().any(|name| scenario.name.starts_with(name)) {
+            let run = scenario.run.clone();
+            all.push(Scenario {
+                name: format!("over_grpc::{}", scenario.name),
+                stacks: Stacks::Embedded,
+                run: Arc::new(move |city| {
+                    let ride = run(city.clone());
+                    Box::pin(async move { hexcab_e2e::grpc::over_grpc(&city, ride).await })
+                }),
+                ..scenario
+            });
+        }
+        all.push(scenario);
+    }
+    all
+}
+
+fn over_rest() -> Vec<Scenario> {
     scenarios![
         City Services Local offers::a_trip_without_drivers_expires,
         Pickup Services Both ride::is_completed_and_paid,
@@ -154,6 +191,11 @@ fn all() -> Vec<Scenario> {
         Nothing Api Local invalid_input::leaves_the_websocket_open,
         Nothing Api Local invalid_input::cannot_access_the_trips_of_others,
         Nothing Services Local grpc::every_service_can_be_listed_and_refuses_strangers,
+        Nothing Services Embedded transports::have_the_same_fields_and_errors,
+        Pickup Services Embedded transports::show_the_same_ride_and_share_idempotency_keys,
+        Pickup Services Embedded transports::let_an_api_key_order_and_watch_for_a_caller,
+        Pickup Services Local events::of_a_ride_reach_an_ordinary_consumer_as_documented,
+        Pickup Metrics Local trace::has_reads_and_writes_of_the_position_store,
         City Services Local api::examples_return_the_documented_results,
         Pickup Services Local readme::commands_complete_a_ride_and_book_another,
         City Launcher Local tutorial::takes_a_ride_through_a_retry_and_two_crashes,

@@ -1,5 +1,7 @@
 //! The trace of a ride covers every service.
 
+mod conventions;
+
 use std::{collections::BTreeSet, sync::Arc};
 
 use hexcab_e2e::{
@@ -106,6 +108,7 @@ pub async fn of_a_ride_contains_every_service(city: Arc<City>) {
     );
     assert_eq!(root.parent, "");
     check_consumers(&trace);
+    trace.0.iter().for_each(conventions::check);
 
     let found = city.spans.of_trip(&ride.trip).await;
     let others: Vec<_> = found.iter().filter(|(other, _)| other != id).collect();
@@ -114,6 +117,37 @@ pub async fn of_a_ride_contains_every_service(city: Arc<City>) {
         "these spans of the ride are in other traces: {others:#?}"
     );
     assert_eq!(found.len(), 1, "the trace is found by the trip");
+}
+
+/// Also checks every span that the city has exported so far.
+pub async fn has_reads_and_writes_of_the_position_store(city: Arc<City>) {
+    let ride = hexcab_e2e::grpc::over_grpc(&city, accepted_trip(&city)).await;
+    let collector = city.spans.own().expect("the tests' collector");
+    let has = |name| !collector.traces_with(|span| span.name == name).is_empty();
+    if city.position_store().is_some() {
+        hexcab_e2e::eventually("CQL requests have spans", || async {
+            // Location reads the store for a driver whose position is some seconds old.
+            ride.rider.trip(&ride.trip).await.ok();
+            (has("SELECT driver_last") && has("INSERT driver_last")).then_some(())
+        })
+        .await;
+    }
+    ride.finish(&city).await;
+    ride.driver.go_offline(&city).await;
+    for span in collector
+        .traces_with(|_| true)
+        .iter()
+        .flat_map(|(_, spans)| spans)
+    {
+        conventions::check(span);
+        let is_read = ["/Get", "/List", "SELECT ", "GET "]
+            .iter()
+            .any(|verb| span.name.contains(verb));
+        assert!(
+            !is_read || !span.parent.is_empty() || span.service == "gateway",
+            "a poll has started a trace: {span:?}"
+        );
+    }
 }
 
 /// Describes everything that the trace of a ride must contain but does not yet.

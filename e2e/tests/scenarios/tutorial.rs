@@ -1,5 +1,5 @@
-//! Runs the commands of `docs/start/tutorial.md` in bash, as a reader would. Only the first block
-//! is left out, because the city of the scenarios is already running.
+//! Runs the commands of `docs/start/tutorial.md` in bash, as a reader would. The first two blocks
+//! are left out, because the city of the scenarios is already running.
 
 use std::{path::Path, process::Stdio, sync::Arc};
 
@@ -27,7 +27,7 @@ const EXPECTED: [&str; 12] = [
 pub async fn takes_a_ride_through_a_retry_and_two_crashes(city: Arc<City>) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let page = std::fs::read_to_string(root.join("docs/start/tutorial.md")).unwrap();
-    let blocks = page.split("```sh\n").skip(2);
+    let blocks = page.split("```sh\n").skip(3);
     let commands: String = blocks
         .map(|block| block.split_once("```").expect("the end of the block").0)
         .collect();

@@ -4,6 +4,7 @@
 
 mod architecture;
 mod build_hook;
+mod calls;
 mod idiom;
 
 use std::{
@@ -191,6 +192,7 @@ fn every_mutation_has_a_request_id() {
         "OpenSession",
         "RefreshSession",
         "EndSessions",
+        "SignOut",
         "PreparePasskey",
         "PreparePasskeySignIn",
         "StartSingleSignOn",
@@ -315,6 +317,11 @@ fn the_api_pages_match_the_protos() {
     let written: BTreeSet<String> = reference::written(&root()).unwrap().into_iter().collect();
     let again = "run `cargo run -p hexcab-e2e --bin api`";
     assert_eq!(written, pages.keys().cloned().collect(), "{again}");
+    let events = std::fs::read_to_string(root().join(reference::events::PAGE)).unwrap();
+    assert!(
+        reference::events::page(&events).unwrap() == events,
+        "the topics are out of date; {again}"
+    );
     for (name, page) in pages {
         assert!(
             read(&name) == page,

@@ -41,10 +41,10 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
             overload.arg("overload");
             overload
         }
-        "year" => {
-            let mut year = environment::command(workspace.root.join("e2e/year/run"));
-            year.arg(hexcab(workspace)?);
-            year
+        "gateway" | "year" => {
+            let mut script = environment::command(workspace.root.join(format!("e2e/{name}/run")));
+            script.arg(hexcab(workspace)?);
+            script
         }
         "" => {
             build_gateway(workspace)?;
@@ -52,7 +52,7 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
         }
         _ => bail!(
             "there is no benchmark {name}: use trip, sign-in, notification, payment, location, \
-             matching, console, city, overload or year"
+             matching, gateway, console, city, overload or year"
         ),
     };
     process::exec(command.args(options))

@@ -20,6 +20,7 @@
 {{- if eq (tpl (default "" $it.single) $root) "true" }}
 {{- $it = mergeOverwrite $it (dict "replicas" 1 "autoscale" (dict "max" 0)) }}
 {{- end }}
+{{- include "hexcab.credentials" (dict "root" $root "service" $service "it" $it) }}
 {{- $volumes := dict }}
 {{- range $path, $volume := $it.volumes }}
 {{- with tpl $volume.claim $root }}
@@ -105,7 +106,7 @@ spec:
             - { name: HEXCAB_KAFKA__FETCH_WAIT_MS, value: "500" }
             {{- include "hexcab.kafka" (dict "root" $root) | nindent 12 }}
             - { name: HEXCAB_SERVER__MAX_CONNECTION_AGE_S, value: {{ $it.maxConnectionAgeSeconds | quote }} }
-            {{- if not $it.open }}
+            {{- if and (not $it.open) (ne (toString $root.Values.serviceCredentials) "own") }}
             - { name: HEXCAB_SERVER__SERVICE_TOKEN_FILE, value: /keys/service-token }
             {{- end }}
             {{- end }}

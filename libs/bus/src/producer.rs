@@ -116,9 +116,13 @@ impl Producer {
         let client = self.client();
         let delivery = match client.send_result(record) {
             Ok(delivery) => delivery,
-            Err((source, _)) => return Err(self.failed(&client, topic.clone(), source)),
+            Err((source, _)) => {
+                record_failure(&span, &source);
+                return Err(self.failed(&client, topic.clone(), source));
+            }
         };
         let producer = self.clone();
+        let recorded = span.clone();
         let delivered = async move {
             let source = match delivery.await {
                 Ok(Ok(_)) => {
@@ -128,6 +132,7 @@ impl Producer {
                 Ok(Err((source, _))) => source,
                 Err(_) => KafkaError::Canceled,
             };
+            record_failure(&recorded, &source);
             Err(producer.failed(&client, topic, source))
         };
         Ok(delivered.instrument(span))
@@ -280,6 +285,11 @@ impl Producer {
 fn create(config: &BusConfig) -> Result<Arc<FutureProducer>, BusError> {
     let client = config.producer().create().map_err(BusError::Client)?;
     Ok(Arc::new(client))
+}
+
+fn record_failure(span: &Span, error: &KafkaError) {
+    let code = error.rdkafka_error_code().map(|code| format!("{code:?}"));
+    hexcab_telemetry::record_failure(span, code.as_deref().unwrap_or("_OTHER"));
 }
 
 /// Creates a producer span in the event's trace. An event without a trace gets no span, because it

@@ -7,7 +7,9 @@
 //! gateway and the event consumers do.
 
 use std::{
-    future::{Future, poll_fn},
+    collections::BTreeMap,
+    future::{Future, poll_fn, ready},
+    net::SocketAddr,
     pin::Pin,
     sync::{
         Arc,
@@ -20,14 +22,17 @@ use std::{
 use anyhow::Context as _;
 use http::{HeaderValue, Request, Response, Uri, header::AUTHORIZATION};
 use http_body_util::BodyExt as _;
-use hyper_util::{client::legacy::connect::HttpConnector, rt::TokioIo};
+use hyper_util::{
+    client::legacy::connect::{HttpConnector, dns::Name},
+    rt::TokioIo,
+};
 use serde::{Deserialize, Serialize};
 use tokio::net::TcpStream;
 use tonic::{Code, Status, TimeoutExpired, body::Body, transport::Endpoint};
 use tower::Service;
 use tracing::{Instrument as _, Span, field::Empty};
 
-use crate::{Priority, Secret, deadline, server::code_name, status};
+use crate::{Priority, Secret, credentials, deadline, server::code_name, status};
 
 /// Settings for calls to other services.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -35,7 +40,7 @@ use crate::{Priority, Secret, deadline, server::code_name, status};
 pub struct ClientConfig {
     /// Time limit of a call, milliseconds. 0 is for streams that stay open.
     pub timeout_ms: u64,
-    /// If set, sent as `authorization: Bearer …`.
+    /// The service's own credential, or a token that all services share.
     pub service_token: Option<Secret>,
 }
 
@@ -63,12 +68,45 @@ impl ClientConfig {
 pub struct Channel {
     connections: Arc<Connections>,
     timeout: Option<Duration>,
-    authorization: Option<HeaderValue>,
+    authorization: Option<Arc<Authorization>>,
+}
+
+#[derive(Debug)]
+enum Authorization {
+    Shared(HeaderValue),
+    ByServer(BTreeMap<&'static str, HeaderValue>),
+}
+
+impl Authorization {
+    fn new(secret: &Secret) -> anyhow::Result<Self> {
+        let Some(tokens) = credentials::tokens_by_server(secret.expose()) else {
+            return bearer(secret.expose()).map(Self::Shared);
+        };
+        tokens
+            .map(|(server, token)| Ok((server, bearer(&token)?)))
+            .collect::<anyhow::Result<_>>()
+            .map(Self::ByServer)
+    }
+
+    fn header(&self, rpc: &str) -> Option<&HeaderValue> {
+        match self {
+            Self::Shared(value) => Some(value),
+            Self::ByServer(values) => values.get(credentials::server_of(rpc)),
+        }
+    }
+}
+
+fn bearer(token: &str) -> anyhow::Result<HeaderValue> {
+    let mut value = HeaderValue::from_str(&format!("Bearer {token}"))
+        .context("the service token is not a valid header value")?;
+    value.set_sensitive(true);
+    Ok(value)
 }
 
 /// One or more connections, which are used in turn.
 #[derive(Debug)]
 struct Connections {
+    address: Uri,
     all: Vec<tonic::transport::Channel>,
     calls: AtomicUsize,
 }
@@ -109,6 +147,26 @@ pub fn pooled_channel(
     channel_with_connector(HttpConnector::new(), endpoint, config, connections)
 }
 
+/// Creates a channel to one of the addresses of the name in `endpoint`. With TLS, the certificate
+/// must have that name.
+///
+/// # Errors
+/// If the endpoint is not a valid URL or the token is not a valid header value.
+pub fn replica_channel(
+    endpoint: &str,
+    replica: SocketAddr,
+    config: &ClientConfig,
+) -> anyhow::Result<Channel> {
+    let resolver =
+        tower::service_fn(move |_: Name| ready(std::io::Result::Ok(std::iter::once(replica))));
+    channel_with_connector(
+        HttpConnector::new_with_resolver(resolver),
+        endpoint,
+        config,
+        1,
+    )
+}
+
 /// Creates a channel with this connector. With tonic's own connector the time limit would apply to
 /// each TCP connection only, and a name lookup could take forever.
 fn channel_with_connector<R>(
@@ -133,17 +191,13 @@ where
         .map(|connector| endpoint.connect_with_connector_lazy(connector))
         .collect();
     let authorization = match &config.service_token {
-        Some(token) if !token.is_empty() => {
-            let mut value = HeaderValue::from_str(&format!("Bearer {}", token.expose()))
-                .context("the service token is not a valid header value")?;
-            value.set_sensitive(true);
-            Some(value)
-        }
+        Some(token) if !token.is_empty() => Some(Arc::new(Authorization::new(token)?)),
         Some(_) | None => None,
     };
     let timeout = (config.timeout_ms > 0).then(|| Duration::from_millis(config.timeout_ms));
     Ok(Channel {
         connections: Arc::new(Connections {
+            address: endpoint.uri().clone(),
             all,
             calls: AtomicUsize::new(0),
         }),
@@ -164,8 +218,10 @@ impl Service<Request<Body>> for Channel {
 
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
         let connection = self.connections.next();
-        let span = span(&request);
-        if let Some(value) = &self.authorization {
+        let span = span(&request, &self.connections.address);
+        if let Some(authorization) = &self.authorization
+            && let Some(value) = authorization.header(request.uri().path())
+        {
             request
                 .headers_mut()
                 .entry(AUTHORIZATION)
@@ -245,6 +301,14 @@ fn connection_error(peer: &str, error: &(dyn std::error::Error + 'static)) -> St
         return deadline_exceeded(peer);
     }
     let text: Vec<String> = causes.map(ToString::to_string).collect();
+    // Unlike an outage, this does not end by itself.
+    if let Some(cause) = text.iter().find(|cause| cause.contains("certificate")) {
+        tracing::warn!(
+            peer,
+            cause,
+            "cannot verify the TLS certificate of a service; see docs/operate/trust.md"
+        );
+    }
     tracing::debug!(
         peer,
         error = text.join(": "),
@@ -268,7 +332,7 @@ fn deadline_exceeded(peer: &str) -> Status {
 }
 
 /// Creates a client span in the current trace. Calls outside of a span are not traced.
-fn span(request: &Request<Body>) -> Span {
+fn span(request: &Request<Body>, server: &Uri) -> Span {
     if Span::current().is_none() {
         return Span::none();
     }
@@ -281,6 +345,8 @@ fn span(request: &Request<Body>) -> Span {
         error.type = Empty,
         rpc.system.name = "grpc",
         rpc.method = path,
+        server.address = server.host(),
+        server.port = server.port_u16().map(i64::from),
         rpc.response.status_code = Empty,
     )
 }

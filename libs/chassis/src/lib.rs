@@ -6,6 +6,7 @@
 //!   [`Readiness`] and [`Tasks`]. Periodic work has a [`Schedule`].
 //! - [`client`] creates channels to other services; [`deadline`] is the remaining time of a call;
 //!   [`status`] creates gRPC errors with a reason.
+//! - [`credentials`] identifies the calling service, and says what it may call.
 //! - [`retry`] repeats calls, within a budget.
 //! - [`load`] limits the work in progress; [`Priority`] says what is refused first.
 //! - [`open_files`] raises and reports the limit of open files; [`accept`] stays within it.
@@ -18,6 +19,7 @@ pub mod client;
 mod clock;
 pub mod config;
 pub mod crash;
+pub mod credentials;
 pub mod deadline;
 pub mod load;
 pub mod open_files;

@@ -4,14 +4,15 @@
 mod acceptor;
 mod callers;
 mod middleware;
+mod tls;
 
 pub use acceptor::accept;
 pub(crate) use middleware::code_name;
 
-use std::{net::SocketAddr, path::PathBuf, time::Duration};
+use std::{collections::BTreeMap, net::SocketAddr, path::PathBuf, time::Duration};
 
 use anyhow::Context as _;
-use futures::{Stream, StreamExt as _, future::BoxFuture};
+use futures::{FutureExt as _, Stream, StreamExt as _, future::BoxFuture};
 use serde::{Deserialize, Serialize};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio_util::sync::CancellationToken;
@@ -20,6 +21,7 @@ use tonic::{
     codec::CompressionEncoding,
     server::NamedService,
     service::{Routes, RoutesBuilder},
+    transport::Server,
 };
 use tonic_health::ServingStatus;
 use tonic_reflection::pb::{v1, v1alpha};
@@ -57,9 +59,17 @@ pub struct ServerConfig {
     /// are completed. Clients then reconnect, possibly to another replica, which moves load to new
     /// replicas.
     pub max_connection_age_s: u64,
-    /// The token that callers must send as `authorization: Bearer …`. If unset, no token is
-    /// required.
+    /// A token that allows every call, as `authorization: Bearer …`. If it and `caller_hashes` are
+    /// unset, no token is required.
     pub service_token: Option<Secret>,
+    /// The hashes of the other services' credentials, and of the operator's token. Set
+    /// `caller_hashes_file` to the file `caller-hashes` of the keys.
+    pub caller_hashes: Option<String>,
+    /// The server's certificate chain in PEM, usually as `tls_certificate_file`. With it, all calls
+    /// but health checks and reflection need TLS.
+    pub tls_certificate: Option<String>,
+    /// The certificate's private key in PEM, usually as `tls_key_file`.
+    pub tls_key: Option<Secret>,
     /// Whether other processes of the same user may listen on the same port. During an upgrade the
     /// new process does so before the old one stops. The kernel distributes new connections between
     /// them.
@@ -77,6 +87,9 @@ impl Default for ServerConfig {
             expected_ms: 500,
             max_connection_age_s: 0,
             service_token: None,
+            caller_hashes: None,
+            tls_certificate: None,
+            tls_key: None,
             share_port: false,
             ready_file: None,
         }
@@ -90,6 +103,7 @@ pub struct GrpcServer {
     routes: RoutesBuilder,
     names: Vec<&'static str>,
     quiet: Vec<&'static str>,
+    self_admitting: BTreeMap<&'static str, Duration>,
     extra_health: Vec<(&'static str, Readiness)>,
     descriptors: &'static [u8],
 }
@@ -110,6 +124,7 @@ impl GrpcServer {
             routes: RoutesBuilder::default(),
             names: Vec::new(),
             quiet: Vec::new(),
+            self_admitting: BTreeMap::new(),
             extra_health: Vec::new(),
             descriptors,
         }
@@ -132,6 +147,14 @@ impl GrpcServer {
     {
         self.names.push(S::NAME);
         self.routes.add_service(service);
+        self
+    }
+
+    /// Leaves the load limit and the span to a public service, which knows the caller only once the
+    /// message has arrived. Its requests have their [`http::Uri`] as an extension. The time limit
+    /// ends when the response begins.
+    pub fn self_admitting(mut self, service: &'static str, time_limit: Duration) -> Self {
+        self.self_admitting.insert(service, time_limit);
         self
     }
 
@@ -181,8 +204,20 @@ impl GrpcServer {
             .add_service(reflection_v1alpha.accept_compressed(CompressionEncoding::Gzip));
         let open =
             callers::open_to_users(self.descriptors).context("cannot read the descriptors")?;
-        let middleware =
-            middleware::MiddlewareLayer::new(self.service, &self.config, self.quiet, open);
+        let middleware = middleware::MiddlewareLayer::new(
+            self.service,
+            &self.config,
+            self.quiet,
+            open,
+            self.self_admitting,
+        )?;
+        let mut transport = Server::builder()
+            .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
+            .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT));
+        if self.config.max_connection_age_s > 0 {
+            transport =
+                transport.max_connection_age(Duration::from_secs(self.config.max_connection_age_s));
+        }
         Ok(BoundServer {
             service: self.service,
             addr: listener.local_addr()?,
@@ -193,7 +228,8 @@ impl GrpcServer {
             names,
             readiness: self.readiness,
             extra_health: self.extra_health,
-            max_connection_age_s: self.config.max_connection_age_s,
+            tls_transport: tls::transport(&transport, &self.config)?.map(Box::new),
+            transport: Box::new(transport),
             ready_file: self.config.ready_file,
         })
     }
@@ -225,7 +261,8 @@ pub struct BoundServer {
     names: Vec<&'static str>,
     readiness: Readiness,
     extra_health: Vec<(&'static str, Readiness)>,
-    max_connection_age_s: u64,
+    transport: Box<Server>,
+    tls_transport: Option<Box<Server>>,
     ready_file: Option<PathBuf>,
 }
 
@@ -251,17 +288,27 @@ impl BoundServer {
             .chain(extra_health)
             .map(|(names, of)| report_health(self.reporter.clone(), names, of, stop.clone()));
         let reporting = futures::future::join_all(reporting);
-        let mut server = tonic::transport::Server::builder()
-            .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
-            .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT));
-        if self.max_connection_age_s > 0 {
-            server = server.max_connection_age(Duration::from_secs(self.max_connection_age_s));
-        }
-        let serving = server
-            .layer(self.middleware)
-            .add_routes(self.routes)
+        let serve = |transport: Box<Server>, connections: tls::Connections| {
+            let router = transport
+                .layer(self.middleware.clone())
+                .add_routes(self.routes.clone());
             // The server shuts down when the stream of connections ends.
-            .serve_with_incoming_shutdown(incoming, std::future::pending());
+            router
+                .serve_with_incoming_shutdown(connections, std::future::pending())
+                .boxed()
+        };
+        let serving = async {
+            let Some(tls_transport) = self.tls_transport else {
+                return serve(self.transport, incoming.boxed()).await;
+            };
+            let (sorting, clear, encrypted) = tls::sort(incoming.boxed());
+            let ((), clear, encrypted) = tokio::join!(
+                sorting,
+                serve(self.transport, clear),
+                serve(tls_transport, encrypted)
+            );
+            clear.and(encrypted)
+        };
         let (_, (), served) = tokio::join!(reporting, announced, serving);
         served.context("the gRPC server failed")
     }

@@ -42,6 +42,20 @@ pub enum PgError {
 }
 
 impl PgError {
+    /// Marks the span of a transaction as failed.
+    pub(crate) fn record(&self, span: &tracing::Span) {
+        let sqlstate = self.sqlstate();
+        span.record("db.response.status_code", sqlstate.as_deref());
+        let other = if matches!(self, Self::Contended { .. }) {
+            "CONTENDED"
+        } else if self.is_unavailable() {
+            "UNAVAILABLE"
+        } else {
+            "_OTHER"
+        };
+        hexcab_telemetry::record_failure(span, sqlstate.as_deref().unwrap_or(other));
+    }
+
     /// The name of the violated constraint, if any.
     pub fn constraint(&self) -> Option<&str> {
         self.database()?.constraint()

@@ -219,6 +219,7 @@ impl Pg {
             db.system.name = "postgresql",
             db.namespace = self.database(),
             db.operation.name = name,
+            db.response.status_code = Empty,
             hexcab.db.tries = Empty,
         )
     }

@@ -64,7 +64,8 @@ impl Pg {
                 }
             }
         };
-        attempts.instrument(span).await
+        let result = attempts.instrument(span.clone()).await;
+        result.inspect_err(|error| error.record(&span))
     }
 }
 

@@ -115,7 +115,11 @@ impl Pg {
                 }
             }
         };
-        attempts.instrument(span).await
+        let result = attempts.instrument(span.clone()).await;
+        if let Some(error) = result.as_ref().err().and_then(E::pg) {
+            error.record(&span);
+        }
+        result
     }
 
     async fn attempt<T, E, F, Fut>(

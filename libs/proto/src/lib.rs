@@ -39,3 +39,7 @@ fn accepted_encodings() -> tonic::codec::EnabledCompressionEncodings {
 
 /// The descriptors of every package with their comments, for gRPC reflection and docs/api.
 pub const FILE_DESCRIPTOR_SET: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/hexcab.bin"));
+
+/// The public RPCs with the option `rest_route`: their full name, and the route's method and path.
+pub const REST_ROUTES: &[(&str, &str, &str)] =
+    include!(concat!(env!("OUT_DIR"), "/rest_routes.rs"));

@@ -47,6 +47,12 @@ pub fn add_link(span: &Span, traceparent: &str) {
     }
 }
 
+/// Marks the span as failed. The type is one of few values, such as a status code.
+pub fn record_failure(span: &Span, error_type: &str) {
+    span.set_attribute("error.type", error_type.to_owned());
+    span.set_status(opentelemetry::trace::Status::error(""));
+}
+
 /// The trace id in a `traceparent`: 32 hexadecimal digits.
 pub fn trace_id(traceparent: &str) -> Option<&str> {
     parse(traceparent)?;

@@ -29,7 +29,9 @@ use tracing_subscriber::{
     util::SubscriberInitExt as _,
 };
 
-pub use context::{add_link, current_traceparent, set_parent, trace_id, traceparent_of};
+pub use context::{
+    add_link, current_traceparent, record_failure, set_parent, trace_id, traceparent_of,
+};
 pub use log::{LogFormat, with_causes};
 
 /// Filter directives for the libraries that export log lines. Their own lines go only to stderr.

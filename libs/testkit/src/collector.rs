@@ -38,7 +38,7 @@ pub struct Span {
     pub parent: String,
     pub links: Vec<String>,
     /// The text attributes. Like in Jaeger, a failed span has the attribute `otel.status_code` with
-    /// the value `ERROR`.
+    /// the value `ERROR`. The name of an integer ends with `:int`.
     pub attributes: BTreeMap<String, String>,
 }
 
@@ -217,7 +217,12 @@ fn service(resource: Option<Resource>) -> String {
 
 fn text_attributes(all: Vec<KeyValue>) -> BTreeMap<String, String> {
     all.into_iter()
-        .filter_map(|pair| Some((pair.key, text(pair.value?)?)))
+        .filter_map(|pair| match pair.value? {
+            AnyValue {
+                value: Some(any_value::Value::IntValue(number)),
+            } => Some((format!("{}:int", pair.key), number.to_string())),
+            value => Some((pair.key, text(value)?)),
+        })
         .collect()
 }
 

@@ -6,12 +6,15 @@ use std::{future::Future, time::Duration};
 
 use anyhow::Context as _;
 use futures::{StreamExt as _, stream::FuturesUnordered};
-use hexcab_chassis::{client::Channel, status::reason};
+use hexcab_chassis::{
+    client::{Channel, ClientConfig, replica_channel},
+    status::reason,
+};
 use hexcab_proto::dispatch::v1::dispatch_service_client::DispatchServiceClient;
 use http::{Uri, uri::Authority};
 use tonic::{Request, Response, Status, metadata::MetadataValue};
 
-use crate::{config::Config, peers, status::Refusal};
+use crate::{config::Config, status::Refusal};
 
 /// Metadata key that marks a forwarded request.
 const ASKED_BY: &str = "hexcab-asked-by";
@@ -106,8 +109,12 @@ impl Replicas {
                 return Vec::new();
             }
         };
-        let channels = addresses
-            .map(|address| peers::to(&format!("http://{address}"), &self.config, timeout_ms));
+        let client = ClientConfig {
+            timeout_ms,
+            service_token: self.config.peers_token.clone(),
+        };
+        let channels =
+            addresses.map(|address| replica_channel(&self.config.peers.dispatch, address, &client));
         channels.filter_map(Result::ok).map(Client::new).collect()
     }
 }

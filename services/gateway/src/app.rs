@@ -16,7 +16,6 @@ use hexcab_chassis::{
     token::keys::PublicKey,
 };
 use hexcab_cities::RULES_HEALTH;
-use hexcab_proto::gateway::v1::driver_app_service_server::DriverAppServiceServer;
 use hexcab_telemetry::metrics::{Gauge, KeyValue};
 use tokio::{net::TcpListener, sync::Notify};
 use tokio_util::sync::CancellationToken;
@@ -47,7 +46,7 @@ use crate::{
     },
     events::TripEvents,
     gateway::Gateway,
-    grpc::DriverApp,
+    grpc,
     pages::{street_map::StreetMap, web::WebApps},
     peers::Peers,
     server,
@@ -66,6 +65,7 @@ use crate::{
         shifts::Shifts,
         snapshot::Snapshots,
         trip_cache::TripCache,
+        watches::TripWatches,
     },
     workflows::unfinished::{self, UnfinishedWorkflows},
 };
@@ -110,19 +110,15 @@ pub async fn build(config: Config, clock: Clock) -> anyhow::Result<(App, SocketA
         readiness,
         hexcab_proto::FILE_DESCRIPTOR_SET,
     )
-    .add(
-        DriverAppServiceServer::new(DriverApp(gateway.clone()))
-            .max_decoding_message_size(config.session.message_max_bytes),
-    )
-    .extra_health(RULES_HEALTH, rules_in_use)
-    .bind()
-    .await?;
+    .extra_health(RULES_HEALTH, rules_in_use);
+    let (router, admission) = server::router_with_admission(gateway.clone());
+    let server = grpc::add_services(server, admission)?.bind().await?;
 
     let shutdown = tasks.shutdown();
     tracing::info!(addr = %http_addr, "serving HTTP");
     tasks.spawn(
         "http",
-        serve_http(listener, gateway.clone(), shutdown.clone()),
+        serve_http(listener, router, gateway.clone(), shutdown.clone()),
     );
     tasks.spawn(
         "sessions",
@@ -149,6 +145,13 @@ pub async fn build(config: Config, clock: Clock) -> anyhow::Result<(App, SocketA
     tasks.spawn(
         "positions",
         gateway.position_feed.clone().run(shutdown.clone()),
+    );
+    tasks.spawn(
+        "watches",
+        gateway
+            .watches
+            .clone()
+            .run(gateway.position_feed.clone(), shutdown.clone()),
     );
     let notification = gateway.peers.notification().ok();
     let stream = notification.map(|peers| peers.stream.clone());
@@ -294,6 +297,7 @@ fn connect(
         profiles,
         shifts,
         pings,
+        watches: Arc::new(TripWatches::new(&config.session, peers.clone())),
         operators: Arc::new(Sessions::new(&config.session)),
         live,
         recorder,
@@ -317,13 +321,13 @@ fn connect(
 
 async fn serve_http(
     listener: TcpListener,
+    router: axum::Router,
     gateway: Arc<Gateway>,
     shutdown: CancellationToken,
 ) -> anyhow::Result<()> {
     let config = &gateway.config.http;
     let open = gateway.readiness.component("http");
     let drain = async { tokio::time::sleep(Duration::from_millis(config.leave_ms)).await };
-    let router = server::router(gateway.clone());
     server::graceful_shutdown::serve(listener, router, config, open, drain, shutdown).await
 }
 
@@ -332,6 +336,7 @@ fn count_sessions(gateway: &Gateway) {
         ("rider", gateway.riders.count()),
         ("driver", gateway.drivers.count()),
         ("operator", gateway.operators.count()),
+        ("watch", gateway.watches.sessions.count()),
     ] {
         SESSIONS.set(many as f64, &[KeyValue::new("hexcab.role", role)]);
     }

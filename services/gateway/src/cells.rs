@@ -12,7 +12,6 @@ pub mod other;
 use std::{sync::Arc, time::Duration};
 
 use anyhow::Context as _;
-use base64::{Engine as _, engine::general_purpose::STANDARD};
 use futures::future::join_all;
 use hexcab_chassis::{Schedule, open_files};
 use http::{HeaderMap, HeaderValue};
@@ -182,15 +181,13 @@ impl Cells {
     }
 }
 
-/// The key is a hash of the service token, because it is sent to the port that apps call, too.
 fn key(config: &Config) -> anyhow::Result<HeaderValue> {
-    let configured = config.peers_token.as_ref().filter(|it| !it.is_empty());
-    let token = configured.context(
-        "cell.directory needs peers_token (or peers_token_file), the same in all cells: gateways \
-         recognise each other by it",
+    let token = config.peers_token.as_ref().filter(|it| !it.is_empty());
+    let secret = config.cell.key.clone().filter(|key| !key.is_empty()).or_else(|| token.map(hexcab_chassis::credentials::cell_key)).context(
+        "cell.directory needs cell.key or peers_token, the same in all cells: gateways recognise \
+         each other by it",
     )?;
-    let hash = Sha256::digest(format!("hexcab cells {}", token.expose()));
-    let mut key = HeaderValue::try_from(STANDARD.encode(hash))?;
+    let mut key = HeaderValue::try_from(secret.expose())?;
     key.set_sensitive(true);
     Ok(key)
 }

@@ -15,7 +15,7 @@ pub use self::origins::Origins;
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Config {
-    /// The gRPC server for driver apps. Leave `server.service_token` unset: callers are users and
+    /// The public gRPC server, for apps. Leave `server.service_token` unset: callers are users and
     /// send a user token.
     pub server: ServerConfig,
     /// The server for REST and WebSockets.
@@ -126,6 +126,9 @@ pub struct CellConfig {
     pub directory: Option<PathBuf>,
     /// How often the directory and the cities of the other cells are read, milliseconds.
     pub interval_ms: u64,
+    /// The secret by which the gateways of all cells recognise each other. By default it is derived
+    /// from `peers_token`. With service credentials, set `key_file` to the file `cell-key`.
+    pub key: Option<Secret>,
 }
 
 impl Default for CellConfig {
@@ -133,6 +136,7 @@ impl Default for CellConfig {
         Self {
             name: String::new(),
             directory: None,
+            key: None,
             interval_ms: 10_000,
         }
     }
@@ -154,7 +158,7 @@ pub struct HttpConfig {
     /// 503 OVERLOADED.
     pub expected_ms: u64,
     /// Maximum number of concurrent requests of one user. More are rejected with 429 RATE_LIMITED.
-    /// Long polls are counted apart, and a user may have eight times as many.
+    /// Long polls and watches count apart, and a user may have eight times as many.
     pub max_per_user: usize,
     /// Maximum number of connections from one address. More are rejected with 429 RATE_LIMITED. 0
     /// means no limit.

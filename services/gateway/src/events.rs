@@ -114,6 +114,7 @@ impl Handler for TripEvents {
         })?;
         let known = self.gateway.trip_cache.observe(id, trip);
         self.gateway.track_saver.observe(trip);
+        self.gateway.watches.notify(id, trip);
         if is_street_ride_before_start(trip) {
             return Ok(());
         }
@@ -156,6 +157,7 @@ impl Handler for TripEvents {
         self.missed.notify_one();
         self.gateway.live.reload();
         self.gateway.track_saver.reload();
+        self.gateway.watches.reload();
         Ok(())
     }
 }

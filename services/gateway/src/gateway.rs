@@ -34,6 +34,7 @@ use crate::{
         shifts::Shifts,
         snapshot::Snapshots,
         trip_cache::TripCache,
+        watches::TripWatches,
     },
     views::console::live::SharedLiveMessage,
 };
@@ -75,6 +76,7 @@ pub struct Gateway {
     pub profiles: Arc<Profiles>,
     pub shifts: Arc<Shifts>,
     pub pings: Arc<PingQueues>,
+    pub(crate) watches: Arc<TripWatches>,
 
     // Console
     /// Operators who watch a live map.

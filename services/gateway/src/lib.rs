@@ -4,9 +4,9 @@
 //! A module imports only from those below it in this list. `tests/it/layers.rs` checks that.
 //!
 //! - [`app`]: connects the parts, and starts and stops them
+//! - [`grpc`]: the public RPCs, which share the admission and the handlers of the routes
 //! - [`server`]: HTTP connections, and the middleware of every request
 //! - [`routes`]: the REST routes and their handlers; begin here to follow a request
-//! - [`grpc`]: a driver's session over gRPC
 //! - [`events`]: the consumer of trip events
 //! - [`workflows`]: changes that need several services, such as an order
 //! - [`lookups`]: what several routes read

@@ -6,16 +6,16 @@
 //!
 //! No handler imports another one. What several need is in `workflows`, `lookups` or `rest`.
 
-mod accounts;
+pub(crate) mod accounts;
 mod billing;
-mod booking;
+pub(crate) mod booking;
 pub mod cell_cities;
-mod console;
-mod fleet;
-mod money;
+pub(crate) mod console;
+pub(crate) mod fleet;
+pub(crate) mod money;
 mod notifications;
 pub mod reference;
-mod ride;
+pub(crate) mod ride;
 pub mod web;
 
 // Released paths.

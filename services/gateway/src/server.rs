@@ -4,13 +4,16 @@
 //! - [`graceful_shutdown`]: accepts connections and ends them; `connection`: timeouts of silent
 //!   ones
 //! - `forwarding`: passes requests for other cells to their gateways
-//! - [`request_middleware`]: authentication, limits, tracing and deadlines
+//! - [`request_middleware`]: passes a request to `admission`, which RPCs pass, too: `authentication`,
+//!   limits, tracing and deadlines
 //! - `priority`: which requests are refused first; `run_to_end`: completes requests whose client
 //!   has left
 //! - [`long_polls`]: which requests wait for an event
 //! - [`cors`]: which web apps may call; `strict_transport`: HTTPS only
 //! - `missing`: no 404 for pages that expect it
 
+pub(crate) mod admission;
+mod authentication;
 mod connection;
 pub mod cors;
 mod forwarding;
@@ -34,6 +37,7 @@ use axum::{
 use http::StatusCode;
 use serde_json::json;
 
+use self::admission::MiddlewareState;
 use crate::{
     api::problem::Problem,
     cells::other::CITIES_PATH,
@@ -43,19 +47,25 @@ use crate::{
 };
 
 pub fn router(gateway: Arc<Gateway>) -> Router {
-    // A layer runs after its router has chosen the route. So the layer that changes the path needs
-    // a router of its own.
-    Router::new()
-        .fallback_service(own_cell(gateway.clone()))
-        .layer(middleware::from_fn_with_state(gateway, forwarding::run))
+    router_with_admission(gateway).0
 }
 
-fn own_cell(gateway: Arc<Gateway>) -> Router {
+/// Also returns the admission of its routes, so that RPCs count for the same limits.
+pub(crate) fn router_with_admission(gateway: Arc<Gateway>) -> (Router, MiddlewareState) {
     let routes: Vec<Route> = groups()
         .into_iter()
         .flat_map(|(_, routes)| routes)
         .collect();
-    let state = request_middleware::MiddlewareState::new(gateway.clone(), &routes);
+    let admission = MiddlewareState::new(gateway.clone(), &routes);
+    // A layer runs after its router has chosen the route. So the layer that changes the path needs
+    // a router of its own.
+    let router = Router::new()
+        .fallback_service(own_cell(gateway.clone(), routes, admission.clone()))
+        .layer(middleware::from_fn_with_state(gateway, forwarding::run));
+    (router, admission)
+}
+
+fn own_cell(gateway: Arc<Gateway>, routes: Vec<Route>, state: MiddlewareState) -> Router {
     let router = routes.into_iter().fold(Router::new(), |router, route| {
         route.add_to(router, &gateway)
     });

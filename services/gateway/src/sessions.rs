@@ -15,6 +15,7 @@
 //! - [`trip_cache`]: the participants and traces of recent trips; [`trip_state`]: groups of states
 
 pub mod arrival;
+mod close_problem;
 pub mod driver;
 pub mod driver_trips;
 pub mod heartbeat;
@@ -32,4 +33,5 @@ pub mod snapshot;
 pub(crate) mod tracks;
 pub mod trip_cache;
 pub mod trip_state;
+pub(crate) mod watches;
 pub mod ws;

@@ -108,7 +108,10 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         &config.server,
         readiness.clone(),
         FILE_DESCRIPTOR_SET,
-    );
+    )
+    .quiet("RefreshOnlineDrivers")
+    .quiet("RecordWork")
+    .quiet("ReportVehicleUse");
     let server = sign_in::start(context, server, sessions.clone(), sender, phone_notice);
     let server = operators::start(
         context,

@@ -30,6 +30,7 @@ mod log;
 mod read_through;
 mod replication;
 mod tls;
+mod traced;
 mod warmup;
 
 use std::{borrow::Cow, path::PathBuf, sync::Arc, time::Duration};

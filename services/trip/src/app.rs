@@ -94,6 +94,8 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         readiness.clone(),
         hexcab_proto::FILE_DESCRIPTOR_SET,
     )
+    .quiet("SaveQueues")
+    .quiet("SaveTracks")
     .add(TripServiceServer::new(TripApi::new(
         trips.clone(),
         quotes.clone(),

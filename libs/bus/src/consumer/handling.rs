@@ -123,6 +123,11 @@ impl Consumer {
         let span = span::consume(&self.name, event);
         let outcome = self.handler.handle(event).instrument(span.clone()).await;
         if let Err(failure) = &outcome {
+            let error_type = match failure {
+                Failure::Dependency(_) => "DEPENDENCY",
+                Failure::Poison(_) => "POISON",
+            };
+            hexcab_telemetry::record_failure(&span, error_type);
             span.in_scope(|| tracing::warn!(consumer = self.name, event.kind, id = %event.id, %failure, "event not handled"));
         }
         outcome

@@ -19,7 +19,7 @@ pub fn consume(consumer: &str, event: &Incoming) -> Span {
         messaging.operation.name = "process",
         messaging.operation.type = "process",
         messaging.destination.name = event.topic,
-        messaging.destination.partition.id = event.partition,
+        messaging.destination.partition.id = %event.partition,
         messaging.consumer.group.name = consumer,
         messaging.message.id = %event.id,
         messaging.kafka.offset = event.offset,

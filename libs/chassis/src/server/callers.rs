@@ -116,14 +116,14 @@ mod tests {
             ..ServerConfig::default()
         };
         let open = open_to_users(DESCRIPTORS).unwrap();
-        let layer = MiddlewareLayer::new("test", &config, Vec::new(), open);
+        let layer = MiddlewareLayer::new("test", &config, Vec::new(), open, [].into()).unwrap();
         let handler = tower::service_fn(async |_: Request<Body>| {
             Ok::<_, Infallible>(Response::new(Body::empty()))
         });
         let mut server = layer.layer(handler);
         let unknown = "hexcab.gateway.v1.DriverAppServices/OpenSession".to_owned();
-        for rpc in rpcs().into_iter().chain([unknown]) {
-            let is_for_apps = rpc.starts_with("hexcab.gateway.v1.DriverAppService/");
+        for rpc in rpcs().into_iter().chain([unknown.clone()]) {
+            let is_for_apps = rpc.starts_with("hexcab.gateway.v1.") && rpc != unknown;
             for (token, is_right) in [
                 (None, false),
                 (Some("Bearer the token of a user"), false),

@@ -3,10 +3,11 @@
 //! Order: service token (unless the service is for apps, [`super::callers`]) → load limit →
 //! deadline → span → handler. A panic in the handler becomes INTERNAL. An error without `ErrorInfo`
 //! gets one here, so that callers can rely on it. Every call is measured with its status code and
-//! duration. Health checks and reflection bypass all of this.
+//! duration. Health checks and reflection bypass all of this. Public services that admit their calls
+//! by themselves get neither load limit nor span.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     convert::Infallible,
     future::Future,
     panic::AssertUnwindSafe,
@@ -19,11 +20,21 @@ use std::{
 use futures::FutureExt as _;
 use hexcab_telemetry::metrics::{self, Histogram, KeyValue};
 use http::{Request, Response};
-use tonic::{Code, Status, body::Body};
+use tonic::{
+    Code, Status,
+    body::Body,
+    transport::server::{TcpConnectInfo, TlsConnectInfo},
+};
 use tower::{Layer, Service};
 use tracing::{Instrument as _, Span, field::Empty};
 
-use crate::{Priority, Secret, ServerConfig, deadline, load::LoadLimit, status};
+use crate::{
+    Priority, ServerConfig,
+    credentials::{KnownCallers, Refusal},
+    deadline,
+    load::LoadLimit,
+    status,
+};
 
 /// Rate, errors and duration of all calls, named by the semantic conventions of OpenTelemetry.
 static CALLS: Histogram = Histogram::new(
@@ -32,16 +43,23 @@ static CALLS: Histogram = Histogram::new(
     "duration of gRPC calls, including rejected ones, until the response starts",
 );
 
+/// A read without a trace is a poll. Traces of polls would evict those of rides.
+const READING_VERBS: [&str; 6] = ["Count", "Find", "Get", "List", "Sample", "Watch"];
+
 #[derive(Clone)]
 pub struct MiddlewareLayer(Arc<CallPolicy>);
 
 struct CallPolicy {
     domain: String,
-    token: Option<Secret>,
+    /// `None` if everybody may call.
+    callers: Option<KnownCallers>,
+    requires_tls: bool,
     load: Arc<LoadLimit>,
     quiet: BTreeSet<&'static str>,
     /// The services that need no service token.
     open: BTreeSet<String>,
+    /// The services that admit their calls by themselves, with their time limits.
+    self_admitting: BTreeMap<&'static str, Duration>,
 }
 
 impl MiddlewareLayer {
@@ -50,13 +68,15 @@ impl MiddlewareLayer {
         config: &ServerConfig,
         quiet: Vec<&'static str>,
         open: BTreeSet<String>,
-    ) -> Self {
-        Self(Arc::new(CallPolicy {
+        self_admitting: BTreeMap<&'static str, Duration>,
+    ) -> anyhow::Result<Self> {
+        Ok(Self(Arc::new(CallPolicy {
             domain: format!("{service}.hexcab"),
-            token: config
-                .service_token
-                .clone()
-                .filter(|token| !token.is_empty()),
+            callers: KnownCallers::new(
+                config.caller_hashes.as_deref(),
+                config.service_token.as_ref(),
+            )?,
+            requires_tls: config.tls_certificate.is_some(),
             load: LoadLimit::new(
                 "grpc",
                 config.max_concurrent_calls,
@@ -64,7 +84,8 @@ impl MiddlewareLayer {
             ),
             quiet: quiet.into_iter().collect(),
             open,
-        }))
+            self_admitting,
+        })))
     }
 }
 
@@ -110,13 +131,16 @@ where
         }
         let policy = self.policy.clone();
         Box::pin(async move {
+            let begun = Instant::now();
+            // Before the load limit, so that strangers cannot use it up.
+            if let Err(refused) = policy.check_caller(&request) {
+                count(None, refused.code(), begun.elapsed());
+                return Ok(refused.into_http());
+            }
             if !metrics::are_exported() {
                 return Ok(policy.pass(inner, request).await);
             }
-            let begun = Instant::now();
-            let method = policy
-                .is_trusted(&request)
-                .then(|| method_of(&request).to_owned());
+            let method = Some(method_of(&request).to_owned());
             let response = policy.pass(inner, request).await;
             count(method, code_of(&response), begun.elapsed());
             Ok(response)
@@ -125,13 +149,31 @@ where
 }
 
 impl CallPolicy {
-    async fn pass<S>(&self, inner: S, request: Request<Body>) -> Response<Body>
+    async fn pass<S>(&self, inner: S, mut request: Request<Body>) -> Response<Body>
     where
         S: Service<Request<Body>, Response = Response<Body>, Error = Infallible>,
     {
-        // Before the load limit, so that strangers cannot use it up.
-        if let Err(refused) = self.check_token(&request) {
-            return refused.into_http();
+        let time_left = request
+            .headers()
+            .get("grpc-timeout")
+            .and_then(|value| deadline::parse_grpc_timeout(value.to_str().ok()?));
+        if let Some(&limit) = self.self_admitting.get(service_of(&request)) {
+            let uri = request.uri().clone();
+            request.extensions_mut().insert(uri);
+            let left = time_left.map_or(limit, |left| left.min(limit));
+            let response = self.within_deadline(Some(left), inner, request).await;
+            // tonic's code for a message above the limit. The reason is that of REST.
+            if code_of(&response) == Code::OutOfRange {
+                let message = "the message is longer than the limit, http.max_body_bytes";
+                return status::error(
+                    Code::InvalidArgument,
+                    "BODY_TOO_LARGE",
+                    &self.domain,
+                    message,
+                )
+                .into_http();
+            }
+            return self.with_error_info(response);
         }
         let priority = self.priority(&request);
         let permit = match self.load.begin(priority) {
@@ -144,10 +186,6 @@ impl CallPolicy {
             }
         };
         let span = self.span(&request);
-        let time_left = request
-            .headers()
-            .get("grpc-timeout")
-            .and_then(|value| deadline::parse_grpc_timeout(value.to_str().ok()?));
         let handled = permit.scope(self.within_deadline(time_left, inner, request));
         let response = priority.scope(handled).instrument(span.clone()).await;
         let response = self.with_error_info(response);
@@ -161,8 +199,7 @@ impl CallPolicy {
     }
 
     fn is_for_apps(&self, request: &Request<Body>) -> bool {
-        let service = method_of(request).split('/').next().unwrap_or_default();
-        self.open.contains(service)
+        self.open.contains(service_of(request))
     }
 
     /// The priority of a call. Apps cannot choose theirs: their calls are sessions of drivers.
@@ -174,38 +211,56 @@ impl CallPolicy {
         }
     }
 
-    /// Whether the call has the service token, or needs none.
-    fn is_trusted(&self, request: &Request<Body>) -> bool {
-        let Some(token) = &self.token else {
-            return true;
-        };
-        if self.is_for_apps(request) {
-            return true;
+    fn check_caller(&self, request: &Request<Body>) -> Result<(), Status> {
+        if self.requires_tls
+            && request
+                .extensions()
+                .get::<TlsConnectInfo<TcpConnectInfo>>()
+                .is_none()
+        {
+            let message = "this service requires TLS; call it at an https:// address";
+            return Err(status::error(
+                Code::Unauthenticated,
+                "TLS_REQUIRED",
+                &self.domain,
+                message,
+            ));
         }
-        let shown = request
+        let Some(callers) = self.callers.as_ref().filter(|_| !self.is_for_apps(request)) else {
+            return Ok(());
+        };
+        let token = request
             .headers()
             .get(http::header::AUTHORIZATION)
             .and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "))
             .unwrap_or_default();
-        // In constant time, so that the duration does not tell how much of a guess was right.
-        subtle::ConstantTimeEq::ct_eq(shown.as_bytes(), token.expose().as_bytes()).into()
-    }
-
-    fn check_token(&self, request: &Request<Body>) -> Result<(), Status> {
-        if self.is_trusted(request) {
-            return Ok(());
-        }
-        let message = "the service token is missing or wrong; send it as `authorization: Bearer …`";
-        Err(status::error(
-            Code::Unauthenticated,
-            "SERVICE_TOKEN_WRONG",
-            &self.domain,
-            message,
-        ))
+        let rpc = method_of(request);
+        callers.check(token, rpc).map_err(|refusal| match refusal {
+            Refusal::UnknownToken => {
+                let message =
+                    "the service token is missing or wrong; send it as `authorization: Bearer …`";
+                status::error(
+                    Code::Unauthenticated,
+                    "SERVICE_TOKEN_WRONG",
+                    &self.domain,
+                    message,
+                )
+            }
+            Refusal::NotAllowed { caller } => {
+                tracing::warn!(caller, rpc, "refused a call that the service may not make");
+                let message = format!("proto/calls.toml does not let {caller} call this RPC");
+                status::error(
+                    Code::PermissionDenied,
+                    "CALL_NOT_ALLOWED",
+                    &self.domain,
+                    message,
+                )
+            }
+        })
     }
 
     /// Creates a server span in the caller's trace. Without a trace it starts a new one, unless the
-    /// method is a quiet one. A call of an app starts its own trace, too, with a link: otherwise
+    /// method only reads or is quiet. A call of an app starts its own trace, too, with a link: otherwise
     /// apps could add spans to the trace of any ride.
     fn span(&self, request: &Request<Body>) -> Span {
         let path = method_of(request);
@@ -214,7 +269,10 @@ impl CallPolicy {
             .get("traceparent")
             .and_then(|value| value.to_str().ok());
         let method = path.rsplit('/').next().unwrap_or_default();
-        if traceparent.is_none() && self.quiet.contains(method) {
+        if traceparent.is_none()
+            && (self.quiet.contains(method)
+                || READING_VERBS.iter().any(|verb| method.starts_with(verb)))
+        {
             return Span::none();
         }
         let span = tracing::info_span!(
@@ -287,13 +345,21 @@ impl CallPolicy {
             return response;
         }
         let reason = code_name(found.code());
-        status::error(found.code(), reason, &self.domain, found.message()).into_http()
+        let message = match (found.code(), found.message()) {
+            (Code::Unimplemented, "") => "this port has no such RPC; reflection lists its services",
+            (_, message) => message,
+        };
+        status::error(found.code(), reason, &self.domain, message).into_http()
     }
 }
 
 /// The method name, such as `hexcab.trip.v1.TripService/OfferTrip`.
 fn method_of(request: &Request<Body>) -> &str {
     request.uri().path().trim_start_matches('/')
+}
+
+fn service_of(request: &Request<Body>) -> &str {
+    method_of(request).split('/').next().unwrap_or_default()
 }
 
 /// Measures a call. `method` is none for a caller without the service token.
@@ -375,7 +441,14 @@ mod tests {
             max_concurrent_calls: 1,
             ..ServerConfig::default()
         };
-        let layer = MiddlewareLayer::new("test", &config, Vec::new(), BTreeSet::new());
+        let layer = MiddlewareLayer::new(
+            "test",
+            &config,
+            Vec::new(),
+            BTreeSet::new(),
+            BTreeMap::new(),
+        )
+        .unwrap();
         let mut server = layer.layer(tower::service_fn(async |_: Request<Body>| {
             std::future::pending::<Result<Response<Body>, Infallible>>().await
         }));
@@ -399,7 +472,14 @@ mod tests {
             max_concurrent_calls: 1,
             ..ServerConfig::default()
         };
-        let layer = MiddlewareLayer::new("test", &config, Vec::new(), BTreeSet::new());
+        let layer = MiddlewareLayer::new(
+            "test",
+            &config,
+            Vec::new(),
+            BTreeSet::new(),
+            BTreeMap::new(),
+        )
+        .unwrap();
         let mut server = layer.layer(tower::service_fn(async |_: Request<Body>| {
             let response = std::future::pending::<Result<Response<Body>, Infallible>>();
             crate::load::waiting(response).await.unwrap()

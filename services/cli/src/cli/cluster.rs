@@ -15,6 +15,15 @@ pub enum ClusterCommand {
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
     },
+    /// Like `keys`, but also give the services of an existing installation their own credentials
+    Credentials {
+        /// Directory for the keys
+        #[arg(long, value_name = "DIR")]
+        dir: PathBuf,
+        /// Directory with a subdirectory for each service, which gets a copy of that service's keys
+        #[arg(long, value_name = "DIR")]
+        share_to: Option<PathBuf>,
+    },
     /// Create missing Kafka topics. For a cell, set HEXCAB_KAFKA__PREFIX to its name
     Topics {
         /// Kafka brokers, as HOST:PORT[,HOST:PORT…]

@@ -8,7 +8,7 @@ use hexcab_bus::BusConfig;
 use hexcab_chassis::Tasks;
 use hexcab_stack::{
     kafka::topics::{self, NewTopics},
-    keys::Keys,
+    keys::{Keys, credentials},
     sign_in::{self, Issuer},
     stop::Stop,
     terminal,
@@ -32,6 +32,21 @@ pub async fn run(command: ClusterCommand, stop: Stop) -> anyhow::Result<ExitCode
             Keys::create_missing(&dir)?;
             terminal::step(format_args!(
                 "{}: all keys and secrets exist",
+                dir.display()
+            ));
+        }
+        ClusterCommand::Credentials { dir, share_to } => {
+            ensure!(
+                dir.is_dir(),
+                "{} is no directory; name the one with your keys",
+                dir.display()
+            );
+            credentials::add(&dir)?;
+            if let Some(shares) = share_to {
+                credentials::share(&dir, &shares)?;
+            }
+            terminal::step(format_args!(
+                "{}: all keys and credentials exist",
                 dir.display()
             ));
         }

@@ -25,6 +25,7 @@ pub async fn run(city: RunningCity) -> anyhow::Result<ExitCode> {
     println!("GATEWAY={}", city.gateway);
     println!("SIGN_IN={}", city.sign_in);
     println!("GATEWAY_GRPC={}", address(&city.gateway_grpc));
+    println!("BROKERS={}", city.brokers);
     let clock = present_clock(&city.clock)?;
     println!("CLOCK={clock}");
     // The sandbox has no gRPC API, and the gateway's gRPC address was printed above.

@@ -36,10 +36,10 @@ pub struct BillingBody {
 pub struct BillingFieldBody {
     /// The label of the field.
     #[schemars(example = &"Order number")]
-    label: Line<40>,
+    pub(crate) label: Line<40>,
     /// The value.
     #[schemars(example = &"P-104711")]
-    value: Line<100>,
+    pub(crate) value: Line<100>,
 }
 
 impl From<BillingFieldBody> for BillingField {

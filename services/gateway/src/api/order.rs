@@ -17,19 +17,19 @@ pub struct PlaceBody {
     /// The name of the place.
     #[serde(default)]
     #[schemars(example = &"General Hospital")]
-    name: Option<Line<200>>,
+    pub(crate) name: Option<Line<200>>,
     /// The street and the house number.
     #[serde(default)]
     #[schemars(example = &"1001 Potrero Avenue")]
-    address: Option<Line<200>>,
+    pub(crate) address: Option<Line<200>>,
     /// Which entrance.
     #[serde(default)]
     #[schemars(example = &"Dialysis, gate 2")]
-    entrance: Option<Line<200>>,
+    pub(crate) entrance: Option<Line<200>>,
     /// What the driver should know there. They read it once they have accepted the trip.
     #[serde(default)]
     #[schemars(example = &"back door, ring twice")]
-    note: Option<Line<200>>,
+    pub(crate) note: Option<Line<200>>,
 }
 
 impl From<PlaceBody> for Place {
@@ -56,11 +56,11 @@ pub fn chosen_place(place: Option<PlaceBody>) -> Option<Place> {
 pub struct PassengerBody {
     /// The name by which the driver asks for them.
     #[schemars(example = &"Maria Gruber")]
-    name: Line<100>,
+    pub(crate) name: Line<100>,
     /// Their phone number, in national or international form.
     #[serde(default)]
     #[schemars(example = &"+14155550101")]
-    phone: Option<Label>,
+    pub(crate) phone: Option<Label>,
 }
 
 impl PassengerBody {

@@ -20,6 +20,11 @@ use super::problem::Problem;
 pub struct PathParameter(Result<String, Problem>);
 
 impl PathParameter {
+    /// The parameter of an RPC, which has it in its message.
+    pub(crate) fn new(text: Result<String, Problem>) -> Self {
+        Self(text)
+    }
+
     /// Decodes the parameter of a request, if its route has one, and adds it to the request.
     pub async fn decode(route: &str, request: &mut Request) {
         let Some(name) = name_in(route) else {

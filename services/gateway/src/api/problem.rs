@@ -6,7 +6,7 @@
 
 mod fields;
 
-use std::time::Duration;
+use std::{collections::HashMap, time::Duration};
 
 use axum::response::{IntoResponse, Response};
 use hexcab_chassis::{load::Busy, status};
@@ -15,7 +15,7 @@ use http::{HeaderValue, StatusCode, header};
 use schemars::JsonSchema;
 use serde::Serialize;
 use tonic::{Code, Status};
-use tonic_types::StatusExt as _;
+use tonic_types::{ErrorDetails, StatusExt as _};
 
 use super::money::MoneyView;
 
@@ -110,7 +110,28 @@ impl Problem {
 
     /// Converts the problem to a gRPC status.
     pub fn grpc(&self) -> Status {
-        let code = match self.status {
+        let debts = self.debts.iter().map(|debt| {
+            (
+                format!("debt_minor_{}", debt.currency),
+                debt.amount_minor.to_string(),
+            )
+        });
+        let mut details =
+            ErrorDetails::with_error_info(&self.reason, DOMAIN, debts.collect::<HashMap<_, _>>());
+        if let Some(field) = &self.field {
+            details.add_bad_request_violation(field, &self.detail);
+        }
+        if self.retry_after.is_some() {
+            details.set_retry_info(self.retry_after);
+        }
+        Status::with_error_details(self.grpc_code(), &self.detail, details)
+    }
+
+    pub(crate) fn grpc_code(&self) -> Code {
+        match self.status {
+            StatusCode::CONFLICT if ["REQUEST_IN_FLIGHT", "CONTENDED"].contains(&&*self.reason) => {
+                Code::Aborted
+            }
             StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE => Code::InvalidArgument,
             StatusCode::UNAUTHORIZED => Code::Unauthenticated,
             StatusCode::FORBIDDEN => Code::PermissionDenied,
@@ -120,11 +141,6 @@ impl Problem {
             StatusCode::SERVICE_UNAVAILABLE => Code::Unavailable,
             StatusCode::GATEWAY_TIMEOUT => Code::DeadlineExceeded,
             _ => Code::Internal,
-        };
-        let status = status::error(code, &self.reason, DOMAIN, &self.detail);
-        match self.retry_after {
-            Some(after) => status::with_retry(&status, after),
-            None => status,
         }
     }
 }

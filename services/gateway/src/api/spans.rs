@@ -4,7 +4,7 @@
 //! - The request for a trip continues the quote's trace.
 //! - Every later command continues the trip's trace. Its context comes from the cache or from the
 //!   trip service.
-//! - A read request has a trace of its own.
+//! - A read request has a trace of its own. That of a poll is not exported.
 //!
 //! If the client sent a trace context, the span links to it.
 //!
@@ -68,6 +68,48 @@ pub fn request(info: &RequestInfo<'_>, ride: Option<&str>) -> Span {
         hexcab_telemetry::add_link(&span, client);
     }
     span
+}
+
+/// Like [`request`], for a public RPC.
+pub(crate) fn rpc(name: &'static str, info: &RequestInfo<'_>, ride: Option<&str>) -> Span {
+    let span = tracing::info_span!(
+        parent: None,
+        "gateway.rpc",
+        otel.name = name,
+        otel.kind = "server",
+        otel.status_code = Empty,
+        rpc.system.name = "grpc",
+        rpc.method = name,
+        rpc.response.status_code = Empty,
+        error.type = Empty,
+        hexcab.user = Empty,
+        hexcab.trip.id = Empty,
+    );
+    set_ride_parent(&span, ride, info.trip);
+    if let Some(client) = info.traceparent {
+        hexcab_telemetry::add_link(&span, client);
+    }
+    span
+}
+
+/// A parent whose trace is not exported. Its id is still in logs and errors.
+pub(crate) fn unsampled_context() -> String {
+    format!(
+        "00-{:032x}-{:016x}-00",
+        rand::random::<u128>(),
+        rand::random::<u64>()
+    )
+}
+
+/// A span ignores the status of the other transport, because it has no such field.
+pub(crate) fn record_response(span: &Span, status: http::StatusCode, problem: Option<&Problem>) {
+    let code = problem.map_or(tonic::Code::Ok, Problem::grpc_code);
+    span.record("http.response.status_code", i64::from(status.as_u16()));
+    span.record(
+        "rpc.response.status_code",
+        hexcab_proto::errors::CODES[code as usize],
+    );
+    record_error(span, problem);
 }
 
 /// Creates the span of a command in a session, as a child of the ride's context `ride` if there is

@@ -24,10 +24,10 @@ use uuid::Uuid;
 
 use super::{
     auth::{Login, User},
-    request_ids::idempotency_key,
+    request_ids::{idempotency_key, sent_key},
 };
 use crate::{
-    api::{operation::Describe, path_parameter::PathParameter, problem::Problem},
+    api::{operation::Describe, path_parameter::PathParameter, problem::Problem, text::FreeText},
     call,
     peers::Peers,
 };
@@ -116,6 +116,16 @@ impl Recording {
     ) -> Option<Self> {
         let matched = request.extensions().get::<MatchedPath>().cloned();
         let route = matched.as_ref().map_or("", MatchedPath::as_str);
+        Self::for_route(route, login, request, address, span)
+    }
+
+    pub(crate) fn for_route(
+        route: &str,
+        login: Option<&Login>,
+        request: &mut Request,
+        address: IpAddr,
+        span: &Span,
+    ) -> Option<Self> {
         let reads = [Method::GET, Method::HEAD, Method::OPTIONS].contains(request.method());
         if (reads && route != SINGLE_SIGN_ON_CALLBACK) || READING_POSTS.contains(&route) {
             return None;
@@ -126,14 +136,16 @@ impl Recording {
             None => return None,
         };
         // Handlers refuse or ignore an invalid key.
-        let key = idempotency_key(request.headers()).ok().flatten();
+        let key = idempotency_key(request.headers())
+            .ok()
+            .and(sent_key(request.headers()));
         let traceparent = hexcab_telemetry::traceparent_of(span);
         let trace_id = traceparent.as_deref().and_then(hexcab_telemetry::trace_id);
         let action = Action {
             actor,
             method: format!("{} {route}", request.method()),
             object: object(route, request.extensions()).unwrap_or_default(),
-            idempotency_key: key.map(|key| key.to_string()).unwrap_or_default(),
+            idempotency_key: FreeText::from(key.unwrap_or_default()).into(),
             trace_id: trace_id.unwrap_or_default().to_owned(),
             address: address.to_string(),
             // The machine's time, also in a city whose clock is simulated.

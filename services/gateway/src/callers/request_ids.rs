@@ -9,11 +9,16 @@ use std::fmt::Display;
 
 use hexcab_types::RequestId;
 use http::HeaderMap;
+use schemars::JsonSchema;
+use serde::{Deserialize as _, Deserializer, de::Error as _};
 use sha2::{Digest as _, Sha256};
 use uuid::Builder;
 
 use super::auth::User;
 use crate::api::problem::Problem;
+
+pub(crate) const KEY_HEADER: &str = "idempotency-key";
+const KEY_MAX_CHARS: usize = 255;
 
 /// Derives the request id from a user and their idempotency key.
 pub fn scoped_request_id(user: User, key: RequestId) -> RequestId {
@@ -37,15 +42,45 @@ fn derived(text: &str) -> RequestId {
 /// The header `Idempotency-Key`.
 ///
 /// # Errors
-/// 400 FIELD_INVALID if it is not a UUID.
+/// 400 FIELD_INVALID if it is empty or too long.
 pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<RequestId>, Problem> {
-    let Some(value) = headers.get("idempotency-key") else {
-        return Ok(None);
-    };
-    let key = unquoted(value.to_str().unwrap_or_default().trim()).parse::<RequestId>();
-    key.map(Some)
-        .map_err(|error| Problem::field("Idempotency-Key", error.to_string()))
+    sent_key(headers)
+        .map(|text| parse_key(&text, "Idempotency-Key"))
+        .transpose()
 }
+
+/// The header `Idempotency-Key` as text. Some clients encode headers in UTF-8, others in Latin-1.
+pub(crate) fn sent_key(headers: &HeaderMap) -> Option<String> {
+    let bytes = headers.get(KEY_HEADER)?.as_bytes();
+    let text = String::from_utf8(bytes.to_vec())
+        .unwrap_or_else(|_| bytes.iter().copied().map(char::from).collect());
+    Some(unquoted(text.trim()).to_owned())
+}
+
+/// Reads an idempotency key. A UUID is the same key in every spelling.
+pub(crate) fn parse_key(text: &str, field: &str) -> Result<RequestId, Problem> {
+    if !(1..=KEY_MAX_CHARS).contains(&text.chars().count()) {
+        return Err(Problem::field(
+            field,
+            format!("must have 1 to {KEY_MAX_CHARS} characters, such as a new UUID"),
+        ));
+    }
+    Ok(text
+        .parse()
+        .unwrap_or_else(|_| derived(&format!("key/{text}"))))
+}
+
+/// Reads the field `request_id` of a JSON message.
+pub(crate) fn key_in_json<'de, D: Deserializer<'de>>(json: D) -> Result<RequestId, D::Error> {
+    parse_key(&String::deserialize(json)?, "request_id")
+        .map_err(|problem| D::Error::custom(problem.detail))
+}
+
+/// An idempotency key.
+#[derive(JsonSchema)]
+#[schemars(inline, example = &"7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e6f")]
+#[expect(dead_code, reason = "this is only a schema")]
+pub(crate) struct KeyText(#[schemars(length(min = 1, max = KEY_MAX_CHARS))] String);
 
 /// Removes the quotes around the key. The draft standard for this header defines it as an RFC 9651
 /// string, which has quotes.

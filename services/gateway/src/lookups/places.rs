@@ -25,37 +25,37 @@ pub const MISSING: &[(StatusCode, &str)] = &[
 pub struct PlaceView {
     /// What it is.
     #[schemars(schema_with = "kinds")]
-    kind: &'static str,
+    pub(crate) kind: &'static str,
     /// The name, such as a street with a house number.
     #[schemars(example = &"Valencia Street & 16th Street")]
-    name: String,
+    pub(crate) name: String,
     /// The area around it.
     #[schemars(example = &"Mission District")]
-    area: Option<String>,
+    pub(crate) area: Option<String>,
     /// What a named place or an area is; null for streets, crossings and house numbers.
     #[schemars(example = &"hotel")]
-    category: Option<String>,
+    pub(crate) category: Option<String>,
     /// Latitude in degrees.
     #[schemars(example = 37.765)]
-    lat: f64,
+    pub(crate) lat: f64,
     /// Longitude in degrees.
     #[schemars(example = -122.4219)]
-    lon: f64,
+    pub(crate) lon: f64,
     /// The distance from the point in the request, metres; null without one.
     #[schemars(example = 320)]
-    distance_m: Option<u32>,
+    pub(crate) distance_m: Option<u32>,
     /// Whether the map lacks this house number, so that it was placed between its neighbours.
-    is_estimated: bool,
+    pub(crate) is_estimated: bool,
     /// The typed house number, if the street does not have it. The place is then the street, at its
     /// nearest number.
     #[schemars(example = &"188")]
-    unknown_number: Option<String>,
+    pub(crate) unknown_number: Option<String>,
     /// The typed words that do not fit this place, which is only similar.
     #[schemars(example = &"Mozartstraße")]
-    unknown_words: Option<String>,
+    pub(crate) unknown_words: Option<String>,
     /// The typed flat or floor, which belongs into the `entrance` of an order.
     #[schemars(example = &"Apt 4")]
-    flat: Option<String>,
+    pub(crate) flat: Option<String>,
 }
 
 pub fn kinds(_: &mut SchemaGenerator) -> Schema {
@@ -89,10 +89,10 @@ impl From<FoundPlace> for PlaceView {
 #[derive(Serialize, JsonSchema)]
 pub struct FoundPlaces {
     /// The places, the best first.
-    places: Vec<PlaceView>,
+    pub(crate) places: Vec<PlaceView>,
     /// The credit for the data. Show it beside the places.
     #[schemars(example = ATTRIBUTION)]
-    attribution: &'static str,
+    pub(crate) attribution: &'static str,
 }
 
 /// The places in the service area of a city that fit a text best.

@@ -17,88 +17,88 @@ use crate::{
 pub struct ServedCity {
     /// The id of the city.
     #[schemars(example = &"sf")]
-    id: String,
+    pub(crate) id: String,
     /// The cell that serves the city. Calls about the city begin with `/cells/` and this name. Null
     /// in an installation without cells.
     #[schemars(example = &"west")]
-    cell: Option<String>,
+    pub(crate) cell: Option<String>,
     /// The name of the city.
     #[schemars(example = &"San Francisco")]
-    name: String,
+    pub(crate) name: String,
     /// The time zone, as an IANA name.
     #[schemars(example = &"America/Los_Angeles")]
-    time_zone: String,
+    pub(crate) time_zone: String,
     /// The country of national phone numbers (ISO 3166 alpha-2); null if it is unknown.
     #[schemars(example = &"US")]
-    country: Option<String>,
+    pub(crate) country: Option<String>,
     /// The service area in degrees: west, south, east, north.
     #[schemars(example = [-122.512, 37.684, -122.366, 37.84])]
-    area: [f64; 4],
+    pub(crate) area: [f64; 4],
     /// The products.
-    products: Vec<ServedProduct>,
+    pub(crate) products: Vec<ServedProduct>,
     /// What riders can ask of a vehicle. Vehicles have the same ids as features.
-    needs: Vec<ServedNeed>,
+    pub(crate) needs: Vec<ServedNeed>,
     /// The names of the lines of quotes and receipts, and of their `total`. A line with another
     /// label is a tariff, whose label is its name.
-    price_lines: Vec<PriceLineNames>,
+    pub(crate) price_lines: Vec<PriceLineNames>,
     /// Whether drivers queue for rides at ranks or airports.
-    has_queues: bool,
+    pub(crate) has_queues: bool,
     /// Whether shifts and rests of drivers have limits.
-    limits_shifts: bool,
+    pub(crate) limits_shifts: bool,
     /// Whether riders can pay by card in the app.
-    cards: bool,
+    pub(crate) cards: bool,
     /// Whether riders can pay the driver in cash.
-    cash: bool,
+    pub(crate) cash: bool,
     /// Cash is rounded to a multiple of this amount, in the currency's minor unit.
     #[schemars(example = 1)]
-    cash_step_minor: u32,
+    pub(crate) cash_step_minor: u32,
     /// Whether riders can pay by card in the car.
-    terminal: bool,
+    pub(crate) terminal: bool,
     /// Whether drivers can begin a ride at the kerb or a rank.
-    street_rides: bool,
+    pub(crate) street_rides: bool,
     /// The costs that drivers can enter at the end of a ride.
-    extras: Vec<ServedExtra>,
+    pub(crate) extras: Vec<ServedExtra>,
     /// How far ahead riders can book a trip, seconds.
     #[schemars(example = 604_800)]
-    book_ahead_s: u32,
+    pub(crate) book_ahead_s: u32,
     /// The corners of the cells where rides begin, longitude first, with the first corner again at
     /// the end.
     #[schemars(example = [[[-122.42, 37.77], [-122.41, 37.78], [-122.42, 37.77]]])]
-    cells: Vec<Vec<[f64; 2]>>,
+    pub(crate) cells: Vec<Vec<[f64; 2]>>,
     /// Whether the gateway has a map of the city, at `/map.pmtiles?city=` with its id.
-    has_map: bool,
+    pub(crate) has_map: bool,
 }
 
 /// A kind of cost that drivers can enter.
 #[derive(Serialize, JsonSchema)]
-struct ServedExtra {
+pub(crate) struct ServedExtra {
     /// The id.
     #[schemars(example = &"toll")]
-    id: String,
+    pub(crate) id: String,
     /// The name.
     #[schemars(example = &"Toll")]
-    name: String,
+    pub(crate) name: String,
     /// The highest amount for one ride.
-    max: MoneyView,
+    pub(crate) max: MoneyView,
 }
 
 /// A product that riders can book.
 #[derive(Serialize, JsonSchema)]
-struct ServedProduct {
+pub(crate) struct ServedProduct {
     /// The id.
     #[schemars(example = &"standard")]
-    id: String,
+    pub(crate) id: String,
     /// The name. `price_lines` of the city has its translations, with the name as the label.
     #[schemars(example = &"Standard")]
-    name: String,
+    pub(crate) name: String,
     /// The highest number of passengers.
     #[schemars(example = 4)]
-    seats: u8,
+    pub(crate) seats: u8,
     /// What it costs to cancel late or not to appear.
-    cancellation_fee: MoneyView,
+    pub(crate) cancellation_fee: MoneyView,
     /// Cancelling is free until this many seconds after a driver accepted.
     #[schemars(example = 120)]
-    free_cancellation_s: u32,
+    pub(crate) free_cancellation_s: u32,
 }
 
 /// What a line of a price is called.
@@ -129,10 +129,10 @@ pub fn price_lines(languages: &ReceiptLanguages) -> Vec<PriceLineNames> {
 pub struct ServedNeed {
     /// The id.
     #[schemars(example = &"child_seat")]
-    id: String,
+    pub(crate) id: String,
     /// The names, by language.
     #[schemars(example = json!({"en": "Child seat", "de": "Kindersitz"}))]
-    names: BTreeMap<String, String>,
+    pub(crate) names: BTreeMap<String, String>,
 }
 
 impl ServedNeed {
@@ -155,7 +155,11 @@ impl From<&Need> for ServedNeed {
 }
 
 pub fn served_cities(gateway: &Gateway) -> Vec<Value> {
-    let cities = gateway.shown_cities.iter().map(|shown| {
+    own_cities(gateway).map(|city| json!(city)).collect()
+}
+
+pub(crate) fn own_cities(gateway: &Gateway) -> impl Iterator<Item = ServedCity> {
+    gateway.shown_cities.iter().map(|shown| {
         let city = shown.rules();
         let area = city.area;
         let products = city.products.iter().map(|product| ServedProduct {
@@ -202,6 +206,5 @@ pub fn served_cities(gateway: &Gateway) -> Vec<Value> {
                 .collect(),
             has_map: gateway.street_map.file(Some(&shown.id())).is_some(),
         }
-    });
-    cities.map(|city| json!(city)).collect()
+    })
 }

@@ -32,13 +32,14 @@ use crate::{
         auth::{Authentication, Login, User},
         browser::Cookie,
         quote_token::{QuoteToken, VerifiedQuote},
-        request_ids::{self, idempotency_key},
+        request_ids::{self, KeyText, idempotency_key},
     },
     gateway::Gateway,
 };
 
 /// What the API reference says about it.
-const KEY_TEXT: &str = "A new UUID for each request, and the same one for a retry.";
+const KEY_TEXT: &str =
+    "Any text, such as a UUID: a new one for each request, and the same one for a retry.";
 
 /// Whether the caller accepts a body that is compressed with gzip.
 pub struct AcceptsGzip(pub bool);
@@ -232,7 +233,7 @@ impl IdempotencyKey {
         let key = self.key.ok_or_else(|| {
             Problem::field(
                 "Idempotency-Key",
-                "is required: send a new UUID for each request, and the same one for a retry",
+                "is required: send a new key for each request, and the same one for a retry",
             )
         })?;
         Ok(request_ids::scoped_request_id(user, key))
@@ -251,7 +252,7 @@ impl FromRequestParts<Arc<Gateway>> for IdempotencyKey {
 
 impl Describe for IdempotencyKey {
     fn describe(operation: &mut Operation<'_>) {
-        operation.header::<Uuid>("Idempotency-Key", KEY_TEXT, false);
+        operation.header::<KeyText>("Idempotency-Key", KEY_TEXT, false);
     }
 }
 
@@ -282,7 +283,7 @@ impl FromRequestParts<Arc<Gateway>> for RequiredKey {
 
 impl Describe for RequiredKey {
     fn describe(operation: &mut Operation<'_>) {
-        operation.header::<Uuid>("Idempotency-Key", KEY_TEXT, true);
+        operation.header::<KeyText>("Idempotency-Key", KEY_TEXT, true);
     }
 }
 
@@ -300,7 +301,7 @@ impl FromRequestParts<Arc<Gateway>> for SignInRequestId {
 
 impl Describe for SignInRequestId {
     fn describe(operation: &mut Operation<'_>) {
-        operation.header::<Uuid>("Idempotency-Key", KEY_TEXT, false);
+        operation.header::<KeyText>("Idempotency-Key", KEY_TEXT, false);
     }
 }
 

@@ -222,6 +222,14 @@ impl Route {
         self
     }
 
+    pub(crate) fn gate(&self) -> Gate {
+        Gate {
+            access: self.access,
+            fleets: self.fleets,
+            needs_session: self.needs_session,
+        }
+    }
+
     /// Adds the route to a router. Its access is checked before its handler runs.
     pub fn add_to(
         self,
@@ -229,55 +237,57 @@ impl Route {
         gateway: &Arc<Gateway>,
     ) -> Router<Arc<Gateway>> {
         let gateway = gateway.clone();
-        let declared = Declared {
-            access: self.access,
-            fleets: self.fleets,
-            needs_session: self.needs_session,
-        };
+        let gate = self.gate();
         let check = middleware::from_fn(move |request: Request, next: Next| {
-            check(gateway.clone(), declared, request, next)
+            check(gateway.clone(), gate, request, next)
         });
         // `route_layer` runs only for this method, so another method gets 405 and not this check.
         router.route(self.path, self.handler.route_layer(check))
     }
 }
 
+/// Who may call a route, and its RPC.
 #[derive(Clone, Copy)]
-struct Declared {
+pub(crate) struct Gate {
     access: Access,
     fleets: Option<FleetRule>,
     needs_session: bool,
 }
 
-async fn check(
-    gateway: Arc<Gateway>,
-    declared: Declared,
-    request: Request,
-    next: Next,
-) -> Response {
-    let access = declared.access;
-    let login = match request.extensions().get::<Authentication>() {
-        Some(Authentication(login)) => access.check(login).map(|()| login.as_ref().ok().cloned()),
-        None => Err(Problem::internal()),
-    };
-    let login = match login {
-        Ok(login) => login.filter(|_| access.needs_token()),
-        Err(problem) => return problem.into_response(),
-    };
-    if let Some(fleet) = login.as_ref().and_then(|login| login.fleet.as_ref()) {
-        let allowed =
-            fleet_access::check(&gateway.peers, fleet, declared.fleets, request.extensions());
-        if let Err(problem) = allowed.await {
-            return problem.into_response();
+impl Gate {
+    pub(crate) async fn check(
+        self,
+        gateway: &Gateway,
+        request: &Extensions,
+    ) -> Result<(), Problem> {
+        let Authentication(login) = request.get().ok_or_else(Problem::internal)?;
+        self.access.check(login)?;
+        let Some(login) = login.as_ref().ok().filter(|_| self.access.needs_token()) else {
+            return Ok(());
+        };
+        if let Some(fleet) = &login.fleet {
+            Box::pin(fleet_access::check(
+                &gateway.peers,
+                fleet,
+                self.fleets,
+                request,
+            ))
+            .await?;
         }
+        if self.needs_session
+            && let Some(session) = login.session
+            && !Box::pin(browser::is_open(&gateway.peers, session.id)).await
+        {
+            let detail = "you were signed out; sign in again";
+            return Err(Problem::unauthenticated("SESSION_ENDED", detail));
+        }
+        Ok(())
     }
-    let session = login.and_then(|login| login.session);
-    if declared.needs_session
-        && let Some(session) = session
-        && !browser::is_open(&gateway.peers, session.id).await
-    {
-        let detail = "you were signed out; sign in again";
-        return Problem::unauthenticated("SESSION_ENDED", detail).into_response();
+}
+
+async fn check(gateway: Arc<Gateway>, gate: Gate, request: Request, next: Next) -> Response {
+    match gate.check(&gateway, request.extensions()).await {
+        Ok(()) => next.run(request).await,
+        Err(problem) => problem.into_response(),
     }
-    next.run(request).await
 }

@@ -54,6 +54,9 @@ impl Describe for Client {
 }
 
 impl Client {
+    /// A client that gets tokens.
+    pub(crate) const APP: Self = Self(None);
+
     /// Answers a sign-in. `view` gets the tokens, or none for a web app.
     ///
     /// # Errors
@@ -87,7 +90,7 @@ impl Client {
 
 /// 201 with a new session.
 pub struct SignedIn<T> {
-    view: T,
+    pub(crate) view: T,
     cookie: Option<HeaderValue>,
 }
 

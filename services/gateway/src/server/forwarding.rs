@@ -22,9 +22,9 @@ use http::{
 };
 
 use super::{
+    admission::{address, refuse},
     cors,
     long_polls::is_long_poll,
-    request_middleware::{address, refuse},
 };
 use crate::{
     api::{problem::Problem, spans},

@@ -57,7 +57,7 @@ use crate::{
     views::message::{DriverMessage, PingIntervalView, ResultView},
 };
 use command::Command;
-use message::DriverInput;
+use message::{DriverInput, Received};
 use suggestion::SuggestionReply;
 
 /// How often apps send positions, and how often while the platform has too much work. Positions
@@ -139,6 +139,10 @@ impl DriverSession {
 
     /// Handles messages until the app sends no more and all its commands have a result.
     pub async fn handle_messages(self, messages: impl Stream<Item = DriverInput> + Unpin) {
+        self.handle_received(messages.map(Received::from)).await;
+    }
+
+    pub(crate) async fn handle_received(self, messages: impl Stream<Item = Received> + Unpin) {
         let mut messages = turns::one_per_turn(messages);
         let mut commands: FuturesUnordered<BoxFuture<'_, ()>> = FuturesUnordered::new();
         let shown =
@@ -149,35 +153,41 @@ impl DriverSession {
         let mut _listening = None;
         // Commands that have arrived are completed, also after the app has left.
         while is_open || !commands.is_empty() {
-            tokio::select! {
-                message = messages.next(), if is_open => match message {
-                    Some(DriverInput::Ping(ping)) => {
-                        commands.extend(self.ping(ping));
-                        if let Some(update) = self.context.profiles.update(self.guard.user()) {
-                            commands.push(update.boxed());
-                        }
+            let message = tokio::select! {
+                message = messages.next(), if is_open => message,
+                Some(()) = commands.next(), if !commands.is_empty() => continue,
+            };
+            let Some(Received { input, request_id }) = message else {
+                is_open = false;
+                continue;
+            };
+            match input {
+                DriverInput::Ping(ping) => {
+                    commands.extend(self.ping(ping));
+                    if let Some(update) = self.context.profiles.update(self.guard.user()) {
+                        commands.push(update.boxed());
                     }
-                    Some(DriverInput::Invalid(problem)) => self.send(DriverMessage::Error(problem.into())),
-                    Some(DriverInput::Command(command)) => match self.admit(commands.len()) {
-                        Ok(()) => commands.push(self.execute(command).boxed()),
-                        Err(problem) => self.send_result(command.request_text(), Err(problem)),
-                    }
-                    Some(DriverInput::SuggestionReply(answer)) => match self.admit(commands.len()) {
-                        Ok(()) => commands.push(self.reply_to_suggestion(answer).boxed()),
-                        Err(problem) => self.send_result(answer.request.to_string(), Err(problem)),
-                    }
-                    Some(DriverInput::Listen(since)) => match self.listen(since) {
-                        Ok(listening) => _listening = Some(listening),
-                        Err(problem) => self.send(DriverMessage::Error(problem.into())),
-                    }
-                    Some(DriverInput::Acknowledge(seq)) => match self.admit(commands.len()) {
-                        Ok(()) => commands.push(self.acknowledge(seq).boxed()),
-                        Err(problem) => self.send(DriverMessage::Error(problem.into())),
-                    }
-                    Some(DriverInput::Renew { request, token }) => self.send_result(request.to_string(), self.renew(token.expose())),
-                    None => is_open = false,
+                }
+                DriverInput::Invalid(problem) => self.send(DriverMessage::Error(problem.into())),
+                DriverInput::Command(command) => match self.admit(commands.len()) {
+                    Ok(()) => commands.push(self.execute(request_id, command).boxed()),
+                    Err(problem) => self.send_result(request_id, Err(problem)),
                 },
-                Some(()) = commands.next(), if !commands.is_empty() => {}
+                DriverInput::SuggestionReply(answer) => match self.admit(commands.len()) {
+                    Ok(()) => commands.push(self.reply_to_suggestion(request_id, answer).boxed()),
+                    Err(problem) => self.send_result(request_id, Err(problem)),
+                },
+                DriverInput::Listen(since) => match self.listen(since) {
+                    Ok(listening) => _listening = Some(listening),
+                    Err(problem) => self.send(DriverMessage::Error(problem.into())),
+                },
+                DriverInput::Acknowledge(seq) => match self.admit(commands.len()) {
+                    Ok(()) => commands.push(self.acknowledge(seq).boxed()),
+                    Err(problem) => self.send(DriverMessage::Error(problem.into())),
+                },
+                DriverInput::Renew { token, .. } => {
+                    self.send_result(request_id, self.renew(token.expose()))
+                }
             }
         }
     }
@@ -255,7 +265,7 @@ impl DriverSession {
         User::Driver(self.guard.user())
     }
 
-    async fn execute(&self, mut command: Command) {
+    async fn execute(&self, request_id: String, mut command: Command) {
         let DriverContext {
             peers, trip_cache, ..
         } = &*self.context;
@@ -263,8 +273,6 @@ impl DriverSession {
             .ride_context(peers, self.user(), command.trip)
             .await;
         let span = spans::command(command.step.span_name(), command.trip, ride.as_deref());
-        // The app knows only its own id, so the result names that one and not the scoped one.
-        let request_id = command.request_text();
         command.request = request_ids::scoped_request_id(self.user(), command.request);
         let outcome = match self.context.load.begin(Priority::Ride) {
             Ok(_permit) => {
@@ -291,8 +299,7 @@ impl DriverSession {
         self.send(DriverMessage::Result(result));
     }
 
-    async fn reply_to_suggestion(&self, mut answer: SuggestionReply) {
-        let request_id = answer.request.to_string();
+    async fn reply_to_suggestion(&self, request_id: String, mut answer: SuggestionReply) {
         answer.request = request_ids::scoped_request_id(self.user(), answer.request);
         let driver = self.guard.user();
         let done = suggestion::reply(&self.context.peers, driver, answer).await;

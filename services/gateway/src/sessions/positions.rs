@@ -199,6 +199,33 @@ impl Positions {
     }
 }
 
+/// Those who get the positions of a trip's driver.
+pub(super) trait Audience {
+    /// The trips that they follow.
+    fn followed(&self) -> &Positions;
+    fn is_connected(&self, trip: TripId, rider: RiderId) -> bool;
+    fn send(&self, trip: TripId, rider: RiderId, at: &DriverPositionView);
+}
+
+impl Audience for PositionFeed {
+    fn followed(&self) -> &Positions {
+        &self.positions
+    }
+
+    fn is_connected(&self, _: TripId, rider: RiderId) -> bool {
+        self.riders.has(rider)
+    }
+
+    fn send(&self, trip: TripId, rider: RiderId, at: &DriverPositionView) {
+        for session in self.riders.get(rider) {
+            session.send(RiderMessage::DriverPosition {
+                trip: trip.to_string(),
+                at: at.clone(),
+            });
+        }
+    }
+}
+
 /// Reads the positions of drivers, and sends them to their riders.
 pub struct PositionFeed {
     pub positions: Arc<Positions>,
@@ -211,17 +238,17 @@ pub struct PositionFeed {
 impl PositionFeed {
     /// Sends riders the positions of their drivers until shutdown.
     pub async fn run(self: Arc<Self>, shutdown: CancellationToken) -> anyhow::Result<()> {
-        while shutdown
-            .run_until_cancelled(self.next_round())
-            .await
-            .is_some()
-        {
-            let sent = shutdown.run_until_cancelled(self.send_round());
-            if sent.await.is_none() {
-                break;
-            }
-        }
+        shutdown
+            .run_until_cancelled(Box::pin(self.feed(&*self)))
+            .await;
         Ok(())
+    }
+
+    pub(super) async fn feed(&self, audience: &impl Audience) {
+        loop {
+            self.next_round().await;
+            self.send_round(audience).await;
+        }
     }
 
     /// Waits until the next positions are due.
@@ -233,13 +260,14 @@ impl PositionFeed {
     }
 
     /// Sends all connected riders the position of their driver.
-    async fn send_round(&self) {
-        let mut followed = self.positions.followed();
+    async fn send_round(&self, audience: &impl Audience) {
+        let trips = audience.followed();
+        let mut followed = trips.followed();
         followed.retain(|(trip, followed)| {
-            let is_connected = !self.riders.get(followed.rider).is_empty();
+            let is_connected = audience.is_connected(*trip, followed.rider);
             if !is_connected {
                 // The snapshot of the rider's next session follows the trip again.
-                self.positions.forget(*trip);
+                trips.forget(*trip);
             }
             is_connected
         });
@@ -247,23 +275,14 @@ impl PositionFeed {
             let positions = self.driver_positions(part).await;
             for (trip, followed) in part {
                 if let Some(at) = positions.get(&followed.driver)
-                    && self.positions.is_due(*trip, at)
+                    && trips.is_due(*trip, at)
                 {
-                    self.send_position(*trip, followed, at);
+                    let at = self.with_arrival(at.clone(), followed.next_stop.as_ref());
+                    audience.send(*trip, followed.rider, &at);
                     // The arrival time takes a while to calculate.
                     tokio::task::coop::consume_budget().await;
                 }
             }
-        }
-    }
-
-    fn send_position(&self, trip: TripId, followed: &Followed, at: &DriverPositionView) {
-        let at = self.with_arrival(at.clone(), followed.next_stop.as_ref());
-        for session in self.riders.get(followed.rider) {
-            session.send(RiderMessage::DriverPosition {
-                trip: trip.to_string(),
-                at: at.clone(),
-            });
         }
     }
 

@@ -130,7 +130,10 @@ impl Snapshots {
 /// Calls `send` when events may have been missed, and again until it returns true. An app that
 /// stays connected has no other way to learn of a trip that has ended: its driver would go on
 /// waiting at a pickup, or riding.
-async fn whenever_missed<F: Future<Output = bool>>(missed: &Notify, send: impl Fn() -> F) {
+pub(super) async fn whenever_missed<F: Future<Output = bool>>(
+    missed: &Notify,
+    send: impl Fn() -> F,
+) {
     loop {
         missed.notified().await;
         while !send().await {
@@ -139,7 +142,7 @@ async fn whenever_missed<F: Future<Output = bool>>(missed: &Notify, send: impl F
     }
 }
 
-fn is_sent(result: Result<(), Problem>) -> bool {
+pub(super) fn is_sent(result: Result<(), Problem>) -> bool {
     if let Err(problem) = &result {
         tracing::warn!(%problem, "cannot load a snapshot for a session, which may have missed a trip update; trying again");
     }

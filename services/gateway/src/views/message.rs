@@ -1,6 +1,9 @@
 //! The messages that the gateway sends to apps over a session.
 
-use hexcab_proto::trip::v1::{Offer, Trip};
+use hexcab_proto::{
+    convert::EnumText as _,
+    trip::v1::{Offer, PaymentMethod, Trip},
+};
 use hexcab_types::Timestamp;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -15,7 +18,7 @@ use super::{
     trip::{DriverPositionView, TripView, chosen_needs, note_to_driver},
     work::ShiftView,
 };
-use crate::api::problem::Problem;
+use crate::api::{problem::Problem, text::EnumName};
 
 /// A message to a rider.
 #[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
@@ -92,6 +95,11 @@ pub struct OfferView {
     /// Whether the taximeter or the distance driven decides the price. `driver_pay` is then an
     /// estimate, and for an open order the lowest pay.
     pub is_estimate: bool,
+    /// The time of a pre-booked pickup, or null for a pickup as soon as possible.
+    pub pickup_at: Option<Timestamp>,
+    /// How the rider pays.
+    #[schemars(with = "EnumName<PaymentMethod>")]
+    pub payment_method: &'static str,
     /// Estimated drive to the pickup, seconds.
     #[schemars(example = 180)]
     pub pickup_eta_s: i32,
@@ -124,6 +132,8 @@ impl OfferView {
             dropoff: destination(trip),
             order: OrderView::for_offer(trip),
             is_estimate: trip.meter.is_some(),
+            pickup_at: instant(trip.pickup_time),
+            payment_method: trip.payment_method().text(),
             pickup_eta_s: offer.pickup_eta_s,
             duration_s: trip.trip_duration_s,
             distance_m: trip.trip_distance_m,
@@ -148,7 +158,7 @@ pub struct PingIntervalView {
 #[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
 pub struct ResultView {
     /// The request id of the command.
-    #[schemars(with = "Uuid")]
+    #[schemars(example = &"accept-4711")]
     pub request_id: String,
     /// Whether the command succeeded.
     pub ok: bool,

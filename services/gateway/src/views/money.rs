@@ -26,10 +26,10 @@ use crate::api::text::{EnumName, Label, non_empty};
 pub struct AmountParam {
     /// The amount in the currency's minor unit.
     #[schemars(example = 200)]
-    amount_minor: i64,
+    pub(crate) amount_minor: i64,
     /// The ISO 4217 code.
     #[schemars(example = &"USD")]
-    currency: Label,
+    pub(crate) currency: Label,
 }
 
 impl From<AmountParam> for Money {

@@ -6,6 +6,7 @@
 
 mod fleets;
 mod objects;
+mod rpcs;
 mod spellings;
 mod trip_payments;
 
@@ -359,7 +360,12 @@ async fn every_rpc_for_apps_accepts_only_the_declared_roles() {
                 .map(|rpc| format!("{}/{}", service.name(), rpc.name()))
         });
     let declared: Vec<String> = grpc::ACCESS.map(|(rpc, _)| rpc.to_owned()).into();
-    assert_eq!(rpcs.collect::<Vec<_>>(), declared);
+    let without_route = rpcs.filter(|rpc| {
+        !hexcab_proto::REST_ROUTES
+            .iter()
+            .any(|(name, ..)| name.ends_with(rpc))
+    });
+    assert_eq!(without_route.collect::<Vec<_>>(), declared);
 
     let harness = Harness::open().await;
     let [(_, access)] = grpc::ACCESS;

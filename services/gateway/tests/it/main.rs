@@ -48,6 +48,7 @@ mod phone_bookings;
 mod photos;
 mod pickup_price;
 mod places;
+mod public_rpcs;
 mod quote_tokens;
 mod ratings;
 mod receipts;

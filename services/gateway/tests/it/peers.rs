@@ -97,6 +97,8 @@ pub struct Call {
 #[derive(Debug, Default)]
 pub struct Peers {
     pub trips: Mutex<HashMap<String, Trip>>,
+    /// Events that `ListTripEvents` returns before that of the current version.
+    pub history: Mutex<Vec<hexcab_proto::trip::v1::TripEvent>>,
     /// The payments of trips, the newest first. Other trips have a hold.
     pub payments: Mutex<Vec<Intent>>,
     /// The quotes for customers by name.

@@ -94,7 +94,8 @@ async fn a_request_for_a_trip_needs_an_idempotency_key() {
         .await
         .refused(400, "FIELD_INVALID");
     assert_eq!(answer.body["field"], "Idempotency-Key");
-    let bad = [("idempotency-key", "seven")];
+    let too_long = "7".repeat(256);
+    let bad = [("idempotency-key", too_long.as_str())];
     me.post_with(
         "/v1/trips",
         &bad,

@@ -6,7 +6,7 @@
 //! older than [`oldest_minute`] are not read, because their rows begin to expire. The timestamp of
 //! a write is the time of the position, so a late write does not replace a newer position.
 
-use std::{borrow::Cow, sync::Arc, time::Duration};
+use std::{borrow::Cow, pin::pin, sync::Arc, time::Duration};
 
 use hexcab_types::{Cell, DriverId, Point};
 use scylla::{
@@ -30,6 +30,7 @@ use super::{
     StoreConfig, StoredPosition,
     log::{self, cql::Logs},
     tls::{self, TlsError},
+    traced::{self, WriteSampler},
 };
 use crate::domain::{FeaturesNumber, Position, ProductNumber, Status};
 
@@ -166,6 +167,8 @@ pub struct Cql {
     by_cell: PreparedStatement,
     last: PreparedStatement,
     scan: PreparedStatement,
+    by_cell_sampler: WriteSampler,
+    last_sampler: WriteSampler,
 }
 
 impl Cql {
@@ -220,6 +223,8 @@ impl Cql {
             by_cell: prepare(&session, by_cell, READ_TIMEOUT).await?,
             last: prepare(&session, last, READ_TIMEOUT).await?,
             scan,
+            by_cell_sampler: WriteSampler::default(),
+            last_sampler: WriteSampler::default(),
             logs: Logs::prepare(session.clone(), keyspace).await?,
             session,
         })
@@ -245,7 +250,10 @@ impl Cql {
                 row.8,
             ));
         }
-        self.session.batch(&batch, values).await?;
+        let request = pin!(self.session.batch(&batch, values));
+        self.by_cell_sampler
+            .write("BATCH INSERT", &self.keep_by_cell, request)
+            .await?;
         Ok(())
     }
 
@@ -259,15 +267,17 @@ impl Cql {
         let values = (
             row.0, city, row.1, row.2, row.3, row.4, row.5, row.6, row.7, row.8,
         );
-        self.session
-            .execute_unpaged(&self.keep_last, values)
+        let request = pin!(self.session.execute_unpaged(&self.keep_last, values));
+        self.last_sampler
+            .write("INSERT", &self.keep_last, request)
             .await?;
         Ok(())
     }
 
     pub async fn read_by_cell(&self, at: Partition<'_>) -> Result<Vec<StoredPosition>, StoreError> {
         let key = (at.city, at.cell.to_u64() as i64, at.minute);
-        let answer = self.session.execute_unpaged(&self.by_cell, key).await?;
+        let request = pin!(self.session.execute_unpaged(&self.by_cell, key));
+        let answer = traced::read(&self.by_cell, request).await?;
         rows(answer)
     }
 
@@ -276,7 +286,8 @@ impl Cql {
         driver: DriverId,
     ) -> Result<Option<StoredPosition>, StoreError> {
         let key = (driver.uuid(),);
-        let answer = self.session.execute_unpaged(&self.last, key).await?;
+        let request = pin!(self.session.execute_unpaged(&self.last, key));
+        let answer = traced::read(&self.last, request).await?;
         Ok(rows(answer)?.pop())
     }
 

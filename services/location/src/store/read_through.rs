@@ -8,6 +8,8 @@
 //! There are at most [`CONCURRENT_READS`] reads at a time. The cells of the cities can always be
 //! active; others only within [`SPARE_CELLS`]. A cell becomes inactive when nobody asked about it
 //! for [`ACTIVE_FOR`]. While the store is unavailable, searches use the positions in memory.
+//!
+//! The trace of a search gets the reads that it waits for, and the next read of its centre's cell.
 
 use std::{
     collections::HashMap,
@@ -20,17 +22,18 @@ use std::{
 
 use futures::{StreamExt as _, stream::FuturesUnordered};
 use hexcab_types::Cell;
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use tokio::{
     sync::{Notify, watch},
     time::{Instant, MissedTickBehavior, interval},
 };
 use tokio_util::sync::CancellationToken;
+use tracing::{Instrument as _, Span};
 
 use super::{
     Circle, CityCells, StoreContext, StoreError, StoredPosition,
     coverage::CoverageCache,
-    cql::{Cql, Partition, minute_of, oldest_minute},
+    cql::{Cql, Partition, cell_of, minute_of, oldest_minute},
 };
 use crate::{
     domain::{CityNumber, FUTURE_MAX_MS},
@@ -54,6 +57,8 @@ const FULL_READ_EVERY: u32 = 8;
 const FLUSH_DELAY_MAX_MS: i64 = 10_000;
 /// How often the task looks for cells that must be read.
 const SCHEDULE_INTERVAL: Duration = Duration::from_millis(50);
+/// Maximum number of traces that a read is linked to.
+const LINKS_MAX: usize = 16;
 
 type Key = (CityNumber, Cell);
 
@@ -95,6 +100,8 @@ struct ActiveCell {
     counted_ms: AtomicI64,
     /// Number of attempts to read the cell.
     reads: watch::Sender<u32>,
+    /// The trace contexts that get the next read.
+    traces: Mutex<Vec<String>>,
 }
 
 /// A cell that must be read now.
@@ -115,6 +122,7 @@ impl ActiveCell {
             searched_ms: AtomicI64::new(NEVER_MS),
             counted_ms: AtomicI64::new(NEVER_MS),
             reads: watch::Sender::new(0),
+            traces: Mutex::default(),
         }
     }
 
@@ -124,6 +132,27 @@ impl ActiveCell {
             Interest::Count => &self.counted_ms,
         };
         last.store(now_ms, Ordering::Relaxed);
+    }
+
+    fn trace_next_read(&self, context: &str) {
+        let mut traces = self.traces.lock();
+        if traces.len() < LINKS_MAX && traces.iter().all(|known| known != context) {
+            traces.push(context.to_owned());
+        }
+    }
+
+    /// The span of a read: in the first trace that asked for it, and linked to all of them.
+    fn take_span(&self, cell: Cell) -> Span {
+        let traces = std::mem::take(&mut *self.traces.lock());
+        let Some(first) = traces.first() else {
+            return Span::none();
+        };
+        let span = tracing::info_span!(parent: None, "location.read_cell", hexcab.cell = %cell);
+        hexcab_telemetry::set_parent(&span, first);
+        for context in &traces {
+            hexcab_telemetry::add_link(&span, context);
+        }
+        span
     }
 
     fn was_read(&self) -> bool {
@@ -163,6 +192,15 @@ impl ReadThrough {
         for circle in circles {
             let disk = self.coverage.of_circle(circle);
             self.mark(Interest::Search, circle.city, &disk, &mut unread);
+        }
+        if let Some(context) = hexcab_telemetry::current_traceparent() {
+            let cells = self.cells.read();
+            let centres = circles
+                .iter()
+                .filter_map(|circle| cells.get(&(circle.city, cell_of(circle.point))));
+            for cell_state in centres.chain(&unread) {
+                cell_state.trace_next_read(&context);
+            }
         }
         self.wait(unread).await;
     }
@@ -301,7 +339,10 @@ impl ReadThrough {
             let since = i64::try_from(since).unwrap_or(i64::MAX / 2);
             minute_of(now_ms - FLUSH_DELAY_MAX_MS - since).max(oldest_minute(now_ms))
         };
-        let read = self.read_minutes(cql, city, cell, first..=last).await;
+        let read = self
+            .read_minutes(cql, city, cell, first..=last)
+            .instrument(due.cell_state.take_span(cell))
+            .await;
         self.context.connection.record_result(&read);
         if let Ok(rows) = read {
             self.context.update_index(rows);

@@ -205,7 +205,10 @@ impl HttpProcessor {
         loop {
             self.rate_limit.wait(&call.method, call.route).await;
             let response = self.send_once(call, span).await?;
-            span.record("http.response.status_code", response.status().as_u16());
+            span.record(
+                "http.response.status_code",
+                i64::from(response.status().as_u16()),
+            );
             if response.status() != StatusCode::TOO_MANY_REQUESTS {
                 return Ok(response);
             }
@@ -260,6 +263,10 @@ impl HttpProcessor {
     }
 
     fn span(&self, call: &ApiRequest<'_>) -> Span {
+        // Polls start no trace.
+        if tracing::Span::current().is_none() {
+            return tracing::Span::none();
+        }
         tracing::info_span!(
             "processor.call",
             otel.name = %format!("{} {}", call.method, call.route),
@@ -268,7 +275,7 @@ impl HttpProcessor {
             url.template = call.route,
             url.full = %format!("{}{}", self.base.as_str().trim_end_matches('/'), call.path),
             server.address = self.base.host_str().unwrap_or_default(),
-            server.port = self.base.port_or_known_default().unwrap_or_default(),
+            server.port = self.base.port_or_known_default().map(i64::from),
             http.response.status_code = Empty,
             error.type = Empty,
             otel.status_code = Empty,

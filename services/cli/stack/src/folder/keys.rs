@@ -3,6 +3,8 @@
 //! Invariants: the files have mode 0600, and complete files are never changed. Keys are not
 //! rotated. A file that a power cut has left without its content counts as missing.
 
+pub mod credentials;
+
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -10,11 +12,13 @@ use hexcab_chassis::token;
 
 use crate::machine::private_file;
 
+const SERVICE_TOKEN: &str = "service-token";
+
 #[derive(Debug, Clone)]
 pub struct Keys {
     pub user: KeyFiles,
     pub quote: KeyFiles,
-    /// The token for calls between services.
+    /// The token of the operator's tools. Services without [`credentials`] share it.
     pub service_token: PathBuf,
     pub processor_key: PathBuf,
     /// The secret with which the processor signs its webhooks.
@@ -36,21 +40,30 @@ pub struct KeyFiles {
 }
 
 impl Keys {
-    /// Returns the keys in this folder, and creates the missing ones.
+    /// Returns the keys in this folder, and creates the missing ones. Only a new installation gets
+    /// credentials by itself, because running services of an existing one would refuse them.
     ///
     /// # Errors
     /// Fails when a file cannot be written.
     pub fn create_missing(dir: &Path) -> anyhow::Result<Self> {
-        Ok(Self {
+        if !dir.join(SERVICE_TOKEN).exists() {
+            credentials::create_missing(dir)?;
+        }
+        let keys = Self {
             user: pair(dir, "user")?,
             quote: pair(dir, "quote")?,
-            service_token: secret(dir, "service-token", &random())?,
+            service_token: secret(dir, SERVICE_TOKEN, &random())?,
             processor_key: secret(dir, "processor-key", &format!("sk_test_{}", random()))?,
             webhook_secret: secret(dir, "webhook-secret", &format!("whsec_{}", random()))?,
             identity_secret: secret(dir, "identity-secret", &random())?,
             notification_secret: secret(dir, "notification-secret", &random())?,
             sender_secret: secret(dir, "sender-secret", &format!("whsec_{}", random()))?,
-        })
+        };
+        if keys.caller_hashes().is_some() || keys.credential("gateway").is_some() {
+            credentials::create_missing(dir)?;
+            credentials::write_hashes(dir)?;
+        }
+        Ok(keys)
     }
 }
 

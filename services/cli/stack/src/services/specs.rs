@@ -231,7 +231,9 @@ impl ServiceSpecs<'_> {
             environment.set("CITIES", format!("[\"{name}\"]"));
         }
         let closed = !matches!(service, Service::Sandbox | Service::Gateway);
-        if closed {
+        if closed && let Some(hashes) = self.keys.caller_hashes() {
+            environment.set("SERVER__CALLER_HASHES_FILE", hashes.display());
+        } else if closed {
             environment.set(
                 "SERVER__SERVICE_TOKEN_FILE",
                 self.keys.service_token.display(),
@@ -274,7 +276,7 @@ impl ServiceSpecs<'_> {
                 environment.set("WEBHOOK__SHARE_PORT", true);
                 environment.set("WEBHOOK__SECRETS_FILE", self.keys.webhook_secret.display());
                 environment.set("CITIES", format!("[\"{}\"]", self.city));
-                environment.set("PEERS_TOKEN_FILE", self.keys.service_token.display());
+                self.credential(service, environment);
                 for peer in [
                     Service::Trip,
                     Service::Pricing,
@@ -386,8 +388,21 @@ impl ServiceSpecs<'_> {
             .then(|| u64::try_from(expected.as_millis()).unwrap_or(u64::MAX))
     }
 
+    fn credential(&self, service: Service, environment: &mut Environment) {
+        let own = self.keys.credential(service.name());
+        environment.set(
+            "PEERS_TOKEN_FILE",
+            own.as_ref().unwrap_or(&self.keys.service_token).display(),
+        );
+        if service == Service::Gateway
+            && let Some(key) = self.keys.cell_key()
+        {
+            environment.set("CELL__KEY_FILE", key.display());
+        }
+    }
+
     fn peers(&self, service: Service, environment: &mut Environment) {
-        environment.set("PEERS_TOKEN_FILE", self.keys.service_token.display());
+        self.credential(service, environment);
         for peer in service.peers() {
             environment.set(&peer_key(*peer), self.peer(service, *peer));
         }

@@ -67,16 +67,16 @@ pub struct CodeBody {
     /// The phone number. It needs a country code unless it is of the country of all cities. Spaces,
     /// dashes and brackets are ignored.
     #[schemars(example = &"+14155550100")]
-    phone: Label,
+    pub(crate) phone: Label,
     /// What the account is for.
     #[serde(deserialize_with = "enum_value")]
     #[schemars(with = "EnumName<Role>")]
-    role: Role,
+    pub(crate) role: Role,
     /// A random UUID that the app creates at its first start, and keeps. The code then works only
     /// together with it, and others who request or enter codes for the same number do not keep the
     /// user out.
     #[serde(default)]
-    installation: Option<Uuid>,
+    pub(crate) installation: Option<Uuid>,
 }
 
 /// `POST /v1/sign-in/code`: sends a code to a phone.
@@ -104,21 +104,21 @@ pub struct SignInBody {
     /// The phone number. It needs a country code unless it is of the country of all cities. Spaces,
     /// dashes and brackets are ignored.
     #[schemars(example = &"+14155550100")]
-    phone: Label,
+    pub(crate) phone: Label,
     /// What the account is for.
     #[serde(deserialize_with = "enum_value")]
     #[schemars(with = "EnumName<Role>")]
-    role: Role,
+    pub(crate) role: Role,
     /// The six digits that were sent to the phone.
     #[schemars(example = &"123456")]
-    code: Label,
+    pub(crate) code: Label,
     /// The name of the device, for the list of sessions.
     #[serde(default)]
     #[schemars(example = &"Pixel 9")]
-    device: FreeText,
+    pub(crate) device: FreeText,
     /// The same as in `POST /v1/sign-in/code`.
     #[serde(default)]
-    installation: Option<Uuid>,
+    pub(crate) installation: Option<Uuid>,
 }
 
 /// `POST /v1/sign-in`: starts a session with the code.
@@ -151,7 +151,7 @@ fn installation_text(id: Option<Uuid>) -> String {
 pub struct RefreshBody {
     /// The newest refresh token of the session.
     #[schemars(example = &"a1f0c2…")]
-    refresh_token: String,
+    pub(crate) refresh_token: String,
 }
 
 /// `POST /v1/sessions/refresh`: exchanges a refresh token for new tokens.

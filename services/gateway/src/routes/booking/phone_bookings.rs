@@ -93,42 +93,42 @@ pub fn routes() -> Vec<Route> {
 pub struct PhoneQuote {
     /// The caller's phone number, in national or international form.
     #[schemars(example = &"+14155550100")]
-    phone: Label,
+    pub(crate) phone: Label,
     /// The id of the city.
     #[schemars(example = &"sf")]
-    city: Label,
+    pub(crate) city: Label,
     /// The product. The default is standard.
     #[serde(default)]
-    product: Option<Label>,
+    pub(crate) product: Option<Label>,
     /// Where the ride begins.
-    pickup: PointView,
+    pub(crate) pickup: PointView,
     /// Where the ride ends. Without it, the order is open: the taximeter or the distance driven
     /// decides the price.
     #[serde(default)]
     #[schemars(example = json!({"lat": 37.7955, "lon": -122.3937}))]
-    dropoff: Option<PointView>,
+    pub(crate) dropoff: Option<PointView>,
     /// The stops between the pickup and the destination, in order. At most 4.
     #[serde(default)]
-    stops: Vec<QuotedStop>,
+    pub(crate) stops: Vec<QuotedStop>,
     /// The number of passengers, at most the `seats` of the product.
     #[serde(default)]
     #[schemars(example = 2)]
-    passengers: Option<u8>,
+    pub(crate) passengers: Option<u8>,
     /// The number of pieces of luggage, at most 20.
     #[serde(default)]
     #[schemars(example = 1)]
-    luggage: Option<u8>,
+    pub(crate) luggage: Option<u8>,
     /// What the vehicle must offer, such as wheelchair or pets.
     #[serde(default)]
     #[schemars(example = ["child_seat"])]
-    needs: Vec<Label>,
+    pub(crate) needs: Vec<Label>,
     /// When a pre-booked ride begins. The price is valid for this time only. Without it, the pickup
     /// is as soon as possible.
     #[serde(default)]
-    pickup_at: Option<Timestamp>,
+    pub(crate) pickup_at: Option<Timestamp>,
     /// The customer who pays by invoice, at its own prices. Without it, the caller pays.
     #[serde(default)]
-    billing: Option<BillingBody>,
+    pub(crate) billing: Option<BillingBody>,
 }
 
 /// `POST /v1/operator/quotes`
@@ -166,55 +166,55 @@ pub async fn quote(
 pub struct PhoneOrder {
     /// The caller's phone number, in national or international form.
     #[schemars(example = &"+14155550100")]
-    phone: Label,
+    pub(crate) phone: Label,
     /// The caller's name, at most 100 characters. It replaces the one that is known.
     #[serde(default)]
     #[schemars(example = &"Ana Silva")]
-    name: FreeText,
+    pub(crate) name: FreeText,
     /// The `token` of the quote from `POST /v1/operator/quotes` for this phone number.
     #[schemars(with = "String", example = &"eyJ0eXAiOiJxdW90ZStqd3QiLCJhbGciOiJFZERTQSJ9.…")]
-    quote_token: QuoteToken,
+    pub(crate) quote_token: QuoteToken,
     /// The pickup time of a pre-booking. Without it, the trip has the pickup time of the quote, or
     /// it begins as soon as possible.
     #[serde(default)]
-    pickup_at: Option<Timestamp>,
+    pub(crate) pickup_at: Option<Timestamp>,
     /// How the caller pays. The default is by card, or on account with `billing`.
     #[serde(default, deserialize_with = "optional_enum_value")]
     #[schemars(with = "Option<EnumName<PaymentMethod>>")]
-    payment_method: Option<PaymentMethod>,
+    pub(crate) payment_method: Option<PaymentMethod>,
     /// The customer who pays by invoice, at its own prices. Without it, the caller pays.
     #[serde(default)]
-    billing: Option<BillingBody>,
+    pub(crate) billing: Option<BillingBody>,
     /// The id of the caller's card that pays. Without it, their default card pays.
     #[serde(default)]
     #[schemars(with = "Option<Uuid>")]
-    card: Option<CardId>,
+    pub(crate) card: Option<CardId>,
     /// What the driver should know. At most 200 characters.
     #[serde(default)]
     #[schemars(example = &"rings at the back door")]
-    note: FreeText,
+    pub(crate) note: FreeText,
     /// Who rides, if it is not the one who orders.
     #[serde(default)]
-    passenger: Option<PassengerBody>,
+    pub(crate) passenger: Option<PassengerBody>,
     /// What was chosen for the pickup. Without it, apps show the nearest address.
     #[serde(default)]
-    pickup_place: Option<PlaceBody>,
+    pub(crate) pickup_place: Option<PlaceBody>,
     /// What was chosen for the destination.
     #[serde(default)]
-    dropoff_place: Option<PlaceBody>,
+    pub(crate) dropoff_place: Option<PlaceBody>,
     /// What was chosen for the stops of the quote, in their order.
     #[serde(default)]
-    stop_places: Vec<Option<PlaceBody>>,
+    pub(crate) stop_places: Vec<Option<PlaceBody>>,
     /// Whether the search for a driver begins only when the passenger is ready (`…/ready`). The
     /// trip needs a pickup time, which is then an estimate.
     #[serde(default)]
-    waits_for_call: bool,
+    pub(crate) waits_for_call: bool,
     /// The id of this caller's trip that the order corrects. That trip is cancelled without a fee
     /// and without a message to the rider. It stays as it is if the order is rejected. Only the
     /// host fleet can send this. To keep the trip, use `POST /v1/operator/trips/{id}/edit`.
     #[serde(default)]
     #[schemars(with = "Option<Uuid>")]
-    replaces: Option<TripId>,
+    pub(crate) replaces: Option<TripId>,
 }
 
 impl HasQuote for PhoneOrder {

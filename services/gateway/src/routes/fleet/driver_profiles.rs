@@ -148,20 +148,20 @@ pub struct ProfileBody {
     /// The name that riders see.
     #[serde(default)]
     #[schemars(example = &"Ana")]
-    first_name: FreeText,
+    pub(crate) first_name: FreeText,
     /// The rest of the name.
     #[serde(default)]
-    last_name: FreeText,
+    pub(crate) last_name: FreeText,
     /// New or changed vehicles.
     #[serde(default)]
-    vehicles: Vec<VehicleBody>,
+    pub(crate) vehicles: Vec<VehicleBody>,
     /// New documents.
     #[serde(default)]
-    documents: Vec<DocumentBody>,
+    pub(crate) documents: Vec<DocumentBody>,
     /// The plate of the vehicle to use from now on. Without it, the driver uses their first
     /// vehicle.
     #[serde(default)]
-    vehicle_in_use: Label,
+    pub(crate) vehicle_in_use: Label,
 }
 
 /// A vehicle.
@@ -170,29 +170,29 @@ pub struct ProfileBody {
 pub struct VehicleBody {
     /// The registration plate.
     #[schemars(example = &"7ABC123")]
-    plate: Label,
+    pub(crate) plate: Label,
     /// The manufacturer.
     #[schemars(example = &"Toyota")]
-    make: FreeText,
+    pub(crate) make: FreeText,
     /// The model.
     #[schemars(example = &"Prius")]
-    model: FreeText,
+    pub(crate) model: FreeText,
     /// The colour.
     #[schemars(example = &"white")]
-    colour: FreeText,
+    pub(crate) colour: FreeText,
     /// The number of seats for riders.
     #[schemars(example = 4)]
-    seats: i32,
+    pub(crate) seats: i32,
     /// The products that the vehicle can serve. Without it, standard.
     #[serde(default)]
-    products: Vec<Label>,
+    pub(crate) products: Vec<Label>,
     /// The same as the feature `wheelchair`.
     #[serde(default)]
-    wheelchair_access: bool,
+    pub(crate) wheelchair_access: bool,
     /// What the vehicle offers: ids of the city's `needs`, such as wheelchair or child_seat.
     #[serde(default)]
     #[schemars(example = ["child_seat"])]
-    features: Vec<Label>,
+    pub(crate) features: Vec<Label>,
 }
 
 /// A document.
@@ -201,14 +201,14 @@ pub struct VehicleBody {
 pub struct DocumentBody {
     /// The kind, such as driving_licence or insurance. The operator says which ones are required.
     #[schemars(example = &"driving_licence")]
-    kind: Label,
+    pub(crate) kind: Label,
     /// The number.
     #[schemars(example = &"D1234567")]
-    number: FreeText,
+    pub(crate) number: FreeText,
     /// The last valid day. Without it, the document does not expire.
     #[serde(default)]
     #[schemars(with = "Option<NaiveDate>", example = "2099-05-30")]
-    expires_on: Option<Label>,
+    pub(crate) expires_on: Option<Label>,
 }
 
 /// `POST /v1/driver/profile`

@@ -54,7 +54,7 @@ pub fn routes() -> Vec<Route> {
 #[derive(Serialize, JsonSchema)]
 pub struct Cards {
     /// The cards, at most 20.
-    cards: Vec<CardView>,
+    pub(crate) cards: Vec<CardView>,
 }
 
 /// `GET /v1/cards`
@@ -73,7 +73,7 @@ pub struct NewCard {
     /// Where the rider continues after the page: an address with https or http, such as a link into
     /// the app.
     #[schemars(example = &"https://rides.example/cards")]
-    return_url: FreeText,
+    pub(crate) return_url: FreeText,
 }
 
 /// `POST /v1/cards`

@@ -100,7 +100,7 @@ pub fn routes() -> Vec<Route> {
 #[serde(deny_unknown_fields)]
 pub struct TipRequest {
     /// The amount of the tip.
-    amount: AmountParam,
+    pub(crate) amount: AmountParam,
 }
 
 /// `POST /v1/trips/{id}/tip`

@@ -83,47 +83,47 @@ const NEARBY_MAX: i32 = 20;
 pub struct NearbyQuery {
     /// The id of the city.
     #[schemars(example = &"sf")]
-    city: Label,
+    pub(crate) city: Label,
     /// Latitude in degrees.
     #[schemars(example = 37.7793)]
-    lat: f64,
+    pub(crate) lat: f64,
     /// Longitude in degrees.
     #[schemars(example = -122.4193)]
-    lon: f64,
+    pub(crate) lon: f64,
     /// Only drivers who offer this product.
     #[serde(default)]
     #[schemars(example = &"standard")]
-    product: Option<Label>,
+    pub(crate) product: Option<Label>,
     /// Only drivers whose vehicle has all of these needs of the city, separated by commas.
     #[serde(default)]
     #[schemars(example = &"child_seat,pets")]
-    needs: Option<String>,
+    pub(crate) needs: Option<String>,
 }
 
 #[derive(Serialize, JsonSchema)]
 pub struct Nearby {
     /// The drivers, the nearest first.
-    drivers: Vec<AnonymousDriver>,
+    pub(crate) drivers: Vec<AnonymousDriver>,
 }
 
 /// A driver on the map, without their identity.
 #[derive(Serialize, JsonSchema)]
-struct AnonymousDriver {
+pub(crate) struct AnonymousDriver {
     /// Latitude in degrees.
     #[schemars(example = 37.7793)]
-    lat: f64,
+    pub(crate) lat: f64,
     /// Longitude in degrees.
     #[schemars(example = -122.4193)]
-    lon: f64,
+    pub(crate) lon: f64,
     /// Degrees clockwise from north.
     #[schemars(example = 90)]
-    heading_deg: u32,
+    pub(crate) heading_deg: u32,
     /// The age of the position, milliseconds by the city's clock.
     #[schemars(example = 1_200)]
-    age_ms: i32,
+    pub(crate) age_ms: i32,
     /// The estimated drive to the point, seconds.
     #[schemars(example = 180)]
-    eta_s: i32,
+    pub(crate) eta_s: i32,
 }
 
 /// `GET /v1/nearby`
@@ -206,7 +206,7 @@ fn rounded(degrees: f64) -> f64 {
 pub struct CityQuery {
     /// The id of the city.
     #[schemars(example = &"sf")]
-    city: Label,
+    pub(crate) city: Label,
 }
 
 /// `GET /v1/surge`

@@ -239,20 +239,20 @@ async fn change_destination(
 #[derive(Serialize, JsonSchema)]
 pub struct DrivenPriceView {
     /// The price, including tax.
-    price: MoneyView,
+    pub(crate) price: MoneyView,
     /// The driven distance, metres.
     #[schemars(example = 5_200)]
-    distance_m: i32,
+    pub(crate) distance_m: i32,
     /// The time since the start of the ride, seconds.
     #[schemars(example = 840)]
-    duration_s: i32,
+    pub(crate) duration_s: i32,
     /// The part of the distance without positions, for which the route along the streets counts,
     /// metres.
     #[schemars(example = 0)]
-    estimated_m: i32,
+    pub(crate) estimated_m: i32,
     /// The time without positions, seconds.
     #[schemars(example = 0)]
-    missing_s: i32,
+    pub(crate) missing_s: i32,
 }
 
 /// `GET /v1/trips/{id}/driven-price`

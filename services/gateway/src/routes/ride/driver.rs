@@ -37,7 +37,7 @@ use crate::{
         driver::{
             DriverSession,
             command::{self, Command, Completion, Step},
-            message::{DriverInput, PaidWith, PingMessage, invalid, parse, round_to_u32},
+            message::{DriverInput, PaidWith, PingMessage, Received, invalid, round_to_u32},
         },
         pings::number_features,
         ws::{self, Frame},
@@ -171,7 +171,7 @@ impl Describe for StepRequest {
 }
 
 impl StepRequest {
-    async fn execute(self, gateway: &Gateway, step: Step) -> StepResponse {
+    pub(crate) async fn execute(self, gateway: &Gateway, step: Step) -> StepResponse {
         let command = Command {
             request: self.key.or_generate(),
             trip: self.trip.0,
@@ -276,30 +276,37 @@ pub struct PingsRequest {
 pub struct PingsResponse {
     /// The number of accepted positions.
     #[schemars(example = 998)]
-    accepted: i32,
+    pub(crate) accepted: i32,
     /// The number of positions that are older than a known one.
     #[schemars(example = 1)]
-    stale: i32,
+    pub(crate) stale: i32,
     /// The rejected positions.
-    rejected: Vec<RejectedPing>,
+    pub(crate) rejected: Vec<RejectedPing>,
 }
 
 #[derive(Serialize, JsonSchema)]
-struct RejectedPing {
+pub(crate) struct RejectedPing {
     /// The place of the position in the request, from 0.
     #[schemars(example = 17)]
-    index: usize,
+    pub(crate) index: usize,
     /// The reason code.
     #[schemars(example = &"POSITION_MISSING")]
-    reason: String,
+    pub(crate) reason: String,
     /// What is wrong, for people.
     #[schemars(example = &"accuracy_m: is negative, which means that the phone has no position")]
-    detail: String,
+    pub(crate) detail: String,
 }
 
-/// Parses a ping, and checks that the driver may send it. Also returns what the driver offers.
+fn parse_ping(sent: serde_json::Value) -> Result<PingMessage, Problem> {
+    serde_path_to_error::deserialize(sent).map_err(|error| {
+        let text = error.inner().to_string();
+        Problem::field(field_of(&error.path().to_string(), &text, "position"), text)
+    })
+}
+
+/// Checks that the driver may send a ping. Also returns what the driver offers.
 fn read_ping(
-    sent: serde_json::Value,
+    sent: Result<PingMessage, Problem>,
     driver: DriverId,
     city: &str,
     gateway: &Gateway,
@@ -309,13 +316,8 @@ fn read_ping(
         reason: reason.to_owned(),
         detail,
     };
-    let ping: PingMessage = serde_path_to_error::deserialize(sent).map_err(|error| {
-        let path = error.path().to_string();
-        let text = error.inner().to_string();
-        let field = field_of(&path, &text, "position");
-        refused("FIELD_INVALID", format!("{field}: {text}"))
-    })?;
-    let mut ping = ping
+    let mut ping = sent
+        .map_err(|problem| refused(&problem.reason, problem.detail))?
         .ping(driver)
         .map_err(|problem| match problem.reason.as_str() {
             "FIELD_INVALID" => refused("POSITION_OFF_EARTH", problem.detail),
@@ -332,20 +334,29 @@ pub async fn pings(
     Driver(driver): Driver,
     Body(body): Body<PingsRequest>,
 ) -> Result<Json<PingsResponse>, Problem> {
-    if body.pings.len() > PINGS_MAX {
+    let sent = body.pings.into_iter().map(parse_ping);
+    report_pings(&gateway, driver, body.city.into(), sent).await
+}
+
+pub(crate) async fn report_pings(
+    gateway: &Gateway,
+    driver: DriverId,
+    city: String,
+    sent: impl ExactSizeIterator<Item = Result<PingMessage, Problem>>,
+) -> Result<Json<PingsResponse>, Problem> {
+    if sent.len() > PINGS_MAX {
         return Err(Problem::field(
             "pings",
             format!("has more than {PINGS_MAX} entries; send them in several requests"),
         ));
     }
-    gateway.limits.count_pings(driver, body.pings.len())?;
+    gateway.limits.count_pings(driver, sent.len())?;
     gateway.profiles.get(driver).await;
-    let city = String::from(body.city);
     let mut kept = Vec::new();
     let mut rejected = Vec::new();
     let mut pings = Vec::new();
-    for (index, ping) in body.pings.into_iter().enumerate() {
-        match read_ping(ping, driver, &city, &gateway) {
+    for (index, ping) in sent.enumerate() {
+        match read_ping(ping, driver, &city, gateway) {
             Ok(ping) => {
                 kept.push(index);
                 pings.push(ping);
@@ -391,9 +402,9 @@ pub async fn pings(
 #[derive(Serialize, JsonSchema)]
 pub struct Current {
     /// The open offer.
-    offer: Option<OfferView>,
+    pub(crate) offer: Option<OfferView>,
     /// The current trip.
-    trip: Option<TripView>,
+    pub(crate) trip: Option<TripView>,
 }
 
 /// `GET /v1/driver/current`
@@ -467,7 +478,7 @@ pub async fn ws(
     let upgraded = upgrade.on_upgrade(async move |socket| {
         let config = &gateway.config.session;
         let running = ws::run(socket, messages, close_signal.clone(), config, |frames| {
-            session.handle_messages(frames.map(parse_frame))
+            session.handle_received(frames.map(parse_frame))
         });
         ws::run_until_signed_out(
             &gateway.browsers,
@@ -481,11 +492,12 @@ pub async fn ws(
     Ok(Upgraded(upgraded.into_response()))
 }
 
-fn parse_frame(frame: Frame) -> DriverInput {
+fn parse_frame(frame: Frame) -> Received {
     match frame {
-        Frame::Text(text) => parse(&text),
+        Frame::Text(text) => Received::parse(&text),
         Frame::Bytes => DriverInput::Invalid(invalid(
             "binary messages are not supported; send JSON as text",
-        )),
+        ))
+        .into(),
     }
 }

@@ -62,18 +62,18 @@ pub fn routes() -> Vec<Route> {
 pub struct SearchQuery {
     /// The id of the city.
     #[schemars(example = &"sf")]
-    city: Label,
+    pub(crate) city: Label,
     /// What the user has typed.
     #[schemars(example = &"16th & val")]
-    query: String,
+    pub(crate) query: String,
     /// Places near this point come first: latitude and longitude, separated by a comma.
     #[serde(default)]
     #[schemars(example = &"37.7651,-122.4215")]
-    near: Option<String>,
+    pub(crate) near: Option<String>,
     /// The maximum number of places, 1 to 20. The default is 8.
     #[serde(default)]
     #[schemars(example = 8)]
-    limit: Option<usize>,
+    pub(crate) limit: Option<usize>,
 }
 
 /// `GET /v1/places`
@@ -110,22 +110,22 @@ pub async fn search_by_body(
 pub struct PointQuery {
     /// The id of the city.
     #[schemars(example = &"sf")]
-    city: Label,
+    pub(crate) city: Label,
     /// Latitude in degrees.
     #[schemars(example = 37.7651)]
-    lat: f64,
+    pub(crate) lat: f64,
     /// Longitude in degrees.
     #[schemars(example = -122.4215)]
-    lon: f64,
+    pub(crate) lon: f64,
 }
 
 #[derive(Serialize, JsonSchema)]
 pub struct NearestPlace {
     /// The address; null if no street is near.
-    place: Option<PlaceView>,
+    pub(crate) place: Option<PlaceView>,
     /// The credit for the data. Show it beside the place.
     #[schemars(example = ATTRIBUTION)]
-    attribution: &'static str,
+    pub(crate) attribution: &'static str,
 }
 
 /// `GET /v1/places/nearest`

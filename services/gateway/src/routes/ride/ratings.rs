@@ -65,7 +65,7 @@ pub fn routes() -> Vec<Route> {
 pub struct RatingBody {
     /// One to five stars.
     #[schemars(example = 5, range(min = 1, max = 5))]
-    stars: i32,
+    pub(crate) stars: i32,
 }
 
 /// The rider's rating of a trip.
@@ -73,7 +73,7 @@ pub struct RatingBody {
 pub struct RatingView {
     /// One to five stars; null if the rider has not rated the trip.
     #[schemars(example = 5)]
-    stars: Option<i32>,
+    pub(crate) stars: Option<i32>,
 }
 
 /// `GET /v1/trips/{id}/rating`

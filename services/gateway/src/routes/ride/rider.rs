@@ -1,5 +1,7 @@
 //! The routes for riders: quotes, trips and the WebSocket.
 
+use std::num::NonZeroU32;
+
 use axum::{
     Json,
     extract::{State, WebSocketUpgrade, ws::rejection::WebSocketUpgradeRejection},
@@ -136,42 +138,42 @@ pub async fn quote(
 pub struct TripRequest {
     /// The `token` of the quote.
     #[schemars(with = "String", example = &"eyJ0eXAiOiJxdW90ZStqd3QiLCJhbGciOiJFZERTQSJ9.…")]
-    quote_token: QuoteToken,
+    pub(crate) quote_token: QuoteToken,
     /// The pickup time of a pre-booking. Without it, the trip has the pickup time of the quote, or
     /// it begins as soon as possible.
     #[serde(default)]
-    pickup_at: Option<Timestamp>,
+    pub(crate) pickup_at: Option<Timestamp>,
     /// How the rider pays. The default is by card, or on account with `billing`.
     #[serde(default, deserialize_with = "optional_enum_value")]
     #[schemars(with = "Option<EnumName<PaymentMethod>>")]
-    payment_method: Option<PaymentMethod>,
+    pub(crate) payment_method: Option<PaymentMethod>,
     /// The customer who pays by invoice, at its own prices. Without it, the rider pays.
     #[serde(default)]
-    billing: Option<BillingBody>,
+    pub(crate) billing: Option<BillingBody>,
     /// The id of the rider's card that pays. Without it, their default card pays.
     #[serde(default)]
     #[schemars(with = "Option<Uuid>")]
-    card: Option<CardId>,
+    pub(crate) card: Option<CardId>,
     /// What the driver should know, such as where the rider waits. At most 200 characters.
     #[serde(default)]
     #[schemars(example = &"at the back door")]
-    note: FreeText,
+    pub(crate) note: FreeText,
     /// Who rides, if it is not the one who orders.
     #[serde(default)]
-    passenger: Option<PassengerBody>,
+    pub(crate) passenger: Option<PassengerBody>,
     /// What was chosen for the pickup. Without it, apps show the nearest address.
     #[serde(default)]
-    pickup_place: Option<PlaceBody>,
+    pub(crate) pickup_place: Option<PlaceBody>,
     /// What was chosen for the destination.
     #[serde(default)]
-    dropoff_place: Option<PlaceBody>,
+    pub(crate) dropoff_place: Option<PlaceBody>,
     /// What was chosen for the stops of the quote, in their order.
     #[serde(default)]
-    stop_places: Vec<Option<PlaceBody>>,
+    pub(crate) stop_places: Vec<Option<PlaceBody>>,
     /// Whether the search for a driver begins only when the passenger is ready (`…/ready`). The
     /// trip needs a pickup time, which is then an estimate.
     #[serde(default)]
-    waits_for_call: bool,
+    pub(crate) waits_for_call: bool,
 }
 
 impl HasQuote for TripRequest {
@@ -218,12 +220,12 @@ pub async fn request(
 #[serde(deny_unknown_fields)]
 pub struct CancelRequest {
     /// Why the rider cancels.
-    reason: RiderReason,
+    pub(crate) reason: RiderReason,
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
-enum RiderReason {
+pub(crate) enum RiderReason {
     #[serde(alias = "changed_mind")]
     ChangedMind,
     #[serde(alias = "waited_too_long")]
@@ -310,10 +312,14 @@ pub struct TripsQuery {
     /// Only trips in these states, separated by commas.
     #[serde(default)]
     #[schemars(example = &"EN_ROUTE,ARRIVED")]
-    state: Option<String>,
+    pub(crate) state: Option<String>,
+    /// The number of trips on a page. The default and the maximum is 50.
+    #[serde(default)]
+    #[schemars(example = 20)]
+    pub(crate) page_size: Option<NonZeroU32>,
     /// `next_page_token` of the previous page.
     #[serde(default)]
-    page_token: String,
+    pub(crate) page_token: String,
 }
 
 /// `GET /v1/trips`: the caller's own trips.
@@ -324,7 +330,10 @@ pub async fn list(
 ) -> Result<Json<Page<TripView>>, Problem> {
     let mut request = ListTripsRequest {
         states: states(query.state.as_deref())?,
-        page_size: PAGE,
+        page_size: query
+            .page_size
+            .and_then(|size| i32::try_from(size.get()).ok())
+            .map_or(PAGE, |size| size.min(PAGE)),
         page_token: query.page_token,
         ..ListTripsRequest::default()
     };

@@ -39,13 +39,13 @@ pub fn routes() -> Vec<Route> {
 pub struct WayQuery {
     /// The id of the city.
     #[schemars(example = &"sf")]
-    city: Label,
+    pub(crate) city: Label,
     /// Latitude and longitude, separated by a comma.
     #[schemars(example = &"37.713,-122.408")]
-    from: String,
+    pub(crate) from: String,
     /// Latitude and longitude, separated by a comma.
     #[schemars(example = &"37.795,-122.395")]
-    to: String,
+    pub(crate) to: String,
 }
 
 /// A way along the streets.
@@ -53,7 +53,7 @@ pub struct WayQuery {
 pub struct WayView {
     /// At least two points. It is empty for some seconds after the first request to a city, while
     /// its streets are read: ask again.
-    line: Vec<PointView>,
+    pub(crate) line: Vec<PointView>,
 }
 
 /// `GET /v1/route`

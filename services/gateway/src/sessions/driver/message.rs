@@ -21,6 +21,7 @@ use crate::{
         problem::Problem,
         text::{EnumName, Label, enum_value},
     },
+    callers::request_ids::{KeyText, key_in_json},
     views::{
         PointView,
         cost::{CostParam, extras},
@@ -43,6 +44,50 @@ pub enum DriverInput {
         token: Secret,
     },
     Invalid(Problem),
+}
+
+/// A message, with its request id as the app has written it. The result repeats that text.
+pub(crate) struct Received {
+    pub(crate) input: DriverInput,
+    pub(crate) request_id: String,
+}
+
+impl Received {
+    pub(crate) fn parse(text: &str) -> Self {
+        #[derive(Deserialize)]
+        struct Written {
+            request_id: String,
+        }
+        let mut received = Self::from(parse(text));
+        if !received.request_id.is_empty()
+            && let Ok(Written { request_id }) = serde_json::from_str(text)
+        {
+            received.set_request_id(request_id);
+        }
+        received
+    }
+
+    /// A UUID keeps its canonical spelling, which apps rely on.
+    pub(crate) fn set_request_id(&mut self, written: String) {
+        if written.parse::<RequestId>().is_err() {
+            self.request_id = written;
+        }
+    }
+}
+
+impl From<DriverInput> for Received {
+    fn from(input: DriverInput) -> Self {
+        let request_id = match &input {
+            DriverInput::Command(command) => command.request_text(),
+            DriverInput::SuggestionReply(SuggestionReply { request, .. })
+            | DriverInput::Renew { request, .. } => request.to_string(),
+            DriverInput::Ping(_)
+            | DriverInput::Listen(_)
+            | DriverInput::Acknowledge(_)
+            | DriverInput::Invalid(_) => String::new(),
+        };
+        Self { input, request_id }
+    }
 }
 
 /// A driver's position, as a phone sends it.
@@ -165,8 +210,9 @@ pub enum MessageJson {
     Ping(PingMessage),
     /// Accepts an offer.
     Accept {
-        /// The id of the command: a new UUID, and the same one for a retry.
-        #[schemars(with = "Uuid")]
+        /// The id of the command: a new text, such as a UUID, and the same one for a retry.
+        #[serde(deserialize_with = "key_in_json")]
+        #[schemars(with = "KeyText")]
         request_id: RequestId,
         /// The id of the trip.
         #[schemars(with = "Uuid")]
@@ -178,7 +224,8 @@ pub enum MessageJson {
     /// Declines an offer.
     Decline {
         /// The id of the command.
-        #[schemars(with = "Uuid")]
+        #[serde(deserialize_with = "key_in_json")]
+        #[schemars(with = "KeyText")]
         request_id: RequestId,
         /// The id of the trip.
         #[schemars(with = "Uuid")]
@@ -190,7 +237,8 @@ pub enum MessageJson {
     /// Reports the arrival at the pickup.
     Arrive {
         /// The id of the command.
-        #[schemars(with = "Uuid")]
+        #[serde(deserialize_with = "key_in_json")]
+        #[schemars(with = "KeyText")]
         request_id: RequestId,
         /// The id of the trip.
         #[schemars(with = "Uuid")]
@@ -208,7 +256,8 @@ pub enum MessageJson {
     /// Starts the ride.
     Start {
         /// The id of the command.
-        #[schemars(with = "Uuid")]
+        #[serde(deserialize_with = "key_in_json")]
+        #[schemars(with = "KeyText")]
         request_id: RequestId,
         /// The id of the trip.
         #[schemars(with = "Uuid")]
@@ -221,7 +270,8 @@ pub enum MessageJson {
     /// Completes the ride.
     Complete {
         /// The id of the command.
-        #[schemars(with = "Uuid")]
+        #[serde(deserialize_with = "key_in_json")]
+        #[schemars(with = "KeyText")]
         request_id: RequestId,
         /// The id of the trip.
         #[schemars(with = "Uuid")]
@@ -249,7 +299,8 @@ pub enum MessageJson {
     /// Gives the trip back before the ride starts.
     Release {
         /// The id of the command.
-        #[schemars(with = "Uuid")]
+        #[serde(deserialize_with = "key_in_json")]
+        #[schemars(with = "KeyText")]
         request_id: RequestId,
         /// The id of the trip.
         #[schemars(with = "Uuid")]
@@ -258,7 +309,8 @@ pub enum MessageJson {
     /// Reports that the rider did not come.
     NoShow {
         /// The id of the command.
-        #[schemars(with = "Uuid")]
+        #[serde(deserialize_with = "key_in_json")]
+        #[schemars(with = "KeyText")]
         request_id: RequestId,
         /// The id of the trip.
         #[schemars(with = "Uuid")]
@@ -267,7 +319,8 @@ pub enum MessageJson {
     /// Says that the driver goes to the suggested place.
     Follow {
         /// The id of the command.
-        #[schemars(with = "Uuid")]
+        #[serde(deserialize_with = "key_in_json")]
+        #[schemars(with = "KeyText")]
         request_id: RequestId,
         /// The id of the suggestion.
         #[schemars(with = "Uuid")]
@@ -276,7 +329,8 @@ pub enum MessageJson {
     /// Says that the driver does not go to the suggested place.
     Dismiss {
         /// The id of the command.
-        #[schemars(with = "Uuid")]
+        #[serde(deserialize_with = "key_in_json")]
+        #[schemars(with = "KeyText")]
         request_id: RequestId,
         /// The id of the suggestion.
         #[schemars(with = "Uuid")]
@@ -298,7 +352,8 @@ pub enum MessageJson {
     /// Keeps the connection open until a newer access token of the same driver expires.
     Renew {
         /// The id of the command.
-        #[schemars(with = "Uuid")]
+        #[serde(deserialize_with = "key_in_json")]
+        #[schemars(with = "KeyText")]
         request_id: RequestId,
         /// The new access token.
         #[schemars(with = "String", example = &"eyJ0eXAiOiJhdCtqd3QifQ")]

@@ -206,7 +206,8 @@ impl TripService for FakeServer {
             driver,
             epoch: after.epoch,
         });
-        let events = vec![crate::harness::event(&after, event)];
+        let mut events = self.0.history.lock().clone();
+        events.push(crate::harness::event(&after, event));
         Ok(Response::new(trip::ListTripEventsResponse { events }))
     }
 

@@ -4,7 +4,7 @@
 //! `position_logs` has one partition with a row for each log. The row of an ended process expires
 //! with its last chunk.
 
-use std::{sync::Arc, time::Duration};
+use std::{pin::pin, sync::Arc, time::Duration};
 
 use scylla::{client::session::Session, statement::prepared::PreparedStatement};
 use uuid::Uuid;
@@ -13,6 +13,7 @@ use super::ChunkId;
 use crate::store::{
     StoreError,
     cql::{TABLE_OPTIONS, prepare},
+    traced::WriteSampler,
 };
 
 /// Longer than for single rows, because chunks are large and no client waits for them.
@@ -40,6 +41,7 @@ pub struct Logs {
     write_newest: PreparedStatement,
     read_chunk: PreparedStatement,
     read_newest: PreparedStatement,
+    chunk_sampler: WriteSampler,
 }
 
 impl Logs {
@@ -59,14 +61,19 @@ impl Logs {
             write_newest: prepare(&session, write_newest, REQUEST_TIMEOUT).await?,
             read_chunk: prepare(&session, read_chunk, REQUEST_TIMEOUT).await?,
             read_newest: prepare(&session, read_newest, REQUEST_TIMEOUT).await?,
+            chunk_sampler: WriteSampler::default(),
             session,
         })
     }
 
     /// Writes a chunk, and makes it the newest of its log.
     pub async fn append(&self, id: ChunkId, chunk: Vec<u8>) -> Result<(), StoreError> {
-        self.session
-            .execute_unpaged(&self.write_chunk, (id.log, id.number, chunk))
+        let request = pin!(
+            self.session
+                .execute_unpaged(&self.write_chunk, (id.log, id.number, chunk))
+        );
+        self.chunk_sampler
+            .write("INSERT", &self.write_chunk, request)
             .await?;
         self.session
             .execute_unpaged(&self.write_newest, (id.log, id.number))

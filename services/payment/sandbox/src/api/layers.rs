@@ -34,33 +34,37 @@ pub(super) async fn authenticate(State(sandbox): Shared, request: Request, next:
     .into_response()
 }
 
-/// Creates a server span for the request, and adds the header `request-id` to the response.
+/// Creates a server span in the caller's trace, and adds the header `request-id` to the response.
 pub(super) async fn trace(request: Request, next: Next) -> Response {
     let route = request
         .extensions()
         .get::<MatchedPath>()
         .map_or("", MatchedPath::as_str);
     let id = format!("req_{}", Uuid::now_v7().simple());
-    let span = tracing::info_span!(
-        "sandbox.request",
-        otel.name = %format!("{} {route}", request.method()),
-        otel.kind = "server",
-        http.request.method = %request.method(),
-        http.route = route,
-        url.path = request.uri().path(),
-        url.scheme = "http",
-        http.response.status_code = Empty,
-        hexcab.request.id = id,
-    );
-    if let Some(parent) = request
+    let parent = request
         .headers()
         .get("traceparent")
-        .and_then(|value| value.to_str().ok())
-    {
+        .and_then(|value| value.to_str().ok());
+    let span = parent.map_or_else(tracing::Span::none, |parent| {
+        let span = tracing::info_span!(
+            "sandbox.request",
+            otel.name = %format!("{} {route}", request.method()),
+            otel.kind = "server",
+            http.request.method = %request.method(),
+            http.route = route,
+            url.path = request.uri().path(),
+            url.scheme = "http",
+            http.response.status_code = Empty,
+            hexcab.request.id = id,
+        );
         hexcab_telemetry::set_parent(&span, parent);
-    }
+        span
+    });
     let mut response = next.run(request).instrument(span.clone()).await;
-    span.record("http.response.status_code", response.status().as_u16());
+    span.record(
+        "http.response.status_code",
+        i64::from(response.status().as_u16()),
+    );
     if let Ok(id) = HeaderValue::from_str(&id) {
         response.headers_mut().insert("request-id", id);
     }

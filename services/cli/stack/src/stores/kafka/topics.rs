@@ -41,6 +41,15 @@ const TOPICS: [(&str, i32); 7] = [
     (topic::DEMAND, 1),
 ];
 
+/// The setting `retention.ms` of a new topic.
+pub fn retention_ms(topic: &str) -> &'static str {
+    if is_for_dead_letters(topic) {
+        DEAD_LETTERS_KEPT_MS
+    } else {
+        EVENTS_KEPT_MS
+    }
+}
+
 /// Returns every topic with the number of its partitions, including the topics for dead letters.
 pub fn all() -> Vec<(String, i32)> {
     TOPICS
@@ -194,11 +203,7 @@ async fn keep_dead_letters(
 /// With three replicas, two of them must have stored an event before it counts as published. One
 /// broker may then be down, and another one may lose its data.
 fn topic_of(name: &str, partitions: i32, replicas: i32) -> NewTopic<'_> {
-    let kept = if is_for_dead_letters(name) {
-        DEAD_LETTERS_KEPT_MS
-    } else {
-        EVENTS_KEPT_MS
-    };
+    let kept = retention_ms(name);
     let topic =
         NewTopic::new(name, partitions, TopicReplication::Fixed(replicas)).set(RETENTION, kept);
     if replicas >= 3 {

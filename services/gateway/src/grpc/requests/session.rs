@@ -1,0 +1,153 @@
+//! Reads the messages of a driver's session.
+
+use hexcab_chassis::Secret;
+use hexcab_proto::{
+    common::v1::Money,
+    convert::{self, FieldError},
+    gateway::v1::{
+        DriverPing, OpenSessionRequest, SuggestionAnswer, TripAction,
+        open_session_request::Message as Up, trip_action,
+    },
+    location::v1::DriverStatus,
+    trip::v1::Extra,
+};
+use hexcab_types::{Point, TripId};
+
+use super::{choice, each, text};
+use crate::{
+    api::{problem::Problem, text::Label},
+    callers::request_ids::parse_key,
+    sessions::driver::{
+        command::{Command, Completion, Step},
+        message::{DriverInput, PingMessage, Received, invalid},
+        suggestion::SuggestionReply,
+    },
+    views::PointView,
+};
+
+pub(crate) fn parse(request: OpenSessionRequest) -> Received {
+    let request_id = match &request.message {
+        Some(Up::Answer(answer)) => answer.request_id.clone(),
+        Some(Up::Action(action)) => action.request_id.clone(),
+        Some(Up::SuggestionAnswer(answer)) => answer.request_id.clone(),
+        Some(Up::Renew(renew)) => renew.request_id.clone(),
+        Some(Up::Ping(_) | Up::Listen(_) | Up::Acknowledge(_)) | None => {
+            return parse_input(request).into();
+        }
+    };
+    let mut received = Received::from(parse_input(request));
+    received.set_request_id(request_id);
+    received
+}
+
+fn parse_input(request: OpenSessionRequest) -> DriverInput {
+    let read = match request.message {
+        Some(Up::Ping(ping)) => parse_ping(ping).map(DriverInput::Ping),
+        Some(Up::Answer(answer)) => {
+            let epoch = answer.epoch;
+            let step = if answer.accept {
+                Step::Accept { epoch }
+            } else {
+                Step::Decline { epoch }
+            };
+            command(&answer.request_id, &answer.trip, Ok(step)).map(DriverInput::Command)
+        }
+        Some(Up::Action(action)) => {
+            let step = parse_step(&action);
+            command(&action.request_id, &action.trip, step).map(DriverInput::Command)
+        }
+        Some(Up::SuggestionAnswer(answer)) => {
+            parse_answer(&answer).map(DriverInput::SuggestionReply)
+        }
+        Some(Up::Listen(listen)) => Ok(DriverInput::Listen(listen.since)),
+        Some(Up::Acknowledge(acknowledge)) => Ok(DriverInput::Acknowledge(acknowledge.seq)),
+        Some(Up::Renew(renew)) => {
+            parse_key(&renew.request_id, "request_id").map(|request| DriverInput::Renew {
+                request,
+                token: Secret::new(renew.token),
+            })
+        }
+        None => Err(invalid("the message is empty; set one of its fields")),
+    };
+    read.unwrap_or_else(DriverInput::Invalid)
+}
+
+fn command(request: &str, trip: &str, step: Result<Step, Problem>) -> Result<Command, Problem> {
+    let trip: TripId = convert::name(trip, "trip")?;
+    Ok(Command {
+        request: parse_key(request, "request_id")?,
+        trip,
+        step: step?,
+    })
+}
+
+fn parse_answer(answer: &SuggestionAnswer) -> Result<SuggestionReply, Problem> {
+    Ok(SuggestionReply {
+        request: parse_key(&answer.request_id, "request_id")?,
+        suggestion: convert::name(&answer.suggestion, "suggestion")?,
+        follow: answer.follow,
+    })
+}
+
+fn parse_step(action: &TripAction) -> Result<Step, Problem> {
+    Ok(match action.step.clone() {
+        Some(trip_action::Step::Arrive(at)) => Step::Arrive {
+            position: convert::point(Some(at), "arrive")?,
+            accuracy_m: action.accuracy_m,
+        },
+        Some(trip_action::Step::Start(code)) => Step::Start { code },
+        Some(trip_action::Step::Complete(at)) => completion(
+            Some(convert::point(Some(at), "complete")?),
+            action.metered.clone(),
+            action.extras.clone(),
+            action.paid_with,
+        )?,
+        Some(trip_action::Step::GiveBack(_)) => Step::Release,
+        Some(trip_action::Step::NoShow(_)) => Step::NoShow,
+        None => return Err(FieldError::new("step", "is required").into()),
+    })
+}
+
+pub(crate) fn completion(
+    position: Option<Point>,
+    metered: Option<Money>,
+    extras: Vec<Extra>,
+    paid_with: i32,
+) -> Result<Step, Problem> {
+    Ok(Step::Complete(Completion {
+        position,
+        metered,
+        // The label on a receipt is that of the city's rules.
+        extras: each(extras, "extras", |extra, field| {
+            let kind: Label = text(extra.kind, &format!("{field}.kind"))?;
+            Ok(Extra {
+                kind: kind.into(),
+                amount: extra.amount,
+                label: String::new(),
+            })
+        })?,
+        paid_with: choice(paid_with, "paid_with")?.unwrap_or_default(),
+    }))
+}
+
+pub(crate) fn parse_ping(ping: DriverPing) -> Result<PingMessage, Problem> {
+    let status = ping.status();
+    if status == DriverStatus::Unspecified {
+        return Err(FieldError::new("status", "is required").into());
+    }
+    let at = PointView::from(convert::required(ping.position, "position")?);
+    let product = text(ping.product, "product")?;
+    // Phones use -1 for unknown values. As an unsigned number that is the largest one.
+    let known = |value: u32| (value != u32::MAX).then(|| f64::from(value));
+    Ok(PingMessage {
+        lat: at.lat,
+        lon: at.lon,
+        recorded_at_ms: ping.record_time_ms,
+        status,
+        heading_deg: known(ping.heading_deg),
+        speed_cm_s: known(ping.speed_cm_s),
+        accuracy_m: known(ping.accuracy_m),
+        product,
+        is_mock: ping.is_mock,
+    })
+}
