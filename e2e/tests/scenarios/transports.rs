@@ -48,6 +48,8 @@ const INTENDED: &[&str] = &[
     // These follow from `reason` and `trip`.
     "REST: CommandResult.ok",
     "gRPC: CommandResult.state",
+    // OpenAPI takes it from location, but the gateway refuses such a batch first.
+    "error of ReportPings: BATCH_TOO_LARGE",
     // HTTP/2 has its own pings.
     "REST: heartbeat",
 ];

@@ -50,6 +50,7 @@ call() { printf '%s\0' "$#" "$mention" "${@//$'\n'/$'\x1e'}" >&3; }
 command_not_found_handle() { call "$@"; }
 cd() { call cd "$@"; }
 kill() { call kill "$@"; }
+source() { call source "$@"; }
 "#;
 const LINE_BREAK: char = '\x1e';
 

@@ -43,7 +43,7 @@ pub struct Config {
     pub pings: PingConfig,
     /// Endpoints of the other services.
     pub peers: PeersConfig,
-    /// Service token that the gateway sends to the other services as `authorization: Bearer …`.
+    /// The gateway's credential for calls to other services, or the shared service token.
     pub peers_token: Option<Secret>,
     /// Timeout of a call to another service, milliseconds.
     pub peers_timeout_ms: u64,

@@ -54,7 +54,7 @@ pub struct Config {
     pub city_list: Option<PathBuf>,
     /// Endpoints of the services that know what a receipt shows.
     pub peers: PeersConfig,
-    /// The service token for these services, sent as `authorization: Bearer …`.
+    /// The credential of payment for calls to these services, or the shared service token.
     pub peers_token: Option<Secret>,
     /// Number of workers, which is the maximum number of payment steps in progress. A worker has no
     /// connection to Postgres while it waits for the processor.

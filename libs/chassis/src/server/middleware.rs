@@ -162,8 +162,7 @@ impl CallPolicy {
             request.extensions_mut().insert(uri);
             let left = time_left.map_or(limit, |left| left.min(limit));
             let response = self.within_deadline(Some(left), inner, request).await;
-            // tonic's code for a message above the limit. The reason is that of REST.
-            if code_of(&response) == Code::OutOfRange {
+            if is_message_too_long(&response) {
                 let message = "the message is longer than the limit, http.max_body_bytes";
                 return status::error(
                     Code::InvalidArgument,
@@ -356,6 +355,14 @@ impl CallPolicy {
 /// The method name, such as `hexcab.trip.v1.TripService/OfferTrip`.
 fn method_of(request: &Request<Body>) -> &str {
     request.uri().path().trim_start_matches('/')
+}
+
+/// tonic has one code for a plain message and another for a compressed one, both without details.
+fn is_message_too_long(response: &Response<Body>) -> bool {
+    Status::from_header_map(response.headers()).is_some_and(|status| {
+        status.details().is_empty()
+            && matches!(status.code(), Code::OutOfRange | Code::ResourceExhausted)
+    })
 }
 
 fn service_of(request: &Request<Body>) -> &str {

@@ -218,6 +218,10 @@ fn detail(http: StatusCode, status: &Status) -> String {
             "a service that this request needs is temporarily unavailable; try again".to_owned()
         }
         StatusCode::GATEWAY_TIMEOUT => "the request took too long; try again".to_owned(),
+        // The service knows only the id that the gateway has derived from the key.
+        _ if status::reason(status).is_some_and(|reason| reason == "REQUEST_ID_REUSED") => {
+            "this idempotency key was used for another request; send a new one".to_owned()
+        }
         _ => status.message().to_owned(),
     }
 }

@@ -109,7 +109,11 @@ pub(super) fn with_proto_field(mut problem: Problem, trip_field: &str) -> Proble
             .find(|(rest, _)| *rest == part)
             .map_or(part, |(_, proto)| proto)
     });
-    let field = parts.collect::<Vec<_>>().join(".");
+    let field = match &*path {
+        // In protobuf, the `name` of a request is a resource name.
+        "name" => "caller_name".to_owned(),
+        _ => parts.collect::<Vec<_>>().join("."),
+    };
     if let Some(cause) = problem.detail.strip_prefix(&format!("{path}: ")) {
         problem.detail = format!("{field}: {cause}");
     }

@@ -244,7 +244,9 @@ impl RiderAppService for PublicApi {
 fn trips_query(sent: proto::ListTripsRequest) -> Result<TripsQuery, Problem> {
     let mut states = Vec::new();
     for number in sent.states {
-        states.extend(choice::<State>(number, "states")?.map(State::text));
+        let state: State = choice(number, "states")?
+            .ok_or_else(|| Problem::field("states", "must not contain STATE_UNSPECIFIED"))?;
+        states.push(state.text());
     }
     let page_size = u32::try_from(sent.page_size)
         .map_err(|_| Problem::field("page_size", "must not be negative"))?;

@@ -17,7 +17,7 @@ use crate::{
     api::problem::Problem,
     callers::{
         api_keys,
-        auth::{LOGIN_MAX, Login, User},
+        auth::{Login, User},
         fleet_access::trip_of_fleet,
         limits::Permit,
     },
@@ -34,6 +34,8 @@ use crate::{
 
 /// How often the API key of a stream is checked. Most checks read the cache of keys.
 const KEY_CHECK_INTERVAL: Duration = Duration::from_secs(5);
+/// An API key does not expire, and no trip is booked so far ahead.
+const KEY_STREAM_MAX: Duration = Duration::from_secs(2 * 365 * 24 * 60 * 60);
 
 /// A rider's responses have no `office`.
 pub(super) async fn open(
@@ -53,7 +55,7 @@ pub(super) async fn open(
         .filter(|token| api_keys::is_key(token))
         .map(str::to_owned);
     let until = if key.is_some() {
-        Instant::now() + LOGIN_MAX
+        Instant::now() + KEY_STREAM_MAX
     } else {
         login.until
     };
@@ -126,7 +128,13 @@ struct Viewer {
 
 impl Viewer {
     async fn next(&mut self) -> Result<Option<WatchCallerTripResponse>, Problem> {
-        match self.watch.next().await? {
+        let update = self.watch.next().await.map_err(|problem| {
+            if problem.status == StatusCode::UNAUTHORIZED && self.login.scopes.is_some() {
+                return Problem::unauthenticated("TOKEN_INVALID", "the API key was revoked");
+            }
+            problem
+        });
+        match update? {
             Some(Update::Trip(trip)) => Box::pin(self.show(&trip)).await.map(Some),
             Some(Update::Position(at)) => Ok(Some(WatchCallerTripResponse {
                 driver_position: Some(at.into_proto()),

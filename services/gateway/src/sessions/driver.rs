@@ -168,7 +168,13 @@ impl DriverSession {
                         commands.push(update.boxed());
                     }
                 }
-                DriverInput::Invalid(problem) => self.send(DriverMessage::Error(problem.into())),
+                DriverInput::Invalid(problem) => {
+                    self.send(DriverMessage::Error(problem.clone().into()));
+                    // An app repeats a command until it has a result.
+                    if !request_id.is_empty() {
+                        self.send_result(request_id, Err(problem));
+                    }
+                }
                 DriverInput::Command(command) => match self.admit(commands.len()) {
                     Ok(()) => commands.push(self.execute(request_id, command).boxed()),
                     Err(problem) => self.send_result(request_id, Err(problem)),

@@ -3,7 +3,7 @@
 use hexcab_chassis::status::reason;
 use hexcab_proto::{
     gateway::v1::{
-        CreateQuoteRequest, Renew, WatchTripRequest, WatchTripResponse,
+        CreateQuoteRequest, Renew, TripAction, WatchTripRequest, WatchTripResponse,
         open_session_request::Message as Up, open_session_response::Message as Down,
         rider_app_service_client::RiderAppServiceClient,
     },
@@ -183,11 +183,16 @@ async fn an_error_names_the_field_of_the_proto_and_its_trace() {
         "request_id"
     );
     assert!(refused.metadata().contains_key("traceparent"));
-    let refused = client
-        .create_quote(quote("x".repeat(300_000)))
-        .await
-        .unwrap_err();
-    assert_eq!(reason(&refused).unwrap(), "BODY_TOO_LARGE");
+    for mut client in [
+        client.clone(),
+        client.send_compressed(tonic::codec::CompressionEncoding::Gzip),
+    ] {
+        let refused = client
+            .create_quote(quote("x".repeat(300_000)))
+            .await
+            .unwrap_err();
+        assert_eq!(reason(&refused).unwrap(), "BODY_TOO_LARGE");
+    }
 }
 
 #[tokio::test]
@@ -216,4 +221,25 @@ async fn both_sessions_renew_their_token_and_repeat_any_request_id() {
             ("renew 1", expected)
         );
     }
+}
+
+#[tokio::test]
+async fn an_invalid_command_gets_a_result() {
+    let harness = Harness::open().await;
+    let mut app = App::open(&harness, Some(&harness.token(&driver())))
+        .await
+        .unwrap();
+    app.send(Up::Action(TripAction {
+        request_id: "step 1".to_owned(),
+        ..TripAction::default()
+    }))
+    .await;
+    assert!(matches!(app.receive().await, Down::Error(_)));
+    let Down::Result(result) = app.receive().await else {
+        panic!("no result")
+    };
+    assert_eq!(
+        (&*result.request_id, &*result.reason),
+        ("step 1", "FIELD_INVALID")
+    );
 }

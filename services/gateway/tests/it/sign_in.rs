@@ -185,7 +185,7 @@ async fn an_invalid_sign_in_names_the_field() {
             .refused(400, "FIELD_INVALID");
         assert_eq!(answer.body["field"], field, "{path}");
     }
-    let bad = [("idempotency-key", "seven")];
+    let bad = [("idempotency-key", "")];
     let body = json!({"phone": PHONE, "role": "rider"});
     let answer = harness.post("/v1/sign-in/code", &bad, body).await;
     assert_eq!(answer.body["field"], "Idempotency-Key", "{answer:?}");

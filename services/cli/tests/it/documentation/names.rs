@@ -24,7 +24,6 @@ const NOT_IN_A_SOURCE: &[&str] = &[
     "KIND_expires",
     "KIND_number",
     "LOCATION_GRPC",
-    "RIDER_TOKEN",
     "TRIP_GRPC",
     "berlin.csv.gz",
     "bus_tables.kept_from",

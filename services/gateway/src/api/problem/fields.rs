@@ -1,7 +1,7 @@
 //! Translates field names of the other services' requests to the names that apps send.
 
 /// Field names in requests to other services, and the names that apps use for them.
-const SENT_AS: [(&str, &str); 20] = [
+const SENT_AS: [(&str, &str); 21] = [
     ("as_of_time", "as_of"),
     ("credential_json", "credential"),
     ("currency_code", "currency"),
@@ -9,6 +9,7 @@ const SENT_AS: [(&str, &str); 20] = [
     ("extras", "costs"),
     ("first_day", "from"),
     ("from_time", "from"),
+    ("full_name", "name"),
     ("last_day", "to"),
     ("lat_e7", "lat"),
     ("lon_e7", "lon"),
@@ -25,7 +26,7 @@ const SENT_AS: [(&str, &str); 20] = [
 ];
 
 /// The field that causes a reason code, for errors that name no field.
-const OF_REASON: [(&str, &str); 32] = [
+const OF_REASON: [(&str, &str); 33] = [
     ("AS_OF_IN_FUTURE", "as_of"),
     ("CASH_NOT_TAKEN", "payment_method"),
     ("CITY_UNKNOWN", "city"),
@@ -35,6 +36,7 @@ const OF_REASON: [(&str, &str); 32] = [
     ("METERED_AMOUNT_MISSING", "metered"),
     ("METERED_AMOUNT_TOO_HIGH", "metered"),
     ("MINIMUM_INVALID", "minimum_minor"),
+    ("NEED_UNKNOWN", "needs"),
     ("NO_SUCH_LINE", "failed"),
     ("NOT_METERED", "metered"),
     ("NOT_PAID_IN_CAR", "paid_with"),

@@ -61,7 +61,7 @@ pub(crate) fn caller_quote(sent: proto::CreateCallerQuoteRequest) -> Result<Phon
 
 pub(crate) fn trip(sent: proto::CreateTripRequest) -> Result<TripRequest, Problem> {
     Ok(TripRequest {
-        quote_token: required_text(sent.quote_token, "quote_token")?,
+        quote_token: sent.quote_token,
         pickup_at: pickup_time(sent.pickup_time)?,
         payment_method: choice(sent.payment_method, "payment_method")?,
         billing: sent.billing.map(billing).transpose()?,
@@ -80,7 +80,7 @@ pub(crate) fn caller_trip(sent: proto::CreateCallerTripRequest) -> Result<PhoneO
         phone: required_text(sent.phone, "phone")?,
         name: sent.caller_name.into(),
         replaces: optional_name(&sent.replaces, "replaces")?,
-        quote_token: required_text(sent.quote_token, "quote_token")?,
+        quote_token: sent.quote_token,
         pickup_at: pickup_time(sent.pickup_time)?,
         payment_method: choice(sent.payment_method, "payment_method")?,
         billing: sent.billing.map(billing).transpose()?,

@@ -59,7 +59,7 @@ impl Received {
             request_id: String,
         }
         let mut received = Self::from(parse(text));
-        if !received.request_id.is_empty()
+        if !matches!(received.input, DriverInput::Ping(_))
             && let Ok(Written { request_id }) = serde_json::from_str(text)
         {
             received.set_request_id(request_id);
@@ -69,9 +69,9 @@ impl Received {
 
     /// A UUID keeps its canonical spelling, which apps rely on.
     pub(crate) fn set_request_id(&mut self, written: String) {
-        if written.parse::<RequestId>().is_err() {
-            self.request_id = written;
-        }
+        self.request_id = written
+            .parse::<RequestId>()
+            .map_or(written, |id| id.to_string());
     }
 }
 
