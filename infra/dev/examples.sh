@@ -34,6 +34,7 @@ setup_example() {
     case $which in
         python)     setup_python ;;
         typescript) setup_buf; setup_typescript ;;
+        events)     setup_example python; return ;;
         go)         setup_buf; check_go "the example" ;;
         *)          die "there is no example $which: use go, python, typescript or events" ;;
     esac
@@ -46,7 +47,7 @@ example() {
     local which=${1:-} home=$examples/${1:-} from=docs/examples/${1:-}
     [ $# -eq 0 ] || shift
     if [ "$which" = events ]; then
-        setup_example python
+        setup_example events
         PYTHONPATH=$examples/python/gen exec "$examples/python/venv/bin/python" docs/examples/python/events.py "$@"
     fi
     setup_example "$which"

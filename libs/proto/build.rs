@@ -61,6 +61,10 @@ fn main() -> anyhow::Result<()> {
             let code = accept_gzip(&std::fs::read_to_string(&path)?)
                 .and_then(|code| pass_unary_messages_as_bytes(&code))
                 .with_context(|| format!("tonic has generated other code in {}", path.display()))?;
+            let code = code.replace(
+                "tonic_prost::ProstCodec",
+                "crate::stream_codec::StreamCodec",
+            );
             std::fs::write(&path, code)?;
         }
     }

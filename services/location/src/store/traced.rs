@@ -70,6 +70,7 @@ fn span(operation: &str, statement: &PreparedStatement) -> Span {
     )
 }
 
+#[expect(clippy::result_large_err, reason = "the driver defines the error")]
 fn finish(span: Option<Span>, response: Response) -> Response {
     let Some(span) = span else { return response };
     match &response {

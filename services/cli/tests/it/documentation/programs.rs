@@ -33,6 +33,11 @@ pub const NOT_CHECKED: &[(&str, &str)] = &[
         "a scenario runs the same steps with `./dev example python`",
     ),
     ("sed", "a tool of the system"),
+    ("sleep", "a tool of the system"),
+    (
+        "source",
+        "`./dev compose-test --trial` runs the tutorial on Compose",
+    ),
     ("sudo", "changes the reader's machine"),
     ("tar", "a tool of the system"),
     ("tr", "a tool of the system"),
