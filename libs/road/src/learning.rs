@@ -28,6 +28,11 @@ pub const NEW_RIDES_MIN: usize = 100;
 const TESTED_SHARE: f64 = 0.15;
 /// The share of the rides for which the promised time holds.
 const PROMISED_SHARE: f64 = 0.9;
+/// With fewer rides, the tested ones alone are too few for the promise.
+const CROSS_VALIDATED_BELOW: usize = 10_000;
+const FOLDS: usize = 5;
+/// Rides of the same hours share their traffic, so they are withheld together.
+const PERIODS: usize = 40;
 /// More rides do not make a quantile more exact.
 const CALIBRATION_RIDES_MAX: usize = 20_000;
 /// The ratios of real to expected duration that are believed. Outside of them, a driver forgot to
@@ -113,9 +118,54 @@ impl Learner<'_> {
         if result.new_error_s < result.present_error_s {
             report(LearningStep::FitAll { rides: rides.len() });
             fit.adjust(&candidate, &rides);
-            result.better = Some(self.calibrated_times(&fit, &rides));
+            let ratios = if rides.len() < CROSS_VALIDATED_BELOW {
+                self.cross_validated_ratios(&candidate, &rides)
+            } else {
+                self.ratios(&candidate, newest)
+            };
+            result.better = Some(LearnedTimes {
+                promise_factor: quantile(ratios, PROMISED_SHARE)
+                    .map_or(USUAL_PROMISE_FACTOR, |factor| factor.max(1.0)),
+                ..self.calibrated_times(&fit, &rides)
+            });
         }
         Ok(result)
+    }
+
+    /// Withholds a part of the rides in turn, and predicts it from the others. All parts take the
+    /// routes of `graph`, because preparing a graph for each would triple the time to learn.
+    fn cross_validated_ratios(&self, graph: &RoadGraph, rides: &[FinishedRide]) -> Vec<f64> {
+        let mut ratios = Vec::new();
+        for fold in 0..FOLDS {
+            let mut withheld = Vec::new();
+            let mut others = Vec::new();
+            for (number, period) in rides.chunks(rides.len().div_ceil(PERIODS)).enumerate() {
+                let part = if number % FOLDS == fold {
+                    &mut withheld
+                } else {
+                    &mut others
+                };
+                part.extend_from_slice(period);
+            }
+            let mut fit = Fit::new(self.map, self.boarding_s);
+            fit.adjust(graph, &others);
+            ratios.extend(fit.into_ratios(graph, &withheld));
+        }
+        ratios.retain(|ratio| PLAUSIBLE.contains(ratio));
+        ratios
+    }
+
+    /// Real divided by expected duration. Times predict the rides that they were fitted to better
+    /// than later ones, so a promise must come from other rides.
+    fn ratios(&self, graph: &RoadGraph, withheld: &[FinishedRide]) -> Vec<f64> {
+        withheld
+            .iter()
+            .filter_map(|ride| {
+                let drive_s = graph.leg(ride.from, ride.to, ride.hour)?.seconds;
+                Some(ride.duration_s / (self.boarding_s + drive_s))
+            })
+            .filter(|ratio| PLAUSIBLE.contains(ratio))
+            .collect()
     }
 
     /// At most half of the new rides are tested. Without the other half, the new times would know
@@ -135,7 +185,7 @@ impl Learner<'_> {
     }
 
     /// The fastest route prefers the streets whose fitted times happen to be too short, so the
-    /// fitted times predict too little. This corrects that, and finds the promise factor.
+    /// fitted times predict too little. This corrects that.
     fn calibrated_times(&self, fit: &Fit, rides: &[FinishedRide]) -> LearnedTimes {
         let times = fitted_times(fit, rides);
         let graph = self.map.with_times(&times);
@@ -158,13 +208,8 @@ impl Learner<'_> {
         let scale = quantile(drive_ratios.collect(), 0.5)
             .filter(|scale| PLAUSIBLE.contains(scale))
             .unwrap_or(1.0);
-        let ratios = sample
-            .iter()
-            .map(|(real_s, drive_s)| real_s / (self.boarding_s + drive_s * scale));
         LearnedTimes {
             hours: HourFactors::from_fn(|hour| times.hours.at(hour) * scale),
-            promise_factor: quantile(ratios.collect(), PROMISED_SHARE)
-                .map_or(USUAL_PROMISE_FACTOR, |factor| factor.max(1.0)),
             ..times
         }
     }

@@ -89,6 +89,12 @@ impl Fit {
         }
     }
 
+    /// Real divided by expected duration, for rides that it was not fitted to.
+    pub fn into_ratios(mut self, graph: &RoadGraph, rides: &[FinishedRide]) -> Vec<f64> {
+        self.route(graph, rides);
+        self.ratios().collect()
+    }
+
     /// Real divided by expected duration, for each ride.
     fn ratios(&self) -> impl Iterator<Item = f64> {
         let times = self.times();

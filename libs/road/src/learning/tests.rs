@@ -192,13 +192,15 @@ fn the_promised_time_holds_for_nine_later_rides_of_ten() {
         ride.duration_s *= (luck / (1.0 - luck)).powf(0.15);
         ride
     };
-    let learned = learned_from((1..3_000).map(delayed).collect());
-    let graph = map().with_times(&learned);
-    let kept = (10_000..11_000)
-        .map(delayed)
-        .filter(|ride| ride.duration_s <= expected_s(&graph, ride) * learned.promise_factor())
-        .count();
-    assert!((870..=930).contains(&kept), "{kept}");
+    for rides in [500, 3_000] {
+        let learned = learned_from((1..=rides).map(delayed).collect());
+        let graph = map().with_times(&learned);
+        let kept = (10_000..11_000)
+            .map(delayed)
+            .filter(|ride| ride.duration_s <= expected_s(&graph, ride) * learned.promise_factor())
+            .count();
+        assert!((870..=930).contains(&kept), "{kept} after {rides} rides");
+    }
 }
 
 #[test]
