@@ -152,6 +152,13 @@ CREATE TABLE public.unbooked_quotes (
     create_time timestamp with time zone NOT NULL
 );
 
+CREATE TABLE public.waiting_trips (
+    trip_id uuid NOT NULL,
+    city text NOT NULL,
+    cell bigint NOT NULL,
+    start_time timestamp with time zone NOT NULL
+);
+
 ALTER TABLE ONLY public._hexcab_bus_migrations
     ADD CONSTRAINT _hexcab_bus_migrations_pkey PRIMARY KEY (version);
 
@@ -184,6 +191,9 @@ ALTER TABLE ONLY public.surge_snapshots
 
 ALTER TABLE ONLY public.unbooked_quotes
     ADD CONSTRAINT unbooked_quotes_pkey PRIMARY KEY (quote_id);
+
+ALTER TABLE ONLY public.waiting_trips
+    ADD CONSTRAINT waiting_trips_pkey PRIMARY KEY (trip_id);
 
 CREATE INDEX demand_in_window ON public.demand USING btree (city, occur_time);
 

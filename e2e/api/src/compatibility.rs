@@ -1,7 +1,9 @@
 //! The rules for public items: nothing is removed or changed, a released type grows only if the
 //! release notes name it, and a new type has room to grow.
 
-use crate::items::{EXHAUSTIVE, Items, REQUIRES};
+use std::collections::BTreeSet;
+
+use crate::items::{EXHAUSTIVE, Items, REEXPORTS, REQUIRES};
 
 /// Released structs that are aliases of a type with all their abilities. The gateway's test
 /// `released` compiles their uses.
@@ -13,15 +15,21 @@ const GENERATED: &str = "hexcab_proto::";
 pub(crate) fn breaks(released: &Items, present: &Items, notes: &str) -> Vec<String> {
     let is_announced = |path: &str| notes.split('`').any(|named| is_same_type(named, path));
     let mut breaks = Vec::new();
+    let mut moved = BTreeSet::new();
     for (path, before) in released {
-        let Some(now) = present.get(path) else {
+        // An item that was released as a re-export is checked in its own crate.
+        let new_home = reexported(present, path)
+            .filter(|_| !before.iter().any(|fact| fact.starts_with("pub use ")));
+        let found = present.get(new_home.as_ref().unwrap_or(path));
+        moved.extend(new_home);
+        let Some(now) = found else {
             breaks.push(format!("{path} was removed; restore it"));
             continue;
         };
         if !ALIASES.contains(&path.as_str()) {
             let lost = before
                 .difference(now)
-                .filter(|it| !it.starts_with(REQUIRES))
+                .filter(|it| !it.starts_with(REQUIRES) && !it.starts_with(REEXPORTS))
                 .filter(|it| {
                     !(is_announced(path)
                         && is_list_of_variants(it)
@@ -44,6 +52,7 @@ pub(crate) fn breaks(released: &Items, present: &Items, notes: &str) -> Vec<Stri
     for (path, facts) in present {
         if facts.contains(EXHAUSTIVE)
             && !released.contains_key(path)
+            && !moved.contains(path)
             && !path.starts_with(GENERATED)
             && !is_announced(path)
             && !released
@@ -56,6 +65,21 @@ pub(crate) fn breaks(released: &Items, present: &Items, notes: &str) -> Vec<Stri
         }
     }
     breaks
+}
+
+/// The item's path in another crate, if it or one of its modules is re-exported from there.
+fn reexported(present: &Items, path: &str) -> Option<String> {
+    path.match_indices("::")
+        .map(|(end, _)| end)
+        .chain([path.len()])
+        .find_map(|end| {
+            let (outer, rest) = path.split_at(end);
+            let source = present
+                .get(outer)?
+                .iter()
+                .find_map(|fact| fact.strip_prefix(REEXPORTS))?;
+            Some(format!("{source}{rest}"))
+        })
 }
 
 /// Its length grows with the enum.
@@ -121,6 +145,15 @@ mod tests {
             let found = breaks(&released, &items_of(&RELEASED.replace(from, to)), "");
             assert!(found.concat().contains(expected), "{to}: {found:?}");
         }
+    }
+
+    #[test]
+    fn an_item_that_has_moved_to_another_crate_is_checked_there() {
+        let released = items::parse("cab::fare::Fare\texhaustive\ncab::fare::Fare\tpub fn add()");
+        let moved = "cab::fare\tre-exports meter::fare\nmeter::fare::Fare\texhaustive";
+        let whole = items::parse(&format!("{moved}\nmeter::fare::Fare\tpub fn add()"));
+        assert!(breaks(&released, &whole, "").is_empty());
+        assert!(breaks(&released, &items::parse(moved), "")[0].contains("has lost"));
     }
 
     #[test]

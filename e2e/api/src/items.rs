@@ -19,6 +19,8 @@ pub(crate) type Items = BTreeMap<String, BTreeSet<String>>;
 pub(crate) const EXHAUSTIVE: &str = "exhaustive";
 /// Begins the fact that a literal, a `match` or an `impl` has to name a member.
 pub(crate) const REQUIRES: &str = "requires ";
+/// Begins the fact that an item is that of another crate, whose path follows.
+pub(crate) const REEXPORTS: &str = "re-exports ";
 
 pub(crate) fn parse(text: &str) -> Items {
     let mut items = Items::new();
@@ -100,6 +102,9 @@ impl Library<'_> {
         let signature = signature(listed);
         // A function may become `const`.
         let mut facts = vec![signature.replacen("pub const fn ", "pub fn ", 1), signature];
+        if let Some(ItemEnum::Use(import)) = self.kind(listed.id()) {
+            facts.push(format!("{REEXPORTS}{}", import.source));
+        }
         if let Some(item) = self.documented.index.get(&listed.id())
             && let Some(members) = self.required_members(item)
         {

@@ -162,7 +162,10 @@ fn rules_have_no_io_clock_or_randomness() {
         "now_v7",
         "new_v4",
     ];
-    let mut violations = lines_with(&effects, &["libs/types/src", "libs/matching/src"]);
+    let mut violations = lines_with(
+        &effects,
+        &["libs/types/src", "libs/matching/src", "libs/market/src"],
+    );
     let services = [
         "dispatch",
         "identity",

@@ -41,7 +41,7 @@ pub use dispatch::{DispatchPolicy, DispatchRules, ExchangeRules, ExperimentRules
 pub use extras::Extra;
 pub use needs::{Need, NeedError};
 pub use pickup_area::PickupArea;
-pub use prices::{FarePolicy, MeterRules, Product, SurgeRules};
+pub use prices::{FarePolicy, MeterRules, Product, SurgeRule, SurgeRules};
 pub use queues::{Circle, QueueRules};
 pub use reposition::{RepositionPolicy, RepositionRules};
 pub use rules::Rule;

@@ -14,6 +14,7 @@ use hexcab_cities::{
     forecast::{self, Rates, Zone},
     replay::Ride,
 };
+use hexcab_market::zone_map::ZoneMap;
 use hexcab_matching::reposition::Travel;
 use hexcab_types::Cell;
 
@@ -38,6 +39,7 @@ pub struct Forecast {
     /// The junction of each zone.
     pub nodes: Vec<u32>,
     pub zone_of_node: Vec<u32>,
+    pub(crate) zone_map: ZoneMap,
     /// The expected requests per second.
     rates: Rates,
     /// The time between the beginning of the day and the beginning of the simulation.
@@ -66,7 +68,7 @@ impl Forecast {
             Err(ForecastError::NoRides) => return Err(ForecastError::NothingBefore(judged)),
             counted => counted?,
         };
-        Ok(Self::in_zones(network, zones, counted.rates(judged)?))
+        Self::in_zones(network, zones, counted, judged)
     }
 
     /// The forecast for a day from the counts that dispatch reads.
@@ -84,17 +86,23 @@ impl Forecast {
             cells: counted.zones.iter().map(|zone| zone.cell).collect(),
             nodes: counted.zones.iter().map(node).collect(),
         };
-        Ok(Self::in_zones(network, zones, counted.rates(judged)?))
+        Self::in_zones(network, zones, counted.clone(), judged)
     }
 
-    fn in_zones(network: &RoadNetwork, zones: Zones, rates: Rates) -> Self {
-        Self {
+    fn in_zones(
+        network: &RoadNetwork,
+        zones: Zones,
+        counted: forecast::Forecast,
+        judged: NaiveDate,
+    ) -> Result<Self, ForecastError> {
+        Ok(Self {
             travel: zones.travel(network),
             zone_of_node: zones.zone_of_node(network),
             nodes: zones.nodes,
-            rates,
+            rates: counted.rates(judged)?,
+            zone_map: ZoneMap::new(counted),
             after_ms: 0,
-        }
+        })
     }
 
     /// Multiplies the expected requests by a factor.
@@ -110,6 +118,16 @@ impl Forecast {
     #[must_use]
     pub fn later(self, after_ms: i64) -> Self {
         Self { after_ms, ..self }
+    }
+
+    /// The driving times between zones under this traffic factor.
+    pub(crate) fn travel_with(&self, factor: f64) -> Travel {
+        let zones = self.nodes.len() as u32;
+        let seconds = (0..zones * zones)
+            .map(|pair| self.travel.seconds(pair / zones, pair % zones) * factor as f32)
+            .collect();
+        Travel::new(self.nodes.len(), seconds)
+            .expect("the vector has an entry for each pair of zones")
     }
 
     /// The requests per second expected in each zone at this time of the simulation.

@@ -32,6 +32,15 @@ impl<'a> PriceList<'a> {
     /// The fare of a recorded ride. `None` if the city has no product, or if the ride is longer
     /// than any that can be paid.
     pub fn fare(&self, pickup_at: Timestamp, trip: &Trip) -> Option<Fare> {
+        self.surged_fare(pickup_at, trip, BasisPoints::ONE)
+    }
+
+    pub(crate) fn surged_fare(
+        &self,
+        pickup_at: Timestamp,
+        trip: &Trip,
+        surge: BasisPoints,
+    ) -> Option<Fare> {
         let zone = self.city.time_zone;
         let local = pickup_at.with_timezone(&zone).naive_local() + self.later;
         // When the clocks go forward, a local time can be missing. The one an hour later is used
@@ -46,7 +55,7 @@ impl<'a> PriceList<'a> {
         let ride = Ride {
             distance_m: trip.metres as i32,
             duration_s: i32::try_from(trip.ride_ms / 1_000).ok()?,
-            surge: BasisPoints::ONE,
+            surge,
         };
         let product = self.city.products.first()?;
         self.city.fare(product, &journey, &ride).ok()

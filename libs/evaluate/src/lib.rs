@@ -12,6 +12,7 @@
 //!   earned
 //! - [`night`]: what a city learns from its own trips; [`new_town`]: a town that does so from its
 //!   first day
+//! - [`surge`]: what a city's surge gains and costs
 //! - [`run`]: an evaluation of several days, fleet sizes, seeds and policies
 //! - [`settings`]: tuning values that can be changed for one evaluation
 //! - [`page`]: the results as a Markdown page with plots
@@ -37,8 +38,10 @@ pub mod run;
 pub mod scenario;
 pub mod settings;
 pub mod sim;
+pub mod surge;
 
 pub use crate::error::EvaluateError;
+pub use hexcab_market::people::Assumptions;
 pub use hexcab_matching::{Arm, PolicyChoice, Switchback};
 pub use measure::Figures;
 pub use part::Part;

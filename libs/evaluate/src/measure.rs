@@ -24,7 +24,7 @@ pub struct Figures {
     pub within_8_min_share: f64,
     /// The metres driven without a rider, per ride.
     pub empty_m_a_ride: f64,
-    /// The part of these metres that was driven because of repositioning suggestions.
+    /// The part of these metres that was driven to better places, with or without a suggestion.
     pub moves_m_a_ride: f64,
     /// The share of the driven distance that was with a rider.
     pub occupied_distance_share: f64,

@@ -17,7 +17,7 @@ use crate::{
     page::{Axis, Series, line_plot},
     run::{CityDay, in_parallel},
     scenario::{RoadNetwork, Scenario, Trip},
-    sim::{DayResult, RealTraffic},
+    sim::{RealTraffic, SimulatedDay},
 };
 
 /// The driving time of a street on a map, in seconds.
@@ -110,8 +110,11 @@ impl Evaluator {
                     }),
                     seed,
                 };
-                let result = simulated.simulate(city);
-                Ok::<_, EvaluateError>((past_trips(&scenario, &trips, &result), result))
+                let simulated = simulated.simulate(city, self.assumptions.unwrap_or_default());
+                Ok::<_, EvaluateError>((
+                    past_trips(&scenario, &trips, &simulated),
+                    simulated.result,
+                ))
             };
             let earlier = &days[..position];
             let fitted_forecast =
@@ -121,7 +124,7 @@ impl Evaluator {
             let (trips, learning) = simulate(&town.city, &town.network, town.forecast_for(day))?;
             let result = TownDay {
                 day,
-                requests: trips.len(),
+                requests: learning.request_results.len(),
                 has_suggestions: town.city.reposition.is_some(),
                 map_only: Service::new(&[simulate(&first_rules, &map_only, None)?.1]),
                 learning: Service::new(&[learning]),
@@ -182,7 +185,8 @@ impl Town {
 }
 
 /// What the trip service would have stored of a simulated day.
-fn past_trips(scenario: &Scenario, trips: &[Trip], result: &DayResult) -> Vec<PastTrip> {
+fn past_trips(scenario: &Scenario, trips: &[Trip], day: &SimulatedDay) -> Vec<PastTrip> {
+    let result = &day.result;
     let at = |ms| scenario.starts_at + TimeDelta::milliseconds(ms);
     let past = |(position, trip): (usize, &Trip)| {
         let wait_ms = result.request_results[position].wait_ms;
@@ -202,7 +206,12 @@ fn past_trips(scenario: &Scenario, trips: &[Trip], result: &DayResult) -> Vec<Pa
             ride,
         }
     };
-    trips.iter().enumerate().map(past).collect()
+    trips
+        .iter()
+        .enumerate()
+        .filter(|(position, _)| day.looks[*position].ordered)
+        .map(past)
+        .collect()
 }
 
 /// Picks the figures of one town.

@@ -20,6 +20,7 @@ use hexcab_road::{
 use hexcab_types::{BasisPoints, FeatureSet, Point, Timestamp};
 use serde::{Deserialize, Serialize};
 
+pub(crate) use gain::USUAL_REPOSITIONING;
 pub use gain::{Gain, Service, with_exchanges_and_suggestions};
 
 /// More rides gain about a second, and need more memory than a gateway should give.

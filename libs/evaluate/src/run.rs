@@ -11,13 +11,17 @@ use std::path::PathBuf;
 
 use chrono::NaiveDate;
 use hexcab_cities::{City, replay::LastPositions};
+use hexcab_market::people::{Assumptions, BusyPlaces};
 use hexcab_road::RoadGraph;
+use rand::SeedableRng as _;
+use rand_chacha::ChaCha8Rng;
 
 use crate::{
     forecast::{Forecast, ForecastError},
     part::Part,
     recording::{Recording, day_time},
     scenario::{RoadNetwork, Scenario},
+    sim::Market,
 };
 use report::ResultTable;
 
@@ -38,6 +42,8 @@ pub struct Evaluator {
     pub city: City,
     pub(crate) recording: Recording,
     pub(crate) network: RoadNetwork,
+    pub(crate) assumptions: Option<Assumptions>,
+    reveals_patience: bool,
 }
 
 impl Evaluator {
@@ -62,6 +68,43 @@ impl Evaluator {
             city,
             recording,
             network: RoadNetwork::new(RoadGraph::read(folder)?),
+            assumptions: None,
+            reveals_patience: false,
+        })
+    }
+
+    /// Simulates the city's market with these riders and drivers, as `hexcab evaluate` does. Without
+    /// this, everybody orders, dispatch knows when they leave, and idle drivers never move by
+    /// themselves.
+    #[must_use]
+    pub fn with_assumptions(mut self, assumptions: Assumptions) -> Self {
+        let places: BusyPlaces = self
+            .recording
+            .rides
+            .iter()
+            .filter(|ride| ride.in_graph)
+            .map(|ride| ride.pickup)
+            .collect();
+        let mut random = ChaCha8Rng::seed_from_u64(0);
+        for shift in &mut self.recording.shifts {
+            shift.start = places.shift_start(shift.start, &self.network.graph, &mut random);
+        }
+        self.assumptions = Some(assumptions);
+        self
+    }
+
+    /// Tells dispatch when each rider will leave, to measure what that knowledge is worth.
+    #[must_use]
+    pub fn with_known_patience(mut self, is_known: bool) -> Self {
+        self.reveals_patience = is_known;
+        self
+    }
+
+    fn market(&self) -> Option<Market<'_>> {
+        Some(Market {
+            city: &self.city,
+            assumptions: self.assumptions?,
+            reveals_patience: self.reveals_patience,
         })
     }
 
@@ -134,7 +177,8 @@ impl Evaluator {
             let forecast = forecast.map(|forecast| forecast.later(after_ms));
             forecast_from = from.or(forecast_from);
             for (at, &fleet) in evaluation.fleets.iter().enumerate() {
-                let samples: Vec<DaySample<'_>> = (0..evaluation.samples(fleet))
+                let samples: Vec<DaySample<'_>> = (0..evaluation
+                    .samples(fleet, self.assumptions.is_some()))
                     .map(|seed| {
                         DaySample::new(self, &scenario, forecast.as_ref(), evaluation, fleet, seed)
                     })

@@ -72,6 +72,15 @@ impl RoadNetwork {
         plane_point(self.origin, point)
     }
 
+    /// The nearest place on a street.
+    pub(crate) fn location(&self, point: Point) -> Option<Location> {
+        let street_point = self.graph.street_point(point)?;
+        Some(Location {
+            street_point,
+            plane_point: self.plane_point(street_point.at),
+        })
+    }
+
     /// The drive between two places in milliseconds and metres, without the traffic factor.
     pub fn drive(&self, from: &StreetPoint, to: &StreetPoint) -> Option<(u32, f32)> {
         let mut best = from.along_street(to);
@@ -184,17 +193,10 @@ impl Scenario {
         shifts: &[Shift],
         seen: &LastPositions,
     ) -> Self {
-        let location = |point| {
-            let street_point = network.graph.street_point(point)?;
-            Some(Location {
-                street_point,
-                plane_point: network.plane_point(street_point.at),
-            })
-        };
         let ms = |at: Timestamp| (at - time.start).num_milliseconds();
         let trip = |ride: &Ride| {
-            let pickup = location(ride.pickup)?;
-            let dropoff = location(ride.dropoff)?;
+            let pickup = network.location(ride.pickup)?;
+            let dropoff = network.location(ride.dropoff)?;
             let (drive_ms, metres) = network.drive(&pickup.street_point, &dropoff.street_point)?;
             Some(Trip {
                 request_ms: ms(ride.pickup_at),
@@ -209,7 +211,7 @@ impl Scenario {
             Some(Cab {
                 start_ms: ms(shift.start_at).max(0),
                 end_ms: ms(shift.end_at),
-                start: location(seen.start(shift, time.start, &city.area))?,
+                start: network.location(seen.start(shift, time.start, &city.area))?,
             })
         };
         let length_ms = ms(time.end);

@@ -11,24 +11,38 @@
 mod cabs;
 mod drive;
 mod etas;
+mod market;
 mod moves;
 mod riders;
 mod setup;
+mod surge;
 mod window;
 
 use std::{
     cmp::Reverse,
-    collections::{BinaryHeap, HashMap},
+    collections::{BTreeSet, BinaryHeap, HashMap},
     time::Instant,
 };
 
+use chrono::TimeDelta;
+use hexcab_market::{
+    patience::{Patience, Wait},
+    people::BusyPlaces,
+};
+use hexcab_types::Timestamp;
 use rand::SeedableRng as _;
 use rand_chacha::ChaCha8Rng;
 
-pub(crate) use self::window::trip_id;
-use self::{cabs::CabState, drive::Target, etas::Etas, riders::TripState};
+use self::{
+    cabs::CabState, drive::Target, etas::Etas, moves::Suggestions, riders::TripState, surge::Surge,
+};
+pub(crate) use self::{
+    market::{Look, Market},
+    window::trip_id,
+};
 use crate::{
     landmarks::LandmarkTimes,
+    night::USUAL_REPOSITIONING,
     run::CityDay,
     scenario::{Cab, RoadNetwork, Scenario, Trip},
 };
@@ -47,9 +61,9 @@ pub struct RequestResult {
 pub struct DayResult {
     /// The results of all requests, in the order of the requests.
     pub request_results: Vec<RequestResult>,
-    /// The metres driven without a rider, to pickups and because of suggestions.
+    /// The metres driven without a rider, to pickups and to better places.
     pub empty_m: f64,
-    /// The metres driven because of suggestions.
+    /// The metres driven to better places, with or without a suggestion.
     pub moves_m: f64,
     /// The metres driven with a rider.
     pub occupied_m: f64,
@@ -69,6 +83,12 @@ pub struct DayResult {
     pub trips_turned: usize,
     /// The cab of each request that was served, both by their index.
     pub cabs: HashMap<usize, usize>,
+}
+
+pub(crate) struct SimulatedDay {
+    pub result: DayResult,
+    /// In the order of the requests.
+    pub looks: Vec<Look>,
 }
 
 /// The times by which cabs really drive. The junctions have the same numbers as those of dispatch.
@@ -115,8 +135,19 @@ enum Event {
         cab: usize,
         trip: usize,
     },
+    /// The search ends if no driver is on the way.
+    Expire {
+        trip: usize,
+    },
+    /// A driver has stood idle for long.
+    Return {
+        cab: usize,
+        plan_number: u32,
+    },
     Window,
     Moves,
+    Surge,
+    LearnPatience,
 }
 
 struct Sim<'a> {
@@ -127,7 +158,18 @@ struct Sim<'a> {
     shifts: &'a [Cab],
     rules: Rules,
     setup: &'a Setup<'a>,
+    market: Option<Market<'a>>,
     random: ChaCha8Rng,
+    /// Separate from `random`, so that all policies meet the same riders.
+    rider_random: ChaCha8Rng,
+    busy_places: BusyPlaces,
+    suggestions: Suggestions,
+    surge: Option<Surge<'a>>,
+    patience: Patience,
+    /// The riders who have ordered, and whose cab has not arrived.
+    waiting: BTreeSet<usize>,
+    waits: Vec<Wait>,
+    looks: Vec<Look>,
     etas: Etas<'a>,
     now: i64,
     queue: BinaryHeap<Reverse<(i64, Event)>>,
@@ -170,10 +212,15 @@ pub fn run(
         traffic: None,
         seed,
     };
-    run_day(day, rules, setup)
+    run_day(day, rules, setup, None).result
 }
 
-pub(crate) fn run_day(day: CityDay<'_>, rules: Rules, setup: &Setup<'_>) -> DayResult {
+pub(crate) fn run_day(
+    day: CityDay<'_>,
+    rules: Rules,
+    setup: &Setup<'_>,
+    market: Option<Market<'_>>,
+) -> SimulatedDay {
     let CityDay {
         network,
         scenario,
@@ -183,6 +230,7 @@ pub(crate) fn run_day(day: CityDay<'_>, rules: Rules, setup: &Setup<'_>) -> DayR
         seed,
         ..
     } = day;
+    let repositioning = market.and_then(|market| market.city.reposition.clone());
     let mut sim = Sim {
         network,
         scenario,
@@ -191,7 +239,22 @@ pub(crate) fn run_day(day: CityDay<'_>, rules: Rules, setup: &Setup<'_>) -> DayR
         shifts,
         rules,
         setup,
+        market,
         random: ChaCha8Rng::seed_from_u64(seed),
+        rider_random: ChaCha8Rng::seed_from_u64(!seed),
+        busy_places: trips
+            .iter()
+            .map(|trip| trip.pickup.street_point.at)
+            .collect(),
+        suggestions: Suggestions::new(repositioning.unwrap_or(USUAL_REPOSITIONING)),
+        // Surge changes nothing if nobody responds to it.
+        surge: market
+            .filter(|market| market.assumptions.price_elasticity > 0.0)
+            .and_then(|market| Surge::new(&market.city.surge, network, trips)),
+        patience: Patience::default(),
+        waiting: BTreeSet::new(),
+        waits: Vec::new(),
+        looks: vec![Look::default(); trips.len()],
         etas: Etas::new(network, trips),
         now: 0,
         queue: BinaryHeap::new(),
@@ -219,7 +282,10 @@ pub(crate) fn run_day(day: CityDay<'_>, rules: Rules, setup: &Setup<'_>) -> DayR
         sim.now = at;
         sim.handle(event);
     }
-    sim.day_result
+    SimulatedDay {
+        result: sim.day_result,
+        looks: sim.looks,
+    }
 }
 
 impl Sim<'_> {
@@ -238,6 +304,12 @@ impl Sim<'_> {
         if self.setup.moves.is_some() {
             self.queue.push(Reverse((0, Event::Moves)));
         }
+        self.compute_surge();
+        self.learn_patience();
+    }
+
+    fn time(&self, ms: i64) -> Timestamp {
+        self.scenario.starts_at + TimeDelta::milliseconds(ms)
     }
 
     fn handle(&mut self, event: Event) {
@@ -250,12 +322,13 @@ impl Sim<'_> {
             }
             Event::End { cab } => self.end(cab),
             Event::Request { trip } => self.request(trip),
-            Event::GiveUp { trip } => {
-                if self.trip_states[trip].cab.is_none() {
-                    self.leave(trip);
-                }
-            }
-            Event::Leave { trip } => self.leave(trip),
+            Event::GiveUp { trip } | Event::Expire { trip }
+                if self.trip_states[trip].cab.is_some() => {}
+            Event::GiveUp { trip } | Event::Leave { trip } => self.leave(trip, Wait::GaveUp),
+            Event::Expire { trip } => self.leave(trip, Wait::Stayed),
+            Event::Return { cab, plan_number } => self.return_to_busy_place(cab, plan_number),
+            Event::Surge => self.compute_surge(),
+            Event::LearnPatience => self.learn_patience(),
             Event::Refused { cab, trip } => self.refused(cab, trip),
             Event::Accepted { cab, trip } => self.accepted(cab, trip),
             Event::Window => self.window(),

@@ -36,7 +36,8 @@ pub use cluster::ClusterCommand;
 pub use drivers::{DriversArguments, DriversCommand, ImportDriversArguments};
 pub use evaluate::{
     AnswerTime, Arms, CarsArguments, EvaluateArguments, ExperimentArguments, LearningArguments,
-    Question, RecordingArguments, RepositioningArguments, TariffArguments, WeekTime, week_time,
+    Question, RecordingArguments, RepositioningArguments, SurgeArguments, TariffArguments,
+    WeekTime, week_time,
 };
 pub use events::{EventsArguments, EventsCommand};
 pub use import::{ImportArguments, bbox};

@@ -20,6 +20,7 @@ use crate::{
     dispatcher::Dispatcher,
     domain::DecisionLog,
     events::TripEvents,
+    patience_loop::PatienceLoop,
     peers::{Location, Trips},
     policies::{named_policy, policies},
     queue_loop::QueueLoop,
@@ -106,6 +107,7 @@ impl AddCity for CityAdder {
         );
         files.rules.follow_in(tasks, &self.rules_in_use);
         queue_loop.start(tasks);
+        PatienceLoop::start(state.clone(), clock.clone(), self.trips.clone(), tasks);
         tasks.spawn("mover", reposition_loop.run(tasks.shutdown()));
         tasks.spawn("dispatcher", dispatcher.run(tasks.shutdown()));
         tasks.spawn("resync", self.resync.clone().run(state, tasks.shutdown()));

@@ -12,6 +12,7 @@ use std::{
 };
 
 use hexcab_cities::{City, CurrentRules, PerCity, QueueRules};
+use hexcab_market::patience::Patience;
 use hexcab_road::RoadTimes;
 use hexcab_types::{CityId, DecisionId, DriverId, Timestamp, TripId};
 use parking_lot::Mutex;
@@ -76,6 +77,7 @@ pub struct CityState {
     /// The queues at ranks and airports with their ids, while this process owns the city and has
     /// read them from the trip service.
     queues: Mutex<Option<(Vec<String>, Queues)>>,
+    patience: Mutex<Arc<Patience>>,
     changed: Notify,
     resync_wanted: Notify,
 }
@@ -125,9 +127,18 @@ impl CityState {
             }),
             decisions: Mutex::new(decisions),
             queues: Mutex::default(),
+            patience: Mutex::default(),
             changed: Notify::new(),
             resync_wanted: Notify::new(),
         }
+    }
+
+    pub(crate) fn patience(&self) -> Arc<Patience> {
+        self.patience.lock().clone()
+    }
+
+    pub(crate) fn set_patience(&self, patience: Patience) {
+        *self.patience.lock() = Arc::new(patience);
     }
 
     pub fn rules(&self) -> Arc<CityRules> {

@@ -32,6 +32,7 @@ pub mod dispatcher;
 pub mod domain;
 pub mod events;
 pub mod grpc;
+mod patience_loop;
 pub mod peers;
 mod policies;
 pub mod queue_loop;

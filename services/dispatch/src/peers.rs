@@ -20,7 +20,9 @@ use hexcab_proto::{
     },
     trip::v1::{
         ExchangeTripsRequest, GetQueuesRequest, GetTripRequest, ListTripsRequest, OfferTripRequest,
-        QueuePlace, SaveQueuesRequest, State, Trip, queue_service_client::QueueServiceClient,
+        QueuePlace, SaveQueuesRequest, SearchTripsRequest, State, Trip, TripQuery,
+        queue_service_client::QueueServiceClient,
+        trip_search_service_client::TripSearchServiceClient,
         trip_service_client::TripServiceClient,
     },
 };
@@ -90,6 +92,7 @@ impl CallResults {
 #[derive(Clone)]
 pub struct Trips {
     trips: TripServiceClient<Channel>,
+    search: TripSearchServiceClient<Channel>,
     queues: QueueServiceClient<Channel>,
     retries: Arc<RetryBudget>,
 }
@@ -107,6 +110,7 @@ impl Trips {
             to(&config.peers.trip, config, config.trip_timeout_ms).context("peers.trip")?;
         Ok(Self {
             trips: TripServiceClient::new(channel.clone()),
+            search: TripSearchServiceClient::new(channel.clone()),
             queues: QueueServiceClient::new(channel),
             retries: Arc::default(),
         })
@@ -126,6 +130,35 @@ impl Trips {
             let page = self.trips.clone().list_trips(request).await?.into_inner();
             trips.extend(page.trips);
             if page.next_page_token.is_empty() {
+                return Ok(trips);
+            }
+            page_token = page.next_page_token;
+        }
+    }
+
+    /// About `count` of the trips that have ended last.
+    pub(crate) async fn list_ended(&self, city: &str, count: usize) -> Result<Vec<Trip>, Status> {
+        let mut trips = Vec::new();
+        let mut page_token = String::new();
+        loop {
+            let query = TripQuery {
+                city: city.to_owned(),
+                has_ended: true,
+                ..TripQuery::default()
+            };
+            let request = SearchTripsRequest {
+                query: Some(query),
+                page_size: PAGE_SIZE,
+                page_token,
+            };
+            let page = self
+                .search
+                .clone()
+                .search_trips(request)
+                .await?
+                .into_inner();
+            trips.extend(page.trips);
+            if page.next_page_token.is_empty() || trips.len() >= count {
                 return Ok(trips);
             }
             page_token = page.next_page_token;

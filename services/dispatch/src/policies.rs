@@ -4,12 +4,10 @@ use std::sync::Arc;
 
 use anyhow::Context as _;
 use hexcab_cities::City;
-use hexcab_matching::{Options, Policy, PolicyChoice, Switchback};
+use hexcab_market::options;
+use hexcab_matching::{Policy, PolicyChoice, Switchback};
 
-use crate::{
-    config::Config,
-    domain::{Policies, promised_rides::DIRECT_SPEED_M_S},
-};
+use crate::{config::Config, domain::Policies};
 
 /// The policy in the settings that replaces the policies of the cities.
 pub fn named_policy(config: &Config) -> anyhow::Result<Option<PolicyChoice>> {
@@ -43,33 +41,14 @@ pub fn policies(named: Option<&PolicyChoice>, city: &City) -> anyhow::Result<Pol
 }
 
 fn policy(matching: &str, city: &City) -> anyhow::Result<Arc<dyn Policy>> {
-    Ok(hexcab_matching::policy(matching, options(city))?.into())
-}
-
-fn options(city: &City) -> Options {
-    let exchange = &city.dispatch.exchange;
-    let defaults = Options::default();
-    // Without `patience_s`, every driver within `radius_m` may get the offer.
-    let longest_s = f64::from(city.dispatch.radius_m) / DIRECT_SPEED_M_S;
-    let patience_s = city.dispatch.patience_s.map(f64::from);
-    let max_eta_s = patience_s.unwrap_or(longest_s.max(defaults.max_eta_s));
-    Options {
-        max_eta_s,
-        // A driver who costs more than this is never chosen.
-        unassigned_price_s: defaults.unassigned_price_s.max(1.5 * max_eta_s),
-        waiting_credit: f64::from(city.dispatch.waiting_credit.0) / 10_000.0,
-        ride_weight: f64::from(city.dispatch.ride_weight.0) / 10_000.0,
-        swap_price_s: exchange.min_gain_s.into(),
-        takeover: exchange.takeover,
-        ..defaults
-    }
+    Ok(hexcab_matching::policy(matching, options::matching(&city.dispatch))?.into())
 }
 
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
 
-    use hexcab_matching::{Candidate, OpenRequest, Window};
+    use hexcab_matching::{Candidate, OpenRequest, Options, Window};
     use hexcab_types::{BasisPoints, Point};
     use uuid::Uuid;
 
@@ -90,7 +69,7 @@ mod tests {
             takeover: false,
             ..Options::default()
         };
-        assert_eq!(options(&city), expected);
+        assert_eq!(options::matching(&city.dispatch), expected);
     }
 
     #[test]

@@ -20,15 +20,15 @@ use hexcab_cities::{
     City, Forecast, Rates, RepositionRules,
     forecast::{day_of, day_time},
 };
-use hexcab_matching::reposition::{FlowOptions, Reposition, Travel, reposition};
+use hexcab_matching::reposition::{Reposition, Travel, reposition};
 use hexcab_road::{HourOfWeek, RoadTimes};
-use hexcab_types::{DriverId, Point, SuggestionId, Timestamp};
+use hexcab_types::{DriverId, Point, Timestamp};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use uuid::Uuid;
 
 use crate::domain::{
-    moves::{self, PlanInput, SuggestionDraft, SuggestionPlan},
+    moves::{self, PlanInput, SuggestionPlan, SuggestionTerms},
     rides::Ride,
     suggestion::Suggestion,
     suggestion_registry::{RepositionStatus, SuggestionEvent, SuggestionRegistry},
@@ -53,7 +53,6 @@ pub enum Disabled {
 pub struct Repositioning {
     pub rules: RepositionRules,
     policy: Box<dyn Reposition>,
-    options: FlowOptions,
     /// `None` after the forecast was removed.
     zone_map: Mutex<Option<Arc<ZoneMap>>>,
     registry: Mutex<SuggestionRegistry>,
@@ -85,18 +84,13 @@ impl Repositioning {
     pub fn new(city: &City, forecast: Option<Forecast>) -> Result<Self, Disabled> {
         let rules = enabled_rules(city)?.clone();
         let forecast = forecast.ok_or(Disabled::NoForecast)?;
-        let options = FlowOptions {
-            value_s: rules.rider_worth_s as f32,
-            near_s: rules.near_s as f32,
-            ..FlowOptions::default()
-        };
+        let options = hexcab_market::options::repositioning(&rules);
         let policy = reposition(rules.policy.as_str(), options)
             .expect("the city's rules were validated when they were loaded");
         Ok(Self {
             registry: Mutex::new(SuggestionRegistry::new(rules.clone())),
             rules,
             policy,
-            options,
             zone_map: Mutex::new(Some(Arc::new(ZoneMap::new(forecast)))),
             costs: Mutex::default(),
             rates: Mutex::default(),
@@ -204,29 +198,11 @@ impl Repositioning {
         if !switches.suggestions {
             return Ok(Vec::new());
         }
-        let suggestion = |draft| self.suggestion(draft, share, now.at);
-        Ok(drafts.into_iter().map(suggestion).collect())
-    }
-
-    fn suggestion(&self, draft: SuggestionDraft, share: f64, now: Timestamp) -> Suggestion {
-        let id = Uuid::now_v7();
-        Suggestion {
-            id: SuggestionId::from(id),
-            driver: draft.driver,
-            made_at: now,
-            expires_at: now + TimeDelta::seconds(self.rules.answer_s.into()),
-            from: draft.from,
-            zone: draft.zone,
-            horizon_s: self.options.horizon_s,
-            here: draft.here,
-            there: draft.there,
-            others: draft.others,
-            policy: self.policy.name(),
-            policy_version: self.policy.version(),
-            // The random part of the id decides whether the plan assumes that the driver follows.
-            // It gives the same result each time.
-            assumed: (id.as_u128() as u32 as f64) < share * f64::from(u32::MAX),
-        }
+        let terms = SuggestionTerms::new(self.policy.as_ref(), &self.rules, share, now.at);
+        Ok(drafts
+            .into_iter()
+            .map(|draft| terms.apply(draft, Uuid::now_v7()))
+            .collect())
     }
 
     fn rates(

@@ -218,7 +218,14 @@ impl Window<'_> {
                 exchanges::keep_close_drivers(&mut found, road, context.hour, until_s);
             }
             let policy = rules.policies.for_window(&found);
-            let planned = domain::plan(found, policy.as_ref(), road, context, costs.as_deref());
+            let planned = plan::plan_with_patience(
+                found,
+                policy.as_ref(),
+                road,
+                context,
+                costs.as_deref(),
+                &state.patience(),
+            );
             let rivals = plan::rivals(&planned);
             let new_id = || ExchangeId::from(Uuid::now_v7());
             let (offers, exchanges) = exchanges::split(planned, new_id);

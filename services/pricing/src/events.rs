@@ -14,7 +14,7 @@ use hexcab_proto::{
     identity::v1::IdentityEvent,
     location::v1::SupplyCounted,
     pricing::v1 as pb,
-    trip::v1::{TripEvent, trip_event::Event},
+    trip::v1::{State, TripEvent, trip_event::Event},
 };
 use hexcab_types::{BasisPoints, Cell, CityId, Timestamp};
 use prost::Message;
@@ -35,7 +35,7 @@ const SOURCE: &str = "pricing";
 
 /// Counts trips that look for a driver as demand: requested trips, and trips booked ahead when they
 /// are activated. Keeps the quotes of trips, and deletes those of a rider whose account was erased.
-/// Other events are ignored.
+/// Tracks which riders wait for a car.
 pub struct TripHandler {
     pub cities: Cities,
     pub store: Store,
@@ -50,13 +50,14 @@ impl Handler for TripHandler {
         let trip_event: TripEvent = decode(event)?;
         // Before the filter below: a booking has a quote long before it counts as demand.
         self.keep_quote(&trip_event).await?;
+        self.track_wait(&trip_event).await?;
         if !matches!(
             trip_event.event,
             Some(Event::Requested(_) | Event::Activated(_))
         ) {
             return Ok(());
         }
-        let request = RequestedTrip::read(trip_event).map_err(invalid_event)?;
+        let request = RequestedTrip::read(&trip_event).map_err(invalid_event)?;
         if !self.cities.contains(request.city.as_str()) {
             return Ok(()); // another process prices this city
         }
@@ -71,6 +72,40 @@ impl Handler for TripHandler {
 }
 
 impl TripHandler {
+    async fn track_wait(&self, event: &TripEvent) -> Result<(), Failure> {
+        let Some(trip) = event
+            .after
+            .as_ref()
+            .filter(|trip| self.cities.contains(&trip.city))
+        else {
+            return Ok(());
+        };
+        let stored = match trip.state() {
+            State::Requested | State::Offered | State::EnRoute
+                if matches!(event.event, Some(Event::Requested(_) | Event::Activated(_))) =>
+            {
+                let request = RequestedTrip::read(event).map_err(invalid_event)?;
+                // The search for a pre-booking begins before its rider waits.
+                let since = timestamp(trip.pickup_time, "after.pickup_time")
+                    .map_or(request.at, |at| at.max(request.at));
+                self.store.start_wait(&request, since).await
+            }
+            State::Unspecified | State::Requested | State::Offered | State::EnRoute => Ok(()),
+            // The arrival has ended the wait.
+            State::InProgress | State::Completed if trip.arrive_time.is_some() => Ok(()),
+            State::Arrived
+            | State::InProgress
+            | State::Completed
+            | State::Cancelled
+            | State::Expired
+            | State::Scheduled => {
+                let trip = name(&event.trip, "trip").map_err(invalid_event)?;
+                self.store.end_wait(trip).await
+            }
+        };
+        stored.map_err(|error| Failure::Dependency(error.into()))
+    }
+
     async fn keep_quote(&self, event: &TripEvent) -> Result<(), Failure> {
         let has_new_quote = matches!(
             event.event,
@@ -110,8 +145,8 @@ impl TripHandler {
 }
 
 impl RequestedTrip {
-    fn read(event: TripEvent) -> Result<Self, FieldError> {
-        let after = required(event.after, "after")?;
+    fn read(event: &TripEvent) -> Result<Self, FieldError> {
+        let after = required(event.after.as_ref(), "after")?;
         Ok(Self {
             trip: name(&event.trip, "trip")?,
             rider: name(&after.rider, "after.rider")?,

@@ -49,8 +49,8 @@ impl PricingApi {
         found.ok_or_else(|| refused(&Refusal::CityUnknown(city)))
     }
 
-    /// The promise is not stored, because no price depends on it.
-    fn with_promise(&self, signed: SignedQuote) -> pb::Quote {
+    /// Adds the fields that are not stored, because no price depends on them.
+    fn quote_message(&self, signed: SignedQuote) -> pb::Quote {
         let request = &signed.quote.request;
         let city = self.quote_service.cities.get(request.city.as_str());
         let factor = city.map_or(USUAL_PROMISE_FACTOR, |city| city.roads.promise_factor());
@@ -58,6 +58,10 @@ impl PricingApi {
         let driving_s = f64::from(signed.quote.duration_s - waiting_s);
         pb::Quote {
             promised_duration_s: (driving_s * factor).round() as i32 + waiting_s,
+            surge_amount: self
+                .quote_service
+                .surge_amount(&signed.quote)
+                .map(Into::into),
             ..signed.into()
         }
     }
@@ -78,7 +82,7 @@ impl PricingService for PricingApi {
                 .await?
         };
         Ok(Response::new(pb::CreateQuoteResponse {
-            quote: Some(self.with_promise(signed)),
+            quote: Some(self.quote_message(signed)),
         }))
     }
 
@@ -91,7 +95,7 @@ impl PricingService for PricingApi {
         let tax_rate = self.quote_service.tax_rate(&signed.quote).await?;
         let quote = pb::Quote {
             tax_bp: tax_rate.0.cast_signed(),
-            ..self.with_promise(signed)
+            ..self.quote_message(signed)
         };
         Ok(Response::new(pb::GetQuoteResponse { quote: Some(quote) }))
     }
@@ -264,6 +268,7 @@ impl From<SignedQuote> for pb::Quote {
             lines: quote.fare.lines.into_iter().map(fare_line).collect(),
             tax_bp: 0,
             promised_duration_s: 0,
+            surge_amount: None,
             needs: quote.request.needs.names(),
             pickup_time: quote.request.pickup_at.map(to_timestamp),
             meter: quote.meter.map(|terms| pb::Meter {

@@ -209,14 +209,36 @@ impl QuoteService {
         let city_state = self.city_state(&request)?;
         let rules = city_state.rules();
         let city = &rules.city;
-        let (_, is_ahead) = request.begins(city, self.clock.now())?;
+        let now = self.clock.now();
+        let (_, is_ahead) = request.begins(city, now)?;
         let surge = if is_ahead {
             BasisPoints::ONE
+        } else if quote.request.pickup_at.is_some() || quote.expires_at < now {
+            // A booking that is called for now would otherwise avoid surge.
+            city_state.surge(surge_cell(request.pickup), now).0
         } else {
             quote.surge
         };
         let fare = quote.fare_at(city, request.check(city)?, pickup_at, surge)?;
         Ok(fare.price)
+    }
+
+    /// How much surge has raised the price, after minimum fare, discounts and tax.
+    pub(crate) fn surge_amount(&self, quote: &Quote) -> Option<Money> {
+        if quote.surge <= BasisPoints::ONE {
+            return None;
+        }
+        let rules = self.city_state(&quote.request).ok()?.rules();
+        let product = quote.request.product_in(&rules.city).ok()?;
+        // Both are computed, because the tariffs can have changed since a stored quote.
+        let [usual, surged] = [BasisPoints::ONE, quote.surge].map(|surge| {
+            quote
+                .fare_at(&rules.city, product, quote.tariff_time, surge)
+                .ok()
+        });
+        let price = surged?.price;
+        let minor = price.minor - usual?.price.minor;
+        (minor > 0).then_some(Money::new(minor, price.currency))
     }
 
     /// The tax rate by which a quote was calculated. It is 0 if the fare policies of that time do

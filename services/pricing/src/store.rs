@@ -4,6 +4,7 @@
 //! - `quotes`: the quotes; each of them also counts as demand
 //! - `fares`: the dated versions of a city's fare policies
 //! - `surge`: demand from trips, and surge snapshots; `surge_report`: quotes by multiplier
+//! - `waiting`: the riders who wait for a car
 //! - [`upgrade`]: connects, and migrates while earlier replicas serve
 //!
 //! There is no trait in front of this store, because pricing has no other implementation. Its tests
@@ -14,6 +15,7 @@ mod quotes;
 mod surge;
 mod surge_report;
 pub mod upgrade;
+mod waiting;
 
 use std::sync::Arc;
 
@@ -24,6 +26,7 @@ use sqlx::PgConnection;
 use tokio::sync::Mutex;
 use uuid::Uuid;
 
+pub(crate) use surge::PickupTimes;
 pub use surge::{ComputedSurge, DemandCounts, RequestedTrip, SurgeRun};
 pub use surge_report::SurgeLevel;
 

@@ -4,17 +4,22 @@
 //! snapshot, and the others use the same snapshot. When the database is not available, quotes still
 //! work: once the newest snapshot is stale, their multiplier is 1.
 
+use std::sync::Arc;
+
 use hexcab_chassis::Clock;
+use hexcab_cities::SurgeRule;
 use hexcab_pg::PgError;
 use hexcab_telemetry::metrics::{Gauge, KeyValue};
 use hexcab_types::{BasisPoints, CityId, Timestamp};
+use tokio::task::spawn_blocking;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 use crate::{
-    city_state::{Cities, CityState},
+    city_state::{Cities, CityState, Supply},
+    domain::surge::pickup_time::{self, RoadsAt},
     events,
-    store::{Store, SurgeRun},
+    store::{PickupTimes, Store, SurgeRun},
 };
 
 static SURGE: Gauge = Gauge::new(
@@ -84,6 +89,12 @@ impl SurgeTask {
             return Ok(());
         }
         let supply = city_state.fresh_supply(now);
+        let pickup_times = match &supply {
+            Some(supply) if rules.city.surge.rule == SurgeRule::PickupTime => {
+                Some(self.pickup_times(city_state, supply.clone(), now).await?)
+            }
+            Some(_) | None => None,
+        };
         let run = SurgeRun {
             city,
             rules: &rules.city.surge,
@@ -93,7 +104,7 @@ impl SurgeTask {
         };
         let computed = self
             .store
-            .compute_surge(run, |snapshot, observed| {
+            .compute_surge_by(run, pickup_times.as_ref(), |snapshot, observed| {
                 [
                     events::surge_computed(city, snapshot),
                     events::demand_observed(city, snapshot.created_at, observed),
@@ -115,5 +126,26 @@ impl SurgeTask {
         tracing::debug!(%city, snapshot = %computed.snapshot.id, computed.is_new, ?highest_bp, "surge computed");
         city_state.update_surge(computed.snapshot);
         Ok(())
+    }
+
+    async fn pickup_times<'a>(
+        &self,
+        city_state: &'a CityState,
+        supply: Arc<Supply>,
+        now: Timestamp,
+    ) -> Result<PickupTimes<'a>, PgError> {
+        let waiting = self.store.waiting_riders(&city_state.id, now).await?;
+        let rules = city_state.rules();
+        let hour = rules.city.hour_of_week(now);
+        let roads = city_state.roads.clone();
+        // A large city needs thousands of routes, which would delay quotes.
+        let targets = spawn_blocking(move || {
+            let mut roads = RoadsAt::new(roads.as_ref(), hour);
+            pickup_time::targets(&rules.city.surge, &waiting, &supply.available, &mut roads)
+        });
+        Ok(PickupTimes {
+            targets: targets.await.expect("the surge rule does not panic"),
+            roads: RoadsAt::new(city_state.roads.as_ref(), hour),
+        })
     }
 }

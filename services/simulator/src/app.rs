@@ -9,6 +9,7 @@ use anyhow::{Context as _, ensure};
 use chrono::TimeDelta;
 use hexcab_chassis::{ClockConfig, PaceSetter};
 use hexcab_cities::City;
+use hexcab_market::people::Assumptions;
 use hexcab_types::Timestamp;
 use tokio::{process::Child, task::JoinSet};
 use tokio_util::sync::CancellationToken;
@@ -23,7 +24,9 @@ use crate::{
         self,
         processes::{self, Parent, Share},
     },
-    limits, pace,
+    limits,
+    market::Market,
+    pace,
     pickup::WaitingRiders,
     progress,
     random::SeededRandom,
@@ -51,6 +54,7 @@ const RIDER_CONNECTED_S: f64 = 900.0;
 /// A simulation that is ready to run.
 pub struct App {
     simulation: Arc<Simulation>,
+    market: Option<Arc<Market>>,
     requests: Vec<Request>,
     drivers: Vec<DriverPlan>,
     window: Range<Timestamp>,
@@ -113,8 +117,17 @@ impl App {
             waiting_riders: WaitingRiders::default(),
             statistics: Arc::new(Statistics::default()),
         };
+        let market = flags
+            .assumptions
+            .or(flags.market.then(Assumptions::default))
+            .map(|assumptions| Market {
+                assumptions,
+                places: requests.iter().map(|request| request.pickup).collect(),
+                random,
+            });
         Ok(Self {
             simulation: Arc::new(simulation),
+            market: market.map(Arc::new),
             requests,
             drivers,
             window,
@@ -187,8 +200,9 @@ impl App {
             .select(std::mem::take(&mut self.drivers))
             // With a token for each, thousands of drivers do not share one lock.
             .map(|plan| {
-                driver::run(
+                driver::run_in_market(
                     Arc::clone(&self.simulation),
+                    self.market.clone(),
                     plan,
                     share.offset,
                     shutdown.child_token(),
@@ -228,6 +242,7 @@ impl App {
         let ended_early = {
             let rides = run_riders(
                 &self.simulation,
+                self.market,
                 self.requests,
                 offset,
                 ends,
@@ -307,6 +322,7 @@ async fn keep_pace(clock: &ClockConfig, simulation: &Simulation) {
 /// open, at `latest` at that time.
 async fn run_riders(
     simulation: &Arc<Simulation>,
+    market: Option<Arc<Market>>,
     requests: Vec<Request>,
     offset: TimeDelta,
     ends: Timestamp,
@@ -315,7 +331,11 @@ async fn run_riders(
     let mut riders = JoinSet::new();
     for request in requests {
         simulation.clock.sleep_until(request.at + offset).await;
-        riders.spawn(rider::ride(Arc::clone(simulation), request));
+        riders.spawn(rider::ride_in_market(
+            Arc::clone(simulation),
+            market.clone(),
+            request,
+        ));
         while let Some(ended) = riders.try_join_next() {
             record_panic(simulation, ended);
         }

@@ -6,6 +6,7 @@ use chrono::{NaiveDateTime, TimeDelta, TimeZone as _};
 use chrono_tz::Tz;
 use clap::Parser;
 use hexcab_chassis::ClockConfig;
+use hexcab_market::people::Assumptions;
 use hexcab_types::Timestamp;
 
 use crate::random::{OfferAnswerRates, RiderRates};
@@ -94,7 +95,7 @@ pub struct Flags {
     #[arg(long, value_name = "SHARE", default_value_t = 0.02, value_parser = share)]
     pub cancel_rate: f64,
     /// Riders cancel when no driver has arrived after this city time. Default: they wait until the
-    /// platform ends the search
+    /// platform ends the search, or as --market assumes
     #[arg(long, value_name = "TIME")]
     pub patience: Option<CityDuration>,
     /// Share of riders who keep their WebSocket open during the ride. The others poll the trip when
@@ -126,6 +127,13 @@ pub struct Flags {
     /// Which log lines are written to stderr, in `tracing` filter syntax
     #[arg(long, value_name = "FILTER", default_value = "warn")]
     pub log: String,
+    /// Riders and drivers follow the assumptions of `hexcab evaluate`: riders order less at a higher
+    /// price or wait and lose patience, and idle drivers return to busy places. Giving any of the
+    /// assumptions implies this
+    #[arg(long)]
+    pub market: bool,
+    #[command(flatten)]
+    pub assumptions: Option<Assumptions>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

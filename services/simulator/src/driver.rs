@@ -27,6 +27,7 @@ use crate::{
         wire::{CommandMessage, CurrentWork, Offer, ServerMessage},
     },
     driver::drive::Drive,
+    market::Market,
     on_call,
     pickup::PickupDetails,
     random::{OfferReaction, Stream, SuggestionAnswer},
@@ -110,12 +111,25 @@ pub struct Driver {
     sent: Option<(Uuid, Instant)>,
     /// The last trip whose rider a driver on call has asked for the code.
     asked: Option<Uuid>,
+    market: Option<Arc<Market>>,
+    idle_since: Option<Timestamp>,
+    idle_spells: u64,
 }
 
 /// Simulates all periods of a driver until the last one ends or `shutdown` is cancelled. `offset`
 /// is added to the times of the plan.
 pub async fn run(
     simulation: Arc<Simulation>,
+    plan: DriverPlan,
+    offset: TimeDelta,
+    shutdown: CancellationToken,
+) {
+    run_in_market(simulation, None, plan, offset, shutdown).await;
+}
+
+pub(crate) async fn run_in_market(
+    simulation: Arc<Simulation>,
+    market: Option<Arc<Market>>,
     plan: DriverPlan,
     offset: TimeDelta,
     shutdown: CancellationToken,
@@ -146,6 +160,9 @@ pub async fn run(
         refreshing: None.into(),
         sent: None,
         asked: None,
+        market,
+        idle_since: None,
+        idle_spells: 0,
     };
     for period in plan.periods {
         let from = period.from + offset;
@@ -154,6 +171,7 @@ pub async fn run(
             () = driver.simulation.clock.sleep_until_unchecked(from) => {}
         }
         driver.state_machine.go_online_at(period.start);
+        driver.idle_since = None;
         driver
             .stay_online(period.until.map(|until| until + offset))
             .await;
@@ -303,11 +321,28 @@ impl Driver {
         self.shutdown.is_cancelled() || over && self.state_machine.may_go_offline()
     }
 
+    /// It needs no timer, because the driver wakes for each ping.
+    fn return_if_idle(&mut self, now: Timestamp) {
+        let (Some(market), Some(place)) = (&self.market, self.state_machine.idle_place()) else {
+            self.idle_since = None;
+            return;
+        };
+        if now < *self.idle_since.get_or_insert(now) + market.assumptions.idle_limit() {
+            return;
+        }
+        self.idle_since = None;
+        self.idle_spells += 1;
+        if let Some(busy) = market.busy_place(self.number, self.idle_spells, place) {
+            self.state_machine.return_to(busy, now);
+        }
+    }
+
     async fn send_commands(
         &mut self,
         socket: &mut Socket,
         now: Timestamp,
     ) -> Result<(), CallError> {
+        self.return_if_idle(now);
         while let Some((request_id, command)) = self.state_machine.step(now) {
             let json = serde_json::to_vec(&CommandMessage {
                 request_id,

@@ -27,6 +27,7 @@ pub mod config;
 pub mod demand;
 pub mod driver;
 pub mod limits;
+mod market;
 pub mod on_call;
 pub mod pace;
 pub mod pickup;

@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use hexcab_market::people::SuggestionResponse;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
@@ -142,12 +143,11 @@ impl SeededRandom {
     /// How driver `who` answers their `nth` suggestion. `follow` is the share that drivers follow;
     /// they dismiss half of the rest.
     pub fn suggestion_answer(&self, who: u64, nth: u64, follow: f64) -> SuggestionAnswer {
-        let number = self
-            .stream(Stream::Suggestion, who, nth)
-            .random_range(0.0..1.0);
-        if number < follow {
+        let response =
+            SuggestionResponse::draw(follow, &mut self.stream(Stream::Suggestion, who, nth));
+        if response.follows {
             SuggestionAnswer::Follow
-        } else if number < f64::midpoint(follow, 1.0) {
+        } else if response.replies {
             SuggestionAnswer::Dismiss
         } else {
             SuggestionAnswer::Ignore

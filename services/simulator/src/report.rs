@@ -26,7 +26,8 @@ pub struct Report {
     pub wanted_by_step: Vec<usize>,
     /// Number of trips that the platform created.
     pub requests: u64,
-    /// Number of rides for which no trip was created, by reason.
+    /// Number of rides for which no trip was created, by reason. With `DETERRED`, the price or the
+    /// wait deterred the rider.
     pub requests_refused: BTreeMap<String, u64>,
     /// Number of trips that were offered to at least one driver.
     pub offered: u64,

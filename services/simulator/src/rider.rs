@@ -23,6 +23,7 @@ use crate::{
         wire::{Place, Quote, ServerMessage, State, TripView},
     },
     demand::Request,
+    market::{DETERRED, Market, NearbyCars, PricedQuote},
     pickup::PickupDetails,
     random::{RiderBehavior, Stream},
     simulation::Simulation,
@@ -54,6 +55,8 @@ const TIP_DIVISOR: i64 = 8;
 
 struct Rider {
     simulation: Arc<Simulation>,
+    market: Option<Arc<Market>>,
+    patience: Option<TimeDelta>,
     client: UserClient,
     request: Request,
     behavior: RiderBehavior,
@@ -61,11 +64,23 @@ struct Rider {
 }
 
 pub async fn ride(simulation: Arc<Simulation>, request: Request) {
+    ride_in_market(simulation, None, request).await;
+}
+
+pub(crate) async fn ride_in_market(
+    simulation: Arc<Simulation>,
+    market: Option<Arc<Market>>,
+    request: Request,
+) {
     let number = request.number;
     let client = simulation.client(Role::Rider, number);
     let behavior = simulation.random.rider_behavior(number, simulation.riders);
     let mut rider = Rider {
+        patience: simulation
+            .patience
+            .or_else(|| market.as_ref()?.patience(number)),
         simulation,
+        market,
         client,
         request,
         behavior,
@@ -102,7 +117,7 @@ impl Rider {
         let gives_up_at = Instant::now() + patience;
         let mut quotes = 1;
         loop {
-            let quote: Quote = self
+            let priced: PricedQuote = self
                 .client
                 .call_with_retries(
                     "rider.quote",
@@ -113,6 +128,10 @@ impl Rider {
                     Patience::until(gives_up_at),
                 )
                 .await?;
+            if !self.orders(&priced, gives_up_at).await? {
+                return Err(CallError::Refused(DETERRED.to_owned()));
+            }
+            let quote = priced.quote;
             // A new key for each quote, because the body of the request differs.
             let key = self.key();
             let method = if self.behavior.pays_cash {
@@ -142,6 +161,36 @@ impl Rider {
                 Err(error) => return Err(error),
             }
         }
+    }
+
+    /// Looks at the cars nearby, as the app does, and decides.
+    async fn orders(
+        &mut self,
+        quote: &PricedQuote,
+        gives_up_at: Instant,
+    ) -> Result<bool, CallError> {
+        let Some(market) = &self.market else {
+            return Ok(true);
+        };
+        let pickup = self.request.pickup;
+        let path = format!(
+            "/v1/nearby?city={}&lat={}&lon={}",
+            self.simulation.city.id,
+            pickup.lat(),
+            pickup.lon()
+        );
+        let cars: NearbyCars = self
+            .client
+            .call_with_retries(
+                "rider.nearby",
+                Method::GET,
+                &path,
+                None,
+                None,
+                Patience::until(gives_up_at),
+            )
+            .await?;
+        Ok(market.orders(self.request.number, quote, &cars))
     }
 
     /// Follows the trip to its end, with the messages of a WebSocket and by polling when none
@@ -297,7 +346,6 @@ impl Rider {
             .map(|after| (requested + after, "changed_mind"));
         // A rider whose driver has arrived does not cancel because of the wait.
         let waited_too_long = self
-            .simulation
             .patience
             .filter(|_| tracker.state() != State::Arrived)
             .map(|after| (requested + after, "waited_too_long"));

@@ -29,7 +29,8 @@ await page.getByRole('link', { name: /^Engineering/ }).click();
 await page.getByText('No surge anywhere.').waitFor();
 await page.getByRole('button', { name: 'Start a rush hour' }).click();
 await page.getByRole('cell', { name: 'OfferAccepted' }).first().waitFor();
-await page.getByText(/^Cells with surge: \d/).waitFor();
+// Riders count only after they have waited for two minutes.
+await page.getByText(/^Cells with surge: \d/).waitFor({ timeout: 300_000 });
 // On a busy machine, the spans of the newest trip can arrive after the page has asked for them.
 for (let tries = 1; ; tries++) {
   try {

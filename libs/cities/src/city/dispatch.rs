@@ -29,7 +29,8 @@ pub struct DispatchRules {
     /// The maximum age of a driver's position, in seconds; at most 180.
     pub max_position_age_s: u32,
     /// How long riders typically wait for the pickup before they give up, in seconds. Drivers who
-    /// would arrive later get no offer. Without a value, there is no limit.
+    /// would arrive later get no offer. Without a value, dispatch learns this from cancellations,
+    /// and applies it only while cars are scarce.
     #[serde(default)]
     pub patience_s: Option<u32>,
     /// The seconds that each second of waiting subtracts from the cost of a pair. A higher value

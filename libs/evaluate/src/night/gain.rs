@@ -11,6 +11,7 @@ use hexcab_cities::{
     forecast::day_time,
     replay::{LastPositions, Ride, Shift},
 };
+use hexcab_market::people::Assumptions;
 use hexcab_road::RoadGraph;
 use hexcab_types::BasisPoints;
 use serde::{Deserialize, Serialize};
@@ -31,6 +32,19 @@ const REQUESTS_ENOUGH: usize = 20_000;
 const EDGES_MAX: usize = 100_000;
 /// A driver without a ride for this long has ended their shift.
 const SHIFT_GAP: TimeDelta = TimeDelta::hours(2);
+
+pub(crate) const USUAL_REPOSITIONING: RepositionRules = RepositionRules {
+    policy: RepositionPolicy::Flow,
+    suggestions: true,
+    place_values: true,
+    rider_worth_s: 5_000,
+    near_s: 120,
+    every_s: 60,
+    answer_s: 120,
+    dismissed_rest_s: 900,
+    assumed_follow: BasisPoints(5_000),
+    measured_from: 200,
+};
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Gain {
@@ -81,18 +95,7 @@ pub fn with_exchanges_and_suggestions(city: &City) -> City {
         exchange.takeover = true;
         exchange.min_gain_s = 120;
     }
-    let reposition = city.reposition.get_or_insert(RepositionRules {
-        policy: RepositionPolicy::Flow,
-        suggestions: true,
-        place_values: true,
-        rider_worth_s: 5_000,
-        near_s: 120,
-        every_s: 60,
-        answer_s: 120,
-        dismissed_rest_s: 900,
-        assumed_follow: BasisPoints(5_000),
-        measured_from: 200,
-    });
+    let reposition = city.reposition.get_or_insert(USUAL_REPOSITIONING);
     reposition.suggestions = true;
     city
 }
@@ -104,6 +107,7 @@ pub(super) fn estimate(history: &History<'_>, graph: RoadGraph) -> Option<Gain> 
         return None;
     }
     let network = RoadNetwork::new(graph);
+    let assumptions = Assumptions::default().with_everybody_ordering();
     let mut present = Vec::new();
     let mut switched_on = Vec::new();
     let mut requests = 0;
@@ -126,8 +130,8 @@ pub(super) fn estimate(history: &History<'_>, graph: RoadGraph) -> Option<Gain> 
             traffic: None,
             seed: position as u64,
         };
-        present.push(simulated.simulate(city));
-        switched_on.push(simulated.simulate(&offered));
+        present.push(simulated.simulate(city, assumptions).result);
+        switched_on.push(simulated.simulate(&offered, assumptions).result);
         requests += scenario.trips.len();
         if requests >= REQUESTS_ENOUGH {
             break;

@@ -2,12 +2,13 @@
 //! ignore suggestions.
 
 use hexcab_cities::{City, DispatchPolicy};
+use hexcab_market::people::Assumptions;
 
 use super::{Evaluation, PreparedPolicy};
 use crate::{
     forecast::Forecast,
     scenario::{Cab, RoadNetwork, Scenario, Trip},
-    sim::{self, DayResult, RealTraffic, Rules},
+    sim::{self, Market, RealTraffic, Rules, SimulatedDay},
 };
 
 #[derive(Clone, Copy)]
@@ -24,7 +25,7 @@ pub(crate) struct CityDay<'a> {
 }
 
 impl CityDay<'_> {
-    pub fn simulate(&self, city: &City) -> DayResult {
+    pub fn simulate(&self, city: &City, assumptions: Assumptions) -> SimulatedDay {
         let mut evaluation = Evaluation::of_city(city);
         let mut choice = evaluation.policies.remove(0);
         if city.dispatch.policy == DispatchPolicy::Swaps && !city.dispatch.exchange.on {
@@ -41,6 +42,16 @@ impl CityDay<'_> {
             follow: 0.5,
             ..Rules::default()
         };
-        sim::run_day(*self, rules, &policy.setup(&evaluation, self.forecast))
+        let market = Market {
+            city,
+            assumptions,
+            reveals_patience: false,
+        };
+        sim::run_day(
+            *self,
+            rules,
+            &policy.setup(&evaluation, self.forecast),
+            Some(market),
+        )
     }
 }

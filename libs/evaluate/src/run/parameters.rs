@@ -2,8 +2,8 @@
 
 use chrono::NaiveDate;
 use hexcab_cities::{City, DispatchRules, RepositionRules};
+use hexcab_market::options;
 use hexcab_matching::{Options, PolicyChoice, reposition::FlowOptions};
-use hexcab_types::BasisPoints;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -24,8 +24,7 @@ pub struct Evaluation {
     pub demand: f64,
     /// The policies. Each is compared with the first one.
     pub policies: Vec<PolicyChoice>,
-    /// The number of random samples for each fleet size. The whole fleet with the recorded demand
-    /// needs only one.
+    /// The number of random samples for each fleet size.
     pub seeds: u64,
     /// The behaviour of riders and drivers.
     pub rules: Rules,
@@ -92,21 +91,24 @@ impl Evaluation {
         evaluation
     }
 
-    /// The options of the policies that follow from these rules. Everything else has its default.
+    /// The options and limits that follow from these rules. Everything else has its default.
     pub fn with_options_of(dispatch: &DispatchRules, reposition: Option<&RepositionRules>) -> Self {
-        let mut evaluation = Self::default();
-        let share = |points: BasisPoints| f64::from(points.0) / 10_000.0;
-        evaluation.options.waiting_credit = share(dispatch.waiting_credit);
-        evaluation.options.ride_weight = share(dispatch.ride_weight);
-        let exchange = &dispatch.exchange;
-        if exchange.on {
-            evaluation.swap_until_ms = i64::from(exchange.until_s) * 1_000;
-            evaluation.options.swap_price_s = exchange.min_gain_s.into();
-            evaluation.options.takeover = exchange.takeover;
+        let mut evaluation = Self {
+            options: options::matching(dispatch),
+            pace: Pace::AtOnce(dispatch.window_ms.into()),
+            candidates: usize::try_from(dispatch.max_candidates).unwrap_or(usize::MAX),
+            ..Self::default()
+        };
+        if dispatch.exchange.on {
+            evaluation.swap_until_ms = i64::from(dispatch.exchange.until_s) * 1_000;
+        } else {
+            // The city has not chosen these, and can still ask what `swaps` would gain.
+            evaluation.options.swap_price_s = Options::default().swap_price_s;
+            evaluation.options.takeover = true;
         }
         if let Some(rules) = reposition {
-            evaluation.flow.value_s = rules.rider_worth_s as f32;
-            evaluation.flow.near_s = rules.near_s as f32;
+            evaluation.flow = options::repositioning(rules);
+            evaluation.moves_every_ms = i64::from(rules.every_s) * 1_000;
         }
         evaluation
     }
@@ -136,14 +138,15 @@ impl Evaluation {
 
     /// The number of samples. Without any random influence, all samples would be the same, so one
     /// is enough.
-    pub(super) fn samples(&self, fleet: f64) -> u64 {
+    pub(super) fn samples(&self, fleet: f64, has_random_riders: bool) -> u64 {
         let Rules {
             refusals,
             eta_error,
             follow,
             ..
         } = self.rules;
-        let by_chance = fleet < 1.0
+        let by_chance = has_random_riders
+            || fleet < 1.0
             || self.demand.fract() > 0.0
             || self.demand > 1.0
             || refusals > 0.0

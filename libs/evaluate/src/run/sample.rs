@@ -8,7 +8,7 @@ use hexcab_matching::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{Evaluation, Evaluator};
+use super::{CityDay, Evaluation, Evaluator};
 use crate::{
     bound,
     forecast::Forecast,
@@ -122,15 +122,17 @@ impl<'a> DaySample<'a> {
     pub(crate) fn simulate(&self, prepared_policy: &PreparedPolicy) -> SampleResult {
         let start = Instant::now();
         let setup = prepared_policy.setup(self.evaluation, self.forecast);
-        let day_result = sim::run(
-            &self.evaluator.network,
-            self.scenario,
-            &self.trips,
-            &self.cabs,
-            self.evaluation.rules,
-            &setup,
-            self.seed,
-        );
+        let day = CityDay {
+            network: &self.evaluator.network,
+            scenario: self.scenario,
+            trips: &self.trips,
+            cabs: &self.cabs,
+            forecast: self.forecast,
+            traffic: None,
+            seed: self.seed,
+        };
+        let day_result =
+            sim::run_day(day, self.evaluation.rules, &setup, self.evaluator.market()).result;
         SampleResult {
             figures: figures(
                 &self.evaluation.prices(&self.evaluator.city),

@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use hexcab_market::patience::Wait;
 use hexcab_road::graph::StreetPoint;
 use rand::RngExt as _;
 
@@ -14,8 +15,8 @@ use super::{
 pub(super) enum Activity {
     Off,
     Standing(Target),
-    /// The cab follows a suggestion, or continues to the next junction after it lost its rider. It
-    /// is free.
+    /// The cab drives to a better place, or continues to the next junction after it lost its rider.
+    /// It is free.
     Moving(Drive),
     Fetching(usize, Drive),
     Riding(usize),
@@ -26,8 +27,6 @@ pub(super) struct CabState {
     /// Increases when the cab's plan changes. Events with an older number are ignored.
     pub plan_number: u32,
     pub free_since_ms: i64,
-    /// The zone that was suggested to the driver.
-    pub bound_for: Option<u32>,
     /// The expected time when the cab will be free.
     pub free_at_ms: i64,
     /// The next trip after the present ride.
@@ -43,7 +42,6 @@ impl CabState {
             activity: Activity::Off,
             plan_number: 0,
             free_since_ms: 0,
-            bound_for: None,
             free_at_ms: 0,
             next: None,
             thinking_until_ms: i64::MIN,
@@ -68,7 +66,7 @@ impl Sim<'_> {
                 let since = self.cabs[cab].free_since_ms;
                 self.cabs[cab].activity = Activity::Standing(drive.target);
                 self.cabs[cab].free_since_ms = since;
-                self.cabs[cab].bound_for = None;
+                self.schedule_return(cab);
             }
             Activity::Fetching(trip, drive) => {
                 self.day_result.empty_m += f64::from(drive.metres);
@@ -83,8 +81,7 @@ impl Sim<'_> {
 
     fn pick_up(&mut self, cab: usize, trip: usize) {
         let ride = &self.trips[trip];
-        self.trip_states[trip].over = true;
-        self.etas.forget(trip);
+        self.end_wait(trip, Wait::Stayed);
         self.day_result.request_results[trip] = RequestResult {
             wait_ms: Some(self.now - ride.request_ms),
             swaps: self.trip_states[trip].swaps,
@@ -126,9 +123,56 @@ impl Sim<'_> {
         now.activity = Activity::Standing(at);
         now.plan_number += 1;
         now.free_since_ms = self.now;
-        now.bound_for = None;
+        self.schedule_return(cab);
         self.newly_free.push(cab);
         self.schedule_window();
+    }
+
+    /// The cabs without a trip, and where they can take a new route.
+    pub(super) fn free_cabs(&mut self) -> impl Iterator<Item = (usize, CabPosition)> {
+        let Self { network, now, .. } = *self;
+        let factor = self.scenario.factor(now);
+        self.cabs
+            .iter_mut()
+            .enumerate()
+            .filter_map(move |(cab, state)| match &mut state.activity {
+                Activity::Standing(target) => Some((cab, target.position(network))),
+                Activity::Moving(drive) => Some((cab, drive.position(network, now, factor))),
+                Activity::Fetching(..) | Activity::Riding(_) | Activity::Off => None,
+            })
+    }
+
+    fn schedule_return(&mut self, cab: usize) {
+        let Some(market) = self.market else { return };
+        let at = self.now + market.assumptions.idle_limit().as_millis() as i64;
+        if at < self.scenario.length_ms {
+            let plan_number = self.cabs[cab].plan_number;
+            self.queue
+                .push(Reverse((at, Event::Return { cab, plan_number })));
+        }
+    }
+
+    pub(super) fn return_to_busy_place(&mut self, cab: usize, plan_number: u32) {
+        let state = &self.cabs[cab];
+        let Activity::Standing(target) = state.activity else {
+            return;
+        };
+        if state.plan_number != plan_number {
+            return;
+        }
+        let node = target.position(self.network).starts()[0].node;
+        let place = self.network.graph.nodes()[node as usize].point;
+        let busy = self.busy_places.return_from(place, &mut self.random);
+        match busy.and_then(|point| self.network.location(point)) {
+            Some(location) => self.redirect(cab, Target::Location(location)),
+            None => self.schedule_return(cab),
+        }
+    }
+
+    /// Gives a free cab another destination.
+    pub(super) fn redirect(&mut self, cab: usize, to: Target) {
+        let (from, street_point) = self.end_drive(cab);
+        self.send_to(cab, &from, street_point.as_ref(), to);
     }
 
     pub(super) fn end(&mut self, cab: usize) {
@@ -179,7 +223,6 @@ impl Sim<'_> {
         }
         let start = from.starts()[0];
         self.cabs[cab].free_since_ms = self.now;
-        self.cabs[cab].bound_for = None;
         self.send_to(cab, &from, None, Target::Node(start.node));
         self.newly_free.push(cab);
         self.schedule_window();

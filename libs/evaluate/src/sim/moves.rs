@@ -1,23 +1,47 @@
-//! Suggests to idle cabs where to wait.
+//! Suggests to idle cabs where to wait, with the plan and the registry of the dispatch service.
 
-use std::cmp::Reverse;
+use std::{
+    cmp::Reverse,
+    collections::{HashMap, HashSet},
+};
 
-use hexcab_matching::reposition::{FinishingDriver, IdleDriver, RepositionInput};
+use chrono::TimeDelta;
+use hexcab_cities::RepositionRules;
+use hexcab_market::{
+    moves::{self, PlanInput, SuggestionTerms},
+    people::SuggestionResponse,
+    rides::{Phase, Ride},
+    suggestion::Suggestion,
+    suggestion_registry::SuggestionRegistry,
+};
+use hexcab_matching::reposition::Travel;
+use hexcab_types::{DriverId, Point};
 use rand::RngExt as _;
+use uuid::Uuid;
 
-use super::{Event, Moves, Sim, cabs::Activity, drive::Target, window::driver_id};
+use super::{
+    Event, Moves, Sim,
+    cabs::Activity,
+    drive::Target,
+    window::{driver_id, index_of},
+};
 use crate::scenario::BOARDING_MS;
 
-/// If a ride takes longer than expected, its end is expected after this number of seconds.
-const OVERDUE_S: f32 = 30.0;
+pub(super) struct Suggestions {
+    rules: RepositionRules,
+    pub registry: SuggestionRegistry,
+    /// The times between zones, with the traffic factor that they include.
+    travel: Option<(f64, Travel)>,
+}
 
-/// The cabs in the form that the repositioning policy needs.
-#[derive(Default)]
-struct Fleet {
-    idle: Vec<IdleDriver>,
-    /// The cab of each idle driver.
-    cabs: Vec<usize>,
-    coming: Vec<FinishingDriver>,
+impl Suggestions {
+    pub fn new(rules: RepositionRules) -> Self {
+        Self {
+            registry: SuggestionRegistry::new(rules.clone()),
+            rules,
+            travel: None,
+        }
+    }
 }
 
 impl Sim<'_> {
@@ -29,67 +53,102 @@ impl Sim<'_> {
         if next < self.scenario.length_ms {
             self.queue.push(Reverse((next, Event::Moves)));
         }
-        let fleet = self.fleet(&moves);
-        let outlook = RepositionInput {
-            travel: &moves.forecast.travel,
-            factor: self.scenario.factor(self.now) as f32,
+        for suggestion in self.plan_moves(&moves) {
+            self.respond(suggestion, &moves);
+        }
+        // Nobody publishes them.
+        self.suggestions.registry.take_events();
+    }
+
+    fn plan_moves(&mut self, moves: &Moves<'_>) -> Vec<Suggestion> {
+        let now = self.time(self.now);
+        let factor = self.scenario.factor(self.now);
+        let nodes = self.network.graph.nodes();
+        let positions: HashMap<DriverId, Point> = self
+            .free_cabs()
+            .map(|(cab, from)| (driver_id(cab), nodes[from.starts()[0].node as usize].point))
+            .collect();
+        let rides: Vec<Ride> = (0..self.cabs.len())
+            .filter_map(|cab| self.ride(cab))
+            .collect();
+        let Suggestions {
+            rules,
+            registry,
+            travel,
+        } = &mut self.suggestions;
+        registry.update_positions(now, |driver| positions.get(&driver).copied());
+        travel.take_if(|(included, _)| included.total_cmp(&factor).is_ne());
+        let (_, travel) =
+            travel.get_or_insert_with(|| (factor, moves.forecast.travel_with(factor)));
+        let input = PlanInput {
+            policy: moves.policy,
+            zone_map: &moves.forecast.zone_map,
+            travel,
             rates: moves.forecast.rates(self.now),
-            idle: &fleet.idle,
-            coming: &fleet.coming,
+            idle: positions
+                .into_iter()
+                .map(|(driver, at)| (driver, (at, registry.reposition_status(driver, now))))
+                .collect(),
+            busy: &HashSet::new(),
+            rides: &rides,
+            boarding: TimeDelta::milliseconds(BOARDING_MS.into()),
         };
-        let advice = moves.policy.plan(&outlook);
-        self.place_cost_s = advice.place_cost_s;
-        for suggested in advice.moves {
-            if self.rules.follow < 1.0 && !self.random.random_bool(self.rules.follow) {
-                continue;
-            }
-            let cab = fleet.cabs[suggested.idle];
-            let (from, street_point) = self.end_drive(cab);
-            self.cabs[cab].bound_for = Some(suggested.zone);
-            let node = moves.forecast.nodes[suggested.zone as usize];
-            self.send_to(cab, &from, street_point.as_ref(), Target::Node(node));
+        let plan = moves::plan(&input, now);
+        if rules.place_values {
+            self.place_cost_s = plan.place_cost_s;
+        }
+        let terms = SuggestionTerms::new(moves.policy, rules, registry.assumed_share(), now);
+        plan.drafts
+            .into_iter()
+            .map(|draft| terms.apply(draft, Uuid::from_u128(self.random.random())))
+            .collect()
+    }
+
+    fn respond(&mut self, suggestion: Suggestion, moves: &Moves<'_>) {
+        let Suggestion {
+            id,
+            driver,
+            zone,
+            made_at,
+            ..
+        } = suggestion;
+        let registry = &mut self.suggestions.registry;
+        if !registry.add(suggestion) {
+            return;
+        }
+        let response = SuggestionResponse::draw(self.rules.follow, &mut self.random);
+        let is_refused = response.replies
+            && registry
+                .answer(id, driver, id.uuid().into(), response.follows, made_at)
+                .is_err();
+        if response.follows && !is_refused {
+            let node = moves.forecast.nodes[zone as usize];
+            self.redirect(index_of(driver.uuid()), Target::Node(node));
             self.day_result.moves += 1;
         }
     }
 
-    fn fleet(&mut self, moves: &Moves<'_>) -> Fleet {
-        let now = self.now;
-        let trips = self.trips;
-        let factor = self.scenario.factor(now);
-        let zone_of = |node: u32| moves.forecast.zone_of_node[node as usize];
-        let mut fleet = Fleet::default();
-        for (at, cab) in self.cabs.iter_mut().enumerate() {
-            let from = match &mut cab.activity {
-                Activity::Standing(target) => target.position(self.network),
-                Activity::Moving(drive) => drive.position(self.network, now, factor),
-                Activity::Fetching(trip, drive) => {
-                    let ride = &trips[*trip];
-                    let ride_ms = f64::from(ride.drive_ms) * factor + f64::from(BOARDING_MS);
-                    let left_ms = (drive.arrive_ms - now).max(0) as f64 + ride_ms;
-                    fleet.coming.push(FinishingDriver {
-                        zone: zone_of(ride.end_node()),
-                        in_s: left_ms as f32 / 1_000.0,
-                    });
-                    continue;
-                }
-                Activity::Riding(trip) if cab.next.is_none() => {
-                    let left_s = (cab.free_at_ms - now) as f32 / 1_000.0;
-                    fleet.coming.push(FinishingDriver {
-                        zone: zone_of(trips[*trip].end_node()),
-                        in_s: left_s.max(OVERDUE_S),
-                    });
-                    continue;
-                }
-                Activity::Riding(_) | Activity::Off => continue,
-            };
-            fleet.idle.push(IdleDriver {
-                driver: driver_id(at),
-                zone: zone_of(from.starts()[0].node),
-                bound_for: cab.bound_for,
-                stays: false,
-            });
-            fleet.cabs.push(at);
-        }
-        fleet
+    /// What trip events would tell dispatch about a busy cab.
+    fn ride(&self, cab: usize) -> Option<Ride> {
+        let state = &self.cabs[cab];
+        let (trip, free_at_ms, phase) = match &state.activity {
+            Activity::Fetching(trip, drive) => {
+                let ride_ms =
+                    f64::from(self.trips[*trip].drive_ms) * self.scenario.factor(self.now);
+                (*trip, drive.arrive_ms + ride_ms as i64, Phase::Accepted)
+            }
+            Activity::Riding(trip) if state.next.is_none() => {
+                (*trip, state.free_at_ms, Phase::Riding)
+            }
+            Activity::Riding(_) | Activity::Standing(_) | Activity::Moving(_) | Activity::Off => {
+                return None;
+            }
+        };
+        Some(Ride {
+            driver: driver_id(cab),
+            end: Some(self.trips[trip].dropoff.street_point.at),
+            free_at: self.time(free_at_ms),
+            phase,
+        })
     }
 }

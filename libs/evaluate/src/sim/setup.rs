@@ -7,7 +7,8 @@ use crate::forecast::Forecast;
 /// The behaviour of riders and drivers.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Rules {
-    /// The time after which a rider gives up if they are not picked up.
+    /// The time after which a rider gives up if they are not picked up. It does not apply after
+    /// [`Evaluator::with_assumptions`](crate::Evaluator::with_assumptions).
     pub patience_ms: i64,
     /// The time after which a rider gives up if no driver is on the way.
     pub unassigned_ms: Option<i64>,

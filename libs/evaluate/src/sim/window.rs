@@ -57,7 +57,7 @@ pub(crate) fn trip_id(trip: usize) -> TripId {
     TripId::from(Uuid::from_u128(trip as u128 + 1))
 }
 
-fn index_of(id: Uuid) -> usize {
+pub(super) fn index_of(id: Uuid) -> usize {
     usize::try_from(id.as_u128()).unwrap_or(usize::MAX) - 1
 }
 
@@ -94,7 +94,7 @@ impl Sim<'_> {
         let limit = self.setup.candidates.max(trips_to_plan.len());
         let mut rows: Vec<(usize, Vec<Eta>)> = Vec::new();
         for trip in trips_to_plan {
-            let left_ms = self.trips[trip].request_ms + self.rules.patience_ms - self.now;
+            let left_ms = self.trip_states[trip].deadline_ms - self.now;
             let etas = self.etas(trip, left_ms as f64, limit, &available, factor, |_| true);
             if !etas.is_empty() {
                 rows.push((trip, etas));
@@ -207,13 +207,20 @@ impl Sim<'_> {
         let pickup = &self.trips[trip].pickup;
         let landmark_times = self.pickups[trip];
         let excluded_cabs = &self.trip_states[trip].excluded_cabs;
+        let radius_m = self
+            .market
+            .map_or(f32::INFINITY, |market| market.city.dispatch.radius_m as f32);
         let mut bounds = std::mem::take(&mut self.bounds);
         bounds.clear();
         for (at, candidate) in available.iter().enumerate() {
             let drive_ms =
                 f64::from(lower_bound_ms(&candidate.landmark_times, &landmark_times)) * factor;
             let least_ms = drive_ms + candidate.free_in_ms as f64;
-            if least_ms <= limit_ms && wanted(at) && !excluded_cabs.contains(&candidate.cab) {
+            if least_ms <= limit_ms
+                && wanted(at)
+                && plane_distance_m(candidate.from.plane_point, pickup.plane_point) <= radius_m
+                && !excluded_cabs.contains(&candidate.cab)
+            {
                 bounds.push((least_ms as f32, at));
             }
         }
@@ -314,7 +321,7 @@ impl Sim<'_> {
             .collect();
         for trip in chosen {
             let own = holders[&trip];
-            let patience_ms = self.trips[trip].request_ms + self.rules.patience_ms - self.now;
+            let patience_ms = self.trip_states[trip].deadline_ms - self.now;
             let mut etas = self.etas(
                 trip,
                 patience_ms as f64,
@@ -380,6 +387,10 @@ impl Sim<'_> {
         let ride = &self.trips[trip];
         let ride_ms = f64::from(ride.drive_ms) * self.scenario.factor(self.now);
         let waited_ms = self.now - ride.request_ms;
+        let free_cabs = etas
+            .iter()
+            .filter(|(at, _)| available[*at].assigned_trip.is_none())
+            .count();
         let request = OpenRequest {
             trip: trip_id(trip),
             pickup: ride.pickup.street_point.at,
@@ -388,7 +399,7 @@ impl Sim<'_> {
             held: self.trip_states[trip].cab.map(driver_id),
             end_cost_s: self.place_cost_s(ride.end_node()),
             ride_s: ride_ms / 1_000.0,
-            leaves_in_s: (self.rules.patience_ms - waited_ms) as f64 / 1_000.0,
+            leaves_in_s: self.longest_drive_s(trip, free_cabs),
         };
         let candidate = |&(at, eta_ms): &Eta| Candidate {
             driver: driver_id(available[at].cab),
@@ -483,7 +494,10 @@ impl Sim<'_> {
 
     /// Applies one pair of a plan.
     pub(super) fn assign(&mut self, trip: usize, cab: usize) {
-        self.cabs[cab].bound_for = None;
+        let now = self.time(self.now);
+        self.suggestions
+            .registry
+            .driver_engaged(driver_id(cab), now);
         if matches!(self.cabs[cab].activity, Activity::Riding(_)) {
             self.cabs[cab].next = Some(trip);
             self.trip_states[trip].cab = Some(cab);

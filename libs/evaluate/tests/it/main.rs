@@ -5,6 +5,7 @@
 mod days;
 mod experiments;
 mod landmarks;
+mod market;
 mod nights;
 mod questions;
 mod san_francisco;

@@ -129,6 +129,7 @@ tax = 0
 # prices_include_tax = true   # the amounts above are what riders pay; otherwise the tax, such as "10 %", is added to them
 
 [surge]
+rule = "pickup_time"
 interval_s = 15
 window_s = 300
 half_life_s = 120

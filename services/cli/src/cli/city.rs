@@ -177,8 +177,8 @@ pub struct EveningArguments {
     #[arg(long, value_name = "SHARE", value_parser = share)]
     pub follow: Option<f64>,
     /// Let riders and drivers behave as in `hexcab evaluate`: drivers accept every offer and follow
-    /// every suggestion; riders are on time, do not cancel, and leave if they are not picked up
-    /// within eight minutes
+    /// every suggestion; riders are on time, respond to price and wait, and leave if they are not
+    /// picked up within about eight minutes
     #[arg(long, conflicts_with = "follow")]
     pub as_evaluated: bool,
     /// Let riders and drivers use tokens of the launcher, as if the fleet had its own sign-in

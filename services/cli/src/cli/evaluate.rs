@@ -4,7 +4,7 @@ use std::{path::PathBuf, time::Duration};
 
 use chrono::NaiveTime;
 use clap::Args;
-use hexcab_evaluate::{PolicyChoice, Setting};
+use hexcab_evaluate::{Assumptions, PolicyChoice, Setting};
 use hexcab_stack::settings::duration;
 
 use super::values::{DaySpan, days, number, share};
@@ -13,7 +13,7 @@ mod questions;
 
 pub use questions::{
     CarsArguments, LearningArguments, Question, RecordingArguments, RepositioningArguments,
-    TariffArguments, WeekTime, week_time,
+    SurgeArguments, TariffArguments, WeekTime, week_time,
 };
 
 /// Arguments of `hexcab evaluate`.
@@ -63,7 +63,7 @@ pub struct EvaluateArguments {
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     pub seeds: u64,
     /// Time between two assignments, such as 10s [default: assign when something changes, at most
-    /// once in two seconds]
+    /// once in the city's dispatch.window_ms]
     #[arg(long, value_name = "TIME", value_parser = duration)]
     pub window: Option<Duration>,
     /// Share of offers that drivers decline, from 0 to 1
@@ -123,9 +123,14 @@ pub struct EvaluateArguments {
     /// to a directory next to it
     #[arg(long, value_name = "FILE")]
     pub into: Option<PathBuf>,
+    /// Tell dispatch when each rider will leave. No real dispatch knows this
+    #[arg(long)]
+    pub known_patience: bool,
     /// Arguments for experiments.
     #[command(flatten)]
     pub experiment: ExperimentArguments,
+    #[command(flatten)]
+    pub assumptions: Assumptions,
 }
 
 /// Arguments for experiments, in which a city alternates between two policies.

@@ -57,7 +57,15 @@ pub fn run(arguments: &EvaluateArguments) -> anyhow::Result<ExitCode> {
     let started = Instant::now();
     let dispatch = city.dispatch.clone();
     let reposition = city.reposition.clone();
-    let evaluator = Evaluator::read(city, &arguments.data)?;
+    // The log of an experiment has only orders.
+    let assumptions = if arguments.experiment.experiment.is_some() {
+        arguments.assumptions.with_everybody_ordering()
+    } else {
+        arguments.assumptions
+    };
+    let evaluator = Evaluator::read(city, &arguments.data)?
+        .with_assumptions(assumptions)
+        .with_known_patience(arguments.known_patience);
     terminal::step(format_args!(
         "read the data in {:.1} s",
         started.elapsed().as_secs_f64()

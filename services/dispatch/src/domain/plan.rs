@@ -12,6 +12,7 @@ use std::{
 };
 
 use hexcab_cities::Need;
+use hexcab_market::patience::Patience;
 use hexcab_matching::{Candidate, OpenRequest, Policy, Window};
 use hexcab_road::{HourOfWeek, Movement, Origin, RoadTimes};
 use hexcab_types::{DriverId, Point, Timestamp, TripId};
@@ -213,9 +214,24 @@ pub fn plan(
     context: PlanContext<'_>,
     costs: Option<&ZoneCosts>,
 ) -> Vec<RequestPlan> {
+    plan_with_patience(found, policy, road, context, costs, &Patience::default())
+}
+
+/// The learned `patience` applies unless the context has a fixed one.
+pub(crate) fn plan_with_patience(
+    found: Vec<RequestCandidates>,
+    policy: &dyn Policy,
+    road: &dyn RoadTimes,
+    context: PlanContext<'_>,
+    costs: Option<&ZoneCosts>,
+    patience: &Patience,
+) -> Vec<RequestPlan> {
     let mut window = Window {
         requests: candidates(&found, road, context),
     };
+    if context.patience_s.is_infinite() {
+        limit_drives(&found, &mut window, patience);
+    }
     let reserved: Vec<_> = found
         .iter()
         .map(|found| reservations(found, context.needs))
@@ -317,6 +333,20 @@ fn candidates(
             })
             .collect()
     })
+}
+
+/// Riders who have booked ahead or need a special vehicle cannot simply take another cab, so what
+/// other riders do says nothing about them.
+fn limit_drives(found: &[RequestCandidates], window: &mut Window, patience: &Patience) {
+    for (found, (open, _)) in found.iter().zip(&mut window.requests) {
+        let request = &found.request;
+        if found.held.is_none() && request.pickup_time.is_none() && request.needs.is_empty() {
+            let search_s =
+                open.waiting_s..(request.expires_at - request.created_at).as_seconds_f64();
+            let free_cars = found.nearby.iter().filter(|near| !near.has_trip).count();
+            open.leaves_in_s = patience.longest_drive_s(search_s, free_cars);
+        }
+    }
 }
 
 /// Adds the costs of the zones where rides end and where drivers are.

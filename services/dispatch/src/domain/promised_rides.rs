@@ -17,7 +17,7 @@ use super::{
 };
 
 /// The speed at which a driver certainly gets to a pickup, metres of the direct line per second.
-pub const DIRECT_SPEED_M_S: f64 = 5.0;
+pub const DIRECT_SPEED_M_S: f64 = hexcab_market::options::DIRECT_SPEED_M_S;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PromisedRide {

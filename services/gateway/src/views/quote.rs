@@ -1,12 +1,14 @@
 //! The views of quotes and of a city's surge.
 
 use hexcab_proto::pricing::v1::{GetSurgeResponse, Quote, Stop};
-use hexcab_types::Timestamp;
+use hexcab_types::{Cell, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{MoneyView, PointView, instant, optional_resource_id, resource_id};
+use super::{
+    MoneyView, PointView, console::live::ring, instant, optional_resource_id, resource_id,
+};
 
 /// A signed price for one ride.
 #[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
@@ -52,6 +54,9 @@ pub struct QuoteView {
     /// The surge multiplier in basis points; 10000 means no surge.
     #[schemars(example = 12_000)]
     pub surge_bp: i32,
+    /// How much higher the price is than without surge. Null if it is the same, as with a minimum
+    /// fare.
+    pub surge_amount: Option<MoneyView>,
     /// Estimated duration of the ride, seconds.
     #[schemars(example = 840)]
     pub duration_s: i32,
@@ -131,6 +136,7 @@ impl From<Quote> for QuoteView {
                 })
                 .collect(),
             surge_bp: quote.surge_bp,
+            surge_amount: quote.surge_amount.map(Into::into),
             duration_s: quote.trip_duration_s,
             promised_duration_s: quote.promised_duration_s.max(quote.trip_duration_s),
             distance_m: quote.trip_distance_m,
@@ -153,7 +159,7 @@ pub struct SurgeView {
 }
 
 /// The surge of one cell.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
 pub struct SurgeCellView {
     /// The H3 cell at resolution 8, hexadecimal.
     #[schemars(example = &"882830828dfffff")]
@@ -161,12 +167,26 @@ pub struct SurgeCellView {
     /// The surge multiplier in basis points; 10000 means no surge.
     #[schemars(example = 12_000)]
     pub surge_bp: i32,
-    /// The weighted number of quotes and requests.
+    /// The riders who wait nearby; under the rule `demand_ratio`, the weighted quotes and requests.
     #[schemars(example = 14)]
     pub demand: i32,
     /// The number of available drivers with a recent position.
     #[schemars(example = 5)]
     pub supply: i32,
+    /// The outline of the cell, counter-clockwise.
+    pub corners: Vec<PointView>,
+}
+
+// Corners are never NaN.
+impl Eq for SurgeCellView {}
+
+fn corners(cell: Cell) -> Vec<PointView> {
+    // The ring has its first corner twice.
+    ring(cell)
+        .into_iter()
+        .skip(1)
+        .map(|[lon, lat]| PointView { lat, lon })
+        .collect()
 }
 
 impl From<GetSurgeResponse> for SurgeView {
@@ -176,6 +196,7 @@ impl From<GetSurgeResponse> for SurgeView {
             surge_bp: cell.surge_bp,
             demand: cell.demand,
             supply: cell.supply,
+            corners: Cell::from_u64(cell.cell).map(corners).unwrap_or_default(),
         });
         Self {
             snapshot: optional_resource_id(&surge.snapshot),

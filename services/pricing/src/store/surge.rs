@@ -11,7 +11,10 @@ use sqlx::{PgConnection, types::Json};
 use uuid::Uuid;
 
 use super::{DemandRecord, Store, add_demand, invalid_row};
-use crate::domain::surge::{CellSurge, Counts, DemandAndSupply, Snapshot, next_cells};
+use crate::domain::surge::{
+    CellSurge, Counts, DemandAndSupply, Snapshot, Targets, next_cells,
+    pickup_time::{self, RoadsAt},
+};
 
 /// How long snapshots are stored, in seconds of the city's clock. They explain the quotes of the
 /// last day.
@@ -46,6 +49,12 @@ pub struct SurgeRun<'a> {
     pub id: SnapshotId,
     /// The available drivers per cell, or `None` when there is no fresh count.
     pub supply: Option<&'a Counts>,
+}
+
+/// The input of the rule `pickup_time`. Its routes are computed before the transaction begins.
+pub(crate) struct PickupTimes<'a> {
+    pub targets: Targets,
+    pub roads: RoadsAt<'a>,
 }
 
 impl SurgeRun<'_> {
@@ -106,10 +115,20 @@ impl Store {
 
     /// Computes the snapshot of an interval. Stores it in one transaction with the events that
     /// `events_of` builds from it and from the new demand. If the interval already has a snapshot,
-    /// returns that one.
+    /// returns that one. The rule is `demand_ratio`.
     pub async fn compute_surge(
         &self,
         run: SurgeRun<'_>,
+        events_of: impl Fn(&Snapshot, &DemandCounts) -> [Outgoing; 2] + Sync,
+    ) -> Result<ComputedSurge, PgError> {
+        self.compute_surge_by(run, None, events_of).await
+    }
+
+    /// Without `pickup_times`, the rule is `demand_ratio`.
+    pub(crate) async fn compute_surge_by(
+        &self,
+        run: SurgeRun<'_>,
+        pickup_times: Option<&PickupTimes<'_>>,
         events_of: impl Fn(&Snapshot, &DemandCounts) -> [Outgoing; 2] + Sync,
     ) -> Result<ComputedSurge, PgError> {
         let events_of = &events_of;
@@ -128,7 +147,7 @@ impl Store {
                         is_new: false,
                     });
                 }
-                let snapshot = compute(&mut tx, &run, before).await?;
+                let snapshot = compute(&mut tx, &run, pickup_times, before).await?;
                 insert(&mut tx, &run, &snapshot).await?;
                 let observed = mark_demand_published(&mut tx, &run).await?;
                 for event in events_of(&snapshot, &observed) {
@@ -167,27 +186,28 @@ async fn wait_for_other_replicas(connection: &mut PgConnection) -> Result<(), Pg
 async fn compute(
     tx: &mut Tx,
     run: &SurgeRun<'_>,
+    pickup_times: Option<&PickupTimes<'_>>,
     before: Option<Snapshot>,
 ) -> Result<Snapshot, PgError> {
-    let cells = match run.supply {
-        None => Vec::new(),
-        Some(supply) => {
+    let start = before.filter(|snapshot| snapshot.is_fresh(run.rules, run.now));
+    let elapsed_s = start
+        .as_ref()
+        .map_or(f64::from(run.rules.interval_s), |start| {
+            (run.now - start.created_at).as_seconds_f64()
+        });
+    let before = start.map(|start| start.cells).unwrap_or_default();
+    let cells = match (run.supply, pickup_times) {
+        (None, _) => Vec::new(),
+        (Some(_), Some(times)) => {
+            let mut roads = times.roads;
+            pickup_time::next_cells(run.rules, &before, elapsed_s, &times.targets, &mut roads)
+        }
+        (Some(supply), None) => {
             let market = DemandAndSupply {
                 demand: demand(tx, run).await?,
                 supply: supply.clone(),
             };
-            let start = before.filter(|snapshot| snapshot.is_fresh(run.rules, run.now));
-            let elapsed_s = start
-                .as_ref()
-                .map_or(f64::from(run.rules.interval_s), |start| {
-                    (run.now - start.created_at).as_seconds_f64()
-                });
-            next_cells(
-                run.rules,
-                start.as_ref().map_or(&[], |start| &start.cells),
-                elapsed_s,
-                &market,
-            )
+            next_cells(run.rules, &before, elapsed_s, &market)
         }
     };
     Ok(Snapshot {
@@ -327,7 +347,7 @@ async fn prune(
     Ok(())
 }
 
-fn cell_from_column(column: i64) -> Result<Cell, PgError> {
+pub(super) fn cell_from_column(column: i64) -> Result<Cell, PgError> {
     // Postgres has no unsigned integers, so the column has the same bits as a bigint.
     Cell::from_u64(column.cast_unsigned()).map_err(invalid_row)
 }

@@ -8,9 +8,10 @@ use uuid::Uuid;
 
 use super::Store;
 
-const QUOTES_PER_HOUR_MAX: i64 = 20;
+/// The sample has this many quotes of every ten minutes, and all of a small fleet.
+const QUOTES_PER_PERIOD_MAX: i64 = 16;
 
-/// The quotes with one multiplier.
+/// The looks that ended at one multiplier.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, sqlx::FromRow)]
 pub struct SurgeLevel {
     pub surge_bp: i32,
@@ -20,6 +21,9 @@ pub struct SurgeLevel {
 
 impl Store {
     /// Only quotes for an immediate pickup are demand, and only they can have surge.
+    ///
+    /// An app asks for a quote for each product, and renews them. One quote stands for such a look:
+    /// the ordered one, or else the last before a pause.
     pub async fn surge_levels(
         &self,
         city: &CityId,
@@ -27,19 +31,26 @@ impl Store {
     ) -> Result<Vec<SurgeLevel>, PgError> {
         let levels = sqlx::query_as(
             "SELECT q.surge_bp, count(*) AS quotes, count(*) FILTER (WHERE q.is_booked) AS orders
-             FROM generate_series($2::timestamptz, $3, interval '1 hour') AS hour,
+             FROM generate_series($2::timestamptz, $3, interval '10 minutes') AS period,
                   LATERAL (SELECT subject_id FROM demand
                            WHERE city = $1 AND kind = 'quote'
-                             AND occur_time >= hour AND occur_time < least(hour + interval '1 hour', $3)
-                           ORDER BY occur_time DESC LIMIT $4) AS asked,
-                  LATERAL (SELECT surge_bp, NOT EXISTS (SELECT FROM unbooked_quotes WHERE quote_id = subject_id) AS is_booked
+                             AND occur_time >= period AND occur_time < least(period + interval '10 minutes', $3)
+                           ORDER BY occur_time LIMIT $4) AS asked,
+                  LATERAL (SELECT quote_id, rider_id, create_time, surge_bp,
+                                  NOT EXISTS (SELECT FROM unbooked_quotes WHERE quote_id = subject_id) AS is_booked
                            FROM quotes WHERE quote_id = subject_id LIMIT 1) AS q
+             WHERE q.is_booked OR NOT EXISTS (
+                 SELECT FROM quotes AS other
+                 WHERE other.rider_id = q.rider_id
+                   AND other.create_time BETWEEN q.create_time - interval '5 minutes' AND q.create_time + interval '5 minutes'
+                   AND ((other.create_time, other.quote_id) > (q.create_time, q.quote_id)
+                        OR (SELECT count(*) FROM unbooked_quotes WHERE quote_id = other.quote_id) = 0))
              GROUP BY q.surge_bp ORDER BY q.surge_bp",
         )
         .bind(city.as_str())
         .bind(period.start)
         .bind(period.end)
-        .bind(QUOTES_PER_HOUR_MAX)
+        .bind(QUOTES_PER_PERIOD_MAX)
         .fetch_all(self.pg.pool());
         Ok(levels.await?)
     }

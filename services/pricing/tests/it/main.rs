@@ -9,6 +9,7 @@ mod invalid_requests;
 mod migrate;
 mod orders;
 mod quotes;
+mod scarcity;
 mod streets;
 mod surge;
 mod tariffs;

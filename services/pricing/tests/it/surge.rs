@@ -33,6 +33,15 @@ use crate::test_service::{SUPPLY_FRESH, TestService, pickup_cell, quote_request,
 /// The time between two surge computations.
 const INTERVAL: Duration = Duration::from_secs(15);
 
+/// The rules as a city has them that names no surge rule.
+fn demand_ratio_rules() -> String {
+    include_str!("../../../../infra/cities/sf/city.toml").replace("rule = \"pickup_time\"", "")
+}
+
+async fn start_with_demand_ratio() -> TestService {
+    TestService::start_with_city(&demand_ratio_rules()).await
+}
+
 async fn create_quotes(service: &mut TestService, quotes: i32) {
     for _ in 0..quotes {
         service.quote(quote_request()).await.unwrap();
@@ -40,7 +49,7 @@ async fn create_quotes(service: &mut TestService, quotes: i32) {
 }
 
 /// Advances the city's clock by one interval and returns the new multiplier at the pickup.
-async fn next_surge(service: &mut TestService) -> i32 {
+pub async fn next_surge(service: &mut TestService) -> i32 {
     service.manual_clock.advance(INTERVAL);
     current_surge(service)
         .await
@@ -80,7 +89,7 @@ async fn raise_demand(service: &mut TestService) -> (i32, i32) {
 
 #[tokio::test]
 async fn surge_rises_with_demand_and_falls_again() {
-    let mut service = TestService::start().await;
+    let mut service = start_with_demand_ratio().await;
     let normal = service.quote(quote_request()).await.unwrap();
     let (high, _) = raise_demand(&mut service).await;
     assert!(high <= 25_000, "{high}");
@@ -109,7 +118,7 @@ async fn surge_rises_with_demand_and_falls_again() {
 
 #[tokio::test]
 async fn without_fresh_supply_the_multiplier_is_one() {
-    let mut service = TestService::start().await;
+    let mut service = start_with_demand_ratio().await;
     raise_demand(&mut service).await;
     // No more supply is published, but demand continues.
     service
@@ -125,7 +134,7 @@ async fn without_fresh_supply_the_multiplier_is_one() {
 
 #[tokio::test]
 async fn surge_continues_after_a_restart() {
-    let mut service = TestService::start().await;
+    let mut service = start_with_demand_ratio().await;
     raise_demand(&mut service).await;
     let before = current_surge(&mut service).await;
     service.restart().await;
@@ -135,7 +144,7 @@ async fn surge_continues_after_a_restart() {
 
 #[tokio::test]
 async fn surge_continues_after_a_clock_that_was_ahead_is_corrected() {
-    let mut service = TestService::start().await;
+    let mut service = start_with_demand_ratio().await;
     // This calls the service before the clock changes, so the surge task has started.
     raise_demand(&mut service).await;
     let correct = service.clock.now() + INTERVAL;
@@ -169,7 +178,7 @@ async fn surge_continues_if_a_process_starts_shortly_before_the_next_computation
     // Each process computes once. The second one has no supply count yet.
     let mut multipliers = Vec::new();
     for has_supply in [true, false, true] {
-        let rules = CityRules::new(City::built_in("sf").unwrap());
+        let rules = CityRules::new(City::parse("sf", &demand_ratio_rules()).unwrap());
         let roads = road_times(&Profile::built_in("sf").unwrap(), None).unwrap();
         let state = CityState::new(rules.into(), roads, "sf");
         let city = state.id.clone();
@@ -212,7 +221,7 @@ impl Handler for ReceivedEvents {
 
 #[tokio::test]
 async fn surge_and_demand_events_are_published() {
-    let mut service = TestService::start().await;
+    let mut service = start_with_demand_ratio().await;
     let received = Arc::new(ReceivedEvents::default());
     let topics = [topic::SURGE, topic::DEMAND];
     let consumer = Consumer::new(
@@ -353,7 +362,7 @@ async fn only_one_of_two_replicas_computes_an_interval_and_both_get_its_snapshot
 
 #[tokio::test]
 async fn a_quote_that_nobody_has_booked_is_deleted_after_a_month() {
-    let mut service = TestService::start().await;
+    let mut service = start_with_demand_ratio().await;
     let booked = service.quote(quote_request()).await.unwrap();
     let unbooked = service.quote(quote_request()).await.unwrap();
     let trip = trip_requested(Uuid::now_v7().into(), service.clock.now());
@@ -442,7 +451,7 @@ async fn old_demand_is_deleted_faster_than_new_demand_arrives() {
 
 #[tokio::test]
 async fn drivers_who_have_just_gone_offline_still_count_as_supply() {
-    let mut service = TestService::start().await;
+    let mut service = start_with_demand_ratio().await;
     let (high, _) = raise_demand(&mut service).await;
     let service = tokio::sync::Mutex::new(service);
     eventually(async || {
@@ -455,11 +464,19 @@ async fn drivers_who_have_just_gone_offline_still_count_as_supply() {
 }
 
 #[tokio::test]
-async fn the_report_counts_quotes_and_orders_by_multiplier() {
-    let mut service = TestService::start().await;
+async fn the_report_counts_each_look_once() {
+    let mut service = start_with_demand_ratio().await;
     let start = service.clock.now();
-    create_quotes(&mut service, 2).await;
-    let ordered = service.quote(quote_request()).await.unwrap().name;
+    let mut quotes = Vec::new();
+    for rider in [(); 3].map(|()| quote_request().rider) {
+        for product in ["standard", "xl", "accessible"] {
+            let mut request = quote_request();
+            request.rider.clone_from(&rider);
+            request.product = product.to_owned();
+            quotes.push(service.quote(request).await.unwrap().name);
+        }
+    }
+    let ordered = quotes.swap_remove(1);
     let store = Store::new(service.db.connect().await);
     let id = QuoteId::from_name(&ordered).unwrap();
     store.quote_was_booked(id).await.unwrap();

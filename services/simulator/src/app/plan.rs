@@ -7,6 +7,7 @@ use hexcab_cities::{
     City, Profile,
     replay::{self, LastPositions},
 };
+use hexcab_market::people::BusyPlaces;
 use hexcab_road::RoadTimes;
 use hexcab_types::{Point, Timestamp};
 
@@ -14,7 +15,7 @@ use crate::{
     config::Flags,
     demand::{self, Request},
     on_call,
-    random::SeededRandom,
+    random::{SeededRandom, Stream},
     supply::{self, DriverPlan},
 };
 
@@ -37,6 +38,7 @@ impl Plan {
             Self::with_riders(flags, city, window, random)?
         };
         if plan.roads.has_streets() {
+            plan.begin_in_town(random);
             snap_to_streets(
                 |point| plan.roads.kerb(point),
                 &mut plan.requests,
@@ -44,6 +46,16 @@ impl Plan {
             );
         }
         Ok(plan)
+    }
+
+    fn begin_in_town(&mut self, random: SeededRandom) {
+        let places: BusyPlaces = self.requests.iter().map(|request| request.pickup).collect();
+        for driver in &mut self.drivers {
+            let mut random = random.stream(Stream::Supply, driver.number, 2);
+            for period in &mut driver.periods {
+                period.start = places.shift_start(period.start, self.roads.as_ref(), &mut random);
+            }
+        }
     }
 
     fn with_riders(

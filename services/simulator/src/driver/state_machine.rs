@@ -151,6 +151,8 @@ pub struct StateMachine<W> {
     suggestion_replies: VecDeque<(Uuid, Command)>,
     sent_reply: Option<(Uuid, Command)>,
     suggestions: u64,
+    /// Whether the driver repositions without a suggestion.
+    is_returning: bool,
     offers: u64,
     keys: u64,
     /// Number of consecutive refusals. The delay before the next command depends on it.
@@ -180,6 +182,7 @@ impl<W: Environment> StateMachine<W> {
             suggestion_replies: VecDeque::new(),
             sent_reply: None,
             suggestions: 0,
+            is_returning: false,
             offers: 0,
             keys: 0,
             refusals: 0,

@@ -1,9 +1,10 @@
-//! The questions of a fleet's owner: `hexcab evaluate cars`, `tariff` and `repositioning`.
+//! The questions of a fleet's owner, such as `hexcab evaluate cars`.
 
 use std::{path::PathBuf, time::Duration};
 
 use chrono::{NaiveDate, NaiveTime, Weekday};
 use clap::{Args, Subcommand};
+use hexcab_evaluate::Assumptions;
 use hexcab_stack::settings::duration;
 
 use super::{clock_time, demand_factor};
@@ -28,6 +29,9 @@ pub enum Question {
     /// other, with a town that learns each night from its own trips
     #[command(after_help = LEARNING_EXAMPLE)]
     Learning(LearningArguments),
+    /// What does surge gain and cost? Simulates recorded days with and without it
+    #[command(after_help = SURGE_EXAMPLE)]
+    Surge(SurgeArguments),
 }
 
 const CARS_EXAMPLE: &str =
@@ -38,6 +42,7 @@ const REPOSITIONING_EXAMPLE: &str =
     "Example:\n  hexcab evaluate repositioning --data berlin --fleet 80%";
 const LEARNING_EXAMPLE: &str =
     "Example:\n  hexcab evaluate learning --data berlin --fleet 10%,60% --demand 0.12,1";
+const SURGE_EXAMPLE: &str = "Example:\n  hexcab evaluate surge --data berlin --fleet 100%,60%";
 
 /// Where the recorded days are, and how the response is printed.
 #[derive(Debug, Args)]
@@ -127,6 +132,27 @@ pub struct LearningArguments {
     pub plots: Option<PathBuf>,
     #[command(flatten)]
     pub recording: RecordingArguments,
+    #[command(flatten)]
+    pub assumptions: Assumptions,
+}
+
+/// Arguments of `hexcab evaluate surge`.
+#[derive(Debug, Args)]
+#[non_exhaustive]
+pub struct SurgeArguments {
+    /// Share of the recorded cabs to use. Separate several shares with commas
+    #[arg(long = "fleet", value_name = "SHARE", default_value = "100%", value_delimiter = ',', value_parser = percentage)]
+    pub fleets: Vec<f64>,
+    /// Riders who look at a price, as a multiple of the recorded rides
+    #[arg(long, value_name = "X", default_value_t = 1.0, value_parser = demand_factor)]
+    pub demand: f64,
+    /// Write a plot of the worst rush with the last --fleet to this SVG file
+    #[arg(long, value_name = "FILE")]
+    pub plot: Option<PathBuf>,
+    #[command(flatten)]
+    pub recording: RecordingArguments,
+    #[command(flatten)]
+    pub assumptions: Assumptions,
 }
 
 /// A time that returns every week.

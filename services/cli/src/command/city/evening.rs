@@ -66,7 +66,7 @@ pub async fn run(arguments: EveningArguments, stop: Stop) -> anyhow::Result<Exit
 
 /// Simulator arguments that make people behave as in `hexcab evaluate`. The time to answer an offer
 /// is the only difference; `hexcab evaluate --answer 1..6` uses the same time.
-const AS_EVALUATED: [&str; 18] = [
+const AS_EVALUATED: [&str; 17] = [
     "--accept-rate",
     "1",
     "--decline-rate",
@@ -83,8 +83,7 @@ const AS_EVALUATED: [&str; 18] = [
     "0",
     "--cash-rate",
     "0",
-    "--patience",
-    "8m",
+    "--market",
 ];
 
 /// Returns the options of a city for simulated people, whose clock starts [`HEAD_START`] before the

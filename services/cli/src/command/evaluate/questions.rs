@@ -4,6 +4,7 @@
 mod cars;
 mod learning;
 mod repositioning;
+mod surge;
 mod tariff;
 
 use std::{num::NonZero, process::ExitCode};
@@ -33,6 +34,7 @@ pub fn answer(question: &Question) -> anyhow::Result<ExitCode> {
         Question::Tariff(arguments) => tariff::answer(arguments)?,
         Question::Repositioning(arguments) => repositioning::answer(arguments)?,
         Question::Learning(arguments) => learning::answer(arguments)?,
+        Question::Surge(arguments) => surge::answer(arguments)?,
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -42,7 +42,7 @@ const ON_CALL: Simulation = Simulation {
     drivers: 20,
     arguments: &["--on-call", "--for", "168h"],
 };
-/// In San Francisco, this demand causes surge within a minute.
+/// In San Francisco, this demand causes surge within three minutes.
 const RUSH_HOUR: Simulation = Simulation {
     path: "/v1/rush-hour",
     log: Some("rush-hour.log"),

@@ -312,6 +312,37 @@ fn a_driver_close_to_the_pickup_who_cannot_turn_may_lose_the_trip() {
 }
 
 #[test]
+fn learned_patience_withholds_a_far_car_but_not_from_a_pre_booking() {
+    use hexcab_market::patience::Wait;
+
+    let patience = Patience::learn(&[Wait::GaveUp(300.0); 200], 600);
+    let policy = hexcab_matching::policy("batched", Options::default()).unwrap();
+    // Drives of 222 and 556 s.
+    for (lat, pickup_time, patience_s, is_sent) in [
+        (37.72, None, f64::INFINITY, true),
+        (37.75, None, f64::INFINITY, false),
+        (37.75, Some(at(900)), f64::INFINITY, true),
+        (37.75, None, 900.0, true),
+    ] {
+        let mut row = found(1, 37.70, vec![near(1, lat)]);
+        Arc::make_mut(&mut row.request).pickup_time = pickup_time;
+        let context = PlanContext {
+            now: at(10),
+            hour: HourOfWeek::of_day(5, 18),
+            patience_s,
+            needs: &[],
+        };
+        let planned =
+            plan_with_patience(vec![row], policy.as_ref(), &Crow, context, None, &patience);
+        assert_eq!(
+            planned[0].chosen.is_some(),
+            is_sent,
+            "{lat} {pickup_time:?} {patience_s}"
+        );
+    }
+}
+
+#[test]
 fn a_driver_who_would_arrive_after_the_rider_gives_up_is_not_chosen() {
     // A drive of 111 s to a rider who made the request ten seconds ago.
     let sent = |patience_s| {

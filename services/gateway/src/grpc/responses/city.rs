@@ -138,6 +138,7 @@ impl IntoProto for SurgeCellView {
             surge_bp: self.surge_bp,
             demand: self.demand,
             supply: self.supply,
+            corners: self.corners.into_proto(),
         }
     }
 }

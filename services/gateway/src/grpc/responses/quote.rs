@@ -26,6 +26,7 @@ impl IntoProto for QuoteView {
             is_suitable_online: self.is_suitable_online,
             lines: self.lines.into_proto(),
             surge_bp: self.surge_bp,
+            surge_amount: self.surge_amount.into_proto(),
             duration_s: self.duration_s,
             promised_duration_s: self.promised_duration_s,
             distance_m: self.distance_m,

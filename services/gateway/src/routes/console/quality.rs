@@ -28,7 +28,7 @@ pub fn routes() -> Vec<Route> {
             .calls(&["ReportService/SampleTripRecords"])
             .fails(&[(StatusCode::BAD_REQUEST, "CITY_UNKNOWN")]),
         get("/v1/operator/surge-report", READ, surge::report, "Get the effect of surge")
-            .details("Orders, waits and unserved riders by multiplier, from at most 20 quotes and 20 trips of each hour. It has this week and the three before it.")
+            .details("Orders, waits and unserved riders by multiplier, from a sample of the looks at a price, and at most 20 trips of each hour. It has this week and the three before it.")
             .calls(&["ReportService/SampleTripRecords", "PricingService/GetSurgeReport"])
             .fails(&[(StatusCode::BAD_REQUEST, "CITY_UNKNOWN")]),
     ]

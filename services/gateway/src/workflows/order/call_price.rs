@@ -1,7 +1,7 @@
 //! Checks the price of a booked trip whose rider is ready long before or after its pickup time.
 //!
 //! The trip keeps its booked price, so a rider could book for the morning and ride at night for the
-//! price of the day. Only tariffs are compared, not the traffic or the surge.
+//! price of the day. Tariffs and surge are compared, but not the traffic.
 
 use chrono::TimeDelta;
 use hexcab_proto::{convert::to_timestamp, pricing::v1::GetPriceAtRequest, trip::v1::Trip};
@@ -34,7 +34,10 @@ pub async fn check(peers: &Peers, trip: &Trip, now: Timestamp) -> Result<(), Pro
     };
     // A taximeter has the tariff of the ride's real time.
     let has_taximeter = trip.meter.as_ref().is_some_and(|meter| !meter.is_by_way);
-    if (booked_at - now).abs() <= grace || has_taximeter {
+    // Otherwise a rider could avoid surge by booking for a little later, and calling immediately.
+    let is_just_booked =
+        now < booked_at && instant(trip.create_time).is_some_and(|at| now - at < GRACE);
+    if ((booked_at - now).abs() <= grace && !is_just_booked) || has_taximeter {
         return Ok(());
     }
     let request = GetPriceAtRequest {

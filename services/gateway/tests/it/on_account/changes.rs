@@ -284,6 +284,13 @@ async fn a_rider_who_is_ready_far_from_the_booked_time_does_not_evade_a_higher_t
     };
     for (ride, refusal) in [
         (booked(30, false, 500), None),
+        (
+            Trip {
+                create_time: Some(to_timestamp(now)),
+                ..booked(20, false, 500)
+            },
+            Some("CALL_TOO_EARLY"),
+        ),
         (booked(31, false, 500), Some("CALL_TOO_EARLY")),
         (booked(180, true, 500), None),
         (booked(181, true, 500), Some("CALL_TOO_EARLY")),

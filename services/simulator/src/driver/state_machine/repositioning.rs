@@ -1,7 +1,7 @@
 //! Handles suggestions to wait elsewhere, and counts the distance that a driver drives. Every metre
 //! is counted once, by the purpose of the drive.
 
-use hexcab_types::Timestamp;
+use hexcab_types::{Point, Timestamp};
 
 use super::{Environment, Phase, StateMachine};
 use crate::{
@@ -23,10 +23,8 @@ impl<W: Environment> StateMachine<W> {
         let suggestion = suggested.suggestion;
         match answer {
             SuggestionAnswer::Follow => {
-                let start = self.motion(now).start();
-                self.stop(now);
-                let drive = self.environment.drive(start, to, now, None);
-                self.phase = Phase::Repositioning { drive };
+                self.reposition(to, now);
+                self.is_returning = false;
                 self.reply_to_suggestion(Command::Follow { suggestion });
             }
             SuggestionAnswer::Dismiss => self.reply_to_suggestion(Command::Dismiss { suggestion }),
@@ -34,10 +32,28 @@ impl<W: Environment> StateMachine<W> {
         }
     }
 
-    /// The driver has reached the destination of a suggestion.
+    pub(crate) fn idle_place(&self) -> Option<Point> {
+        (self.is_free() && self.phase == Phase::Idle).then_some(self.place)
+    }
+
+    /// Drives to a busy place without a suggestion.
+    pub(crate) fn return_to(&mut self, place: Point, now: Timestamp) {
+        self.reposition(place, now);
+        self.is_returning = true;
+    }
+
+    fn reposition(&mut self, to: Point, now: Timestamp) {
+        let start = self.motion(now).start();
+        self.stop(now);
+        let drive = self.environment.drive(start, to, now, None);
+        self.phase = Phase::Repositioning { drive };
+    }
+
     pub(super) fn finish_repositioning(&mut self, now: Timestamp) {
         self.stop(now);
-        self.environment.record(DriverEvent::Repositioned);
+        if !self.is_returning {
+            self.environment.record(DriverEvent::Repositioned);
+        }
     }
 
     /// Counts the distance of the current drive, which is about to end.

@@ -54,7 +54,7 @@ export function DryRun({ city, changes, currency, canTry }: Props) {
         <h2>{t('Try different settings', 'Andere Werte ausprobieren')}</h2>
         <p class="hint">
           {canTry
-            ? t('Change the values below to simulate their effect on a recorded day. The simulation covers matching, swaps, repositioning and the fare of the first vehicle type. Nothing changes until you apply them.', 'Ändern Sie unten Werte. Eine Simulation zeigt ihre Wirkung an einem aufgezeichneten Tag. Sie umfasst Vermittlung, Tausch, Verteilung freier Wagen und den Fahrpreis der ersten Fahrzeugart. Es ändert sich nichts, bis Sie die Werte übernehmen.')
+            ? t('Change the values below to simulate their effect on a recorded day. The simulation covers matching, swaps, repositioning, surge and the fare of the first vehicle type. Nothing changes until you apply them.', 'Ändern Sie unten Werte. Eine Simulation zeigt ihre Wirkung an einem aufgezeichneten Tag. Sie umfasst Vermittlung, Tausch, Verteilung freier Wagen, Zuschläge und den Fahrpreis der ersten Fahrzeugart. Es ändert sich nichts, bis Sie die Werte übernehmen.')
             : t('Change the values below. Nothing changes until you apply them. This city has no recorded days to simulate.', 'Ändern Sie unten Werte. In der Stadt ändert sich nichts, bis Sie sie übernehmen. Eine Simulation bräuchte aufgezeichnete Tage, die diese Stadt nicht hat.')}
         </p>
         {canTry && (

@@ -39,6 +39,11 @@ const FARE: Record<string, Plain> = {
 };
 
 const RULES: Record<string, Plain> = {
+  'surge.rule': rule(t('Surge follows', 'Der Zuschlag folgt'), undefined, {
+    pickup_time: t('pickup times', 'den Anfahrtszeiten'),
+    demand_ratio: t('requests per car', 'den Anfragen je Wagen'),
+  }),
+  'surge.good_pickup_s': rule(t('No surge up to a pickup time of', 'Kein Zuschlag bis zu einer Anfahrt von')),
   'surge.floor': rule(t('Minimum multiplier', 'Kleinster Faktor')),
   'surge.cap': rule(t('Maximum multiplier', 'Größter Faktor'), undefined, { 10000: t('no surge', 'kein Zuschlag') }),
   'surge.step': rule(t('Rounded to', 'Gerundet auf')),

@@ -35,7 +35,7 @@ export function RushHour(): JSX.Element | null {
       {state === 'failed' ? (
         <p role="alert">{t('The simulation failed. See logs/rush-hour.log in the city directory.', 'Die Simulation ist fehlgeschlagen. Der Grund steht in logs/rush-hour.log der Stadt.')}</p>
       ) : (
-        <p class="hint">{t(`Simulates more riders than ${count} drivers can serve. Surge begins within a minute.`, `Simuliert mehr Fahrgäste, als ${count} Fahrer bedienen können. Binnen einer Minute steigen die Preise.`)}</p>
+        <p class="hint">{t(`Simulates more riders than ${count} drivers can serve. Surge begins within three minutes.`, `Simuliert mehr Fahrgäste, als ${count} Fahrer bedienen können. Binnen drei Minuten steigen die Preise.`)}</p>
       )}
     </div>
   );

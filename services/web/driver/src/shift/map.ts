@@ -1,9 +1,10 @@
-/** What the map shows behind the first page: the driver, the way to where they go next, and where riders are expected. */
+/** What the map shows behind the first page: the driver, the way to where they go next, where riders are expected, and surge. */
 import { frameAround } from '../../../shared/src/places/line-ahead';
 import type { MapProps } from '../../../shared/src/map/map-view';
 import { endMarks, useRouteAhead } from '../../../shared/src/places/route';
 import { position } from './position';
 import type { Shift } from './shift';
+import { useSurge } from './surge';
 import { targetOf } from '../trip/target';
 
 export function useMap(shift: Shift): MapProps {
@@ -16,5 +17,6 @@ export function useMap(shift: Shift): MapProps {
     const isMoving = (me.speed_cm_s ?? 0) > 100 && me.heading_deg !== null;
     marks.push(isMoving ? { id: 'car', at: me, look: 'car', headingDeg: me.heading_deg! } : { id: 'me', at: me, look: 'me' });
   }
-  return { city: shift.city, marks, line, show: frameAround([me, target, ...line]) };
+  const surge = useSurge(shift.city.id, shift.isOnline.value && !trip);
+  return { city: shift.city, marks, line, surge, show: frameAround([me, target, ...line]) };
 }

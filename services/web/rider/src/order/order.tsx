@@ -31,8 +31,6 @@ const OptionsDialog = lazy(async () => (await import('./options-dialog')).Option
 const WayDialog = lazy(async () => (await import('./way-dialog')).WayDialog);
 const WhenDialog = lazy(async () => (await import('./when-dialog')).WhenDialog);
 
-/** From this multiplier on, riders are told that prices are higher than usual. */
-const NO_SURGE_BP = 10_000;
 
 /** More would cover the way. */
 const CARS_SHOWN = 5;
@@ -125,7 +123,7 @@ export function OrderPage({ city }: { city: City }) {
         <PlannedWay />
       </a>
       <MeetingPoint city={city} end="pickup" place={from} stop={line[0]} />
-      {chosen && chosen.surge_bp > NO_SURGE_BP && <p class="hint surge">{t().surge((chosen.surge_bp / 10_000).toFixed(1))}</p>}
+      {chosen?.surge_amount && <p class="hint surge">{t().surge(amount(chosen.surge_amount))}</p>}
       <Products city={city} quotes={offered?.quotes} chosen={chosen} showCars={setCars} />
       {!to ? <p class="hint">{t().byWay}</p> : chosen?.is_estimate && <p class="hint">{t().byMeter}</p>}
       <MeetingPoint city={city} end="dropoff" place={to} stop={line.at(-1)} />

@@ -6,9 +6,11 @@ import { isDark } from '../page/theme';
 import { texts } from '../locale/texts';
 import type { Insets, Mark, SmallMap } from './small-map';
 import { StreetsNote } from './streets-note';
+import type { SurgeCell } from './surge-layer';
 import './map.css';
 
 export type { Insets, Mark } from './small-map';
+export type { SurgeCell };
 
 const t = texts(
   { map: 'Map', unloaded: 'The map could not be loaded.', unable: 'This browser cannot show the map. Everything else works.', again: 'Reload' },
@@ -20,6 +22,7 @@ export interface MapProps {
   marks: readonly Mark[];
   /** A line through these places. */
   line?: readonly Place[];
+  surge?: readonly SurgeCell[];
   /** The map moves so that these places are visible. */
   show: readonly Place[];
   /** Shows a pin in the middle, and gets its place when the person has moved the map. */
@@ -28,7 +31,7 @@ export interface MapProps {
 
 const NO_LINE: readonly Place[] = [];
 
-export function MapView({ city, marks, line = NO_LINE, show, choose, covered }: MapProps & { covered: Insets }) {
+export function MapView({ city, marks, line = NO_LINE, surge, show, choose, covered }: MapProps & { covered: Insets }) {
   const holder = useRef<HTMLDivElement>(null);
   const [map, setMap] = useState<SmallMap>();
   const [isMoving, setMoving] = useState(false);
@@ -63,6 +66,7 @@ export function MapView({ city, marks, line = NO_LINE, show, choose, covered }: 
   useEffect(() => map?.setDark(dark), [map, dark]);
   useEffect(() => map?.setMarks(marks), [map, marks]);
   useEffect(() => map?.setLine(line), [map, line]);
+  useEffect(() => map?.setSurge(surge ?? []), [map, surge]);
   useEffect(() => map?.show(show, covered), [map, show, covered]);
   const { top, right, bottom, left } = covered;
   return (

@@ -8,6 +8,7 @@ import type { City, Place } from '../gateway/cities';
 import { isWithin, metresBetween } from '../gateway/cities';
 import { isCalm } from '../page/motion';
 import { lineThrough, mapColours, mapSource, streets } from './streets';
+import { surgeAreas, surgeLayers, type SurgeCell } from './surge-layer';
 import './setup';
 
 /** Something on the map. Its CSS class is `mark-` and the look. */
@@ -58,6 +59,7 @@ export class SmallMap {
   private readonly marks = new Map<string, MovingMarker>();
   private line: readonly Place[] = [];
   private closedStreets: readonly ClosedStreet[] = [];
+  private surge: readonly SurgeCell[] = [];
   private dark: boolean | undefined;
   private frame = 0;
   private visible = '';
@@ -106,6 +108,7 @@ export class SmallMap {
     this.map.once('style.load', () => {
       this.setLine(this.line);
       this.setClosedStreets(this.closedStreets);
+      this.setSurge(this.surge);
     });
     this.map.setStyle(style(this.city, dark, this.line), { diff: false });
   }
@@ -172,6 +175,11 @@ export class SmallMap {
     this.closedStreets = closedStreets;
     const features = closedStreets.map(({ line, isChosen }) => Object.assign(lineThrough(line), { properties: { isChosen } }));
     this.map.getSource<GeoJSONSource>('closed')?.setData({ type: 'FeatureCollection', features });
+  }
+
+  setSurge(cells: readonly SurgeCell[]): void {
+    this.surge = cells;
+    this.map.getSource<GeoJSONSource>('surge')?.setData(surgeAreas(cells));
   }
 
   /** Moves the map so that these places are in its free part. The same places move it once, so that people can look around. */
@@ -247,6 +255,8 @@ function style(city: Area, dark: boolean, line: readonly Place[]): StyleSpecific
     sources: {
       line: { type: 'geojson', data: lineThrough(line) },
       closed: { type: 'geojson', data: lineThrough([]) },
+      // Above this zoom, a cell would span several tiles and get a label in each.
+      surge: { type: 'geojson', data: surgeAreas([]), maxzoom: 11, tolerance: 0 },
       ...(city.has_map ? { map: mapSource(city.id) } : { cells: { type: 'geojson', data: { type: 'FeatureCollection', features: cells } } }),
     },
     layers: [
@@ -258,6 +268,7 @@ function style(city: Area, dark: boolean, line: readonly Place[]): StyleSpecific
             { id: 'cells', type: 'fill' as const, source: 'cells', paint: { 'fill-color': colours.cell, 'fill-opacity': dark ? 0.2 : 0.16, 'fill-antialias': false } },
             { id: 'cell-edges', type: 'line' as const, source: 'cells', paint: { 'line-color': colours.cellEdge, 'line-width': 1.5 } },
           ]),
+      ...surgeLayers(dark),
       { id: 'closed', type: 'line', source: 'closed', layout: { 'line-cap': 'round' }, paint: { 'line-color': ['case', ['==', ['get', 'isChosen'], true], '#1f6feb', '#d92d20'], 'line-width': 7 } },
       // A wider line in the colour of the land sets the way off from streets and names.
       wayLayer('line-edge', colours.land, 9),

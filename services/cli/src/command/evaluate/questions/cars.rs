@@ -3,7 +3,7 @@
 use anyhow::{anyhow, bail};
 use chrono::{Datelike as _, Days, NaiveDate, NaiveTime, TimeDelta, Timelike as _, Weekday};
 use hexcab_evaluate::{
-    Evaluation, Evaluator, Part,
+    Assumptions, Evaluation, Evaluator, Part,
     cars::{CarsAnswer, DayCars},
     sim::Rules,
 };
@@ -27,7 +27,10 @@ pub fn answer(arguments: &CarsArguments) -> anyhow::Result<()> {
     for span in recording.days.iter().filter(|span| span.from == span.to) {
         check_weekday(span.from, at)?;
     }
-    let evaluator = read(recording, city(recording)?)?;
+    let assumptions = Assumptions::default()
+        .with_everybody_ordering()
+        .with_fixed_patience(arguments.within);
+    let evaluator = read(recording, city(recording)?)?.with_assumptions(assumptions);
     let parameters = parameters(arguments, at, &evaluator)?;
     let part = Part {
         from: at.time,

@@ -30,7 +30,8 @@ pub(super) fn answer(arguments: &LearningArguments) -> anyhow::Result<()> {
         arguments.demands.len()
     );
     let recording = &arguments.recording;
-    let evaluator = super::read(recording, super::city(recording)?)?;
+    let evaluator =
+        super::read(recording, super::city(recording)?)?.with_assumptions(arguments.assumptions);
     let mut days: Vec<_> = recording.days.iter().flat_map(|span| span.days()).collect();
     days.sort_unstable();
     days.dedup();

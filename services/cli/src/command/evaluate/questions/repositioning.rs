@@ -1,7 +1,7 @@
 //! `hexcab evaluate repositioning`: what suggestions where to wait change.
 
 use anyhow::{Context as _, bail};
-use hexcab_evaluate::{Evaluation, Figures, PolicyChoice, compare::Gain};
+use hexcab_evaluate::{Assumptions, Evaluation, Figures, PolicyChoice, compare::Gain};
 use hexcab_types::Currency;
 
 use super::{city, days, evaluation, money, off_the_map, percent, print, read, time};
@@ -15,7 +15,7 @@ const POLICY: &str = "flow";
 /// Simulates and prints the difference.
 pub fn answer(arguments: &RepositioningArguments) -> anyhow::Result<()> {
     let recording = &arguments.recording;
-    let evaluator = read(recording, city(recording)?)?;
+    let evaluator = read(recording, city(recording)?)?.with_assumptions(Assumptions::default());
     let parameters = evaluation(recording, &evaluator.city);
     let days = days(recording, &evaluator, DAYS_MAX, true, |_| true);
     if days.is_empty() {

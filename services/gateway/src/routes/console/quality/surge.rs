@@ -54,7 +54,7 @@ struct SurgeLevelView {
     /// The multiplier in basis points; 10000 means no surge.
     #[schemars(example = 12_000)]
     surge_bp: i32,
-    /// The number of quotes.
+    /// The number of looks at a price. A rider's quotes up to an order or a pause count once.
     #[schemars(example = 310)]
     quotes: i64,
     /// How many of them became an order.

@@ -1,35 +1,35 @@
-//! Computes a surge multiplier for each H3 cell of resolution 8, from the demand of riders and the
-//! supply of available drivers.
+//! Computes a surge multiplier for each H3 cell of resolution 8.
 //!
-//! For each cell:
-//! 1. Add up demand and supply of the cell itself and, with a lower weight, of its neighbours.
-//! 2. Calculate the multiplier at which demand would equal supply: the square root of demand
-//!    divided by supply. This assumes a price elasticity of -1 for demand and +1 for supply. So
-//!    twice the demand raises the price by a factor of 1.4.
-//! 3. Smooth the multiplier over time.
-//! 4. Round it to steps, with hysteresis, so that the displayed multiplier does not change all the
-//!    time.
+//! 1. The city's rule gives each cell a target: [`pickup_time`] or `demand_ratio`.
+//! 2. The multiplier approaches the target over time.
+//! 3. It is rounded to steps, with hysteresis, so that the displayed multiplier does not change all
+//!    the time.
 //!
 //! Invariants:
 //! - Displayed multipliers are between the floor and the cap, and differ from 1 by a whole number
 //!   of steps.
-//! - If demand rises and nothing else changes, no multiplier falls.
-//! - With too few samples the target is 1.
 //! - Without demand each cell returns to exactly 1 and is removed.
 //!
 //! The caller decides whether a supply count is too old to be used.
 
+mod demand_ratio;
+pub mod pickup_time;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use hexcab_cities::SurgeRules;
-use hexcab_types::{BasisPoints, Cell, SnapshotId, Timestamp};
+use hexcab_types::{BasisPoints, Cell, Point, SnapshotId, Timestamp};
 use serde::{Deserialize, Serialize};
+
+/// The H3 resolution of surge cells.
+pub const SURGE_RESOLUTION: u8 = 8;
 
 /// 1 in basis points, as `u64`: sums of weighted counts need more than 32 bits.
 const ONE_BP: u64 = BasisPoints::ONE.0 as u64;
 /// The smoothed multiplier is stored in thousandths of a basis point, so that small changes are not
 /// lost by rounding.
 const SMOOTH_PER_BP: i64 = 1_000;
+const SMOOTH_ONE: i64 = ONE_BP as i64 * SMOOTH_PER_BP;
 /// Shares in the smoothing are expressed in millionths.
 const MILLION: i64 = 1_000_000;
 
@@ -54,9 +54,9 @@ pub struct CellSurge {
     pub shown: BasisPoints,
     /// The smoothed multiplier, in thousandths of a basis point.
     pub smooth: i64,
-    /// The weighted demand, rounded.
+    /// The riders that the city's rule has counted for this cell.
     pub demand: u32,
-    /// The weighted supply, rounded.
+    /// The available drivers that it has counted.
     pub supply: u32,
 }
 
@@ -86,76 +86,84 @@ impl Snapshot {
     }
 }
 
-/// Computes the cells of the next snapshot. `elapsed_s` is the time since the previous one in
-/// seconds.
+/// The multipliers that a rule aims at. Cells without one return to 1.
+#[derive(Debug, Clone, Default)]
+pub struct Targets(BTreeMap<Cell, Target>);
+
+#[derive(Debug, Clone, Copy)]
+struct Target {
+    bp: i64,
+    demand: u32,
+    supply: u32,
+}
+
+impl Target {
+    const REST: Self = Self {
+        bp: ONE_BP as i64,
+        demand: 0,
+        supply: 0,
+    };
+}
+
+pub fn surge_cell(point: Point) -> Cell {
+    point
+        .cell(SURGE_RESOLUTION)
+        .expect("every point on earth has a cell of every resolution")
+}
+
+/// Computes the cells of the next snapshot by the rule `demand_ratio`. `elapsed_s` is the time since
+/// the previous one in seconds.
 pub fn next_cells(
     rules: &SurgeRules,
     before: &[CellSurge],
     elapsed_s: f64,
     market: &DemandAndSupply,
 ) -> Vec<CellSurge> {
+    approach(
+        rules,
+        before,
+        elapsed_s,
+        &demand_ratio::targets(rules, before, market),
+    )
+}
+
+/// Moves each cell towards its target.
+fn approach(
+    rules: &SurgeRules,
+    before: &[CellSurge],
+    elapsed_s: f64,
+    targets: &Targets,
+) -> Vec<CellSurge> {
     let before: BTreeMap<Cell, &CellSurge> =
         before.iter().map(|surge| (surge.cell, surge)).collect();
-    let cells: BTreeSet<Cell> = market
-        .demand
-        .keys()
-        .flat_map(|cell| cell.disk(1))
-        .chain(before.keys().copied())
-        .collect();
+    let cells: BTreeSet<Cell> = targets.0.keys().chain(before.keys()).copied().collect();
     let remaining = remaining_share(rules.half_life_s, elapsed_s);
-    let each = cells.into_iter().map(|cell| {
-        let demand = weighted(rules, &market.demand, cell);
-        let supply = weighted(rules, &market.supply, cell);
-        let target = target_bp(rules, demand, supply) * SMOOTH_PER_BP;
-        let previous = before.get(&cell);
-        let smooth_before =
-            previous.map_or(ONE_BP as i64 * SMOOTH_PER_BP, |previous| previous.smooth);
-        // The division rounds towards the target, so the target is reached.
-        let smooth = target + (smooth_before - target) * remaining / MILLION;
-        CellSurge {
-            cell,
-            shown: shown(
-                rules,
-                previous.map_or(BasisPoints::ONE, |previous| previous.shown),
+    cells
+        .into_iter()
+        .map(|cell| {
+            let target = targets.0.get(&cell).unwrap_or(&Target::REST);
+            let (shown_before, smooth_before) = before
+                .get(&cell)
+                .map_or((BasisPoints::ONE, SMOOTH_ONE), |it| (it.shown, it.smooth));
+            let goal = target.bp * SMOOTH_PER_BP;
+            // The division rounds towards the target, so the target is reached.
+            let smooth = goal + (smooth_before - goal) * remaining / MILLION;
+            CellSurge {
+                cell,
+                shown: shown(rules, shown_before, smooth),
                 smooth,
-            ),
-            smooth,
-            demand: rounded(demand),
-            supply: rounded(supply),
-        }
-    });
-    each.filter(|surge| surge.demand > 0 || !surge.is_at_rest())
+                demand: target.demand,
+                supply: target.supply,
+            }
+        })
+        .filter(|surge| surge.demand > 0 || !surge.is_at_rest())
         .collect()
 }
 
 impl CellSurge {
     fn is_at_rest(&self) -> bool {
-        self.shown == BasisPoints::ONE && self.smooth == ONE_BP as i64 * SMOOTH_PER_BP
+        self.shown == BasisPoints::ONE && self.smooth == SMOOTH_ONE
     }
-}
-
-/// Adds up the count of a cell and the weighted counts of its neighbours, in ten-thousandths.
-fn weighted(rules: &SurgeRules, counts: &Counts, cell: Cell) -> u64 {
-    let count = |cell: Cell| counts.get(&cell).copied().map_or(0, u64::from);
-    let neighbours: u64 = cell.disk(1).filter(|near| *near != cell).map(count).sum();
-    count(cell) * ONE_BP + neighbours * u64::from(rules.neighbour_weight.0)
-}
-
-fn rounded(weighted: u64) -> u32 {
-    u32::try_from((weighted + ONE_BP / 2) / ONE_BP).unwrap_or(u32::MAX)
-}
-
-/// Calculates the multiplier at which demand would equal supply, in basis points.
-fn target_bp(rules: &SurgeRules, demand: u64, supply: u64) -> i64 {
-    if demand < u64::from(rules.minimum_samples) * ONE_BP || demand == 0 {
-        return ONE_BP as i64;
-    }
-    // The square root of demand / supply in basis points. Without any supply the result is the cap.
-    let squared =
-        (u128::from(demand) * u128::from(ONE_BP * ONE_BP)).checked_div(u128::from(supply));
-    let floor = u128::from(rules.floor.0);
-    let cap = u128::from(rules.cap.0);
-    squared.map_or(cap, u128::isqrt).clamp(floor, cap) as i64
 }
 
 /// Returns which share of a difference remains after this time, in millionths. Half of it remains

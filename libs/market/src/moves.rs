@@ -7,14 +7,17 @@
 use std::collections::{HashMap, HashSet};
 
 use chrono::TimeDelta;
+use hexcab_cities::RepositionRules;
 use hexcab_matching::reposition::{
     FinishingDriver, IdleDriver, Move, Reposition, RepositionInput, RepositionPlan, Travel,
 };
 use hexcab_types::{DriverId, Point, Timestamp};
+use uuid::Uuid;
 
 use super::{
+    options,
     rides::{Phase, Ride},
-    suggestion::ZoneEstimate,
+    suggestion::{Suggestion, ZoneEstimate},
     suggestion_registry::RepositionStatus,
     zone_map::ZoneMap,
 };
@@ -50,6 +53,50 @@ pub struct SuggestionDraft {
     pub here: ZoneEstimate,
     pub there: ZoneEstimate,
     pub others: Vec<ZoneEstimate>,
+}
+
+/// What all suggestions of a plan have in common.
+pub struct SuggestionTerms<'a> {
+    policy: &'a dyn Reposition,
+    rules: &'a RepositionRules,
+    follow_share: f64,
+    now: Timestamp,
+}
+
+impl<'a> SuggestionTerms<'a> {
+    pub fn new(
+        policy: &'a dyn Reposition,
+        rules: &'a RepositionRules,
+        follow_share: f64,
+        now: Timestamp,
+    ) -> Self {
+        Self {
+            policy,
+            rules,
+            follow_share,
+            now,
+        }
+    }
+
+    /// The last 32 bits of `id` must be random. They decide whether later plans assume that the
+    /// driver follows.
+    pub fn apply(&self, draft: SuggestionDraft, id: Uuid) -> Suggestion {
+        Suggestion {
+            id: id.into(),
+            driver: draft.driver,
+            made_at: self.now,
+            expires_at: self.now + TimeDelta::seconds(self.rules.answer_s.into()),
+            from: draft.from,
+            zone: draft.zone,
+            horizon_s: options::repositioning(self.rules).horizon_s,
+            here: draft.here,
+            there: draft.there,
+            others: draft.others,
+            policy: self.policy.name(),
+            policy_version: self.policy.version(),
+            assumed: f64::from(id.as_u128() as u32) < self.follow_share * f64::from(u32::MAX),
+        }
+    }
 }
 
 pub struct SuggestionPlan {
@@ -155,6 +202,8 @@ fn draft(
         .collect();
     others.sort_by(|a, b| b.worth.total_cmp(&a.worth));
     others.truncate(OTHERS);
+    // Thousands of ended suggestions are kept, and this has had room for every zone.
+    others.shrink_to_fit();
     SuggestionDraft {
         driver: idle.driver,
         from: at.get(&idle.driver).copied().unwrap_or(there.at),

@@ -5,7 +5,7 @@ use hexcab_types::BasisPoints;
 use uuid::Uuid;
 
 use super::*;
-use crate::domain::suggestion::ZoneEstimate;
+use crate::suggestion::ZoneEstimate;
 
 fn at(seconds: i64) -> Timestamp {
     Timestamp::from_timestamp(1_212_192_000 + seconds, 0).unwrap()

@@ -4,10 +4,11 @@ use hexcab_types::Point;
 use proptest::prelude::*;
 
 use super::*;
-use crate::domain::surge_cell;
 
 fn rules() -> SurgeRules {
     SurgeRules {
+        rule: hexcab_cities::SurgeRule::DemandRatio,
+        good_pickup_s: 300,
         interval_s: 15,
         window_s: 300,
         half_life_s: 120,

@@ -84,7 +84,7 @@ impl ZoneCosts {
 }
 
 /// Metres east and north of a nearby origin.
-fn flat(origin: Point, point: Point) -> [f64; 2] {
+pub(crate) fn flat(origin: Point, point: Point) -> [f64; 2] {
     const METRES_A_DEGREE: f64 = 111_195.0;
     let east = (point.lon() - origin.lon()) * origin.lat().to_radians().cos();
     [

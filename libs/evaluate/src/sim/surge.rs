@@ -1,0 +1,131 @@
+//! Computes surge with the rules of the pricing service, from the counts that events would bring it.
+
+use std::{cmp::Reverse, collections::HashMap};
+
+use hexcab_cities::{SurgeRule, SurgeRules};
+use hexcab_market::surge::{
+    self, CellSurge, Counts, DemandAndSupply,
+    pickup_time::{self, CellRoads},
+    surge_cell,
+};
+use hexcab_types::{BasisPoints, Cell};
+
+use super::{Event, Sim};
+use crate::scenario::{RoadNetwork, Trip};
+
+pub(super) struct Surge<'a> {
+    rules: &'a SurgeRules,
+    cells: Vec<CellSurge>,
+    cell_of_trip: Vec<Cell>,
+    cell_of_node: Vec<Cell>,
+    roads: CachedRoads<'a>,
+}
+
+/// A day asks for the same few drives millions of times.
+struct CachedRoads<'a> {
+    network: &'a RoadNetwork,
+    traffic_factor: f64,
+    streets: HashMap<Cell, bool>,
+    drives_ms: HashMap<(Cell, Cell), Option<u32>>,
+}
+
+impl<'a> Surge<'a> {
+    /// `None` if the rules turn surge off.
+    pub fn new(rules: &'a SurgeRules, network: &'a RoadNetwork, trips: &[Trip]) -> Option<Self> {
+        (rules.floor != rules.cap).then(|| Self {
+            rules,
+            cells: Vec::new(),
+            cell_of_trip: trips
+                .iter()
+                .map(|trip| surge_cell(trip.pickup.street_point.at))
+                .collect(),
+            cell_of_node: network
+                .graph
+                .nodes()
+                .iter()
+                .map(|node| surge_cell(node.point))
+                .collect(),
+            roads: CachedRoads {
+                network,
+                traffic_factor: 1.0,
+                streets: HashMap::new(),
+                drives_ms: HashMap::new(),
+            },
+        })
+    }
+
+    pub fn multiplier(&self, trip: usize) -> BasisPoints {
+        self.cells
+            .binary_search_by_key(&self.cell_of_trip[trip], |surge| surge.cell)
+            .map_or(BasisPoints::ONE, |at| self.cells[at].shown)
+    }
+}
+
+impl CellRoads for CachedRoads<'_> {
+    fn has_street(&mut self, cell: Cell) -> bool {
+        *self
+            .streets
+            .entry(cell)
+            .or_insert_with(|| pickup_time::has_street(&self.network.graph, cell))
+    }
+
+    fn drive_s(&mut self, from: Cell, to: Cell) -> Option<f64> {
+        let drive_ms = self.drives_ms.entry((from, to)).or_insert_with(|| {
+            let [from, to] = [from, to].map(|cell| self.network.graph.street_point(cell.center()));
+            Some(self.network.drive(&from?, &to?)?.0)
+        });
+        drive_ms.map(|ms| f64::from(ms) * self.traffic_factor / 1_000.0)
+    }
+}
+
+impl Sim<'_> {
+    pub(super) fn compute_surge(&mut self) {
+        let Some(mut state) = self.surge.take() else {
+            return;
+        };
+        let rules = state.rules;
+        let elapsed_s = f64::from(rules.interval_s);
+        let supply = count(
+            self.free_cabs()
+                .map(|(_, from)| state.cell_of_node[from.starts()[0].node as usize]),
+        );
+        state.cells = if rules.rule == SurgeRule::PickupTime {
+            let ordered =
+                self.looks_until(self.now - pickup_time::WAITING_AFTER.num_milliseconds());
+            let waiting = count(
+                self.waiting
+                    .range(..ordered)
+                    .map(|&trip| state.cell_of_trip[trip]),
+            );
+            state.roads.traffic_factor = self.scenario.factor(self.now);
+            let targets = pickup_time::targets(rules, &waiting, &supply, &mut state.roads);
+            pickup_time::next_cells(rules, &state.cells, elapsed_s, &targets, &mut state.roads)
+        } else {
+            let first = self.looks_until(self.now - i64::from(rules.window_s) * 1_000);
+            let demand = count(
+                state.cell_of_trip[first..self.looks_until(self.now)]
+                    .iter()
+                    .copied(),
+            );
+            surge::next_cells(
+                rules,
+                &state.cells,
+                elapsed_s,
+                &DemandAndSupply { demand, supply },
+            )
+        };
+        self.surge = Some(state);
+        let next = self.now + i64::from(rules.interval_s) * 1_000;
+        if next < self.scenario.length_ms {
+            self.queue.push(Reverse((next, Event::Surge)));
+        }
+    }
+}
+
+fn count(cells: impl Iterator<Item = Cell>) -> Counts {
+    let mut counts = Counts::new();
+    for cell in cells {
+        *counts.entry(cell).or_default() += 1;
+    }
+    counts
+}

@@ -1,0 +1,20 @@
+//! The rules that balance riders and cars. The services and `hexcab evaluate` both run them.
+//!
+//! - [`surge`]: the multiplier of each H3 cell
+//! - [`patience`]: how long a city's riders wait, and how far a car should drive to them
+//! - [`options`]: the options of the policies that follow from a city's rules
+//! - [`zone_map`], [`rides`], [`moves`]: plan where idle drivers should wait; [`suggestion`],
+//!   [`suggestion_registry`]: the suggestions to them
+//! - [`people`]: how simulated riders and drivers respond. No service uses it.
+//!
+//! Nothing here reads a clock or does I/O. Callers pass the time, ids and random numbers.
+
+pub mod moves;
+pub mod options;
+pub mod patience;
+pub mod people;
+pub mod rides;
+pub mod suggestion;
+pub mod suggestion_registry;
+pub mod surge;
+pub mod zone_map;

@@ -1,0 +1,121 @@
+//! The surge rule `pickup_time`, through the whole service.
+
+use std::time::Duration;
+
+use chrono::TimeDelta;
+use hexcab_bus::topic;
+use hexcab_proto::{
+    convert::to_timestamp,
+    pricing::v1::{CreateQuoteRequest, GetPriceAtRequest},
+    trip::v1::{State, TripCancelled, trip_event::Event},
+};
+use hexcab_testkit::eventually;
+use prost::Message as _;
+use tokio::sync::Mutex;
+use uuid::Uuid;
+
+use crate::{
+    surge::next_surge,
+    test_service::{PICKUP, TestService, quote_request, trip_requested},
+};
+
+/// Publishes an event for each of five trips, and waits until the service has them.
+async fn set_trips(service: &TestService, state: State) {
+    let now = service.clock.now();
+    for number in 1..=5 {
+        let mut event = trip_requested(Uuid::from_u128(number).into(), now);
+        event.after.as_mut().unwrap().set_state(state);
+        if state == State::Cancelled {
+            event.event = Some(Event::Cancelled(TripCancelled::default()));
+        }
+        service
+            .publish(
+                topic::TRIP,
+                "hexcab.trip.v1.TripEvent",
+                event.encode_to_vec(),
+            )
+            .await;
+    }
+    let expected: i64 = if state == State::Requested { 5 } else { 0 };
+    let pg = service.db.connect().await;
+    eventually(async || {
+        let waiting: i64 = sqlx::query_scalar(
+            "SELECT count(*) FROM waiting_trips WHERE start_time = $1 OR $2 = 0",
+        )
+        .bind(now)
+        .bind(expected)
+        .fetch_one(pg.pool())
+        .await
+        .unwrap();
+        (waiting == expected).then_some(())
+    })
+    .await;
+}
+
+/// Lets riders wait without a free car until the multiplier is above 1.5.
+async fn rush(service: &mut TestService) {
+    let service = Mutex::new(service);
+    // The service misses the supply until its consumer has started.
+    eventually(async || {
+        let service = &mut *service.lock().await;
+        service.publish_supply(0).await;
+        set_trips(service, State::Requested).await;
+        for _ in 0..20 {
+            if next_surge(service).await > 15_000 {
+                return Some(());
+            }
+        }
+        None
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn only_riders_who_really_wait_raise_the_price() {
+    let mut service = TestService::start().await;
+    rush(&mut service).await;
+    set_trips(&service, State::Cancelled).await;
+    // The next snapshot starts without this stale one.
+    service.manual_clock.advance(Duration::from_secs(600));
+    for _ in 0..3 {
+        set_trips(&service, State::Requested).await;
+        for _ in 0..6 {
+            service.quote(quote_request()).await.unwrap();
+            assert_eq!(next_surge(&mut service).await, 10_000);
+        }
+        set_trips(&service, State::Cancelled).await;
+    }
+}
+
+#[tokio::test]
+async fn a_quote_says_what_surge_adds_and_a_booking_cannot_avoid_it() {
+    let mut service = TestService::start().await;
+    rush(&mut service).await;
+    let now = service.clock.now();
+    let surged = service.quote(quote_request()).await.unwrap();
+    let next_week = CreateQuoteRequest {
+        pickup_time: Some(to_timestamp(now + TimeDelta::weeks(1))),
+        ..quote_request()
+    };
+    let booked = service.quote(next_week).await.unwrap();
+    assert_eq!(booked.surge_amount, None);
+    assert_eq!(
+        booked.price.unwrap().amount_minor + surged.surge_amount.unwrap().amount_minor,
+        surged.price.as_ref().unwrap().amount_minor
+    );
+
+    let called = GetPriceAtRequest {
+        quote: booked.name,
+        pickup_time: Some(to_timestamp(now)),
+    };
+    let response = service.client.get_price_at(called).await.unwrap();
+    assert_eq!(response.into_inner().price, surged.price);
+
+    let mut round_the_corner = quote_request();
+    round_the_corner.dropoff.insert(PICKUP).lat_e7 += 15_000;
+    let minimum = service.quote(round_the_corner).await.unwrap();
+    assert_eq!(
+        (minimum.surge_bp, minimum.surge_amount),
+        (surged.surge_bp, None)
+    );
+}
