@@ -22,6 +22,7 @@ services:
     image: ${POSTGRES_IMAGE}
     user: "65532:65532"
     restart: "no"
+    logging: { driver: json-file, options: { max-size: 10m, max-file: "3" } }
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]

@@ -4,7 +4,7 @@ import type { MapProps } from '../../../shared/src/map/map-view';
 import { endMarks, useRouteAhead } from '../../../shared/src/places/route';
 import { position } from './position';
 import type { Shift } from './shift';
-import { useSurge } from './surge';
+import { nearestOutline, useSurge } from './surge';
 import { targetOf } from '../trip/target';
 
 export function useMap(shift: Shift): MapProps {
@@ -18,5 +18,5 @@ export function useMap(shift: Shift): MapProps {
     marks.push(isMoving ? { id: 'car', at: me, look: 'car', headingDeg: me.heading_deg! } : { id: 'me', at: me, look: 'me' });
   }
   const surge = useSurge(shift.city.id, shift.isOnline.value && !trip);
-  return { city: shift.city, marks, line, surge, show: frameAround([me, target, ...line]) };
+  return { city: shift.city, marks, line, surge, show: frameAround([me, target, ...line, ...(me ? nearestOutline(surge, me) : [])]) };
 }

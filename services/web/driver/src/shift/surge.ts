@@ -1,9 +1,11 @@
 /** The cells with surge, for the map of a driver without a trip. */
 import { useEffect, useState } from 'preact/hooks';
 import { get } from '../../../shared/src/gateway/api';
+import { metresBetween, type Place } from '../../../shared/src/gateway/cities';
 import type { SurgeCell } from '../../../shared/src/map/map-view';
 
 const EVERY_MS = 30_000;
+const NEAR_M = 3_000;
 const NONE: readonly SurgeCell[] = [];
 
 export function useSurge(city: string, isShown: boolean): readonly SurgeCell[] {
@@ -28,4 +30,10 @@ export function useSurge(city: string, isShown: boolean): readonly SurgeCell[] {
     };
   }, [city, isShown]);
   return cells;
+}
+
+/** The corners of the nearest cell, unless it is far. Without them in view, the map is too close to show any cell. */
+export function nearestOutline(cells: readonly SurgeCell[], driver: Place): readonly Place[] {
+  const metres = cells.map(({ corners }) => Math.max(...corners.map((corner) => metresBetween(driver, corner))));
+  return cells[metres.indexOf(Math.min(NEAR_M, ...metres))]?.corners ?? [];
 }
