@@ -442,7 +442,11 @@ async fn the_api_key_is_sent_only_to_the_processor_and_never_logged() {
         })
         .unwrap(),
     );
-    let failure = processor.hold("k", &request(5)).await.unwrap_err();
+    // A call outside of a span is a poll, and is not traced.
+    let step = tracing::info_span!("payment.step");
+    let failure = tracing::Instrument::instrument(processor.hold("k", &request(5)), step)
+        .await
+        .unwrap_err();
     tracing::error!(%failure, ?failure, "logged like in a worker");
     texts.push(format!("{failure} {failure:?}"));
     texts.push(format!(
