@@ -14,7 +14,6 @@ use hexcab_testkit::documentation::{Call, ID, repository};
 pub const NOT_CHECKED: &[(&str, &str)] = &[
     ("awk", "a tool of the system"),
     ("cp", "a tool of the system"),
-    ("date", "a tool of the system"),
     ("editor", "the reader changes a file"),
     ("find", "a tool of the system"),
     (
