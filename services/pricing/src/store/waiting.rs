@@ -1,6 +1,6 @@
 //! The trips whose riders wait for a car, for the surge rule `pickup_time`.
 //!
-//! The events of a trip arrive in order, also when they are delivered again. So these statements
+//! The events of a trip arrive in order, even if they are redelivered. So these statements
 //! need no inbox.
 
 use chrono::TimeDelta;
