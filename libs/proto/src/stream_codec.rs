@@ -11,6 +11,10 @@ const INITIAL_BYTES: usize = 1 << 10;
 /// Messages that are ready together are sent together up to this size, as in tonic's own codec.
 const BATCH_BYTES: usize = 32 << 10;
 
+pub(crate) fn small_buffers() -> BufferSettings {
+    BufferSettings::new(INITIAL_BYTES, BATCH_BYTES)
+}
+
 pub(crate) struct StreamCodec<Sent, Received>(PhantomData<(Sent, Received)>);
 
 impl<Sent, Received> Default for StreamCodec<Sent, Received> {
@@ -28,10 +32,10 @@ impl<Sent: Message + 'static, Received: Message + Default + 'static> Codec
     type Decoder = ProstDecoder<Received>;
 
     fn encoder(&mut self) -> Self::Encoder {
-        ProstEncoder::new(BufferSettings::new(INITIAL_BYTES, BATCH_BYTES))
+        ProstEncoder::new(small_buffers())
     }
 
     fn decoder(&mut self) -> Self::Decoder {
-        ProstDecoder::new(BufferSettings::new(INITIAL_BYTES, BATCH_BYTES))
+        ProstDecoder::new(small_buffers())
     }
 }

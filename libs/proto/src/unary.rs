@@ -13,10 +13,12 @@ use tonic::{
     Request, Response, Status,
     body::Body,
     client::{Grpc, GrpcService},
-    codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder},
+    codec::{BufferSettings, Codec, DecodeBuf, Decoder, EncodeBuf, Encoder},
     codegen::{self, BoxFuture, StdError, http::uri::PathAndQuery},
     server::UnaryService,
 };
+
+use crate::stream_codec::small_buffers;
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct BytesCodec;
@@ -40,6 +42,10 @@ impl Encoder for BytesCodec {
     type Item = Vec<u8>;
     type Error = Status;
 
+    fn buffer_settings(&self) -> BufferSettings {
+        small_buffers()
+    }
+
     fn encode(&mut self, message: Vec<u8>, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
         buffer.put_slice(&message);
         Ok(())
@@ -49,6 +55,10 @@ impl Encoder for BytesCodec {
 impl Decoder for BytesCodec {
     type Item = Bytes;
     type Error = Status;
+
+    fn buffer_settings(&self) -> BufferSettings {
+        small_buffers()
+    }
 
     fn decode(&mut self, buffer: &mut DecodeBuf<'_>) -> Result<Option<Bytes>, Status> {
         Ok(Some(buffer.copy_to_bytes(buffer.remaining())))
