@@ -6,7 +6,7 @@
 //! junction near the middle of its pickups. A forecast never uses rides of its own day or of a
 //! later one.
 
-use std::collections::HashMap;
+use std::{collections::HashMap, sync::Arc};
 
 use chrono::NaiveDate;
 use hexcab_cities::{
@@ -39,7 +39,7 @@ pub struct Forecast {
     /// The junction of each zone.
     pub nodes: Vec<u32>,
     pub zone_of_node: Vec<u32>,
-    pub(crate) zone_map: ZoneMap,
+    pub(crate) zone_map: Arc<ZoneMap>,
     /// The expected requests per second.
     rates: Rates,
     /// The time between the beginning of the day and the beginning of the simulation.
@@ -100,7 +100,7 @@ impl Forecast {
             zone_of_node: zones.zone_of_node(network),
             nodes: zones.nodes,
             rates: counted.rates(judged)?,
-            zone_map: ZoneMap::new(counted),
+            zone_map: Arc::new(ZoneMap::new(counted)),
             after_ms: 0,
         })
     }

@@ -1,8 +1,7 @@
 //! Simulates a day: riders request trips, the policy plans, cabs drive, and riders are picked up or
 //! give up.
 //!
-//! The policies are the live ones, with the same input: a [`Window`](hexcab_matching::Window) of
-//! open requests and candidates, and the idle cabs and expected requests for repositioning. Driving
+//! Windows, suggestions and surge run the code of the services, from [`hexcab_market`]. Driving
 //! times come from the street graph and the traffic factor, and ride durations from the recording.
 //!
 //! The same scenario, setup and seed always give the same result. A policy gets nothing that it
@@ -14,6 +13,7 @@ mod etas;
 mod market;
 mod moves;
 mod riders;
+mod search;
 mod setup;
 mod surge;
 mod window;
@@ -28,6 +28,7 @@ use chrono::TimeDelta;
 use hexcab_market::{
     patience::{Patience, Wait},
     people::BusyPlaces,
+    zone_map::ZoneCosts,
 };
 use hexcab_types::Timestamp;
 use rand::SeedableRng as _;
@@ -41,7 +42,6 @@ pub(crate) use self::{
     window::trip_id,
 };
 use crate::{
-    landmarks::LandmarkTimes,
     night::USUAL_REPOSITIONING,
     run::CityDay,
     scenario::{Cab, RoadNetwork, Scenario, Trip},
@@ -177,20 +177,11 @@ struct Sim<'a> {
     trip_states: Vec<TripState>,
     /// Requests without a cab, sorted by request time.
     open: Vec<usize>,
-    /// The open requests that were not in a window yet.
-    new_open: Vec<usize>,
-    /// Cabs that became free since the last window.
-    newly_free: Vec<usize>,
-    /// The landmark times of each trip's pickup.
-    pickups: Vec<LandmarkTimes>,
-    /// Working memory: cabs with a lower bound for their driving time to a pickup.
-    bounds: Vec<(f32, usize)>,
+    /// Whether a cab became free since the last window.
+    has_freed_cab: bool,
     window_at: Option<i64>,
     last_window: i64,
-    /// The last time when a window had all open requests.
-    last_whole: i64,
-    /// See `RepositionPlan::place_cost_s`.
-    place_cost_s: Vec<f32>,
+    zone_costs: Option<ZoneCosts>,
     day_result: DayResult,
 }
 
@@ -261,17 +252,10 @@ pub(crate) fn run_day(
         cabs: shifts.iter().map(|_| CabState::off()).collect(),
         trip_states: vec![TripState::default(); trips.len()],
         open: Vec::new(),
-        new_open: Vec::new(),
-        newly_free: Vec::new(),
-        pickups: trips
-            .iter()
-            .map(|trip| network.landmarks.times_to(&trip.pickup.street_point))
-            .collect(),
-        bounds: Vec::new(),
+        has_freed_cab: false,
         window_at: None,
         last_window: i64::MIN / 2,
-        last_whole: i64::MIN / 2,
-        place_cost_s: Vec::new(),
+        zone_costs: None,
         day_result: DayResult {
             request_results: vec![RequestResult::default(); trips.len()],
             ..DayResult::default()
@@ -346,7 +330,9 @@ impl Sim<'_> {
         }
         let at = match self.setup.pace {
             Pace::AtOnce(gap_ms) => self.now.max(self.last_window + gap_ms),
-            Pace::Every(period_ms) => (self.now + period_ms - 1) / period_ms * period_ms,
+            Pace::Every(period_ms) => {
+                (self.now.max(self.last_window + 1) + period_ms - 1) / period_ms * period_ms
+            }
         };
         self.window_at = Some(at);
         self.queue.push(Reverse((at, Event::Window)));
@@ -355,14 +341,17 @@ impl Sim<'_> {
     fn window(&mut self) {
         self.window_at = None;
         self.last_window = self.now;
-        let may_swap = self.setup.swaps && !self.newly_free.is_empty();
+        let may_swap = self.setup.swaps && std::mem::take(&mut self.has_freed_cab);
         if self.open.is_empty() && !may_swap {
-            self.newly_free.clear();
             return;
         }
         let start = Instant::now();
         self.plan_window();
         let took = u32::try_from(start.elapsed().as_micros()).unwrap_or(u32::MAX);
         self.day_result.window_us.push(took);
+        // Cabs move, so an unmatched request is tried again. Without a gap, time would stand still.
+        if !self.open.is_empty() && self.setup.pace != Pace::AtOnce(0) {
+            self.schedule_window();
+        }
     }
 }

@@ -1,5 +1,6 @@
 //! The rules that balance riders and cars. The services and `hexcab evaluate` both run them.
 //!
+//! - [`window`]: matches requests with drivers
 //! - [`surge`]: the multiplier of each H3 cell
 //! - [`patience`]: how long a city's riders wait, and how far a car should drive to them
 //! - [`options`]: the options of the policies that follow from a city's rules
@@ -17,4 +18,5 @@ pub mod rides;
 pub mod suggestion;
 pub mod suggestion_registry;
 pub mod surge;
+pub mod window;
 pub mod zone_map;

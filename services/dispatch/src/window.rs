@@ -13,7 +13,6 @@ use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use hexcab_bus::Outgoing;
 use hexcab_chassis::Clock;
-use hexcab_cities::City;
 use hexcab_telemetry::metrics::{Counter, Histogram, KeyValue};
 use hexcab_types::{DecisionId, ExchangeId, Timestamp, TripId};
 use tokio::{sync::mpsc, task::spawn_blocking, time::Instant};
@@ -170,7 +169,7 @@ impl Window<'_> {
         let now = self.now;
         // The driving times are CPU-bound.
         let assigned = spawn_blocking(move || {
-            let context = plan_context(&rules.city, now);
+            let context = plan::PlanContext::new(&rules.city, now);
             let road = state.road.as_ref();
             let arrives_in_time = |request: &Arc<domain::Request>, near| {
                 let policy = rules.policies.for_request(request);
@@ -210,7 +209,7 @@ impl Window<'_> {
         // consumer.
         let solved = spawn_blocking(move || {
             let city = &rules.city;
-            let context = plan_context(city, now);
+            let context = plan::PlanContext::new(city, now);
             let road = state.road.as_ref();
             let costs = state.zone_costs();
             if rules.exchanges() {
@@ -301,16 +300,6 @@ impl Window<'_> {
         if self.run.publish.try_send(event).is_err() {
             tracing::debug!(decision = %decision.id, "the event queue is full, dropping a decision event");
         }
-    }
-}
-
-fn plan_context(city: &City, now: Timestamp) -> plan::PlanContext<'_> {
-    let patience_s = city.dispatch.patience_s;
-    plan::PlanContext {
-        now,
-        hour: city.hour_of_week(now),
-        patience_s: patience_s.map_or(f64::INFINITY, f64::from),
-        needs: &city.needs,
     }
 }
 

@@ -30,7 +30,7 @@ pub struct Evaluation {
     pub rules: Rules,
     /// How much simulated time lies between two assignments.
     pub pace: Pace,
-    /// The maximum number of candidates per request. It is raised if more requests are open.
+    /// The maximum number of candidates per request.
     pub candidates: usize,
     /// The interval between repositioning suggestions, in milliseconds.
     pub moves_every_ms: i64,

@@ -124,7 +124,7 @@ impl Sim<'_> {
         now.plan_number += 1;
         now.free_since_ms = self.now;
         self.schedule_return(cab);
-        self.newly_free.push(cab);
+        self.has_freed_cab = true;
         self.schedule_window();
     }
 
@@ -224,7 +224,7 @@ impl Sim<'_> {
         let start = from.starts()[0];
         self.cabs[cab].free_since_ms = self.now;
         self.send_to(cab, &from, None, Target::Node(start.node));
-        self.newly_free.push(cab);
+        self.has_freed_cab = true;
         self.schedule_window();
     }
 

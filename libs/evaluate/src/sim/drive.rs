@@ -194,6 +194,11 @@ impl Drive {
         there
     }
 
+    /// Whether the cab has passed its last junction, as of the last call of [`Self::position`].
+    pub fn is_on_last_street(&self, now_ms: i64) -> bool {
+        self.next.is_none_or(|(at_ms, _)| at_ms < now_ms)
+    }
+
     fn look_up(&mut self, network: &RoadNetwork) {
         let Some(last) = self.last.filter(|_| self.steps.is_empty()) else {
             return;

@@ -86,19 +86,6 @@ impl Sim<'_> {
         Some(f64::from(drive_ms) * self.scenario.factor(self.now) / 1_000.0)
     }
 
-    /// The limit that dispatch sets for the drive to a rider.
-    pub(super) fn longest_drive_s(&self, trip: usize, free_cabs: usize) -> f64 {
-        let state = &self.trip_states[trip];
-        match self.market {
-            Some(market) if state.deadline_ms == i64::MAX && state.cab.is_none() => {
-                let waited_s = (self.now - self.trips[trip].request_ms) as f64 / 1_000.0;
-                let search_s = waited_s..market.city.dispatch.request_ttl_s.into();
-                self.patience.longest_drive_s(search_s, free_cabs)
-            }
-            Some(_) | None => (state.deadline_ms - self.now) as f64 / 1_000.0,
-        }
-    }
-
     /// The number of riders who have looked at a price until this time.
     pub(super) fn looks_until(&self, ms: i64) -> usize {
         self.trips.partition_point(|trip| trip.request_ms <= ms)

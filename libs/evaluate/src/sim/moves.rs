@@ -13,6 +13,7 @@ use hexcab_market::{
     rides::{Phase, Ride},
     suggestion::Suggestion,
     suggestion_registry::SuggestionRegistry,
+    zone_map::ZoneCosts,
 };
 use hexcab_matching::reposition::Travel;
 use hexcab_types::{DriverId, Point};
@@ -95,7 +96,10 @@ impl Sim<'_> {
         };
         let plan = moves::plan(&input, now);
         if rules.place_values {
-            self.place_cost_s = plan.place_cost_s;
+            self.zone_costs = Some(ZoneCosts {
+                zone_map: moves.forecast.zone_map.clone(),
+                cost_s: plan.place_cost_s,
+            });
         }
         let terms = SuggestionTerms::new(moves.policy, rules, registry.assumed_share(), now);
         plan.drafts

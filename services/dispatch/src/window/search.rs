@@ -5,12 +5,10 @@
 //! of [`BATCH_MAX`]. The span of a batch is in the trace of its first request and links to the
 //! others, whose offers link back to it.
 
-use std::{
-    collections::{HashMap, HashSet},
-    sync::Arc,
-};
+use std::{collections::HashMap, sync::Arc};
 
 use futures::{FutureExt as _, StreamExt as _, future, stream};
+use hexcab_market::window::shortlist::{self, ASSIGNED_EXTRA};
 use hexcab_proto::location::v1::{DriverStatus, FindNearbyRequest};
 use hexcab_types::DriverId;
 use tonic::{Code, Status};
@@ -20,9 +18,7 @@ use super::Window;
 use crate::{
     domain::{
         AssignedTrip, PickupCandidate, Request, RequestCandidates, WindowInput, WindowRequest,
-        missed_offers,
-        plan::{self, PositionTrust},
-        promised_rides,
+        missed_offers, plan::PositionTrust, promised_rides,
     },
     peers::CallResults,
 };
@@ -41,11 +37,6 @@ const LINKS_MAX: usize = 128;
 const EXCLUDED_MAX: usize = 200;
 /// Maximum number of drivers in a response of location, and in `dispatch.max_candidates`.
 const LIMIT_MAX: usize = 1_000;
-
-/// Maximum number of other drivers that are considered for a trip with a driver.
-const ASSIGNED_CANDIDATES: usize = 10;
-/// Maximum number of drivers on the way that a search may return in addition to the free ones.
-const ASSIGNED_EXTRA: usize = 20;
 
 /// The result of the search. It does not include requests whose search failed.
 pub(super) struct SearchResult {
@@ -157,13 +148,9 @@ impl Window<'_> {
             }
         }
         for found in &mut searched.found {
-            let most = match (found.held, input.exchangeable.is_empty()) {
-                (Some(_), _) => ASSIGNED_CANDIDATES,
-                (None, false) => most + ASSIGNED_EXTRA,
-                (None, true) => most,
-            };
             promised_rides::keep_promises(found, &input.promised, self.now);
-            narrow(found, &input.busy, most);
+            let limit = shortlist::limit(found.held, most, !input.exchangeable.is_empty());
+            shortlist::keep_nearest(found, &input.busy, limit);
             self.state
                 .with_trips(|trips| trips.mark_searched(found.request.trip, found.request.version));
         }
@@ -374,26 +361,6 @@ impl Window<'_> {
             hexcab_telemetry::add_link(&span, context);
         }
         span
-    }
-}
-
-/// Like [`plan::narrow`], but always keeps the driver who has the trip.
-fn narrow(found: &mut RequestCandidates, busy: &HashSet<DriverId>, most: usize) {
-    let own = found.held.and_then(|held| {
-        found
-            .nearby
-            .iter()
-            .find(|near| near.driver == held)
-            .copied()
-    });
-    found
-        .nearby
-        .sort_by(|a, b| a.distance_m.total_cmp(&b.distance_m));
-    plan::narrow(found, busy, most);
-    if let Some(own) = own
-        && !found.nearby.iter().any(|near| near.driver == own.driver)
-    {
-        found.nearby.push(own);
     }
 }
 

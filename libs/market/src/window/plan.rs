@@ -11,18 +11,16 @@ use std::{
     thread,
 };
 
-use hexcab_cities::Need;
-use hexcab_market::patience::Patience;
+use hexcab_cities::{City, Need};
 use hexcab_matching::{Candidate, OpenRequest, Policy, Window};
 use hexcab_road::{HourOfWeek, Movement, Origin, RoadTimes};
 use hexcab_types::{DriverId, Point, Timestamp, TripId};
 
 use super::{
-    decision::{Considered, Rival},
+    Considered, Request, Rival,
     reserved_vehicles::{NeedBits, Reservation, reservations},
-    trip_update::Request,
-    zone_map::ZoneCosts,
 };
+use crate::{patience::Patience, zone_map::ZoneCosts};
 
 /// Number of requests whose driving times one thread calculates. More requests use several threads.
 const REQUESTS_PER_THREAD: usize = 64;
@@ -96,6 +94,13 @@ pub struct RequestCandidates {
     pub held: Option<DriverId>,
     /// The trace context of the search, if the search was in the trace of another ride.
     pub searched_in: Option<String>,
+}
+
+impl RequestCandidates {
+    pub(super) fn held_candidate(&self) -> Option<&PickupCandidate> {
+        let held = self.held?;
+        self.nearby.iter().find(|near| near.driver == held)
+    }
 }
 
 #[derive(Debug, Clone)]
@@ -183,6 +188,17 @@ pub struct PlanContext<'a> {
     pub needs: &'a [Need],
 }
 
+impl<'a> PlanContext<'a> {
+    pub fn new(city: &'a City, now: Timestamp) -> Self {
+        Self {
+            now,
+            hour: city.hour_of_week(now),
+            patience_s: city.dispatch.patience_s.map_or(f64::INFINITY, f64::from),
+            needs: &city.needs,
+        }
+    }
+}
+
 /// Whether the policy allows this driver for an open request: they have a route to the pickup and
 /// arrive before the rider gives up.
 pub fn arrives_in_time(
@@ -199,7 +215,7 @@ pub fn arrives_in_time(
         searched_in: None,
     };
     let request = open_request(&found, context);
-    let candidates = etas(&found, road, context.hour);
+    let candidates = candidates(&found, &etas_s(&found, road, context.hour), &[]);
     candidates
         .iter()
         .map(|it| policy.cost_ms(&request, it))
@@ -218,7 +234,7 @@ pub fn plan(
 }
 
 /// The learned `patience` applies unless the context has a fixed one.
-pub(crate) fn plan_with_patience(
+pub fn plan_with_patience(
     found: Vec<RequestCandidates>,
     policy: &dyn Policy,
     road: &dyn RoadTimes,
@@ -226,26 +242,47 @@ pub(crate) fn plan_with_patience(
     costs: Option<&ZoneCosts>,
     patience: &Patience,
 ) -> Vec<RequestPlan> {
+    let etas_s = all_etas_s(&found, road, context.hour);
+    let window = policy_input(&found, &etas_s, context, costs, patience);
+    choose(found, &window, policy, context.needs)
+}
+
+/// What a policy may know. `etas_s` has the driving time of each candidate of each request, which
+/// is infinite without a route.
+pub fn policy_input(
+    found: &[RequestCandidates],
+    etas_s: &[Vec<f64>],
+    context: PlanContext<'_>,
+    costs: Option<&ZoneCosts>,
+    patience: &Patience,
+) -> Window {
+    let rows = found.iter().zip(etas_s).map(|(found, etas_s)| {
+        (
+            open_request(found, context),
+            candidates(found, etas_s, context.needs),
+        )
+    });
     let mut window = Window {
-        requests: candidates(&found, road, context),
+        requests: rows.collect(),
     };
     if context.patience_s.is_infinite() {
-        limit_drives(&found, &mut window, patience);
-    }
-    let reserved: Vec<_> = found
-        .iter()
-        .map(|found| reservations(found, context.needs))
-        .collect();
-    for ((_, candidates), reserved) in window.requests.iter_mut().zip(&reserved) {
-        for (candidate, reservation) in candidates.iter_mut().zip(reserved) {
-            candidate.reserve_s += reservation.map_or(0.0, |it| it.wait_s.into());
-        }
+        limit_drives(found, &mut window, patience);
     }
     if let Some(costs) = costs {
-        weigh_places(&found, &mut window, costs);
+        weigh_places(found, &mut window, costs);
     }
+    window
+}
+
+/// Lets the policy choose. `window` is the [`policy_input`] of `found`.
+pub fn choose(
+    found: Vec<RequestCandidates>,
+    window: &Window,
+    policy: &dyn Policy,
+    needs: &[Need],
+) -> Vec<RequestPlan> {
     let drivers: HashMap<TripId, DriverId> = policy
-        .plan(&window)
+        .plan(window)
         .pairs
         .iter()
         .map(|pair| (pair.trip, pair.driver))
@@ -253,9 +290,9 @@ pub(crate) fn plan_with_patience(
     found
         .into_iter()
         .zip(&window.requests)
-        .zip(&reserved)
-        .map(|((found, (request, candidates)), reserved)| {
-            let considered = rank_by_cost(policy, request, candidates, reserved, &found.nearby);
+        .map(|(found, (request, candidates))| {
+            let reserved = reservations(&found, needs);
+            let considered = rank_by_cost(policy, request, candidates, &reserved, &found.nearby);
             let chosen = drivers
                 .get(&request.trip)
                 .and_then(|driver| considered.iter().find(|it| it.driver == *driver))
@@ -304,17 +341,12 @@ fn rank_by_cost(
     ranked
 }
 
-fn candidates(
+fn all_etas_s(
     found: &[RequestCandidates],
     road: &dyn RoadTimes,
-    context: PlanContext<'_>,
-) -> Vec<(OpenRequest, Vec<Candidate>)> {
-    let row = |found: &RequestCandidates| {
-        (
-            open_request(found, context),
-            etas(found, road, context.hour),
-        )
-    };
+    hour: HourOfWeek,
+) -> Vec<Vec<f64>> {
+    let row = |found: &RequestCandidates| etas_s(found, road, hour);
     if found.len() <= REQUESTS_PER_THREAD {
         return found.iter().map(row).collect();
     }
@@ -351,10 +383,14 @@ fn limit_drives(found: &[RequestCandidates], window: &mut Window, patience: &Pat
 
 /// Adds the costs of the zones where rides end and where drivers are.
 fn weigh_places(found: &[RequestCandidates], window: &mut Window, costs: &ZoneCosts) {
+    // A driver is a candidate of many requests.
+    let mut here_cost_s = HashMap::new();
     for (found, (request, candidates)) in found.iter().zip(&mut window.requests) {
         request.end_cost_s = found.request.dropoff.map_or(0.0, |end| costs.at(end));
         for (near, candidate) in found.nearby.iter().zip(candidates) {
-            candidate.here_cost_s = costs.at(near.position);
+            candidate.here_cost_s = *here_cost_s
+                .entry(near.driver)
+                .or_insert_with(|| costs.at(near.position));
         }
     }
 }
@@ -377,25 +413,36 @@ fn open_request(found: &RequestCandidates, context: PlanContext<'_>) -> OpenRequ
     }
 }
 
-fn etas(found: &RequestCandidates, road: &dyn RoadTimes, hour: HourOfWeek) -> Vec<Candidate> {
+fn etas_s(found: &RequestCandidates, road: &dyn RoadTimes, hour: HourOfWeek) -> Vec<f64> {
     let from: Vec<Origin> = found.nearby.iter().map(PickupCandidate::start).collect();
-    let legs = road.legs_from(&from, found.request.pickup, hour);
-    let candidate = |(near, leg): (&PickupCandidate, Option<hexcab_road::Leg>)| Candidate {
-        driver: near.driver,
-        // A driver without a route stays in the list, because callers zip it with `found.nearby`.
-        eta_s: leg.map_or(f64::INFINITY, |leg| leg.seconds),
-        distance_m: near.distance_m,
-        position_age_s: f64::from(near.age_ms) / 1_000.0,
-        free_in_s: 0.0,
-        here_cost_s: 0.0,
-        // No driver loses their trip because of a bad position.
-        reserve_s: if found.held == Some(near.driver) {
-            0.0
-        } else {
-            near.trust.surcharge_s()
-        },
-    };
-    found.nearby.iter().zip(legs).map(candidate).collect()
+    road.legs_from(&from, found.request.pickup, hour)
+        .iter()
+        .map(|leg| leg.map_or(f64::INFINITY, |leg| leg.seconds))
+        .collect()
+}
+
+/// A driver without a route stays in the list, because callers zip it with `found.nearby`.
+fn candidates(found: &RequestCandidates, etas_s: &[f64], needs: &[Need]) -> Vec<Candidate> {
+    found
+        .nearby
+        .iter()
+        .zip(etas_s)
+        .zip(reservations(found, needs))
+        .map(|((near, &eta_s), reservation)| Candidate {
+            driver: near.driver,
+            eta_s,
+            distance_m: near.distance_m,
+            position_age_s: f64::from(near.age_ms) / 1_000.0,
+            free_in_s: 0.0,
+            here_cost_s: 0.0,
+            // No driver loses their trip because of a bad position.
+            reserve_s: if found.held == Some(near.driver) {
+                0.0
+            } else {
+                near.trust.surcharge_s() + reservation.map_or(0.0, |it| it.wait_s.into())
+            },
+        })
+        .collect()
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use hexcab_types::{FeatureSet, ProductId};
 use uuid::Uuid;
 
 use super::*;
-use crate::domain::{missed_offers, zone_map::ZoneMap};
+use crate::{window::missed_offers, zone_map::ZoneMap};
 
 /// Straight lines at ten metres per second, and no way from north of the 38th parallel. A driver
 /// heading north or south can turn only at the next hundredth of a degree.
@@ -313,7 +313,7 @@ fn a_driver_close_to_the_pickup_who_cannot_turn_may_lose_the_trip() {
 
 #[test]
 fn learned_patience_withholds_a_far_car_but_not_from_a_pre_booking() {
-    use hexcab_market::patience::Wait;
+    use crate::patience::Wait;
 
     let patience = Patience::learn(&[Wait::GaveUp(300.0); 200], 600);
     let policy = hexcab_matching::policy("batched", Options::default()).unwrap();

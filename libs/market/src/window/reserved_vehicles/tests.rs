@@ -11,9 +11,9 @@ use rand_chacha::ChaCha8Rng;
 use uuid::Uuid;
 
 use super::*;
-use crate::domain::{
+use crate::window::{
+    Request,
     plan::{PlanContext, plan},
-    trip_update::Request,
 };
 
 /// Straight lines at 8 m/s.
@@ -58,7 +58,7 @@ fn cab(number: u128, position: Point, offers: &str, pickup: Point) -> PickupCand
         heading_deg: None,
         has_trip: false,
         offers: NeedBits::new(offers.split(','), &NEEDS),
-        trust: crate::domain::plan::PositionTrust::Good,
+        trust: crate::window::plan::PositionTrust::Good,
     }
 }
 

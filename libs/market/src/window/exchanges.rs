@@ -10,7 +10,10 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use hexcab_road::{HourOfWeek, RoadTimes};
 use hexcab_types::{DriverId, ExchangeId, TripId};
 
-use super::plan::{RequestCandidates, RequestPlan};
+use super::{
+    Request,
+    plan::{PickupCandidate, RequestCandidates, RequestPlan},
+};
 
 /// Trips that change drivers together.
 #[derive(Debug, Clone)]
@@ -32,15 +35,27 @@ pub fn keep_close_drivers(
     hour: HourOfWeek,
     until_s: f64,
 ) {
+    keep_drivers_within(found, until_s, |request, own| {
+        let leg = road
+            .legs_from(&[own.start()], request.pickup, hour)
+            .pop()??;
+        Some(leg.seconds)
+    });
+}
+
+/// Like [`keep_close_drivers`], with any source of driving times.
+pub fn keep_drivers_within(
+    found: &mut Vec<RequestCandidates>,
+    until_s: f64,
+    mut eta_s: impl FnMut(&Request, &PickupCandidate) -> Option<f64>,
+) {
     let mut stays: HashSet<DriverId> = HashSet::new();
     found.retain(|it| {
         let Some(driver) = it.held else { return true };
-        let own = it.nearby.iter().find(|near| near.driver == driver);
-        let eta = own.and_then(|own| {
-            let legs = road.legs_from(&[own.start()], it.request.pickup, hour);
-            legs.first().copied().flatten()
-        });
-        let moves = eta.is_some_and(|leg| leg.seconds >= until_s);
+        let moves = it
+            .held_candidate()
+            .and_then(|own| eta_s(&it.request, own))
+            .is_some_and(|eta_s| eta_s >= until_s);
         if !moves {
             stays.insert(driver);
         }

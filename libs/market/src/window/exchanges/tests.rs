@@ -6,7 +6,7 @@ use hexcab_types::{Point, ProductId, Timestamp};
 use uuid::Uuid;
 
 use super::*;
-use crate::domain::{ChosenDriver, Considered, Request};
+use crate::window::{Considered, plan::ChosenDriver};
 
 fn driver(n: u128) -> DriverId {
     Uuid::from_u128(0xd000 + n).into()
