@@ -1,4 +1,4 @@
-//! Stores a street graph with its contraction hierarchy, and finds the street of a point. [`drive`]
+//! Stores a street graph with its contraction hierarchy, and finds the street of a point. [`queries`]
 //! computes driving times and routes.
 //!
 //! A point is moved to the nearest street where people can board. It is not moved to the nearest
@@ -6,7 +6,7 @@
 //! there, in the directions that the street allows, and the way between the point and the street is
 //! a straight line. A moving driver is placed on a street that matches their heading, and drives on
 //! to its end, because they cannot turn before the next junction. [`turns`] removes forbidden turns,
-//! and [`closed`] finds the way around closed streets.
+//! [`penalties`] keeps routes out of restricted streets, and [`closed`] out of closed ones.
 
 mod build;
 mod closed;
@@ -15,6 +15,9 @@ mod departure;
 mod drive;
 mod lines;
 mod links;
+mod penalties;
+mod prepare;
+mod queries;
 mod read;
 mod street_point;
 mod streets;
@@ -22,24 +25,26 @@ mod turns;
 
 use std::{
     path::Path,
-    sync::{Mutex, OnceLock},
+    sync::{Arc, OnceLock},
 };
 
-use fast_paths::{FastGraph, InputGraph, PathCalculator};
 use hexcab_types::Point;
 
 use crate::{
+    hierarchy::{Hierarchy, Metric},
     hours::HourFactors,
-    labels::{Arc, HubLabels},
+    labels::{self, HubLabels},
     learned::{LearnedTimes, USUAL_PROMISE_FACTOR},
     rows::{ReadError, Rows},
 };
 use streets::Streets;
 
+pub use crate::hierarchy::order_file::ORDER_FILE;
 pub use closed::{OpenStreets, SECTION_RADIUS_M, StreetSection};
 pub use lines::StreetLine;
 pub(crate) use links::LinkDrive;
 pub use links::MappedStreet;
+pub use penalties::StreetRestriction;
 pub use street_point::{StreetEnd, StreetPoint};
 pub use streets::Snapped;
 
@@ -55,7 +60,8 @@ pub const MEETING_RADIUS_M: f64 = 2_000.0;
 pub const ACCESS_SPEED_M_S: f64 = 5.0;
 
 pub const NODES_FILE: &str = "road-nodes.csv.gz";
-/// The file with the directed edges: `from,to,length_m,time_s[,class][,level][,shape][,private]`.
+/// The file with the directed edges: `from,to,length_m,time_s`, and optionally `class`, `level`,
+/// `shape`, `private`, `restriction` and `no_boarding`.
 pub const EDGES_FILE: &str = "road-edges.csv.gz";
 /// The file with the forbidden turns, which can be missing. Its column `nodes` has the junctions
 /// that a car must not pass one after another, with spaces between them.
@@ -87,9 +93,17 @@ struct Edge {
     to: u32,
     seconds: f64,
     metres: f64,
+    /// What a route pays for entering it. Penalties decide routes, and are no part of their time.
+    penalty_s: u16,
     street: u32,
     /// Whether the edge has the direction of its street's line.
     along: bool,
+}
+
+impl Edge {
+    const fn ends(&self) -> [u32; 2] {
+        [self.from, self.to]
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -105,24 +119,17 @@ pub struct Node {
 pub struct RoadGraph {
     nodes: Vec<Node>,
     edges: Vec<Edge>,
-    /// The edges `edges[first_edge[n]..first_edge[n + 1]]` leave node `n`.
-    first_edge: Vec<u32>,
-    streets: Streets,
-    hierarchy: FastGraph,
+    streets: Arc<Streets>,
+    metric: Arc<Metric>,
+    detours: closed::DetourCache,
     factors: HourFactors,
     promise_factor: f64,
-    /// The working memory of queries, about 1 MB each. There are as many as queries that ever ran
-    /// at the same time.
-    calculators: Mutex<Vec<PathCalculator>>,
     labels: OnceLock<HubLabels>,
-    /// The edges that end at each node. Only detours need them.
-    arriving: OnceLock<Vec<Vec<u32>>>,
 }
 
 impl RoadGraph {
     /// Reads [`NODES_FILE`], [`EDGES_FILE`] and, if they exist, [`TURNS_FILE`], [`SPEED_FILE`] and
-    /// the [`LearnedTimes`] from a folder. Then it builds the hierarchy, which takes about a second
-    /// for a city.
+    /// the [`LearnedTimes`] from a folder. It uses the folder's [`ORDER_FILE`], and repairs it.
     ///
     /// # Errors
     /// Fails if a file is missing or invalid. The error names the file, line and field.
@@ -135,7 +142,8 @@ impl RoadGraph {
     /// # Errors
     /// Fails for the same reasons as [`Self::read`].
     pub fn read_with(dir: &Path, learned: Option<&LearnedTimes>) -> Result<Self, GraphError> {
-        Self::read_files(&|name| Rows::open(&dir.join(name)), learned)
+        let network = read::files(&|name| Rows::open(&dir.join(name)), learned)?;
+        Ok(network.prepare(Some(dir)).with_promise(learned))
     }
 
     /// Like [`Self::read_with`], for files that `open` finds by their names.
@@ -146,61 +154,20 @@ impl RoadGraph {
         open: &dyn Fn(&str) -> Result<Rows, ReadError>,
         learned: Option<&LearnedTimes>,
     ) -> Result<Self, GraphError> {
-        Ok(Self {
+        Ok(read::files(open, learned)?
+            .prepare(None)
+            .with_promise(learned))
+    }
+
+    fn with_promise(self, learned: Option<&LearnedTimes>) -> Self {
+        Self {
             promise_factor: learned.map_or(USUAL_PROMISE_FACTOR, LearnedTimes::promise_factor),
-            ..read::files(open, learned)?
-        })
+            ..self
+        }
     }
 
     pub fn is_in(dir: &Path) -> bool {
         dir.join(NODES_FILE).is_file() && dir.join(EDGES_FILE).is_file()
-    }
-
-    /// Every node must be an end of an edge, and no edge may be a loop.
-    fn new(
-        nodes: Vec<Node>,
-        mut edges: Vec<Edge>,
-        mut streets: Streets,
-        factors: HourFactors,
-    ) -> Self {
-        // After sorting by both ends and by time, the first edge between two nodes is the fastest
-        // one. The hierarchy uses only that edge.
-        let mut order: Vec<u32> = (0..edges.len() as u32).collect();
-        order.sort_by(|&a, &b| {
-            let a = &edges[a as usize];
-            let b = &edges[b as usize];
-            (a.from, a.to)
-                .cmp(&(b.from, b.to))
-                .then(a.seconds.total_cmp(&b.seconds))
-                .then(a.metres.total_cmp(&b.metres))
-        });
-        let mut place = vec![0; edges.len()];
-        for (new, &old) in order.iter().enumerate() {
-            place[old as usize] = new as u32;
-        }
-        edges = order.iter().map(|&old| edges[old as usize]).collect();
-        streets.renumber(|edge| place[edge as usize]);
-
-        let mut first_edge = vec![0_u32; nodes.len() + 1];
-        for edge in &edges {
-            first_edge[edge.from as usize + 1] += 1;
-        }
-        for node in 0..nodes.len() {
-            first_edge[node + 1] += first_edge[node];
-        }
-        let hierarchy = fast_paths::prepare(&input_graph(&edges));
-        Self {
-            nodes,
-            edges,
-            first_edge,
-            streets,
-            hierarchy,
-            factors,
-            promise_factor: USUAL_PROMISE_FACTOR,
-            arriving: OnceLock::new(),
-            calculators: Mutex::default(),
-            labels: OnceLock::new(),
-        }
     }
 
     pub fn nodes(&self) -> &[Node] {
@@ -244,24 +211,21 @@ impl RoadGraph {
         Some(self.streets.nearest(point, radius_m)?.point)
     }
 
-    /// The junctions, most important first, and the edges that leave each junction. Between two
-    /// junctions only the fastest edge is returned. The hub labels are built from them.
-    pub(crate) fn arcs(&self) -> (Vec<u32>, Vec<Vec<Arc>>) {
-        let ordering = self.hierarchy.get_node_ordering();
-        let order = ordering.iter().rev().map(|&node| node as u32).collect();
-        let mut out: Vec<Vec<Arc>> = vec![Vec::new(); self.nodes.len()];
-        for edge in &self.edges {
-            let arcs = &mut out[edge.from as usize];
-            if arcs.last().is_none_or(|&(to, ..)| to != edge.to) {
-                let ms = ((edge.seconds * MILLIS).round() as u32).max(1);
-                arcs.push((edge.to, ms, edge.metres as f32));
-            }
-        }
-        (order, out)
+    pub(crate) fn hierarchy(&self) -> &Arc<Hierarchy> {
+        self.metric.hierarchy()
     }
 
-    /// The hub labels of the graph. They are computed at the first call, which takes some seconds
-    /// and 40 MB for a city. After that, queries are several times faster.
+    /// The edges that leave each junction, without penalties. The hub labels are built from them.
+    pub(crate) fn arcs(&self) -> Vec<Vec<labels::Arc>> {
+        let mut out = vec![Vec::new(); self.nodes.len()];
+        for edge in &self.edges {
+            let ms = ((edge.seconds * MILLIS).round() as u32).max(1);
+            out[edge.from as usize].push((edge.to, ms, edge.metres as f32));
+        }
+        out
+    }
+
+    /// The hub labels of the graph, which are computed at the first call.
     pub fn labels(&self) -> &HubLabels {
         self.labels.get_or_init(|| HubLabels::new(self))
     }
@@ -271,24 +235,6 @@ impl RoadGraph {
             .edges_of(street)
             .map(|edge| (edge, &self.edges[edge as usize]))
     }
-}
-
-/// The fastest edge between each two junctions, for the hierarchy. The edges must be sorted as in
-/// [`RoadGraph::new`].
-fn input_graph(edges: &[Edge]) -> InputGraph {
-    let mut input = InputGraph::new();
-    let mut before = None;
-    for edge in edges {
-        if before.replace((edge.from, edge.to)) != Some((edge.from, edge.to)) {
-            input.add_edge(
-                edge.from as usize,
-                edge.to as usize,
-                ((edge.seconds * MILLIS).round() as usize).max(1),
-            );
-        }
-    }
-    input.freeze();
-    input
 }
 
 #[cfg(test)]

@@ -7,6 +7,8 @@
 //! out if an earlier hub already gives the same time (pruned landmark labelling; Akiba, Iwata and
 //! Yoshida 2013). This gives the smallest labels for that order.
 //!
+//! Labels take several kB per junction and ignore penalties, so only simulations use them.
+//!
 //! Times are exact, in whole milliseconds, without the traffic factor. Distances are those of the
 //! fastest drive that [`HubLabels::path`] returns. [`RoadGraph::street_point`] converts a location
 //! to junctions.
@@ -99,8 +101,8 @@ pub struct Step {
 impl HubLabels {
     /// Computes the labels of a street graph. It takes about a second for a city.
     pub fn new(graph: &RoadGraph) -> Self {
-        let (order, out) = graph.arcs();
-        Self::build(&order, &out)
+        let order: Vec<u32> = graph.hierarchy().order().iter().rev().copied().collect();
+        Self::build(&order, &graph.arcs())
     }
 
     /// `order` lists the junctions, most important first. `out` has the edges that leave each
@@ -201,27 +203,6 @@ impl HubLabels {
         steps[turn..].reverse();
         assert_eq!(steps.last().map(|step| step.ms), Some(total));
         Some(steps)
-    }
-
-    /// The junctions of the fastest drive, without times.
-    pub(crate) fn nodes(&self, from: u32, to: u32) -> Option<Vec<usize>> {
-        let (_, rank) = self.best_hub(from, to)?;
-        let hub = self.hub_nodes[rank as usize];
-        let mut nodes = Vec::with_capacity(64);
-        let mut node = from;
-        while node != hub {
-            nodes.push(node as usize);
-            node = self.out.entry(node, rank)?.1.next;
-        }
-        let turn = nodes.len();
-        node = to;
-        while node != hub {
-            nodes.push(node as usize);
-            node = self.into.entry(node, rank)?.1.next;
-        }
-        nodes.push(hub as usize);
-        nodes[turn..].reverse();
-        Some(nodes)
     }
 
     /// The hub that gives the shortest time, with that time and its rank.

@@ -4,10 +4,10 @@
 //! - [`hours`]: the hour of the week and its traffic factor
 //! - [`route`]: [`Leg`], [`Route`], [`Origin`], and the port [`RoadTimes`] that dispatch, pricing
 //!   and the simulator use
-//! - [`graph`]: a street graph with contraction hierarchies, which also finds the nearest street
-//!   and the line of a route
+//! - [`graph`]: a street graph, which finds the nearest street and the line of a route
+//! - `hierarchy`: the shortest paths of that graph
 //! - [`labels`]: driving times between junctions of the same graph in well under a microsecond, for
-//!   matching and evaluations
+//!   simulations
 //! - [`learning`]: learns driving times from finished rides; [`learned`] is the result, which a
 //!   street graph applies
 //! - [`OutlyingRoads`]: estimates for places beyond the street graph, such as an airport
@@ -18,6 +18,7 @@
 //! Times include only the drive. Callers add the time for boarding, parking and payment.
 
 pub mod graph;
+mod hierarchy;
 pub mod hours;
 pub mod labels;
 pub mod learned;

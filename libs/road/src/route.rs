@@ -15,6 +15,19 @@ pub struct Leg {
     pub metres: f64,
 }
 
+impl std::iter::Sum for Leg {
+    fn sum<I: Iterator<Item = Self>>(legs: I) -> Self {
+        let none = Self {
+            seconds: 0.0,
+            metres: 0.0,
+        };
+        legs.fold(none, |sum, leg| Self {
+            seconds: sum.seconds + leg.seconds,
+            metres: sum.metres + leg.metres,
+        })
+    }
+}
+
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Origin {
     pub at: Point,
@@ -162,8 +175,8 @@ pub trait RoadTimes: Send + Sync {
     /// candidates of a pickup.
     fn legs_to(&self, from: &[Point], to: Point, hour: HourOfWeek) -> Vec<Option<Leg>>;
 
-    /// Like [`RoadTimes::legs_to`], but a moving driver first continues to the next junction.
-    /// Sources without streets ignore the movement.
+    /// Like [`RoadTimes::legs_to`], for cars. A moving one first continues to the next junction,
+    /// and one in a yard drives to the street. Sources without streets ignore the movement.
     fn legs_from(&self, from: &[Origin], to: Point, hour: HourOfWeek) -> Vec<Option<Leg>> {
         let from: Vec<Point> = from.iter().map(|start| start.at).collect();
         self.legs_to(&from, to, hour)
@@ -205,8 +218,7 @@ pub trait RoadTimes: Send + Sync {
         None
     }
 
-    /// Computes indexes that make queries faster, if the source has any. This takes seconds, and
-    /// queries are answered in the meantime.
+    /// Computes what the first query would otherwise wait for. This is CPU-bound.
     fn prepare(&self) {}
 
     /// The line of the drive. Its time and distance are those of [`RoadTimes::leg`].

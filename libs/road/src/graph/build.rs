@@ -2,12 +2,13 @@
 //!
 //! Nodes are numbered from 0 in the order in which the edges name them, so every node has an edge.
 
-use std::collections::HashMap;
+use std::{collections::HashMap, sync::Arc};
 
 use hexcab_types::Point;
 
 use super::{
-    Edge, Node, RoadGraph,
+    Edge, Node, StreetRestriction, penalties,
+    prepare::StreetNetwork,
     streets::{self, Boarding, Streets},
     turns,
 };
@@ -24,6 +25,7 @@ pub(super) struct NewEdge {
     /// See [`Node::kerb`].
     pub kerb: bool,
     pub boarding: Boarding,
+    pub restriction: Option<StreetRestriction>,
     pub class: Box<str>,
 }
 
@@ -31,6 +33,8 @@ pub(super) struct GraphBuilder {
     numbers: HashMap<u64, u32>,
     nodes: Vec<Node>,
     edges: Vec<Edge>,
+    /// By edge.
+    restrictions: Vec<Option<StreetRestriction>>,
     streets: streets::Builder,
 }
 
@@ -40,6 +44,7 @@ impl GraphBuilder {
             numbers: HashMap::new(),
             nodes: Vec::new(),
             edges: Vec::new(),
+            restrictions: Vec::new(),
             streets: Streets::builder(),
         }
     }
@@ -55,11 +60,13 @@ impl GraphBuilder {
         let (street, along) =
             self.streets
                 .add(from, to, edge.line, number, edge.boarding, edge.class);
+        self.restrictions.push(edge.restriction);
         self.edges.push(Edge {
             from,
             to,
             seconds: edge.seconds,
             metres: edge.metres,
+            penalty_s: 0,
             street,
             along,
         });
@@ -76,13 +83,22 @@ impl GraphBuilder {
 
     /// Each of `forbidden` lists junctions that a car must not pass one after another. Returns
     /// `None` if there are no edges.
-    pub fn build(self, forbidden: &[Vec<u64>], factors: HourFactors) -> Option<RoadGraph> {
-        let streets = self.streets.build()?;
+    pub fn build(mut self, forbidden: &[Vec<u64>], factors: HourFactors) -> Option<StreetNetwork> {
+        let mut streets = self.streets.build()?;
         let forbidden: Vec<Vec<u32>> = forbidden
             .iter()
             .filter_map(|ids| ids.iter().map(|id| self.numbers.get(id).copied()).collect())
             .collect();
-        let (nodes, edges) = turns::forbid(self.nodes, self.edges, &forbidden);
-        Some(RoadGraph::new(nodes, edges, streets, factors))
+        penalties::apply(&mut self.edges, &self.restrictions, self.nodes.len());
+        let originals = self.edges.len();
+        let (nodes, mut edges) = turns::forbid(self.nodes, self.edges, &forbidden, &streets);
+        edges.shrink_to_fit();
+        streets.add_copies((0..).zip(&edges).skip(originals));
+        Some(StreetNetwork {
+            nodes,
+            edges,
+            streets: Arc::new(streets),
+            factors,
+        })
     }
 }

@@ -1,26 +1,26 @@
 //! Drives around streets that are closed.
 //!
-//! A closure makes no route faster. So the route of the hierarchy is right unless it uses a closed
-//! street, and only then is the graph searched. Nothing has to be rebuilt when a street is closed.
+//! Each set of closed streets gets a metric of its own, with which a query costs no more than
+//! without closures. A closure makes no route faster, so the metric is not needed before a route
+//! meets one.
 //!
 //! Invariant: a closure makes no place unreachable. A ride that begins or ends behind one uses as
 //! few closed streets as possible.
 
-use std::{
-    cmp::Reverse,
-    collections::{BinaryHeap, HashMap},
-    sync::Arc,
-};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use hexcab_types::Point;
 
-use super::{MILLIS, RoadGraph, drive::Piece};
-use crate::{HourOfWeek, Leg, Origin, RoadTimes, Route};
+use super::{RoadGraph, prepare::weigh};
+use crate::{HourOfWeek, Leg, Origin, RoadTimes, Route, hierarchy::Metric};
 
 /// A point names a street only within this distance of it, in metres.
 pub const SECTION_RADIUS_M: f64 = 30.0;
 /// What the search adds for a closed street. It is longer than any detour.
-const CLOSED_MS: f64 = 86_400_000.0;
+pub(super) const CLOSED_S: f64 = 86_400.0;
+/// Bookings ask for the closures of other times. Their metrics are kept up to this many links in
+/// total, which is about 60 MB, and at least one is.
+const CACHED_LINKS_MAX: usize = 1_500_000;
 
 /// The numbers of the closed streets, sorted.
 pub(super) type Closed = [u32];
@@ -36,7 +36,7 @@ pub struct StreetSection {
 /// A street graph without some of its streets.
 pub struct OpenStreets {
     pub(crate) graph: Arc<RoadGraph>,
-    closed: Vec<u32>,
+    detours: Option<Arc<Detours>>,
 }
 
 impl OpenStreets {
@@ -47,22 +47,25 @@ impl OpenStreets {
             .filter_map(|point| graph.streets.street_at(point, SECTION_RADIUS_M))
             .collect();
         closed.sort_unstable();
-        Self { graph, closed }
+        closed.dedup();
+        let detours = (!closed.is_empty()).then(|| graph.detours_around(closed));
+        Self { graph, detours }
     }
 }
 
 impl RoadTimes for OpenStreets {
     fn leg(&self, from: Point, to: Point, hour: HourOfWeek) -> Option<Leg> {
-        self.graph.leg_around(&self.closed, from, to, hour)
+        self.legs_to(&[from], to, hour).pop()?
     }
 
     fn legs_to(&self, from: &[Point], to: Point, hour: HourOfWeek) -> Vec<Option<Leg>> {
-        let from: Vec<Origin> = from.iter().copied().map(Origin::standing).collect();
-        self.legs_from(&from, to, hour)
+        self.graph
+            .legs_around(self.detours.as_deref(), from, to, hour)
     }
 
     fn legs_from(&self, from: &[Origin], to: Point, hour: HourOfWeek) -> Vec<Option<Leg>> {
-        self.graph.legs_around(&self.closed, from, to, hour)
+        self.graph
+            .legs_around(self.detours.as_deref(), from, to, hour)
     }
 
     fn kerb(&self, of: Point) -> Point {
@@ -78,19 +81,28 @@ impl RoadTimes for OpenStreets {
     }
 
     fn street_line(&self, from: Point, to: Point) -> Option<Vec<Point>> {
-        self.graph.street_line_around(&self.closed, from, to)
+        self.graph
+            .street_line_around(self.detours.as_deref(), from, to)
     }
 
     fn promise_factor(&self) -> f64 {
         self.graph.promise_factor
     }
 
+    fn prepare(&self) {
+        if let Some(detours) = &self.detours {
+            detours.prepare(&self.graph);
+        }
+    }
+
     fn route(&self, from: Point, to: Point, hour: HourOfWeek) -> Option<Route> {
-        self.route_from(Origin::standing(from), to, hour)
+        self.graph
+            .route_around(self.detours.as_deref(), from, to, hour)
     }
 
     fn route_from(&self, from: Origin, to: Point, hour: HourOfWeek) -> Option<Route> {
-        self.graph.route_around(&self.closed, from, to, hour)
+        self.graph
+            .route_around(self.detours.as_deref(), from, to, hour)
     }
 }
 
@@ -101,77 +113,47 @@ impl RoadGraph {
         Some(self.streets.section(street))
     }
 
-    pub(super) fn is_closed(&self, closed: &Closed, piece: &Piece) -> bool {
-        let street = self.edges[piece.edge as usize].street;
-        piece.from < piece.to && closed.binary_search(&street).is_ok()
-    }
-
-    /// The fastest drive from one of `starts` to one of `ends` that avoids closed streets.
-    ///
-    /// The search begins at the ends. Dispatch asks for many cars that drive to one pickup, and a
-    /// forward search would visit the whole city before it enters a closure around that pickup.
-    pub(super) fn detour(
-        &self,
-        closed: &Closed,
-        starts: &[(usize, Piece)],
-        ends: &[(usize, Piece)],
-    ) -> Option<Vec<Piece>> {
-        let cost_ms = |piece: &Piece| {
-            let penalty_ms = if self.is_closed(closed, piece) {
-                CLOSED_MS * (piece.to - piece.from)
-            } else {
-                0.0
-            };
-            (self.piece_seconds(piece) * MILLIS + penalty_ms).round() as u64
+    fn detours_around(&self, closed: Vec<u32>) -> Arc<Detours> {
+        let mut cache = self
+            .detours
+            .0
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        let detours = match cache.iter().position(|known| known.closed == closed) {
+            Some(at) => cache.remove(at),
+            None => Arc::new(Detours {
+                closed,
+                metric: OnceLock::new(),
+            }),
         };
-        // For each junction, the cost from there and the piece that follows it.
-        let mut onward: HashMap<usize, (u64, Piece, Option<usize>)> = HashMap::new();
-        let mut queue = BinaryHeap::new();
-        let reach = |onward: &mut HashMap<_, (u64, _, _)>, node, step: (u64, _, _)| {
-            let is_better = onward.get(&node).is_none_or(|known| step.0 < known.0);
-            is_better.then(|| {
-                onward.insert(node, step);
-                Reverse((step.0, node))
-            })
-        };
-        for &(node, piece) in ends {
-            queue.extend(reach(&mut onward, node, (cost_ms(&piece), piece, None)));
-        }
-        let mut best: Option<(u64, usize, Piece)> = None;
-        let start_min_ms = starts.iter().map(|(_, piece)| cost_ms(piece)).min()?;
-        while let Some(Reverse((ms, node))) = queue.pop() {
-            if best.is_some_and(|(best_ms, ..)| best_ms <= ms + start_min_ms) {
-                break;
-            }
-            if ms > onward[&node].0 {
-                continue;
-            }
-            for &(_, piece) in starts.iter().filter(|(at, _)| *at == node) {
-                let total_ms = ms + cost_ms(&piece);
-                if best.is_none_or(|(best_ms, ..)| total_ms < best_ms) {
-                    best = Some((total_ms, node, piece));
-                }
-            }
-            for &edge in self.edges_into(node) {
-                let piece = Piece::whole(edge);
-                let before = self.edges[edge as usize].from as usize;
-                let step = (ms + cost_ms(&piece), piece, Some(node));
-                queue.extend(reach(&mut onward, before, step));
-            }
-        }
-        let (_, first, start) = best?;
-        let rest = std::iter::successors(onward.get(&first), |(.., next)| onward.get(&(*next)?));
-        Some([start].into_iter().chain(rest.map(|step| step.1)).collect())
-    }
-
-    fn edges_into(&self, node: usize) -> &[u32] {
-        let all = self.arriving.get_or_init(|| {
-            let mut arriving = vec![Vec::new(); self.nodes.len()];
-            for (number, edge) in (0..).zip(&self.edges) {
-                arriving[edge.to as usize].push(number);
-            }
-            arriving
+        cache.insert(0, detours.clone());
+        let spare_max = (CACHED_LINKS_MAX / self.hierarchy().link_count()).max(1);
+        let mut spare = 0;
+        cache.retain(|known| {
+            let is_in_use = Arc::strong_count(known) > 1;
+            spare += usize::from(!is_in_use && known.prepared().is_some());
+            is_in_use || known.prepared().is_some() && spare <= spare_max
         });
-        &all[node]
+        detours
+    }
+}
+
+/// The most recently used come first.
+#[derive(Default)]
+pub(super) struct DetourCache(Mutex<Vec<Arc<Detours>>>);
+
+pub(super) struct Detours {
+    pub closed: Vec<u32>,
+    metric: OnceLock<Arc<Metric>>,
+}
+
+impl Detours {
+    pub fn prepare(&self, graph: &RoadGraph) {
+        self.metric
+            .get_or_init(|| weigh(graph.hierarchy().clone(), &graph.edges, &self.closed));
+    }
+
+    pub fn prepared(&self) -> Option<(&Closed, &Arc<Metric>)> {
+        Some((&self.closed, self.metric.get()?))
     }
 }

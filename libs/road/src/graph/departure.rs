@@ -3,11 +3,12 @@
 //!
 //! A moving driver is placed on an edge that matches their heading. The age of the position moves
 //! them forward along that edge, but not past its end, because their choice at the junction is
-//! unknown. If no street matches the heading, the driver is treated as standing.
+//! unknown. If no street matches the heading, the driver is treated as standing. A car in a yard
+//! drives straight to the nearest street.
 
 use crate::route::{Movement, Origin};
 
-use super::{Edge, RoadGraph, SNAP_RADIUS_M, Snapped, drive::Piece};
+use super::{RoadGraph, SNAP_RADIUS_M, Snapped, drive::Piece};
 
 /// The maximum distance between a moving driver's position and their street, in metres. It is the
 /// typical GPS error of a phone between buildings.
@@ -32,15 +33,15 @@ impl Departure {
 }
 
 impl RoadGraph {
-    /// Finds the start of a drive, or `None` if the point is not on the map. `factor` is the
-    /// traffic factor of the hour.
+    /// Places a car on the map, or returns `None` if no street is near. `factor` is the traffic
+    /// factor of the hour.
     pub(super) fn departure(&self, start: Origin, factor: f64) -> Option<Departure> {
         if let Some(movement) = start.movement
             && let Some(driving) = self.driving(start, movement, factor)
         {
             return Some(driving);
         }
-        let on = self.snap(start.at)?;
+        let on = self.stop_for(start.at)?;
         Some(Departure { on, edge: None })
     }
 
@@ -60,18 +61,15 @@ impl RoadGraph {
     }
 
     /// The edges on which the drive can leave, and the remaining part of each.
-    pub(super) fn ways_from(&self, from: &Departure) -> impl Iterator<Item = (&Edge, Piece)> {
+    pub(super) fn ways_from(&self, from: &Departure) -> impl Iterator<Item = Piece> {
         let on = from.on;
         let only = from.edge;
         self.edges_of(on.street)
             .filter(move |(id, _)| only.is_none_or(|only| only == *id))
-            .map(move |(id, edge)| {
-                let piece = Piece {
-                    edge: id,
-                    from: on.fraction_on(edge),
-                    to: 1.0,
-                };
-                (edge, piece)
+            .map(move |(id, edge)| Piece {
+                edge: id,
+                from: on.fraction_on(edge),
+                to: 1.0,
             })
     }
 }

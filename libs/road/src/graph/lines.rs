@@ -67,7 +67,7 @@ impl RoadGraph {
             .into_iter()
             .filter(|edge| is_main[edge.from as usize] && is_main[edge.to as usize])
             .for_each(|edge| graph.add(edge));
-        graph.build(&[], HourFactors::flat())
+        Some(graph.build(&[], HourFactors::flat())?.prepare(None))
     }
 }
 
@@ -194,6 +194,7 @@ fn edge(street: &StreetLine, [from, to]: [usize; 2], line: Vec<Point>) -> NewEdg
         seconds: (metres / street.speed_m_s).max(0.01),
         metres,
         kerb: street.is_at_grade,
+        restriction: None,
         class: Box::default(),
         boarding: if street.is_at_grade {
             Boarding::Public

@@ -1,13 +1,15 @@
 //! Shows a graph as numbered links, for learning, and applies learned times to it.
 //!
-//! Edges are sorted by their time, and a forbidden turn copies some of them. So a link is numbered
-//! by its street and direction, which are the same in a graph with other times.
+//! A forbidden turn copies some edges, so a link is numbered by its street and direction.
 
 use std::collections::{HashMap, HashSet};
 
 use hexcab_types::Point;
 
-use super::{ACCESS_SPEED_M_S, Edge, NO_STREET, RoadGraph, departure::Departure};
+use super::{
+    ACCESS_SPEED_M_S, Edge, NO_STREET, RoadGraph, departure::Departure, drive::Destination,
+    prepare::StreetNetwork,
+};
 use crate::{
     HourFactors,
     learned::{LearnedTimes, Link},
@@ -67,7 +69,13 @@ impl RoadGraph {
     }
 
     fn with_edges(&self, edges: Vec<Edge>, factors: HourFactors) -> Self {
-        Self::new(self.nodes.clone(), edges, self.streets.clone(), factors)
+        let network = StreetNetwork {
+            nodes: self.nodes.clone(),
+            edges,
+            streets: self.streets.clone(),
+            factors,
+        };
+        network.customize(self.hierarchy().clone())
     }
 
     /// Each link with its time in seconds, by number. A one-way street leaves one number unused.
@@ -88,8 +96,8 @@ impl RoadGraph {
             edge: None,
         };
         let end = self.snap(to)?;
-        let links = self
-            .drive(&[], &start, &end)?
+        let links = Destination::new(self, None, end)
+            .pieces(&start)?
             .into_iter()
             .filter_map(|piece| {
                 let edge = &self.edges[piece.edge as usize];

@@ -5,8 +5,9 @@ use std::{collections::HashMap, io::ErrorKind};
 use hexcab_types::Point;
 
 use super::{
-    EDGES_FILE, GraphError, NODES_FILE, RoadGraph, SPEED_FILE, TURNS_FILE,
+    EDGES_FILE, GraphError, NODES_FILE, SPEED_FILE, StreetRestriction, TURNS_FILE,
     build::{GraphBuilder, NewEdge},
+    prepare::StreetNetwork,
     streets::Boarding,
 };
 use crate::{
@@ -18,7 +19,7 @@ use crate::{
 pub(super) fn files(
     open: &dyn Fn(&str) -> Result<Rows, ReadError>,
     learned: Option<&LearnedTimes>,
-) -> Result<RoadGraph, GraphError> {
+) -> Result<StreetNetwork, GraphError> {
     let optional = |name: &str| match open(name) {
         Err(ReadError::Open { source, .. }) if source.kind() == ErrorKind::NotFound => Ok(None),
         rows => rows.map(Some),
@@ -66,7 +67,7 @@ fn graph(
     forbidden: &[Vec<u64>],
     factors: HourFactors,
     learned: Option<&LearnedTimes>,
-) -> Result<RoadGraph, GraphError> {
+) -> Result<StreetNetwork, GraphError> {
     let columns = Columns::find(&rows)?;
     let mut graph = GraphBuilder::new();
     while let Some(row) = rows.next_row()? {
@@ -84,13 +85,14 @@ fn graph(
 
         let text = |column: &Option<Column>| column.as_ref().map_or("", |it| row.text(it));
         let class = text(&columns.class);
-        let boarding = if text(&columns.level) == "t" || class.starts_with("motorway") {
-            Boarding::Forbidden
-        } else if text(&columns.private) == "1" {
-            Boarding::Private
-        } else {
-            Boarding::Public
-        };
+        let boarding =
+            if text(&columns.no_boarding) == "1" || !allows_boarding(class, text(&columns.level)) {
+                Boarding::Forbidden
+            } else if text(&columns.private) == "1" {
+                Boarding::Private
+            } else {
+                Boarding::Public
+            };
         let link = Link {
             class,
             from: from.1,
@@ -104,6 +106,7 @@ fn graph(
             metres,
             kerb: has_kerb(class) && boarding != Boarding::Private,
             boarding,
+            restriction: columns.restriction(&row)?,
             class: class.into(),
         });
     }
@@ -112,10 +115,16 @@ fn graph(
         .ok_or_else(|| GraphError::Empty(EDGES_FILE.to_owned()))
 }
 
+/// Nobody boards in a tunnel, on a motorway or a ferry, or on the viaduct of a trunk road.
+fn allows_boarding(class: &str, level: &str) -> bool {
+    let is_viaduct = level == "b" && class.starts_with("trunk");
+    !(level == "t" || is_viaduct || class.starts_with("motorway") || class == "ferry")
+}
+
 /// Whether a passenger can wait on this class of road. They cannot on motorways, ramps and trunk
 /// roads.
 fn has_kerb(class: &str) -> bool {
-    !matches!(class, "motorway" | "trunk") && !class.ends_with("_link")
+    !matches!(class, "motorway" | "trunk" | "ferry") && !class.ends_with("_link")
 }
 
 struct Columns {
@@ -127,6 +136,8 @@ struct Columns {
     level: Option<Column>,
     shape: Option<Column>,
     private: Option<Column>,
+    restriction: Option<Column>,
+    no_boarding: Option<Column>,
 }
 
 impl Columns {
@@ -140,6 +151,8 @@ impl Columns {
             level: rows.column("level").ok(),
             shape: rows.column("shape").ok(),
             private: rows.column("private").ok(),
+            restriction: rows.column("restriction").ok(),
+            no_boarding: rows.column("no_boarding").ok(),
         })
     }
 
@@ -154,6 +167,17 @@ impl Columns {
             .get(&id)
             .ok_or_else(|| row.field_error(column, "a node that the nodes file has"))?;
         Ok((id, *point))
+    }
+
+    fn restriction(&self, row: &Row<'_>) -> Result<Option<StreetRestriction>, ReadError> {
+        self.restriction
+            .as_ref()
+            .filter(|column| !row.text(column).is_empty())
+            .map(|column| {
+                StreetRestriction::named(row.text(column))
+                    .ok_or_else(|| row.field_error(column, "destination, hours or nothing"))
+            })
+            .transpose()
     }
 
     fn amount(
@@ -196,7 +220,7 @@ mod tests {
 
     const NODES: &str = "node,lat,lon\n7,37.0,-122.0\n8,37.001,-122.0\n9,37.001,-122.001\n";
 
-    fn read(nodes: &str, edges: &str) -> Result<RoadGraph, GraphError> {
+    fn read(nodes: &str, edges: &str) -> Result<StreetNetwork, GraphError> {
         let junctions = junctions(Rows::from_text("nodes.csv", nodes)?)?;
         graph(
             &junctions,

@@ -12,7 +12,7 @@ use rstar::{
     primitives::{GeomWithData, Line},
 };
 
-use super::{Edge, StreetSection};
+use super::{Edge, NO_STREET, StreetSection};
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Snapped {
@@ -61,7 +61,6 @@ impl Snapped {
     }
 }
 
-#[derive(Clone)]
 struct Street {
     class: Box<str>,
     line: Box<[Point]>,
@@ -94,11 +93,14 @@ const PUBLIC_PREFERRED_M: f64 = 40.0;
 
 type Segments = RTree<GeomWithData<Line<[f64; 2]>, Segment>>;
 
-#[derive(Clone)]
 pub(super) struct Streets {
     plane: Plane,
     streets: Vec<Street>,
     segments: Segments,
+    /// By street.
+    boarding: Vec<Boarding>,
+    /// The further edges of streets in the middle of a forbidden turn.
+    copies: HashMap<u32, Vec<u32>>,
 }
 
 impl Streets {
@@ -118,12 +120,20 @@ impl Streets {
         &self.streets[street as usize].class
     }
 
-    /// Replaces the numbers of all edges.
-    pub(super) fn renumber(&mut self, number: impl Fn(u32) -> u32) {
-        for street in &mut self.streets {
-            street.along = street.along.map(&number);
-            street.against = street.against.map(&number);
+    pub(super) fn is_private(&self, street: u32) -> bool {
+        self.boarding[street as usize] == Boarding::Private
+    }
+
+    pub(super) fn add_copies<'a>(&mut self, edges: impl Iterator<Item = (u32, &'a Edge)>) {
+        for (number, edge) in edges.filter(|(_, edge)| edge.street != NO_STREET) {
+            self.copies.entry(edge.street).or_default().push(number);
         }
+    }
+
+    /// All edges on which a drive can end in this street.
+    pub(super) fn edges_into(&self, street: u32) -> impl Iterator<Item = u32> {
+        self.edges_of(street)
+            .chain(self.copies.get(&street).into_iter().flatten().copied())
     }
 
     pub(super) fn edges_of(&self, street: u32) -> impl Iterator<Item = u32> {
@@ -366,6 +376,8 @@ impl Builder {
             plane,
             streets: self.streets,
             segments: RTree::bulk_load(segments),
+            boarding: self.boarding,
+            copies: HashMap::new(),
         })
     }
 }

@@ -5,12 +5,23 @@
 //! which a car may turn. A turn that leads over several edges, such as a U-turn across the middle
 //! of a wide street, gets copies of the edges in its middle.
 //!
+//! A U-turn beside such a junction would defeat the restriction, so it gets a penalty in the same
+//! way. Elsewhere, U-turns are free, because splitting all junctions would triple the graph.
+//!
 //! Invariant: no street becomes unreachable. Turns that would cause this are allowed, because they
 //! come from a mistake on the map, or from the border of the extract.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Edge, NO_STREET, Node, connected::main_part};
+use super::{Edge, NO_STREET, Node, connected::main_part, streets::Streets};
+
+/// The penalty of a U-turn in the middle of a street, in seconds.
+const STREET_U_TURN_S: u16 = 600;
+/// The penalty at a crossing within [`CROSSING_NEAR_M`] of the restriction.
+const CROSSING_U_TURN_S: u16 = 60;
+const CROSSING_NEAR_M: f64 = 100.0;
+/// How many edges a street is followed from a restriction.
+const FOLLOWED_EDGES_MAX: usize = 8;
 
 /// Edges that follow each other.
 type Path = Vec<u32>;
@@ -20,7 +31,11 @@ pub(super) fn forbid(
     nodes: Vec<Node>,
     edges: Vec<Edge>,
     forbidden: &[Vec<u32>],
+    streets: &Streets,
 ) -> (Vec<Node>, Vec<Edge>) {
+    if forbidden.is_empty() {
+        return (nodes, edges);
+    }
     let mut leaving = vec![Vec::new(); nodes.len()];
     for (number, edge) in (0..).zip(&edges) {
         leaving[edge.from as usize].push(number);
@@ -32,8 +47,8 @@ pub(super) fn forbid(
     };
     let mut paths: BTreeSet<Path> = forbidden.iter().flat_map(|it| graph.paths(it)).collect();
     while !paths.is_empty() {
-        let (nodes, edges) = graph.split(&paths);
-        let arcs: Vec<[u32; 2]> = edges.iter().map(|edge| [edge.from, edge.to]).collect();
+        let (nodes, edges) = graph.split(&paths, &graph.u_turns_beside(&paths, streets));
+        let arcs: Vec<[u32; 2]> = edges.iter().map(Edge::ends).collect();
         let is_main = main_part(nodes.len(), &arcs);
         let is_connected = |edge: &u32| {
             arcs[*edge as usize]
@@ -75,7 +90,46 @@ impl Unsplit {
         self.edges[path[path.len() - 1] as usize].to as usize
     }
 
-    fn split(&self, forbidden: &BTreeSet<Path>) -> (Vec<Node>, Vec<Edge>) {
+    /// The U-turns between each restriction and the next crossings, with their penalties.
+    fn u_turns_beside(&self, forbidden: &BTreeSet<Path>, streets: &Streets) -> BTreeMap<Path, u16> {
+        let mut u_turns = BTreeMap::new();
+        for &edge in forbidden.iter().flat_map(|path| &path[1..]) {
+            for &first in &self.leaving[self.edges[edge as usize].from as usize] {
+                self.follow_street(first, streets, &mut u_turns);
+            }
+        }
+        u_turns
+    }
+
+    fn follow_street(&self, mut edge: u32, streets: &Streets, u_turns: &mut BTreeMap<Path, u16>) {
+        let street_of = |edge: u32| self.edges[edge as usize].street;
+        let mut metres = 0.0;
+        for _ in 0..FOLLOWED_EDGES_MAX {
+            metres += self.edges[edge as usize].metres;
+            let (back, onward): (Path, Path) = self.leaving[self.end_of(&[edge])]
+                .iter()
+                .filter(|next| !streets.is_private(street_of(**next)))
+                .partition(|next| street_of(**next) == street_of(edge));
+            match (&back[..], &onward[..]) {
+                (&[back], &[next]) => {
+                    u_turns.insert(vec![edge, back], STREET_U_TURN_S);
+                    edge = next;
+                }
+                (&[back], [_, ..]) if metres <= CROSSING_NEAR_M => {
+                    u_turns.insert(vec![edge, back], CROSSING_U_TURN_S);
+                    return;
+                }
+                // A one-way street, a dead end or a distant crossing.
+                _ => return,
+            }
+        }
+    }
+
+    fn split(
+        &self,
+        forbidden: &BTreeSet<Path>,
+        u_turns: &BTreeMap<Path, u16>,
+    ) -> (Vec<Node>, Vec<Edge>) {
         let mut nodes = self.nodes.clone();
         let mut edges = self.edges.clone();
         let mut copy_of = |junction: usize| {
@@ -87,7 +141,7 @@ impl Unsplit {
         };
         // Where a car is that has driven the beginning of a forbidden path.
         let mut after: BTreeMap<&[u32], u32> = BTreeMap::new();
-        for path in forbidden {
+        for path in forbidden.iter().chain(u_turns.keys()) {
             for begun in (1..path.len()).map(|length| &path[..length]) {
                 after
                     .entry(begun)
@@ -112,14 +166,16 @@ impl Unsplit {
                 if endings.clone().any(|ending| forbidden.contains(ending)) {
                     continue;
                 }
-                edges.push(match endings.find_map(|ending| after.get(ending)) {
+                let mut edge = match endings.find_map(|ending| after.get(ending)) {
                     Some(&to) => Edge {
                         from: node,
                         to,
                         ..self.edges[next as usize]
                     },
                     None => turn(node, edges[next as usize].from),
-                });
+                };
+                edge.penalty_s += u_turns.get(&path[path.len() - 2..]).unwrap_or(&0);
+                edges.push(edge);
             }
         }
         // Possibly no edge ends at the junction itself any more.
@@ -137,6 +193,7 @@ const fn turn(from: u32, to: u32) -> Edge {
         // The hierarchy needs a time above 0.
         seconds: 0.001,
         metres: 0.0,
+        penalty_s: 0,
         street: NO_STREET,
         along: true,
     }

@@ -11,7 +11,7 @@ use super::{
     quantile,
 };
 use crate::{
-    HourFactors, HourOfWeek, RoadGraph, RoadTimes as _,
+    HourFactors, HourOfWeek, RoadGraph,
     graph::LinkDrive,
     learned::{Group, LEVELS},
 };
@@ -119,7 +119,6 @@ impl Fit {
     }
 
     fn route(&mut self, graph: &RoadGraph, rides: &[FinishedRide]) {
-        graph.prepare();
         // The earlier routes are freed first, because they are most of the memory.
         self.rides.clear();
         self.rides.extend(rides.iter().filter_map(|ride| {
