@@ -89,13 +89,17 @@ pub struct City {
     /// The credit for the city's data, which is shown with maps.
     #[serde(default)]
     pub source: String,
-    /// The service area. Pickups outside it are rejected, and so are destinations unless the city
-    /// has a `pickup_area`.
+    /// The service area. Rides stay in it, unless `reach_km` or `pickup_area` is set.
     pub area: Area,
     /// The home area, where rides can begin: the name of a zone, or a table with `south`, `west`,
     /// `north` and `east`. Without it, they begin anywhere in `area`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pickup_area: Option<PickupArea>,
+    /// How far beyond `area` a ride can end, in kilometres of a straight line, at most 1000. Without
+    /// a `pickup_area`, a ride into `area` can also begin there. The default is 0, or 1000 with a
+    /// `pickup_area`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reach_km: Option<u32>,
     /// Circles beyond `area` in which rides can begin and end, such as an airport. Beyond the
     /// street graph or the profile, their driving times are estimates, from the next restart on.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -172,6 +176,15 @@ impl Area {
     pub fn contains(&self, point: Point) -> bool {
         (self.south..=self.north).contains(&point.lat())
             && (self.west..=self.east).contains(&point.lon())
+    }
+
+    /// The distance of a point from the area, in metres. It is 0 inside.
+    pub fn distance_m(&self, point: Point) -> f64 {
+        let nearest = Point::from_degrees(
+            point.lat().max(self.south).min(self.north),
+            point.lon().max(self.west).min(self.east),
+        );
+        nearest.map_or(f64::INFINITY, |nearest| nearest.distance_m(point))
     }
 }
 

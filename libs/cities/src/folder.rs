@@ -135,6 +135,11 @@ impl Folder {
             .collect()
     }
 
+    /// The service area without its outlying areas, unless `city.toml` has a mistake.
+    pub(crate) fn area(&self) -> Option<crate::Area> {
+        crate::City::from_folder(self).ok().map(|city| city.area)
+    }
+
     pub(crate) fn rows(&self, name: &str) -> Result<Rows, ReadError> {
         match self {
             Self::BuiltIn { .. } => Rows::from_text(&self.file(name), &self.text(name)?),

@@ -184,7 +184,7 @@ fn the_built_in_city_and_its_folder_drive_to_the_airport_and_back() {
         let rank = point((37.6200, -122.3950));
         assert!(roads.leg(rank, airport, hour).unwrap().metres < 1_500.0);
         let oakland = point((37.8044, -122.2712));
-        assert_eq!(roads.leg(airport, oakland, hour), None);
+        assert!(roads.is_unmapped(oakland) && !roads.is_unmapped(airport));
     }
 }
 

@@ -19,6 +19,7 @@ mod penalties;
 mod prepare;
 mod queries;
 mod read;
+mod shapes;
 mod street_point;
 mod streets;
 mod turns;
@@ -34,7 +35,7 @@ use crate::{
     hierarchy::{Hierarchy, Metric},
     hours::HourFactors,
     labels::{self, HubLabels},
-    learned::{LearnedTimes, USUAL_PROMISE_FACTOR},
+    learned::LearnedTimes,
     rows::{ReadError, Rows},
 };
 use streets::Streets;
@@ -92,6 +93,8 @@ struct Edge {
     from: u32,
     to: u32,
     seconds: f64,
+    /// Without learned times.
+    map_seconds: f64,
     metres: f64,
     /// What a route pays for entering it. Penalties decide routes, and are no part of their time.
     penalty_s: u16,
@@ -123,6 +126,7 @@ pub struct RoadGraph {
     metric: Arc<Metric>,
     detours: closed::DetourCache,
     factors: HourFactors,
+    map_factors: HourFactors,
     promise_factor: f64,
     labels: OnceLock<HubLabels>,
 }
@@ -142,8 +146,8 @@ impl RoadGraph {
     /// # Errors
     /// Fails for the same reasons as [`Self::read`].
     pub fn read_with(dir: &Path, learned: Option<&LearnedTimes>) -> Result<Self, GraphError> {
-        let network = read::files(&|name| Rows::open(&dir.join(name)), learned)?;
-        Ok(network.prepare(Some(dir)).with_promise(learned))
+        let network = read::files(&|name| Rows::open(&dir.join(name)))?;
+        Ok(network.prepare(Some(dir), learned))
     }
 
     /// Like [`Self::read_with`], for files that `open` finds by their names.
@@ -154,16 +158,7 @@ impl RoadGraph {
         open: &dyn Fn(&str) -> Result<Rows, ReadError>,
         learned: Option<&LearnedTimes>,
     ) -> Result<Self, GraphError> {
-        Ok(read::files(open, learned)?
-            .prepare(None)
-            .with_promise(learned))
-    }
-
-    fn with_promise(self, learned: Option<&LearnedTimes>) -> Self {
-        Self {
-            promise_factor: learned.map_or(USUAL_PROMISE_FACTOR, LearnedTimes::promise_factor),
-            ..self
-        }
+        Ok(read::files(open)?.prepare(None, learned))
     }
 
     pub fn is_in(dir: &Path) -> bool {

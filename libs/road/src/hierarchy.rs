@@ -17,7 +17,7 @@ mod tests;
 use std::{ops::Range, sync::Mutex};
 
 pub(crate) use metric::{Cost, Metric, WeightedEdge};
-pub(crate) use search::{Path, Search};
+pub(crate) use search::Search;
 
 /// A node's position in the order. Higher ranks are more important.
 type Rank = usize;

@@ -41,9 +41,8 @@ impl LearnedTimes {
     }
 
     pub(crate) fn factor(&self, link: Link<'_>) -> f64 {
-        link.groups()
-            .iter()
-            .filter_map(|group| self.streets.get(group))
+        (0..LEVELS)
+            .filter_map(|level| self.streets.get(&link.group(level)))
             .product()
     }
 }
@@ -57,19 +56,19 @@ pub(crate) struct Link<'a> {
 }
 
 impl Link<'_> {
-    /// From the largest group to the smallest.
-    pub fn groups(self) -> [Group; LEVELS] {
-        let middle = self.from.toward(self.to, 0.5);
-        let [district, neighbourhood, blocks] = RESOLUTIONS
-            .map(|resolution| middle.cell(resolution).expect("H3 has these resolutions"));
-        [
-            Group::City,
-            Group::Class(self.class.to_owned()),
-            Group::Cell(district),
-            Group::Cell(neighbourhood),
-            Group::Cell(blocks),
-            Group::Street([self.from, self.to].map(|end| (end.lat_e7(), end.lon_e7()))),
-        ]
+    /// Level 0 has the largest group, and the last one the smallest.
+    pub fn group(self, level: usize) -> Group {
+        match level {
+            0 => Group::City,
+            1 => Group::Class(self.class.to_owned()),
+            2..=4 => Group::Cell(
+                self.from
+                    .toward(self.to, 0.5)
+                    .cell(RESOLUTIONS[level - 2])
+                    .expect("H3 has these resolutions"),
+            ),
+            _ => Group::Street([self.from, self.to].map(|end| (end.lat_e7(), end.lon_e7()))),
+        }
     }
 }
 

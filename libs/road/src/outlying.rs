@@ -1,13 +1,15 @@
-//! Extends a street graph to outlying areas, such as an airport beyond the map.
+//! Extends a street graph to places beyond the map: outlying areas, and all that is out of town.
 //!
 //! A drive follows the streets to the edge of the map. The rest is a straight line with an
 //! estimated time and distance.
+
+use std::panic::{RefUnwindSafe, UnwindSafe};
 
 use hexcab_types::Point;
 
 use crate::{
     RoadGraph,
-    graph::{MEETING_RADIUS_M, OpenStreets},
+    graph::{ACCESS_SPEED_M_S, MEETING_RADIUS_M, OpenStreets},
     hours::HourOfWeek,
     route::{Leg, Origin, RoadTimes, Route, RouteLine},
 };
@@ -20,11 +22,15 @@ const SPEED_M_S: f64 = 25.0;
 /// line may therefore reach into the map, by this share of its length and at most this far.
 const OVERLAP_SHARE: f64 = 0.4;
 const OVERLAP_MAX_M: f64 = 3_000.0;
+/// Far from all streets, the nearest one can be in the wrong direction. So the streets at these
+/// shares of the direct line are tried, too.
+const DIRECT_SHARES: [f64; 3] = [0.5, 0.75, 1.0];
 
 /// Driving times on open streets, and estimates from there to outlying areas.
 pub struct OutlyingRoads {
     streets: OpenStreets,
     areas: Vec<OutlyingArea>,
+    is_in_town: Box<dyn Fn(Point) -> bool + Send + Sync + UnwindSafe + RefUnwindSafe>,
 }
 
 struct OutlyingArea {
@@ -47,14 +53,41 @@ impl OutlyingRoads {
                 approach_m: centre.distance_m(streets.kerb(centre)) + radius_m + OVERLAP_MAX_M,
             })
             .collect();
-        Self { streets, areas }
+        Self {
+            streets,
+            areas,
+            is_in_town: Box::new(|_| true),
+        }
+    }
+
+    /// Out of town, the map has main roads at most. So a place there that is far from a street gets
+    /// an estimate, and no meeting point.
+    #[must_use]
+    pub fn around(
+        self,
+        is_in_town: impl Fn(Point) -> bool + Send + Sync + UnwindSafe + RefUnwindSafe + 'static,
+    ) -> Self {
+        Self {
+            is_in_town: Box::new(is_in_town),
+            ..self
+        }
     }
 
     fn is_beyond_map(&self, point: Point) -> bool {
+        (!(self.is_in_town)(point) || self.is_on_approach(point))
+            && self.streets.graph.snap(point).is_none()
+    }
+
+    fn is_on_approach(&self, point: Point) -> bool {
         self.areas
             .iter()
             .any(|area| area.centre.distance_m(point) <= area.approach_m)
-            && self.streets.graph.snap(point).is_none()
+    }
+
+    fn is_outlying(&self, point: Point) -> bool {
+        self.areas
+            .iter()
+            .any(|area| area.centre.distance_m(point) <= area.radius_m)
     }
 
     /// Whether a car has to leave the map, because the point has no meeting point on it.
@@ -74,18 +107,41 @@ impl OutlyingRoads {
         let nearest = self.streets.kerb(point);
         let overlap_m = (point.distance_m(nearest) * OVERLAP_SHARE).min(OVERLAP_MAX_M);
         let overlap = (overlap_m / nearest.distance_m(other_end)).min(1.0);
+        let is_far = !self.is_on_approach(point) && point.distance_m(nearest) > MEETING_RADIUS_M;
+        let direct = DIRECT_SHARES
+            .into_iter()
+            .filter(|_| is_far)
+            .map(|share| point.toward(other_end, share));
         [0.0, 0.5, 1.0]
             .into_iter()
             .map(|share| nearest.toward(other_end, overlap * share))
+            .chain(direct)
             .filter_map(|near| self.streets.graph.boarding_point(near, MEETING_RADIUS_M))
             .collect()
     }
 
-    fn estimate(&self, from: Point, to: Point, hour: HourOfWeek) -> Leg {
-        let metres = from.distance_m(to) * DETOUR_FACTOR;
+    /// The drive between a place beyond the map and another point. Main roads lead to an outlying
+    /// area. Elsewhere, the last part is as slow as the way out of a yard.
+    fn estimate(&self, place: Point, other: Point, hour: HourOfWeek) -> Leg {
+        let direct_m = place.distance_m(other);
+        let slow_m = if self.is_on_approach(place) {
+            0.0
+        } else {
+            direct_m.min(MEETING_RADIUS_M)
+        };
+        let seconds = slow_m / ACCESS_SPEED_M_S + (direct_m - slow_m) * DETOUR_FACTOR / SPEED_M_S;
         Leg {
-            seconds: metres / SPEED_M_S * self.streets.graph.factors().at(hour),
-            metres,
+            seconds: seconds * self.streets.graph.factors().at(hour),
+            metres: direct_m * DETOUR_FACTOR,
+        }
+    }
+
+    /// A straight line would beat every real road, so it counts twice in the choice of a route.
+    fn doubt_s(&self, place: Point, street: Point, hour: HourOfWeek) -> f64 {
+        if self.is_on_approach(place) {
+            0.0
+        } else {
+            self.estimate(place, street, hour).seconds
         }
     }
 
@@ -94,11 +150,14 @@ impl OutlyingRoads {
         self.connections(from.at, to)
             .into_iter()
             .flat_map(|entry| {
-                exits
-                    .iter()
-                    .filter_map(move |&exit| self.route_via(from, entry, exit, to, hour))
+                exits.iter().filter_map(move |&exit| {
+                    let route = self.route_via(from, entry, exit, to, hour)?;
+                    let doubt_s = self.doubt_s(from.at, entry, hour) + self.doubt_s(to, exit, hour);
+                    Some((route.leg().seconds + doubt_s, route))
+                })
             })
-            .min_by(|a, b| a.leg().seconds.total_cmp(&b.leg().seconds))
+            .min_by(|a, b| a.0.total_cmp(&b.0))
+            .map(|(_, route)| route)
     }
 
     fn route_via(
@@ -110,7 +169,7 @@ impl OutlyingRoads {
         hour: HourOfWeek,
     ) -> Option<Route> {
         let inbound = self.estimate(from.at, entry, hour);
-        let outbound = self.estimate(exit, to, hour);
+        let outbound = self.estimate(to, exit, hour);
         let direct = self.estimate(from.at, to, hour);
         if entry != from.at && exit != to && direct.metres <= inbound.metres + outbound.metres {
             return Some(Route::straight(from.at, to, direct));
@@ -155,7 +214,7 @@ impl RoadTimes for OutlyingRoads {
     fn legs_from(&self, from: &[Origin], to: Point, hour: HourOfWeek) -> Vec<Option<Leg>> {
         let mut legs = self.streets.legs_from(from, to, hour);
         for (leg, &origin) in legs.iter_mut().zip(from) {
-            if leg.is_none() && self.leaves_map(origin.at, to) {
+            if self.leaves_map(origin.at, to) {
                 *leg = self
                     .route_beyond_map(origin, to, hour)
                     .map(|route| route.leg());
@@ -173,14 +232,20 @@ impl RoadTimes for OutlyingRoads {
     }
 
     fn meeting_point(&self, point: Point) -> Option<Point> {
-        if self
-            .areas
-            .iter()
-            .any(|area| area.centre.distance_m(point) <= area.radius_m)
-        {
+        if self.is_outlying(point) || !(self.is_in_town)(point) {
             return None;
         }
         self.streets.meeting_point(point)
+    }
+
+    fn is_unmapped(&self, point: Point) -> bool {
+        !(self.is_in_town)(point)
+            && !self.is_outlying(point)
+            && self.streets.graph.stop_for(point).is_none()
+    }
+
+    fn prepare(&self) {
+        self.streets.prepare();
     }
 
     fn streets(&self) -> Option<&RoadGraph> {
@@ -201,7 +266,10 @@ impl RoadTimes for OutlyingRoads {
     }
 
     fn route(&self, from: Point, to: Point, hour: HourOfWeek) -> Option<Route> {
-        self.route_from(Origin::standing(from), to, hour)
+        if self.leaves_map(from, to) {
+            return self.route_beyond_map(Origin::standing(from), to, hour);
+        }
+        self.streets.route(from, to, hour)
     }
 
     fn route_from(&self, from: Origin, to: Point, hour: HourOfWeek) -> Option<Route> {

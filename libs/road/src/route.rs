@@ -48,6 +48,17 @@ impl Origin {
     pub const fn standing(at: Point) -> Self {
         Self { at, movement: None }
     }
+
+    /// A car as the location service reports it. Only a moving one has a heading.
+    pub fn car(at: Point, heading_deg: Option<u32>, age_ms: i32) -> Self {
+        let movement = heading_deg.and_then(|degrees| {
+            Some(Movement {
+                heading_deg: degrees.try_into().ok()?,
+                age_s: f64::from(age_ms) / 1_000.0,
+            })
+        });
+        Self { at, movement }
+    }
 }
 
 /// A point of a route, with the time and distance from the start.
@@ -192,6 +203,11 @@ pub trait RoadTimes: Send + Sync {
     /// if no street is within walking distance.
     fn meeting_point(&self, _point: Point) -> Option<Point> {
         None
+    }
+
+    /// Whether drives to this point are rough guesses, because it is far beyond the street graph.
+    fn is_unmapped(&self, _point: Point) -> bool {
+        false
     }
 
     /// The street graph, if the times come from one that never changes.

@@ -93,6 +93,13 @@ impl Point {
         2.0 * EARTH_RADIUS_M * h.sqrt().min(1.0).asin()
     }
 
+    /// The direction to a nearby point, in degrees clockwise from north; 0 if they are equal.
+    pub fn heading_deg(self, other: Self) -> u16 {
+        let north = other.lat() - self.lat();
+        let east = (other.lon() - self.lon()) * self.lat().to_radians().cos();
+        (east.atan2(north).to_degrees().rem_euclid(360.0) as u16) % 360
+    }
+
     /// The point at `fraction` (0 to 1) of the way to `other`. It interpolates the coordinates
     /// linearly, which is exact to a few centimetres within a city block.
     pub fn toward(self, other: Self, fraction: f64) -> Self {

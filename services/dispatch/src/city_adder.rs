@@ -79,15 +79,12 @@ impl AddCity for CityAdder {
         let forecast = Option::clone(&files.forecast.get());
         let state = Arc::new(CityState::new(
             files.rules.clone(),
-            road.clone(),
+            road,
             Repositioning::new(&files.rules.get().city, forecast),
             DecisionLog::new(config.decisions_kept, config.decisions_kept_bytes),
         ));
         files.roads.follow_in(&self.tasks, &self.clock);
         self.events.add_city(state.clone()).await?;
-        // This only prepares a faster lookup. It needs no shutdown, and the service can start
-        // without it, so it runs in a thread of its own.
-        std::thread::spawn(move || road.prepare());
 
         let tasks = &self.tasks;
         let clock = &self.clock;

@@ -17,7 +17,8 @@ use super::{
 
 /// How far a ride can lead out of the service area, metres in a straight line. A city without
 /// streets has an estimate for every place on earth.
-const FAR_MAX_M: f64 = 1_000_000.0;
+const FAR_MAX_M: f64 = REACH_MAX_KM as f64 * 1_000.0;
+const REACH_MAX_KM: u32 = 1_000;
 
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(untagged)]
@@ -47,10 +48,34 @@ impl City {
         is_at_home && self.serves(point)
     }
 
-    /// Whether a ride from `pickup` can stop or end at a point. With a home area, this can be
-    /// outside of the service area.
+    /// Whether a ride from `pickup` can stop or end at a point.
     pub fn drives_to(&self, pickup: Point, point: Point) -> bool {
-        self.serves(point) || (self.pickup_area.is_some() && pickup.distance_m(point) <= FAR_MAX_M)
+        self.serves(point) || (self.reaches(point) && pickup.distance_m(point) <= FAR_MAX_M)
+    }
+
+    /// Whether a point is in the service area, or within `reach_km` of it.
+    pub fn reaches(&self, point: Point) -> bool {
+        let usual_m = if self.pickup_area.is_some() {
+            FAR_MAX_M
+        } else {
+            0.0
+        };
+        let reach_m = self.reach_km.map_or(usual_m, |km| f64::from(km) * 1_000.0);
+        self.serves(point) || self.area.distance_m(point) < reach_m
+    }
+
+    /// Whether a ride can begin beyond the service area, because it leads into it.
+    pub fn brings_home(&self, pickup: Point, dropoff: Point) -> bool {
+        self.pickup_area.is_none() && self.reaches(pickup) && self.serves(dropoff)
+    }
+
+    /// These rules with the largest `reach_km`, which applies to rides at an agreed price.
+    #[must_use]
+    pub fn with_full_reach(&self) -> Self {
+        Self {
+            reach_km: Some(REACH_MAX_KM),
+            ..self.clone()
+        }
     }
 
     pub(crate) fn zone_contains(&self, name: &str, point: Point) -> bool {
@@ -61,6 +86,7 @@ impl City {
 }
 
 pub(super) fn check(city: &City) -> CheckResult {
+    check::within("reach_km", city.reach_km.unwrap_or(0), 0, REACH_MAX_KM)?;
     for (at, area) in city.outlying_areas.iter().enumerate() {
         super::queues::circle(&format!("outlying_areas[{at}]"), area)?;
     }

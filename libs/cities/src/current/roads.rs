@@ -6,14 +6,11 @@
 use std::{
     fmt,
     path::{Path, PathBuf},
-    sync::{
-        Arc,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::Arc,
 };
 
 use anyhow::Context as _;
-use arc_swap::ArcSwap;
+use arc_swap::{ArcSwap, ArcSwapOption};
 use hexcab_chassis::{Clock, Schedule, Tasks};
 use hexcab_road::{
     GraphError, HourOfWeek, LearnedTimes, Leg, Origin, OutlyingRoads, ReadError, RoadGraph,
@@ -23,14 +20,14 @@ use hexcab_types::{Point, Timestamp};
 
 use super::{Followed, READ_EVERY, RulesFile};
 use crate::{
-    BUILT_IN, built_in_streets,
+    Area, BUILT_IN, built_in_streets,
     closures::{CLOSURES_FILE, Closures},
     folder::Folder,
     load_road_times,
 };
 
 /// Where the street graph of a city is, and where its services find what changes while they run.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, serde::Serialize, serde::Deserialize)]
 pub struct StreetFolders {
     /// Empty for the graph that is built into the binary.
     pub graph: PathBuf,
@@ -97,10 +94,23 @@ struct Shared {
     folders: StreetFolders,
     graph: Followed<Arc<RoadGraph>>,
     closures: Followed<Closures>,
-    outlying_areas: Vec<(Point, f64)>,
+    surroundings: Surroundings,
     now: ArcSwap<OutlyingRoads>,
-    /// Whether each new graph gets its labels before it is used.
-    is_prepared: Arc<AtomicBool>,
+}
+
+/// Where drives beyond the street graph are estimated.
+#[derive(Default)]
+struct Surroundings {
+    town: Option<Area>,
+    outlying_areas: Vec<(Point, f64)>,
+}
+
+impl Surroundings {
+    fn extend(&self, streets: OpenStreets) -> OutlyingRoads {
+        let town = self.town;
+        OutlyingRoads::new(streets, &self.outlying_areas)
+            .around(move |point| town.is_none_or(|town| town.contains(point)))
+    }
 }
 
 impl CurrentRoads {
@@ -109,7 +119,7 @@ impl CurrentRoads {
     /// # Errors
     /// Fails if the graph, the learned times or the closures are invalid.
     pub fn load(folders: StreetFolders) -> anyhow::Result<Self> {
-        Self::with_outlying_areas(folders, Vec::new())
+        Self::with_surroundings(folders, Surroundings::default())
     }
 
     /// The streets of a city and its outlying areas. The graph is that of the data folder, or else
@@ -118,24 +128,26 @@ impl CurrentRoads {
     /// # Errors
     /// Fails for the same reasons as [`Self::load`].
     pub fn find(folder_or_id: &str, data_dir: Option<&Path>) -> anyhow::Result<Option<Self>> {
-        let areas = Folder::named(folder_or_id).outlying_areas();
+        let folder = Folder::named(folder_or_id);
+        let surroundings = Surroundings {
+            town: folder.area(),
+            outlying_areas: folder.outlying_areas(),
+        };
         StreetFolders::find(folder_or_id, data_dir)
             .or_else(|| StreetFolders::built_in(folder_or_id))
-            .map(|folders| Self::with_outlying_areas(folders, areas))
+            .map(|folders| Self::with_surroundings(folders, surroundings))
             .transpose()
     }
 
-    fn with_outlying_areas(
+    fn with_surroundings(
         folders: StreetFolders,
-        outlying_areas: Vec<(Point, f64)>,
+        surroundings: Surroundings,
     ) -> anyhow::Result<Self> {
-        let is_prepared = Arc::new(AtomicBool::new(false));
-        let graph = follow_graph(folders.clone(), is_prepared.clone()).with_context(|| {
-            match folders.graph_on_disk() {
+        let graph =
+            follow_graph(folders.clone()).with_context(|| match folders.graph_on_disk() {
                 Some(dir) => format!("cannot load the street graph in {}", dir.display()),
                 None => "cannot load the built-in street graph".to_owned(),
-            }
-        })?;
+            })?;
         let file = folders.city.as_ref().map(|dir| dir.join(CLOSURES_FILE));
         let closures = Followed::load(Vec::from_iter(file.clone()), move || {
             Ok(file
@@ -146,12 +158,11 @@ impl CurrentRoads {
         })?;
         let all_open = OpenStreets::new(Arc::unwrap_or_clone(graph.get()), []);
         Ok(Self(Arc::new(Shared {
-            now: ArcSwap::from_pointee(OutlyingRoads::new(all_open, &outlying_areas)),
-            outlying_areas,
+            now: ArcSwap::from_pointee(surroundings.extend(all_open)),
+            surroundings,
             folders,
             graph,
             closures,
-            is_prepared,
         })))
     }
 
@@ -166,7 +177,10 @@ impl CurrentRoads {
             async move {
                 roads.0.closures.refresh().await;
                 roads.0.graph.refresh().await;
-                roads.advance_to(clock.now());
+                let advanced = tokio::task::spawn_blocking(move || roads.advance_to(clock.now()));
+                if let Err(error) = advanced.await {
+                    tracing::error!(%error, "cannot apply the closed streets");
+                }
             }
         });
     }
@@ -181,12 +195,14 @@ impl CurrentRoads {
     }
 
     fn advance_to(&self, now: Timestamp) {
-        self.0.now.store(Arc::new(self.open_at(now)));
+        let open = self.open_at(now);
+        open.prepare();
+        self.0.now.store(Arc::new(open));
     }
 
     fn open_at(&self, time: Timestamp) -> OutlyingRoads {
         let streets = OpenStreets::new(self.graph(), self.0.closures.get().points_at(time));
-        OutlyingRoads::new(streets, &self.0.outlying_areas)
+        self.0.surroundings.extend(streets)
     }
 
     fn now(&self) -> Arc<OutlyingRoads> {
@@ -194,19 +210,16 @@ impl CurrentRoads {
     }
 }
 
-fn follow_graph(
-    folders: StreetFolders,
-    is_prepared: Arc<AtomicBool>,
-) -> anyhow::Result<Followed<Arc<RoadGraph>>> {
+fn follow_graph(folders: StreetFolders) -> anyhow::Result<Followed<Arc<RoadGraph>>> {
     let files = folders.with_times().map(|dir| dir.join(LEARNED_FILE));
+    let last = ArcSwapOption::<RoadGraph>::empty();
     Followed::load(files.collect(), move || {
-        let graph = match folders.learned_times()? {
-            None if folders.graph_on_disk().is_none() => built_in_streets::shared(),
-            learned => Arc::new(folders.read_graph(learned.as_ref())?),
+        let graph = match (folders.learned_times()?, last.load_full()) {
+            (None, _) if folders.graph_on_disk().is_none() => built_in_streets::shared(),
+            (learned, Some(last)) => Arc::new(last.retimed(learned.as_ref())),
+            (learned, None) => Arc::new(folders.read_graph(learned.as_ref())?),
         };
-        if is_prepared.load(Ordering::Relaxed) {
-            graph.prepare();
-        }
+        last.store(Some(graph.clone()));
         Ok(graph)
     })
 }
@@ -248,9 +261,8 @@ impl RoadTimes for CurrentRoads {
         Some(Box::new(self.open_at(time)))
     }
 
-    fn prepare(&self) {
-        self.0.is_prepared.store(true, Ordering::Relaxed);
-        self.graph().prepare();
+    fn is_unmapped(&self, point: Point) -> bool {
+        self.now().is_unmapped(point)
     }
 
     fn route(&self, from: Point, to: Point, hour: HourOfWeek) -> Option<Route> {

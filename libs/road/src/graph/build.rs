@@ -59,12 +59,13 @@ impl GraphBuilder {
         let number = self.edges.len() as u32;
         let (street, along) =
             self.streets
-                .add(from, to, edge.line, number, edge.boarding, edge.class);
+                .add(from, to, &edge.line, number, edge.boarding, edge.class);
         self.restrictions.push(edge.restriction);
         self.edges.push(Edge {
             from,
             to,
             seconds: edge.seconds,
+            map_seconds: edge.seconds,
             metres: edge.metres,
             penalty_s: 0,
             street,

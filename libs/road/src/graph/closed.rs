@@ -19,7 +19,7 @@ pub const SECTION_RADIUS_M: f64 = 30.0;
 /// What the search adds for a closed street. It is longer than any detour.
 pub(super) const CLOSED_S: f64 = 86_400.0;
 /// Bookings ask for the closures of other times. Their metrics are kept up to this many links in
-/// total, which is about 60 MB, and at least one is.
+/// total, which is about 30 MB, and at least one is.
 const CACHED_LINKS_MAX: usize = 1_500_000;
 
 /// The numbers of the closed streets, sorted.

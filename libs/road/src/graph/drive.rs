@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     Leg,
-    hierarchy::{Cost, Path, Search},
+    hierarchy::{Cost, Search},
 };
 
 /// A part of an edge. `from` and `to` are fractions from 0 to 1 in the edge's direction.
@@ -68,11 +68,6 @@ pub(super) struct Destination<'a> {
     search: Search,
 }
 
-enum Drive<'a> {
-    AlongStreet(Piece),
-    ByJunctions(Piece, Path<'a>, Piece),
-}
-
 impl<'a> Destination<'a> {
     pub fn new(graph: &'a RoadGraph, detours: Option<&'a Detours>, on: Snapped) -> Self {
         let prepared = detours.and_then(Detours::prepared);
@@ -101,35 +96,17 @@ impl<'a> Destination<'a> {
         }
     }
 
-    /// The sum of [`Self::pieces`], usually without looking them up.
     pub fn leg(&mut self, from: &Departure) -> Option<Leg> {
-        let edges = &self.graph.edges;
-        if self.pending.is_some() {
-            return Some(
-                self.pieces(from)?
-                    .iter()
-                    .map(|piece| piece.leg(edges))
-                    .sum(),
-            );
-        }
-        Some(match self.drive(from)? {
-            Drive::AlongStreet(piece) => piece.leg(edges),
-            Drive::ByJunctions(first, path, last) => {
-                [first.leg(edges), path.leg(), last.leg(edges)]
-                    .into_iter()
-                    .sum()
-            }
-        })
+        Some(
+            self.pieces(from)?
+                .iter()
+                .map(|piece| piece.leg(&self.graph.edges))
+                .sum(),
+        )
     }
 
     pub fn pieces(&mut self, from: &Departure) -> Option<Vec<Piece>> {
-        let pieces: Vec<Piece> = match self.drive(from)? {
-            Drive::AlongStreet(piece) => vec![piece],
-            Drive::ByJunctions(first, path, last) => {
-                let between = path.edges().into_iter().map(Piece::whole);
-                [first].into_iter().chain(between).chain([last]).collect()
-            }
-        };
+        let pieces = self.drive(from)?;
         if let Some(detours) = self.pending
             && pieces
                 .iter()
@@ -142,7 +119,7 @@ impl<'a> Destination<'a> {
         Some(pieces)
     }
 
-    fn drive(&mut self, from: &Departure) -> Option<Drive<'_>> {
+    fn drive(&mut self, from: &Departure) -> Option<Vec<Piece>> {
         let edges = &self.graph.edges;
         let by_junctions = self
             .graph
@@ -156,15 +133,22 @@ impl<'a> Destination<'a> {
         if let Some(piece) = self.along_street(from)
             && by_junctions.is_none_or(|(cost, _)| piece.cost(edges, &[]) <= cost)
         {
-            return Some(Drive::AlongStreet(piece));
+            return Some(vec![piece]);
         }
         let (_, first) = by_junctions?;
-        let path = self.search.path_from(edges[first.edge as usize].to)?;
+        let (path, last_node) = self.search.path_from(edges[first.edge as usize].to)?;
         let last = self
             .ends
             .iter()
-            .find(|end| edges[end.edge as usize].from == path.end)?;
-        Some(Drive::ByJunctions(first, path, *last))
+            .find(|end| edges[end.edge as usize].from == last_node)?;
+        let mut pieces = Vec::with_capacity(64);
+        pieces.extend(
+            [first]
+                .into_iter()
+                .chain(path.map(Piece::whole))
+                .chain([*last]),
+        );
+        Some(pieces)
     }
 
     fn along_street(&self, from: &Departure) -> Option<Piece> {

@@ -67,7 +67,7 @@ impl RoadGraph {
             .into_iter()
             .filter(|edge| is_main[edge.from as usize] && is_main[edge.to as usize])
             .for_each(|edge| graph.add(edge));
-        Some(graph.build(&[], HourFactors::flat())?.prepare(None))
+        Some(graph.build(&[], HourFactors::flat())?.prepare(None, None))
     }
 }
 

@@ -7,8 +7,8 @@ use std::collections::{HashMap, HashSet};
 use hexcab_types::Point;
 
 use super::{
-    ACCESS_SPEED_M_S, Edge, NO_STREET, RoadGraph, departure::Departure, drive::Destination,
-    prepare::StreetNetwork,
+    ACCESS_SPEED_M_S, Edge, NO_STREET, Node, RoadGraph, departure::Departure, drive::Destination,
+    prepare::StreetNetwork, streets::Streets,
 };
 use crate::{
     HourFactors,
@@ -33,16 +33,14 @@ pub(crate) struct LinkDrive {
 }
 
 impl RoadGraph {
-    /// This graph with learned times. It must not have any yet.
+    /// This graph with learned times.
     pub fn with_times(&self, learned: &LearnedTimes) -> Self {
-        let edges = self.edges.iter().map(|edge| Edge {
-            seconds: edge.seconds * self.link(edge).map_or(1.0, |link| learned.factor(link)),
-            ..*edge
-        });
-        Self {
-            promise_factor: learned.promise_factor,
-            ..self.with_edges(edges.collect(), learned.hours.clone())
-        }
+        self.retimed(Some(learned))
+    }
+
+    /// This graph with other learned times, or with none. Both share their streets and shortcuts.
+    pub fn retimed(&self, learned: Option<&LearnedTimes>) -> Self {
+        self.with_edges(self.edges.clone(), self.map_factors.clone(), learned)
     }
 
     /// This graph with times that come from a map alone, and are the same at all hours. The
@@ -56,7 +54,7 @@ impl RoadGraph {
             }
         }
         let edges = self.edges.iter().map(|edge| Edge {
-            seconds: self.link(edge).map_or(edge.seconds, |link| {
+            map_seconds: self.link(edge).map_or(edge.seconds, |link| {
                 time_s(MappedStreet {
                     class: link.class,
                     metres: edge.metres,
@@ -65,17 +63,22 @@ impl RoadGraph {
             }),
             ..*edge
         });
-        self.with_edges(edges.collect(), HourFactors::flat())
+        self.with_edges(edges.collect(), HourFactors::flat(), None)
     }
 
-    fn with_edges(&self, edges: Vec<Edge>, factors: HourFactors) -> Self {
+    fn with_edges(
+        &self,
+        edges: Vec<Edge>,
+        factors: HourFactors,
+        learned: Option<&LearnedTimes>,
+    ) -> Self {
         let network = StreetNetwork {
             nodes: self.nodes.clone(),
             edges,
             streets: self.streets.clone(),
             factors,
         };
-        network.customize(self.hierarchy().clone())
+        network.customize(self.hierarchy().clone(), learned)
     }
 
     /// Each link with its time in seconds, by number. A one-way street leaves one number unused.
@@ -111,10 +114,16 @@ impl RoadGraph {
     }
 
     fn link(&self, edge: &Edge) -> Option<Link<'_>> {
-        (edge.street != NO_STREET).then(|| Link {
-            class: self.streets.class(edge.street),
-            from: self.nodes[edge.from as usize].point,
-            to: self.nodes[edge.to as usize].point,
+        edge.link(&self.nodes, &self.streets)
+    }
+}
+
+impl Edge {
+    pub(super) fn link<'a>(&self, nodes: &[Node], streets: &'a Streets) -> Option<Link<'a>> {
+        (self.street != NO_STREET).then(|| Link {
+            class: streets.class(self.street),
+            from: nodes[self.from as usize].point,
+            to: nodes[self.to as usize].point,
         })
     }
 }

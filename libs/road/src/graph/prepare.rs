@@ -7,18 +7,19 @@ use std::{
 };
 
 use super::{
-    Edge, Node, ORDER_FILE, RoadGraph,
+    Edge, Node, ORDER_FILE, RoadGraph, TURNS_FILE,
     closed::{Closed, DetourCache},
     drive::Piece,
     streets::{Plane, Streets},
 };
 use crate::{
-    HourFactors,
+    HourFactors, LearnedTimes,
     hierarchy::{Hierarchy, Metric, WeightedEdge, order, order_file},
     learned::USUAL_PROMISE_FACTOR,
 };
 
-/// A smaller graph is ordered within half a second, so reading it creates no file.
+/// A smaller graph is ordered within half a second, so reading it creates no file, unless the folder
+/// comes from an import, which always writes the forbidden turns.
 const CACHED_FROM_NODES: usize = 30_000;
 
 /// Every node is an end of an edge, and no edge is a loop.
@@ -30,12 +31,12 @@ pub(super) struct StreetNetwork {
 }
 
 impl StreetNetwork {
-    pub fn prepare(self, cache_dir: Option<&Path>) -> RoadGraph {
+    pub fn prepare(self, cache_dir: Option<&Path>, learned: Option<&LearnedTimes>) -> RoadGraph {
         let ends: Vec<[u32; 2]> = self.edges.iter().map(Edge::ends).collect();
         let order = cache_dir
             .and_then(|dir| order_file::read(dir, self.nodes.len(), &ends))
             .unwrap_or_else(|| self.compute_order(&ends, cache_dir));
-        self.customize(Arc::new(Hierarchy::new(order, &ends)))
+        self.customize(Arc::new(Hierarchy::new(order, &ends)), learned)
     }
 
     fn compute_order(&self, ends: &[[u32; 2]], cache_dir: Option<&Path>) -> Vec<u32> {
@@ -47,7 +48,10 @@ impl StreetNetwork {
             .collect();
         let order = order::dissect(&positions, ends);
         if let Some(dir) = cache_dir
-            && (order.len() >= CACHED_FROM_NODES || dir.join(ORDER_FILE).exists())
+            && (order.len() >= CACHED_FROM_NODES
+                || [ORDER_FILE, TURNS_FILE]
+                    .iter()
+                    .any(|name| dir.join(name).exists()))
         {
             // Containers mount the folder read-only. They then start more slowly.
             let _ = order_file::write(dir, &order, ends);
@@ -56,31 +60,39 @@ impl StreetNetwork {
     }
 
     /// The hierarchy must come from the same edges. Their times can differ.
-    pub fn customize(self, hierarchy: Arc<Hierarchy>) -> RoadGraph {
+    pub fn customize(
+        mut self,
+        hierarchy: Arc<Hierarchy>,
+        learned: Option<&LearnedTimes>,
+    ) -> RoadGraph {
+        for edge in &mut self.edges {
+            let factor = learned
+                .and_then(|learned| Some(learned.factor(edge.link(&self.nodes, &self.streets)?)));
+            edge.seconds = edge.map_seconds * factor.unwrap_or(1.0);
+        }
         RoadGraph {
             metric: weigh(hierarchy, &self.edges, &[]),
             nodes: self.nodes,
             edges: self.edges,
             streets: self.streets,
             detours: DetourCache::default(),
-            factors: self.factors,
-            promise_factor: USUAL_PROMISE_FACTOR,
+            factors: learned
+                .map_or(&self.factors, |learned| &learned.hours)
+                .clone(),
+            map_factors: self.factors,
+            promise_factor: learned.map_or(USUAL_PROMISE_FACTOR, LearnedTimes::promise_factor),
             labels: OnceLock::new(),
         }
     }
 }
 
 pub(super) fn weigh(hierarchy: Arc<Hierarchy>, edges: &[Edge], closed: &Closed) -> Arc<Metric> {
-    Arc::new(Metric::new(hierarchy, edges.len(), |number| {
-        let edge = &edges[number as usize];
-        let whole = Piece::whole(number);
-        WeightedEdge {
-            from: edge.from,
-            to: edge.to,
-            cost: whole.cost(edges, closed).max(1),
-            leg: whole.leg(edges),
-        }
-    }))
+    let weighted = (0..).zip(edges).map(|(number, edge)| WeightedEdge {
+        from: edge.from,
+        to: edge.to,
+        cost: Piece::whole(number).cost(edges, closed).max(1),
+    });
+    Arc::new(Metric::new(hierarchy, weighted))
 }
 
 impl RoadGraph {

@@ -12,25 +12,21 @@ use super::{
 };
 use crate::{
     hours::HourFactors,
-    learned::{LearnedTimes, Link},
     rows::{Column, ReadError, Row, Rows},
 };
 
 pub(super) fn files(
     open: &dyn Fn(&str) -> Result<Rows, ReadError>,
-    learned: Option<&LearnedTimes>,
 ) -> Result<StreetNetwork, GraphError> {
     let optional = |name: &str| match open(name) {
         Err(ReadError::Open { source, .. }) if source.kind() == ErrorKind::NotFound => Ok(None),
         rows => rows.map(Some),
     };
     let junctions = junctions(open(NODES_FILE)?)?;
-    let factors = match learned {
-        Some(learned) => learned.hours.clone(),
-        None => optional(SPEED_FILE)?.map_or_else(|| Ok(HourFactors::flat()), HourFactors::read)?,
-    };
+    let factors =
+        optional(SPEED_FILE)?.map_or_else(|| Ok(HourFactors::flat()), HourFactors::read)?;
     let forbidden = optional(TURNS_FILE)?.map_or_else(|| Ok(Vec::new()), forbidden_turns)?;
-    graph(&junctions, open(EDGES_FILE)?, &forbidden, factors, learned)
+    graph(&junctions, open(EDGES_FILE)?, &forbidden, factors)
 }
 
 fn forbidden_turns(mut rows: Rows) -> Result<Vec<Vec<u64>>, ReadError> {
@@ -66,7 +62,6 @@ fn graph(
     mut rows: Rows,
     forbidden: &[Vec<u64>],
     factors: HourFactors,
-    learned: Option<&LearnedTimes>,
 ) -> Result<StreetNetwork, GraphError> {
     let columns = Columns::find(&rows)?;
     let mut graph = GraphBuilder::new();
@@ -85,24 +80,21 @@ fn graph(
 
         let text = |column: &Option<Column>| column.as_ref().map_or("", |it| row.text(it));
         let class = text(&columns.class);
-        let boarding =
-            if text(&columns.no_boarding) == "1" || !allows_boarding(class, text(&columns.level)) {
-                Boarding::Forbidden
-            } else if text(&columns.private) == "1" {
-                Boarding::Private
-            } else {
-                Boarding::Public
-            };
-        let link = Link {
-            class,
-            from: from.1,
-            to: to.1,
+        let boarding = if class == "ferry" {
+            Boarding::Impossible
+        } else if text(&columns.no_boarding) == "1" || !allows_boarding(class, text(&columns.level))
+        {
+            Boarding::Forbidden
+        } else if text(&columns.private) == "1" {
+            Boarding::Private
+        } else {
+            Boarding::Public
         };
         graph.add(NewEdge {
             from: from.0,
             to: to.0,
             line,
-            seconds: seconds * learned.map_or(1.0, |learned| learned.factor(link)),
+            seconds,
             metres,
             kerb: has_kerb(class) && boarding != Boarding::Private,
             boarding,
@@ -115,10 +107,10 @@ fn graph(
         .ok_or_else(|| GraphError::Empty(EDGES_FILE.to_owned()))
 }
 
-/// Nobody boards in a tunnel, on a motorway or a ferry, or on the viaduct of a trunk road.
+/// Nobody boards in a tunnel, on a motorway, or on the viaduct of a trunk road.
 fn allows_boarding(class: &str, level: &str) -> bool {
     let is_viaduct = level == "b" && class.starts_with("trunk");
-    !(level == "t" || is_viaduct || class.starts_with("motorway") || class == "ferry")
+    !(level == "t" || is_viaduct || class.starts_with("motorway"))
 }
 
 /// Whether a passenger can wait on this class of road. They cannot on motorways, ramps and trunk
@@ -227,14 +219,13 @@ mod tests {
             Rows::from_text("edges.csv", edges)?,
             &[],
             HourFactors::flat(),
-            None,
         )
     }
 
     #[test]
     fn node_numbers_may_have_gaps_and_unused_nodes_are_dropped() {
         let graph = read(NODES, "from,to,length_m,time_s\n9,7,100,10\n").unwrap();
-        assert_eq!(graph.nodes().len(), 2);
+        assert_eq!(graph.nodes.len(), 2);
     }
 
     #[test]
@@ -271,7 +262,7 @@ mod tests {
             "from,to,length_m,time_s,class\n7,8,100,10,motorway_link\n8,9,100,10,residential\n",
         )
         .unwrap();
-        let kerbs: Vec<bool> = graph.nodes().iter().map(|node| node.kerb).collect();
+        let kerbs: Vec<bool> = graph.nodes.iter().map(|node| node.kerb).collect();
         assert_eq!(kerbs, [false, true, true]);
     }
 }

@@ -1,10 +1,10 @@
-//! Stores the lines of all streets and finds the nearest street to a point.
+//! Stores all streets and finds the nearest street to a point.
 //!
 //! A street is one line with an edge in one or both directions. Fractions run from 0 to 1 along the
 //! line. A point is moved to a street where people can board, if there is one nearby. So nobody is
 //! picked up on the motorway behind their house or in the tunnel under it.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use hexcab_types::{Point, place::EARTH_RADIUS_M};
 use rstar::{
@@ -12,7 +12,7 @@ use rstar::{
     primitives::{GeomWithData, Line},
 };
 
-use super::{Edge, NO_STREET, StreetSection};
+use super::{Edge, NO_STREET, StreetSection, shapes::Shapes};
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Snapped {
@@ -62,10 +62,9 @@ impl Snapped {
 }
 
 struct Street {
-    class: Box<str>,
-    line: Box<[Point]>,
-    /// The fraction of the length at each point of the line.
-    fractions: Box<[f64]>,
+    /// An index into the names of the classes.
+    class: u32,
+    boarding: Boarding,
     along: Option<u32>,
     against: Option<u32>,
 }
@@ -81,6 +80,8 @@ struct Segment {
 /// Whether people can board on a street.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Boarding {
+    /// On a ferry. No point is moved there, even without another street.
+    Impossible,
     Forbidden,
     /// On a private road, a driveway or a farm track.
     Private,
@@ -97,8 +98,8 @@ pub(super) struct Streets {
     plane: Plane,
     streets: Vec<Street>,
     segments: Segments,
-    /// By street.
-    boarding: Vec<Boarding>,
+    shapes: Shapes,
+    classes: Vec<Box<str>>,
     /// The further edges of streets in the middle of a forbidden turn.
     copies: HashMap<u32, Vec<u32>>,
 }
@@ -107,8 +108,9 @@ impl Streets {
     pub(super) fn builder() -> Builder {
         Builder {
             streets: Vec::new(),
-            boarding: Vec::new(),
-            by_ends: HashMap::new(),
+            shapes: Shapes::default(),
+            classes: Vec::new(),
+            unpaired: BTreeSet::new(),
         }
     }
 
@@ -117,11 +119,11 @@ impl Streets {
     }
 
     pub(super) fn class(&self, street: u32) -> &str {
-        &self.streets[street as usize].class
+        &self.classes[self.streets[street as usize].class as usize]
     }
 
     pub(super) fn is_private(&self, street: u32) -> bool {
-        self.boarding[street as usize] == Boarding::Private
+        self.streets[street as usize].boarding == Boarding::Private
     }
 
     pub(super) fn add_copies<'a>(&mut self, edges: impl Iterator<Item = (u32, &'a Edge)>) {
@@ -158,8 +160,13 @@ impl Streets {
                 .find(|(boarding, _)| is_wanted(*boarding))
         };
         let best = within(PUBLIC_PREFERRED_M, |boarding| boarding == Boarding::Public)
-            .or_else(|| within(radius_m, |boarding| boarding != Boarding::Forbidden));
-        Some(best.map_or(snapped, |(_, snapped)| snapped))
+            .or_else(|| {
+                within(radius_m, |boarding| {
+                    matches!(boarding, Boarding::Public | Boarding::Private)
+                })
+            })
+            .or_else(|| within(f64::INFINITY, |boarding| boarding != Boarding::Impossible));
+        best.map(|(_, snapped)| snapped)
     }
 
     /// The nearest street within a radius, whether people can board there or not.
@@ -170,7 +177,7 @@ impl Streets {
     }
 
     pub(super) fn section(&self, street: u32) -> StreetSection {
-        let street = &self.streets[street as usize];
+        let street = self.shapes.get(street);
         StreetSection {
             line: street.line.to_vec(),
             middle: street.at(0.5),
@@ -219,7 +226,7 @@ impl Streets {
     fn snapped(&self, segment: &GeomWithData<Line<[f64; 2]>, Segment>, point: Point) -> Snapped {
         let Segment { street, first, .. } = segment.data;
         let way = along_segment(segment.geom(), self.plane.flat(point));
-        let street_of = &self.streets[street as usize];
+        let street_of = self.shapes.get(street);
         let a = first as usize;
         let b = first as usize + 1;
         let on_street = street_of.line[a].toward(street_of.line[b], way);
@@ -242,7 +249,7 @@ impl Streets {
         from: f64,
         to: f64,
     ) -> impl Iterator<Item = (Point, f64)> {
-        let street = &self.streets[street as usize];
+        let street = self.shapes.get(street);
         let last = street.line.len() - 1;
         let mut at = from;
         let within = (0..=last)
@@ -264,56 +271,13 @@ impl Streets {
     }
 }
 
-impl Street {
-    fn new(line: Vec<Point>, edge: u32, class: Box<str>) -> Self {
-        let mut metres = 0.0;
-        let mut fractions = vec![0.0];
-        for pair in line.windows(2) {
-            metres += pair[0].distance_m(pair[1]);
-            fractions.push(metres);
-        }
-        for fraction in &mut fractions {
-            *fraction = if metres > 0.0 {
-                *fraction / metres
-            } else {
-                0.0
-            };
-        }
-        // Also for a line without a length, so that every line ends at 1.
-        if let Some(last) = fractions.last_mut() {
-            *last = 1.0;
-        }
-        Self {
-            class,
-            line: line.into(),
-            fractions: fractions.into(),
-            along: Some(edge),
-            against: None,
-        }
-    }
-
-    fn at(&self, fraction: f64) -> Point {
-        let after = self
-            .fractions
-            .partition_point(|&f| f < fraction)
-            .clamp(1, self.line.len() - 1);
-        let from = self.fractions[after - 1];
-        let to = self.fractions[after];
-        let way = if to > from {
-            (fraction - from) / (to - from)
-        } else {
-            1.0
-        };
-        self.line[after - 1].toward(self.line[after], way)
-    }
-}
-
 /// Builds the street lines. It combines two edges into one street if they are its two directions.
 pub(super) struct Builder {
     streets: Vec<Street>,
-    /// By street.
-    boarding: Vec<Boarding>,
-    by_ends: HashMap<(u32, u32), Vec<u32>>,
+    shapes: Shapes,
+    classes: Vec<Box<str>>,
+    /// The streets with one direction so far: start, end and street.
+    unpaired: BTreeSet<[u32; 3]>,
 }
 
 impl Builder {
@@ -323,38 +287,50 @@ impl Builder {
         &mut self,
         from: u32,
         to: u32,
-        line: Vec<Point>,
+        line: &[Point],
         edge: u32,
         boarding: Boarding,
         class: Box<str>,
     ) -> (u32, bool) {
         let opposite = self
-            .by_ends
-            .get(&(to, from))
-            .into_iter()
-            .flatten()
-            .copied()
-            .find(|&street| {
-                let street = &self.streets[street as usize];
-                street.against.is_none() && street.line.iter().rev().eq(line.iter())
-            });
-        if let Some(street) = opposite {
+            .unpaired
+            .extract_if([to, from, 0]..=[to, from, u32::MAX], |[.., street]| {
+                self.shapes.get(*street).line.iter().rev().eq(line)
+            })
+            .next();
+        if let Some([.., street]) = opposite {
             self.streets[street as usize].against = Some(edge);
             return (street, false);
         }
+        let known = self.classes.iter().position(|name| *name == class);
+        let class = known.unwrap_or_else(|| {
+            self.classes.push(class);
+            self.classes.len() - 1
+        });
         let street = self.streets.len() as u32;
-        self.streets.push(Street::new(line, edge, class));
-        self.boarding.push(boarding);
-        self.by_ends.entry((from, to)).or_default().push(street);
+        self.streets.push(Street {
+            class: class as u32,
+            boarding,
+            along: Some(edge),
+            against: None,
+        });
+        self.shapes.push(line);
+        self.unpaired.insert([from, to, street]);
         (street, true)
     }
 
     /// Builds the index of all streets, or returns `None` if there are no streets.
     pub(super) fn build(self) -> Option<Streets> {
-        let plane = Plane::new(*self.streets.first()?.line.first()?);
+        let plane = self
+            .streets
+            .first()
+            .map(|_| Plane::new(self.shapes.get(0).line[0]))?;
         let mut segments = Vec::new();
-        for (street, Street { line, .. }) in self.streets.iter().enumerate() {
-            for (first, pair) in line
+        for (street, &Street { boarding, .. }) in (0..).zip(&self.streets) {
+            for (first, pair) in self
+                .shapes
+                .get(street)
+                .line
                 .windows(2)
                 .enumerate()
                 // A segment without a length has no direction, and `along_segment` would divide by
@@ -362,9 +338,9 @@ impl Builder {
                 .filter(|(_, pair)| pair[0] != pair[1])
             {
                 let segment = Segment {
-                    street: street as u32,
+                    street,
                     first: first as u32,
-                    boarding: self.boarding[street],
+                    boarding,
                 };
                 segments.push(GeomWithData::new(
                     Line::new(plane.flat(pair[0]), plane.flat(pair[1])),
@@ -376,7 +352,8 @@ impl Builder {
             plane,
             streets: self.streets,
             segments: RTree::bulk_load(segments),
-            boarding: self.boarding,
+            shapes: self.shapes,
+            classes: self.classes,
             copies: HashMap::new(),
         })
     }

@@ -458,3 +458,13 @@ fn a_section_is_named_by_a_point_near_it() {
     );
     assert_eq!(graph.section_at(between(corner(1, 1), corner(2, 2))), None);
 }
+
+#[test]
+fn a_car_in_a_yard_drives_to_the_street() {
+    let yard = point(37.001, -122.003);
+    let street = point(37.001, -122.0);
+    let leg = grid(2).legs_from(&[Origin::standing(yard)], corner(1, 0), HOUR)[0].unwrap();
+    let expected_s =
+        yard.distance_m(street) / ACCESS_SPEED_M_S + street.distance_m(corner(1, 0)) / 10.0;
+    assert!((leg.seconds - expected_s).abs() < 0.1, "{leg:?}");
+}

@@ -8,13 +8,15 @@
 //! A U-turn beside such a junction would defeat the restriction, so it gets a penalty in the same
 //! way. Elsewhere, U-turns are free, because splitting all junctions would triple the graph.
 //!
-//! Invariant: no street becomes unreachable. Turns that would cause this are allowed, because they
+//! Invariant: no street becomes unreachable. Turns that would cause this only get a penalty. They
 //! come from a mistake on the map, or from the border of the extract.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Edge, NO_STREET, Node, connected::main_part, streets::Streets};
 
+/// The penalty of a forbidden turn without which a street would be unreachable, in seconds.
+const LAST_RESORT_S: u16 = 20_000;
 /// The penalty of a U-turn in the middle of a street, in seconds.
 const STREET_U_TURN_S: u16 = 600;
 /// The penalty at a crossing within [`CROSSING_NEAR_M`] of the restriction.
@@ -46,8 +48,9 @@ pub(super) fn forbid(
         leaving,
     };
     let mut paths: BTreeSet<Path> = forbidden.iter().flat_map(|it| graph.paths(it)).collect();
-    while !paths.is_empty() {
-        let (nodes, edges) = graph.split(&paths, &graph.u_turns_beside(&paths, streets));
+    let mut penalties = graph.u_turns_beside(&paths, streets);
+    loop {
+        let (nodes, edges) = graph.split(&paths, &penalties);
         let arcs: Vec<[u32; 2]> = edges.iter().map(Edge::ends).collect();
         let is_main = main_part(nodes.len(), &arcs);
         let is_connected = |edge: &u32| {
@@ -56,12 +59,12 @@ pub(super) fn forbid(
                 .all(|end| is_main[*end as usize])
         };
         let before = paths.len();
-        paths.retain(|path| path.iter().all(is_connected));
+        let cutting = paths.extract_if(.., |path| !path.iter().all(is_connected));
+        penalties.extend(cutting.map(|path| (path, LAST_RESORT_S)));
         if paths.len() == before {
             return (nodes, edges);
         }
     }
-    (graph.nodes, graph.edges)
 }
 
 struct Unsplit {
@@ -90,12 +93,20 @@ impl Unsplit {
         self.edges[path[path.len() - 1] as usize].to as usize
     }
 
-    /// The U-turns between each restriction and the next crossings, with their penalties.
+    /// The U-turns from each restriction up to the next crossings, with their penalties.
     fn u_turns_beside(&self, forbidden: &BTreeSet<Path>, streets: &Streets) -> BTreeMap<Path, u16> {
         let mut u_turns = BTreeMap::new();
         for &edge in forbidden.iter().flat_map(|path| &path[1..]) {
             for &first in &self.leaving[self.edges[edge as usize].from as usize] {
                 self.follow_street(first, streets, &mut u_turns);
+                let arriving = streets
+                    .edges_of(self.edges[first as usize].street)
+                    .find(|edge| *edge != first);
+                if let Some(arriving) = arriving {
+                    u_turns
+                        .entry(vec![arriving, first])
+                        .or_insert(CROSSING_U_TURN_S);
+                }
             }
         }
         u_turns
@@ -128,7 +139,7 @@ impl Unsplit {
     fn split(
         &self,
         forbidden: &BTreeSet<Path>,
-        u_turns: &BTreeMap<Path, u16>,
+        penalties: &BTreeMap<Path, u16>,
     ) -> (Vec<Node>, Vec<Edge>) {
         let mut nodes = self.nodes.clone();
         let mut edges = self.edges.clone();
@@ -141,7 +152,7 @@ impl Unsplit {
         };
         // Where a car is that has driven the beginning of a forbidden path.
         let mut after: BTreeMap<&[u32], u32> = BTreeMap::new();
-        for path in forbidden.iter().chain(u_turns.keys()) {
+        for path in forbidden.iter().chain(penalties.keys()) {
             for begun in (1..path.len()).map(|length| &path[..length]) {
                 after
                     .entry(begun)
@@ -162,11 +173,11 @@ impl Unsplit {
             }
             for &next in &self.leaving[self.end_of(begun)] {
                 let path = [begun, &[next]].concat();
-                let mut endings = (0..begun.len()).map(|first| &path[first..]);
+                let endings = (0..begun.len()).map(|first| &path[first..]);
                 if endings.clone().any(|ending| forbidden.contains(ending)) {
                     continue;
                 }
-                let mut edge = match endings.find_map(|ending| after.get(ending)) {
+                let mut edge = match endings.clone().find_map(|ending| after.get(ending)) {
                     Some(&to) => Edge {
                         from: node,
                         to,
@@ -174,7 +185,10 @@ impl Unsplit {
                     },
                     None => turn(node, edges[next as usize].from),
                 };
-                edge.penalty_s += u_turns.get(&path[path.len() - 2..]).unwrap_or(&0);
+                edge.penalty_s += endings
+                    .filter_map(|ending| penalties.get(ending))
+                    .max()
+                    .unwrap_or(&0);
                 edges.push(edge);
             }
         }
@@ -192,6 +206,7 @@ const fn turn(from: u32, to: u32) -> Edge {
         to,
         // The hierarchy needs a time above 0.
         seconds: 0.001,
+        map_seconds: 0.001,
         metres: 0.0,
         penalty_s: 0,
         street: NO_STREET,

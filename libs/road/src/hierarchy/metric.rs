@@ -5,7 +5,6 @@ use std::{ops::Range, sync::Arc};
 
 use self::Direction::{Down, Up};
 use super::{Hierarchy, Rank, Triangle};
-use crate::Leg;
 
 /// What a route minimises: milliseconds of driving, and penalties.
 pub(crate) type Cost = u64;
@@ -31,7 +30,6 @@ pub(crate) struct WeightedEdge {
     pub from: u32,
     pub to: u32,
     pub cost: Cost,
-    pub leg: Leg,
 }
 
 /// The second part of an arc that is an edge of the graph. Its first part is that edge.
@@ -44,19 +42,14 @@ pub(crate) struct Metric {
     /// The higher end.
     pub(super) heads: Vec<u32>,
     pub(super) costs: Vec<Cost>,
-    pub(super) legs: Vec<Leg>,
     /// The two arcs that a shortcut replaces, in the order of driving.
     parts: Vec<[u32; 2]>,
 }
 
 impl Metric {
-    /// `edge` describes the edges that the hierarchy was made of, by their numbers.
-    pub fn new(
-        hierarchy: Arc<Hierarchy>,
-        edge_count: usize,
-        edge: impl Fn(u32) -> WeightedEdge,
-    ) -> Self {
-        let mut all = AllArcs::new(&hierarchy, (0..edge_count as u32).map(&edge));
+    /// `edges` are those that the hierarchy was made of. Paths name them by their position.
+    pub fn new(hierarchy: Arc<Hierarchy>, edges: impl Iterator<Item = WeightedEdge>) -> Self {
+        let mut all = AllArcs::new(&hierarchy, edges);
         all.add_shortcuts(&hierarchy);
         let is_needed = all.needed(&hierarchy);
         let count = is_needed.iter().filter(|is_needed| **is_needed).count();
@@ -64,7 +57,6 @@ impl Metric {
             first_arc: vec![0],
             heads: Vec::with_capacity(count),
             costs: Vec::with_capacity(count),
-            legs: Vec::with_capacity(count),
             parts: Vec::with_capacity(count),
             hierarchy,
         };
@@ -79,20 +71,13 @@ impl Metric {
                 .filter(|link| is_needed[direction.slot(*link)])
             {
                 let slot = direction.slot(link);
-                let (parts, leg) = match all.parts[slot] {
-                    [number, IS_EDGE] => ([number, IS_EDGE], edge(number).leg),
-                    slots => {
-                        let parts = slots.map(|slot| numbers[slot as usize]);
-                        (
-                            parts,
-                            parts.iter().map(|part| metric.legs[*part as usize]).sum(),
-                        )
-                    }
+                let parts = match all.parts[slot] {
+                    edge @ [_, IS_EDGE] => edge,
+                    slots => slots.map(|slot| numbers[slot as usize]),
                 };
                 numbers[slot] = metric.heads.len() as u32;
                 metric.heads.push(metric.hierarchy.heads[link]);
                 metric.costs.push(all.costs[slot]);
-                metric.legs.push(leg);
                 metric.parts.push(parts);
             }
             metric.first_arc.push(metric.heads.len() as u32);
@@ -110,16 +95,16 @@ impl Metric {
     }
 
     /// The edges of the graph that a sequence of arcs stands for.
-    pub(super) fn unpack(&self, arcs: &[u32]) -> Vec<u32> {
-        let mut pending: Vec<u32> = arcs.iter().rev().copied().collect();
-        let mut edges = Vec::new();
-        while let Some(arc) = pending.pop() {
-            match self.parts[arc as usize] {
-                [edge, IS_EDGE] => edges.push(edge),
-                [first, second] => pending.extend([second, first]),
+    pub(super) fn unpack(&self, mut arcs: Vec<u32>) -> impl Iterator<Item = u32> {
+        arcs.reverse();
+        std::iter::from_fn(move || {
+            loop {
+                match self.parts[arcs.pop()? as usize] {
+                    [edge, IS_EDGE] => return Some(edge),
+                    [first, second] => arcs.extend([second, first]),
+                }
             }
-        }
-        edges
+        })
     }
 }
 

@@ -10,7 +10,6 @@ use super::{
     Cost, Metric, Rank,
     metric::{Direction, UNREACHABLE},
 };
-use crate::Leg;
 
 const UNKNOWN: Cost = Cost::MAX;
 
@@ -29,27 +28,6 @@ pub(super) struct Scratch {
     /// The cost from a node, over any path.
     total: Vec<Cost>,
     touched: Vec<Rank>,
-}
-
-/// A path to the destination.
-pub(crate) struct Path<'a> {
-    metric: &'a Metric,
-    arcs: Vec<u32>,
-    /// The node next to the destination.
-    pub end: u32,
-}
-
-impl Path<'_> {
-    pub fn leg(&self) -> Leg {
-        self.arcs
-            .iter()
-            .map(|arc| self.metric.legs[*arc as usize])
-            .sum()
-    }
-
-    pub fn edges(&self) -> Vec<u32> {
-        self.metric.unpack(&self.arcs)
-    }
 }
 
 impl Search {
@@ -109,7 +87,8 @@ impl Search {
         Some(total[rank]).filter(|cost| *cost < UNREACHABLE)
     }
 
-    pub fn path_from(&mut self, node: u32) -> Option<Path<'_>> {
+    /// The edges of a cheapest path, and the node next to the destination at which it ends.
+    pub fn path_from(&mut self, node: u32) -> Option<(impl Iterator<Item = u32>, u32)> {
         self.cost(node)?;
         let metric = &*self.metric;
         let Scratch {
@@ -118,7 +97,7 @@ impl Search {
             total,
             ..
         } = &self.scratch;
-        let mut arcs = Vec::with_capacity(16);
+        let mut arcs = Vec::with_capacity(32);
         let mut rank = metric.hierarchy.rank(node);
         while total[rank] != direct[rank] {
             let arc = metric
@@ -134,11 +113,7 @@ impl Search {
             arcs.push(arc as u32);
             rank = lower[rank] as Rank;
         }
-        Some(Path {
-            metric,
-            arcs,
-            end: metric.hierarchy.order[rank],
-        })
+        Some((metric.unpack(arcs), metric.hierarchy.order[rank]))
     }
 }
 

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use proptest::{collection::vec, prelude::*};
 
 use super::*;
-use crate::Leg;
 
 const NODES: u32 = 30;
 
@@ -30,10 +29,8 @@ proptest! {
         edges.retain(|(from, to, _)| from != to);
         let pairs: Vec<_> = edges.iter().map(|&(from, to, _)| [from, to]).collect();
         let hierarchy = Arc::new(Hierarchy::new(order::dissect(&positions, &pairs), &pairs));
-        let metric = Arc::new(Metric::new(hierarchy, edges.len(), |edge| {
-            let (from, to, cost) = edges[edge as usize];
-            WeightedEdge { from, to, cost, leg: Leg { seconds: cost as f64, metres: 1.0 } }
-        }));
+        let weighted = edges.iter().map(|&(from, to, cost)| WeightedEdge { from, to, cost });
+        let metric = Arc::new(Metric::new(hierarchy, weighted));
         let mut search = Search::new(&metric, ends.clone());
         for start in 0..NODES {
             let costs = costs_from(start, &edges);
@@ -41,13 +38,13 @@ proptest! {
             let cheapest = totals.min();
             assert_eq!(search.cost(start), cheapest);
             let Some(cheapest) = cheapest else { continue };
-            let path = search.path_from(start).unwrap();
-            let (end, cost) = path.edges().iter().fold((start, 0), |(at, sum), edge| {
-                let (from, to, cost) = edges[*edge as usize];
+            let (path, last) = search.path_from(start).unwrap();
+            let (end, cost) = path.fold((start, 0), |(at, sum), edge| {
+                let (from, to, cost) = edges[edge as usize];
                 assert_eq!(from, at);
                 (to, sum + cost)
             });
-            assert_eq!((path.end, path.leg().seconds as Cost), (end, cost));
+            assert_eq!(last, end);
             assert!(ends.contains(&(end, cheapest - cost)));
         }
     }

@@ -175,7 +175,9 @@ mod tests {
             to: Point::from_degrees(-33.901, 18.4).unwrap(),
         };
         LearnedTimes {
-            streets: link.groups().map(|group| (group, 1.25)).into(),
+            streets: (0..crate::learned::LEVELS)
+                .map(|level| (link.group(level), 1.25))
+                .collect(),
             hours: HourFactors::from_fn(|hour| 0.5 + f64::from(hour.get()) / 4.0),
             promise_factor: 1.375,
             until: "2024-05-30T08:00:00Z".parse().unwrap(),

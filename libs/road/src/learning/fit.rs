@@ -19,7 +19,7 @@ use crate::{
 /// How often each level is adjusted before the rides are routed again.
 const ROUNDS: usize = 20;
 /// The pull of a factor towards 1, as a number of rides that spend all their time in its group. In
-/// the order of `Link::groups`.
+/// the order of `Link::group`.
 const STREET_PENALTIES: [f64; LEVELS] = [0.0, 1.0, 1.0, 1.0, 1.0, 0.3];
 /// The same for an hour of the day, and for an hour of the week.
 const HOUR_PENALTIES: [f64; 2] = [3.0, 8.0];
@@ -44,15 +44,11 @@ impl Fit {
     /// A fit in which all factors are 1.
     pub fn new(map: &RoadGraph, boarding_s: f64) -> Self {
         let links = map.links();
-        let groups: Vec<_> = links
-            .iter()
-            .map(|link| link.map(|(link, _)| link.groups()))
-            .collect();
         // No ride uses the spare number of a one-way street, so its group does not matter.
         let group_at = |level: usize| {
-            groups
+            links
                 .iter()
-                .map(move |all| all.as_ref().map_or(Group::City, |all| all[level].clone()))
+                .map(move |link| link.map_or(Group::City, |(link, _)| link.group(level)))
         };
         let hours = || HourOfWeek::all().map(HourOfWeek::get);
         Self {

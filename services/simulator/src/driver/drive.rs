@@ -104,7 +104,7 @@ impl Drive {
         let segment = self.route.segment_at(self.elapsed_route_s(now));
         Motion {
             at: here,
-            heading_deg: segment.map_or(0, |[from, to]| heading_deg(from, to)),
+            heading_deg: segment.map_or(0, |[from, to]| from.heading_deg(to)),
             speed_cm_s: (metres / SPEED_INTERVAL.as_seconds_f64() * 100.0) as u32,
         }
     }
@@ -126,13 +126,6 @@ fn straight(from: Point, to: Point) -> Route {
             metres,
         },
     )
-}
-
-/// The direction from one point to another, in degrees clockwise from north; 0 when they are equal.
-fn heading_deg(here: Point, there: Point) -> u16 {
-    let north = f64::from(there.lat_e7() - here.lat_e7());
-    let east = f64::from(there.lon_e7() - here.lon_e7()) * here.lat().to_radians().cos();
-    (east.atan2(north).to_degrees().rem_euclid(360.0) as u16) % 360
 }
 
 #[cfg(test)]
@@ -189,9 +182,9 @@ mod tests {
     #[test]
     fn headings_are_clockwise_from_north() {
         let here = point(37.77, -122.42);
-        assert_eq!(heading_deg(here, point(37.77, -122.41)), 90);
-        assert_eq!(heading_deg(here, point(37.76, -122.42)), 180);
-        assert_eq!(heading_deg(here, point(37.77, -122.43)), 270);
-        assert_eq!(heading_deg(here, here), 0);
+        assert_eq!(here.heading_deg(point(37.77, -122.41)), 90);
+        assert_eq!(here.heading_deg(point(37.76, -122.42)), 180);
+        assert_eq!(here.heading_deg(point(37.77, -122.43)), 270);
+        assert_eq!(here.heading_deg(here), 0);
     }
 }

@@ -85,7 +85,10 @@ fn zones(city: &City) -> CheckResult {
             .iter()
             .filter_map(|area| area.centre())
             .any(|centre| zone.contains(centre));
-        let is_reached = city.pickup_area.is_some() || zone.is_near(&city.area) || is_outlying;
+        let is_reached = city.pickup_area.is_some()
+            || city.reach_km > Some(0)
+            || zone.is_near(&city.area)
+            || is_outlying;
         require(&field, is_reached, rule, &"outside of it")?;
         if let Some(free_s) = waiting_free_s {
             within(&format!("{field}.waiting_free_s"), *free_s, 0, 86_400)?;
