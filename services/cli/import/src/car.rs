@@ -5,24 +5,35 @@
 //! Key:oneway:taxi, Key:oneway:psv, Key:junction and Key:barrier. Where they leave a choice, the
 //! rule of OSRM's profile car.lua is used. [`speed`] computes speed limits.
 //!
-//! Conditional restrictions (`*:conditional`), lanes, surfaces, weight limits and ferries are
-//! ignored; the summary lists closures with dates. Streets that are open only to residents and visitors (`access=destination`) are used
-//! like any other street.
+//! - [`access`]: who may drive, by direction, purpose and hour
+//! - [`fitness`]: whether a car can drive, by its size and the surface
+//! - [`ferry`]: ferries and trains that carry cars
 
+mod access;
+pub(crate) mod ferry;
+mod fitness;
 pub mod speed;
 
+use hexcab_road::graph::StreetRestriction;
+
+use self::access::{Access, DIRECTIONS, MODES};
+pub(crate) use self::access::{MODES as VEHICLE_KINDS, recurring_values};
 use crate::extract::Tags;
 
-/// A street class for cars, which is the value of `highway`.
+/// A street class for cars, which is the value of `highway`, and how other tags limit its use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Class(u8);
+pub struct Class {
+    index: u8,
+    pub(crate) restriction: Option<StreetRestriction>,
+    pub(crate) forbids_boarding: bool,
+}
 
 /// The street classes, with the speed limit in km/h that is assumed if none is tagged. The limits
 /// are typical for a city. Together with [`speed::DRIVEN_OF_LIMIT`] and the wait at junctions, they
 /// give speeds close to those of recorded rides in San Francisco: 48 instead of 47 km/h for
 /// primary, 40 instead of 39 for secondary, 32 instead of 33 for residential and 16 instead of 18
 /// for service streets.
-const CLASSES: [(&str, f64); 16] = [
+const CLASSES: [(&str, f64); 17] = [
     ("motorway", 110.0),
     ("motorway_link", 60.0),
     ("trunk", 90.0),
@@ -39,6 +50,7 @@ const CLASSES: [(&str, f64); 16] = [
     ("service", 20.0),
     ("road", 35.0),
     ("track", 15.0),
+    ("ferry", 12.0),
 ];
 
 /// The values of `service` that lead to private ground or are not streets. No route leads
@@ -51,33 +63,9 @@ const SERVICES_OUT: [&str; 5] = [
     "slipway",
 ];
 
-/// The keys that restrict access, the most specific one for taxis first.
-const ACCESS: [&str; 6] = [
-    "taxi",
-    "psv",
-    "motorcar",
-    "motor_vehicle",
-    "vehicle",
-    "access",
-];
-
-/// The access values that allow a taxi with a passenger.
-const OPEN: [&str; 10] = [
-    "yes",
-    "taxi",
-    "psv",
-    "permissive",
-    "designated",
-    "destination",
-    "customers",
-    "public",
-    "official",
-    "unknown",
-];
-
 /// The barriers that a car can pass. The list is that of car.lua, with kerbs and more types of
 /// gates. All other barriers close the way unless an access tag allows cars.
-const PASSABLE: [&str; 13] = [
+const PASSABLE: [&str; 16] = [
     "gate",
     "lift_gate",
     "swing_gate",
@@ -91,6 +79,9 @@ const PASSABLE: [&str; 13] = [
     "height_restrictor",
     "arch",
     "kerb",
+    "bump_gate",
+    "sliding_beam",
+    "hampshire_gate",
 ];
 
 /// Whether a street is on the ground, on a bridge or in a tunnel.
@@ -145,13 +136,22 @@ impl WayExclusion {
 impl Class {
     /// The value of the `highway` tag.
     pub fn name(self) -> &'static str {
-        CLASSES[usize::from(self.0)].0
+        CLASSES[usize::from(self.index)].0
     }
 
     /// Whether traffic crosses on the same level. False for motorways, trunk roads and their ramps.
     pub fn meets_traffic(self) -> bool {
         // These are the first four of `CLASSES`.
-        self.0 > 3
+        self.index > 3
+    }
+
+    pub(crate) fn is_ferry(self) -> bool {
+        self.name() == "ferry"
+    }
+
+    /// Whether it connects towns: a secondary road or better, or a ferry.
+    pub(crate) fn is_main_road(self) -> bool {
+        self.index < 8 || self.is_ferry()
     }
 
     pub fn is_motorway(self) -> bool {
@@ -167,11 +167,15 @@ impl Class {
 
     fn find(highway: &str) -> Option<Self> {
         let index = CLASSES.iter().position(|(name, _)| *name == highway)?;
-        Some(Self(index as u8))
+        Some(Self {
+            index: index as u8,
+            restriction: None,
+            forbids_boarding: false,
+        })
     }
 
     pub(crate) fn limit_kmh(self) -> f64 {
-        CLASSES[usize::from(self.0)].1
+        CLASSES[usize::from(self.index)].1
     }
 }
 
@@ -184,6 +188,7 @@ pub fn way(tags: Tags<'_>) -> Result<Drive, WayExclusion> {
     let class = Class::find(highway)
         .filter(|_| highway != "track")
         .or_else(|| class_for_taxis(highway, tags))
+        .filter(|_| fitness::is_passable(tags))
         .ok_or(WayExclusion::NotForCars)?;
     if tags
         .get("service")
@@ -191,7 +196,12 @@ pub fn way(tags: Tags<'_>) -> Result<Drive, WayExclusion> {
     {
         return Err(WayExclusion::OwnGround);
     }
-    if tags.first_of(&ACCESS).is_some_and(|rule| !is_open(rule)) {
+    let is_open = DIRECTIONS.map(|direction| {
+        access::find(tags, direction)
+            .unwrap_or(implied_access(highway))
+            .is_public()
+    });
+    if is_open == [false; 2] {
         return Err(WayExclusion::NoAccess);
     }
     if tags.get("area") == Some("yes") {
@@ -199,11 +209,18 @@ pub fn way(tags: Tags<'_>) -> Result<Drive, WayExclusion> {
     }
     let priority = matches!(tags.get("junction"), Some("roundabout" | "circular"));
     let (forward, backward) = directions(tags, priority || highway == "motorway")?;
-    let limit = |direction| speed::limit_kmh(tags, direction).unwrap_or(class.limit_kmh());
+    let limit = |direction| {
+        speed::limit_kmh(tags, direction)
+            .unwrap_or(class.limit_kmh())
+            .min(fitness::speed_max_kmh(tags))
+    };
     Ok(Drive {
-        class,
-        forward_kmh: forward.then(|| limit("forward")),
-        backward_kmh: backward.then(|| limit("backward")),
+        class: Class {
+            forbids_boarding: forbids_boarding(tags),
+            ..class
+        },
+        forward_kmh: (forward && is_open[0]).then(|| limit("forward")),
+        backward_kmh: (backward && is_open[1]).then(|| limit("backward")),
         priority,
         level: level(tags),
     })
@@ -214,9 +231,15 @@ pub fn way(tags: Tags<'_>) -> Result<Drive, WayExclusion> {
 pub fn private_way(tags: Tags<'_>) -> Option<Drive> {
     /// Nobody drives faster on private ground.
     const LIMIT_MAX_KMH: f64 = 30.0;
-    let class = Class::find(tags.get("highway")?).filter(|class| class.meets_traffic())?;
-    let is_forbidden = matches!(tags.first_of(&ACCESS), Some("no" | "emergency" | "military"))
-        || matches!(tags.get("service"), Some("emergency_access" | "slipway" | "drive-through"))
+    let highway = match tags.get("highway")? {
+        // They exist only in frost, so no route may rely on them.
+        "winter_road" | "ice_road" => "track",
+        other => other,
+    };
+    let class = Class::find(highway).filter(|class| class.meets_traffic())?;
+    let is_forbidden = DIRECTIONS.iter().any(|direction| access::find(tags, direction) == Some(Access::Closed))
+        || !fitness::is_passable(tags)
+        || matches!(tags.get("service"), Some("emergency_access" | "slipway"))
         // The two worst grades are grass and bare ground.
         || matches!(tags.get("tracktype"), Some("grade4" | "grade5"))
         || tags.get("area") == Some("yes");
@@ -234,60 +257,120 @@ pub fn private_way(tags: Tags<'_>) -> Option<Drive> {
 fn class_for_taxis(highway: &str, tags: Tags<'_>) -> Option<Class> {
     let alike = match highway {
         "busway" => "unclassified",
-        "pedestrian" => "living_street",
+        "pedestrian" | "footway" | "cycleway" | "path" | "bridleway" => "living_street",
         _ => return None,
     };
-    // Only `taxi` and `psv` count: a general `access=yes` does not open a pedestrian street to
-    // cars.
-    let is_open = tags.first_of(&ACCESS[..2]).is_some_and(is_open);
-    is_open.then(|| Class::find(alike)).flatten()
+    Class::find(alike).filter(|_| access::admits_cars_by_name(tags))
+}
+
+fn implied_access(highway: &str) -> Access {
+    Class::find(highway).map_or(Access::Closed, |_| Access::Open)
+}
+
+/// Stopping is forbidden on a motorroad, and nobody can walk onto a viaduct.
+fn forbids_boarding(tags: Tags<'_>) -> bool {
+    let is_high = tags.get("layer").and_then(|layer| layer.parse::<i8>().ok()) > Some(1);
+    tags.get("motorroad") == Some("yes")
+        || tags.get("bridge") == Some("viaduct")
+        || level(tags) == Level::Bridge && (is_high || tags.get("foot") == Some("no"))
+        // The departures of an airport are often on such a bridge.
+        && tags.get("highway").and_then(Class::find).is_some_and(Class::is_main_road)
+}
+
+/// Why a route should avoid a way or a node that taxis may use: forward and backward.
+pub(crate) fn restrictions(tags: Tags<'_>) -> [Option<StreetRestriction>; 2] {
+    DIRECTIONS.map(|direction| {
+        let closing = if direction == "forward" { "-1" } else { "yes" };
+        let is_reversed = tags.first_of(&["oneway:taxi", "oneway:psv"]).is_none()
+            && tags
+                .get("oneway:conditional")
+                .into_iter()
+                .flat_map(recurring_values)
+                .any(|value| value == closing);
+        let access = access::find(tags, direction);
+        if is_reversed || is_shut_at_times(tags) || access == Some(Access::SomeHours) {
+            Some(StreetRestriction::Hours)
+        } else {
+            (access == Some(Access::Destination) || tags.get("4wd_only") == Some("yes"))
+                .then_some(StreetRestriction::Destination)
+        }
+    })
+}
+
+fn is_shut_at_times(tags: Tags<'_>) -> bool {
+    // A border post has opening hours for its customs office.
+    let is_gate = tags
+        .get("barrier")
+        .is_some_and(|barrier| barrier.ends_with("gate"));
+    is_gate
+        && tags
+            .get("opening_hours")
+            .is_some_and(|hours| hours != "24/7")
+        || tags
+            .get("locked:conditional")
+            .is_some_and(|rules| recurring_values(rules).contains(&"yes"))
 }
 
 /// The rule that closes a way between two dates, such as `no @ (2027 Mar 01-2027 Aug 31)`. Rules for
 /// hours or weekdays name no year.
 pub fn dated_closure(tags: Tags<'_>) -> Option<&str> {
-    let is_year = |word: &str| word.len() == 4 && word.starts_with("20");
     let is_dated = |rule: &&str| {
         rule.split_once('@').is_some_and(|(access, when)| {
-            !is_open(access.trim()) && when.split(|it: char| !it.is_ascii_digit()).any(is_year)
+            !Access::parse(access).is_public() && access::names_year(when)
         })
     };
     tags.0
         .iter()
         .filter(|(key, _)| {
             key.strip_suffix(":conditional")
-                .is_some_and(|key| ACCESS.contains(&key))
+                .is_some_and(|key| MODES.contains(&key))
         })
         .flat_map(|(_, rules)| rules.split(';'))
         .find(is_dated)
         .map(str::trim)
 }
 
-/// Whether a way is a ferry that may carry cars.
+/// Whether a way is a ferry or a train that may carry cars.
 pub fn is_ferry(tags: Tags<'_>) -> bool {
-    tags.get("route") == Some("ferry") && tags.first_of(&ACCESS).is_none_or(is_open)
+    matches!(tags.get("route"), Some("ferry" | "shuttle_train"))
+        && !matches!(
+            tags.get("ferry"),
+            Some("footway" | "cycleway" | "path" | "pedestrian")
+        )
+        && access::find(tags, "forward").is_none_or(Access::is_public)
 }
 
 /// Whether a node closes its way to cars, such as a bollard or a locked gate.
 pub fn closes(tags: Tags<'_>) -> bool {
-    match (tags.first_of(&ACCESS), tags.get("barrier")) {
-        (Some(rule), _) => !is_open(rule),
-        (None, Some("bollard")) => tags.get("bollard") != Some("rising"),
-        (None, Some(barrier)) => !PASSABLE.contains(&barrier),
-        (None, None) => false,
-    }
+    !node_access(tags).is_public()
 }
 
 /// Whether a node that [`closes`] its way is also closed to residents, unlike a private gate.
 pub fn blocks(tags: Tags<'_>) -> bool {
-    let is_gate = tags
-        .get("barrier")
-        .is_none_or(|it| PASSABLE.contains(&it) || it == "chain");
-    closes(tags) && (!is_gate || tags.first_of(&ACCESS) == Some("no"))
+    node_access(tags) == Access::Closed
 }
 
-fn is_open(rule: &str) -> bool {
-    OPEN.contains(&rule)
+fn node_access(tags: Tags<'_>) -> Access {
+    let barrier = match tags.get("barrier") {
+        Some(_) if !fitness::is_passable(tags) => return Access::Closed,
+        Some("kerb") if tags.get("kerb") == Some("raised") && tags.get("highway").is_none() => {
+            Access::Closed
+        }
+        Some("bollard") if tags.get("bollard") == Some("rising") => Access::Open,
+        Some("chain") => Access::Private,
+        Some(barrier) if !PASSABLE.contains(&barrier) => Access::Closed,
+        Some(_) | None => Access::Open,
+    };
+    let access = match access::find(tags, "forward") {
+        Some(tagged) if tagged.is_public() => tagged,
+        tagged => barrier.max(tagged.unwrap_or(Access::Open)),
+    };
+    // Residents have a key, whatever the law allows others.
+    if tags.get("locked") == Some("yes") {
+        access.max(Access::Private)
+    } else {
+        access
+    }
 }
 
 /// Whether cars can drive in the direction of the way's nodes, and in the opposite direction.

@@ -19,12 +19,20 @@ mod exchange_rates;
 /// # Errors
 /// Fails if the file cannot be written, or if the existing one has an invalid rule.
 pub fn write(request: &ImportRequest, area: Area) -> Result<bool, ImportError> {
+    write_with_reach(request, area, None)
+}
+
+pub(crate) fn write_with_reach(
+    request: &ImportRequest,
+    area: Area,
+    reach_km: Option<u32>,
+) -> Result<bool, ImportError> {
     let path = request.out.join(CITY_FILE);
     if path.exists() {
         City::read(&request.out)?;
         return Ok(false);
     }
-    let text = text(request, area);
+    let text = text(request, area, reach_km);
     City::parse(&path.display().to_string(), &text)?;
     std::fs::write(&path, text).map_err(|source| ImportError::Write {
         dir: request.out.display().to_string(),
@@ -63,7 +71,7 @@ pub fn city_name(id: &CityId) -> String {
     })
 }
 
-fn text(request: &ImportRequest, area: Area) -> String {
+fn text(request: &ImportRequest, area: Area, reach_km: Option<u32>) -> String {
     let Area {
         south,
         west,
@@ -78,6 +86,9 @@ fn text(request: &ImportRequest, area: Area) -> String {
         Some(code) => format!("country = \"{code}\""),
         None => "# country = \"DE\"".to_owned(),
     };
+    let reach = reach_km.map_or("# reach_km = 100".to_owned(), |km| {
+        format!("reach_km = {km}")
+    });
     let currency = request.currency.code();
     let extract = request
         .osm
@@ -101,6 +112,7 @@ time_zone = "{zone}"
 currency = "{currency}"
 quote_ttl_s = 120
 source = {source}
+{reach}   # a ride can begin or end this far beyond the area
 
 # Where the streets are.
 [area]
@@ -132,7 +144,7 @@ tax = 0
 rule = "pickup_time"
 interval_s = 15
 window_s = 300
-half_life_s = 120
+half_life_s = 60
 minimum_samples = 8
 floor = 10000
 cap = 25000
@@ -230,7 +242,7 @@ mod tests {
     fn the_first_rules_are_valid_in_every_currency() {
         for code in Currency::ALL {
             let request = request("Berlin \"Mitte\" \\ \n", *code);
-            let city = City::parse("city.toml", &text(&request, AREA)).unwrap();
+            let city = City::parse("city.toml", &text(&request, AREA, None)).unwrap();
             assert_eq!(city.area, AREA);
             assert_eq!(city.currency, request.currency);
             assert_eq!(city.name, "Berlin \"Mitte\" \\  ");
@@ -241,7 +253,7 @@ mod tests {
     #[test]
     fn the_first_rules_allow_orders_by_phone() {
         let mut request = request("Berlin", Currency::Eur);
-        let written = text(&request, AREA);
+        let written = text(&request, AREA, None);
         let city = City::parse("city.toml", &written).unwrap();
         assert_eq!(city.country.as_deref(), Some("DE"));
         assert!(city.trip.cash && city.trip.show_caller_number);
@@ -263,7 +275,7 @@ mod tests {
         assert!(city.trip.terminal && city.products[0].fare.prices_include_tax);
 
         request.time_zone = chrono_tz::UTC;
-        let city = City::parse("city.toml", &text(&request, AREA)).unwrap();
+        let city = City::parse("city.toml", &text(&request, AREA, None)).unwrap();
         assert_eq!(city.country(), None);
     }
 

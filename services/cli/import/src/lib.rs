@@ -4,6 +4,7 @@
 //! - [`extract`]: reads the nodes and ways of a PBF or XML file
 //! - [`car`]: decides from their tags where a taxi can drive
 //! - [`streets`]: builds the street graph
+//! - `region`: what is kept around the town
 //! - [`recording`]: reads rides and shifts; rows that cannot be read are skipped and reported
 //! - [`hours`]: computes the traffic factor of each hour of the week from the rides
 //! - [`first_rules`]: writes a first `city.toml`
@@ -26,8 +27,10 @@ pub mod extract;
 pub mod first_rules;
 pub mod hours;
 pub mod map;
+mod memory;
 pub mod places;
 pub mod recording;
+mod region;
 pub mod streets;
 pub mod summary;
 pub mod survey;
@@ -47,6 +50,7 @@ use extract::{Extract, ExtractError};
 use map::MapError;
 use places::PlacesError;
 use recording::{Files, Reading, Recording, RecordingError};
+use region::{Approaches, Region};
 use summary::{PlacesFound, Summary};
 
 /// An import that would lose more of the streets fails.
@@ -147,16 +151,29 @@ pub fn import(
     request: &ImportRequest,
     report: ProgressCallback<'_>,
 ) -> Result<Summary, ImportError> {
+    import_with_region(request, 0, report)
+}
+
+/// Like [`import`]. Within `region_km` around the request's area, it also keeps main roads, towns,
+/// airports, stations and hospitals.
+///
+/// # Errors
+/// Fails for the same reasons as [`import`].
+pub fn import_with_region(
+    request: &ImportRequest,
+    region_km: u32,
+    report: ProgressCallback<'_>,
+) -> Result<Summary, ImportError> {
+    let region = request.area.filter(|_| region_km > 0).map(|town| Region {
+        town,
+        radius_km: region_km,
+    });
     let extract = Extract::open(&request.osm)?;
     // The CSV files are read before the streets, because the streets take longest and errors should
     // be reported early.
     let mut files = Files::read(request, report)?;
-    let inside = request
-        .area
-        .map(|area| streets::nodes_inside(&extract, area, report))
-        .transpose()?;
-    let network = streets::read(&extract, inside.as_deref(), &request.times, report)?;
-    let Some(area) = network.area().filter(|_| !network.edges.is_empty()) else {
+    let (network, elements) = read_extract(&extract, request, region, report)?;
+    let Some(area) = network.town_area(region, &[]) else {
         return Err(no_streets(request, &network.found));
     };
     if network.meets_antimeridian() {
@@ -176,14 +193,21 @@ pub fn import(
     };
     std::fs::create_dir_all(&request.out).map_err(unwritten)?;
     streets::write(&network, &request.out).map_err(unwritten)?;
+    report(ImportProgress::Step("wrote the street graph"));
     // The folder can have the factors of an earlier import. The new ones are computed with the
     // graph, so it must be read without any.
     let flat = hours::flat();
     hours::write(&flat, &request.out).map_err(unwritten)?;
     let graph = RoadGraph::read_with(&request.out, None)?;
-    report(ImportProgress::Step("street graph: written and read again"));
-    let elements = survey::read(&extract, inside.as_deref(), report)?;
-    let (places, unreachable) = places::from_elements(&elements, &graph);
+    graph.store_order(&request.out).map_err(unwritten)?;
+    report(ImportProgress::Step(
+        "prepared the street graph for routing",
+    ));
+    // A place in the region has an estimate for its last part, so it needs no street.
+    let is_regional = |at| region.is_some_and(|region| !region.town.contains(at));
+    let (places, unreachable) = places::collect(&elements, |at| {
+        is_regional(at) || graph.stop_for(at).is_some()
+    });
     places
         .write(&request.out.join(PLACES_FILE))
         .map_err(unwritten)?;
@@ -191,21 +215,45 @@ pub fn import(
         "wrote the places for the address search",
     ));
     // Houses stand beside and behind the last junctions.
-    let served = network.area_with(&points(&places)).unwrap_or(area);
+    let served = network.town_area(region, &points(&places)).unwrap_or(area);
     let map_file = request.out.join(places::BASEMAP_FILE);
     let is_map_drawn = map::draw(&elements, &places, served, &map_file)?;
     drop(elements);
+    report(ImportProgress::Step("drew the map"));
     let recording = Recording::new(files, &graph);
     let speeds = recording.fit(&graph, request.time_zone, report);
     if let Ok(speeds) = &speeds {
         hours::write(&speeds.factors, &request.out).map_err(unwritten)?;
     }
     recording::write(&recording, request, &request.out).map_err(unwritten)?;
-    let kept_rules = !first_rules::write(request, served)?;
+    let kept_rules =
+        !first_rules::write_with_reach(request, served, region.map(|region| region.radius_km))?;
     let places = PlacesFound::new(&places, unreachable, is_map_drawn);
     Ok(Summary::new(
         request, &network, &recording, speeds, places, kept_rules,
     ))
+}
+
+fn read_extract(
+    extract: &Extract,
+    request: &ImportRequest,
+    region: Option<Region>,
+    report: ProgressCallback<'_>,
+) -> Result<(streets::Network, Vec<survey::Element>), ExtractError> {
+    let mut inside = request
+        .area
+        .map(|area| streets::nodes_inside(extract, area, report))
+        .transpose()?;
+    let elements = survey::read_with_region(extract, inside.as_deref(), region, report)?;
+    report(ImportProgress::Step("read the places"));
+    if let Some(region) = region {
+        let approaches = Approaches::new(region, &elements);
+        let is_wanted = |point| region.town.contains(point) || approaches.contains(point);
+        inside = Some(streets::nodes_where(extract, &is_wanted, report)?);
+    }
+    let network =
+        streets::read_with_region(extract, inside.as_deref(), region, &request.times, report)?;
+    Ok((network, elements))
 }
 
 /// Every point that the search can offer.

@@ -89,6 +89,21 @@ fn add_houses(mut rows: Rows, collection: &mut Collection) -> Result<(), ReadErr
 /// Collects the places of an extract. Also returns how many were left out because they are too far
 /// from the street graph.
 pub fn from_elements(elements: &[Element], graph: &RoadGraph) -> (PlaceList, usize) {
+    collect(elements, |at| graph.stop_for(at).is_some())
+}
+
+/// The category and the middle of each named place.
+pub(crate) fn categories(elements: &[Element]) -> impl Iterator<Item = (&str, Point)> {
+    elements.iter().filter_map(|element| {
+        let named = element.description.place.as_ref()?.named.as_ref()?;
+        Some((named.category.as_str(), middle_and_size(element).0))
+    })
+}
+
+pub(crate) fn collect(
+    elements: &[Element],
+    is_reachable: impl Fn(Point) -> bool,
+) -> (PlaceList, usize) {
     let described = || {
         elements
             .iter()
@@ -118,7 +133,7 @@ pub fn from_elements(elements: &[Element], graph: &RoadGraph) -> (PlaceList, usi
             collection.add_postal_point(name, at);
         }
     }
-    collection.finish(|at| graph.stop_for(at).is_some())
+    collection.finish(is_reachable)
 }
 
 fn street_lines(tags: &PlaceTags, element: &Element) -> Vec<NamedLine> {

@@ -3,6 +3,7 @@
 //!
 //! The steps are:
 //! - [`collect`] reads the file in several passes.
+//! - [`ferries`] computes their speeds.
 //! - [`arcs`] creates the parts between neighbouring nodes, one for each direction.
 //! - [`connected`] keeps the largest part in which every place can be reached from every other.
 //! - [`private`] adds private roads, driveways and farm tracks as dead ends.
@@ -19,6 +20,7 @@ mod arcs;
 mod collect;
 mod connected;
 mod edges;
+mod ferries;
 mod private;
 mod turns;
 mod write;
@@ -32,9 +34,11 @@ use crate::{
     ImportProgress, ProgressCallback,
     car::WayExclusion,
     extract::{Extract, ExtractError},
+    region::Region,
 };
 use arcs::Arcs;
 pub use collect::nodes_inside;
+pub(crate) use collect::nodes_where;
 pub use edges::{Edge, Times};
 pub use write::write;
 pub(crate) use write::{degrees, table};
@@ -86,8 +90,7 @@ pub struct StreetStatistics {
     pub parts_cut: u64,
     /// The longest of these parts, longest first.
     pub islands: Vec<Island>,
-    /// Ferries for cars. They are ignored, so streets that can only be reached by ferry are left
-    /// out.
+    /// Ferries and trains for cars.
     pub ferries: u64,
     /// They are not in the graph. An operator enters them in the console.
     pub dated_closures: Vec<DatedClosure>,
@@ -135,8 +138,18 @@ pub fn read(
     times: &Times,
     report: ProgressCallback<'_>,
 ) -> Result<Network, ExtractError> {
+    read_with_region(extract, inside, None, times, report)
+}
+
+pub(crate) fn read_with_region(
+    extract: &Extract,
+    inside: Option<&[i64]>,
+    region: Option<Region>,
+    times: &Times,
+    report: ProgressCallback<'_>,
+) -> Result<Network, ExtractError> {
     let mut found = StreetStatistics::default();
-    let mut ways = collect::ways(extract, inside, &mut found, report)?;
+    let mut ways = collect::ways(extract, inside, region, &mut found, report)?;
     report(ImportProgress::Step(&format!(
         "read the ways: {} of {} highways are streets for cars",
         found.streets, found.highways
@@ -146,6 +159,7 @@ pub fn read(
         "read the nodes: {} belong to streets",
         found.nodes
     )));
+    ferries::set_speeds(&mut ways, times, &mut found);
     let arcs = Arcs::new(&mut ways, &mut found);
     let arcs = connected::largest(arcs, &ways, &mut found);
     report(ImportProgress::Step(&format!(
@@ -188,9 +202,24 @@ impl Network {
 
     /// Like [`Self::area`], with further points.
     pub fn area_with(&self, others: &[Point]) -> Option<Area> {
+        self.town_area(None, others)
+    }
+
+    /// Like [`Self::area_with`], without the roads of a region and without ferries.
+    pub(crate) fn town_area(&self, region: Option<Region>, others: &[Point]) -> Option<Area> {
         let points = || {
-            let junctions = self.junctions.iter().map(|(point, _)| point);
-            junctions.chain(others).copied()
+            self.edges
+                .iter()
+                .filter(|edge| !edge.class.is_ferry())
+                .flat_map(|edge| {
+                    [edge.from, edge.to]
+                        .map(|end| self.junctions[end as usize].0)
+                        .into_iter()
+                        // A main road can leave the town long after its last junction.
+                        .chain(edge.shape.iter().copied().filter(|_| region.is_some()))
+                })
+                .chain(others.iter().copied())
+                .filter(|point| region.is_none_or(|region| region.town.contains(*point)))
         };
         let south = points().map(Point::lat_e7).min()?;
         let north = points().map(Point::lat_e7).max()?;

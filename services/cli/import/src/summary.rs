@@ -9,6 +9,7 @@ use hexcab_types::Timestamp;
 use crate::{
     ImportRequest,
     hours::{FittedFactors, RIDES_MIN, TooFewRides},
+    memory::MemoryNeeds,
     recording::{Recording, SHIFT_GAP_S, SkippedRows},
     shown,
     streets::{Island, Network, StreetStatistics},
@@ -34,6 +35,7 @@ pub struct Summary {
     pub speeds: Result<FittedFactors, TooFewRides>,
     /// Whether the folder already had a `city.toml`, which was not changed.
     pub kept_rules: bool,
+    memory: MemoryNeeds,
     out: String,
 }
 
@@ -121,6 +123,10 @@ impl Summary {
         kept_rules: bool,
     ) -> Self {
         Self {
+            memory: MemoryNeeds::new(
+                network,
+                places.streets + places.crossings + places.house_numbers + places.others,
+            ),
             places,
             found: network.found.clone(),
             junctions: network.junctions.len(),
@@ -170,6 +176,7 @@ impl fmt::Display for Summary {
                  street graph, {short} have a driving time of less than two minutes, and {odd} took much shorter or longer than expected"
             )?,
         }
+        self.memory.fmt(f)?;
         if self.kept_rules {
             writeln!(
                 f,
@@ -261,10 +268,10 @@ impl Summary {
                  the town on every side"
             )?;
         }
-        left_out(
+        noted(
             f,
             found.ferries,
-            "ferries, so streets that can only be reached by ferry are also left out",
+            "ferries and car trains are used, with their crossing time and a wait",
         )
     }
 

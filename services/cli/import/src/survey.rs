@@ -12,6 +12,7 @@ use crate::{
     extract::{Extract, ExtractError, Item, Member, MemberKind, Node, NodeVisitor, Tags},
     map::Drawn,
     places::PlaceTags,
+    region::{self, Region},
 };
 
 pub use crate::chains::Line;
@@ -49,12 +50,25 @@ pub fn read(
     inside: Option<&[i64]>,
     report: ProgressCallback<'_>,
 ) -> Result<Vec<Element>, ExtractError> {
+    read_with_region(extract, inside, None, report)
+}
+
+/// Like [`read`], and also the destinations of a region.
+pub(crate) fn read_with_region(
+    extract: &Extract,
+    inside: Option<&[i64]>,
+    region: Option<Region>,
+    report: ProgressCallback<'_>,
+) -> Result<Vec<Element>, ExtractError> {
     let of = extract.bytes();
     let mut progress = |done| {
         let what = "places";
         report(ImportProgress::Read { what, done, of });
     };
-    let inside = Inside(inside);
+    let inside = Inside {
+        ids: inside,
+        has_region: region.is_some(),
+    };
     let relations = Relations::read(extract, inside, &mut progress)?;
     let mut member_refs: HashMap<i64, Vec<i64>> = relations
         .areas
@@ -70,7 +84,7 @@ pub fn read(
         if let Some(own) = member_refs.get_mut(&id) {
             refs.clone_into(own);
         }
-        if inside.has_any(refs) {
+        if inside.keeps(refs, tags) {
             let description = relations.describe(MemberKind::Way, id, tags);
             ways.extend(description.map(|description| (description, refs.to_vec())));
         }
@@ -104,17 +118,30 @@ pub fn read(
         lines,
         holes,
     }));
-    elements.retain(|element| !element.lines.is_empty());
+    elements.retain(|element| {
+        element
+            .lines
+            .iter()
+            .flatten()
+            .any(|(_, at)| region.is_none_or(|region| region.contains(*at)))
+    });
     Ok(elements)
 }
 
-/// The sorted ids of the nodes within the area, if there is one.
 #[derive(Clone, Copy)]
-struct Inside<'a>(Option<&'a [i64]>);
+struct Inside<'a> {
+    /// The sorted ids of the nodes within the area, if there is one.
+    ids: Option<&'a [i64]>,
+    has_region: bool,
+}
 
 impl Inside<'_> {
+    fn keeps(self, nodes: &[i64], tags: Tags<'_>) -> bool {
+        self.has_any(nodes) || self.has_region && region::is_destination(tags)
+    }
+
     fn has_any(self, nodes: &[i64]) -> bool {
-        self.0
+        self.ids
             .is_none_or(|inside| nodes.iter().any(|id| inside.binary_search(id).is_ok()))
     }
 }
@@ -128,6 +155,7 @@ struct Relations {
 
 struct AreaRelation {
     description: Description,
+    is_destination: bool,
     outer: Vec<i64>,
     inner: Vec<i64>,
 }
@@ -147,7 +175,9 @@ impl Relations {
         extract.ways(&mut take, progress)?;
         ways_inside.sort_unstable();
         let is_inside = |way: &i64| ways_inside.binary_search(way).is_ok();
-        relations.areas.retain(|it| it.outer.iter().any(is_inside));
+        relations
+            .areas
+            .retain(|it| inside.has_region && it.is_destination || it.outer.iter().any(is_inside));
         Ok(relations)
     }
 
@@ -170,6 +200,7 @@ impl Relations {
                 self.areas
                     .extend(description.map(|description| AreaRelation {
                         description,
+                        is_destination: region::is_destination(tags),
                         outer: ways(false),
                         inner: ways(true),
                     }));
@@ -223,17 +254,18 @@ impl<'a> Nodes<'a> {
 
 impl NodeVisitor for Nodes<'_> {
     fn wants(&mut self, id: i64) -> bool {
-        self.inside.has_any(&[id]) || self.ids.binary_search(&id).is_ok()
+        self.inside.has_region || self.inside.has_any(&[id]) || self.ids.binary_search(&id).is_ok()
     }
 
     fn take(&mut self, node: Node<'_>) {
         if let Ok(at) = self.ids.binary_search(&node.id) {
             self.positions[at] = Some(node.at);
         }
-        if let Some(description) = self
-            .relations
-            .describe(MemberKind::Node, node.id, node.tags)
-            && self.inside.has_any(&[node.id])
+        if !node.tags.0.is_empty()
+            && self.inside.keeps(&[node.id], node.tags)
+            && let Some(description) = self
+                .relations
+                .describe(MemberKind::Node, node.id, node.tags)
         {
             self.elements.push(Element {
                 description,

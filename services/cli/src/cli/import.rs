@@ -42,9 +42,12 @@ pub struct ImportArguments {
     /// dates in the file]
     #[arg(long, value_name = "ORDER", value_parser = date_order)]
     pub dates: Option<DateOrder>,
-    /// Import only streets within this box, in degrees [default: the whole extract]
+    /// The town, in degrees: all streets and addresses within this box are imported [default: the whole extract]
     #[arg(long, value_name = "WEST,SOUTH,EAST,NORTH", value_parser = bbox, allow_hyphen_values = true)]
     pub bbox: Option<Area>,
+    /// How far around --bbox main roads, towns, airports, stations and hospitals are imported; 0 for none
+    #[arg(long, value_name = "KM", default_value_t = 100, requires = "bbox", value_parser = clap::value_parser!(u32).range(..=1_000))]
+    pub region_km: u32,
     /// The city's time zone, such as Europe/Berlin
     #[arg(long, value_name = "ZONE", value_parser = str::parse::<Tz>)]
     pub time_zone: Tz,

@@ -59,13 +59,18 @@ impl Arcs {
         all.sort_unstable_by(|a, b| {
             (a.from, a.to)
                 .cmp(&(b.from, b.to))
+                .then_with(|| ways.class(b).restriction.cmp(&ways.class(a).restriction))
                 .then_with(|| b.limit_kmh(ways).total_cmp(&a.limit_kmh(ways)))
                 .then((a.street, a.backward).cmp(&(b.street, b.backward)))
         });
-        // If several arcs connect the same vertices, only the fastest one is kept.
+        // If several arcs connect the same vertices, the most restricted and then the fastest is kept.
         all.dedup_by_key(|arc| (arc.from, arc.to));
         found.doubles = (before - all.len()) as u64;
-        found.metres = all.iter().map(|arc| arc.metres(ways)).sum();
+        found.metres = all
+            .iter()
+            .filter(|arc| ways.is_in_town(arc))
+            .map(|arc| arc.metres(ways))
+            .sum();
         Self::sorted(all, ways.vertices())
     }
 

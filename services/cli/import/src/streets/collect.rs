@@ -6,13 +6,15 @@
 use std::collections::HashMap;
 
 use hexcab_cities::Area;
+use hexcab_road::graph::StreetRestriction;
 use hexcab_types::Point;
 
 use super::{DatedClosure, StreetStatistics, arc::Arc, turns::Restriction};
 use crate::{
     ImportProgress, ProgressCallback,
-    car::{self, Drive, WayExclusion},
+    car::{self, Class, Drive, WayExclusion, ferry::Ferry},
     extract::{Extract, ExtractError, Item, Node, NodeVisitor},
+    region::Region,
 };
 
 #[derive(Debug, Clone, Copy)]
@@ -24,6 +26,8 @@ pub(super) struct Street {
     pub way: i64,
     /// Whether it is only for the beginning or end of a ride.
     pub is_private: bool,
+    /// Forward and backward.
+    restrictions: [Option<StreetRestriction>; 2],
 }
 
 /// A part of a street whose nodes are all within the area.
@@ -39,6 +43,9 @@ pub(super) struct Ways {
     pub streets: Vec<Street>,
     pub names: Vec<String>,
     pub restrictions: Vec<Restriction>,
+    /// By street.
+    pub ferries: HashMap<u32, Ferry>,
+    region: Option<Region>,
     sections: Vec<Section>,
     refs: Vec<i64>,
     /// The ids of the nodes, sorted and without duplicates, followed by the copies of closed nodes.
@@ -49,6 +56,8 @@ pub(super) struct Ways {
     closed: Vec<bool>,
     /// Whether a closed node is closed to residents, too.
     blocked: Vec<bool>,
+    /// Gates for residents or for certain hours, by vertex.
+    restricted: HashMap<u32, StreetRestriction>,
 }
 
 impl Ways {
@@ -70,6 +79,25 @@ impl Ways {
             .filter(|arc| {
                 arc.from != arc.to && self.has_location(arc.from) && self.has_location(arc.to)
             })
+    }
+
+    /// The class of an arc, with the restrictions of its direction and its two nodes.
+    pub(super) fn class(&self, arc: &Arc) -> Class {
+        let street = &self.streets[arc.street as usize];
+        let [from, to] = [arc.from, arc.to].map(|vertex| self.restricted.get(&vertex).copied());
+        let mut class = street.drive.class;
+        class.restriction = street.restrictions[usize::from(arc.backward)]
+            .max(from)
+            .max(to);
+        class
+    }
+
+    /// Whether an arc counts for the statistics, which describe the town's streets.
+    pub(super) fn is_in_town(&self, arc: &Arc) -> bool {
+        !self.streets[arc.street as usize].drive.class.is_ferry()
+            && self
+                .region
+                .is_none_or(|region| region.town.contains(self.location(arc.from)))
     }
 
     fn vertex_of(&self, node: i64) -> u32 {
@@ -120,14 +148,19 @@ impl Ways {
     }
 }
 
-/// Reads the ways that cars can use. `inside` has the ids of the nodes within the area.
+/// Reads the ways that cars can use. `inside` has the ids of the nodes within the area. With a
+/// region, main roads are read beyond it, too.
 pub(super) fn ways(
     extract: &Extract,
     inside: Option<&[i64]>,
+    region: Option<Region>,
     found: &mut StreetStatistics,
     report: ProgressCallback<'_>,
 ) -> Result<Ways, ExtractError> {
-    let mut ways = Ways::default();
+    let mut ways = Ways {
+        region,
+        ..Ways::default()
+    };
     let mut names = Names::default();
     let of = extract.bytes();
     let mut progress = |done| {
@@ -142,17 +175,22 @@ pub(super) fn ways(
             ways.restrictions.extend(Restriction::new(members, tags));
         }
         Item::Way { id, refs, tags } => {
-            if tags.get("highway").is_none() {
-                found.ferries += u64::from(car::is_ferry(tags));
-                return;
-            }
-            found.highways += 1;
             let mut street = |drive, is_private| Street {
                 drive,
                 name: names.number(tags.first_of(&["name", "ref"]).unwrap_or_default()),
                 way: id,
                 is_private,
+                restrictions: car::restrictions(tags),
             };
+            if tags.get("highway").is_none() {
+                if let Some(ferry) = Ferry::new(tags)
+                    && ways.add(street(ferry.drive, false), refs, inside)
+                {
+                    ways.ferries.insert(ways.streets.len() as u32 - 1, ferry);
+                }
+                return;
+            }
+            found.highways += 1;
             match (car::way(tags), car::private_way(tags)) {
                 (Err(WayExclusion::NoDirection), _) => found.skip(WayExclusion::NoDirection),
                 (Err(refusal), None) => found.skip(refusal),
@@ -194,6 +232,9 @@ pub(super) fn ways(
 impl Ways {
     /// Adds the sections of a street that are inside the area. Returns false if there are none.
     fn add(&mut self, street: Street, refs: &[i64], inside: Option<&[i64]>) -> bool {
+        let is_regional =
+            self.region.is_some() && street.drive.class.is_main_road() && !street.is_private;
+        let inside = inside.filter(|_| !is_regional);
         let is_inside = |id: &i64| inside.is_none_or(|inside| inside.binary_search(id).is_ok());
         let number = self.streets.len() as u32;
         let mut added = false;
@@ -230,10 +271,15 @@ pub(super) fn places(
             of,
         })
     };
-    let mut places = LocationReader { ways, next: 0 };
+    let mut places = LocationReader {
+        ways,
+        next: 0,
+        beyond_region: 0,
+    };
     extract.nodes(&mut places, &mut progress)?;
+    let beyond_region = places.beyond_region;
     found.nodes = ways.places.iter().flatten().count() as u64;
-    found.nodes_missing = ways.places.len() as u64 - found.nodes;
+    found.nodes_missing = (ways.places.len() as u64).saturating_sub(found.nodes + beyond_region);
     found.closed = ways.closed.iter().filter(|closed| **closed).count() as u64;
     Ok(())
 }
@@ -243,6 +289,7 @@ struct LocationReader<'a> {
     /// The index after the last node that was found. Files are usually sorted by id, so the next
     /// node is likely there.
     next: usize,
+    beyond_region: u64,
 }
 
 impl NodeVisitor for LocationReader<'_> {
@@ -270,7 +317,21 @@ impl NodeVisitor for LocationReader<'_> {
     fn take(&mut self, node: Node<'_>) {
         // `wants` has just found this node, and has set `next` to the index after it.
         let at = self.next - 1;
+        if self
+            .ways
+            .region
+            .is_some_and(|region| !region.contains(node.at))
+        {
+            self.beyond_region += 1;
+            return;
+        }
         self.ways.places[at] = Some(node.at);
+        if node.tags.0.is_empty() {
+            return;
+        }
+        if let [Some(restriction), _] = car::restrictions(node.tags) {
+            self.ways.restricted.insert(at as u32, restriction);
+        }
         self.ways.closed[at] = car::closes(node.tags);
         self.ways.blocked[at] = car::blocks(node.tags);
     }
@@ -285,22 +346,30 @@ pub fn nodes_inside(
     area: Area,
     report: ProgressCallback<'_>,
 ) -> Result<Vec<i64>, ExtractError> {
-    struct Inside {
-        area: Area,
+    nodes_where(extract, &|point| area.contains(point), report)
+}
+
+pub(crate) fn nodes_where(
+    extract: &Extract,
+    is_wanted: &dyn Fn(Point) -> bool,
+    report: ProgressCallback<'_>,
+) -> Result<Vec<i64>, ExtractError> {
+    struct Inside<'a> {
+        is_wanted: &'a dyn Fn(Point) -> bool,
         ids: Vec<i64>,
     }
-    impl NodeVisitor for Inside {
+    impl NodeVisitor for Inside<'_> {
         fn wants(&mut self, _: i64) -> bool {
             true
         }
         fn take(&mut self, node: Node<'_>) {
-            if self.area.contains(node.at) {
+            if (self.is_wanted)(node.at) {
                 self.ids.push(node.id);
             }
         }
     }
     let mut inside = Inside {
-        area,
+        is_wanted,
         ids: Vec::new(),
     };
     let of = extract.bytes();

@@ -21,7 +21,7 @@ pub(super) fn largest(mut arcs: Arcs, ways: &Ways, found: &mut StreetStatistics)
     let (component, parts) = parts(&arcs);
     let mut metres = vec![0.0; parts as usize];
     for arc in &arcs.all {
-        if component[arc.from as usize] == component[arc.to as usize] {
+        if component[arc.from as usize] == component[arc.to as usize] && ways.is_in_town(arc) {
             metres[component[arc.from as usize] as usize] += arc.metres(ways);
         }
     }
@@ -33,6 +33,10 @@ pub(super) fn largest(mut arcs: Arcs, ways: &Ways, found: &mut StreetStatistics)
         return arcs;
     };
     found.metres_cut = found.metres - metres[longest as usize];
+    arcs.all.retain(|arc| {
+        ways.is_in_town(arc)
+            || [arc.from, arc.to].map(|end| component[end as usize]) == [longest; 2]
+    });
     let disconnected = Disconnected::new(&arcs, &component, longest);
     found.parts_cut = disconnected.parts;
     found.islands = disconnected.islands(&arcs, ways);

@@ -18,7 +18,7 @@ use super::{
     collect::{Street, Ways},
     turns::EdgeWays,
 };
-use crate::car::{Class, Drive, Level, speed::DRIVEN_OF_LIMIT};
+use crate::car::{Class, Level, speed::DRIVEN_OF_LIMIT};
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Times {
@@ -90,11 +90,12 @@ pub(super) fn join(arcs: &Arcs, ways: &Ways, times: &Times) -> Joined {
     let neighbours = Neighbours::new(arcs, |_| true);
     // Nobody waits at the driveways of others.
     let public = Neighbours::new(arcs, |arc| !arc.is_private);
+    let is_via = via_vertices(arcs, ways);
     let mut is_junction: Vec<bool> = (0..arcs.vertices())
-        .map(|vertex| !neighbours.is_within_edge(vertex, arcs, ways))
+        .map(|vertex| is_via[vertex as usize] || !neighbours.is_within_edge(vertex, arcs, ways))
         .collect();
     split_loops(arcs, &mut is_junction);
-    split_twins_at_restrictions(arcs, ways, &mut is_junction);
+    split_twins_at_restrictions(arcs, &is_via, &mut is_junction);
     let vertices: Vec<u32> = (0..arcs.vertices())
         .filter(|&vertex| is_junction[vertex as usize] && neighbours.count(vertex) > 0)
         .collect();
@@ -126,7 +127,7 @@ pub(super) fn join(arcs: &Arcs, ways: &Ways, times: &Times) -> Joined {
             to: index[last.to as usize],
             metres,
             seconds: seconds + if waits { times.junction_s } else { 0.0 },
-            class: drive.class,
+            class: ways.class(first),
             oneway: arcs.between(first.to, first.from).is_none(),
             level: drive.level,
             name,
@@ -183,14 +184,35 @@ fn split_loops(arcs: &Arcs, is_junction: &mut [bool]) {
     }
 }
 
-/// Forbidden turns are written as junctions, so no two edges at a restriction may have the same two
-/// ends. Each of them that has a node in its middle gets a junction there.
-fn split_twins_at_restrictions(arcs: &Arcs, ways: &Ways, is_junction: &mut [bool]) {
-    let via: HashSet<i64> = ways
+/// A turn can be forbidden where a street only bends or goes on, so these nodes become junctions:
+/// the via node of a restriction, and those where a via way meets another way.
+fn via_vertices(arcs: &Arcs, ways: &Ways) -> Vec<bool> {
+    let mut vertices = vec![false; ways.vertices()];
+    let via_nodes: HashSet<i64> = ways
         .restrictions
         .iter()
         .filter_map(|it| it.via_node)
         .collect();
+    let via_ways: HashSet<i64> = ways
+        .restrictions
+        .iter()
+        .flat_map(|it| &it.via_ways)
+        .copied()
+        .collect();
+    let is_via = |arc: &Arc| via_ways.contains(&ways.streets[arc.street as usize].way);
+    for arc in &arcs.all {
+        vertices[arc.to as usize] |= via_nodes.contains(&ways.id(arc.to))
+            || arcs
+                .leaving(arc.to)
+                .iter()
+                .any(|next| next.street != arc.street && (is_via(arc) || is_via(next)));
+    }
+    vertices
+}
+
+/// Forbidden turns are written as junctions, so no two edges at a restriction may have the same two
+/// ends. Each of them that has a node in its middle gets a junction there.
+fn split_twins_at_restrictions(arcs: &Arcs, is_via: &[bool], is_junction: &mut [bool]) {
     for vertex in 0..arcs.vertices() {
         if !is_junction[vertex as usize] {
             continue;
@@ -200,7 +222,7 @@ fn split_twins_at_restrictions(arcs: &Arcs, ways: &Ways, is_junction: &mut [bool
         for own in chains.iter().filter(|own| own.len() > 1) {
             let end = own[own.len() - 1];
             let twins = chains.iter().filter(|other| other.last() == Some(&end));
-            if twins.count() > 1 && [vertex, end].iter().any(|it| via.contains(&ways.id(*it))) {
+            if twins.count() > 1 && [vertex, end].iter().any(|it| is_via[*it as usize]) {
                 is_junction[own[0] as usize] = true;
             }
         }
@@ -265,6 +287,11 @@ impl Neighbours {
 fn street_properties(arc: &Arc, ways: &Ways) -> (Class, Level, u32, u64, bool) {
     let street = &ways.streets[arc.street as usize];
     let limit = arc.limit_kmh(ways).to_bits();
-    let Drive { class, level, .. } = street.drive;
-    (class, level, street.name, limit, arc.is_private)
+    (
+        ways.class(arc),
+        street.drive.level,
+        street.name,
+        limit,
+        arc.is_private,
+    )
 }

@@ -1,15 +1,19 @@
 //! Converts the turn restrictions of an extract to sequences of junctions that a car must not pass.
 //!
 //! The rules follow "Relation:restriction" on wiki.openstreetmap.org. A restriction that holds only
-//! at some hours (`restriction:conditional`) is ignored.
+//! at some hours (`restriction:conditional`) is obeyed at all hours. That is impossible where
+//! weekends prescribe another turn than workdays, and the rule of workdays then applies.
 
 use std::collections::BTreeSet;
 
 use super::{Network, StreetStatistics};
-use crate::extract::{Member, MemberKind, Tags};
+use crate::{
+    car::{VEHICLE_KINDS, recurring_values},
+    extract::{Member, MemberKind, Tags},
+};
 
 /// How many edges the ways in the middle of a restriction can have.
-const VIA_EDGES_MAX: usize = 8;
+const VIA_EDGES_MAX: usize = 32;
 
 /// The ids of the ways on which an edge begins and ends.
 #[derive(Debug, Clone, Copy)]
@@ -22,22 +26,37 @@ pub(super) struct EdgeWays {
 pub(super) struct Restriction {
     /// Whether it is the only turn that is allowed, and not one that is forbidden.
     is_only: bool,
+    is_for_weekends: bool,
     from: Vec<i64>,
     pub via_node: Option<i64>,
-    via_ways: Vec<i64>,
+    pub via_ways: Vec<i64>,
     to: Vec<i64>,
 }
 
 impl Restriction {
     /// Returns `None` for other relations, and if taxis are exempt.
     pub fn new(members: &[Member<'_>], tags: Tags<'_>) -> Option<Self> {
-        tags.get("type")
-            .filter(|it| it.starts_with("restriction"))?;
-        let rule = tags.first_of(&["restriction:taxi", "restriction:motorcar", "restriction"])?;
+        let kind = tags.get("type")?.strip_prefix("restriction")?;
         let mut exempt = tags.get("except").unwrap_or_default().split(';');
-        if exempt.any(|vehicle| matches!(vehicle.trim(), "taxi" | "psv" | "motorcar")) {
+        if kind
+            .strip_prefix(':')
+            .is_some_and(|vehicle| !VEHICLE_KINDS.contains(&vehicle))
+            || exempt.any(|vehicle| VEHICLE_KINDS.contains(&vehicle.trim()))
+        {
             return None;
         }
+        let keys = VEHICLE_KINDS.map(|vehicle| format!("restriction:{vehicle}"));
+        let rule = keys
+            .iter()
+            .map(String::as_str)
+            .chain(["restriction"])
+            .find_map(|key| {
+                tags.get(key).or_else(|| {
+                    recurring_values(tags.get(&format!("{key}:conditional"))?)
+                        .into_iter()
+                        .find(|rule| *rule != "none")
+                })
+            })?;
         let ids = |role: &str, kind| {
             members
                 .iter()
@@ -50,12 +69,37 @@ impl Restriction {
         let is_no = rule.starts_with("no_") && !rule.ends_with("_on_red");
         (is_only || is_no).then(|| Self {
             is_only,
+            is_for_weekends: tags.get("restriction").is_none()
+                && tags
+                    .get("restriction:conditional")
+                    .is_some_and(names_only_weekends),
             from: ids("from", MemberKind::Way),
             via_node: ids("via", MemberKind::Node).first().copied(),
             via_ways: ids("via", MemberKind::Way),
             to: ids("to", MemberKind::Way),
         })
     }
+}
+
+fn names_only_weekends(rule: &str) -> bool {
+    let names = |days: &[&str]| days.iter().any(|day| rule.contains(day));
+    names(&["Sa", "Su"]) && !names(&["Mo", "Tu", "We", "Th", "Fr"])
+}
+
+/// Whether a rule for other days leaves no turn if this one is obeyed, too.
+fn is_overruled(weekend: &Restriction, all: &[Restriction]) -> bool {
+    weekend.is_for_weekends
+        && all.iter().any(|other| {
+            let contradicts = if weekend.to == other.to {
+                weekend.is_only != other.is_only
+            } else {
+                weekend.is_only && other.is_only
+            };
+            contradicts
+                && !other.is_for_weekends
+                && other.from == weekend.from
+                && other.via_node == weekend.via_node
+        })
 }
 
 /// The edges of the network must be sorted by their start, and `ways` has an entry for each.
@@ -69,7 +113,10 @@ pub(super) fn forbidden(
     by_last_way.sort_unstable();
     let graph = Graph { network, ways };
     let mut turns = BTreeSet::new();
-    for restriction in restrictions {
+    for restriction in restrictions
+        .iter()
+        .filter(|it| !is_overruled(it, restrictions))
+    {
         let mut is_used = false;
         for from in &restriction.from {
             let first = by_last_way.partition_point(|(way, _)| way < from);

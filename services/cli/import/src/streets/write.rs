@@ -7,7 +7,7 @@ use std::{
 };
 
 use flate2::{Compression, write::GzEncoder};
-use hexcab_road::graph::{EDGES_FILE, NODES_FILE, TURNS_FILE};
+use hexcab_road::graph::{EDGES_FILE, NODES_FILE, StreetRestriction, TURNS_FILE};
 use hexcab_types::Point;
 
 use super::{Edge, Network};
@@ -33,8 +33,18 @@ pub fn write(network: &Network, dir: &Path) -> io::Result<()> {
     table(
         &dir.join(EDGES_FILE),
         &[
-            "from", "to", "length_m", "time_s", "class", "oneway", "level", "name", "shape",
+            "from",
+            "to",
+            "length_m",
+            "time_s",
+            "class",
+            "oneway",
+            "level",
+            "name",
+            "shape",
             "private",
+            "restriction",
+            "no_boarding",
         ],
         network.edges.iter().map(|edge| row(edge, &network.names)),
     )?;
@@ -93,5 +103,10 @@ fn row(edge: &Edge, names: &[String]) -> Vec<String> {
         names[edge.name as usize].clone(),
         shape.join(";"),
         u8::from(edge.is_private).to_string(),
+        edge.class
+            .restriction
+            .map_or("", StreetRestriction::name)
+            .to_owned(),
+        u8::from(edge.class.forbids_boarding).to_string(),
     ]
 }

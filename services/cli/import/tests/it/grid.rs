@@ -146,14 +146,14 @@ fn disconnected_streets_are_left_out_and_counted() {
 }
 
 #[test]
-fn a_long_island_and_its_ferry_are_reported() {
+fn a_long_island_without_a_car_ferry_is_reported() {
     let map = grid()
         .node(50, 10.0, 0.0, "")
         .node(51, 14.0, 0.0, "")
         .way(&[50, 51], "highway=residential name=Jetty")
-        .way(&[2, 50], "route=ferry name=Boat");
+        .way(&[2, 50], "route=ferry motorcar=no");
     let found = map.network().found;
-    assert_eq!(found.ferries, 1);
+    assert_eq!(found.ferries, 0);
     let [island] = &found.islands[..] else {
         panic!("{:?}", found.islands)
     };

@@ -443,6 +443,7 @@ fn the_same_files_give_the_same_bytes() {
             "places.csv",
             "road-edges.csv.gz",
             "road-nodes.csv.gz",
+            "road-order.bin",
             "road-turns.csv.gz",
             "shifts-town.csv.gz",
             "speed-profile.csv",

@@ -9,7 +9,8 @@ use std::{
 
 use anyhow::Context as _;
 use hexcab_import::{
-    ImportProgress, ImportRequest, first_rules, import, recording::Reading, streets::Times,
+    ImportProgress, ImportRequest, first_rules, import_with_region, recording::Reading,
+    streets::Times,
 };
 use hexcab_stack::terminal;
 
@@ -46,7 +47,9 @@ pub fn run(arguments: ImportArguments) -> anyhow::Result<ExitCode> {
         out: arguments.out,
     };
     let mut progress = Progress::new();
-    let summary = import(&request, &mut |told| progress.tell(told))?;
+    let summary = import_with_region(&request, arguments.region_km, &mut |told| {
+        progress.tell(told)
+    })?;
     print!("{summary}");
     Ok(ExitCode::SUCCESS)
 }
