@@ -42,7 +42,7 @@ pub struct Assumptions {
     #[arg(long, value_name = "X", default_value_t = DEFAULT.price_elasticity, value_parser = factor)]
     pub price_elasticity: f64,
     /// Share of the riders who do not order, for each minute of announced wait between five and ten
-    #[arg(long, value_name = "SHARE", default_value_t = DEFAULT.wait_aversion, value_parser = factor)]
+    #[arg(long, value_name = "SHARE", default_value_t = DEFAULT.wait_aversion, value_parser = share)]
     pub wait_aversion: f64,
     /// A driver who has stood idle for this time drives to a busy place
     #[arg(long, value_name = "MINUTES", default_value_t = DEFAULT.return_after, value_parser = minutes)]
@@ -170,6 +170,13 @@ fn minutes(text: &str) -> Result<f64, String> {
         .ok()
         .filter(|minutes| (1.0..=MINUTES_MAX).contains(minutes))
         .ok_or_else(|| format!("expected a number of minutes from 1 to {MINUTES_MAX}"))
+}
+
+fn share(text: &str) -> Result<f64, String> {
+    factor(text)
+        .ok()
+        .filter(|share| *share <= 1.0)
+        .ok_or_else(|| "expected a share from 0 to 1, such as 0.03 for 3 %".to_owned())
 }
 
 fn factor(text: &str) -> Result<f64, String> {

@@ -25,13 +25,15 @@ use crate::zone_map::flat;
 
 /// A rider counts as waiting if no car has arrived this long after their order.
 pub const WAITING_AFTER: TimeDelta = TimeDelta::seconds(120);
-/// A waiting rider counts for the cells within this many steps, about 5 km: their cars could be sent.
-const REACH_CELLS: u32 = 6;
+/// A waiting rider counts for the cells within this many steps, about 8 km: their cars could be sent.
+const REACH_CELLS: u32 = 10;
 /// With this many waiting riders, scarcity counts in full. It is then measured by the drive of the
 /// third nearest car, because the nearest is gone with the next order.
 const RIDERS_ENOUGH: u32 = 3;
 /// The rise of the multiplier when that drive takes twice `good_pickup_s` or longer.
-const RISE_MAX_BP: f64 = 15_000.0;
+const RISE_MAX_BP: f64 = 20_000.0;
+/// The share of the rise if only two riders wait.
+const TWO_RIDERS_SHARE: f64 = 0.75;
 /// From the centre to a corner of the largest cell.
 const CELL_RADIUS_M: f64 = 600.0;
 const NEIGHBOUR_DIFFERENCE_MAX_BP: u32 = 3_000;
@@ -92,7 +94,11 @@ pub fn targets(
             continue;
         }
         let counted = riders.min(RIDERS_ENOUGH);
-        let evidence = f64::from(counted - 1) / f64::from(RIDERS_ENOUGH - 1);
+        let evidence = if counted < RIDERS_ENOUGH {
+            TWO_RIDERS_SHARE
+        } else {
+            1.0
+        };
         let pickup_s = cars.nth_drive_s(cell, counted as usize, roads);
         let scarcity = (pickup_s / f64::from(rules.good_pickup_s) - 1.0).clamp(0.0, 1.0);
         let rise_bp = (evidence * scarcity * RISE_MAX_BP) as i64;

@@ -13,7 +13,7 @@ use std::{
 
 use hexcab_cities::{City, Need};
 use hexcab_matching::{Candidate, OpenRequest, Policy, Window};
-use hexcab_road::{HourOfWeek, Movement, Origin, RoadTimes};
+use hexcab_road::{HourOfWeek, Origin, RoadTimes};
 use hexcab_types::{DriverId, Point, Timestamp, TripId};
 
 use super::{
@@ -73,14 +73,7 @@ impl PickupCandidate {
     /// The start of the drive. A moving car cannot turn before the next junction, and has come
     /// closer to it since the position was recorded.
     pub fn start(&self) -> Origin {
-        let movement = |heading_deg| Movement {
-            heading_deg,
-            age_s: f64::from(self.age_ms) / 1_000.0,
-        };
-        Origin {
-            at: self.position,
-            movement: self.heading_deg.map(movement),
-        }
+        Origin::car(self.position, self.heading_deg.map(u32::from), self.age_ms)
     }
 }
 
