@@ -38,7 +38,14 @@ impl Plan {
             Self::with_riders(flags, city, window, random)?
         };
         if plan.roads.has_streets() {
-            plan.begin_in_town(random);
+            // Recorded requests stay on the street graph, so a shift at an outlying airport would get none.
+            let open = flags
+                .data
+                .as_ref()
+                .and_then(|_| plan.roads.at(window.start));
+            if let Some(streets) = open.as_deref().and_then(RoadTimes::streets) {
+                plan.begin_in_town(streets, random);
+            }
             snap_to_streets(
                 |point| plan.roads.kerb(point),
                 &mut plan.requests,
@@ -48,12 +55,12 @@ impl Plan {
         Ok(plan)
     }
 
-    fn begin_in_town(&mut self, random: SeededRandom) {
+    fn begin_in_town(&mut self, streets: &dyn RoadTimes, random: SeededRandom) {
         let places: BusyPlaces = self.requests.iter().map(|request| request.pickup).collect();
         for driver in &mut self.drivers {
             let mut random = random.stream(Stream::Supply, driver.number, 2);
             for period in &mut driver.periods {
-                period.start = places.shift_start(period.start, self.roads.as_ref(), &mut random);
+                period.start = places.shift_start(period.start, streets, &mut random);
             }
         }
     }
@@ -203,5 +210,29 @@ mod tests {
         let starts = drivers[0].periods.iter().map(|period| period.start);
         let expected = [place(37.77, -122.4), place(37.79, -122.4)];
         assert_eq!(starts.collect::<Vec<_>>(), expected);
+    }
+
+    #[test]
+    fn a_recorded_shift_from_the_airport_begins_in_town() {
+        let Some(data) =
+            hexcab_fixtures::san_francisco(&["shifts-0517-0530.csv.gz", "trips-0517-0530.csv.gz"])
+        else {
+            return;
+        };
+        let words = [
+            "simulate",
+            "--gateway=http://localhost",
+            "--sign-in=http://localhost",
+            "--data",
+            data.to_str().unwrap(),
+        ];
+        let flags = <Flags as clap::Parser>::parse_from(words);
+        let city = City::built_in("sf").unwrap();
+        let from: Timestamp = "2008-05-30T02:00:00Z".parse().unwrap();
+        let window = from..from + chrono::TimeDelta::hours(1);
+        let plan = Plan::new(&flags, &city, &window, SeededRandom::new(1)).unwrap();
+        let mut periods = plan.drivers.iter().flat_map(|driver| &driver.periods);
+        assert!(plan.drivers.len() > 100);
+        assert!(periods.all(|period| city.area.distance_m(period.start) < 1_000.0));
     }
 }
