@@ -474,12 +474,13 @@ services:
 
   gateway: &gateway
     <<: *service
-    mem_limit: 1g # grows with the open sessions, and while the city learns (docs/operate/sizing.md)
+    mem_limit: 1g # grows with the open sessions and the map (docs/operate/sizing.md)
     volumes:
       - keys-gateway:/keys:ro
       # The console saves changed prices here, if the user 65532 may write the city's folder (docs/operate/compose.md).
       - ${CITIES}:/cities
       - recording:/recording
+      - learning:/learning
       - /state
     environment:
       <<: [*log, *kafka]
@@ -490,6 +491,7 @@ services:
       HEXCAB_CITIES: '["${CITY}"]'
       HEXCAB_WEB__CITIES: '["/cities/${CITY}"]'
       HEXCAB_RECORDING__DIR: /recording
+      HEXCAB_LEARNING_SOCKET: /learning/socket
       HEXCAB_SERVER__LISTEN: 0.0.0.0:7000
       HEXCAB_HTTP__LISTEN: 0.0.0.0:8080
       HEXCAB_AUTH__PUBLIC_KEY_FILE: /keys/user-public.pem
@@ -505,6 +507,15 @@ services:
     ports:
       - ${PUBLISH_ADDRESS}:${GATEWAY_PORT}:8080
       - ${PUBLISH_ADDRESS}:${GATEWAY_GRPC_PORT}:7000
+    depends_on: *after
+
+  # Computes what the city learns each night. It gets the trips from the gateway, so it needs no network and no keys.
+  learning:
+    <<: *ours
+    command: [service, gateway, learn, /learning/socket]
+    mem_limit: 1g # grows with the map (docs/operate/sizing.md)
+    network_mode: none
+    volumes: ["${CITIES}:/cities:ro", learning:/learning]
     depends_on: *after
 
   # Gives a token for any user to anyone who can connect, so its port is not published and it needs its profile. A token:
@@ -630,6 +641,8 @@ volumes:
   keys-pricing:
   keys-sandbox:
   keys-trip:
+  learning:
+    driver_opts: { type: tmpfs, device: tmpfs, o: "uid=65532,mode=700,size=64k" }
   recording:
   postgres:
   kafka:

@@ -117,6 +117,8 @@ recording:
   claim: "" # for replays of the live map; if empty, nothing is recorded
   maxDays: 7
   maxMb: 2000 # for each city
+learning:
+  memory: 1Gi # the limit of the container in which cities learn; `hexcab city import` prints what a map needs
 dryRun:
   claim: "" # with recorded days and streets, to try changed rules on; if empty, that is not possible
   memory: 1Gi # the limit of the gateway's pods, in which the simulations run

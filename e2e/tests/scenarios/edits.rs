@@ -145,3 +145,31 @@ pub async fn of_several_bookings_are_made_once_and_a_refusal_stops_no_other(city
         }
     }
 }
+
+pub async fn keep_an_agreed_price_which_the_audit_log_records(city: Arc<City>) {
+    let office = Office::new(&city).await;
+    let phone = Phone::new("rider").number;
+    let price = json!({"amount_minor": 18_000, "currency": "USD"});
+    let ride = json!({
+        "city": "sf", "phone": phone, "pickup": PICKUP.json(), "dropoff": PICKUP.north(150_000.0).json(),
+        "pickup_at": city.clock().now() + chrono::TimeDelta::days(2), "agreed_price": price,
+    });
+    let quote = office.post("quotes", ride).await;
+    let order = json!({"phone": phone, "quote_token": quote["token"], "payment_method": "cash"});
+    let booked = office.post("trips", order).await;
+    let trip = id(&booked);
+    assert_eq!(booked["fare"], price);
+    for object in [format!("quotes/{}", id(&quote)), format!("trips/{trip}")] {
+        let log = office.get(&format!("audit?object={object}")).await;
+        assert!(
+            log.to_string().contains("agreed price: 180.00 USD"),
+            "{log}"
+        );
+    }
+
+    let edited = edit(&office, trip, Some(json!({"passengers": 3})), json!({})).await;
+    assert_eq!(edited["fare"], price);
+    office
+        .post(&format!("trips/{trip}/end"), json!({"note": "not needed"}))
+        .await;
+}

@@ -229,6 +229,7 @@ fn over_rest() -> Vec<Scenario> {
         Pickup Services Embedded payments::that_an_owner_enters_are_posted_once,
         Pickup Services Embedded edits::keep_the_trip_and_its_driver_and_change_who_pays,
         Pickup Services Embedded edits::use_a_voucher_once_and_give_it_back,
+        Pickup Services Embedded edits::keep_an_agreed_price_which_the_audit_log_records,
         Pickup Services Embedded edits::of_several_bookings_are_made_once_and_a_refusal_stops_no_other,
         // These start their own cities, so they are skipped if the tests run against an existing
         // one.

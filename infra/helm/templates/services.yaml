@@ -32,6 +32,7 @@
 {{- /* Only the gateway writes there, when an operator saves prices in the console. */}}
 {{- $_ := set $volumes "/cities" (dict "claim" $root.Values.cities.claim "name" "cities" "env" dict "readOnly" (ne $service "gateway")) }}
 {{- end }}
+{{- $learns := and (eq $service "gateway") $root.Values.cities.claim }}
 {{- $program := tpl (default "" $it.program) $root }}
 {{- if $program }}
 {{- $it = mergeOverwrite $it (dict "resources" (dict "limits" (dict "memory" $root.Values.dryRun.memory))) }}
@@ -120,6 +121,9 @@ spec:
             {{- if $hasCities }}
             - { name: HEXCAB_CITY_LIST, value: /city-list/cities.json }
             {{- end }}
+            {{- if $learns }}
+            - { name: HEXCAB_LEARNING_SOCKET, value: /learning/socket }
+            {{- end }}
             {{- range $key, $value := $it.env }}
             - { name: {{ $key }}, value: {{ tpl $value $root | quote }} }
             {{- end }}
@@ -131,6 +135,9 @@ spec:
           volumeMounts:
             - { name: keys, mountPath: /keys, readOnly: true }
             - { name: state, mountPath: /state }
+            {{- if $learns }}
+            - { name: learning, mountPath: /learning }
+            {{- end }}
             {{- range $path, $volume := $volumes }}
             - { name: {{ $volume.name }}, mountPath: {{ $path }}{{ if $volume.readOnly }}, readOnly: true{{ end }} }
             {{- end }}
@@ -157,8 +164,22 @@ spec:
           readinessProbe: { grpc: { port: 7000 }, periodSeconds: 5, timeoutSeconds: 3, failureThreshold: 2 }
           livenessProbe: { tcpSocket: { port: 7000 }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
           {{- end }}
+        {{- if $learns }}
+        - name: learning
+          image: {{ include "hexcab.image" (dict "root" $root "image" $service) | quote }}
+          imagePullPolicy: {{ $root.Values.image.pullPolicy }}
+          args: [learn, /learning/socket]
+          securityContext: {{- include "hexcab.containerSecurity" $root | nindent 12 }}
+          volumeMounts: [{ name: learning, mountPath: /learning }, { name: cities, readOnly: true, mountPath: /cities }]
+          resources:
+            requests: { cpu: 10m, memory: 32Mi }
+            limits: { memory: {{ default "1Gi" ($root.Values.learning).memory }} }
+        {{- end }}
       volumes:
         - { name: state, emptyDir: { sizeLimit: 10Mi } }
+        {{- if $learns }}
+        - { name: learning, emptyDir: { sizeLimit: 1Mi } }
+        {{- end }}
         {{- range $volumes }}
         - { name: {{ .name }}, persistentVolumeClaim: { claimName: {{ .claim }} } }
         {{- end }}

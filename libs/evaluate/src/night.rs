@@ -23,13 +23,13 @@ use serde::{Deserialize, Serialize};
 pub(crate) use gain::USUAL_REPOSITIONING;
 pub use gain::{Gain, Service, with_exchanges_and_suggestions};
 
-/// More rides gain about a second, and need more memory than a gateway should give.
+/// More rides gain about a second, and need more memory than the worker has.
 const RIDES_MAX: usize = 100_000;
 /// The number of rides that are priced with the old and the new times.
 const PRICED_MAX: usize = 2_000;
 
 /// A ride, or a request that got no car.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub struct PastTrip {
     /// When the rider wanted to be picked up.
     pub wanted_at: Timestamp,
@@ -40,7 +40,7 @@ pub struct PastTrip {
     pub ride: Option<PastRide>,
 }
 
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub struct PastRide {
     /// Any number that differs between drivers.
     pub driver: u32,

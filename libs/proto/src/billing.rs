@@ -63,6 +63,7 @@ pub fn price_terms(given: &common::PriceTerms) -> Result<PriceTerms, FieldError>
     }
     let mut terms = PriceTerms {
         is_street_hail: false,
+        agreed_price: None,
         discount: BasisPoints(discount),
         rates: Vec::new(),
     };

@@ -47,6 +47,9 @@ pub struct PriceTerms {
     /// Nothing was booked, so there is no booking fee.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_street_hail: bool,
+    /// The price of this one ride, with tax. It replaces all other prices.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub agreed_price: Option<crate::Money>,
 }
 
 impl Default for PriceTerms {
@@ -55,6 +58,7 @@ impl Default for PriceTerms {
             discount: BasisPoints(0),
             rates: Vec::new(),
             is_street_hail: false,
+            agreed_price: None,
         }
     }
 }

@@ -78,6 +78,9 @@ pub struct QuoteClaims {
     /// signed without it; the city's rules at the end of the trip then apply.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub taxed_fees: Option<bool>,
+    /// Whether an operator has set the price.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_price_agreed: bool,
 }
 
 /// What a price depends on besides the two ends of the ride.

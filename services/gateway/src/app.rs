@@ -7,7 +7,7 @@
 mod city_adder;
 pub mod monitoring;
 
-use std::{net::SocketAddr, sync::Arc, time::Duration};
+use std::{ffi::OsString, net::SocketAddr, sync::Arc, time::Duration};
 
 use anyhow::Context as _;
 use hexcab_bus::{Consumer, topic};
@@ -39,7 +39,7 @@ use crate::{
     cities::ShownCities,
     console::{
         dry_run::DryRuns,
-        learning::Learning,
+        learning::{Learning, worker},
         live::{Follower, LiveMaps},
         recording::Recorder,
         traces::Traces,
@@ -87,6 +87,27 @@ pub const SERVICE: Service<Config> = Service {
     build: |config, clock| Box::pin(async move { Ok(build(config, clock).await?.0) }),
     migrate: None,
 };
+
+/// Runs [`SERVICE`], or with the argument `learn`, its nightly learning. `arguments` are the name of
+/// the program and the end of this process's command line.
+///
+/// # Errors
+/// If the configuration is invalid, or if the service cannot start or fails.
+pub async fn main(arguments: Vec<OsString>) -> anyhow::Result<()> {
+    worker::remember_command(arguments.len().saturating_sub(1));
+    match &arguments[..] {
+        [_, role] if role == worker::ARGUMENT => worker::work(),
+        [_, role, socket]
+            if role == worker::ARGUMENT && !socket.as_encoded_bytes().starts_with(b"-") =>
+        {
+            tokio::select! {
+                failed = worker::listen(socket.as_ref()) => failed,
+                () = hexcab_chassis::shutdown_signal() => Ok(()),
+            }
+        }
+        _ => SERVICE.main(arguments).await,
+    }
+}
 
 /// Binds both ports, creates the clients for the other services and starts the tasks. Also returns
 /// the address of the server for REST and WebSockets.
@@ -302,7 +323,10 @@ fn connect(
         live,
         recorder,
         dry_runs: DryRuns::new(&config.dry_run, &config.session),
-        learning: Arc::new(Learning::new(peers.clone(), clock.clone(), tasks.clone())),
+        learning: Arc::new(
+            Learning::new(peers.clone(), clock.clone(), tasks.clone())
+                .with_worker(config.learning_socket.clone()),
+        ),
         traces: Traces::new(&config.traces)?,
         alerts: Arc::default(),
         track_saver: Arc::default(),

@@ -15,7 +15,7 @@ use hexcab_cities::{
     messages::ReceiptLanguages,
 };
 use hexcab_places::Places;
-use hexcab_road::RoadTimes;
+use hexcab_road::{Origin, RoadTimes};
 use hexcab_types::{Cell, Point, Timestamp};
 use http::StatusCode;
 
@@ -147,9 +147,14 @@ impl ShownCities {
 
     /// The driving time between two points of a city at this time, in seconds.
     pub fn driving_time_s(&self, city: &str, from: Point, to: Point, at: Timestamp) -> f64 {
+        self.arrival_s(city, Origin::standing(from), to, at)
+    }
+
+    /// The drive of a car to a point, as dispatch computes it, in seconds.
+    pub(crate) fn arrival_s(&self, city: &str, car: Origin, to: Point, at: Timestamp) -> f64 {
         self.get(city)
-            .and_then(|city| city.driving_time_s(from, to, at))
-            .unwrap_or_else(|| from.distance_m(to) * SECONDS_PER_METRE)
+            .and_then(|city| city.arrival_s(car, to, at))
+            .unwrap_or_else(|| car.at.distance_m(to) * SECONDS_PER_METRE)
     }
 }
 
@@ -213,6 +218,10 @@ impl ShownCity {
     /// The driving time between two points at this time, in seconds, from the source that dispatch
     /// uses.
     pub fn driving_time_s(&self, from: Point, to: Point, at: Timestamp) -> Option<f64> {
+        self.arrival_s(Origin::standing(from), to, at)
+    }
+
+    fn arrival_s(&self, car: Origin, to: Point, at: Timestamp) -> Option<f64> {
         let read_table = || load_road_times(&self.0.folder_or_id, None).ok();
         let roads: &dyn RoadTimes = match &self.0.streets {
             Some(streets) => streets,
@@ -221,8 +230,9 @@ impl ShownCity {
         let hour = self.rules().hour_of_week(at);
         // A position can be far from the street, and there is no route from there.
         let leg = roads
-            .leg(from, to, hour)
-            .or_else(|| roads.leg(roads.kerb(from), roads.kerb(to), hour))?;
+            .legs_from(&[car], to, hour)
+            .pop()?
+            .or_else(|| roads.leg(roads.kerb(car.at), roads.kerb(to), hour))?;
         Some(leg.seconds)
     }
 

@@ -28,6 +28,9 @@ pub struct Config {
     pub recording: RecordingConfig,
     /// Simulations with changed rules of a city.
     pub dry_run: DryRunConfig,
+    /// The Unix socket of `hexcab service gateway learn SOCKET`, which must see the cities under the
+    /// same paths. Without it, the gateway starts a child process for each night's learning.
+    pub learning_socket: Option<PathBuf>,
     /// Where the spans of trips are.
     pub traces: TracesConfig,
     /// Certificates whose end is reported, for an alert: addresses such as `https://rides.example`,
@@ -82,6 +85,7 @@ impl Default for Config {
             web: WebConfig::default(),
             recording: RecordingConfig::default(),
             dry_run: DryRunConfig::default(),
+            learning_socket: None,
             traces: TracesConfig::default(),
             certificates: Vec::new(),
             problems_file: None,

@@ -2,5 +2,5 @@
 
 #[tokio::main]
 async fn main() -> anyhow::Result<()> {
-    hexcab_gateway::app::SERVICE.main(std::env::args_os()).await
+    hexcab_gateway::app::main(std::env::args_os().collect()).await
 }

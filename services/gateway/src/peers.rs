@@ -8,6 +8,7 @@
 //!   that several parts make
 
 mod calls;
+pub(crate) mod cars;
 mod clients;
 mod peer;
 

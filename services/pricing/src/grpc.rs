@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use hexcab_chassis::status::internal;
 use hexcab_proto::{
-    convert::{FieldError, name, page, parsed, point, report_period, timestamp, to_timestamp},
+    convert::{
+        FieldError, name, optional_name, page, parsed, point, report_period, timestamp,
+        to_timestamp,
+    },
     pricing::v1::{self as pb, pricing_service_server::PricingService},
 };
 use hexcab_road::learned::USUAL_PROMISE_FACTOR;
@@ -15,7 +18,7 @@ use crate::{
     city_state::CityState,
     domain::{
         fare::Line,
-        quote::{Driven, Refusal},
+        quote::{Driven, QuoteRequest, Refusal},
     },
     events::surging_cells,
     quote_service::{QuoteError, QuoteService, SignedQuote},
@@ -41,6 +44,29 @@ pub struct PricingApi {
 impl PricingApi {
     pub fn new(quote_service: QuoteService) -> Self {
         Self { quote_service }
+    }
+
+    async fn read_request(&self, sent: pb::CreateQuoteRequest) -> Result<QuoteRequest, Status> {
+        let earlier = optional_name(&sent.earlier_quote, "earlier_quote")?;
+        let mut request = quote_request(sent)?;
+        if let Some(price) = request.price_terms.agreed_price {
+            let currency = self
+                .city_state(request.city.as_str())?
+                .rules()
+                .city
+                .currency;
+            if price.currency != currency {
+                return Err(FieldError::new(
+                    "agreed_price",
+                    format!("must be in {}", currency.code()),
+                )
+                .into());
+            }
+        } else if let Some(earlier) = earlier {
+            request.price_terms.agreed_price =
+                self.quote_service.kept_price(earlier, &request).await?;
+        }
+        Ok(request)
     }
 
     fn city_state(&self, city: &str) -> Result<&CityState, Status> {
@@ -75,7 +101,9 @@ impl PricingService for PricingApi {
     ) -> Result<Response<pb::CreateQuoteResponse>, Status> {
         let request = request.into_inner();
         let signed = if request.replaces.is_empty() {
-            self.quote_service.quote(quote_request(request)?).await?
+            self.quote_service
+                .quote(self.read_request(request).await?)
+                .await?
         } else {
             self.quote_service
                 .quote_again(new_destination(&request)?)

@@ -19,7 +19,9 @@ use crate::{
     city_state::{Cities, CityRules, CityState},
     domain::{
         fare::Fare,
-        quote::{Driven, NewDestination, Quote, QuoteInputs, QuoteRequest, Refusal},
+        quote::{
+            Driven, NewDestination, Quote, QuoteInputs, QuoteRequest, Refusal, is_beyond_surge,
+        },
         surge_cell,
         way::Way,
     },
@@ -79,15 +81,28 @@ impl QuoteService {
         self.sign(stored.answer(&request)?)
     }
 
+    /// The agreed price of an earlier quote, if the request is for the same rider and places.
+    pub(crate) async fn kept_price(
+        &self,
+        earlier: QuoteId,
+        request: &QuoteRequest,
+    ) -> Result<Option<Money>, QuoteError> {
+        let earlier = self.store.quote(earlier).await?.map(|quote| quote.request);
+        Ok(earlier
+            .filter(|earlier| {
+                earlier.rider == request.rider && earlier.places().eq(request.places())
+            })
+            .and_then(|earlier| earlier.price_terms.agreed_price))
+    }
+
     /// Computes and stores a quote. If the request already has one, returns that instead.
     async fn store_quote(&self, request: &QuoteRequest) -> Result<Quote, QuoteError> {
         let city_state = self.city_state(request)?;
         let rules = city_state.rules();
         let now = self.clock.now();
         let (pickup_at, is_ahead) = request.begins(&rules.city, now)?;
-        // Nobody knows the demand of another day, so a ride that is booked ahead has no surge and
-        // is no demand.
-        let surge = if is_ahead {
+        // Nobody knows the demand of another day, so a ride that is booked ahead is no demand.
+        let surge = if is_beyond_surge(&rules.city, pickup_at, now) {
             (BasisPoints::ONE, None)
         } else {
             city_state.surge(surge_cell(request.pickup), now)
@@ -210,8 +225,8 @@ impl QuoteService {
         let rules = city_state.rules();
         let city = &rules.city;
         let now = self.clock.now();
-        let (_, is_ahead) = request.begins(city, now)?;
-        let surge = if is_ahead {
+        request.begins(city, now)?;
+        let surge = if is_beyond_surge(city, pickup_at, now) {
             BasisPoints::ONE
         } else if quote.request.pickup_at.is_some() || quote.expires_at < now {
             // A booking that is called for now would otherwise avoid surge.
@@ -311,6 +326,8 @@ impl Pricing<'_> {
             now: self.now,
             traceparent: hexcab_telemetry::current_traceparent(),
         };
-        Ok(Quote::new(city, product, request, inputs)?)
+        Ok(Quote::on_map(city, product, request, inputs, |point| {
+            roads.is_unmapped(point)
+        })?)
     }
 }

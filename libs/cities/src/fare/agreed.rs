@@ -7,6 +7,7 @@ use crate::FarePolicy;
 
 /// This is not a [`Label`], because cities may have a tariff of this name.
 const DISCOUNT: &str = "discount";
+pub(super) const AGREED_PRICE: &str = "agreed price";
 
 /// The fare with a customer's rate. The rate is the whole price of the drive, so nothing is added
 /// for booking, passengers or luggage. Waiting and cancelling cost what they cost everybody.
@@ -21,6 +22,17 @@ pub(super) fn with_rate(policy: FarePolicy, rate: &AgreedRate) -> FarePolicy {
         per_passenger_minor: 0,
         group_minor: 0,
         per_luggage_minor: 0,
+        ..policy
+    }
+}
+
+/// A policy that adds nothing to a fixed price.
+pub(super) fn all_inclusive(policy: FarePolicy) -> FarePolicy {
+    FarePolicy {
+        per_passenger_minor: 0,
+        group_minor: 0,
+        per_luggage_minor: 0,
+        waiting_per_minute_minor: 0,
         ..policy
     }
 }
@@ -104,6 +116,7 @@ mod tests {
         };
         PriceTerms {
             is_street_hail: false,
+            agreed_price: None,
             discount: BasisPoints(discount),
             rates: product.map(rate).into_iter().collect(),
         }

@@ -29,6 +29,7 @@ pub struct Prices<'a> {
     tariffs: Applied<'a>,
     /// Set if a customer has prices of their own, also if these have no discount.
     discount: Option<BasisPoints>,
+    is_distance_guessed: bool,
 }
 
 impl City {
@@ -47,6 +48,7 @@ impl City {
             policy: product.fare_on(self.local_time(journey.pickup_at).date),
             tariffs: self.tariffs_of(product, journey, details),
             discount: None,
+            is_distance_guessed: false,
         }
     }
 
@@ -73,11 +75,29 @@ impl Prices<'_> {
             self.policy = agreed::with_rate(self.policy, rate);
             self.tariffs = Applied::default();
         }
+        if let Some(price) = terms.agreed_price {
+            self.policy = agreed::all_inclusive(self.policy);
+            self.tariffs = Applied {
+                fixed_price: Some((agreed::AGREED_PRICE, price.minor)),
+                ..Applied::default()
+            };
+            self.discount = Some(BasisPoints(0));
+            return self;
+        }
         if terms.is_street_hail {
             self.policy.booking_fee_minor = 0;
         }
         self.discount = terms.apply_to(&self.product.id).then_some(terms.discount);
         self
+    }
+
+    /// With a distance that is only guessed, the distance driven decides the price, unless it is fixed.
+    #[must_use]
+    pub fn with_guessed_distance(self, is_guessed: bool) -> Self {
+        Self {
+            is_distance_guessed: is_guessed && self.tariffs.fixed_price.is_none(),
+            ..self
+        }
     }
 
     /// # Errors
@@ -127,7 +147,7 @@ impl Prices<'_> {
         let is_open = self.details.has_no_destination;
         // A taximeter does not know the prices of a customer.
         let meter = self.product.meter.filter(|_| self.discount.is_none());
-        if meter.is_none() && !is_open {
+        if meter.is_none() && !is_open && !self.is_distance_guessed {
             return Ok(None);
         }
         let rules = meter.unwrap_or_default();

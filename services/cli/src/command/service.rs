@@ -21,7 +21,7 @@ pub async fn run(arguments: ServiceArguments) -> anyhow::Result<ExitCode> {
     // The futures are large; boxing them keeps the stack small.
     match name.as_str() {
         "dispatch" => Box::pin(hexcab_dispatch::app::SERVICE.main(words)).await,
-        "gateway" => Box::pin(hexcab_gateway::app::SERVICE.main(words)).await,
+        "gateway" => Box::pin(hexcab_gateway::app::main(words.collect())).await,
         "identity" => Box::pin(hexcab_identity::app::SERVICE.main(words)).await,
         "location" => Box::pin(hexcab_location::app::SERVICE.main(words)).await,
         "notification" => Box::pin(hexcab_notification::app::SERVICE.main(words)).await,

@@ -1,27 +1,30 @@
 //! Lets each city learn from its own trips, every night or when an operator asks for it
-//! (docs/adr/0036-a-city-learns-in-the-gateway-and-shares-its-model-as-files.md).
+//! (docs/adr/0036-a-city-learns-in-a-worker-and-shares-its-model-as-files.md).
 //!
-//! `hexcab_evaluate::night` computes the model, and [`journal`] saves it in the city's folder.
+//! A `worker` process computes the model, and [`journal`] saves it in the city's folder.
 //!
 //! Invariant: one replica learns for a city at a time, and a replica learns for one city at a time.
 
+mod job;
 pub mod journal;
+pub(crate) mod worker;
 
-use std::{sync::Arc, time::Duration};
+use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use anyhow::Context as _;
 use chrono::{TimeDelta, Timelike as _};
 use hexcab_chassis::{Clock, Priority, Schedule, Tasks};
 use hexcab_cities::{
     City, Forecast,
-    current::StreetFolders,
     forecast::{DAY_BEGINS_H, day_of},
 };
-use hexcab_evaluate::night::{Learned, Night, PastTrip};
 use hexcab_types::Timestamp;
-use tokio::sync::{Mutex, oneshot};
+use tokio::sync::Mutex;
 
-use self::journal::{Journal, JournalFolder, Trigger};
+use self::{
+    job::{Job, Model},
+    journal::{Journal, JournalFolder, Trigger},
+};
 use super::{
     city_folder::{FileLock, with_folder},
     trip_records,
@@ -34,14 +37,13 @@ const CHECK_EVERY: Duration = Duration::from_secs(60);
 const NIGHT_HOURS: std::ops::Range<u32> = DAY_BEGINS_H..DAY_BEGINS_H + 2;
 /// The pause after a run that has failed or was cut off.
 const RETRY_AFTER: TimeDelta = TimeDelta::minutes(30);
-/// As for the command `nice`.
-const LOWEST_PRIORITY: i32 = 19;
 
 pub struct Learning {
     peers: Arc<Peers>,
     clock: Clock,
     tasks: Tasks,
     turn: Mutex<()>,
+    worker_socket: Option<PathBuf>,
 }
 
 impl Learning {
@@ -51,6 +53,14 @@ impl Learning {
             clock,
             tasks,
             turn: Mutex::default(),
+            worker_socket: None,
+        }
+    }
+
+    pub(crate) fn with_worker(self, worker_socket: Option<PathBuf>) -> Self {
+        Self {
+            worker_socket,
+            ..self
         }
     }
 
@@ -128,7 +138,7 @@ impl Learning {
         }
     }
 
-    async fn learn(&self, city: &ShownCity) -> anyhow::Result<Learned> {
+    async fn learn(&self, city: &ShownCity) -> anyhow::Result<Model> {
         let rules = city.rules();
         let now = self.clock.now();
         let trips = Priority::Information
@@ -140,37 +150,15 @@ impl Learning {
             .context("there is no street graph")?
             .folders()
             .clone();
-        let folder_or_id = city.folder_or_id().to_owned();
-        let (sender, receiver) = oneshot::channel();
-        // A thread of the runtime would keep the low priority, and a shutdown would wait for it.
-        std::thread::Builder::new()
-            .name("learning".to_owned())
-            .spawn(move || {
-                // On Linux, this lowers the priority of this thread only.
-                let _same = rustix::process::nice(LOWEST_PRIORITY);
-                let _cancelled = sender.send(compute(&rules, &folder_or_id, &folders, trips, now));
-            })?;
-        receiver.await.context("the computation has panicked")?
+        let job = Job {
+            forecast: Forecast::load_current(city.folder_or_id(), &rules)?,
+            today: day_of(&rules, now),
+            city: City::clone(&rules),
+            folders,
+            trips,
+        };
+        worker::compute(job, self.worker_socket.as_deref()).await
     }
-}
-
-fn compute(
-    city: &City,
-    folder_or_id: &str,
-    folders: &StreetFolders,
-    trips: Vec<PastTrip>,
-    now: Timestamp,
-) -> anyhow::Result<Learned> {
-    let times = folders.learned_times()?;
-    let forecast = Forecast::load_current(folder_or_id, city)?;
-    let night = Night {
-        city,
-        map: folders.read_graph(None)?,
-        times: times.as_ref(),
-        forecast: forecast.as_ref(),
-        today: day_of(city, now),
-    };
-    Ok(night.learn(trips))
 }
 
 fn is_due(journal: &Journal, city: &City, now: Timestamp) -> bool {

@@ -25,9 +25,15 @@ impl CallerService for PublicApi {
         self.serve(request, |mut call, sent| async move {
             let body = Body(order::caller_quote(sent)?);
             let fleet = call.argument()?;
-            let Created(quote) =
-                phone_bookings::quote(call.state(), call.operator()?, fleet, call.key()?, body)
-                    .await?;
+            let Created(quote) = phone_bookings::audited_quote(
+                call.state(),
+                call.operator()?,
+                fleet,
+                call.key()?,
+                call.argument()?,
+                body,
+            )
+            .await?;
             Ok(proto::CreateCallerQuoteResponse {
                 quote: Some(quote.into_proto()),
             })

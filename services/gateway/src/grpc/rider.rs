@@ -13,7 +13,7 @@ use tonic::{Request, Status};
 
 use super::{
     call::{PublicApi, Reply},
-    requests::{choice, order, required_text},
+    requests::{choice, order},
     responses::IntoProto as _,
     watch,
 };
@@ -34,7 +34,6 @@ use crate::{
             rider::{self, CancelRequest, RiderReason, TripsQuery},
         },
     },
-    views::money::AmountParam,
 };
 
 #[tonic::async_trait]
@@ -165,11 +164,7 @@ impl RiderAppService for PublicApi {
         request: Request<proto::TipTripRequest>,
     ) -> Reply<proto::TipTripResponse> {
         self.serve(request, |mut call, sent| async move {
-            let money = convert::required(sent.amount, "amount")?;
-            let amount = AmountParam {
-                amount_minor: money.amount_minor,
-                currency: required_text(money.currency_code, "amount.currency_code")?,
-            };
+            let amount = order::amount(convert::required(sent.amount, "amount")?, "amount")?;
             let Created(charge) = payments::tip(
                 call.state(),
                 call.rider()?,

@@ -111,7 +111,7 @@ pub async fn served_places(
     let find = move |places: &Places| places.search(&text, near, limit + LIMIT_MAX);
     let found = with_places(gateway, city, find).await?;
     // A ride to a place outside of the service area would be refused.
-    let served = found.into_iter().filter(|place| rules.serves(place.at));
+    let served = found.into_iter().filter(|place| rules.reaches(place.at));
     let view = |place: FoundPlace| PlaceView {
         flat: flat.clone(),
         ..place.into()

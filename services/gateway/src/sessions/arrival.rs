@@ -8,6 +8,7 @@ use hexcab_proto::{
     convert,
     trip::v1::{State, Trip},
 };
+use hexcab_road::Origin;
 use hexcab_types::{Point, Timestamp};
 
 use crate::{
@@ -74,9 +75,23 @@ impl NextStop {
 
     /// The time from a position to the pickup or the destination, in seconds.
     pub fn eta_s(&self, cities: &ShownCities, from: PointView, now: Timestamp) -> Option<i32> {
-        let car = from.point("").ok()?;
+        self.arrival_s(cities, from, None, 0, now)
+    }
+
+    /// Like [`Self::eta_s`], with the heading of a moving car and the age of its position.
+    pub(crate) fn arrival_s(
+        &self,
+        cities: &ShownCities,
+        at: PointView,
+        heading_deg: Option<u32>,
+        age_ms: i32,
+        now: Timestamp,
+    ) -> Option<i32> {
+        let car = Origin::car(at.point("").ok()?, heading_deg, age_ms);
         let drive_s = |from, to| cities.driving_time_s(&self.city, from, to, now);
-        Some(time_s(car, self.ahead(car, now, &drive_s), &drive_s).round() as i32)
+        let (next, later) = self.ahead(car.at, now, &drive_s).split_first()?;
+        let first_s = cities.arrival_s(&self.city, car, next.at, now) + next.wait_s;
+        Some((first_s + time_s(next.at, later, &drive_s)).round() as i32)
     }
 
     /// The points that the car has not reached yet.

@@ -199,6 +199,30 @@ impl Positions {
     }
 }
 
+#[derive(Clone)]
+struct CarPosition {
+    view: DriverPositionView,
+    /// Whether the heading is meaningful.
+    is_moving: bool,
+}
+
+impl CarPosition {
+    fn from_response(response: &GetDriverPositionResponse) -> Option<Self> {
+        Some(Self {
+            view: DriverPositionView::from_response(response)?,
+            is_moving: response.moving,
+        })
+    }
+
+    /// Only the location service decides whether a car moves.
+    const fn unfiltered(view: DriverPositionView) -> Self {
+        Self {
+            view,
+            is_moving: false,
+        }
+    }
+}
+
 /// Those who get the positions of a trip's driver.
 pub(super) trait Audience {
     /// The trips that they follow.
@@ -275,7 +299,7 @@ impl PositionFeed {
             let positions = self.driver_positions(part).await;
             for (trip, followed) in part {
                 if let Some(at) = positions.get(&followed.driver)
-                    && trips.is_due(*trip, at)
+                    && trips.is_due(*trip, &at.view)
                 {
                     let at = self.with_arrival(at.clone(), followed.next_stop.as_ref());
                     audience.send(*trip, followed.rider, &at);
@@ -292,20 +316,20 @@ impl PositionFeed {
         driver: DriverId,
         next_stop: Option<&NextStop>,
     ) -> Option<DriverPositionView> {
-        let at = self.driver_position(driver).await?;
+        let at = self.car_position(driver).await?;
         Some(self.with_arrival(at, next_stop))
     }
 
-    fn with_arrival(
-        &self,
-        at: DriverPositionView,
-        next_stop: Option<&NextStop>,
-    ) -> DriverPositionView {
+    fn with_arrival(&self, car: CarPosition, next_stop: Option<&NextStop>) -> DriverPositionView {
+        let at = car.view;
+        let heading_deg = car.is_moving.then_some(at.heading_deg);
         let from = PointView {
             lat: at.lat,
             lon: at.lon,
         };
-        let eta_s = next_stop.and_then(|next| next.eta_s(&self.cities, from, self.clock.now()));
+        let eta_s = next_stop.and_then(|next| {
+            next.arrival_s(&self.cities, from, heading_deg, at.age_ms, self.clock.now())
+        });
         DriverPositionView { eta_s, ..at }
     }
 
@@ -314,14 +338,14 @@ impl PositionFeed {
     async fn driver_positions(
         &self,
         followed: &[(TripId, Followed)],
-    ) -> HashMap<DriverId, DriverPositionView> {
+    ) -> HashMap<DriverId, CarPosition> {
         let drivers = followed.iter().map(|(_, followed)| followed.driver);
         if !self.positions.is_location_unavailable() {
             match self.peers.driver_positions(drivers.clone()).await {
                 Ok(positions) => {
                     let known = |position: &GetDriverPositionResponse| {
                         let driver = DriverId::from_name(&position.driver).ok()?;
-                        Some((driver, DriverPositionView::from_response(position)?))
+                        Some((driver, CarPosition::from_response(position)?))
                     };
                     return positions.iter().filter_map(known).collect();
                 }
@@ -331,22 +355,33 @@ impl PositionFeed {
         }
         let now_ms = self.clock.now().timestamp_millis();
         drivers
-            .filter_map(|driver| Some((driver, self.positions.last_ping(driver, now_ms)?)))
+            .filter_map(|driver| {
+                Some((
+                    driver,
+                    CarPosition::unfiltered(self.positions.last_ping(driver, now_ms)?),
+                ))
+            })
             .collect()
     }
 
     /// The position of a driver: from location, or from the driver's last ping while location is
     /// unavailable.
     pub async fn driver_position(&self, driver: DriverId) -> Option<DriverPositionView> {
+        Some(self.car_position(driver).await?.view)
+    }
+
+    async fn car_position(&self, driver: DriverId) -> Option<CarPosition> {
         if !self.positions.is_location_unavailable() {
             match self.peers.driver_position(driver).await {
-                Ok(answer) => return DriverPositionView::from_response(&answer),
+                Ok(answer) => return CarPosition::from_response(&answer),
                 Err(status) if is_unavailable(&status) => self.positions.pause_calls(),
                 Err(_) => return None,
             }
         }
         let now = self.clock.now();
-        self.positions.last_ping(driver, now.timestamp_millis())
+        self.positions
+            .last_ping(driver, now.timestamp_millis())
+            .map(CarPosition::unfiltered)
     }
 }
 

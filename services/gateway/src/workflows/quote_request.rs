@@ -1,6 +1,7 @@
 //! The request for the price of a ride, which riders, operators and series share.
 
 use hexcab_proto::{
+    common::v1::Money,
     convert::to_timestamp,
     identity::v1::Payer,
     pricing::v1::{CreateQuoteRequest, Stop},
@@ -75,6 +76,34 @@ pub async fn create_quote(
     fleet: Option<&FleetId>,
     payer: Option<&Payer>,
 ) -> Result<QuoteView, Problem> {
+    create_quote_at(
+        gateway,
+        rider,
+        request_id,
+        ride,
+        fleet,
+        payer,
+        PriceBasis::Tariff,
+    )
+    .await
+}
+
+pub(crate) enum PriceBasis {
+    Tariff,
+    Agreed(Money),
+    /// The name of the quote of a booking that is changed. Pricing keeps its agreed price.
+    AsBefore(String),
+}
+
+pub(crate) async fn create_quote_at(
+    gateway: &Gateway,
+    rider: RiderId,
+    request_id: RequestId,
+    ride: QuoteRequest,
+    fleet: Option<&FleetId>,
+    payer: Option<&Payer>,
+    basis: PriceBasis,
+) -> Result<QuoteView, Problem> {
     let mut needs: Vec<String> = ride.needs.into_iter().map(Into::into).collect();
     if let Some(derived) = needs.iter().find(|need| need.contains(':')) {
         let problem =
@@ -100,7 +129,7 @@ pub async fn create_quote(
             "is required for a ride with stops",
         ));
     }
-    let request = CreateQuoteRequest {
+    let mut request = CreateQuoteRequest {
         request_id: request_id.to_string(),
         rider: rider.name(),
         city: city.clone(),
@@ -119,6 +148,11 @@ pub async fn create_quote(
         price_terms: payer.and_then(|payer| payer.price_terms.clone()),
         ..CreateQuoteRequest::default()
     };
+    match basis {
+        PriceBasis::Tariff => {}
+        PriceBasis::Agreed(price) => request.agreed_price = Some(price),
+        PriceBasis::AsBefore(quote) => request.earlier_quote = quote,
+    }
     let is_suitable_online = async {
         // Who is online now says nothing about a ride that is booked ahead.
         if needs.is_empty() || ride.pickup_at.is_some() {

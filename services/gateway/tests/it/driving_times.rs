@@ -148,6 +148,42 @@ async fn all_replicas_take_over_learned_times_until_they_are_undone() {
 }
 
 #[tokio::test]
+async fn a_learning_process_that_dies_costs_only_its_run() {
+    let town = town();
+    let socket = town.path().join("socket");
+    let harness = Harness::with(|config| {
+        config.web.cities = vec![town.path().display().to_string()];
+        config.learning_socket = Some(socket.clone());
+    })
+    .await;
+    *harness.peers.trip_records.lock() = (0..600).map(slow_ride).collect();
+    let owner = harness.user(&owner());
+    let runs = format!("{LEARNING}/runs");
+
+    let dying = tokio::net::UnixListener::bind(&socket).unwrap();
+    owner.post(&runs, json!({"city": "sf"})).await;
+    drop(dying.accept().await);
+    drop(dying);
+    let error = after_the_run(&harness).await["last_run"]["error"].to_string();
+    assert!(error.contains("has ended without a result"), "{error}");
+
+    let _container = tokio::process::Command::new(env!("CARGO_BIN_EXE_hexcab-gateway"))
+        .arg("learn")
+        .arg(&socket)
+        .kill_on_drop(true)
+        .spawn()
+        .unwrap();
+    eventually(async || tokio::net::UnixStream::connect(&socket).await.ok()).await;
+    owner.post(&runs, json!({"city": "sf"})).await;
+    let learning = after_the_run(&harness).await;
+    assert_eq!(
+        learning["last_run"]["times"]["is_taken"], true,
+        "{learning}"
+    );
+    rider_sees(&harness, 200).await;
+}
+
+#[tokio::test]
 async fn a_city_learns_at_night() {
     let town = town();
     let harness = gateway(&town).await;

@@ -83,5 +83,6 @@ fn watched(position: &Position) -> WatchedDriver {
         status: parse::to_status(position.status).into(),
         heading_deg: position.shown_heading_deg(),
         record_time_ms: position.recorded_ms,
+        moving: position.moving,
     }
 }

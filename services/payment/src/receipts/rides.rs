@@ -269,13 +269,15 @@ fn ride(
     // A metered price counts the waiting, too. The trip has a fee if it got its meter on the way.
     let fee = trip.waiting_fee.clone().filter(|_| trip.meter.is_none());
     let rate = |bp: i32| BasisPoints(u32::try_from(bp).unwrap_or_default());
+    let (distance_m, duration_s) =
+        measured(trip).unwrap_or((trip.trip_distance_m, trip.trip_duration_s));
     Ok(Ride {
         city: parsed(&trip.city, "city")?,
         product: parsed(&trip.product, "product")?,
         started_at: optional_time(trip.start_time)?,
         waiting_fee: fee.map(|fee| money(Some(fee), "waiting_fee")).transpose()?,
-        distance_m: if is_driven { trip.trip_distance_m } else { 0 },
-        duration_s: if is_driven { trip.trip_duration_s } else { 0 },
+        distance_m: if is_driven { distance_m } else { 0 },
+        duration_s: if is_driven { duration_s } else { 0 },
         surge: quote
             .as_ref()
             .map_or(BasisPoints::ONE, |quote| rate(quote.surge_bp)),
@@ -292,6 +294,22 @@ fn ride(
         route: is_driven.then(|| route::route(trip, legs)).transpose()?,
         carrier: None,
     })
+}
+
+/// The metres and seconds of a ride that was priced by them.
+fn measured(trip: &Trip) -> Option<(i32, i32)> {
+    trip.meter.as_ref().filter(|meter| meter.is_by_way)?;
+    let driven_m = trip
+        .evidence
+        .as_ref()
+        .filter(|it| it.driven_m > 0)?
+        .driven_m;
+    Some((
+        driven_m,
+        (trip.end_time?.seconds - trip.start_time?.seconds)
+            .try_into()
+            .ok()?,
+    ))
 }
 
 fn extra(extra: &Extra) -> Result<Line, FieldError> {
@@ -451,5 +469,19 @@ mod tests {
             let extra = &ride.extras[0];
             assert_eq!((&*extra.label, extra.amount.minor), ("Bridge", 875));
         }
+    }
+
+    #[test]
+    fn a_ride_that_is_priced_by_its_way_has_the_measured_distance() {
+        let at = |seconds| Timestamp::from_timestamp(seconds, 0).map(convert::to_timestamp);
+        let mut trip = Trip {
+            start_time: at(100),
+            end_time: at(700),
+            ..Trip::default()
+        };
+        trip.evidence.get_or_insert_default().driven_m = 8_000;
+        assert_eq!(measured(&trip), None);
+        trip.meter.get_or_insert_default().is_by_way = true;
+        assert_eq!(measured(&trip), Some((8_000, 600)));
     }
 }

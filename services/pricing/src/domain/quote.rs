@@ -163,6 +163,11 @@ impl QuoteRequest {
     /// fit in, or the city does not serve a place of the ride.
     pub fn check<'a>(&self, city: &'a City) -> Result<&'a Product, Refusal> {
         let product = self.product_in(city)?;
+        let unlimited = self
+            .price_terms
+            .agreed_price
+            .map(|_| city.with_full_reach());
+        let city = unlimited.as_ref().unwrap_or(city);
         // The rest of a trip that is under way was accepted with the rules of its order.
         if self.replaces.is_none() {
             self.check_order(city, product)?;
@@ -191,7 +196,7 @@ impl QuoteRequest {
                 product.seats(),
             ));
         }
-        if !city.picks_up_at(self.pickup) {
+        if !city.picks_up_at(self.pickup) && !city.brings_home(self.pickup, self.dropoff) {
             return Err(match city.pickup_area {
                 Some(_) => Refusal::OutOfPickupArea(self.city.clone()),
                 None => Refusal::OutOfServiceArea(RouteEnd::Pickup, self.city.clone()),
@@ -202,6 +207,12 @@ impl QuoteRequest {
             return Err(Refusal::OutOfServiceArea(RouteEnd::Stop, self.city.clone()));
         }
         Ok(())
+    }
+
+    /// The pickup, the stops and the destination.
+    pub(crate) fn places(&self) -> impl Iterator<Item = Point> {
+        let stops = self.journey.stops.iter().map(|stop| stop.point);
+        [self.pickup].into_iter().chain(stops).chain([self.dropoff])
     }
 
     /// The time that the car waits at all stops, seconds.
@@ -260,6 +271,13 @@ impl QuoteRequest {
     }
 }
 
+/// Whether the search for a booking begins so late that the present surge says nothing about it.
+/// Without this margin, a booking for just after the lead time would get a car now, without surge.
+pub(crate) fn is_beyond_surge(city: &City, pickup_at: Timestamp, now: Timestamp) -> bool {
+    const SURGE_LASTS_S: i64 = 600;
+    (pickup_at - now).num_seconds() > i64::from(city.trip.schedule_lead_s) + SURGE_LASTS_S
+}
+
 /// What was really driven.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Driven {
@@ -294,6 +312,17 @@ impl Quote {
         request: QuoteRequest,
         at: QuoteInputs,
     ) -> Result<Self, MoneyError> {
+        Self::on_map(city, product, request, at, |_| false)
+    }
+
+    /// Like [`Self::new`]. If a place of the ride `is_unmapped`, the price is an estimate.
+    pub(crate) fn on_map(
+        city: &City,
+        product: &Product,
+        request: QuoteRequest,
+        at: QuoteInputs,
+        is_unmapped: impl Fn(Point) -> bool,
+    ) -> Result<Self, MoneyError> {
         let (surge, snapshot) = at.surge;
         // `as` saturates. A route that exceeds 32 bits is refused anyway, because its fare does not
         // fit.
@@ -312,7 +341,11 @@ impl Quote {
             let turns = at.vias.iter().map(|&point| Stop { point, wait_s: 0 });
             journey.stops.extend(turns);
         }
-        let prices = request.prices(city, product, at.pickup_at, &journey);
+        // A customer's credit is reserved for a known price.
+        let is_guessed = request.customer.is_none() && request.places().any(is_unmapped);
+        let prices = request
+            .prices(city, product, at.pickup_at, &journey)
+            .with_guessed_distance(is_guessed);
         let fare = prices.fare(&ride)?;
         let meter = prices.meter_terms(&ride)?;
         let tax_rate = prices.tax_rate(distance_m);
@@ -407,6 +440,11 @@ impl Quote {
                 ..self.request.journey.clone()
             },
             replaces: Some(self.id),
+            // The price was agreed for the former destination.
+            price_terms: PriceTerms {
+                agreed_price: None,
+                ..self.request.price_terms.clone()
+            },
             ..self.request.clone()
         })
     }
@@ -446,6 +484,7 @@ impl Quote {
             customer: self.request.customer,
             tax_rate: self.request.customer.and(self.tax_rate),
             taxed_fees: None,
+            is_price_agreed: self.request.price_terms.agreed_price.is_some(),
         }
     }
 

@@ -27,11 +27,7 @@ impl Way {
         vias: &[Point],
         leg: impl Fn(Point, Point) -> Option<Leg>,
     ) -> Option<Self> {
-        let stops = request.journey.stops.iter().map(|stop| stop.point);
-        let points: Vec<Point> = std::iter::once(request.pickup)
-            .chain(stops)
-            .chain([request.dropoff])
-            .collect();
+        let points: Vec<Point> = request.places().collect();
         let direct = drive(&points, &leg)?;
         let whole = if vias.is_empty() {
             direct
@@ -46,17 +42,7 @@ impl Way {
 }
 
 fn drive(points: &[Point], leg: impl Fn(Point, Point) -> Option<Leg>) -> Option<Leg> {
-    let nothing = Leg {
-        seconds: 0.0,
-        metres: 0.0,
-    };
-    parts(points).try_fold(nothing, |sum, (from, to)| {
-        let part = leg(from, to)?;
-        Some(Leg {
-            seconds: sum.seconds + part.seconds,
-            metres: sum.metres + part.metres,
-        })
-    })
+    parts(points).map(|(from, to)| leg(from, to)).sum()
 }
 
 /// Nobody reports which stops are behind the car. So each position is put where it makes the way

@@ -3,10 +3,10 @@
 use chrono::SubsecRound as _;
 use hexcab_proto::{
     billing,
-    convert::{FieldError, name, optional_name, parsed, point, timestamp},
+    convert::{FieldError, money, name, optional_name, parsed, point, timestamp},
     pricing::v1 as pb,
 };
-use hexcab_types::{FeatureSet, Journey, PriceTerms, ProductId, STOPS_MAX, Stop};
+use hexcab_types::{FeatureSet, Journey, Money, PriceTerms, ProductId, STOPS_MAX, Stop};
 
 use crate::domain::quote::{NewDestination, QuoteRequest};
 
@@ -23,6 +23,7 @@ pub fn quote_request(request: pb::CreateQuoteRequest) -> Result<QuoteRequest, Fi
     let pickup = point(request.pickup, "pickup")?;
     let journey = journey(&request)?;
     let price_terms = price_terms(&request, &product)?;
+    let agreed_price = agreed_price(&request)?;
     if request.via.is_some() {
         return Err(FieldError::new("via", "is allowed only with `replaces`"));
     }
@@ -49,6 +50,7 @@ pub fn quote_request(request: pb::CreateQuoteRequest) -> Result<QuoteRequest, Fi
         customer: optional_name(&request.customer, "customer")?,
         price_terms: PriceTerms {
             is_street_hail: request.is_street_hail,
+            agreed_price,
             ..price_terms
         },
     })
@@ -63,6 +65,25 @@ pub fn new_destination(request: &pb::CreateQuoteRequest) -> Result<NewDestinatio
         dropoff: point(request.dropoff, "dropoff")?,
         via: request.via.map(|via| point(Some(via), "via")).transpose()?,
     })
+}
+
+fn agreed_price(request: &pb::CreateQuoteRequest) -> Result<Option<Money>, FieldError> {
+    /// It keeps all sums within 64 bits.
+    const MAX_MINOR: i64 = 10_000_000_000;
+    if request.agreed_price.is_none() {
+        return Ok(None);
+    }
+    if request.has_no_destination {
+        return Err(FieldError::new("agreed_price", "needs a destination"));
+    }
+    let price = money(request.agreed_price.clone(), "agreed_price")?;
+    if !(1..=MAX_MINOR).contains(&price.minor) {
+        return Err(FieldError::new(
+            "agreed_price",
+            format!("must be 1 to {MAX_MINOR} minor units"),
+        ));
+    }
+    Ok(Some(price))
 }
 
 /// The terms without the rates of other products, which a quote need not store.

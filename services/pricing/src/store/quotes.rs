@@ -252,7 +252,7 @@ async fn insert(connection: &mut PgConnection, quote: &Quote) -> Result<bool, Pg
         via_lons_e7 = column(&quote.vias, |via| via.lon_e7()),
         tariff_time = quote.tariff_time,
         customer = request.customer.map(|customer| customer.uuid()),
-        price_terms = (request.customer.is_some() || request.price_terms.is_street_hail)
+        price_terms = (request.customer.is_some() || request.price_terms != PriceTerms::default())
             .then_some(Json(&request.price_terms)),
     )
     .execute(connection)

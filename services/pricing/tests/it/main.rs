@@ -6,6 +6,7 @@
 mod demand;
 mod guards;
 mod invalid_requests;
+mod long_rides;
 mod migrate;
 mod orders;
 mod quotes;

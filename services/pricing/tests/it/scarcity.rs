@@ -104,6 +104,15 @@ async fn a_quote_says_what_surge_adds_and_a_booking_cannot_avoid_it() {
         surged.price.as_ref().unwrap().amount_minor
     );
 
+    let just_ahead = CreateQuoteRequest {
+        pickup_time: Some(to_timestamp(now + TimeDelta::minutes(17))),
+        ..quote_request()
+    };
+    assert_eq!(
+        service.quote(just_ahead).await.unwrap().surge_bp,
+        surged.surge_bp
+    );
+
     let called = GetPriceAtRequest {
         quote: booked.name,
         pickup_time: Some(to_timestamp(now)),

@@ -73,6 +73,7 @@ fn request(stack: &Stack) -> anyhow::Result<CreateTripRequest> {
         customer: None,
         tax_rate: None,
         taxed_fees: None,
+        is_price_agreed: false,
     };
     Ok(CreateTripRequest {
         request_id: Uuid::new_v4().to_string(),

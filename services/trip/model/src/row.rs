@@ -419,6 +419,7 @@ fn new_trip(number: u128) -> NewTrip {
             customer: None,
             tax_rate: None,
             taxed_fees: None,
+            is_price_agreed: false,
         },
         pickup_time: None,
         waits_for_call: false,

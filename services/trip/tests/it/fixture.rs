@@ -159,6 +159,7 @@ pub fn quote(rider: RiderId) -> QuoteClaims {
         customer: None,
         tax_rate: None,
         taxed_fees: None,
+        is_price_agreed: false,
     }
 }
 

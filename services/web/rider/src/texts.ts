@@ -249,7 +249,7 @@ export const t = texts(
     notHere: 'hier nicht',
     surge: (more) => `Gerade sind wenige Wagen frei. Diese Fahrt kostet ${more} mehr als sonst.`,
     about: (price) => `etwa ${price}`,
-    byMeter: 'Das ist eine Schätzung. Es gilt das Taxameter.',
+    byMeter: 'Das ist eine Schätzung. Es gilt das Taxameter oder die gefahrene Strecke.',
     byWay: 'Es gilt der Preis nach Taxameter oder gefahrener Strecke.',
     atLeast: (price) => `ab ${price}`,
     seats: (n) => (n === 1 ? '1 Platz' : `${n} Plätze`),

@@ -10,11 +10,12 @@ use std::{
 };
 
 use hexcab_cities::{CurrentRoads, forecast::FORECAST_FILE};
-use hexcab_evaluate::night::{Learned, NightReport};
+use hexcab_evaluate::night::NightReport;
 use hexcab_road::learned::LEARNED_FILE;
 use hexcab_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::job::Model;
 use crate::console::city_folder::{self, FileLock};
 
 const FOLDER: &str = "learning";
@@ -127,14 +128,17 @@ impl JournalFolder {
         _run: FileLock,
         trigger: Trigger,
         at: Timestamp,
-        learned: Result<Learned, String>,
+        learned: Result<Model, String>,
     ) -> io::Result<()> {
         let (_lock, mut journal) = self.lock()?;
         if journal.is_off && trigger == Trigger::Night {
             return Ok(());
         }
-        let files = learned.as_ref().map_or(Ok(Vec::new()), model_files)?;
-        let result = learned.map(|learned| learned.report);
+        let files: Vec<_> = learned.iter().flat_map(Model::files).collect();
+        let result = learned
+            .as_ref()
+            .map(|model| model.report)
+            .map_err(String::clone);
         if let Ok(report) = result
             && !files.is_empty()
         {
@@ -150,8 +154,8 @@ impl JournalFolder {
         journal.last_run = Some(Run { at, result });
         let dropped = (journal.changes.len() > CHANGES_KEPT + 1).then(|| journal.changes.remove(1));
         self.write(&journal)?;
-        for (name, bytes) in files {
-            city_folder::replace(&self.0.join(name), &bytes)?;
+        for (name, text) in files {
+            city_folder::replace(&self.0.join(name), text.as_bytes())?;
         }
         dropped.map_or(Ok(()), |change| {
             ignore_missing(fs::remove_dir_all(self.before(change.number)))
@@ -197,19 +201,6 @@ impl JournalFolder {
     fn before(&self, change: u32) -> PathBuf {
         self.own(&format!("{change:06}"))
     }
-}
-
-fn model_files(learned: &Learned) -> io::Result<Vec<(&'static str, Vec<u8>)>> {
-    let mut files = Vec::new();
-    if let Some(times) = &learned.times {
-        let mut bytes = Vec::new();
-        times.write_rows(&mut bytes)?;
-        files.push((LEARNED_FILE, bytes));
-    }
-    if let Some(forecast) = &learned.forecast {
-        files.push((FORECAST_FILE, serde_json::to_vec(forecast)?));
-    }
-    Ok(files)
 }
 
 /// A file that the source does not have is removed from the target.

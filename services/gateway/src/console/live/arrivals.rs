@@ -63,7 +63,10 @@ impl LiveMaps {
 }
 
 fn expected_at(car: &DrivingCar, cities: &ShownCities, now: Timestamp) -> Option<Timestamp> {
-    let eta_s = car.drive.next_stop.eta_s(cities, car.position?, now)?;
+    let eta_s = car
+        .drive
+        .next_stop
+        .arrival_s(cities, car.position?, car.heading_deg, 0, now)?;
     Some(now + TimeDelta::seconds(eta_s.into()))
 }
 

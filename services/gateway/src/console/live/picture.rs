@@ -54,6 +54,8 @@ impl Source {
 #[derive(Debug)]
 pub struct Picture {
     numbers: HashMap<DriverId, usize>,
+    /// Only moving cars have one.
+    headings_deg: HashMap<DriverId, Option<u32>>,
     /// The drivers by number. The numbers of drivers who left are used again.
     drivers: Vec<Option<(DriverId, [i32; 4])>>,
     free_numbers: BTreeSet<usize>,
@@ -96,6 +98,7 @@ impl Default for Picture {
     fn default() -> Self {
         Self {
             numbers: HashMap::new(),
+            headings_deg: HashMap::new(),
             drivers: Vec::new(),
             free_numbers: BTreeSet::new(),
             trips: HashMap::new(),
@@ -159,6 +162,8 @@ impl Picture {
             self.changes.came.insert(number);
             number
         });
+        self.headings_deg
+            .insert(driver, seen.moving.then_some(seen.heading_deg));
         let heading = i32::try_from(seen.heading_deg).unwrap_or_default();
         let record = [at.lat_e7 / 10, at.lon_e7 / 10, heading, seen.status];
         // A car that has not moved is left out of the message.
@@ -170,6 +175,7 @@ impl Picture {
 
     fn remove_driver(&mut self, driver: DriverId) {
         if let Some(number) = self.numbers.remove(&driver) {
+            self.headings_deg.remove(&driver);
             self.drivers[number] = None;
             self.free_numbers.insert(number);
             self.changes.moved.remove(&number);

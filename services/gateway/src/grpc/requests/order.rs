@@ -1,6 +1,7 @@
 //! Reads the requests for quotes and trips.
 
 use hexcab_proto::{
+    common::v1::Money,
     convert,
     gateway::v1 as proto,
     trip::v1::{Passenger, Place},
@@ -18,6 +19,7 @@ use crate::{
         booking::phone_bookings::{PhoneOrder, PhoneQuote},
         ride::rider::TripRequest,
     },
+    views::money::AmountParam,
     views::quote::QuotedStop,
     workflows::quote_request::QuoteRequest,
 };
@@ -42,6 +44,10 @@ pub(crate) fn quote(sent: proto::CreateQuoteRequest) -> Result<QuoteRequest, Pro
 
 pub(crate) fn caller_quote(sent: proto::CreateCallerQuoteRequest) -> Result<PhoneQuote, Problem> {
     Ok(PhoneQuote {
+        agreed_price: sent
+            .agreed_price
+            .map(|price| amount(price, "agreed_price"))
+            .transpose()?,
         phone: required_text(sent.phone, "phone")?,
         city: required_text(sent.city, "city")?,
         product: optional_text(sent.product, "product")?,
@@ -56,6 +62,13 @@ pub(crate) fn caller_quote(sent: proto::CreateCallerQuoteRequest) -> Result<Phon
         needs: each(sent.needs, "needs", text)?,
         pickup_at: pickup_time(sent.pickup_time)?,
         billing: sent.billing.map(billing).transpose()?,
+    })
+}
+
+pub(crate) fn amount(sent: Money, field: &str) -> Result<AmountParam, Problem> {
+    Ok(AmountParam {
+        amount_minor: sent.amount_minor,
+        currency: required_text(sent.currency_code, &format!("{field}.currency_code"))?,
     })
 }
 

@@ -8,11 +8,11 @@
 
 use axum::extract::State;
 use hexcab_proto::{
-    convert::to_timestamp,
+    convert::{self, to_timestamp},
     payment::v1::ListCardsRequest,
     trip::v1::{CreateTripRequest, PaymentMethod},
 };
-use hexcab_types::{CardId, RiderId, Timestamp, TripId, id::FleetId};
+use hexcab_types::{CardId, Money, RiderId, Timestamp, TripId, id::FleetId};
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -43,6 +43,7 @@ use crate::{
     },
     views::{
         PointView,
+        money::AmountParam,
         quote::{QuoteView, QuotedStop},
         trip::OperatorTripView,
     },
@@ -50,7 +51,7 @@ use crate::{
         on_account::{self, AccountOrder, OrderedBy, payer_of_quotes},
         order::{OrderDetails, create_trip, payment_in_car, replace},
         phone_rider::{PhoneRider, caller_phone, for_operator, rider_of, rider_to_quote},
-        quote_request::{QuoteRequest, create_quote},
+        quote_request::{PriceBasis, QuoteRequest, create_quote_at},
         trip_payment::{self, DEBTS_OPEN, pickup_price},
     },
 };
@@ -58,7 +59,7 @@ use crate::{
 pub fn routes() -> Vec<Route> {
     const WRITE: Access = Access::Operator(Scope::TripsWrite);
     vec![
-        post("/v1/operator/quotes", WRITE, quote, "Get the price of a ride for a caller")
+        post("/v1/operator/quotes", WRITE, audited_quote, "Get the price of a ride for a caller")
             .for_fleets(FleetRule::Limited)
             .details("The price is signed and valid for some minutes. This creates no account.")
             .calls(&["RiderService/FindRider", "CustomerService/FindPayer", "PricingService/CreateQuote"])
@@ -129,9 +130,36 @@ pub struct PhoneQuote {
     /// The customer who pays by invoice, at its own prices. Without it, the caller pays.
     #[serde(default)]
     pub(crate) billing: Option<BillingBody>,
+    /// The whole price, with tax, instead of the tariff. The ride can then lead up to 1,000 km
+    /// beyond the service area. Only the host fleet can send this, and the audit log records it.
+    #[serde(default)]
+    pub(crate) agreed_price: Option<AmountParam>,
 }
 
-/// `POST /v1/operator/quotes`
+/// `POST /v1/operator/quotes`. An agreed price is recorded here, because its token can be used in
+/// an order, an edit or a series.
+pub(crate) async fn audited_quote(
+    state: Shared,
+    operator: Operator,
+    fleet: OfFleet,
+    key: IdempotencyKey,
+    details: ActionDetails,
+    body: Body<PhoneQuote>,
+) -> Result<Created<QuoteView>, Problem> {
+    let agreed = convert::money(body.0.agreed_price.clone().map(Into::into), "").ok();
+    let Created(quote) = quote(state, operator, fleet, key, body).await?;
+    if let Some(price) = agreed {
+        details.set_object(format!("quotes/{}", quote.id));
+        note_agreed_price(&details, price);
+    }
+    Ok(Created(quote))
+}
+
+fn note_agreed_price(details: &ActionDetails, price: Money) {
+    details.set_note(&format!("agreed price: {price}"));
+}
+
+/// The price of a ride for a caller.
 pub async fn quote(
     State(gateway): Shared,
     Operator(_): Operator,
@@ -139,6 +167,15 @@ pub async fn quote(
     key: IdempotencyKey,
     Body(body): Body<PhoneQuote>,
 ) -> Result<Created<QuoteView>, Problem> {
+    if body.agreed_price.is_some() && fleet.is_some() {
+        return Err(Problem::field(
+            "agreed_price",
+            "is only for operators of the host fleet",
+        ));
+    }
+    let basis = body
+        .agreed_price
+        .map_or(PriceBasis::Tariff, |price| PriceBasis::Agreed(price.into()));
     let id = key.or_generate();
     let phone = caller_phone(&gateway, &body.phone, Some(body.city.as_str()))?;
     let rider = rider_to_quote(&gateway, phone, id).await?;
@@ -156,7 +193,16 @@ pub async fn quote(
     };
     let by = OrderedBy::Operator(fleet.as_ref());
     let payer = payer_of_quotes(&gateway.peers, by, body.billing).await?;
-    let quote = create_quote(&gateway, rider, id, ride, fleet.as_ref(), payer.as_ref()).await?;
+    let quote = create_quote_at(
+        &gateway,
+        rider,
+        id,
+        ride,
+        fleet.as_ref(),
+        payer.as_ref(),
+        basis,
+    )
+    .await?;
     Ok(Created(quote))
 }
 
@@ -234,6 +280,9 @@ pub async fn book(
 ) -> Result<Created<OperatorTripView>, Problem> {
     let request_id = key.id()?.to_string();
     let quote = &quote;
+    if quote.claims().is_price_agreed {
+        note_agreed_price(&details, quote.claims().price);
+    }
     let replaced = match body.replaces {
         None => None,
         Some(_) if fleet.is_some() => {

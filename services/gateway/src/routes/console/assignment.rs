@@ -6,7 +6,8 @@ use hexcab_proto::{
     location::v1::{FindNearbyRequest, NearbyDriver},
     trip::v1::{AssignTripRequest, Trip as TripProto},
 };
-use hexcab_types::{DriverId, Point, TripId};
+use hexcab_road::Origin;
+use hexcab_types::{DriverId, TripId};
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -24,6 +25,7 @@ use crate::{
     },
     gateway::Gateway,
     lookups::city::shown_city,
+    peers::cars::{located_car, nearby_car},
     peers::required_trip,
     rest::{
         Shared,
@@ -127,7 +129,7 @@ async fn free_driver(
 ) -> Option<FreeDriver> {
     let id = DriverId::from_name(&nearby.driver).ok()?;
     let at = PointView::from(nearby.position?);
-    let drive = PickupDrive::new(gateway, trip, at.point("").ok()?)?;
+    let drive = PickupDrive::new(gateway, trip, nearby_car(nearby)?)?;
     let profile = gateway.profiles.get(id).await;
     Some(FreeDriver {
         driver: resource_id(&nearby.driver),
@@ -156,13 +158,12 @@ struct PickupDrive {
 }
 
 impl PickupDrive {
-    fn new(gateway: &Gateway, trip: &TripProto, from: Point) -> Option<Self> {
+    fn new(gateway: &Gateway, trip: &TripProto, from: Origin) -> Option<Self> {
         let pickup = PointView::from(trip.pickup?).point("").ok()?;
-        let distance_m = from.distance_m(pickup);
-        let eta_s =
-            gateway
-                .shown_cities
-                .driving_time_s(&trip.city, from, pickup, gateway.clock.now());
+        let distance_m = from.at.distance_m(pickup);
+        let eta_s = gateway
+            .shown_cities
+            .arrival_s(&trip.city, from, pickup, gateway.clock.now());
         Some(Self {
             distance_m: distance_m.round() as i32,
             eta_s: eta_s.round() as i32,
@@ -232,10 +233,8 @@ pub async fn nearest(
     let nearby = call!(gateway.peers.location, find_nearby(request)).await?;
     let now = gateway.clock.now();
     let drives = nearby.drivers.iter().filter_map(|driver| {
-        let from = PointView::from(driver.position?).point("").ok()?;
-        let eta_s = gateway
-            .shown_cities
-            .driving_time_s(&city, from, pickup, now);
+        let from = nearby_car(driver)?;
+        let eta_s = gateway.shown_cities.arrival_s(&city, from, pickup, now);
         Some((eta_s.round() as i32, resource_id(&driver.driver)))
     });
     let (eta_s, driver) = drives.min().unzip();
@@ -293,7 +292,7 @@ pub async fn assign(
 async fn way_of(gateway: &Gateway, trip: TripId, driver: DriverId) -> Result<PickupDrive, Problem> {
     let trip = gateway.peers.get_trip(trip).await?;
     let position = gateway.peers.driver_position(driver).await.ok();
-    let from = position.and_then(|found| PointView::from(found.position?).point("").ok());
+    let from = position.as_ref().and_then(located_car);
     Ok(from
         .and_then(|from| PickupDrive::new(gateway, &trip, from))
         .unwrap_or_default())

@@ -23,6 +23,7 @@ use crate::{
         city::{shown_city, with_others},
         served_cities::{PriceLineNames, ServedCity, price_lines, served_cities},
     },
+    peers::cars::nearby_car,
     rest::{
         Shared,
         input::{Caller, Query},
@@ -185,7 +186,7 @@ fn anonymous(
     let seconds =
         gateway
             .shown_cities
-            .driving_time_s(city, at.point("").ok()?, to, gateway.clock.now());
+            .arrival_s(city, nearby_car(driver)?, to, gateway.clock.now());
     Some(AnonymousDriver {
         lat: rounded(at.lat),
         lon: rounded(at.lon),

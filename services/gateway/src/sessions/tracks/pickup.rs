@@ -6,7 +6,8 @@ use hexcab_proto::{
     convert,
     trip::v1::{State, TrackEvidence, TrackFinding, Trip},
 };
-use hexcab_track::{Fix, Presence, Track};
+use hexcab_road::Origin;
+use hexcab_track::{Fix, Presence, Track, TrackPoint};
 use hexcab_types::{Point, Timestamp, TripId};
 
 use super::{count_faked, live_positions, seconds};
@@ -19,6 +20,9 @@ const WAITED_SHARE_MIN: f64 = 0.8;
 const PROGRESS_SHARE_MIN: f64 = 0.2;
 /// A shorter track does not show where the car is heading, in seconds.
 const APPROACH_MIN_S: f64 = 20.0;
+/// Slower changes of a position can be noise, and in a longer gap the car can have turned.
+const HEADING_SPEED_MIN_M_S: f64 = 3.0;
+const HEADING_GAP_MAX_S: f64 = 15.0;
 /// After a shorter wait, the start of a ride does not read the positions. That is most rides.
 const CHECKED_WAIT: TimeDelta = TimeDelta::seconds(60);
 /// For a trip of a city whose rules this gateway does not have, in metres.
@@ -81,7 +85,7 @@ pub async fn check_trip(
     let drive_s = |car| {
         context
             .cities
-            .driving_time_s(&trip.city, car, pickup.point, pickup.now)
+            .arrival_s(&trip.city, car, pickup.point, pickup.now)
     };
     Some(pickup.evidence(fixes, occasion, drive_s))
 }
@@ -101,7 +105,7 @@ impl Pickup {
         &self,
         fixes: Vec<Fix>,
         occasion: Occasion,
-        drive_s: impl Fn(Point) -> f64,
+        drive_s: impl Fn(Origin) -> f64,
     ) -> TrackEvidence {
         let faked_positions = count_faked(&fixes);
         let track = Track::new(fixes);
@@ -139,13 +143,17 @@ impl Pickup {
         &self,
         track: &Track,
         is_there: Option<bool>,
-        drive_s: impl Fn(Point) -> f64,
+        drive_s: impl Fn(Origin) -> f64,
     ) -> TrackFinding {
         let (Some(is_there), [first, .., last] | [first @ last]) = (is_there, &*track.points)
         else {
             return TrackFinding::NoPositions;
         };
-        let left_s = drive_s(last.point);
+        let left_s = drive_s(Origin::car(
+            last.point,
+            track.points.last_chunk().and_then(heading_deg),
+            0,
+        ));
         let is_in_time = self
             .booked_for
             .is_some_and(|at| (at - self.now).as_seconds_f64() >= left_s);
@@ -156,13 +164,24 @@ impl Pickup {
         if passed_s < APPROACH_MIN_S {
             return TrackFinding::NoPositions;
         }
-        let first_s = drive_s(first.point);
+        let first_s = drive_s(Origin::car(
+            first.point,
+            track.points.first_chunk().and_then(heading_deg),
+            0,
+        ));
         if first_s - left_s >= PROGRESS_SHARE_MIN * passed_s.min(first_s) {
             TrackFinding::Approached
         } else {
             TrackFinding::DidNotApproach
         }
     }
+}
+
+/// A stored track has no headings, so two positions give one if the car has clearly moved.
+fn heading_deg([from, to]: &[TrackPoint; 2]) -> Option<u32> {
+    let seconds = (to.recorded_ms - from.recorded_ms) as f64 / 1_000.0;
+    let has_moved = from.point.distance_m(to.point) >= HEADING_SPEED_MIN_M_S * seconds;
+    (has_moved && seconds <= HEADING_GAP_MAX_S).then(|| from.point.heading_deg(to.point).into())
 }
 
 /// `is_there` is set if it matters and is known whether the car is at the pickup now.
@@ -215,7 +234,7 @@ mod tests {
     }
 
     fn finding(pickup: &Pickup, fixes: Vec<Fix>, occasion: Occasion) -> TrackFinding {
-        let drive_s = |car: Point| car.distance_m(north(0.0)) / 8.0;
+        let drive_s = |car: Origin| car.at.distance_m(north(0.0)) / 8.0;
         pickup.evidence(fixes, occasion, drive_s).finding()
     }
 

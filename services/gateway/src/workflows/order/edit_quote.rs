@@ -16,12 +16,12 @@ use crate::{
     },
     workflows::{
         on_account::AccountOrder,
-        quote_request::{QuoteRequest, create_quote},
+        quote_request::{PriceBasis, QuoteRequest, create_quote_at},
     },
 };
 
 /// # Errors
-/// Those of [`create_quote`], or identity's refusal of the payer.
+/// Those of a new quote, or identity's refusal of the payer.
 pub async fn quote_edit(
     gateway: &Gateway,
     trip: &Trip,
@@ -54,13 +54,14 @@ pub async fn quote_edit(
         pickup_at: changes.pickup_at.unwrap_or(before.pickup_at),
         ..before
     };
-    create_quote(
+    create_quote_at(
         gateway,
         rider,
         request_id,
         ride,
         fleet.as_ref(),
         payer.as_ref(),
+        PriceBasis::AsBefore(trip.quote.clone()),
     )
     .await
 }

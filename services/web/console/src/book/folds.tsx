@@ -24,9 +24,10 @@ interface Props {
   passengerField: RefObject<HTMLInputElement | null>;
   /** Moves the focus on, after Enter in a field. */
   next: () => void;
+  children?: ComponentChildren;
 }
 
-export function Folds({ city, served, ride, change, usual, isForOthers, passengerField, next }: Props) {
+export function Folds({ city, served, ride, change, usual, isForOthers, passengerField, next, children }: Props) {
   const dropoff = destinationOf(ride);
   const hasWords = [ride.pickup, dropoff].some((place) => place?.chosen?.entrance || place?.chosen?.note);
   const onKey = (event: KeyboardEvent) => {
@@ -60,11 +61,12 @@ export function Folds({ city, served, ride, change, usual, isForOthers, passenge
       <Fold title={t('Passengers and luggage', 'Personen und Gepäck')} isFilled={!!(ride.passengers || ride.luggage)}>
         <Counts served={served} ride={ride} change={change} />
       </Fold>
+      {children}
     </div>
   );
 }
 
-function Fold({ title, isFilled, isOpen = false, children }: { title: string; isFilled: boolean; isOpen?: boolean; children: ComponentChildren }) {
+export function Fold({ title, isFilled, isOpen = false, children }: { title: string; isFilled: boolean; isOpen?: boolean; children: ComponentChildren }) {
   return (
     // Browsers cannot show the mistake of a field that is folded away.
     <details open={isOpen} onInvalidCapture={(event) => (event.currentTarget.open = true)}>

@@ -10,8 +10,9 @@ import type { LiveCity } from '../live/feed';
 import { t } from '../locale/language';
 import { problemText } from '../locale/problems';
 import { AccountFields, useAccount } from './account';
+import { agreedFields, AgreedPriceField } from './agreed-price';
 import { NoteField, PaymentField, ProductField } from './fields';
-import { Folds } from './folds';
+import { Fold, Folds } from './folds';
 import { useNearest } from './free-cars';
 import { useMapChoice } from './map-choice';
 import { NeedsField } from './needs';
@@ -63,6 +64,7 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
   const [name, setName] = useState('');
   const [ride, setRide] = useState<Ride>({ ...emptyRide(city.products[0]?.id ?? ''), pickup: start.pickup, dropoff: start.dropoff });
   const [when, setWhen] = useState<When>(start.when ?? { kind: 'now' });
+  const [agreedText, setAgreedText] = useState('');
   const [problem, setProblem] = useState<string>();
   const [isBusy, setBusy] = useState(false);
   const change = (part: Partial<Ride>) => setRide((before) => ({ ...before, ...part }));
@@ -73,7 +75,8 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
   const wanted = route && account.isKnown ? { ...route, ...account.quoteFields } : undefined;
   const time = timeFields(when, city.time_zone);
   const plan = when.kind === 'several' ? when.plan : undefined;
-  const price = usePrice(live, caller && wanted && time && { phone: caller.phone, ...wanted, ...time }, (body) => post('/v1/operator/quotes', body));
+  const agreed = agreedFields(agreedText, city.currency);
+  const price = usePrice(live, caller && wanted && time && agreed && { phone: caller.phone, ...wanted, ...time, ...agreed }, (body) => post('/v1/operator/quotes', body));
   const prices = usePrices(live, caller && wanted && plan && { phone: caller.phone, ride: wanted, plan });
   const pricing = plan ? prices : price;
   const nearest = useNearest(city.id, ride, when.kind === 'now');
@@ -182,7 +185,13 @@ export function BookingForm({ city: live, start, booked, bookedSeries }: Props) 
           isForOthers={!!start.isAnother || !!caller?.open_trips.some((trip) => trip.passenger)}
           passengerField={passengerField}
           next={() => (!ride.pickup ? from : !ride.dropoff ? to : button).current?.focus()}
-        />
+        >
+          {when.kind !== 'several' && (
+            <Fold title={t('Agreed price', 'Vereinbarter Preis')} isFilled={!!agreedText.trim()}>
+              <AgreedPriceField text={agreedText} currency={city.currency} change={setAgreedText} />
+            </Fold>
+          )}
+        </Folds>
         <WhenFields city={live} when={when} change={setWhen} />
         <div class="pair">
           <ProductField city={city} served={served} product={ride.product} change={(product) => change({ product })} />

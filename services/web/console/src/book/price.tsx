@@ -62,7 +62,7 @@ function Quoted({ quote }: { quote: Schemas['QuoteView'] }) {
       {quote.dropoff ? (
         <>
           <b>{price}</b> {quote.pickup_at ? t(`allow ${promised}`, `${promised} einplanen`) : roughly(quote.duration_s)}, {distance(quote.distance_m)}
-          {quote.is_estimate && t(', estimated: the metered fare applies', ', geschätzt: Es gilt das Taxameter')}
+          {quote.is_estimate && t(', estimated: the metered fare applies', ', geschätzt: Es gilt Taxameter oder Strecke')}
         </>
       ) : (
         <>

@@ -53,6 +53,7 @@ pub struct DrivingCar {
     pub drive: Arc<Drive>,
     /// `None` while the driver sends no positions.
     pub position: Option<PointView>,
+    pub(crate) heading_deg: Option<u32>,
 }
 
 /// Which trips get an estimate.
@@ -75,6 +76,7 @@ impl Picture {
                 Some(DrivingCar {
                     trip: *id,
                     position: self.position(drive.driver),
+                    heading_deg: self.headings_deg.get(&drive.driver).copied().flatten(),
                     drive,
                 })
             })

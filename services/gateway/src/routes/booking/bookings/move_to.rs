@@ -270,6 +270,7 @@ async fn quote(
         pickup_time: Some(to_timestamp(pickup_at)),
         customer: customer.name,
         price_terms: customer.price_terms,
+        earlier_quote: trip.quote.clone(),
         ..CreateQuoteRequest::default()
     };
     let pricing = &gateway.peers.pricing;
