@@ -41,7 +41,7 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
             overload.arg("overload");
             overload
         }
-        "gateway" | "market" | "year" => {
+        "gateway" | "market" | "roads" | "year" => {
             let mut script = environment::command(workspace.root.join(format!("e2e/{name}/run")));
             script.arg(hexcab(workspace)?);
             script
@@ -52,7 +52,7 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
         }
         _ => bail!(
             "there is no benchmark {name}: use trip, sign-in, notification, payment, location, \
-             matching, market, gateway, console, city, overload or year"
+             matching, market, roads, gateway, console, city, overload or year"
         ),
     };
     process::exec(command.args(options))
