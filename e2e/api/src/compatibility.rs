@@ -18,17 +18,26 @@ pub(crate) fn breaks(released: &Items, present: &Items, notes: &str) -> Vec<Stri
     let mut moved = BTreeSet::new();
     for (path, before) in released {
         // An item that was released as a re-export is checked in its own crate.
-        let new_home = reexported(present, path)
-            .filter(|_| !before.iter().any(|fact| fact.starts_with("pub use ")));
-        let found = present.get(new_home.as_ref().unwrap_or(path));
-        moved.extend(new_home);
-        let Some(now) = found else {
+        let mut homes = reexported(present, path);
+        if homes.is_empty() || before.iter().any(|fact| fact.starts_with("pub use ")) {
+            homes = vec![path.clone()];
+        }
+        let now: BTreeSet<String> = homes
+            .iter()
+            .filter_map(|home| present.get(home))
+            .flatten()
+            .cloned()
+            .collect();
+        moved.extend(homes);
+        if now.is_empty() {
             breaks.push(format!("{path} was removed; restore it"));
             continue;
-        };
+        }
         if !ALIASES.contains(&path.as_str()) {
             let lost = before
-                .difference(now)
+                .difference(&now)
+                // No program can tell whether a struct's private field has a name.
+                .filter(|it| !it.strip_suffix("(_)").is_some_and(|it| now.contains(it)))
                 .filter(|it| !it.starts_with(REQUIRES) && !it.starts_with(REEXPORTS))
                 .filter(|it| {
                     !(is_announced(path)
@@ -67,19 +76,28 @@ pub(crate) fn breaks(released: &Items, present: &Items, notes: &str) -> Vec<Stri
     breaks
 }
 
-/// The item's path in another crate, if it or one of its modules is re-exported from there.
-fn reexported(present: &Items, path: &str) -> Option<String> {
-    path.match_indices("::")
+/// The item's paths in other crates, if it or one of its modules is re-exported from there. A
+/// module and a function can share a path.
+fn reexported(present: &Items, path: &str) -> Vec<String> {
+    let mut homes = Vec::new();
+    for end in path
+        .match_indices("::")
         .map(|(end, _)| end)
         .chain([path.len()])
-        .find_map(|end| {
-            let (outer, rest) = path.split_at(end);
-            let source = present
-                .get(outer)?
-                .iter()
-                .find_map(|fact| fact.strip_prefix(REEXPORTS))?;
-            Some(format!("{source}{rest}"))
-        })
+    {
+        let (outer, rest) = path.split_at(end);
+        let facts = present.get(outer).into_iter().flatten();
+        for source in facts.filter_map(|fact| fact.strip_prefix(REEXPORTS)) {
+            homes.push(format!("{source}{rest}"));
+            // The source can be relative to the module, and a re-export itself.
+            if let (Some((module, _)), "") = (outer.rsplit_once("::"), rest)
+                && source.contains("::")
+            {
+                homes.extend(reexported(present, &format!("{module}::{source}")));
+            }
+        }
+    }
+    homes
 }
 
 /// Its length grows with the enum.
@@ -154,6 +172,23 @@ mod tests {
         let whole = items::parse(&format!("{moved}\nmeter::fare::Fare\tpub fn add()"));
         assert!(breaks(&released, &whole, "").is_empty());
         assert!(breaks(&released, &items::parse(moved), "")[0].contains("has lost"));
+    }
+
+    #[test]
+    fn a_re_export_of_a_re_export_is_followed() {
+        let released = items::parse("cab::plan\tpub mod plan\ncab::plan\tpub fn plan()");
+        let moved = "cab::plan\tre-exports meter::plan\ncab::plan\tre-exports plan::plan\n\
+                     meter::plan\tpub mod plan";
+        let whole = items::parse(&format!("{moved}\nmeter::plan::plan\tpub fn plan()"));
+        assert!(breaks(&released, &whole, "").is_empty());
+        assert!(breaks(&released, &items::parse(moved), "")[0].contains("has lost"));
+    }
+
+    #[test]
+    fn only_a_private_field_may_get_a_name() {
+        let named = items_of("pub struct Seat { row: u8 }");
+        assert!(breaks(&items_of("pub struct Seat(u8);"), &named, "").is_empty());
+        assert!(!breaks(&items_of("pub struct Seat(pub u8);"), &named, "").is_empty());
     }
 
     #[test]
