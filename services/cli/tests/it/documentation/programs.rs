@@ -320,8 +320,13 @@ fn curl(arguments: &[&str]) -> Result<(), String> {
     )
 }
 
-/// The options of a service's process are the same for all services.
+/// The options of a service's process are the same for all services. The gateway also has a worker.
 fn service_options(arguments: &[&str]) -> Result<(), String> {
+    let worker = read("services/gateway/src/console/learning/worker.rs");
+    if matches!(arguments, [word, _socket] if worker.contains(&format!("ARGUMENT: &str = {word:?}")))
+    {
+        return Ok(());
+    }
     let config = read("libs/chassis/src/config.rs");
     let unknown = arguments
         .iter()
