@@ -118,3 +118,15 @@ screenshot() {
     rm -rf "$city"
     return "$status"
 }
+
+browsers_test() {
+    local engine
+    [ $# -gt 0 ] || set -- firefox webkit
+    { have firefox-esr && have WebKitWebDriver && have xvfb-run; } || install_packages "firefox-esr webkit2gtk-driver xvfb xauth libgl1-mesa-dri"
+    # shellcheck source=city.sh
+    . infra/dev/city.sh
+    start_city "$root/target/debug/hexcab"
+    for engine in "$@"; do
+        xvfb-run --auto-servernum node --experimental-websocket "$web/tests/dead-spot.mjs" "$GATEWAY" "$SIGN_IN" "$engine"
+    done
+}

@@ -44,7 +44,7 @@ function offline(): Plugin {
         const files = Object.keys(bundle).filter((name) => name.startsWith('assets/') || name === 'index.html');
         const page = bundle['index.html'];
         const hash = createHash('sha256').update(page?.type === 'asset' ? page.source : '');
-        const shell = { version: hash.digest('hex').slice(0, 16), files: files.toSorted() };
+        const shell = { version: hash.digest('hex').slice(0, 16), files: [...files.toSorted(), 'brand.css'] };
         const built = await build({
           configFile: false,
           logLevel: 'warn',

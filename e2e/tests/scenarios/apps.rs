@@ -19,6 +19,10 @@ pub async fn shows_a_rider_their_ride(city: Arc<City>) {
     run(&city, "rider.mjs", &phones).await;
 }
 
+pub async fn works_through_a_dead_spot(city: Arc<City>) {
+    run(&city, "dead-spot.mjs", &[]).await;
+}
+
 /// Runs a script of `services/web/tests` with the owners of these phones.
 async fn run(city: &City, script: &str, phones: &[Phone]) {
     let Some(browser) = Browser::for_apps() else {

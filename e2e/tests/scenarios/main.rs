@@ -24,6 +24,7 @@ mod cost;
 mod crashes;
 mod customers;
 mod dashboards;
+mod dead_spots;
 mod degraded;
 mod dispatcher;
 mod edits;
@@ -204,6 +205,7 @@ fn over_rest() -> Vec<Scenario> {
         Pickup Services Embedded console::shows_drivers_and_explains_a_trip,
         Pickup Services Embedded apps::takes_a_new_driver_through_a_ride,
         Pickup Services Embedded apps::shows_a_rider_their_ride,
+        Pickup Services Embedded apps::works_through_a_dead_spot,
         Pickup Api Local offers::a_declined_offer_goes_to_another_driver,
         City Api Local offers::an_ignored_offer_expires_and_another_follows,
         Pickup Api Local offers::only_the_driver_with_the_offer_can_accept_it,
@@ -217,6 +219,7 @@ fn over_rest() -> Vec<Scenario> {
         Pickup Services Local morning::a_ride_from_the_street_is_paid_at_the_terminal,
         City Services Local cancellations::after_a_no_show_cost_a_fee,
         City Services Embedded positions::that_are_missing_waive_the_fee_of_a_no_show,
+        City Services Embedded dead_spots::change_no_price_without_an_alert,
         City Processes Both positions::of_a_bad_phone_give_the_distance_after_crashes,
         City Launcher Embedded evening::has_series_promises_links_and_an_sos,
         Pickup Metrics Local exchanges::give_a_trip_to_a_nearer_driver,

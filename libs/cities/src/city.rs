@@ -9,11 +9,12 @@ use hexcab_road::{HourOfWeek, ReadError};
 use hexcab_types::{CityId, Currency, Point, ProductId, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::folder::Folder;
+use crate::{Calendar, TzExt as _, folder::Folder};
 use problem::Problem;
 use tariffs::{Tariff, dates::Holidays, zone::TariffZone};
 
 mod books;
+mod brand;
 mod by_distance;
 mod check;
 mod company;
@@ -29,11 +30,13 @@ mod queues;
 mod reposition;
 mod rules;
 mod safety;
+pub mod setup;
 mod shifts;
 pub mod tariffs;
 mod trip;
 
 pub use books::{BookAccount, BooksRules, Chart};
+pub use brand::Brand;
 pub use by_distance::{DistanceStep, TaxRate};
 pub use company::Company;
 pub use country::country_of_time_zone;
@@ -122,6 +125,10 @@ pub struct City {
     /// Most countries require name, address and tax id.
     #[serde(default)]
     pub company: Company,
+    /// The name and colour of the apps for riders and drivers. Their logo is `logo.png` beside this
+    /// file. With several cities, the first one's brand counts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub brand: Option<Brand>,
     /// Settings of the exports for accounting software. Your tax adviser has these numbers.
     #[serde(default)]
     pub books: BooksRules,
@@ -189,6 +196,11 @@ impl Area {
 }
 
 impl City {
+    /// Converts between instants and the city's local time.
+    pub fn calendar(&self) -> Calendar {
+        self.time_zone.calendar()
+    }
+
     /// Returns a city that is built into the binary.
     ///
     /// # Errors
@@ -256,7 +268,7 @@ impl City {
 
     /// The hour of the week at a given time, in the city's local time.
     pub fn hour_of_week(&self, at: Timestamp) -> HourOfWeek {
-        let local = at.with_timezone(&self.time_zone);
+        let local = at.with_timezone(&self.calendar());
         HourOfWeek::of_day(local.weekday().num_days_from_sunday(), local.hour())
     }
 }

@@ -246,7 +246,7 @@ pub fn day_time(city: &City, day: NaiveDate) -> Option<Range<Timestamp>> {
     let at = |day: NaiveDate| {
         let local = day.and_hms_opt(DAY_BEGINS_H, 0, 0)?;
         Some(
-            city.time_zone
+            city.calendar()
                 .from_local_datetime(&local)
                 .earliest()?
                 .to_utc(),
@@ -256,7 +256,7 @@ pub fn day_time(city: &City, day: NaiveDate) -> Option<Range<Timestamp>> {
 }
 
 pub fn day_of(city: &City, at: Timestamp) -> NaiveDate {
-    let local = at.with_timezone(&city.time_zone).naive_local();
+    let local = at.with_timezone(&city.calendar()).naive_local();
     (local - Duration::hours(i64::from(DAY_BEGINS_H))).date()
 }
 

@@ -4,6 +4,7 @@
 //! - [`city`]: [`City`] with the area, products, fares, surge, dispatch and trip rules, and the
 //!   hour of the week
 //! - [`city::tariffs`]: prices that depend on time, place and needs
+//! - [`calendar`]: the rules of time zones
 //! - [`fare`]: the price of a ride
 //! - [`current`]: the rules and the streets in a running service, which follow their files
 //! - [`closures`]: the streets that operators have closed; [`punctuality`]: when a car is late
@@ -23,6 +24,7 @@
 
 pub mod build;
 mod built_in_streets;
+pub mod calendar;
 pub mod city;
 pub mod closures;
 pub mod current;
@@ -42,9 +44,10 @@ use std::{path::Path, sync::Arc};
 use anyhow::Context as _;
 use hexcab_road::{CellTable, GraphError, RoadGraph, RoadTimes};
 
+pub use calendar::{Calendar, TzExt};
 pub use city::tariffs::Journey;
 pub use city::{
-    Area, BookAccount, BooksRules, Chart, Circle, City, CityError, Company, DispatchPolicy,
+    Area, BookAccount, BooksRules, Brand, Chart, Circle, City, CityError, Company, DispatchPolicy,
     DispatchRules, ExchangeRules, ExperimentRules, Extra, FarePolicy, MeterRules, Need, NeedError,
     PickupArea, Product, QueueRules, RepositionPolicy, RepositionRules, Rule, SafetyRules,
     ShiftLimit, ShiftRules, StartCodeRule, SurgeRule, SurgeRules, TripRules, WorkLeft, WorkSpan,

@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use chrono::{NaiveTime, TimeDelta, TimeZone as _};
 use chrono_tz::Tz;
+use hexcab_cities::TzExt as _;
 use hexcab_types::Timestamp;
 
 use crate::error::EvaluateError;
@@ -24,7 +25,7 @@ impl Part {
         day: &Range<Timestamp>,
         zone: Tz,
     ) -> Result<Range<Timestamp>, EvaluateError> {
-        let begins = day.start.with_timezone(&zone).naive_local();
+        let begins = day.start.with_timezone(&zone.calendar()).naive_local();
         let same_day = begins.date().and_time(self.from);
         let local = if same_day < begins {
             same_day + TimeDelta::days(1)
@@ -32,6 +33,7 @@ impl Part {
             same_day
         };
         let start = zone
+            .calendar()
             .from_local_datetime(&local)
             .earliest()
             .ok_or(EvaluateError::Skipped(local))?

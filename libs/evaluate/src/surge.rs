@@ -133,7 +133,7 @@ impl Evaluator {
             });
             let start = scenario.starts_at + TimeDelta::hours(hour);
             Hour {
-                local_start: start.with_timezone(&self.city.time_zone).naive_local(),
+                local_start: start.with_timezone(&self.city.calendar()).naive_local(),
                 without_surge: (first..end).map(|trip| funnel(&without_surge, trip)).sum(),
                 with_surge: (first..end).map(|trip| funnel(&with_surge, trip)).sum(),
             }

@@ -4,6 +4,8 @@ use hexcab_types::Point;
 
 /// Positions with a worse accuracy come from radio masts or Wi-Fi, not from satellites. Metres.
 const ACCURACY_MAX_M: u16 = 150;
+/// A parked phone reports no such speed, in centimetres per second.
+const DRIVING_CM_S: u16 = 300;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Fix {
@@ -32,6 +34,11 @@ impl Quality {
             speed_cm_s: u16::try_from(speed_cm_s).ok(),
             is_faked,
         }
+    }
+
+    /// Whether the reported speed is that of a car in motion.
+    pub fn is_driving(self) -> bool {
+        self.speed_cm_s >= Some(DRIVING_CM_S)
     }
 
     /// Whether the position says in which street the car is.

@@ -4,8 +4,8 @@ use crate::TrackPoint;
 
 /// A phone is silent after three of its usual intervals, within these limits. Milliseconds.
 const SILENT_AFTER_MS: std::ops::RangeInclusive<i64> = 20_000..=180_000;
-/// A car that is closer after a silence has stood, in metres, unless the silence lasted so long
-/// that it may have driven somewhere and back.
+/// A car that is closer after a silence has stood, in metres, unless it may have driven somewhere
+/// and back: the silence was long, or the car was in motion before and after it.
 const STANDING_M: f64 = 100.0;
 const ROUND_TRIP_MS: i64 = 300_000;
 /// Longer steps can hide a detour even if the phone was not silent, in metres.
@@ -63,7 +63,10 @@ pub(crate) fn find(points: &[TrackPoint]) -> Vec<Gap> {
             } else {
                 STEP_MAX_M
             };
-            gap.duration_ms() >= ROUND_TRIP_MS || gap.straight_m() > least_m
+            let was_driving = gap.from.quality.is_driving() && gap.to.quality.is_driving();
+            gap.duration_ms() >= ROUND_TRIP_MS
+                || (gap.is_silence && was_driving)
+                || gap.straight_m() > least_m
         })
         .collect()
 }

@@ -45,7 +45,7 @@ fn is_within(from: &Fix, to: &Fix, speed_m_s: f64) -> bool {
 }
 
 /// Whether the car of this track can have been at two of its positions.
-fn follows(fixes: &[Fix], from: usize, to: usize) -> bool {
+pub(crate) fn follows(fixes: &[Fix], from: usize, to: usize) -> bool {
     let gained_m_s = FASTER_M_S + ACCELERATION_M_S2 * fixes[to].seconds_since(&fixes[from]);
     let is_within = |around_m_s: f64| {
         let speed_m_s = (around_m_s + gained_m_s).min(SPEED_MAX_M_S);

@@ -2,6 +2,7 @@
 //! alerts, drawn routes and the evidence for fees all come from [`Track::new`].
 //!
 //! - `fix`: a position as the phone reported it
+//! - `freezes`: drops the repetitions of a position while the car drove on
 //! - `jumps`: drops positions that no car can have reached
 //! - `noise`: measures how much the other positions scatter; `smoother` removes that scatter
 //! - `track`: the steps in order, and the result
@@ -13,6 +14,7 @@
 
 mod distance;
 mod fix;
+mod freezes;
 mod gaps;
 mod jumps;
 mod line;

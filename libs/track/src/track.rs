@@ -2,7 +2,7 @@
 
 use hexcab_types::Point;
 
-use crate::{Fix, Gap, Line, Quality, distance, gaps, jumps, smoother};
+use crate::{Fix, Gap, Line, Quality, distance, freezes, gaps, jumps, smoother};
 
 /// Where the car was, as far as all positions together tell.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -37,6 +37,7 @@ pub struct Track {
     pub gaps: Vec<Gap>,
     /// The points at which the car had moved.
     moves: Vec<Point>,
+    breaks_m: f64,
 }
 
 impl Track {
@@ -49,7 +50,10 @@ impl Track {
         fixes.sort_by_key(|fix| fix.recorded_ms);
         fixes.dedup_by_key(|fix| fix.recorded_ms);
         let mut track = Self::default();
-        for stretch in jumps::drivable_stretches(&fixes) {
+        for stretch in jumps::drivable_stretches(&freezes::thaw(&fixes)) {
+            if let Some(last) = track.points.last() {
+                track.breaks_m += last.point.distance_m(stretch[0].point);
+            }
             let points = smoother::smooth(stretch);
             let (distance_m, moves) = distance::measure(&points);
             track.distance_m += distance_m;
@@ -58,6 +62,11 @@ impl Track {
             track.points.extend(points);
         }
         track
+    }
+
+    /// The length of the impossible steps at which both sides are believed. They add no distance.
+    pub const fn breaks_m(&self) -> f64 {
+        self.breaks_m
     }
 
     /// The route to draw.

@@ -357,6 +357,7 @@ impl LocationService for Locations {
         let fixes = self.index.track_positions(driver, request.start_time_ms);
         Ok(Response::new(pb::ListTrackPositionsResponse {
             positions: fixes.into_iter().map(Into::into).collect(),
+            clock_lag_s: self.index.track_clock_lag_s(driver),
         }))
     }
 

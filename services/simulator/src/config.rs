@@ -6,6 +6,7 @@ use chrono::{NaiveDateTime, TimeDelta, TimeZone as _};
 use chrono_tz::Tz;
 use clap::Parser;
 use hexcab_chassis::ClockConfig;
+use hexcab_cities::TzExt as _;
 use hexcab_market::people::Assumptions;
 use hexcab_types::Timestamp;
 
@@ -43,6 +44,10 @@ pub struct Flags {
     /// rides that people order. Of --data, only the street graph is used
     #[arg(long, conflicts_with = "accounts")]
     pub on_call: bool,
+    /// Draw requests and drivers at random, even with --data. In a city without a profile, they are
+    /// spread over its streets
+    #[arg(long, conflicts_with_all = ["on_call", "demand_steps"])]
+    pub random_demand: bool,
     /// Id of a built-in city, or the directory that contains its city.toml
     #[arg(long, default_value = "sf")]
     pub city: String,
@@ -186,7 +191,7 @@ impl Flags {
     /// # Errors
     /// When the local time does not exist because clocks are set forward.
     pub fn from_in(&self, zone: Tz) -> Result<Timestamp, String> {
-        let at = zone.from_local_datetime(&self.from).earliest();
+        let at = zone.calendar().from_local_datetime(&self.from).earliest();
         at.map(|at| at.to_utc())
             .ok_or_else(|| format!("--from {}: this time does not exist in {zone}, because clocks are set forward; choose another time", self.from))
     }

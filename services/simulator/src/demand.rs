@@ -156,7 +156,11 @@ fn nearby_time(at: Timestamp, window: &Range<Timestamp>, rng: &mut impl Rng) -> 
 }
 
 /// The times of a Poisson process, whose gaps are exponentially distributed.
-fn arrivals(window: Range<Timestamp>, per_second: f64, rng: &mut impl Rng) -> Vec<Timestamp> {
+pub(crate) fn arrivals(
+    window: Range<Timestamp>,
+    per_second: f64,
+    rng: &mut impl Rng,
+) -> Vec<Timestamp> {
     let mut arrivals = Vec::new();
     if per_second <= 0.0 {
         return arrivals;

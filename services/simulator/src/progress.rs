@@ -7,6 +7,7 @@ use std::{
 };
 
 use chrono_tz::Tz;
+use hexcab_cities::TzExt as _;
 use hexcab_types::Timestamp;
 
 use crate::{simulation::Simulation, statistics::Snapshot};
@@ -61,7 +62,7 @@ fn line(snapshot: &Snapshot, at: Timestamp, zone: Tz) -> String {
         .map_or_else(|| "–".to_owned(), |s| format!("{s:.0} s"));
     format!(
         "{}  online {}  waiting {}  on the way {}  riding {}  done {}  cancelled {}  expired {}  match p50 {matching}",
-        at.with_timezone(&zone).format("%a %H:%M:%S"),
+        at.with_timezone(&zone.calendar()).format("%a %H:%M:%S"),
         snapshot.online,
         snapshot.waiting,
         snapshot.driver_coming,

@@ -3,11 +3,13 @@
 //! A trip keeps the price and the fees of its quote. Other rules, such as the length of an offer,
 //! apply as they are when a command is executed.
 
+use std::sync::Arc;
+
 use anyhow::Context as _;
 use chrono::TimeDelta;
 use hexcab_chassis::{Readiness, Tasks, config::state_directory};
-use hexcab_cities::{AddCity, City, CurrentRules, FarePolicy, PerCity};
-use hexcab_types::{CityId, ProductId, Timestamp};
+use hexcab_cities::{AddCity, City, CurrentRules, FarePolicy, Journey, PerCity};
+use hexcab_types::{BasisPoints, CityId, ProductId, Timestamp};
 
 use crate::domain::{
     ExchangeRules, ExtraRule, ProductRules, Rules, StartCodeRule, Trip, TripLimit, TripLimits,
@@ -36,6 +38,8 @@ struct CityTerms {
     /// How long an offer by text message is open. If other offers are open for longer, this does
     /// not matter.
     text_offer_ttl: TimeDelta,
+    /// For the tax rates, which can depend on zones.
+    city: Arc<City>,
 }
 
 /// The rules of all cities. Clones share them.
@@ -102,6 +106,30 @@ impl CityRules {
             .map_or_else(TimeDelta::zero, |terms| terms.text_offer_ttl)
     }
 
+    /// The tax rate of a ride that starts at this time. `None` for an immediate ride on the day of
+    /// its order, whose quote has that rate.
+    pub(crate) fn tax_rate(
+        &self,
+        trip: &Trip,
+        started_at: Timestamp,
+        distance_m: i32,
+    ) -> Option<BasisPoints> {
+        let order = &trip.order;
+        let city = self.terms(&order.city)?.city;
+        let is_same_day = city.local_time(trip.created_at).date == city.local_time(started_at).date;
+        if is_same_day && order.pickup_time.is_none() {
+            return None;
+        }
+        let journey = Journey {
+            pickup_at: started_at,
+            pickup: order.pickup,
+            dropoff: order.dropoff,
+            needs: &order.needs,
+        };
+        let prices = city.prices(city.product(&order.product)?, &journey, &order.journey);
+        Some(prices.tax_rate(distance_m))
+    }
+
     fn terms(&self, city: &CityId) -> Option<CityTerms> {
         self.0.get(city.as_str())?.get().city.clone()
     }
@@ -134,6 +162,7 @@ impl TripRules {
             city: first.map(|first| CityTerms {
                 id: city.id.clone(),
                 first_product: first.id.clone(),
+                city: Arc::new(city.clone()),
                 text_offer_ttl: TimeDelta::seconds(city.dispatch.text_offer_ttl_s.into()),
             }),
         }

@@ -22,7 +22,8 @@ pub mod event;
 pub mod meter;
 pub mod refusal;
 pub mod state;
-mod tax;
+mod tap;
+pub(crate) mod tax;
 pub mod trip;
 
 pub(crate) mod booked;

@@ -243,35 +243,33 @@ impl TripService for TripApi {
 
     async fn arrive_trip(
         &self,
-        request: Request<proto::ArriveTripRequest>,
+        mut request: Request<proto::ArriveTripRequest>,
     ) -> Result<Response<proto::ArriveTripResponse>, Status> {
-        execute!(
-            self,
-            request,
-            "ArriveTrip",
-            ArriveTripResponse,
-            Command::Arrive {
+        // The track bounds the tap, so a retry can have another time, as it can have other evidence.
+        let tap_time = request.get_mut().tap_time.take();
+        execute!(self, request, "ArriveTrip", ArriveTripResponse, {
+            let command = Command::Arrive {
                 driver: name(&request.driver, "driver")?,
                 position: point(request.position, "position")?,
                 accuracy_m: request.accuracy_m,
-            }
-        )
+            };
+            wire::evidence::with_tap(command, tap_time)?
+        })
     }
 
     async fn start_trip(
         &self,
-        request: Request<proto::StartTripRequest>,
+        mut request: Request<proto::StartTripRequest>,
     ) -> Result<Response<proto::StartTripResponse>, Status> {
-        execute_with_evidence!(
-            self,
-            request,
-            "StartTrip",
-            StartTripResponse,
-            Command::Start {
+        let tap_time = request.get_mut().tap_time.take();
+        let evidence = request.get_mut().evidence.take();
+        execute!(self, request, "StartTrip", StartTripResponse, {
+            let command = Command::Start {
                 driver: name(&request.driver, "driver")?,
                 code: parse::start_code(&request.start_code)?,
-            }
-        )
+            };
+            wire::evidence::with_tap(wire::evidence::with_evidence(command, evidence)?, tap_time)?
+        })
     }
 
     async fn force_start_trip(
@@ -332,6 +330,7 @@ impl TripService for TripApi {
         // The rate and the evidence follow from the track at the first request, so a retry has none.
         let without_rate = proto::CompleteTripRequest {
             metered_tax_bp: None,
+            tap_time: None,
             evidence: None,
             ..request.clone()
         };
@@ -346,6 +345,7 @@ impl TripService for TripApi {
             settlement: parse::driver_settlement(&request)?,
         };
         let command = wire::evidence::with_evidence(command, request.evidence)?;
+        let command = wire::evidence::with_tap(command, request.tap_time)?;
         let trip = parse::trip(&request.name)?;
         let answered = self.trips.execute(key, trip, command).await?;
         Ok(Response::new(proto::CompleteTripResponse {

@@ -2,8 +2,8 @@
 
 use super::{
     Area, City, DispatchPolicy, DispatchRules, ExchangeRules, ExperimentRules, FarePolicy,
-    RepositionRules, SurgeRules, TripRules, books, by_distance, company, country, extras, needs,
-    pickup_area, queues, safety, shifts, tariffs,
+    RepositionRules, SurgeRules, TripRules, books, brand, by_distance, company, country, extras,
+    needs, pickup_area, queues, safety, shifts, tariffs,
 };
 use hexcab_types::BasisPoints;
 
@@ -75,6 +75,7 @@ pub(super) fn city(city: &City) -> CheckResult {
     dispatch(&city.dispatch)?;
     trip(&city.trip)?;
     company::check(&city.company)?;
+    city.brand.iter().try_for_each(brand::check)?;
     books::check(&city.books)?;
     tariffs::check::check(city)?;
     safety::check(&city.safety)?;

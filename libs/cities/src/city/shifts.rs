@@ -6,6 +6,7 @@ use hexcab_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::check::{CheckResult, within};
+use crate::TzExt as _;
 
 const DAY_S: u32 = 86_400;
 const WEEK_S: u32 = 7 * DAY_S;
@@ -232,7 +233,7 @@ fn week_left(
     now: Timestamp,
     zone: Tz,
 ) -> WorkLeft {
-    let today = now.with_timezone(&zone).date_naive();
+    let today = now.with_timezone(&zone.calendar()).date_naive();
     let monday = today - Days::new(today.weekday().num_days_from_monday().into());
     let worked_s = total_s(spans, start_of(monday, zone), now);
     let left_s = (i64::from(max_s) - worked_s).max(0);
@@ -247,7 +248,7 @@ fn start_of(day: NaiveDate, zone: Tz) -> Timestamp {
     // Some zones set their clocks forward at midnight, so that the day begins at 1:00.
     (0..24)
         .filter_map(|hour| day.and_hms_opt(hour, 0, 0))
-        .find_map(|time| zone.from_local_datetime(&time).earliest())
+        .find_map(|time| zone.calendar().from_local_datetime(&time).earliest())
         .map_or(Timestamp::MIN_UTC, |start| start.to_utc())
 }
 

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use hexcab_cities::{
     Area, City,
-    city::{CITY_FILE, country_of_time_zone},
+    city::{CITY_FILE, country_of_time_zone, setup::EXAMPLE_FARE_CENTS},
 };
 use hexcab_types::CityId;
 
@@ -98,8 +98,8 @@ fn text(request: &ImportRequest, area: Area, reach_km: Option<u32>) -> String {
     let source = quoted(&format!(
         "Streets: (c) OpenStreetMap contributors, ODbL 1.0, of {extract}"
     ));
-    let [base, km, minute, least, booking, cancelled, waiting, toll] =
-        [250, 100, 40, 700, 150, 500, 40, 5_000].map(amount);
+    let [base, km, minute, least] = EXAMPLE_FARE_CENTS.map(amount);
+    let [booking, cancelled, waiting, toll] = [150, 500, 40, 5_000].map(amount);
     let [lost, turned] = [250, 100].map(amount);
     format!(
         r#"# {id}: created by `hexcab city import`. Later imports do not change this file.
@@ -247,6 +247,11 @@ mod tests {
             assert_eq!(city.currency, request.currency);
             assert_eq!(city.name, "Berlin \"Mitte\" \\  ");
             assert!(city.products[0].fare.minimum_minor > 0, "{code}");
+            assert_eq!(
+                city.missing_setup(),
+                ["COMPANY", "FARES", "TAX", "SOS_CONTACT"],
+                "{code}"
+            );
         }
     }
 

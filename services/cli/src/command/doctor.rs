@@ -11,11 +11,12 @@ mod machine;
 pub(crate) mod postgres;
 pub(crate) mod storage;
 pub(crate) mod stuck;
+mod time_zone;
 
 use std::process::ExitCode;
 
 use anyhow::ensure;
-use hexcab_stack::options_file::OptionsFile;
+use hexcab_stack::{folder::CityFile, options_file::OptionsFile};
 
 use crate::{
     cli::DoctorArguments,
@@ -39,7 +40,11 @@ pub async fn run(arguments: DoctorArguments) -> anyhow::Result<ExitCode> {
         );
         check_server(&layout).await
     } else {
-        machine::check(&arguments).await
+        let mut findings = machine::check(&arguments).await;
+        if let Ok((_, city)) = CityFile::find(named) {
+            findings.extend(time_zone::check(&city).await);
+        }
+        findings
     };
     for finding in &findings {
         println!("{finding}");

@@ -130,6 +130,7 @@ impl CityService for PublicApi {
             let Json(route) = ways::way(call.state(), call.caller()?, Query(query)).await?;
             Ok(proto::GetRouteResponse {
                 line: route.line.into_proto(),
+                duration_s: route.duration_s,
             })
         })
         .await

@@ -93,7 +93,7 @@ impl DriverTripService for PublicApi {
                 position: convert::point(sent.position, "position")?,
                 accuracy_m: sent.accuracy_m,
             };
-            let trip = execute(call, step).await?;
+            let trip = execute_tapped(call, step, Some(sent.record_time_ms)).await?;
             Ok(proto::ArriveTripResponse { trip })
         })
         .await
@@ -104,7 +104,12 @@ impl DriverTripService for PublicApi {
         request: Request<proto::StartTripRequest>,
     ) -> Reply<proto::StartTripResponse> {
         self.serve(request, |call, sent| async move {
-            let trip = execute(call, Step::Start { code: sent.code }).await?;
+            let trip = execute_tapped(
+                call,
+                Step::Start { code: sent.code },
+                Some(sent.record_time_ms),
+            )
+            .await?;
             Ok(proto::StartTripResponse { trip })
         })
         .await
@@ -132,7 +137,7 @@ impl DriverTripService for PublicApi {
                 .map(|at| convert::point(Some(at), "position"))
                 .transpose()?;
             let step = completion(position, sent.metered, sent.extras, sent.paid_with)?;
-            let trip = execute(call, step).await?;
+            let trip = execute_tapped(call, step, Some(sent.record_time_ms)).await?;
             Ok(proto::CompleteTripResponse { trip })
         })
         .await
@@ -161,9 +166,20 @@ impl DriverTripService for PublicApi {
     }
 }
 
-async fn execute(mut call: Call, step: Step) -> Result<Option<proto::Trip>, Problem> {
+async fn execute(call: Call, step: Step) -> Result<Option<proto::Trip>, Problem> {
+    execute_tapped(call, step, None).await
+}
+
+async fn execute_tapped(
+    mut call: Call,
+    step: Step,
+    recorded_ms: Option<i64>,
+) -> Result<Option<proto::Trip>, Problem> {
     let request: StepRequest = call.argument()?;
-    let Json(trip) = request.execute(&call.gateway, step).await?;
+    let Json(trip) = request
+        .tapped(recorded_ms)
+        .execute(&call.gateway, step)
+        .await?;
     Ok(Some(trip.into_proto()))
 }
 

@@ -1,10 +1,12 @@
 //! Serves the web apps and the map of the city. These are no routes of the API: they have no access
 //! check, because the files are the same for everybody, and the apps get all data from the API.
 //!
+//! - `brand`: the fleet's name, colour and logo in the apps
 //! - `manual`: the manual at `/manual/`
 //! - [`start_page`]: the page at `/`
 //! - `visit`: what a page needs to know before somebody signs in
 
+mod brand;
 mod manual;
 pub mod start_page;
 mod visit;
@@ -66,9 +68,10 @@ const PART_MAX: u64 = 8 * 1024 * 1024;
 /// The routes of the apps.
 pub fn router() -> Router<Arc<Gateway>> {
     let apps = APPS.into_iter().fold(Router::new(), |router, name| {
-        let start = async move |state: Shared, headers: HeaderMap| app(&state, name, "", &headers);
+        let start =
+            async move |state: Shared, headers: HeaderMap| app(&state, name, "", &headers).await;
         let file = async move |state: Shared, Path(path): Path<String>, headers: HeaderMap| {
-            app(&state, name, &path, &headers)
+            app(&state, name, &path, &headers).await
         };
         router
             .route(
@@ -98,7 +101,7 @@ async fn icon() -> Response {
 }
 
 /// A file of an app. The paths of its pages have no file, and get the app.
-fn app(State(gateway): &Shared, name: &str, path: &str, headers: &HeaderMap) -> Response {
+async fn app(State(gateway): &Shared, name: &str, path: &str, headers: &HeaderMap) -> Response {
     let is_page = !path.rsplit('/').next().unwrap_or_default().contains('.');
     let path = if is_page {
         format!("{name}/index.html")
@@ -112,6 +115,8 @@ fn app(State(gateway): &Shared, name: &str, path: &str, headers: &HeaderMap) -> 
             StatusCode::NOT_FOUND.into_response()
         };
     };
+    let branded = brand::apply(gateway, &path, file).await;
+    let file = branded.as_ref().unwrap_or(file);
     let compressed = file
         .compressed
         .iter()

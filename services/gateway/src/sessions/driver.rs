@@ -5,6 +5,7 @@
 //! invalid message gets an error, and the session continues.
 //!
 //! - [`command`]: the steps of a trip, also used by REST; [`driven`]: the price of the driven way
+//! - `tapped`: steps that state when the driver took them
 //! - [`suggestion`]: where an idle driver could wait; [`message`]: the messages that driver apps
 //!   send; [`traccar`]: the positions of another app
 //!
@@ -14,6 +15,7 @@ pub mod command;
 pub mod driven;
 pub mod message;
 pub mod suggestion;
+pub(crate) mod tapped;
 pub mod traccar;
 mod turns;
 
@@ -157,7 +159,12 @@ impl DriverSession {
                 message = messages.next(), if is_open => message,
                 Some(()) = commands.next(), if !commands.is_empty() => continue,
             };
-            let Some(Received { input, request_id }) = message else {
+            let Some(Received {
+                input,
+                request_id,
+                recorded_ms,
+            }) = message
+            else {
                 is_open = false;
                 continue;
             };
@@ -176,7 +183,7 @@ impl DriverSession {
                     }
                 }
                 DriverInput::Command(command) => match self.admit(commands.len()) {
-                    Ok(()) => commands.push(self.execute(request_id, command).boxed()),
+                    Ok(()) => commands.push(self.execute(request_id, command, recorded_ms).boxed()),
                     Err(problem) => self.send_result(request_id, Err(problem)),
                 },
                 DriverInput::SuggestionReply(answer) => match self.admit(commands.len()) {
@@ -271,7 +278,7 @@ impl DriverSession {
         User::Driver(self.guard.user())
     }
 
-    async fn execute(&self, request_id: String, mut command: Command) {
+    async fn execute(&self, request_id: String, mut command: Command, recorded_ms: Option<i64>) {
         let DriverContext {
             peers, trip_cache, ..
         } = &*self.context;
@@ -282,7 +289,8 @@ impl DriverSession {
         command.request = request_ids::scoped_request_id(self.user(), command.request);
         let outcome = match self.context.load.begin(Priority::Ride) {
             Ok(_permit) => {
-                let executed = command::execute(&self.context, self.guard.user(), command);
+                let executed =
+                    tapped::execute(&self.context, self.guard.user(), command, recorded_ms);
                 Priority::Ride
                     .scope(executed)
                     .instrument(span.clone())

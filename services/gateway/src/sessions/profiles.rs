@@ -24,7 +24,7 @@ use parking_lot::Mutex;
 use tokio::{sync::Semaphore, time::Instant};
 use tonic::{Code, Status};
 
-use self::vehicles::Vehicles;
+use self::{expiry::Expiry, vehicles::Vehicles};
 use super::{per_driver::PerDriver, shifts::Shifts, trip_state::is_driven};
 use crate::{
     api::{problem::Problem, text::non_empty},
@@ -33,6 +33,7 @@ use crate::{
 };
 pub(crate) use refresh::REFRESH_INTERVAL;
 
+mod expiry;
 mod refresh;
 mod vehicles;
 
@@ -69,6 +70,7 @@ pub struct Profile {
     features: Option<Arc<[String]>>,
     /// If the only reason for `refusal` is that documents have expired: when the last of them did.
     expired_at: Option<Timestamp>,
+    next_expiry: Option<Expiry>,
     seen_by_riders: Option<DriverProfileView>,
 }
 
@@ -166,6 +168,7 @@ impl From<&Driver> for Profile {
         Self {
             refusal: first.map(|first| refused(&first.reason, details.join("; "))),
             expired_at,
+            next_expiry: driver.next_to_expire.as_ref().and_then(Expiry::new),
             plate: vehicle
                 .filter(|_| may_drive)
                 .map(|vehicle| vehicle.plate.clone()),
@@ -340,6 +343,15 @@ impl Profiles {
     ) -> Result<Arc<[String]>, Problem> {
         let profile = self.answers.last(driver);
         profile.check(ping, || self.shifts.start(driver, city))?;
+        if ping.status() == DriverStatus::Available
+            && let Some(expiry) = &profile.next_expiry
+        {
+            expiry.check(
+                Clock::system().now(),
+                || self.shifts.calendar(city),
+                || self.shifts.start(driver, city),
+            )?;
+        }
         // Before the limits of the shift change the status: the end of a rest takes no vehicle.
         if let Some(plate) = &profile.plate {
             self.vehicles.admit(driver, plate, ping.status())?;

@@ -14,7 +14,7 @@ use std::{sync::Arc, time::Duration};
 
 use chrono::TimeDelta;
 use hexcab_chassis::Clock;
-use hexcab_cities::{ShiftLimit, ShiftRules, WorkLeft, WorkSpan};
+use hexcab_cities::{Calendar, ShiftLimit, ShiftRules, WorkLeft, WorkSpan};
 use hexcab_proto::location::v1::{DriverStatus, Ping};
 use hexcab_types::{DriverId, Timestamp};
 use parking_lot::Mutex;
@@ -193,6 +193,10 @@ impl Shifts {
         }
         let spans = self.work(driver).lock().spans();
         city.shifts.left(&spans, now, city.time_zone)
+    }
+
+    pub(super) fn calendar(&self, city: &str) -> Option<Calendar> {
+        Some(self.cities.get(city)?.rules().calendar())
     }
 
     /// When the driver's current shift began.

@@ -2,6 +2,7 @@
 //! module draws the conclusion, and the trip service applies it and keeps it with the trip.
 //!
 //! - [`pickup`]: whether the driver came and waited; [`ride`]: what was driven with the rider
+//! - `tap`: when the driver took a step; `redirect`: where the car is when its destination changes
 //! - [`saver`]: stores the positions of metered rides, so that no restart loses them
 //! - [`faked`]: tells operators about faked positions
 //!
@@ -9,15 +10,23 @@
 
 pub mod faked;
 pub mod pickup;
+pub(crate) mod redirect;
 pub mod ride;
 pub mod saver;
+pub(crate) mod tap;
 
 use std::time::Duration;
 
 use hexcab_chassis::deadline;
-use hexcab_proto::{location::v1::ListTrackPositionsRequest, track::fixes};
+use hexcab_proto::{
+    location::v1::{ListTrackPositionsRequest, ListTrackPositionsResponse},
+    notification::v1::{AlertKind, RequestReviewRequest},
+    track::fixes,
+    trip::v1::Trip,
+};
 use hexcab_track::Fix;
 use hexcab_types::Timestamp;
+use uuid::Uuid;
 
 use crate::{call, peers::Peers};
 
@@ -26,6 +35,14 @@ const PATIENCE: Duration = Duration::from_secs(2);
 
 /// The positions that location has of a driver's current trip.
 async fn live_positions(peers: &Peers, driver: &str, since: Timestamp) -> Vec<Fix> {
+    fixes(list_positions(peers, driver, since).await.positions)
+}
+
+async fn list_positions(
+    peers: &Peers,
+    driver: &str,
+    since: Timestamp,
+) -> ListTrackPositionsResponse {
     let request = ListTrackPositionsRequest {
         driver: driver.to_owned(),
         start_time_ms: since.timestamp_millis(),
@@ -34,9 +51,25 @@ async fn live_positions(peers: &Peers, driver: &str, since: Timestamp) -> Vec<Fi
         PATIENCE,
         call!(peers.location, list_track_positions(request)),
     );
-    listed
-        .await
-        .map_or_else(|_| Vec::new(), |listed| fixes(listed.positions))
+    listed.await.unwrap_or_default()
+}
+
+/// Raises an alert about a trip. `driver` may have lost it.
+pub(crate) async fn request_review(peers: &Peers, kind: AlertKind, trip: &Trip, driver: String) {
+    let Ok(notification) = peers.notification() else {
+        return;
+    };
+    let request = RequestReviewRequest {
+        request_id: Uuid::now_v7().to_string(),
+        kind: kind.into(),
+        trip: trip.name.clone(),
+        driver,
+        city: trip.city.clone(),
+    };
+    let requested = call!(notification.alerts, request_review(request));
+    if let Err(problem) = deadline::scope(PATIENCE, requested).await {
+        tracing::error!(trip.id = trip.name, ?kind, %problem, "cannot alert the operators; check the fare of this trip");
+    }
 }
 
 fn count_faked(fixes: &[Fix]) -> i32 {

@@ -7,6 +7,7 @@
 //! Invariant: an order or a change without an answer of both is refused. The ride itself is not
 //! checked, so nobody is refused at the door.
 
+pub(crate) mod addresses;
 pub mod change;
 pub mod check;
 pub mod correction;

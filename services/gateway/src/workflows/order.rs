@@ -19,7 +19,7 @@ use hexcab_proto::trip::v1::{
 use hexcab_types::TripId;
 
 use super::on_account::{
-    AccountOrder,
+    AccountOrder, addresses,
     check::{check_order, check_rider},
     credit::{self, Reservation},
     ordered_ride::OrderedRide,
@@ -162,7 +162,7 @@ fn observe(gateway: &Gateway, trip: &Trip) {
 /// why the customer does not pay for it.
 async fn bill(
     gateway: &Gateway,
-    requests: Vec<CreateTripRequest>,
+    mut requests: Vec<CreateTripRequest>,
     account: Option<&AccountOrder>,
 ) -> Result<(Vec<Result<CreateTripRequest, Problem>>, Reservation), Problem> {
     let Some(account) = account else {
@@ -171,13 +171,13 @@ async fn bill(
             Reservation::default(),
         ));
     };
-    let first = requests.first().ok_or_else(Problem::internal)?;
     let mut quotes = Vec::new();
     let mut rides = Vec::new();
-    for request in &requests {
+    for request in &mut requests {
         let token = request.quote_token.clone();
         let quote = gateway.quote_verifier.verify(&token).await?;
         check_rider(&quote, &request.rider)?;
+        addresses::add_to_order(gateway, request, quote.claims()).await;
         let pickup_at = instant(request.pickup_time)
             .or(quote.claims().pickup_at)
             .unwrap_or_else(|| gateway.clock.now());
@@ -188,6 +188,7 @@ async fn bill(
         ));
         quotes.push(quote.claims().quote.name());
     }
+    let first = requests.first().ok_or_else(Problem::internal)?;
     let mut checked = check_order(gateway, account, &first.request_id, &rides).await?;
     // A repeated order must get its trip, even if the voucher or the customer's hours have ended
     // since. A quote begins no second trip.

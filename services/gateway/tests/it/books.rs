@@ -25,6 +25,7 @@ impl BooksService for FakeServer {
             net_minor: 1_000,
             tax_minor: 70,
             gross_minor: 1_070,
+            is_fee: false,
         };
         Ok(Response::new(payment::GetSalesReportResponse {
             currency_code: "EUR".to_owned(),

@@ -27,6 +27,9 @@ async fn the_new_price_replaces_the_quote_and_includes_the_way_to_the_car() {
         let ride = Trip {
             driver: car.clone(),
             quote: format!("quotes/{}", Uuid::new_v4()),
+            start_time: Some(hexcab_proto::convert::to_timestamp(
+                hexcab_chassis::Clock::system().now(),
+            )),
             ..trip(state, 4)
         };
         for (user, trips) in [

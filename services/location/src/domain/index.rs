@@ -62,8 +62,9 @@ pub const SHARDS: usize = 32;
 /// Number of records that a shard reserves at a time.
 const SLOTS_PER_ALLOCATION: u32 = 64;
 
-/// How long a track is kept after its newest position, in milliseconds of the city's clock.
-const TRACK_KEEP_MS: i64 = 600_000;
+/// How long a track is kept after its newest position, in milliseconds of the city's clock. A ride
+/// can go on that long without a network.
+const TRACK_KEEP_MS: i64 = 3_600_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UpdateOutcome {
@@ -183,6 +184,12 @@ impl FleetIndex {
         let shard = self.shards[Hash::new(driver).shard(SHARDS)].lock();
         let fixes = shard.tracks.get(&driver).into_iter().flat_map(Track::fixes);
         fixes.filter(|fix| fix.recorded_ms >= start_ms).collect()
+    }
+
+    /// What was added to the times of the driver's phone in their track, in seconds.
+    pub(crate) fn track_clock_lag_s(&self, driver: DriverId) -> i32 {
+        let shard = self.shards[Hash::new(driver).shard(SHARDS)].lock();
+        shard.tracks.get(&driver).map_or(0, Track::clock_lag_s)
     }
 
     /// Removes the drivers of one shard who have been silent for [`FORGET_AFTER_S`]. Returns their

@@ -14,6 +14,8 @@ pub use hexcab_track::LINE_MAX;
 const POSITIONS_MAX: usize = 4_096;
 /// Maximum number of gaps of a leg. The longest ones are kept.
 const GAPS_MAX: usize = 8;
+/// Positions from the minutes before a trip can still be on their way during it.
+const COVERED_BEFORE_MS: i64 = 300_000;
 
 #[derive(Debug, Clone, Default)]
 pub struct Track {
@@ -107,13 +109,29 @@ impl Track {
     }
 
     pub fn add_late_reported(&mut self, position: &Position, report: PhoneReport) {
-        if position.recorded_ms > self.previous_end_ms {
-            self.push(
-                position,
-                self.backlog_time_ms(position, report),
-                report.quality,
-            );
+        let lag_s = report.clock_lag_s.unwrap_or(self.clock_lag_s);
+        if self.newest.is_none() {
+            self.clock_lag_s = lag_s;
         }
+        let delay_s = (i64::from(lag_s) - i64::from(self.clock_lag_s)).max(0);
+        let time_ms = position.recorded_ms - delay_s * 1_000;
+        if time_ms > self.previous_end_ms {
+            self.push(position, Some(time_ms), report.quality);
+        }
+    }
+
+    pub(crate) const fn clock_lag_s(&self) -> i32 {
+        self.clock_lag_s
+    }
+
+    /// The lag of the phone's clock, if this time of the phone is in the track or shortly before
+    /// it. Its position was then delayed or repeated, however long the phone has been silent.
+    pub(crate) fn lag_if_covered_s(&self, phone_ms: i64) -> Option<i32> {
+        let start_ms = self.positions.first()?.0.recorded_ms - COVERED_BEFORE_MS;
+        let time_ms = phone_ms.saturating_add(i64::from(self.clock_lag_s) * 1_000);
+        (start_ms..=self.end_ms())
+            .contains(&time_ms)
+            .then_some(self.clock_lag_s)
     }
 
     /// The real time of a position that the phone had stored. The index takes each position after a

@@ -9,9 +9,11 @@ use uuid::Uuid;
 
 use crate::domain::alert::{AlertKind, Measured, NewAlert};
 
-/// Smaller gaps, such as a short tunnel, are only on the receipt.
-const ESTIMATED_MIN_M: i32 = 300;
-const MISSING_MIN_S: i32 = 120;
+/// A gap below this length and this share of the ride is only on the receipt.
+const UNCERTAIN_MIN_M: i32 = 300;
+const UNCERTAIN_MIN_PERCENT: i32 = 3;
+/// How far a car in town can have come in each second without positions, on whatever route.
+const TOWN_SPEED_M_S: i32 = 8;
 
 pub fn alert(event: &TripEvent) -> Option<NewAlert> {
     let trip = event.after.as_ref()?;
@@ -19,6 +21,12 @@ pub fn alert(event: &TripEvent) -> Option<NewAlert> {
         (Event::PaymentUnconfirmed(_), _) => (AlertKind::PaymentUnconfirmed, Measured::default()),
         (Event::Overdue(_), _) => (AlertKind::BookingOverdue, Measured::default()),
         (Event::Cancelled(_), Some(evidence)) if evidence.waived.is_some() => {
+            (AlertKind::FeeWaived, Measured::default())
+        }
+        // The driver did wait, but the rider was told of it late.
+        (Event::Started(_), Some(evidence))
+            if evidence.waived.is_some() && evidence.away_s == 0 =>
+        {
             (AlertKind::FeeWaived, Measured::default())
         }
         (Event::Completed(_), Some(evidence)) => ride_review(evidence, trip.trip_distance_m)?,
@@ -56,7 +64,11 @@ fn ride_review(evidence: &TrackEvidence, quoted_m: i32) -> Option<(AlertKind, Me
         expected_m: evidence.driven_m,
         ..Measured::default()
     };
-    let is_large = evidence.estimated_m >= ESTIMATED_MIN_M || evidence.missing_s >= MISSING_MIN_S;
+    let uncertain_m = evidence
+        .estimated_m
+        .max(evidence.missing_s.saturating_mul(TOWN_SPEED_M_S));
+    let is_large =
+        uncertain_m >= UNCERTAIN_MIN_M.min(evidence.driven_m / 100 * UNCERTAIN_MIN_PERCENT);
     (evidence.finding() == TrackFinding::Estimated && is_large)
         .then_some((AlertKind::DistanceEstimated, measured))
 }
@@ -75,11 +87,11 @@ mod tests {
         let cancelled = Event::Cancelled(Default::default());
         for (event, finding, estimated_m, expected) in [
             (&completed, Measured, 0, None),
-            (&completed, Estimated, 299, None),
+            (&completed, Estimated, 149, None),
             (
                 &completed,
                 Estimated,
-                300,
+                150,
                 Some(AlertKind::DistanceEstimated),
             ),
             (&completed, EndedFar, 0, Some(AlertKind::EndedFar)),
@@ -88,6 +100,7 @@ mod tests {
         ] {
             let evidence = TrackEvidence {
                 finding: finding.into(),
+                driven_m: 5_000,
                 estimated_m,
                 waived: (finding == DidNotWait).then(Money::default),
                 ..TrackEvidence::default()

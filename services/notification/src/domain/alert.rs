@@ -29,6 +29,8 @@ text_enum! {
         PaymentUnconfirmed = "PAYMENT_UNCONFIRMED",
         /// The pickup time of a booking has passed during an outage.
         BookingOverdue = "BOOKING_OVERDUE",
+        /// A driver's step has arrived late, and does not fit the trip or its track.
+        StepConflict = "STEP_CONFLICT",
     }
 }
 
@@ -47,6 +49,7 @@ impl AlertKind {
             Self::EndedFar => "alert.ended_far",
             Self::PaymentUnconfirmed => "alert.payment_unconfirmed",
             Self::BookingOverdue => "alert.booking_overdue",
+            Self::StepConflict => "alert.step_conflict",
         }
     }
 }

@@ -67,6 +67,17 @@ impl AlertService for AlertApi {
         }))
     }
 
+    async fn request_review(
+        &self,
+        request: Request<pb::RequestReviewRequest>,
+    ) -> Result<Response<pb::RequestReviewResponse>, Status> {
+        let new = self.review(request.into_inner())?;
+        let alert = self.alerts.raise(&new).await.map_err(Failure::from)?;
+        Ok(Response::new(pb::RequestReviewResponse {
+            alert: Some(alert.into()),
+        }))
+    }
+
     async fn list_alerts(
         &self,
         request: Request<pb::ListAlertsRequest>,
@@ -146,6 +157,28 @@ impl AlertApi {
             accuracy_m: 0,
             measured: Measured::default(),
             at,
+        })
+    }
+
+    fn review(&self, request: pb::RequestReviewRequest) -> Result<NewAlert, FieldError> {
+        Ok(NewAlert {
+            id: parsed::<Uuid>(&request.request_id, "request_id")?.into(),
+            kind: kind(request.kind)?
+                .filter(|kind| {
+                    [AlertKind::StepConflict, AlertKind::DistanceEstimated].contains(kind)
+                })
+                .ok_or_else(|| {
+                    FieldError::new("kind", "must be STEP_CONFLICT or DISTANCE_ESTIMATED")
+                })?,
+            city: request.city,
+            trip: Some(name(&request.trip, "trip")?),
+            user: None,
+            driver: Some(name(&request.driver, "driver")?),
+            rider: None,
+            position: None,
+            accuracy_m: 0,
+            measured: Measured::default(),
+            at: self.city.now(),
         })
     }
 

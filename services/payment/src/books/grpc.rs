@@ -28,7 +28,7 @@ use super::{
         InvalidPeriod, Period,
         datev::Batch,
         quickbooks,
-        reports::{Sales, Takings},
+        reports::{SalesLine, Takings},
         table,
     },
     store::{BookStore, BooksError},
@@ -140,7 +140,7 @@ impl Books {
         Ok(match file {
             BooksFile::Unspecified => return Err(FieldError::new("file", "is required").into()),
             BooksFile::Sales => {
-                let sales = books.await?.sales().await?;
+                let sales = books.await?.sales_lines().await?;
                 ("sales", table::file(&sales, language, currency))
             }
             BooksFile::Shifts => {
@@ -174,7 +174,7 @@ impl Books {
                     created_at: self
                         .clock
                         .now()
-                        .with_timezone(&city.time_zone)
+                        .with_timezone(&city.calendar())
                         .naive_local(),
                 };
                 let journal = books.await?.journal().await?;
@@ -192,7 +192,7 @@ impl BooksService for Books {
         request: Request<proto::GetSalesReportRequest>,
     ) -> Result<Response<proto::GetSalesReportResponse>, Status> {
         let (city, period) = self.scope(request.into_inner().period)?;
-        let sales = self.store.books(&city, period).await?.sales().await?;
+        let sales = self.store.books(&city, period).await?.sales_lines().await?;
         Ok(Response::new(proto::GetSalesReportResponse {
             currency_code: city.currency.to_string(),
             rows: sales.into_iter().map(sales_row).collect(),
@@ -241,8 +241,9 @@ impl BooksService for Books {
     }
 }
 
-fn sales_row(sales: Sales) -> proto::SalesRow {
+fn sales_row(SalesLine { sales, is_fee }: SalesLine) -> proto::SalesRow {
     proto::SalesRow {
+        is_fee,
         tax_bp: sales.sum.rate.0.cast_signed(),
         method: proto::PaymentMethod::from(sales.method).into(),
         plate: sales.plate,

@@ -13,7 +13,7 @@ use uuid::Uuid;
 use super::domain::{
     Debtor, Period, ROWS_MAX,
     journal::{self, Booking, Documents, Transfers},
-    reports::{DocumentKind, DocumentPart, OpenItem, Sales, Takings, Taxed},
+    reports::{DocumentKind, DocumentPart, OpenItem, Sales, SalesLine, Takings, Taxed},
 };
 use crate::{
     database::{Database, LONG_STATEMENTS, StoreError},
@@ -81,7 +81,12 @@ impl BookStore {
 }
 
 impl BooksReader<'_> {
-    pub async fn sales(mut self) -> Result<Vec<Sales>, BooksError> {
+    pub async fn sales(self) -> Result<Vec<Sales>, BooksError> {
+        let lines = self.sales_lines().await?;
+        Ok(lines.into_iter().map(|line| line.sales).collect())
+    }
+
+    pub(crate) async fn sales_lines(mut self) -> Result<Vec<SalesLine>, BooksError> {
         let rows = self.rows(statement!("store/sales.sql"), None).await?;
         rows.into_iter().map(SalesRow::read).collect()
     }
@@ -207,6 +212,7 @@ impl NumberRow {
 
 #[derive(FromRow)]
 struct SalesRow {
+    is_fee: bool,
     method: String,
     plate: String,
     rides: i64,
@@ -215,12 +221,16 @@ struct SalesRow {
 }
 
 impl SalesRow {
-    fn read(self) -> Result<Sales, BooksError> {
-        Ok(Sales {
+    fn read(self) -> Result<SalesLine, BooksError> {
+        let sales = Sales {
             method: known(Method::parse, &self.method)?,
             plate: self.plate,
             rides: self.rides,
             sum: self.sum.read(),
+        };
+        Ok(SalesLine {
+            sales,
+            is_fee: self.is_fee,
         })
     }
 }

@@ -9,6 +9,7 @@
 
 use chrono::NaiveDate;
 use chrono_tz::Tz;
+use hexcab_cities::TzExt as _;
 use hexcab_types::{
     Money, Timestamp,
     id::{CustomerId, InvoiceId},
@@ -78,7 +79,7 @@ impl IssuedInvoice {
 }
 
 pub fn local_date(at: Timestamp, time_zone: Tz) -> NaiveDate {
-    at.with_timezone(&time_zone).date_naive()
+    at.with_timezone(&time_zone.calendar()).date_naive()
 }
 
 hexcab_types::text_enum! {

@@ -106,6 +106,31 @@ pub struct QuotedFare {
 }
 
 impl QuotedFare {
+    /// The same price with another tax rate. The net lines change in proportion.
+    pub(crate) fn with_rate(
+        &self,
+        price: Money,
+        tax_rate: BasisPoints,
+    ) -> Result<Self, MoneyError> {
+        let whole = i64::from(BasisPoints::ONE.0);
+        let net = price.per(whole, whole + i64::from(tax_rate.0))?.payable()?;
+        let former_net_minor = (price.minor - self.tax_minor()).max(1);
+        let mut lines = self.lines_without_tax();
+        let mut former_sum_minor = 0;
+        let mut sum = Money::zero(price.currency);
+        for line in &mut lines {
+            // The running sum is rounded, so that the lines add up.
+            former_sum_minor += line.amount.minor;
+            line.amount = net
+                .per(former_sum_minor, former_net_minor)?
+                .payable()?
+                .minus(sum)?;
+            sum = sum.plus(line.amount)?;
+        }
+        lines.push(Line::new(Label::Tax, price.minus(net)?));
+        Ok(Self { lines, tax_rate })
+    }
+
     fn is_tax(line: &Line) -> bool {
         line.label == Label::Tax.as_str()
     }

@@ -35,6 +35,8 @@ mod route;
 
 /// For so long after a ride, its driver is taken to be still in the same car.
 const SAME_CAR_FOR: TimeDelta = TimeDelta::minutes(10);
+/// Location accepts positions that are this far in the future.
+const AHEAD_MS: i64 = 1_000;
 
 #[derive(Debug, Clone, PartialEq)]
 pub struct Ride {
@@ -202,7 +204,13 @@ impl RideServices {
             trip: trip.name.clone(),
         };
         let saved = self.tracks.clone().get_saved_track(request).await.ok()?;
-        route::saved_leg(saved.into_inner().positions)
+        let mut positions = saved.into_inner().positions;
+        // After a dead spot, positions from after the end can have been saved before it was known.
+        let end_ms = timestamp(trip.end_time, "end_time")
+            .ok()?
+            .timestamp_millis();
+        positions.retain(|position| position.record_time_ms <= end_ms + AHEAD_MS);
+        route::saved_leg(positions)
     }
 }
 
@@ -289,7 +297,7 @@ fn ride(
         extras: trip.extras.iter().map(extra).collect::<Result<_, _>>()?,
         quoted: match &trip.meter {
             Some(meter) if is_driven => Some(metered_fare(trip, meter)?),
-            Some(_) | None => quote.map(quoted_fare).transpose()?,
+            Some(_) | None => quote.map(|quote| quoted_fare(trip, quote)).transpose()?,
         },
         route: is_driven.then(|| route::route(trip, legs)).transpose()?,
         carrier: None,
@@ -358,7 +366,7 @@ fn metered_fare(trip: &Trip, meter: &Meter) -> Result<QuotedFare, FieldError> {
     })
 }
 
-fn quoted_fare(quote: Quote) -> Result<QuotedFare, FieldError> {
+fn quoted_fare(trip: &Trip, quote: Quote) -> Result<QuotedFare, FieldError> {
     let lines = quote
         .lines
         .into_iter()
@@ -369,10 +377,21 @@ fn quoted_fare(quote: Quote) -> Result<QuotedFare, FieldError> {
                 extra_kind: None,
             })
         });
-    Ok(QuotedFare {
+    let quoted = QuotedFare {
         lines: lines.collect::<Result<_, _>>()?,
         tax_rate: BasisPoints(u32::try_from(quote.tax_bp).unwrap_or_default()),
-    })
+    };
+    // A trip without a rate of its own has 0, and so has one whose tax was abolished.
+    let has_no_tax = trip.tax.as_ref().is_some_and(|tax| tax.amount_minor == 0);
+    if trip.tax_bp == quote.tax_bp || (trip.tax_bp == 0 && !has_no_tax) {
+        return Ok(quoted);
+    }
+    quoted
+        .with_rate(
+            money(trip.fare.clone(), "fare")?,
+            BasisPoints(trip.tax_bp.cast_unsigned()),
+        )
+        .map_err(|_| FieldError::new("fare", "is out of range"))
 }
 
 #[cfg(test)]
@@ -415,6 +434,38 @@ mod tests {
         assert_eq!((&*late.first_name, &*late.plate), ("Ana", ""));
         // Identity answers without a name for an erased account.
         assert_eq!(ride_driver(driver(""), true), None);
+    }
+
+    #[test]
+    fn the_tax_rate_of_the_trip_replaces_that_of_its_quote() {
+        let lines =
+            [("base", 300), ("distance", 700), ("tax", 70)].map(|(label, minor)| FareLine {
+                label: label.to_owned(),
+                amount: usd(minor),
+            });
+        for (tax_bp, tax_minor, rate, expected) in [
+            (0, 70, 700, [300, 700, 70]),
+            (1_900, 171, 1_900, [270, 629, 171]),
+            (0, 0, 0, [321, 749, 0]),
+        ] {
+            let quote = Quote {
+                lines: lines.to_vec(),
+                tax_bp: 700,
+                ..Quote::default()
+            };
+            let trip = Trip {
+                fare: usd(1_070),
+                tax: usd(tax_minor),
+                tax_bp,
+                ..Trip::default()
+            };
+            let fare = quoted_fare(&trip, quote).unwrap();
+            assert_eq!(fare.tax_rate, BasisPoints(rate));
+            assert!(
+                fare.lines.iter().map(|line| line.amount.minor).eq(expected),
+                "{fare:?}"
+            );
+        }
     }
 
     #[test]

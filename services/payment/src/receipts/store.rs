@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use chrono::Datelike as _;
 use hexcab_bus::outbox;
+use hexcab_cities::TzExt as _;
 use hexcab_pg::leased::millis;
 use hexcab_types::{Currency, IntentId, Money, Timestamp, id::ReceiptId};
 use sqlx::{PgConnection, types::Json};
@@ -207,7 +208,7 @@ async fn issue(
     };
     let payer = fetch_intent(conn, IntentId::from(intent)).await?;
     // A series of numbers follows the calendar year of the city, not that of UTC.
-    let year = now.with_timezone(&new.time_zone).year();
+    let year = now.with_timezone(&new.time_zone.calendar()).year();
     let (prefix, number, issued_at): (String, i64, Timestamp) = sqlx::query_as(NEXT_NUMBER)
         .bind(&new.prefix)
         .bind(year)

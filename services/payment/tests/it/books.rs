@@ -215,7 +215,7 @@ async fn the_reports_show_each_ride_and_document_on_its_day_in_the_city() {
         ",{driver},7ABC123,2026-05-31 12:00,2026-05-31 12:00,3,20.00,0.00,20.00,28.80,3.00,50.80"
     );
     let evening =
-        format!(",{driver},,2026-05-31 18:00,2026-05-31 18:00,1,0.00,0.00,0.00,5.00,0.00,3.50");
+        format!(",{driver},,2026-05-31 18:00,2026-05-31 18:00,0,0.00,0.00,0.00,5.00,0.00,3.50");
     let cases: [(_, _, &[&str]); 11] = [
         (
             BooksFile::Sales,
@@ -224,7 +224,7 @@ async fn the_reports_show_each_ride_and_document_on_its_day_in_the_city() {
                 "8.11,On account,7ABC123,1,18.50,1.50,20.00",
                 "8.11,Card in the app,7ABC123,1,9.25,0.75,10.00",
                 "8.11,Cash,7ABC123,1,18.50,1.50,20.00",
-                "0,On account,,1,5.00,0.00,5.00",
+                "0,Fees on account,,0,5.00,0.00,5.00",
                 "0,On account,7ABC123,0,8.80,0.00,8.80",
             ],
         ),
@@ -432,4 +432,22 @@ async fn a_cash_ride_that_is_moved_to_an_account_is_sold_once_and_owed_by_the_cu
             "s,Riders,Drivers,20.00,0.00"
         ]
     );
+}
+
+#[tokio::test]
+async fn the_no_show_of_a_cash_order_is_neither_cash_nor_a_ride() {
+    let (clock, _hand) = Clock::manual("2026-05-31T19:00:00Z".parse().unwrap());
+    let rig = Rig::start_at(clock).await;
+    let missed = Ride::new();
+    deliver_now(&rig, &Ride::in_cash(&missed.no_show(500, 350))).await;
+    rig.finish_all_steps().await;
+    let rides = Arc::new(KnownRides::with_driver(&missed));
+    let served = cities::load(&["sf".to_owned()], &Prefix::default()).unwrap();
+    let receipts = ReceiptIssuer::new(rig.store.clone(), rides, served);
+    while receipts.issue_due().await.unwrap() > 0 {}
+
+    let sales = lines(&rig, "sf", BooksFile::Sales, MAY).await.unwrap();
+    assert_eq!(sales, ["0,Fees,,0,5.00,0.00,5.00"]);
+    let documents = lines(&rig, "sf", BooksFile::Documents, MAY).await.unwrap();
+    assert!(!documents[0].contains("Cash"), "{documents:?}");
 }

@@ -4,7 +4,7 @@ use std::{ops::Range, path::Path, sync::Arc};
 
 use anyhow::Context as _;
 use hexcab_cities::{
-    City, Profile,
+    City, Profile, ProfileError,
     replay::{self, LastPositions},
 };
 use hexcab_market::people::BusyPlaces;
@@ -18,6 +18,8 @@ use crate::{
     random::{SeededRandom, Stream},
     supply::{self, DriverPlan},
 };
+
+mod new_town;
 
 pub struct Plan {
     pub roads: Arc<dyn RoadTimes>,
@@ -34,6 +36,10 @@ impl Plan {
     ) -> anyhow::Result<Self> {
         let mut plan = if flags.on_call {
             Self::on_call(flags, city, window.start, random)?
+        } else if flags.random_demand
+            && matches!(Profile::load(&flags.city), Err(ProfileError::Missing(_)))
+        {
+            new_town::plan(flags, city, window, random)?
         } else {
             Self::with_riders(flags, city, window, random)?
         };
@@ -106,7 +112,9 @@ fn plan(
     window: &Range<Timestamp>,
     random: SeededRandom,
 ) -> anyhow::Result<(Vec<Request>, Vec<DriverPlan>)> {
-    if let Some(dir) = &flags.data {
+    if let Some(dir) = &flags.data
+        && !flags.random_demand
+    {
         return recorded_plan(dir, flags, city, window, random)
             .with_context(|| format!("--data {}", dir.display()));
     }

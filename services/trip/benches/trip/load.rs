@@ -142,6 +142,7 @@ pub async fn run_trip(
             driver: driver(),
             position: Some(pickup().into()),
             accuracy_m: 0,
+            tap_time: None,
         }
     );
     call!(
@@ -152,6 +153,7 @@ pub async fn run_trip(
             driver: driver(),
             start_code: trip_ids.start_code.clone(),
             evidence: None,
+            tap_time: None,
         }
     );
     call!(
@@ -166,6 +168,7 @@ pub async fn run_trip(
             paid_with: 0,
             metered_tax_bp: None,
             evidence: None,
+            tap_time: None,
         }
     );
     Ok(())

@@ -8,7 +8,7 @@ use hexcab_types::{Money, OperatorId, Timestamp, TripId};
 
 use super::{
     Acceptance, Arrival, Cancellation, CancelledBy, Canceller, Event, Progress, Refusal,
-    RiderReason, Rules, State, Trip, booked::overdue, reassignment::exchange,
+    RiderReason, Rules, State, Trip, booked::overdue, reassignment::exchange, waiting,
 };
 
 /// Cancels the trip before the ride starts.
@@ -52,7 +52,8 @@ pub fn not_called(trip: &Trip) -> Event {
 /// Cancels the trip because the rider did not come. The rider owes the fee unless the driver was
 /// late.
 pub fn no_show(trip: &Trip, arrival: &Arrival, rules: &Rules) -> Result<Event, Refusal> {
-    let fee = if is_late(trip, &arrival.acceptance, arrival.at, rules) {
+    let arrived_at = waiting::announced_at(&trip.order, arrival, rules);
+    let fee = if is_late(trip, &arrival.acceptance, arrived_at, rules) {
         trip.zero_money()
     } else {
         trip.order.cancellation_fee
@@ -75,7 +76,8 @@ fn fee(trip: &Trip, rules: &Rules, now: Timestamp) -> Money {
         Progress::Searching => trip.zero_money(),
         Progress::Accepted(acceptance) => fee_after_acceptance(trip, &acceptance, now, rules, now),
         Progress::Arrived(arrival) => {
-            fee_after_acceptance(trip, &arrival.acceptance, arrival.at, rules, now)
+            let arrived_at = waiting::announced_at(&trip.order, &arrival, rules);
+            fee_after_acceptance(trip, &arrival.acceptance, arrived_at, rules, now)
         }
         // `decide` does not let a rider cancel a ride in progress. The fee is the safe value.
         Progress::Started(_) => trip.order.cancellation_fee,

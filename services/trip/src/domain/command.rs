@@ -140,12 +140,17 @@ pub enum Command {
     },
     /// The pickup time of a booked trip has passed while no deadline was executed.
     NoteOverdue,
+    /// A driver's arrival, start or completion, with the time at which they tapped it.
+    Tapped {
+        command: Box<Command>,
+        at: Timestamp,
+    },
 }
 
 impl Command {
     pub const fn without_evidence(&self) -> &Self {
-        if let Self::WithEvidence { command, .. } = self {
-            command
+        if let Self::WithEvidence { command, .. } | Self::Tapped { command, .. } = self {
+            command.without_evidence()
         } else {
             self
         }
@@ -204,7 +209,7 @@ impl Command {
             Self::Edit(_) => "edit",
             Self::Replace { .. } => "replace",
             Self::NoteOverdue => "note overdue",
-            Self::WithEvidence { command, .. } => command.name(),
+            Self::WithEvidence { command, .. } | Self::Tapped { command, .. } => command.name(),
         }
     }
 }

@@ -19,7 +19,7 @@ use super::{
     cancellation, destination, edit, evidence, offer,
     order::search,
     reassignment::{assignment, exchange, handover, release},
-    ride, unfinished, waiting,
+    ride, tap, unfinished, waiting,
 };
 
 /// Decides what the command does to the trip at this time.
@@ -37,7 +37,7 @@ pub fn decide(
         ConfirmPromise, Decline, Edit, EndPromise, Exchange, ExpireOffer, ExpireRequest,
         ForceComplete, ForceEnd, ForceStart, GiveUpCall, HandOver, KeepDriver, Move, NoShow,
         NoteOverdue, NoteUnconfirmedHold, Offer, OrderAgain, PayInCar, PickupTimeout, Promise,
-        Reassign, Release, Remind, Replace, Start, WithEvidence, Withdraw,
+        Reassign, Release, Remind, Replace, Start, Tapped, WithEvidence, Withdraw,
     };
     use State::{
         Arrived, Cancelled, Completed, EnRoute, Expired, InProgress, Offered, Requested, Scheduled,
@@ -51,6 +51,12 @@ pub fn decide(
         return Err(Refusal::NotYourTrip);
     }
     match (&trip.state, command) {
+        (_, Tapped { command, at }) => decide(
+            trip,
+            command,
+            rules,
+            tap::decision_time(trip, command, *at, now),
+        ),
         (_, WithEvidence { command, evidence }) => {
             let event = decide(trip, command, rules, now)?;
             evidence::weigh(trip, event, *evidence, rules, now)

@@ -80,7 +80,7 @@ impl Trip {
     }
 }
 
-fn included_tax(amount: Money, rate: BasisPoints) -> Result<Money, MoneyError> {
+pub(super) fn included_tax(amount: Money, rate: BasisPoints) -> Result<Money, MoneyError> {
     let whole = i64::from(BasisPoints::ONE.0);
     let without = amount.per(whole, whole + i64::from(rate.0))?.payable()?;
     amount.minus(without)

@@ -9,8 +9,8 @@
 use hexcab_types::{DriverId, Point, Timestamp};
 
 use super::{
-    Acceptance, Arrival, Event, Intervention, Refusal, Ride, Rules, Settlement, StartCode, Trip,
-    meter, reassignment::release::check_driver, settlement, unfinished, waiting,
+    Acceptance, Arrival, Event, Evidence, Intervention, Refusal, Ride, Rules, Settlement,
+    StartCode, Trip, meter, reassignment::release::check_driver, settlement, unfinished, waiting,
 };
 
 /// The stated accuracy widens the geofence by at most this distance, in metres.
@@ -114,7 +114,10 @@ pub fn started(
             ..arrival.clone()
         },
         forced_by: forced_by.cloned(),
-        evidence: None,
+        evidence: waiting::forgone_fee(trip, arrival, rules, now).map(|fee| Evidence {
+            waived: Some(fee),
+            ..Evidence::default()
+        }),
     })
 }
 

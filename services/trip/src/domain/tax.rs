@@ -1,8 +1,69 @@
 //! The tax in what a rider pays for a ride. Every amount that a rider sees includes it.
 
-use hexcab_types::{Money, MoneyError};
+use hexcab_types::{BasisPoints, Money, MoneyError, Timestamp};
 
-use super::{State, Trip};
+use super::{Event, Order, Refusal, Rules, State, Trip, meter};
+
+/// A quote rounds the tax of its parts, so it can differ from that of its sum by this many minor units.
+const ROUNDING_MINOR: i64 = 1;
+
+/// Gives a completion the tax rate of the ride's day. The charge stays as promised, and so does the
+/// driver's pay for a fixed price. `rate_at` gets the start of the ride and its distance.
+pub(crate) fn by_day_of_ride(
+    trip: &Trip,
+    mut event: Event,
+    rules: &Rules,
+    rate_at: impl FnOnce(Timestamp, i32) -> Option<BasisPoints>,
+) -> Result<Event, Refusal> {
+    let Event::Completed {
+        ride,
+        charge,
+        driver_due,
+        additions,
+        meter_tax,
+        evidence,
+        ..
+    } = &mut event
+    else {
+        return Ok(event);
+    };
+    let measured = meter_tax.and(*evidence);
+    let distance_m = measured.map_or(trip.order.distance_m, |it| it.driven_m);
+    let changed = rate_at(ride.at, distance_m).filter(|rate| match meter_tax {
+        Some(driven) => driven != rate,
+        None => !trip.order.has_tax_rate(*rate),
+    });
+    let Some(rate) = changed else {
+        return Ok(event);
+    };
+    *meter_tax = Some(rate);
+    if trip.order.meter.is_some() {
+        let shown_minor = charge.minor - additions.extras_minor() - additions.rounding_minor;
+        let shown = Money::new(shown_minor, charge.currency);
+        let (_, share) = meter::charge(trip, shown, Some(rate), rules)?;
+        driver_due.minor = share.minor + additions.extras_minor();
+    }
+    Ok(event)
+}
+
+impl Order {
+    fn has_tax_rate(&self, rate: BasisPoints) -> bool {
+        match self.meter.map(|terms| terms.tax).or(self.tax_rate) {
+            Some(quoted) => quoted == rate,
+            None => meter::included_tax(self.fare, rate)
+                .is_ok_and(|tax| (tax.minor - self.tax.minor).abs() <= ROUNDING_MINOR),
+        }
+    }
+
+    pub(super) fn set_tax_rate(&mut self, rate: BasisPoints) {
+        if let Some(terms) = &mut self.meter {
+            terms.tax = rate;
+        } else if let Ok(tax) = meter::included_tax(self.fare, rate) {
+            self.tax = tax;
+            self.tax_rate = Some(rate);
+        }
+    }
+}
 
 impl Trip {
     /// The tax in the fare. After the ride it is the tax in the charge, so also that in the waiting

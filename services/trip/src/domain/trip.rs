@@ -225,8 +225,8 @@ impl Trip {
             } => {
                 self.evidence = evidence.or(self.evidence);
                 self.order.payment_method = paid_otherwise.unwrap_or(self.order.payment_method);
-                if let (Some(terms), Some(tax)) = (&mut self.order.meter, meter_tax) {
-                    terms.tax = *tax;
+                if let Some(rate) = meter_tax {
+                    self.order.set_tax_rate(*rate);
                 }
                 State::Completed {
                     ride: ride.clone(),

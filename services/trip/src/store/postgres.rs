@@ -373,7 +373,7 @@ impl TripStore {
             Ok(event) => event,
             Err(refusal) => return Ok(Err(refusal)),
         };
-        let after = trip.apply(&event, now);
+        let after = trip.apply_decided(command, &event, now);
         let change = self.change(&after, &event, key);
         let location = save::update(conn, &change).await?;
         Ok(Ok((Arc::new(after), location)))
@@ -389,7 +389,10 @@ impl TripStore {
         let text_offer_ttl = self.rules.text_offer_ttl(&trip.order.city);
         let rules = self.rules_of(trip)?;
         let rules = self.text_offers.rules_for(command, text_offer_ttl, rules);
-        decide(trip, command, &rules, now)
+        let event = decide(trip, command, &rules, now)?;
+        domain::tax::by_day_of_ride(trip, event, &rules, |started_at, distance_m| {
+            self.rules.tax_rate(trip, started_at, distance_m)
+        })
     }
 
     pub(super) fn change<'a>(

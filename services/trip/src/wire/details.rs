@@ -63,7 +63,7 @@ pub fn driver_pay(trip: &Trip) -> Money {
     }
 }
 
-/// The tax rate of a trip on account, or 0. The end of a metered ride can change the quote's rate.
+/// The tax rate of a trip on account or with a corrected rate, or 0.
 pub fn billed_tax_bp(order: &Order) -> i32 {
     let quoted = order.tax_rate;
     let rate = quoted.map(|quoted| order.meter.map_or(quoted, |terms| terms.tax));

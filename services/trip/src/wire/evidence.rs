@@ -1,7 +1,7 @@
 //! Converts the evidence of a track between its proto and the domain.
 
 use hexcab_proto::{
-    convert::{FieldError, optional_name},
+    convert::{FieldError, optional_name, timestamp},
     trip::v1::{TrackEvidence, TrackFinding},
 };
 use hexcab_types::OperatorId;
@@ -70,5 +70,19 @@ pub fn with_evidence(
             operator: optional_name(&evidence.operator, "evidence.operator")?,
             waived: None,
         },
+    })
+}
+
+/// The command with the time of the driver's tap, if its request has one.
+pub(crate) fn with_tap(
+    command: Command,
+    tap_time: Option<prost_types::Timestamp>,
+) -> Result<Command, FieldError> {
+    if tap_time.is_none() {
+        return Ok(command);
+    }
+    Ok(Command::Tapped {
+        command: Box::new(command),
+        at: timestamp(tap_time, "tap_time")?,
     })
 }

@@ -215,6 +215,7 @@ async fn repeated_requests_do_not_change_a_ride() {
         driver: driver.clone(),
         position: at_pickup(),
         accuracy_m: 0,
+        tap_time: None,
     };
     twice!(service, arrive_trip, arrive, Arrived);
     let start = proto::StartTripRequest {
@@ -223,6 +224,7 @@ async fn repeated_requests_do_not_change_a_ride() {
         driver: driver.clone(),
         start_code: trip.start_code,
         evidence: None,
+        tap_time: None,
     };
     twice!(service, start_trip, start, InProgress);
     let complete = proto::CompleteTripRequest {
@@ -235,6 +237,7 @@ async fn repeated_requests_do_not_change_a_ride() {
         paid_with: 0,
         metered_tax_bp: None,
         evidence: None,
+        tap_time: None,
     };
     let done = twice!(service, complete_trip, complete, Completed);
     assert_eq!(done.charge, done.fare);

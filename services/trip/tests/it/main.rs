@@ -79,6 +79,8 @@ mod settlements;
 mod single_statement;
 mod special_trips;
 mod store;
+mod taps;
+mod tax_of_the_day;
 mod transitions;
 mod trip_client;
 mod trip_limits;

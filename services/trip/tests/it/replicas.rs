@@ -176,6 +176,7 @@ pub async fn send(
                 driver: driver.name(),
                 position: Some(position.into()),
                 accuracy_m: accuracy_m,
+                tap_time: None,
             }
         ),
         Command::Start { driver, code } => call!(
@@ -184,6 +185,7 @@ pub async fn send(
                 evidence: None,
                 driver: driver.name(),
                 start_code: code.unwrap().as_str().to_owned(),
+                tap_time: None,
             }
         ),
         Command::Complete { driver, .. } => call!(
@@ -196,6 +198,7 @@ pub async fn send(
                 extras: Vec::new(),
                 paid_with: 0,
                 metered_tax_bp: None,
+                tap_time: None,
             }
         ),
         Command::NoShow { driver } => call!(

@@ -55,6 +55,7 @@ impl Service {
             driver: driver(n).name(),
             position: at_pickup(),
             accuracy_m: 0,
+            tap_time: None,
         };
         self.client.arrive_trip(arrive).await.unwrap();
         name
@@ -216,6 +217,7 @@ async fn an_operator_completes_a_ride_for_its_driver() {
         driver: driver(1).name(),
         start_code: service.get(&name).await.start_code,
         evidence: None,
+        tap_time: None,
     };
     service.client.start_trip(start).await.unwrap();
     let done = twice!(service, force_complete_trip, complete(), Completed);
@@ -243,6 +245,7 @@ async fn a_late_rider_pays_for_the_waiting() {
         driver: driver(1).name(),
         start_code: code,
         evidence: None,
+        tap_time: None,
     };
     let riding = twice!(service, start_trip, start, InProgress);
     assert_eq!(riding.waiting_fee, Some(usd(450).into()));
@@ -257,6 +260,7 @@ async fn a_late_rider_pays_for_the_waiting() {
         paid_with: 0,
         metered_tax_bp: None,
         evidence: None,
+        tap_time: None,
     };
     let done = twice!(service, complete_trip, complete, Completed);
     assert_eq!(done.charge, Some(usd(1840 + 450).into()));

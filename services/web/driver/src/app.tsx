@@ -9,6 +9,7 @@ import { lazyPage } from '../../shared/src/page/lazy';
 import { useModal } from '../../shared/src/page/modal';
 import { senderHeading } from '../../shared/src/notifications/operator-message';
 import { usePageFocus } from '../../shared/src/page/page-focus';
+import { FLEET_NAME, LOGO } from '../../shared/src/page/brand';
 import { PhoneSignIn } from '../../shared/src/account/phone-sign-in';
 import { session } from '../../shared/src/gateway/session';
 import { showStaleNotice } from '../../shared/src/gateway/stale-notice';
@@ -28,7 +29,7 @@ const Settings = lazyPage(async () => (await import('./settings')).Settings);
 
 const t = texts(
   {
-    signIn: 'Drive with hexcab',
+    signIn: 'Drive with us',
     loading: 'Loading…',
     again: 'Try again',
     noCity: 'This gateway serves no city.',
@@ -43,7 +44,7 @@ const t = texts(
     lostOnTrip: 'No connection. Your actions are sent when you are back online.',
   },
   {
-    signIn: 'Fahren mit hexcab',
+    signIn: 'Fahren Sie mit uns',
     loading: 'Wird geladen …',
     again: 'Noch einmal',
     noCity: 'Dieser Server bedient keine Stadt.',
@@ -63,7 +64,7 @@ const shift = signal<Shift | undefined>(undefined);
 const CITY = 'city';
 
 keepLoaded('DRIVER');
-showStaleNotice(() => (shift.value?.trip.value ? t().lostOnTrip : t().lost));
+showStaleNotice(() => (shift.value?.confirmed.value ? t().lostOnTrip : t().lost));
 
 /** A driver works in the city in which they are. Until their position is known, it is the one in which they worked last. */
 effect(() => {
@@ -72,7 +73,7 @@ effect(() => {
   const last = all?.find((one) => one.id === (work?.city.id ?? remembered(CITY)));
   const at = position.value;
   // The present city is responsible for the trip until it ends.
-  const stays = !at || !!work?.trip.value || !!work?.offer.value || (last && isWithin(last, at));
+  const stays = !at || !!work?.confirmed.value || !!work?.offer.value || (last && isWithin(last, at));
   const city = (stays ? undefined : all?.find((one) => isWithin(one, at))) ?? last ?? firstCity(all);
   if (city?.id === work?.city.id) return;
   if (city) {
@@ -98,7 +99,7 @@ const PAGES = [
 export function App() {
   const page = PAGES.find((one) => one.path === path.value) ?? PAGES[0];
   useEffect(() => {
-    document.title = `${t()[page.name]} – hexcab`;
+    document.title = `${t()[page.name]} – ${FLEET_NAME}`;
   });
   usePageFocus();
   if (session.value === 'none') return <PhoneSignIn app="DRIVER" title={t().signIn} />;
@@ -107,8 +108,8 @@ export function App() {
     const text = startProblem.value ?? (cities.value?.length === 0 ? t().noCity : t().loading);
     return (
       <main class="page">
-        <div class="brand-mark" aria-hidden="true" />
-        <h1 class="unseen">hexcab</h1>
+        <img class="brand-mark" src={LOGO} alt="" />
+        <h1 class="unseen">{FLEET_NAME}</h1>
         <p role={startProblem.value ? 'alert' : 'status'}>{text}</p>
         {startProblem.value && <button onClick={() => void load('DRIVER')}>{t().again}</button>}
       </main>
@@ -126,7 +127,7 @@ export function App() {
 
 function Page({ name, city, shift: work }: { name: (typeof PAGES)[number]['name']; city: City; shift: Shift }) {
   // A driver with a trip sees only the trip.
-  if (name === 'drive' || work.trip.value) return <Drive shift={work} />;
+  if (name === 'drive' || work.confirmed.value || work.unsent.value.length > 0) return <Drive shift={work} />;
   if (name === 'bookings') return <Bookings city={city} />;
   if (name === 'missed') return <MissedRides city={city} />;
   if (name === 'earnings') return <Earnings city={city} />;

@@ -7,6 +7,7 @@ import { enter, firstCity } from '../../shared/src/gateway/cell';
 import { cities, isWithin, type City } from '../../shared/src/gateway/cities';
 import { lazyPage } from '../../shared/src/page/lazy';
 import { usePageFocus } from '../../shared/src/page/page-focus';
+import { FLEET_NAME, LOGO } from '../../shared/src/page/brand';
 import { PhoneSignIn } from '../../shared/src/account/phone-sign-in';
 import { session } from '../../shared/src/gateway/session';
 import { showStaleNotice } from '../../shared/src/gateway/stale-notice';
@@ -64,7 +65,7 @@ effect(() => {
 
 export function App() {
   useEffect(() => {
-    document.title = `${t().titles(path.value)} – hexcab`;
+    document.title = `${t().titles(path.value)} – ${FLEET_NAME}`;
   });
   usePageFocus();
   if (session.value === 'none') return <PhoneSignIn app="RIDER" title={t().signIn} />;
@@ -73,8 +74,8 @@ export function App() {
     const text = startProblem.value ?? (cities.value?.length === 0 ? t().noCity : undefined);
     return (
       <main class="start" aria-busy={!text}>
-        <div class="brand-mark" aria-hidden="true" />
-        <h1 class="unseen">hexcab</h1>
+        <img class="brand-mark" src={LOGO} alt="" />
+        <h1 class="unseen">{FLEET_NAME}</h1>
         {text ? <p role="alert">{text}</p> : <p class="unseen">{t().loading}</p>}
         {startProblem.value && (
           <button class="main" onClick={() => void load('RIDER')}>

@@ -108,7 +108,7 @@ impl City {
         // a day.
         let quarters = (0..96).map(|quarter| midnight + TimeDelta::minutes(15 * quarter));
         let mut begins =
-            quarters.filter_map(|at| self.time_zone.from_local_datetime(&at).earliest());
+            quarters.filter_map(|at| self.calendar().from_local_datetime(&at).earliest());
         begins
             .next()
             .map_or_else(|| midnight.and_utc(), |begin| begin.to_utc())

@@ -3,6 +3,7 @@
 
 use std::{io, path::Path};
 
+use hexcab_cities::TzExt as _;
 use hexcab_types::{Point, Timestamp};
 
 use super::Recording;
@@ -14,7 +15,7 @@ use crate::{ImportRequest, streets};
 /// Fails if a file cannot be written.
 pub fn write(recording: &Recording, request: &ImportRequest, dir: &Path) -> io::Result<()> {
     let local = |at: Timestamp| {
-        let at = at.with_timezone(&request.time_zone);
+        let at = at.with_timezone(&request.time_zone.calendar());
         at.format("%Y-%m-%dT%H:%M:%S%:z").to_string()
     };
     let utc = |at: Timestamp| at.timestamp().to_string();

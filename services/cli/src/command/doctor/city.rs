@@ -8,7 +8,7 @@ use hexcab_stack::{
     options_file::{OPTIONS_FILE, OptionsFile},
 };
 
-use super::{finding::Finding, machine, postgres, stuck};
+use super::{finding::Finding, machine, postgres, stuck, time_zone};
 use crate::{
     backup::age,
     command::city::check::rules_in,
@@ -32,6 +32,7 @@ pub async fn check(layout: &Layout, options: &anyhow::Result<Option<OptionsFile>
             findings.extend(stuck::check(&city).await);
             findings.push(version(layout, &city).await);
             findings.extend(postgres::check(layout, &city.postgres).await);
+            findings.extend(time_zone::check(&city).await);
         }
         Err(_) => findings.push(not_running(layout)),
     }

@@ -9,7 +9,7 @@ use anyhow::{Context as _, bail};
 use chrono_tz::Tz;
 use comfy_table::Table;
 use hexcab_chassis::client::Channel;
-use hexcab_cities::City;
+use hexcab_cities::{City, TzExt as _};
 use hexcab_proto::{
     common::v1 as common,
     convert,
@@ -269,7 +269,7 @@ impl Statement {
         for line in &self.lines {
             table.add_row([
                 line.at
-                    .with_timezone(&time_zone)
+                    .with_timezone(&time_zone.calendar())
                     .format("%Y-%m-%d %H:%M:%S")
                     .to_string(),
                 line.what.to_owned(),

@@ -47,7 +47,7 @@ const RUSH_HOUR: Simulation = Simulation {
     path: "/v1/rush-hour",
     log: Some("rush-hour.log"),
     drivers: 150,
-    arguments: &["--demand-scale", "8", "--for", "5m"],
+    arguments: &["--random-demand", "--demand-scale", "8", "--for", "5m"],
 };
 /// The simulator gives its drivers 5 s to go offline.
 const STOP_TIMEOUT: Duration = Duration::from_secs(8);

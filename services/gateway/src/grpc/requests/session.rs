@@ -26,9 +26,13 @@ use crate::{
 };
 
 pub(crate) fn parse(request: OpenSessionRequest) -> Received {
+    let mut recorded_ms = None;
     let request_id = match &request.message {
         Some(Up::Answer(answer)) => answer.request_id.clone(),
-        Some(Up::Action(action)) => action.request_id.clone(),
+        Some(Up::Action(action)) => {
+            recorded_ms = Some(action.record_time_ms);
+            action.request_id.clone()
+        }
         Some(Up::SuggestionAnswer(answer)) => answer.request_id.clone(),
         Some(Up::Renew(renew)) => renew.request_id.clone(),
         Some(Up::Ping(_) | Up::Listen(_) | Up::Acknowledge(_)) | None => {
@@ -37,6 +41,7 @@ pub(crate) fn parse(request: OpenSessionRequest) -> Received {
     };
     let mut received = Received::from(parse_input(request));
     received.set_request_id(request_id);
+    received.recorded_ms = recorded_ms;
     received
 }
 

@@ -20,7 +20,7 @@ pub(super) fn paragraph(evidence: &TrackEvidence, locale: &Locale) -> String {
         | TrackFinding::Measured => None,
     };
     let overruled = (!evidence.operator.is_empty()).then_some(&texts.track_overruled);
-    let away = evidence.waived.is_some().then_some(&texts.track_away);
+    let away = (evidence.waived.is_some() && evidence.away_s > 0).then_some(&texts.track_away);
     let sentences: Vec<&str> = [finding, overruled, away]
         .into_iter()
         .flatten()

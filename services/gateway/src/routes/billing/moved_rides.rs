@@ -18,7 +18,7 @@ use crate::{
         route::{Route, get, post},
     },
     views::resource_id,
-    workflows::on_account::{AccountOrder, OrderedBy, check::billing_of_finished},
+    workflows::on_account::{AccountOrder, OrderedBy, addresses, check::billing_of_finished},
 };
 
 const PATH: &str = "/v1/operator/trips/{id}/account";
@@ -88,6 +88,7 @@ async fn move_ride(
     }
     let moved = MovedRide::new(&billing.customer, billing.cost_centre.clone());
     trip.billing = Some(billing);
+    addresses::add_to_trip(&gateway, &mut trip).await;
     let request = MoveRideToAccountRequest {
         request_id: key.or_generate().to_string(),
         trip: Some(trip),

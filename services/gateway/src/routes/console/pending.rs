@@ -2,6 +2,7 @@
 
 use axum::{Json, extract::State};
 use chrono::{NaiveDate, TimeDelta};
+use hexcab_cities::TzExt as _;
 use hexcab_proto::{
     identity::v1::{GetPendingDriverCountsRequest, GetPendingDriverCountsResponse},
     payment::v1::{ListPayoutBatchesRequest, PayoutState},
@@ -61,7 +62,11 @@ pub async fn pending(
     let id = String::from(query.city);
     let city = shown_city(&gateway, &id)?;
     let zone = city.rules().time_zone;
-    let today = gateway.clock.now().with_timezone(&zone).date_naive();
+    let today = gateway
+        .clock
+        .now()
+        .with_timezone(&zone.calendar())
+        .date_naive();
     let peers = &gateway.peers;
     let house_may = |scope| login.fleet.is_none() && has_scope(&login, scope);
     let sees_money = house_may(Scope::PaymentsRead);
@@ -72,6 +77,7 @@ pub async fn pending(
         objections: None,
         payouts: None,
         rules_refused: false,
+        missing_setup: Vec::new(),
         complete: drivers.is_some(),
     };
     if sees_money {
@@ -80,6 +86,7 @@ pub async fn pending(
         view.complete &= view.objections.is_some() && view.payouts.is_some();
     }
     if house_may(Scope::StatusRead) {
+        view.missing_setup = city.rules().missing_setup();
         let is_refused_here = city.current_rules().refused().is_some();
         view.rules_refused = is_refused_here || !peers.refusing_rules().await.is_empty();
     }

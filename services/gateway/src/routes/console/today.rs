@@ -9,6 +9,7 @@ use std::ops::Range;
 use axum::{Json, extract::State};
 use chrono::{Datelike as _, NaiveDate, TimeDelta, Timelike as _};
 use chrono_tz::Tz;
+use hexcab_cities::TzExt as _;
 use hexcab_proto::{
     convert::to_timestamp,
     identity::v1::{GetOnlineDriverCountsRequest, OnlinePeriod},
@@ -70,7 +71,7 @@ pub async fn report(
     let id = String::from(query.city);
     let city = shown_city(&gateway, &id)?.rules();
     let now = gateway.clock.now();
-    let today = now.with_timezone(&city.time_zone).date_naive();
+    let today = now.with_timezone(&city.calendar()).date_naive();
     let date = query.date.unwrap_or(today);
     if date > today || date.year() < YEAR_MIN {
         let problem = format!("must be a day from {YEAR_MIN} until {today}");
@@ -155,7 +156,7 @@ impl Sources {
     fn day(&self, day: &Day, zone: Tz) -> ReportedDayView {
         let hour = |period: &Range<Timestamp>| HourView {
             start: period.start,
-            hour: period.start.with_timezone(&zone).hour(),
+            hour: period.start.with_timezone(&zone.calendar()).hour(),
             figures: self.figures(period),
         };
         ReportedDayView {

@@ -4,6 +4,7 @@
 use axum::{Json, extract::State};
 use chrono::{NaiveDate, NaiveTime, TimeDelta, TimeZone as _};
 use chrono_tz::Tz;
+use hexcab_cities::TzExt as _;
 use hexcab_proto::{
     convert::{EnumText as _, to_timestamp},
     trip::v1::{SearchTripsRequest, State as TripState, SumTripsRequest, TripQuery, TripTotal},
@@ -136,7 +137,7 @@ fn first_instant(day: NaiveDate, zone: Tz) -> Option<prost_types::Timestamp> {
     let midnight = day.and_time(NaiveTime::MIN);
     [midnight, midnight + TimeDelta::hours(1)]
         .iter()
-        .find_map(|time| zone.from_local_datetime(time).earliest())
+        .find_map(|time| zone.calendar().from_local_datetime(time).earliest())
         .map(|time| to_timestamp(time.to_utc()))
 }
 

@@ -116,6 +116,7 @@ pub struct AlertView {
     /// NOT_REACHED: an SMS has not reached the rider. FAKED_POSITION: a driver's phone has marked a
     /// position as faked. FEE_WAIVED, DISTANCE_ESTIMATED, ENDED_FAR: see the trip's `evidence`.
     /// BOOKING_OVERDUE: the pickup time has passed during an outage, and no car is sent.
+    /// STEP_CONFLICT: a driver's step has arrived late, and does not fit the trip or its track.
     /// PAYMENT_UNCONFIRMED: the rider of a booked ride has not confirmed its payment for their
     /// bank.
     #[schemars(with = "EnumName<AlertKind>")]

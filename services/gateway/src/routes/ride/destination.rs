@@ -3,12 +3,12 @@
 
 use axum::{Json, extract::State};
 use hexcab_proto::{
-    common::v1::LatLng,
     convert::EnumText as _,
+    notification::v1::AlertKind,
     pricing::v1::CreateQuoteRequest,
     trip::v1::{State as TripState, Trip as TripProto},
 };
-use hexcab_types::{DriverId, Point, RequestId, TripId};
+use hexcab_types::{QuoteClaims, RequestId, TripId};
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -31,7 +31,7 @@ use crate::{
         output::Created,
         route::{Route, get, post},
     },
-    sessions::tracks,
+    sessions::tracks::{self, redirect::RideSoFar},
     sessions::{
         driver::driven,
         trip_state::{is_driven, is_terminal},
@@ -42,11 +42,12 @@ use crate::{
         trip::{OperatorTripView, TripView},
     },
     workflows::{
-        on_account::change::CHANGE_NEEDS_OPERATOR,
+        on_account::{addresses, change::CHANGE_NEEDS_OPERATOR},
         order::change::{Change, ChangedBy, change_trip},
     },
 };
 
+const CAR_NOT_SEEN: &str = "CAR_NOT_SEEN";
 const NO_DRIVER: &str = "NO_DRIVER";
 const NOT_BY_WAY: &str = "NOT_BY_WAY";
 const NOT_STARTED: &str = "NOT_STARTED";
@@ -79,7 +80,7 @@ pub fn routes() -> Vec<Route> {
         post("/v1/trips/{id}/destination", OWN, change_own, "Set or change the destination of your trip")
             .details(CHANGE)
             .calls(CHANGE_CALLS)
-            .fails(&[CHANGE_NEEDS_OPERATOR]),
+            .fails(&[CHANGE_NEEDS_OPERATOR, (StatusCode::CONFLICT, CAR_NOT_SEEN)]),
         get("/v1/trips/{id}/driven-price", OWN, driven_price, "Get the price of the way that was driven")
             .details("For a ride in progress with `meter.is_by_way`. It is without the fee for waiting at the pickup, and without extras.")
             .calls(&["TripService/GetTrip", "PricingService/GetDrivenPrice"])
@@ -146,7 +147,7 @@ async fn create_quote(
         let detail = "the trip has no driver yet; cancel it and order the other ride";
         return Err(Problem::new(StatusCode::CONFLICT, NO_DRIVER, detail));
     }
-    let via = car_in_ride(gateway, &trip).await;
+    let ride = RideSoFar::read(&gateway.peers, &trip, gateway.clock.now()).await;
     let request = CreateQuoteRequest {
         request_id: key.to_string(),
         rider: trip.rider,
@@ -154,7 +155,7 @@ async fn create_quote(
         pickup: trip.pickup,
         dropoff: Some(dropoff.into()),
         replaces: trip.quote,
-        via,
+        via: ride.map(|ride| ride.car.into()),
         ..CreateQuoteRequest::default()
     };
     let response = call!(gateway.peers.pricing, create_quote(request)).await?;
@@ -163,14 +164,20 @@ async fn create_quote(
     ))
 }
 
-/// Where the car is, if the ride has begun and its position is known.
-async fn car_in_ride(gateway: &Gateway, trip: &TripProto) -> Option<LatLng> {
-    if trip.state() != TripState::InProgress {
-        return None;
+/// Nobody knows how far a silent car has come, so only the driver or the office can lower its price.
+fn check_rider_may_change(
+    trip: &TripProto,
+    quote: &QuoteClaims,
+    ride: &RideSoFar,
+) -> Result<(), Problem> {
+    let fare = trip.fare.as_ref();
+    let may_fall =
+        trip.has_no_destination || fare.is_some_and(|fare| quote.price.minor < fare.amount_minor);
+    if ride.is_recent || !may_fall {
+        return Ok(());
     }
-    let driver = DriverId::from_name(&trip.driver).ok()?;
-    let car = gateway.position_feed.driver_position(driver).await?;
-    Some(Point::from_degrees(car.lat, car.lon).ok()?.into())
+    let detail = "the car's position is unknown; ask the driver to change the destination";
+    Err(Problem::new(StatusCode::CONFLICT, CAR_NOT_SEEN, detail))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -231,8 +238,34 @@ async fn change_destination(
 ) -> Result<TripProto, Problem> {
     let token = body.quote_token;
     let quote = gateway.quote_verifier.verify(&token).await?;
-    let change = Change::Destination(quote, chosen_place(body.dropoff_place));
-    change_trip(gateway, trip, by, key.or_generate(), change).await
+    let claims = quote.claims();
+    let mut needs_review = false;
+    // A retry has nothing to check, and a meter decides the price at the end.
+    if claims.quote.name() != trip.quote
+        && claims.meter.is_none()
+        && let Some(ride) = RideSoFar::read(&gateway.peers, &trip, gateway.clock.now()).await
+    {
+        if matches!(by, ChangedBy::Rider(_)) {
+            check_rider_may_change(&trip, claims, &ride)?;
+        }
+        needs_review = !ride.supports(claims);
+    }
+    let mut place = chosen_place(body.dropoff_place);
+    if trip.billing.is_some() {
+        place = addresses::named(gateway, &trip.city, claims.dropoff, place).await;
+    }
+    let change = Change::Destination(quote, place);
+    let trip = change_trip(gateway, trip, by, key.or_generate(), change).await?;
+    if needs_review {
+        tracks::request_review(
+            &gateway.peers,
+            AlertKind::DistanceEstimated,
+            &trip,
+            trip.driver.clone(),
+        )
+        .await;
+    }
+    Ok(trip)
 }
 
 /// What the distance driven costs up to this moment.

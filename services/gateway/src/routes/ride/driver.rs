@@ -36,8 +36,11 @@ use crate::{
     sessions::{
         driver::{
             DriverSession,
-            command::{self, Command, Completion, Step},
-            message::{DriverInput, PaidWith, PingMessage, Received, invalid, round_to_u32},
+            command::{Command, Completion, Step},
+            message::{
+                DriverInput, PaidWith, PingMessage, Received, TapTime, invalid, round_to_u32,
+            },
+            tapped,
         },
         pings::number_features,
         ws::{self, Frame},
@@ -102,6 +105,11 @@ pub struct ArriveRequest {
     #[serde(default)]
     #[schemars(example = 12.5)]
     accuracy_m: Option<f64>,
+    /// When the driver tapped: milliseconds since 1970, by the same clock as the phone's positions.
+    /// Without it, the step counts from its arrival.
+    #[serde(default)]
+    #[schemars(example = 1_780_160_400_000i64)]
+    recorded_at_ms: Option<TapTime>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -126,6 +134,11 @@ pub struct CompleteRequest {
     /// the trip's method is TERMINAL, and not allowed if it is CARD.
     #[serde(default)]
     paid_with: Option<PaidWith>,
+    /// When the driver tapped: milliseconds since 1970, by the same clock as the phone's positions.
+    /// Without it, the step counts from its arrival.
+    #[serde(default)]
+    #[schemars(example = 1_780_160_400_000i64)]
+    recorded_at_ms: Option<TapTime>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -135,6 +148,11 @@ pub struct StartRequest {
     #[serde(default)]
     #[schemars(example = &"4711")]
     code: String,
+    /// When the driver tapped: milliseconds since 1970, by the same clock as the phone's positions.
+    /// Without it, the step counts from its arrival.
+    #[serde(default)]
+    #[schemars(example = 1_780_160_400_000i64)]
+    recorded_at_ms: Option<TapTime>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -148,6 +166,7 @@ pub struct StepRequest {
     driver: Driver,
     trip: Trip,
     key: IdempotencyKey,
+    recorded_ms: Option<i64>,
 }
 
 impl axum::extract::FromRequestParts<Arc<Gateway>> for StepRequest {
@@ -159,7 +178,12 @@ impl axum::extract::FromRequestParts<Arc<Gateway>> for StepRequest {
         let driver = Driver::from_request_parts(parts, gateway).await?;
         let trip = Trip::from_request_parts(parts, gateway).await?;
         let key = IdempotencyKey::from_request_parts(parts, gateway).await?;
-        Ok(Self { driver, trip, key })
+        Ok(Self {
+            driver,
+            trip,
+            key,
+            recorded_ms: None,
+        })
     }
 }
 
@@ -171,13 +195,26 @@ impl Describe for StepRequest {
 }
 
 impl StepRequest {
+    pub(crate) fn tapped(self, at: Option<impl Into<i64>>) -> Self {
+        Self {
+            recorded_ms: at.map(Into::into),
+            ..self
+        }
+    }
+
     pub(crate) async fn execute(self, gateway: &Gateway, step: Step) -> StepResponse {
         let command = Command {
             request: self.key.or_generate(),
             trip: self.trip.0,
             step,
         };
-        let trip = command::execute(&gateway.driver_context, self.driver.0, command).await?;
+        let trip = tapped::execute(
+            &gateway.driver_context,
+            self.driver.0,
+            command,
+            self.recorded_ms,
+        )
+        .await?;
         Ok(Json(gateway.push.rider_names.view_for_driver(&trip).await))
     }
 }
@@ -208,14 +245,15 @@ pub async fn arrive(
     by: StepRequest,
     Body(body): Body<ArriveRequest>,
 ) -> StepResponse {
-    by.execute(
-        &gateway,
-        Step::Arrive {
-            position: body.position.point("position")?,
-            accuracy_m: round_to_u32(body.accuracy_m),
-        },
-    )
-    .await
+    by.tapped(body.recorded_at_ms)
+        .execute(
+            &gateway,
+            Step::Arrive {
+                position: body.position.point("position")?,
+                accuracy_m: round_to_u32(body.accuracy_m),
+            },
+        )
+        .await
 }
 
 /// `POST /v1/trips/{id}/start`
@@ -224,7 +262,9 @@ pub async fn start(
     by: StepRequest,
     Body(body): Body<StartRequest>,
 ) -> StepResponse {
-    by.execute(&gateway, Step::Start { code: body.code }).await
+    by.tapped(body.recorded_at_ms)
+        .execute(&gateway, Step::Start { code: body.code })
+        .await
 }
 
 /// `POST /v1/trips/{id}/complete`
@@ -239,7 +279,9 @@ pub async fn complete(
         extras: extras(body.toll, body.costs),
         paid_with: PaidWith::method(body.paid_with),
     };
-    by.execute(&gateway, Step::Complete(completion)).await
+    by.tapped(body.recorded_at_ms)
+        .execute(&gateway, Step::Complete(completion))
+        .await
 }
 
 /// `POST /v1/trips/{id}/release`

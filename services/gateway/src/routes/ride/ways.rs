@@ -54,6 +54,9 @@ pub struct WayView {
     /// At least two points. It is empty for some seconds after the first request to a city, while
     /// its streets are read: ask again.
     pub(crate) line: Vec<PointView>,
+    /// The driving time at present, seconds.
+    #[schemars(example = 840)]
+    pub(crate) duration_s: i32,
 }
 
 /// `GET /v1/route`
@@ -66,10 +69,14 @@ pub async fn way(
     if !gateway.shown_cities.is_served(city) {
         return Err(gateway.shown_cities.unknown(city));
     }
-    let from = point(&query.from, "from")?.into();
-    let to = point(&query.to, "to")?.into();
-    let line = line(&gateway, city, from, to).await?;
+    let from = point(&query.from, "from")?;
+    let to = point(&query.to, "to")?;
+    let line = line(&gateway, city, from.into(), to.into()).await?;
+    let duration_s = gateway
+        .shown_cities
+        .driving_time_s(city, from, to, gateway.clock.now());
     Ok(Json(WayView {
+        duration_s: duration_s.round() as i32,
         line: line.into_iter().map(Into::into).collect(),
     }))
 }

@@ -9,7 +9,7 @@ use hexcab_proto::{
         StartTripRequest, State, Trip,
     },
 };
-use hexcab_types::{DriverId, Point, RequestId, TripId};
+use hexcab_types::{DriverId, Point, RequestId, Timestamp, TripId};
 use http::StatusCode;
 
 use super::{DriverContext, driven};
@@ -103,8 +103,17 @@ pub async fn execute(
     driver: DriverId,
     command: Command,
 ) -> Result<Trip, Problem> {
+    execute_at(context, driver, command, None).await
+}
+
+pub(super) async fn execute_at(
+    context: &DriverContext,
+    driver: DriverId,
+    command: Command,
+    tapped_at: Option<Timestamp>,
+) -> Result<Trip, Problem> {
     let trip = command.trip;
-    let response = send(context, driver, command).await;
+    let response = send(context, driver, command, tapped_at).await;
     // These errors would tell a stranger that the trip exists, and what state it has.
     if let Err(problem) = &response
         && matches!(problem.status, StatusCode::FORBIDDEN | StatusCode::CONFLICT)
@@ -140,7 +149,10 @@ async fn send(
     context: &DriverContext,
     driver: DriverId,
     command: Command,
+    tapped_at: Option<Timestamp>,
 ) -> Result<Trip, Problem> {
+    let tap_time = tapped_at.map(convert::to_timestamp);
+    let at = tapped_at.unwrap_or_else(|| context.clock.now());
     let name = command.trip.name();
     let request_id = command.request.to_string();
     let driver = driver.name();
@@ -174,6 +186,7 @@ async fn send(
                 driver,
                 position: Some(position.into()),
                 accuracy_m,
+                tap_time,
             };
             call!(trips, arrive_trip(request)).await?.trip
         }
@@ -183,7 +196,8 @@ async fn send(
                 request_id,
                 driver,
                 start_code: code,
-                evidence: pickup::check_waiting(context, command.trip).await,
+                evidence: pickup::check_waiting_until(context, command.trip, at).await,
+                tap_time,
             };
             call!(trips, start_trip(request)).await?.trip
         }
@@ -198,8 +212,9 @@ async fn send(
                 extras: completion.extras,
                 paid_with: completion.paid_with.into(),
                 evidence: None,
+                tap_time,
             };
-            complete(context, command.trip, command.request, request).await?
+            complete(context, command.trip, command.request, request, at).await?
         }
         Step::Release => {
             let request = ReleaseTripRequest {
@@ -229,6 +244,7 @@ async fn complete(
     id: TripId,
     key: RequestId,
     mut request: CompleteTripRequest,
+    at: Timestamp,
 ) -> Result<Option<Trip>, Problem> {
     let peers = &*context.peers;
     let trip = peers.get_trip(id).await?;
@@ -237,14 +253,14 @@ async fn complete(
     let is_riding = trip.state() == State::InProgress && trip.driver == request.driver;
     if is_riding {
         let position = convert::point(request.position, "position").ok();
-        request.evidence = Some(ride::measure(peers, &trip, position, context.clock.now()).await);
+        request.evidence = Some(ride::measure(peers, &trip, position, at).await);
     }
     if let Some(evidence) = request
         .evidence
         .as_ref()
         .filter(|_| ride::is_metered_by_track(&trip))
     {
-        let driven = driven::price_for(peers, &trip, evidence, context.clock.now()).await;
+        let driven = driven::price_for(peers, &trip, evidence, at).await;
         // The tax can depend on the distance. A ride with a taximeter ends also without pricing.
         request.metered_tax_bp = driven.as_ref().ok().map(|driven| driven.tax_bp);
         if is_by_way {

@@ -50,6 +50,8 @@ pub enum DriverInput {
 pub(crate) struct Received {
     pub(crate) input: DriverInput,
     pub(crate) request_id: String,
+    /// When the driver tapped a step, by the phone's clock.
+    pub(crate) recorded_ms: Option<i64>,
 }
 
 impl Received {
@@ -57,12 +59,17 @@ impl Received {
         #[derive(Deserialize)]
         struct Written {
             request_id: String,
+            recorded_at_ms: Option<TapTime>,
         }
         let mut received = Self::from(parse(text));
         if !matches!(received.input, DriverInput::Ping(_))
-            && let Ok(Written { request_id }) = serde_json::from_str(text)
+            && let Ok(Written {
+                request_id,
+                recorded_at_ms,
+            }) = serde_json::from_str(text)
         {
             received.set_request_id(request_id);
+            received.recorded_ms = recorded_at_ms.map(Into::into);
         }
         received
     }
@@ -86,7 +93,11 @@ impl From<DriverInput> for Received {
             | DriverInput::Acknowledge(_)
             | DriverInput::Invalid(_) => String::new(),
         };
-        Self { input, request_id }
+        Self {
+            input,
+            request_id,
+            recorded_ms: None,
+        }
     }
 }
 
@@ -124,6 +135,17 @@ pub struct PingMessage {
     /// operators get an alert.
     #[serde(default, alias = "mock")]
     pub is_mock: bool,
+}
+
+/// Milliseconds since 1970, by the same clock as the phone's positions.
+#[derive(Debug, Clone, Copy, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct TapTime(#[serde(deserialize_with = "milliseconds")] i64);
+
+impl From<TapTime> for i64 {
+    fn from(time: TapTime) -> Self {
+        time.0
+    }
 }
 
 /// Some phones send fractions of a millisecond.
@@ -252,6 +274,11 @@ pub enum MessageJson {
         /// The accuracy that the phone reports, metres.
         #[serde(default)]
         accuracy_m: Option<f64>,
+        /// When the driver tapped: milliseconds since 1970, by the same clock as the phone's positions.
+        /// Without it, the step counts from its arrival.
+        #[serde(default)]
+        #[schemars(example = 1_780_160_400_000i64)]
+        recorded_at_ms: Option<TapTime>,
     },
     /// Starts the ride.
     Start {
@@ -266,6 +293,11 @@ pub enum MessageJson {
         #[serde(default)]
         #[schemars(example = &"4711")]
         code: String,
+        /// When the driver tapped: milliseconds since 1970, by the same clock as the phone's positions.
+        /// Without it, the step counts from its arrival.
+        #[serde(default)]
+        #[schemars(example = 1_780_160_400_000i64)]
+        recorded_at_ms: Option<TapTime>,
     },
     /// Completes the ride.
     Complete {
@@ -295,6 +327,11 @@ pub enum MessageJson {
         /// How the passenger has paid in the car. Required if the trip's method is TERMINAL.
         #[serde(default)]
         paid_with: Option<PaidWith>,
+        /// When the driver tapped: milliseconds since 1970, by the same clock as the phone's positions.
+        /// Without it, the step counts from its arrival.
+        #[serde(default)]
+        #[schemars(example = 1_780_160_400_000i64)]
+        recorded_at_ms: Option<TapTime>,
     },
     /// Gives the trip back before the ride starts.
     Release {
@@ -393,6 +430,7 @@ pub fn parse(text: &str) -> DriverInput {
             request_id,
             trip,
             code,
+            ..
         }) => command(request_id, trip, Step::Start { code }),
         Ok(MessageJson::Release { request_id, trip }) => command(request_id, trip, Step::Release),
         Ok(MessageJson::NoShow { request_id, trip }) => command(request_id, trip, Step::NoShow),
@@ -416,6 +454,7 @@ pub fn parse(text: &str) -> DriverInput {
             lat,
             lon,
             accuracy_m,
+            ..
         }) => match at(lat, lon) {
             Ok(position) => command(
                 request_id,
@@ -436,6 +475,7 @@ pub fn parse(text: &str) -> DriverInput {
             toll,
             costs,
             paid_with,
+            ..
         }) => match at(lat, lon) {
             Ok(position) => command(
                 request_id,

@@ -54,12 +54,17 @@ pub async fn check(
 }
 
 /// The evidence for the start of a ride, if the car has left the pickup while it was waiting.
-pub async fn check_waiting(context: &DriverContext, id: TripId) -> Option<TrackEvidence> {
+pub(crate) async fn check_waiting_until(
+    context: &DriverContext,
+    id: TripId,
+    until: Timestamp,
+) -> Option<TrackEvidence> {
     let arrived_at = context.trip_cache.get(id)?.arrived_at?;
-    if context.clock.now() - arrived_at < CHECKED_WAIT {
+    if until - arrived_at < CHECKED_WAIT {
         return None;
     }
-    let mut evidence = check(context, id, Occasion::NoShow).await?;
+    let trip = context.peers.get_trip(id).await.ok()?;
+    let mut evidence = check_trip_at(context, &trip, Occasion::NoShow, until).await?;
     evidence.set_finding(TrackFinding::DidNotWait);
     Some(evidence).filter(|evidence| evidence.away_s > 0)
 }
@@ -68,6 +73,15 @@ pub async fn check_trip(
     context: &DriverContext,
     trip: &Trip,
     occasion: Occasion,
+) -> Option<TrackEvidence> {
+    check_trip_at(context, trip, occasion, context.clock.now()).await
+}
+
+async fn check_trip_at(
+    context: &DriverContext,
+    trip: &Trip,
+    occasion: Occasion,
+    now: Timestamp,
 ) -> Option<TrackEvidence> {
     if ![State::EnRoute, State::Arrived].contains(&trip.state()) {
         return None;
@@ -80,7 +94,7 @@ pub async fn check_trip(
         radius_m: geofence_m.into(),
         booked_for: instant(trip.pickup_time),
         waiting: instant(trip.arrive_time).zip(instant(trip.no_show_time)),
-        now: context.clock.now(),
+        now,
     };
     let drive_s = |car| {
         context

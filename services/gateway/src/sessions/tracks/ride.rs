@@ -25,6 +25,14 @@ const POSITIONS_MIN: usize = 3;
 /// The track lacks its beginning if it begins this late and this far from the pickup.
 const LATE_MS: i64 = 20_000;
 const AT_PICKUP_M: f64 = 100.0;
+/// In a longer silence, a car can have driven somewhere and back.
+const STANDING_MAX_MS: i64 = 120_000;
+/// Location accepts positions that are this far in the future.
+const AHEAD_MS: i64 = 1_000;
+/// A car that has arrived and starts its ride farther away has left with the rider, in metres.
+const FORGOTTEN_START_M: f64 = 500.0;
+/// A break in the track counts as missing for the time that a car in town needs for it.
+const BREAK_MS_PER_M: f64 = 125.0;
 /// A car that is farther from the pickup has a wrong position, in metres. Phones without a GPS fix
 /// send 0, 0.
 const RIDE_MAX_M: f64 = 500_000.0;
@@ -45,7 +53,8 @@ pub(super) fn track_start(trip: &Trip) -> Option<Timestamp> {
     Some(instant(trip.start_time)? - EARLY)
 }
 
-/// Measures a ride in progress. `car` is the position that the driver's app states, if it does.
+/// Measures a ride in progress up to `now`, which can be the time of a late tap. `car` is the
+/// position that the driver's app states, if it does.
 pub async fn measure(
     peers: &Peers,
     trip: &Trip,
@@ -64,12 +73,16 @@ pub async fn measure(
         saver::save_missing(peers, trip, &positions, &saved).await;
     }
     positions.extend(saved);
+    positions.retain(|fix| fix.recorded_ms <= now.timestamp_millis() + AHEAD_MS);
     let car = match car {
         None if positions.len() < POSITIONS_MIN => last_position(peers, trip).await,
         car => car,
     };
     let start = Fix::new(pickup, (since + EARLY).timestamp_millis());
     let mut ride = Ride::new(start, positions, car, now.timestamp_millis());
+    if trip.arrive_time != trip.start_time {
+        ride.add_forgotten_start(start);
+    }
     let mut detours_m = 0.0;
     if is_metered_by_track(trip) {
         ride.gaps
@@ -86,7 +99,7 @@ pub async fn measure(
     ride.evidence(trip, detours_m)
 }
 
-async fn saved_positions(peers: &Peers, trip: &Trip) -> Vec<Fix> {
+pub(super) async fn saved_positions(peers: &Peers, trip: &Trip) -> Vec<Fix> {
     if !is_metered_by_track(trip) {
         return Vec::new();
     }
@@ -99,7 +112,7 @@ async fn saved_positions(peers: &Peers, trip: &Trip) -> Vec<Fix> {
         .map_or_else(|_| Vec::new(), |saved| fixes(saved.positions))
 }
 
-async fn last_position(peers: &Peers, trip: &Trip) -> Option<Point> {
+pub(super) async fn last_position(peers: &Peers, trip: &Trip) -> Option<Point> {
     let driver = DriverId::from_name(&trip.driver).ok()?;
     let last = deadline::scope(PATIENCE, peers.driver_position(driver))
         .await
@@ -133,7 +146,9 @@ struct Ride {
     gaps: Vec<Gap>,
     /// Where the car is, if that is known.
     end: Option<Point>,
-    /// For how long the phone has been silent, if `end` is unknown.
+    /// Where the track begins, unless a gap leads there.
+    first: Option<Fix>,
+    /// The time without positions that is in no gap.
     silent_ms: i64,
     faked_positions: i32,
 }
@@ -164,14 +179,27 @@ impl Ride {
         let first = Fix::new(track.points[0].point, track.points[0].recorded_ms);
         if first.recorded_ms - start.recorded_ms > LATE_MS && can_drive(&start, &first) {
             ride.add_gap(start, first);
+        } else {
+            ride.first = Some(first);
         }
         ride.end = track.current(now_ms).map(|end| end.point);
-        if ride.end.is_none() {
-            ride.silent_ms = now_ms - track.points[track.points.len() - 1].recorded_ms;
+        let last = track.points[track.points.len() - 1];
+        let tail_ms = now_ms - last.recorded_ms;
+        if ride.end.is_none() || (tail_ms > LATE_MS && last.quality.is_driving()) {
+            ride.silent_ms += tail_ms;
         }
+        ride.silent_ms += (track.breaks_m() * BREAK_MS_PER_M) as i64;
         ride.distance_m += track.distance_m;
         ride.gaps.extend(track.gaps);
         ride
+    }
+
+    fn add_forgotten_start(&mut self, start: Fix) {
+        if let Some(first) = self.first
+            && (FORGOTTEN_START_M..RIDE_MAX_M).contains(&first.point.distance_m(start.point))
+        {
+            self.add_gap(start, first);
+        }
     }
 
     fn add_gap(&mut self, from: Fix, to: Fix) {
@@ -183,6 +211,8 @@ impl Ride {
         if gap.straight_m() > AT_PICKUP_M {
             self.distance_m += gap.straight_m();
             self.gaps.push(gap);
+        } else if gap.duration_ms() > STANDING_MAX_MS {
+            self.silent_ms += gap.duration_ms();
         }
     }
 
@@ -305,6 +335,17 @@ mod tests {
         ] {
             assert_eq!(measure(&trip, positions, car), expected, "{case}");
         }
+    }
+
+    #[test]
+    fn a_start_far_from_the_pickup_adds_the_way_there_as_an_estimate() {
+        let start = Fix::new(north(0), 300_000);
+        let mut ride = Ride::new(start, drive(300..=400), None, 400_000);
+        ride.add_forgotten_start(start);
+        let evidence = ride.evidence(&Trip::default(), 0.0);
+        assert!(
+            (evidence.driven_m - 4_000).abs() < 20 && (evidence.estimated_m - 3_000).abs() < 20
+        );
     }
 
     #[test]

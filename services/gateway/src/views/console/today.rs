@@ -120,6 +120,10 @@ pub struct PendingWorkView {
     pub payouts: Option<usize>,
     /// Whether a service rejects the city's changed rules. Always false for partner fleets.
     pub rules_refused: bool,
+    /// What the rules lack before the first real ride: COMPANY, FARES while they are the import's
+    /// examples, TAX and SOS_CONTACT. Empty for partner fleets.
+    #[schemars(example = ["COMPANY"])]
+    pub missing_setup: Vec<&'static str>,
     /// Whether all services have responded.
     pub complete: bool,
 }

@@ -33,7 +33,9 @@ pub struct SalesRowView {
     pub payment_method: &'static str,
     /// Null if the vehicle is not known, and for credit notes of invoices.
     pub plate: Option<String>,
-    /// The number of rides and fees. Each counts once, at the rate of its fare.
+    /// Whether these are fees for cancellations and no-shows, which nobody collects in the car.
+    pub is_fee: bool,
+    /// The number of rides. Each counts once, at the rate of its fare.
     pub rides: i64,
     /// Without VAT.
     pub net: MoneyView,
@@ -63,7 +65,7 @@ pub struct TakingsView {
     pub first_at: Option<Timestamp>,
     /// When the last trip ended.
     pub last_at: Option<Timestamp>,
-    /// The number of rides and fees.
+    /// The number of rides.
     pub rides: i64,
     /// What the driver collected.
     pub cash: MoneyView,
@@ -94,6 +96,7 @@ impl From<GetSalesReportResponse> for SalesReportView {
             tax_bp: row.tax_bp,
             payment_method: row.method().text(),
             plate: non_empty(row.plate),
+            is_fee: row.is_fee,
             rides: row.rides,
             net: money(row.net_minor, currency),
             tax: money(row.tax_minor, currency),

@@ -45,6 +45,11 @@ pub async fn edit(
         for (trip, body) in edits {
             let billing = body.billing.clone();
             let mut edit = trip_edit(gateway, &trip, body)?;
+            if billing.is_some() || has_new_price_on_account(&trip, &edit) {
+                let quote = gateway.quote_verifier.verify(&edit.quote_token).await.ok();
+                let claims = quote.as_ref().map(|quote| quote.claims());
+                on_account::addresses::add_to_edit(gateway, &mut edit, &trip, claims).await;
+            }
             // With an older version, this is a retry or will be refused. Neither needs a check.
             if edit.version == trip.version {
                 reservations
@@ -117,10 +122,7 @@ async fn check(
             .map_err(for_operator)?;
     }
     let has_new_billing = billing.is_some();
-    let stays_on_account =
-        trip.billing.is_some() && edit.payment_method() == PaymentMethod::Unspecified;
-    let has_new_price = !edit.quote_token.is_empty();
-    if !(has_new_billing || (stays_on_account && has_new_price)) {
+    if !(has_new_billing || has_new_price_on_account(trip, edit)) {
         return Ok(Reservation::default());
     }
     let mut ride = edited_ride(gateway, trip, &edit.quote_token).await?;
@@ -131,6 +133,12 @@ async fn check(
     let (billing, reservation) = check_correction(gateway, &order, request_id, trip, ride).await?;
     edit.billing = has_new_billing.then_some(billing);
     Ok(reservation)
+}
+
+fn has_new_price_on_account(trip: &Trip, edit: &TripEdit) -> bool {
+    trip.billing.is_some()
+        && edit.payment_method() == PaymentMethod::Unspecified
+        && !edit.quote_token.is_empty()
 }
 
 async fn edited_ride(

@@ -35,7 +35,7 @@ impl Submission for Document {
 }
 
 /// The day for [`Document::is_expired`]. Identity does not know the driver's time zone, so a day
-/// ends when it has ended everywhere on earth.
+/// ends when it has ended everywhere on earth. The gateway applies the city's calendar.
 pub fn day(now: Timestamp) -> NaiveDate {
     (now - TimeDelta::hours(LAST_ZONE_HOURS)).date_naive()
 }

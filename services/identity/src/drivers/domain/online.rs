@@ -58,6 +58,20 @@ pub fn obstacles(driver: &Driver, required: &[DocumentKind], today: NaiveDate) -
     all.into_iter().flatten().chain(documents).collect()
 }
 
+/// The required document whose validity ends first.
+pub(crate) fn next_to_expire<'a>(
+    driver: &'a Driver,
+    required: &[DocumentKind],
+) -> Option<&'a Submitted<Document>> {
+    let application = driver.application.as_ref()?;
+    application
+        .documents
+        .iter()
+        .filter(|known| known.approved && required.contains(&known.item.kind))
+        .filter(|known| known.item.expires_on.is_some())
+        .min_by_key(|known| known.item.expires_on)
+}
+
 fn state_obstacle(state: &State) -> Option<Obstacle> {
     match state {
         State::Approved => None,

@@ -17,6 +17,7 @@ use crate::{
             document::Document,
             driver::{Application, Changes, Driver, Name, State},
             features::{self, WHEELCHAIR},
+            online,
             submitted::Submitted,
             vehicle::Vehicle,
         },
@@ -209,6 +210,8 @@ impl DriverApi {
                 .unwrap_or_default(),
             state: pb::DriverState::New.into(),
             obstacles: obstacles.collect(),
+            next_to_expire: online::next_to_expire(driver, &self.0.config.required_documents)
+                .map(Into::into),
             features: features::features(driver).names(),
             fleet: driver.fleet.as_ref().map(FleetId::name).unwrap_or_default(),
             ..pb::Driver::default()

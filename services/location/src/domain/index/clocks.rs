@@ -3,14 +3,20 @@
 //! A phone sends its newest position at once, so the difference between that position's time and
 //! its arrival is the error of the phone's clock. The exception is a position that was delayed. It
 //! is treated as delayed when the index has a newer position of the same driver from the last
-//! [`SILENT_MS`].
+//! [`SILENT_MS`], or when the driver's track already covers its time.
+//!
+//! A backlog that is sent oldest first looks like a slow clock, except that the lag keeps shrinking.
+//! So an old position makes its driver available only if the previous one confirms its lag.
 //!
 //! After [`FleetIndex::correct_clocks`] no position in the batch is dated more than
 //! [`FUTURE_MAX_MS`] after its arrival. The order of a driver's positions does not change.
 //!
 //! Finished: change it only to correct a fault, and run `./dev bench location` before and after.
 
-use std::{collections::HashMap, ops::RangeInclusive};
+use std::{
+    collections::{HashMap, HashSet},
+    ops::RangeInclusive,
+};
 
 use hexcab_types::{DriverId, Timestamp};
 
@@ -22,6 +28,17 @@ const LATE_MS: RangeInclusive<i64> = -FUTURE_MAX_MS..=5_000;
 /// When the index has no newer position of a driver for this long, an arriving position is assumed
 /// to be current. Milliseconds.
 const SILENT_MS: i64 = 15_000;
+/// A position that is at most this late is current enough, even in a backlog. Seconds.
+const HARMLESS_LAG_S: i32 = 60;
+/// A driver's first position is believed up to this lag, which a clock can have by drift. Seconds.
+const DRIFT_MAX_S: i32 = 300;
+
+#[derive(Clone, Copy)]
+struct ClockLag {
+    /// How far the phone's clock is behind; negative when it is ahead.
+    seconds: i32,
+    may_be_backlog: bool,
+}
 
 impl FleetIndex {
     pub fn correct_clocks(&self, batch: &mut PositionBatch, now: Timestamp) {
@@ -39,15 +56,20 @@ impl FleetIndex {
             *known = recorded_ms.max(*known);
         }
         newest.retain(|_, recorded_ms| !is_right(*recorded_ms));
-        let clock_lag: HashMap<DriverId, i32> = newest
-            .into_iter()
-            .map(|(driver, recorded_ms)| (driver, self.clock_lag_s(driver, recorded_ms, now_ms)))
-            .collect();
+        let mut clock_lag = HashMap::new();
+        let mut in_backlog = HashSet::new();
+        for (driver, recorded_ms) in newest {
+            let lag = self.clock_lag(driver, recorded_ms, now_ms);
+            clock_lag.insert(driver, lag.seconds);
+            if lag.may_be_backlog && lag.seconds > HARMLESS_LAG_S {
+                in_backlog.insert(driver);
+            }
+        }
         batch.apply_clock_lag(&clock_lag, now_ms + FUTURE_MAX_MS);
+        batch.make_unavailable(&in_backlog);
     }
 
-    /// How many seconds the clock of the driver's phone is behind; negative when it is ahead.
-    fn clock_lag_s(&self, driver: DriverId, newest_ms: i64, now_ms: i64) -> i32 {
+    fn clock_lag(&self, driver: DriverId, newest_ms: i64, now_ms: i64) -> ClockLag {
         // `i32::MIN` means "not known" in a record.
         let late_s = now_ms
             .saturating_sub(newest_ms)
@@ -55,16 +77,40 @@ impl FleetIndex {
             .clamp(i64::from(i32::MIN + 1), i64::from(i32::MAX)) as i32;
         let hash = Hash::new(driver);
         let shard = self.shards[hash.shard(SHARDS)].lock();
-        let Some(slot) = shard.drivers.find(hash, driver, &self.records) else {
-            return late_s;
+        let track = shard.tracks.get(&driver);
+        if let Some(lag_s) = track.and_then(|track| track.lag_if_covered_s(newest_ms)) {
+            return ClockLag {
+                seconds: lag_s.min(late_s),
+                may_be_backlog: false,
+            };
+        }
+        let known = shard
+            .drivers
+            .find(hash, driver, &self.records)
+            .and_then(|slot| {
+                let record = self.records.get(slot);
+                Some((
+                    record.clock_lag_s()?,
+                    record.read_as_writer().0.recorded_ms(),
+                ))
+            });
+        let Some((known_s, known_ms)) = known else {
+            return ClockLag {
+                seconds: late_s,
+                may_be_backlog: late_s > DRIFT_MAX_S,
+            };
         };
-        let record = self.records.get(slot);
-        match record.clock_lag_s() {
+        let silent_ms = now_ms - known_ms;
+        let shrunk_ms = (i64::from(known_s) - i64::from(late_s)) * 1_000;
+        let goes_back = newest_ms.saturating_add(i64::from(known_s) * 1_000) <= known_ms;
+        ClockLag {
             // A position cannot arrive before it was recorded, so the smaller value is right.
-            Some(known_s) if now_ms - record.read_as_writer().0.recorded_ms() <= SILENT_MS => {
+            seconds: if silent_ms <= SILENT_MS {
                 known_s.min(late_s)
-            }
-            Some(_) | None => late_s,
+            } else {
+                late_s
+            },
+            may_be_backlog: goes_back || shrunk_ms > (silent_ms / 2).max(0),
         }
     }
 }
@@ -127,6 +173,16 @@ mod tests {
             Timestamp::from_timestamp_millis(self.now_ms).unwrap()
         }
 
+        fn is_available(&self) -> bool {
+            let driver = DriverId::from(Uuid::from_u128(7));
+            self.index
+                .newest_position(driver, self.now())
+                .unwrap()
+                .1
+                .status
+                == Status::Available
+        }
+
         /// The true age of the driver's position and the age that the index reports, in seconds.
         fn ages_s(&self) -> (i64, i64) {
             let driver = DriverId::from(Uuid::from_u128(7));
@@ -154,6 +210,29 @@ mod tests {
             }
             phone.sends(4, &[3, 2, 1, 0]);
             assert_eq!(phone.ages_s(), (0, 0), "{clock_ms}, in one batch");
+        }
+    }
+
+    #[test]
+    fn a_backlog_makes_nobody_available() {
+        let mut phone = Phone::new(0);
+        for sent in 0..50 {
+            phone.sends(sent % 2, &[86_400 - sent * 5]);
+            assert!(!phone.is_available(), "position {sent}");
+        }
+        phone.sends(1, &[0]);
+        assert!(phone.is_available());
+        phone.sends(30, &[3_600, 3_596]);
+        assert!(!phone.is_available());
+    }
+
+    #[test]
+    fn a_second_position_confirms_a_very_slow_clock() {
+        let mut phone = Phone::new(-60 * MINUTE_MS);
+        phone.sends(0, &[0]);
+        for interval_s in [4, 60] {
+            phone.sends(interval_s, &[0]);
+            assert!(phone.is_available());
         }
     }
 

@@ -8,7 +8,7 @@
 //!
 //! Finished: change it only to correct a fault, and run `./dev bench location` before and after.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use hexcab_track::{Fix, Quality, can_drive};
 use hexcab_types::{DriverId, Point, Timestamp};
@@ -122,6 +122,14 @@ impl PositionBatch {
                     .recorded_ms
                     .saturating_add(i64::from(*clock_lag_s) * 1_000);
                 entry.position.recorded_ms = right_ms.min(latest_ms);
+            }
+        }
+    }
+
+    pub(super) fn make_unavailable(&mut self, drivers: &HashSet<DriverId>) {
+        for Entry { position, .. } in &mut self.entries {
+            if position.status == Status::Available && drivers.contains(&position.driver) {
+                position.status = Status::Offline;
             }
         }
     }

@@ -1,7 +1,8 @@
 //! The rows of the reports, and their columns in a spreadsheet.
 
-use chrono::{DateTime, NaiveDate};
+use chrono::{DateTime, NaiveDate, NaiveDateTime};
 use chrono_tz::Tz;
+use hexcab_cities::TzExt as _;
 use hexcab_invoice::Language;
 use hexcab_types::{BasisPoints, DriverId};
 
@@ -30,6 +31,10 @@ const fn method(method: Method) -> Words {
         Method::Card => ["Card in the app", "Karte in der App"],
         Method::Account => ["On account", "Auf Rechnung"],
     }
+}
+
+fn local_time(at: DateTime<Tz>) -> NaiveDateTime {
+    at.with_timezone(&at.timezone().calendar()).naive_local()
 }
 
 /// An amount with one VAT rate. It is negative for a credit note.
@@ -64,14 +69,42 @@ impl Row for Sales {
     const COLUMNS: &'static [Words] = &[RATE, METHOD, PLATE, RIDES, NET, TAX, GROSS];
 
     fn cells(&self, _: Language) -> Vec<Cell> {
+        self.labelled(method(self.method))
+    }
+}
+
+impl Sales {
+    fn labelled(&self, payment: Words) -> Vec<Cell> {
         let mut cells = vec![
             Cell::Rate(self.sum.rate),
-            Cell::Label(method(self.method)),
+            Cell::Label(payment),
             Cell::Text(self.plate.clone()),
             Cell::Count(self.rides),
         ];
         cells.extend(self.sum.amounts());
         cells
+    }
+}
+
+/// The sales of rides, or the fees for cancellations and no-shows.
+pub(crate) struct SalesLine {
+    pub(crate) sales: Sales,
+    pub(crate) is_fee: bool,
+}
+
+impl Row for SalesLine {
+    const COLUMNS: &'static [Words] = Sales::COLUMNS;
+
+    fn cells(&self, language: Language) -> Vec<Cell> {
+        match (self.is_fee, self.sales.method) {
+            (false, _) => self.sales.cells(language),
+            (true, Method::Account) => self
+                .sales
+                .labelled(["Fees on account", "Gebühren auf Rechnung"]),
+            (true, Method::Card | Method::Cash | Method::Terminal) => {
+                self.sales.labelled(["Fees", "Gebühren"])
+            }
+        }
     }
 }
 
@@ -116,8 +149,8 @@ impl Row for Takings {
             Cell::Text(self.driver_name.clone()),
             Cell::Text(self.driver.to_string()),
             Cell::Text(self.plate.clone()),
-            Cell::Time(self.first_at.naive_local()),
-            Cell::Time(self.last_at.naive_local()),
+            Cell::Time(local_time(self.first_at)),
+            Cell::Time(local_time(self.last_at)),
             Cell::Count(self.rides),
             Cell::Amount(self.cash_minor),
             Cell::Amount(self.terminal_minor),

@@ -1,9 +1,10 @@
 -- An intent knows neither its city nor its vehicle; its receipt or its ride on account does.
 -- Without MATERIALIZED, the sort by driver carries the receipts' routes along.
 , trips AS MATERIALIZED (
-    SELECT i.driver, i.ended_at, i.charge_minor, i.driver_due_minor,
+    SELECT i.driver, i.ended_at, i.charge_minor, i.driver_due_minor, i.ended_as = 'DRIVEN' AS is_ride,
            -- A fee without a ride is not collected in the car.
-           CASE WHEN i.state = 'OWED' THEN 'CARD' WHEN a.moved_at IS NOT NULL THEN 'ACCOUNT' ELSE i.method END AS method,
+           CASE WHEN i.state = 'OWED' OR (i.ended_as <> 'DRIVEN' AND i.method <> 'ACCOUNT') THEN 'CARD'
+                WHEN a.moved_at IS NOT NULL THEN 'ACCOUNT' ELSE i.method END AS method,
            coalesce(r.route #>> '{driver,plate}', a.plate, '') AS plate,
            (SELECT amount_minor FROM extras WHERE intent = i.id AND kind = 'TIP' AND state = 'DONE') AS tip_minor
     FROM asked, intents i
@@ -19,7 +20,7 @@
 ), numbered AS (
     SELECT *, count(*) FILTER (WHERE begins_shift) OVER (PARTITION BY driver ORDER BY ended_at) AS shift FROM marked
 )
-SELECT driver, plate, min(ended_at) AS first_at, max(ended_at) AS last_at, count(*) AS rides,
+SELECT driver, plate, min(ended_at) AS first_at, max(ended_at) AS last_at, count(*) FILTER (WHERE is_ride) AS rides,
        coalesce(sum(charge_minor) FILTER (WHERE method = 'CASH'), 0)::bigint AS cash_minor,
        coalesce(sum(charge_minor) FILTER (WHERE method = 'TERMINAL'), 0)::bigint AS terminal_minor,
        coalesce(sum(charge_minor) FILTER (WHERE method = 'CARD'), 0)::bigint AS card_minor,

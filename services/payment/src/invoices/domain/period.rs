@@ -3,6 +3,7 @@
 
 use chrono::{Datelike as _, Days, Months, NaiveDate, NaiveTime, TimeDelta};
 use chrono_tz::Tz;
+use hexcab_cities::TzExt as _;
 use hexcab_types::Timestamp;
 
 use super::{RIDES_MAX, local_date};
@@ -62,7 +63,7 @@ pub fn start_of(day: NaiveDate, time_zone: Tz) -> Timestamp {
     let midnight = day.and_time(NaiveTime::MIN);
     (0..=24)
         .map(|hour| midnight + TimeDelta::hours(hour))
-        .find_map(|local| local.and_local_timezone(time_zone).earliest())
+        .find_map(|local| local.and_local_timezone(time_zone.calendar()).earliest())
         .map_or(midnight.and_utc(), |start| start.to_utc())
 }
 

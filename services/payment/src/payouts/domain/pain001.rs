@@ -6,6 +6,7 @@
 //! in the past.
 
 use chrono_tz::Europe::Brussels;
+use hexcab_cities::TzExt as _;
 use hexcab_types::{Currency, Timestamp};
 use sepa::{
     Bic, CreditTransferEntry, CreditTransferGroup, Iban, IsoDate, IsoDateTime, Pain001Builder,
@@ -138,7 +139,10 @@ pub fn file(batch: &Batch, debtor: &Debtor, now: Timestamp) -> Result<String, Pa
         return Err(Pain001Error::NotSepa);
     }
     // Payments in euros follow Central European Time.
-    let today = now.with_timezone(&Brussels).format("%Y-%m-%d").to_string();
+    let today = now
+        .with_timezone(&Brussels.calendar())
+        .format("%Y-%m-%d")
+        .to_string();
     let today = IsoDate::parse(&today).map_err(unwritable)?;
     let created = batch.created_at.format("%Y-%m-%dT%H:%M:%SZ").to_string();
     let created = IsoDateTime::parse(&created).map_err(unwritable)?;

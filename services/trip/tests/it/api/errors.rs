@@ -92,6 +92,7 @@ async fn every_error_has_its_reason_code() {
             lon_e7: 0,
         }),
         accuracy_m: 0,
+        tap_time: None,
     };
     assert_eq!(
         code_and_reason(client.arrive_trip(far).await),
@@ -282,6 +283,7 @@ async fn an_invalid_field_is_named_in_the_error() {
         driver: driver(1).name(),
         position,
         accuracy_m: 0,
+        tap_time: None,
     };
     assert_eq!(bad!(arrive_trip, arrive(None)), "position");
     assert_eq!(
@@ -300,6 +302,7 @@ async fn an_invalid_field_is_named_in_the_error() {
         driver: driver(1).name(),
         start_code: "12a4".into(),
         evidence: None,
+        tap_time: None,
     };
     assert_eq!(bad!(start_trip, start), "start_code");
     let cancel = |by, reason: i32| proto::CancelTripRequest {

@@ -10,10 +10,11 @@ export function titleOf(alert: Alert): string {
   if (alert.kind === 'SOS') return alert.from === 'driver' ? t('SOS from a driver', 'SOS eines Fahrers') : t('SOS from a rider', 'SOS eines Fahrgasts');
   if (alert.kind === 'NOT_REACHED') return t('An SMS to a rider was not delivered; call them', 'Eine SMS an einen Fahrgast wurde nicht zugestellt; bitte anrufen');
   if (alert.kind === 'FAKED_POSITION') return t('A driver’s phone is spoofing its location; they get no offers', 'Das Telefon eines Fahrers sendet gefälschte Positionen; er bekommt keine Angebote');
-  if (alert.kind === 'FEE_WAIVED') return t('Fee waived: the GPS track does not support it', 'Gebühr erlassen: Die GPS-Daten belegen sie nicht');
+  if (alert.kind === 'FEE_WAIVED') return t('Fee waived: the GPS track does not support it, or the arrival was reported late', 'Gebühr erlassen: Die GPS-Daten belegen sie nicht, oder die Ankunft wurde verspätet gemeldet');
   if (alert.kind === 'BOOKING_OVERDUE') return t('A pre-booking was due during an outage; ask the rider whether they still need a car', 'Eine Vorbestellung war während eines Ausfalls fällig; fragen Sie, ob noch ein Wagen gebraucht wird');
   if (alert.kind === 'PAYMENT_UNCONFIRMED') return t('A rider has not confirmed the card payment for a pre-booking; call them', 'Ein Fahrgast hat die Kartenzahlung einer Vorbestellung nicht bestätigt; bitte anrufen');
-  if (alert.kind === 'DISTANCE_ESTIMATED') return t('A metered ride has GPS gaps; check its fare', 'Bei einer Fahrt nach Strecke fehlen GPS-Daten; bitte den Fahrpreis prüfen');
+  if (alert.kind === 'DISTANCE_ESTIMATED') return t('The GPS track does not confirm a ride’s distance; check its fare', 'Die GPS-Daten belegen die Strecke einer Fahrt nicht; bitte den Fahrpreis prüfen');
+  if (alert.kind === 'STEP_CONFLICT') return t('A driver went on without a connection, and it does not fit the trip; ask what they drove and collected', 'Ein Fahrer war ohne Verbindung, und seine Meldung passt nicht zum Auftrag; fragen Sie, was er gefahren und kassiert hat');
   if (alert.kind === 'ENDED_FAR') {
     const left = distance(alert.remaining_m ?? 0);
     return t(`A ride ended ${left} from its destination; check its fare`, `Eine Fahrt endete ${left} vom Ziel entfernt; bitte den Preis prüfen`);

@@ -8,6 +8,7 @@ import type { LiveCity } from '../live/feed';
 import { Part, Skeleton, Waiting } from '../parts/layout';
 import { usePolled } from '../parts/data/load';
 import { Chart, Curve, type DayNames } from './chart';
+import { FirstSteps } from './first-steps';
 import { Decisions } from './decisions';
 import { changeOf, figuresOf, shown, type Figure, type Report } from './figures';
 import { addDays, slotsOf } from './hours';
@@ -41,6 +42,7 @@ export function TodayPage({ city }: { city: LiveCity }) {
           {report ? figures?.map((figure) => <Tile key={figure.key} figure={figure} report={report} isChosen={figure === chosen} />) : <LoadingTiles />}
         </div>
       )}
+      <FirstSteps city={city} />
       <div class="columns">
         <Decisions city={city} />
         {report && chosen && (isCurrent || !problem) && <ByHour figure={chosen} report={report} />}

@@ -19,6 +19,7 @@ import type { Shift, Suggestion } from './shift';
 import { StreetRide } from './street-ride';
 import { loadToday, today } from './today';
 import { TripPanel } from '../trip/trip';
+import { Unsent } from '../trip/unsent';
 import { useAction } from '../parts/use-action';
 import { QueuePlace, WorkLeft } from './work';
 
@@ -102,17 +103,17 @@ const ACCURATE_M = 50;
 const APPROVAL_EVERY_MS = 10_000;
 
 export function Drive({ shift }: { shift: Shift }) {
-  const [trip, ended] = [shift.trip.value, shift.ended.value];
+  const [trip, ended] = [shift.trip.value, shift.unsentEnd.value ?? shift.ended.value];
   useEffect(() => {
     loadProfile().catch(() => undefined);
   }, []);
   useEffect(() => {
     loadToday(shift.city).catch(() => undefined);
-  }, [shift, trip?.id, ended?.id]);
+  }, [shift, trip?.id, shift.ended.value?.id]);
   const sum = today.value && t().today(amount(today.value));
   // The panel of a trip can scroll, and the call for help must always be in reach.
-  const bar = trip ? (
-    <SosButton city={shift.city} trip={trip.id} />
+  const bar = shift.confirmed.value ? (
+    <SosButton city={shift.city} trip={shift.confirmed.value.id} />
   ) : (
     <nav class="pages" aria-label={t().pages}>
       <a class="button" href="/drive/earnings" aria-label={sum ? `${t().earnings}: ${sum}` : t().earnings}>
@@ -127,7 +128,8 @@ export function Drive({ shift }: { shift: Shift }) {
     </nav>
   );
   return (
-    <Screen map={useMap(shift)} label={t().drive} bar={bar} panelMax={trip?.state === 'EN_ROUTE' || trip?.state === 'IN_PROGRESS' ? 68 : 100}>
+    <Screen map={useMap(shift)} label={t().drive} bar={bar} panelMax={trip ? 50 : 100}>
+      <Unsent shift={shift} />
       <Warnings shift={shift} />
       {trip ? <TripPanel key={trip.id} shift={shift} trip={trip} /> : ended ? <Ended key={ended.id} shift={shift} trip={ended} /> : <Waiting shift={shift} />}
     </Screen>

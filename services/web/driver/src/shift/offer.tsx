@@ -1,7 +1,7 @@
 /** A request that waits for the driver's answer. It covers the whole screen, so that nobody has to search while driving. */
 import { useEffect, useState } from 'preact/hooks';
 import { cityNow } from '../../../shared/src/gateway/cities';
-import { amount, kilometres, minutes } from '../../../shared/src/locale/local';
+import { amount, kilometres, minutes, when } from '../../../shared/src/locale/local';
 import { useModal } from '../../../shared/src/page/modal';
 import { texts } from '../../../shared/src/locale/texts';
 import { Needs } from '../trip/needs';
@@ -21,6 +21,8 @@ const t = texts(
     least: 'You earn at least',
     pickup: 'Pickup',
     away: (time: string) => `${time} away`,
+    pickupAt: (time: string) => `Pickup at ${time}`,
+    now: 'Pickup now',
     far: 'Long pickup',
     ride: 'Ride',
     accept: 'Accept',
@@ -35,12 +37,19 @@ const t = texts(
     least: 'Sie verdienen mindestens',
     pickup: 'Abholung',
     away: (time) => `in ${time}`,
+    pickupAt: (time) => `Abholung um ${time}`,
+    now: 'Abholung sofort',
     far: 'Weite Anfahrt',
     ride: 'Fahrt',
     accept: 'Annehmen',
     decline: 'Ablehnen',
     lost: 'Keine Verbindung. Ihre Antwort wird gesendet, sobald sie wieder da ist.',
   },
+);
+
+const methods: () => Record<string, string> = texts(
+  { CARD: 'Paid in the app', CASH: 'Cash', TERMINAL: 'Card in the car', ACCOUNT: 'On account' },
+  { CARD: 'Zahlung in der App', CASH: 'Bar', TERMINAL: 'Karte im Wagen', ACCOUNT: 'Auf Rechnung' },
 );
 
 /** From here on, the driver should notice how far away the rider is. */
@@ -79,6 +88,11 @@ export function OfferDialog({ shift, offer }: { shift: Shift; offer: Offer }) {
         <span>{!offer.dropoff ? t().least : offer.is_estimate ? t().about : t().pay}</span>
         <strong>{amount(offer.driver_pay)}</strong>
       </p>
+      <p class="terms">
+        <b data-booked={!!offer.pickup_at}>{offer.pickup_at ? t().pickupAt(when(offer.pickup_at, shift.city.time_zone)) : t().now}</b>
+        <b>{methods()[offer.payment_method]}</b>
+      </p>
+      <OfferMap city={shift.city} offer={offer} />
       {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- The keys scroll it if the note is long. */}
       <div class="details" tabIndex={0}>
         <dl>
@@ -104,7 +118,6 @@ export function OfferDialog({ shift, offer }: { shift: Shift; offer: Offer }) {
           </dd>
         </dl>
         <Note text={offer.note_to_driver} />
-        <OfferMap city={shift.city} offer={offer} />
       </div>
       {(problem ?? isLost) && <p role="alert">{isLost ? t().lost : problem}</p>}
       <div class="buttons">

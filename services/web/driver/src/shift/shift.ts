@@ -1,21 +1,25 @@
 /**
- * The driver's work: a WebSocket that brings offers and changes of the trip, and takes commands and positions.
+ * The driver's work: a WebSocket that brings offers and changes of the trip, and takes commands and positions. The steps of a
+ * ride go through the outbox, so that they survive a dead spot.
  *
  * A driver is online while they send positions as `available`. The choice is stored, so that a browser that the phone has closed
  * continues where it was.
  */
-import { effect, signal, untracked } from '@preact/signals';
+import { computed, effect, signal, untracked } from '@preact/signals';
 import { remember, remembered } from '../../../shared/src/account/account';
 import { get, post, put, type Schemas } from '../../../shared/src/gateway/api';
-import type { City } from '../../../shared/src/gateway/cities';
+import { reportedTime, type City } from '../../../shared/src/gateway/cities';
 import { Connection } from '../../../shared/src/gateway/connection';
 import { isFromOperator } from '../../../shared/src/notifications/operator-message';
 import { persistently } from '../../../shared/src/gateway/persistent';
 import { noteMessage } from '../../../shared/src/trip/trip-news';
 import { staysAwake } from './awake';
 import { Commands } from './commands';
+import { Outbox } from './outbox';
 import { forgetPosition, position, positionState, refreshPosition, watchPosition, type Position } from './position';
 import { startRinging, stopRinging } from './ring';
+import { StoredPositions, type Ping } from './stored-positions';
+import { afterSteps } from '../trip/expected';
 
 export type Trip = Schemas['TripView'];
 export type Offer = Schemas['OfferView'];
@@ -38,8 +42,6 @@ type Incoming =
 const PING_MS = 4_000;
 /** The pause before the current trip is read again that could not be read. */
 const REREAD_MS = 5_000;
-/** How many positions of a trip are kept while there is no network. That is more than an hour. */
-const STORED_MAX = 1_000;
 /** Reasons why the driver cannot be online. The gateway checks each position. */
 const REFUSALS = /^(DRIVER|VEHICLE|DOCUMENT|PRODUCT)_/;
 /** Stored while the gateway may not know whether the driver is available. */
@@ -51,7 +53,16 @@ export class Shift {
   readonly offer = signal<Offer | undefined>(undefined);
   /** Whether the last offer expired before the driver's answer arrived. */
   readonly hasMissed = signal(false);
-  readonly trip = signal<Trip | undefined>(undefined);
+  /** The trip as the gateway has sent it last. It is stored, so that the app opens with it in a dead spot. */
+  readonly confirmed = signal(remembered<Trip>('driven'));
+  /** The steps past which the app has gone on without their result. */
+  readonly unsent = computed(() => this.outbox.steps.value.filter((step) => step.key !== this.outbox.awaited.value?.key));
+  private readonly expected = computed(() => this.confirmed.value && afterSteps(this.confirmed.value, this.unsent.value, this.city.cash_step_minor));
+  readonly trip = computed(() => (this.unsentEnd.value ? undefined : this.expected.value));
+  /** The ride that has ended only on this phone. */
+  readonly unsentEnd = computed(() => (this.expected.value?.state === 'COMPLETED' ? this.expected.value : undefined));
+  /** Such a ride as the driver saw it first. The office can have changed its price meanwhile. */
+  readonly shownEnd = signal<Trip | undefined>(undefined);
   readonly suggestion = signal<Suggestion | undefined>(undefined);
   /** The trip that has just ended, or was taken from the driver, until they have seen it. */
   readonly ended = signal<Trip | undefined>(undefined);
@@ -68,10 +79,11 @@ export class Shift {
   /** What operators have written, until the driver has read it. It is stored, because a phone can close a hidden page. */
   readonly messages = signal(remembered<readonly Message[]>('messages') ?? []);
   readonly connection: Connection<Incoming>;
+  readonly positions: StoredPositions;
+  readonly outbox: Outbox;
 
   private readonly pingMs = signal(PING_MS);
   private readonly commands: Commands;
-  private stored: object[] = [];
   /** The last status that was sent. */
   private reported: string | undefined;
   /** The trip that the driver has given back. */
@@ -91,6 +103,8 @@ export class Shift {
       (message) => this.handle(message),
       () => this.opened(),
     );
+    this.positions = new StoredPositions(city.id, () => position.peek() && this.message(position.peek()!, this.status() ?? 'offline'));
+    this.outbox = new Outbox(this.positions, (trip) => (trip ? this.showOwn(trip) : void this.readCurrent()));
     this.commands = new Commands(
       (message) => this.connection.send(message),
       () => this.connection.state.peek() === 'open',
@@ -110,6 +124,12 @@ export class Shift {
     document.addEventListener('visibilitychange', visible);
     const stops = [
       this.connection.start(),
+      () => this.outbox.stop(),
+      effect(() => remember('driven', this.confirmed.value)),
+      effect(() => {
+        const end = this.unsentEnd.value;
+        if (end && end.id !== this.shownEnd.peek()?.id) this.shownEnd.value = end;
+      }),
       effect(() => {
         const isWorking = this.isOnline.value || !!this.trip.value;
         staysAwake.value = isWorking;
@@ -123,6 +143,7 @@ export class Shift {
         if (this.status() && isKnown) untracked(() => this.ping());
       }),
     ];
+    void this.outbox.deliver();
     return () => {
       stopFollowing();
       clearInterval(pinging);
@@ -136,7 +157,7 @@ export class Shift {
 
   /** The result is there when also the driver's other devices know it. */
   setOnline(isOnline: boolean): Promise<unknown> {
-    if (!isOnline && position.peek()) this.connection.send(this.message(position.peek()!, 'offline'));
+    if (!isOnline && position.peek()) this.connection.send({ type: 'ping', ...this.message(position.peek()!, 'offline') });
     this.refusal.value = undefined;
     this.hasMissed.value = false;
     this.suggestion.value = undefined;
@@ -220,7 +241,7 @@ export class Shift {
     this.commands.repeat();
     // The newest position is the first, so that nobody takes an old one for it.
     this.ping();
-    void this.sendStored();
+    void this.outbox.deliver();
     void this.readCurrent();
     void this.listen();
     if (remembered(UNTOLD)) void this.tellAvailable();
@@ -265,16 +286,16 @@ export class Shift {
   private setTrip(trip: Trip, isMine: boolean): void {
     if ((this.versions.get(trip.id) ?? 0) > trip.version) return;
     this.versions.set(trip.id, trip.version);
-    const current = this.trip.value;
+    const current = this.confirmed.value;
     this.changes++;
     if (this.offer.value?.trip === trip.id) this.offer.value = undefined;
     if (isMine && DRIVEN.has(trip.state)) {
-      this.trip.value = trip;
+      this.confirmed.value = trip;
       this.hasMissed.value = false;
       this.suggestion.value = undefined;
       this.ended.value = undefined;
     } else if (current?.id === trip.id) {
-      this.trip.value = undefined;
+      this.confirmed.value = undefined;
       if (trip.id !== this.givenBack) this.ended.value = trip;
     }
   }
@@ -292,11 +313,11 @@ export class Shift {
     if (before !== this.changes) return;
     if (this.offer.value && !current.offer && !current.trip) this.hasMissed.value = true;
     this.offer.value = current.offer ?? undefined;
-    const known = this.trip.value;
+    const known = this.confirmed.value;
     if (current.trip) this.setTrip(current.trip, true);
     else if (known) {
       const lost = await get('/v1/trips/{id}', { id: known.id }).catch(() => undefined);
-      if (this.trip.value?.id === known.id) this.trip.value = undefined;
+      if (this.confirmed.value?.id === known.id) this.confirmed.value = undefined;
       this.ended.value = lost;
     }
   }
@@ -339,29 +360,19 @@ export class Shift {
     const at = position.peek();
     if (!at) return;
     const message = this.message(at, status);
-    if (this.connection.send(message) || status === 'available') return;
+    const isSent = this.connection.send({ type: 'ping', ...message });
     // The way of a ride counts, also through a tunnel.
-    this.stored = [...this.stored, message].slice(-STORED_MAX);
+    if (status !== 'available') this.positions.add(message, isSent);
   }
 
   /** Location ignores a position that is not newer than the last one, and with it a new status. So that counts from now on. */
-  private message(at: Position, status: string): object {
+  private message(at: Position, status: string): Ping {
     const isNew = status !== this.reported;
     this.reported = status;
     return ping(isNew ? { ...at, at: Math.max(at.at, Date.now()) } : at, status);
   }
-
-  private async sendStored(): Promise<void> {
-    const messages = this.stored;
-    if (messages.length === 0) return;
-    this.stored = [];
-    const pings = messages.map((message) => ({ ...message, type: undefined }));
-    await post('/v1/driver/pings', { city: this.city.id, pings: pings as never }).catch(() => {
-      this.stored = [...messages, ...this.stored].slice(-STORED_MAX);
-    });
-  }
 }
 
-function ping({ at, ...rest }: Position, status: string): object {
-  return { type: 'ping', ...rest, recorded_at_ms: at, status };
+function ping({ at, ...rest }: Position, status: string): Ping {
+  return { ...rest, recorded_at_ms: reportedTime(at), status } as Ping;
 }

@@ -1,4 +1,5 @@
 /** Ends a ride: what the taximeter shows, tolls and other costs, and how the passenger has paid in the car. */
+import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { get } from '../../../shared/src/gateway/api';
 import { metresBetween, type City } from '../../../shared/src/gateway/cities';
@@ -9,7 +10,7 @@ import { texts } from '../../../shared/src/locale/texts';
 import { inCash, minorOf } from './bill';
 import { Confirm } from '../parts/confirm';
 import { useDrivenPrice } from './driven-price';
-import { currentPosition, position } from '../shift/position';
+import { position } from '../shift/position';
 import type { Shift, Trip } from '../shift/shift';
 import { useAction } from '../parts/use-action';
 
@@ -59,8 +60,8 @@ type Question = { kind: 'far'; metres: number; byCard: boolean } | { kind: 'card
 /** A city that names no costs has the toll, with an English name. */
 export const costName = (name: string) => (name === 'Toll' ? t().toll : name);
 
-/** `look` is the class of the button. */
-export function Complete({ shift, trip, look }: { shift: Shift; trip: Trip; look: string }) {
+/** `look` is the class of the button, and `beside` another one in its row. */
+export function Complete({ shift, trip, look, beside }: { shift: Shift; trip: Trip; look: string; beside: ComponentChildren }) {
   const { city } = shift;
   const { isBusy, problem, run } = useAction();
   const [meterText, setMeterText] = useState('');
@@ -77,13 +78,12 @@ export function Complete({ shift, trip, look }: { shift: Shift; trip: Trip; look
   const isBlocked = isBusy || !!wrong || (hasTaximeter && !metered);
 
   const complete = async (fare: number | undefined, paidWith?: PaidWith) => {
-    const { lat, lon } = currentPosition();
-    await shift.command('complete', trip.id, {
-      lat,
-      lon,
-      metered: trip.meter && fare !== undefined ? money(fare) : undefined,
+    const at = position.peek();
+    await shift.outbox.add('complete', trip.id, {
+      ...(at && { position: { lat: at.lat, lon: at.lon } }),
+      metered: trip.meter && fare !== undefined ? money(fare) : null,
       costs: costs.flatMap(({ extra, minor }) => (minor ? [{ kind: extra.id, amount: money(minor) }] : [])),
-      paid_with: paidWith,
+      paid_with: paidWith ?? null,
     });
   };
   const finish = (byCard: boolean) => {
@@ -104,6 +104,7 @@ export function Complete({ shift, trip, look }: { shift: Shift; trip: Trip; look
   return (
     <>
       <form
+        class="complete"
         onSubmit={(event) => {
           event.preventDefault();
           ask(trip.payment_method === 'TERMINAL');
@@ -138,11 +139,14 @@ export function Complete({ shift, trip, look }: { shift: Shift; trip: Trip; look
         )}
         {hasTaximeter && trip.dropoff && <p class="hint">{t().estimate(amount(trip.fare))}</p>}
         <Costs city={city} typed={costTexts} wrong={wrong?.id} change={setCostTexts} />
-        {wrong && <p role="alert">{t().wrongCost(costName(wrong.name), amount(wrong.max))}</p>}
-        {problem && <p role="alert">{problem}</p>}
-        <button class={look} disabled={isBlocked}>
-          {t().complete}
-        </button>
+        <div class={look ? 'steps' : 'ways-out'}>
+          {wrong && <p role="alert">{t().wrongCost(costName(wrong.name), amount(wrong.max))}</p>}
+          {problem && <p role="alert">{problem}</p>}
+          {beside}
+          <button class={look} disabled={isBlocked}>
+            {t().complete}
+          </button>
+        </div>
         {trip.payment_method === 'CASH' && city.terminal && (
           <button type="button" disabled={isBlocked} onClick={() => ask(true)}>
             {t().byCard}

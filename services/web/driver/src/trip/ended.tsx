@@ -25,6 +25,9 @@ const t = texts(
     waived: (sum: string) => `The fee of ${sum} is waived, because your GPS track does not show that you arrived and waited.`,
     estimated: (time: string) => `Your GPS track has a gap of ${time}. That part of the distance is estimated.`,
     endedFar: 'The ride ended far from its destination. The office will check the fare.',
+    reportedLate: (sum: string) => `Waiting worth ${sum} is free, because the rider heard of your arrival late. The office knows.`,
+    unpriced: 'The fare depends on the distance, and appears when you have a connection again.',
+    changed: (sum: string) => `The price or payment has changed. Without a connection you saw ${sum}. Call the office if you have collected that.`,
     next: 'Continue',
   },
   {
@@ -45,6 +48,9 @@ const t = texts(
     waived: (sum) => `Die Gebühr von ${sum} entfällt, weil Ihre GPS-Daten nicht zeigen, dass Sie gekommen sind und gewartet haben.`,
     estimated: (time) => `Für ${time} fehlen Ihre GPS-Daten. Dieser Teil der Strecke ist geschätzt.`,
     endedFar: 'Die Fahrt endete weit vom Ziel entfernt. Die Zentrale prüft den Preis.',
+    reportedLate: (sum) => `Wartezeit für ${sum} entfällt, weil der Fahrgast erst später von Ihrer Ankunft erfahren hat. Die Zentrale weiß Bescheid.`,
+    unpriced: 'Der Preis hängt von der Strecke ab. Er erscheint, sobald Sie wieder Verbindung haben.',
+    changed: (sum) => `Preis oder Zahlungsart haben sich geändert. Ohne Verbindung haben Sie ${sum} gesehen. Rufen Sie die Zentrale an, wenn Sie das kassiert haben.`,
     next: 'Weiter',
   },
 );
@@ -57,12 +63,16 @@ export function Ended({ shift, trip }: { shift: Shift; trip: Trip }) {
   const title = isCompleted ? t().completed : cancellation ? t().cancelled : t().taken;
   const pay = shift.pay.value;
   const by = cancellation?.by;
-  const hasMet = !trip.is_street_ride && (isCompleted || cancellation?.reason === 'NO_SHOW');
+  const isSent = !shift.unsentEnd.value;
+  const shown = shift.shownEnd.value;
+  const hasChanged = isCompleted && shown?.id === trip.id && !!shown.charge && (shown.charge.amount_minor !== trip.charge?.amount_minor || shown.payment_method !== trip.payment_method);
+  const hasMet = isSent && !trip.is_street_ride && (isCompleted || cancellation?.reason === 'NO_SHOW');
   return (
     <section class="work" data-state={trip.state} aria-labelledby="ended">
       <div role="status">
         <h1 id="ended">{title}</h1>
       </div>
+      {hasChanged && <p role="alert">{t().changed(amount(shown.charge))}</p>}
       {/* Cash first: the rider is still in the car. */}
       {isCompleted && <Payment trip={trip} />}
       {isCompleted && pay?.trip === trip.id && pay.amount && (
@@ -73,16 +83,16 @@ export function Ended({ shift, trip }: { shift: Shift; trip: Trip }) {
       )}
       {(by === 'RIDER' || by === 'OPERATOR') && <p>{t()[by]}</p>}
       {!!cancellation?.fee?.amount_minor && <p>{t().fee(amount(cancellation.fee))}</p>}
-      {evidence?.waived && <p>{t().waived(amount(evidence.waived))}</p>}
+      {evidence?.waived && <p>{t()[isCompleted && !evidence.away_s ? 'reportedLate' : 'waived'](amount(evidence.waived))}</p>}
       {evidence?.finding === 'ESTIMATED' && <p class="hint">{t().estimated(minutes(evidence.missing_s))}</p>}
       {evidence?.finding === 'ENDED_FAR' && <p class="hint">{t().endedFar}</p>}
       {!isCompleted && !cancellation && <p>{t().takenText}</p>}
-      {isCompleted && isPaidInCar(trip) && <Receipt trip={trip.id} />}
-      {isCompleted && !trip.is_street_ride && <Conversation trip={trip.id} me="driver" name={trip.passenger_name} />}
-      {(isCompleted || cancellation) && <ObjectionTo trip={trip.id} />}
+      {isSent && isCompleted && isPaidInCar(trip) && <Receipt trip={trip.id} />}
+      {isSent && isCompleted && !trip.is_street_ride && <Conversation trip={trip.id} me="driver" name={trip.passenger_name} />}
+      {isSent && (isCompleted || cancellation) && <ObjectionTo trip={trip.id} />}
       {hasMet && <Block trip={trip.id} me="driver" />}
       <div class="action">
-        <button class="main step" onClick={() => shift.closeEnded()}>
+        <button class="main step" disabled={!isSent} onClick={() => shift.closeEnded()}>
           {t().next}
         </button>
       </div>
@@ -91,7 +101,8 @@ export function Ended({ shift, trip }: { shift: Shift; trip: Trip }) {
 }
 
 function Payment({ trip }: { trip: Trip }) {
-  const sum = amount(trip.charge ?? trip.fare);
+  if (!trip.charge && isPaidInCar(trip)) return <p>{t().unpriced}</p>;
+  const sum = amount(trip.charge);
   const costs = trip.extras.map((extra) => `${costName(extra.label)} ${amount(extra.amount)}`).join(', ');
   const details = [costs && t().including(costs), !!trip.rounding?.amount_minor && t().rounded].filter(Boolean).join(' ');
   return (

@@ -21,6 +21,7 @@ import { currentPosition, position } from '../shift/position';
 import type { Shift, Trip } from '../shift/shift';
 import { leaveStop, stopsLeft, targetOf } from './target';
 import { ChangeDestination, Conversation } from './trip-parts';
+import { WayLeft } from './way-left';
 import { useAction } from '../parts/use-action';
 
 const t = texts(
@@ -95,11 +96,19 @@ export function TripPanel({ shift, trip }: { shift: Shift; trip: Trip }) {
   const isThere = !target.at || isNear(position.value, [target.at, kerb]);
   // The buttons keep their places, so that none moves below a finger.
   const stepClass = isThere ? 'main step' : 'step';
+  const navigate = target.at && (
+    <a class={isThere ? 'button step' : 'button main step'} href={directions(walkM(target.at, kerb) ? kerb! : target.at)}>
+      {t().navigate}
+    </a>
+  );
   return (
-    <section class="work" data-state={trip.state} aria-labelledby="trip-title">
-      <div role="status">
-        <h1 id="trip-title">{titleOf(trip, isAtStops)}</h1>
-      </div>
+    <section class="work on-trip" data-state={trip.state} aria-labelledby="trip-title">
+      <header>
+        <div role="status">
+          <h1 id="trip-title">{titleOf(trip, isAtStops)}</h1>
+        </div>
+        {target.at && !isThere && <WayLeft city={city.id} to={target.at} />}
+      </header>
       {shift.redirected.value === trip.id && (
         <div role="alert">
           <button class="warning" onClick={() => shift.closeRedirected()}>
@@ -109,7 +118,6 @@ export function TripPanel({ shift, trip }: { shift: Shift; trip: Trip }) {
       )}
       <EditNotice shift={shift} trip={trip.id} />
       <PlaceName city={city} at={target.at} chosen={target.chosen} />
-      <MeetingPoint city={city} end={isRiding ? 'dropoff' : 'pickup'} place={target.at} stop={kerb} />
       {!isRiding && trip.passenger_name && (
         <p>
           {t().passenger}: <strong translate={false}>{trip.passenger_name}</strong>
@@ -121,14 +129,13 @@ export function TripPanel({ shift, trip }: { shift: Shift; trip: Trip }) {
         <Needs city={city} ids={trip.needs} />
       </div>
       <Note text={[target.chosen?.note, trip.note_to_driver].filter(Boolean).join('\n')} />
+      <MeetingPoint city={city} end={isRiding ? 'dropoff' : 'pickup'} place={target.at} stop={kerb} />
       {trip.state === 'ARRIVED' ? (
         <StartRide shift={shift} trip={trip} />
       ) : (
-        target.at && (
+        (!isRiding || isAtStops) && (
           <div class="steps">
-            <a class={isThere ? 'button step' : 'button main step'} href={directions(walkM(target.at, kerb) ? kerb! : target.at)}>
-              {t().navigate}
-            </a>
+            {navigate}
             {!isRiding && <Arrive shift={shift} trip={trip} look={stepClass} />}
             {isAtStops && (
               <button class={stepClass} onClick={() => leaveStop(trip)}>
@@ -138,7 +145,7 @@ export function TripPanel({ shift, trip }: { shift: Shift; trip: Trip }) {
           </div>
         )
       )}
-      {isRiding && <Complete shift={shift} trip={trip} look={isAtStops ? '' : stepClass} />}
+      {isRiding && <Complete shift={shift} trip={trip} look={isAtStops ? '' : stepClass} beside={!isAtStops && navigate} />}
       {(isAtStops || trip.state === 'ARRIVED') && (
         <div class="afterwards">
           <h2>{t().afterwards}</h2>
@@ -181,7 +188,7 @@ function Arrive({ shift, trip, look }: { shift: Shift; trip: Trip; look: string 
   const { isBusy, problem, run } = useAction();
   const arrive = async () => {
     const at = currentPosition();
-    await shift.command('arrive', trip.id, { lat: at.lat, lon: at.lon, accuracy_m: at.accuracy_m });
+    await shift.outbox.add('arrive', trip.id, { position: { lat: at.lat, lon: at.lon }, accuracy_m: at.accuracy_m });
   };
   return (
     <>
@@ -198,9 +205,10 @@ function StartRide({ shift, trip }: { shift: Shift; trip: Trip }) {
   const [code, setCode] = useState('');
   return (
     <form
+      class="steps"
       onSubmit={(event) => {
         event.preventDefault();
-        run(() => shift.command('start', trip.id, { code }));
+        run(() => shift.outbox.add('start', trip.id, { code }));
       }}
     >
       {trip.needs_code && (

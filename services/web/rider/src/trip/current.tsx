@@ -13,12 +13,12 @@ import { Icon } from '../parts/icon';
 import { Notices } from './notices';
 import { plan, type Plan } from '../order/plan';
 import { apply, isSearching, positions, withLostDriver, type Trip } from './rides';
-import { ShareRide } from './share';
 import { Switcher } from './switcher';
 import { t } from '../texts';
 import { useTripMap } from './trip-map';
 import { TripWay } from '../places/way';
 
+const ShareRide = lazy(async () => (await import('./share')).ShareRide);
 const Conversation = lazy(async () => (await import('../../../shared/src/trip/conversation')).Conversation);
 
 const PAYMENT_EVERY_MS = 3_000;
@@ -41,7 +41,7 @@ export function CurrentTrip({ city, trip }: { city: City; trip: Trip }) {
     <Screen
       label={t().yourRide}
       map={{ city, ...map }}
-      panelMax={62}
+      panelMax={50}
       bar={
         <>
           <a class="button icon" href="/ride/account" aria-label={t().menu}>

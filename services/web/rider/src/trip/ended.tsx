@@ -59,6 +59,7 @@ export function EndedTrip({ city, trip }: { city: City; trip: Trip }) {
       {isCompleted ? (
         <>
           <p class="total">{amount(trip.charge ?? trip.fare)}</p>
+          {trip.payment_method === 'CASH' && <h2>{t().payDriver(amount(trip.charge))}</h2>}
           <Included trip={trip} />
           <Rating trip={trip} />
           <Tip trip={trip} />

@@ -1,6 +1,7 @@
 /** Signing in with a phone number and the code that is sent to it. The first sign-in creates the account. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { loadAccount, otherRole, type AppRole } from './account';
+import { FLEET_NAME, LOGO } from '../page/brand';
 import { ApiError, post } from '../gateway/api';
 import { deviceName, installation } from './device';
 import { persistently } from '../gateway/persistent';
@@ -32,7 +33,7 @@ const t = texts(
     sentAgain: 'We have sent another code.',
     change: 'Change the number',
     countryCode: 'This number is incomplete. Begin with the country code, such as +1 or +49.',
-    otherRole: 'Someone is signed in to another hexcab app in this browser. Signing in here will sign them out.',
+    otherRole: 'Someone is signed in to another of our apps in this browser. Signing in here will sign them out.',
   },
   {
     phone: 'Ihre Telefonnummer',
@@ -46,7 +47,7 @@ const t = texts(
     sentAgain: 'Wir haben einen neuen Code gesendet.',
     change: 'Nummer ändern',
     countryCode: 'Diese Nummer ist nicht vollständig. Beginnen Sie mit der Landesvorwahl, zum Beispiel +49 oder +43.',
-    otherRole: 'In diesem Browser ist jemand in einer anderen hexcab-App angemeldet. Wenn Sie sich hier anmelden, wird die Person dort abgemeldet.',
+    otherRole: 'In diesem Browser ist jemand in einer anderen unserer Apps angemeldet. Wenn Sie sich hier anmelden, wird die Person dort abgemeldet.',
   },
 );
 
@@ -80,7 +81,10 @@ export function PhoneSignIn({ app: role, title }: { app: AppRole; title: string 
   return (
     <main class="sign-in">
       <LanguageChoice />
-      <div class="brand-mark" aria-hidden="true" />
+      <p class="brand" translate={false}>
+        <img class="brand-mark" src={LOGO} alt="" />
+        {FLEET_NAME}
+      </p>
       {phone ? (
         <CodeForm app={role} phone={phone} change={() => setPhone(undefined)} />
       ) : (

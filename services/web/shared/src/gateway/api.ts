@@ -9,6 +9,7 @@ export type Schemas = components['schemas'];
 type Answer<S, O> = O extends { responses: Record<S & PropertyKey, { content: { 'application/json': infer T } }> } ? T : never;
 type Result<O> = Answer<200, O> | Answer<201, O>;
 type Body<O> = O extends { requestBody: { content: { 'application/json': infer T } } } ? T : undefined;
+export type Posted<P extends With<'post'>> = Body<paths[P]['post']>;
 type With<M extends 'get' | 'post' | 'put' | 'delete'> = {
   [P in keyof paths]: paths[P] extends Record<M, { responses: unknown }> ? P : never;
 }[keyof paths];
@@ -20,6 +21,8 @@ interface Options {
   signal?: AbortSignal;
   /** The cell that answers, instead of the page's. */
   cell?: string;
+  /** The idempotency key of a request that is repeated across reloads. */
+  key?: string;
 }
 
 /**
@@ -187,7 +190,7 @@ async function send(method: string, path: string, options: Options & { isFile?: 
     request.body = JSON.stringify(body);
   }
   const wish = `${method} ${url.href} ${JSON.stringify(body)}`;
-  const key = keyOf(wish);
+  const key = options.key ?? keyOf(wish);
   const changes = method !== 'GET' && !SEARCH.test(path) && !(body instanceof Blob);
   const subject = changes ? subjectOf(method, path) : undefined;
   if (changes) headers.set('idempotency-key', key);

@@ -5,15 +5,25 @@ import { setCountry } from '../locale/units';
 
 export type City = Schemas['ServedCity'];
 
+const CLOCK_KEY = 'hexcab.clock';
+
 export const cities = signal<readonly City[] | undefined>(undefined);
 
-let clock = { city: Date.now(), page: performance.now(), phone: Date.now(), speed: 1 };
+let clock = restoredClock();
 /** The clock of a page can stand still while the phone sleeps. Then it differs by more than this from the phone's own clock. */
 const SLEPT_MS = 1_000;
+
+/** After a reload without a network, the phone's clock tells how much time has passed. */
+function restoredClock(): { city: number; page: number; phone: number; speed: number } {
+  const now = Date.now();
+  const [city = now, phone = now, speed = 1] = JSON.parse(localStorage.getItem(CLOCK_KEY) ?? '[]') as number[];
+  return { city: city + (now - phone) * speed, page: performance.now(), phone: now, speed };
+}
 
 export async function loadCities(): Promise<void> {
   const answer = await get('/v1/cities');
   clock = { city: Date.parse(answer.now), page: performance.now(), phone: Date.now(), speed: answer.speed };
+  localStorage.setItem(CLOCK_KEY, JSON.stringify([clock.city, clock.phone, clock.speed]));
   // An app that knows its city can choose that city's unit afterwards.
   if (!cities.peek()) setCountry(answer.cities[0]?.country);
   // The map and the prices are loaded again when the city changes.
@@ -28,6 +38,11 @@ document.addEventListener('visibilitychange', () => {
 /** The time on the cities' clock, in milliseconds. */
 export function cityNow(): number {
   return clock.city + (performance.now() - clock.page) * clock.speed;
+}
+
+/** A time of the phone as it is reported. The services correct a clock that is wrong, but not one that a test city outruns. */
+export function reportedTime(phoneMs: number): number {
+  return clock.speed === 1 ? phoneMs : Math.round(cityNow() - (Date.now() - phoneMs) * clock.speed);
 }
 
 export interface Place {

@@ -36,13 +36,14 @@ self.addEventListener('activate', (event) => {
 self.addEventListener('fetch', (event) => {
   const { request } = event;
   if (request.method !== 'GET' || !request.url.startsWith(scope)) return;
-  if (request.mode === 'navigate') event.respondWith(page(request));
+  if (request.mode === 'navigate') event.respondWith(newestOrStored(request, `${scope}index.html`));
+  else if (request.url === `${scope}brand.css`) event.respondWith(newestOrStored(request, request.url));
   else if (request.url.startsWith(`${scope}assets/`)) event.respondWith(file(request));
 });
 
-/** The newest version of the app, or the stored one. */
-async function page(request: Request): Promise<Response> {
-  const stored = await caches.match(`${scope}index.html`, { cacheName: CACHE });
+/** For the files that the gateway fills with the fleet's name and colour. */
+async function newestOrStored(request: Request, url: string): Promise<Response> {
+  const stored = await caches.match(url, { cacheName: CACHE });
   if (!stored) return fetch(request);
   const tooSlow = new Promise<Response>((done) => {
     setTimeout(() => done(stored), PATIENCE_MS);

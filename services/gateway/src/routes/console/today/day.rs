@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use chrono::{NaiveDate, NaiveDateTime, NaiveTime, TimeDelta, TimeZone as _};
 use chrono_tz::Tz;
+use hexcab_cities::TzExt as _;
 use hexcab_types::Timestamp;
 
 const HOUR: TimeDelta = TimeDelta::hours(1);
@@ -38,7 +39,7 @@ impl Day {
     /// until its clocks showed the present time.
     pub fn with_day_before(date: NaiveDate, zone: Tz, now: Timestamp) -> [Self; 2] {
         let before = date - TimeDelta::days(1);
-        let local = now.with_timezone(&zone).naive_local();
+        let local = now.with_timezone(&zone.calendar()).naive_local();
         let same_time =
             (local.date() == date).then(|| instant(before.and_time(local.time()), zone));
         [
@@ -57,7 +58,7 @@ impl Day {
 fn instant(local: NaiveDateTime, zone: Tz) -> Timestamp {
     (0..=SKIPPED_MINUTES_MAX)
         .map(|minutes| local + TimeDelta::minutes(minutes))
-        .find_map(|later| zone.from_local_datetime(&later).earliest())
+        .find_map(|later| zone.calendar().from_local_datetime(&later).earliest())
         .map_or_else(|| local.and_utc(), |at| at.to_utc())
 }
 

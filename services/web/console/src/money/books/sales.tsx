@@ -10,7 +10,7 @@ import { sumOf, sumsBy, type Period } from './sums';
 
 const GROUPS: readonly (readonly [title: string, column: string, nameOf: (row: Schemas['SalesRowView']) => string])[] = [
   [t('By tax rate', 'Nach Steuersatz'), t('Rate', 'Satz'), (row) => inPercent(row.tax_bp)],
-  [t('By payment method', 'Nach Zahlungsart'), t('Payment', 'Zahlung'), (row) => words(row.payment_method)],
+  [t('By payment method', 'Nach Zahlungsart'), t('Payment', 'Zahlung'), (row) => (row.is_fee ? t('Cancellation and no-show fees', 'Storno- und Fehlfahrtgebühren') : words(row.payment_method))],
   [t('By vehicle', 'Nach Fahrzeug'), t('Plate', 'Kennzeichen'), (row) => row.plate ?? t('No vehicle', 'Ohne Fahrzeug')],
 ];
 const AMOUNTS = [

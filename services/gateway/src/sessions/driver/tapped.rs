@@ -1,0 +1,109 @@
+//! Executes a step that states the time of its tap, and tells the office if the driver has acted on
+//! an outdated trip. The driver learns that from the result.
+
+use hexcab_proto::{
+    notification::v1::AlertKind,
+    trip::v1::{ListTripEventsRequest, PaymentMethod, State, Trip, trip_event::Event},
+};
+use hexcab_types::{DriverId, Timestamp};
+use http::StatusCode;
+
+use super::{
+    DriverContext,
+    command::{self, Command, Step},
+};
+use crate::{
+    api::problem::Problem,
+    call,
+    peers::Peers,
+    sessions::tracks::{self, tap},
+    views::instant,
+};
+
+/// The trip is already past such a step, so nothing is lost.
+const OVERTAKEN: [&str; 2] = ["ALREADY_ARRIVED", "TRIP_STARTED"];
+
+/// `recorded_ms` is the time of the tap by the phone's clock. Without one, the step counts from now.
+pub(crate) async fn execute(
+    context: &DriverContext,
+    driver: DriverId,
+    command: Command,
+    recorded_ms: Option<i64>,
+) -> Result<Trip, Problem> {
+    let Some(recorded_ms) = recorded_ms.filter(|ms| *ms > 0) else {
+        return command::execute(context, driver, command).await;
+    };
+    let peers = &*context.peers;
+    let before = peers.get_trip(command.trip).await?;
+    let now = context.clock.now();
+    let tap = tap::date(
+        peers,
+        &before,
+        &driver.name(),
+        &command.step,
+        recorded_ms,
+        now,
+    )
+    .await;
+    // The driver may have collected the fare of a change that they never saw.
+    let unseen_since =
+        instant(before.accept_time).filter(|_| matches!(command.step, Step::Complete(_)));
+    let result = command::execute_at(context, driver, command, tap.map(|tap| tap.at)).await;
+    let Some(tap) = tap.filter(|tap| tap.is_delayed) else {
+        return result;
+    };
+    let is_conflict = match &result {
+        // A retry gets the first result.
+        Ok(trip) if trip.version <= before.version => false,
+        Ok(trip) => {
+            tap.is_moved
+                || has_waiting_to_collect(trip)
+                || was_changed(peers, trip, unseen_since.unwrap_or(tap.at)).await
+        }
+        Err(problem) => is_lost(problem, before.driver == driver.name()),
+    };
+    if is_conflict {
+        tracks::request_review(peers, AlertKind::StepConflict, &before, driver.name()).await;
+    }
+    result
+}
+
+/// Whether a retry cannot deliver the step. Strangers get other statuses, and so raise no alert.
+fn is_lost(problem: &Problem, has_trip: bool) -> bool {
+    let is_refusal = matches!(problem.status, StatusCode::FORBIDDEN | StatusCode::CONFLICT)
+        || (has_trip && problem.status == StatusCode::BAD_REQUEST);
+    is_refusal && !OVERTAKEN.contains(&problem.reason.as_str())
+}
+
+/// An app without a network may have shown the fare without this fee.
+fn has_waiting_to_collect(trip: &Trip) -> bool {
+    trip.state() == State::Completed
+        && matches!(
+            trip.payment_method(),
+            PaymentMethod::Cash | PaymentMethod::Terminal
+        )
+        && trip
+            .waiting_fee
+            .as_ref()
+            .is_some_and(|fee| fee.amount_minor > 0)
+}
+
+async fn was_changed(peers: &Peers, trip: &Trip, since: Timestamp) -> bool {
+    let request = ListTripEventsRequest {
+        name: trip.name.clone(),
+    };
+    let Ok(listed) = call!(peers.trip, list_trip_events(request)).await else {
+        return true;
+    };
+    listed.events.iter().any(|event| {
+        instant(event.occur_time) > Some(since)
+            && matches!(
+                event.event,
+                Some(
+                    Event::Edited(_)
+                        | Event::DestinationChanged(_)
+                        | Event::PaymentMethodChanged(_)
+                )
+            )
+    })
+}

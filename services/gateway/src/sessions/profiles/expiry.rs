@@ -1,0 +1,81 @@
+//! Ends a document at midnight of the city in which its driver goes online. Identity knows no
+//! city, and reports the expiry up to 26 hours later.
+
+use chrono::NaiveDate;
+use hexcab_cities::Calendar;
+use hexcab_proto::identity::v1::Document;
+use hexcab_types::Timestamp;
+
+use super::{DOCUMENT_EXPIRED, refused};
+use crate::api::problem::Problem;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Expiry {
+    kind: String,
+    last_day: NaiveDate,
+}
+
+impl Expiry {
+    pub(super) fn new(document: &Document) -> Option<Self> {
+        Some(Self {
+            kind: document.kind.clone(),
+            last_day: document.expire_date.parse().ok()?,
+        })
+    }
+
+    /// Checks that the present shift began on a valid day. Every position passes here, so the
+    /// calendar and the shift are read only from the last day on.
+    pub(super) fn check(
+        &self,
+        now: Timestamp,
+        calendar: impl FnOnce() -> Option<Calendar>,
+        shift_start: impl FnOnce() -> Option<Timestamp>,
+    ) -> Result<(), Problem> {
+        let Self { kind, last_day } = self;
+        if now.date_naive() >= *last_day
+            && let Some(calendar) = calendar()
+            && shift_start()
+                .unwrap_or(now)
+                .min(now)
+                .with_timezone(&calendar)
+                .date_naive()
+                > *last_day
+        {
+            let detail = format!("the {kind} expired on {last_day}; submit the new one");
+            return Err(refused(DOCUMENT_EXPIRED, detail));
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use chrono_tz::{America::Los_Angeles, Pacific::Auckland};
+    use hexcab_cities::TzExt as _;
+
+    use super::*;
+
+    #[test]
+    fn no_shift_begins_after_the_citys_midnight() {
+        let expiry = Expiry {
+            kind: "insurance".to_owned(),
+            last_day: "2025-12-31".parse().unwrap(),
+        };
+        for (zone, now, shift_start, may_drive) in [
+            (Auckland, "2025-12-31T10:59:00Z", None, true),
+            (Auckland, "2025-12-31T11:00:00Z", None, false),
+            (
+                Auckland,
+                "2025-12-31T13:00:00Z",
+                Some("2025-12-31T08:00:00Z"),
+                true,
+            ),
+            (Los_Angeles, "2026-01-01T07:59:00Z", None, true),
+            (Los_Angeles, "2026-01-01T08:00:00Z", None, false),
+        ] {
+            let start = shift_start.map(|at| at.parse().unwrap());
+            let checked = expiry.check(now.parse().unwrap(), || Some(zone.calendar()), || start);
+            assert_eq!(checked.is_ok(), may_drive, "{zone} {now}");
+        }
+    }
+}

@@ -1,0 +1,153 @@
+//! Finds out when a driver took a step that may have waited in a dead spot.
+//!
+//! The phone's time is evidence. It gets the same correction as the phone's positions, and the track
+//! can move it to a later time, never to an earlier one.
+
+use hexcab_proto::{convert, track::fixes, trip::v1::Trip};
+use hexcab_track::{Track, TrackPoint};
+use hexcab_types::{Point, Timestamp};
+
+use super::list_positions;
+use crate::{
+    peers::Peers,
+    sessions::driver::{command::Step, driven},
+    views::instant,
+};
+
+/// Times that differ by less agree, given the error of a clock's correction and the interval of
+/// positions.
+const TOLERANCE_MS: i64 = 20_000;
+/// A car within this distance is at the place of the step. It exceeds the usual geofence.
+const AT_PLACE_M: f64 = 300.0;
+/// A start that is dated back charges at most this much time in which the car stayed at the pickup.
+const BOARDING_MAX_MS: i64 = 120_000;
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Tap {
+    pub(crate) at: Timestamp,
+    /// Whether the phone says that the step has waited.
+    pub(crate) is_delayed: bool,
+    /// Whether the trip or the track contradicts the phone's time.
+    pub(crate) is_moved: bool,
+}
+
+/// `None` for a step that always counts from its arrival. `phone_ms` is the time that the app states.
+pub(crate) async fn date(
+    peers: &Peers,
+    trip: &Trip,
+    driver: &str,
+    step: &Step,
+    phone_ms: i64,
+    now: Timestamp,
+) -> Option<Tap> {
+    let place = match step {
+        Step::Arrive { .. } | Step::Start { .. } => convert::point(trip.pickup, "").ok(),
+        Step::Complete(completion) => completion.position,
+        Step::Accept { .. } | Step::Decline { .. } | Step::Release | Step::NoShow => return None,
+    };
+    let previous =
+        instant(trip.start_time.or(trip.arrive_time).or(trip.accept_time)).unwrap_or(now);
+    let listed = list_positions(peers, driver, previous).await;
+    let claimed_ms = phone_ms.saturating_add(i64::from(listed.clock_lag_s) * 1_000);
+    let now_ms = now.timestamp_millis();
+    let is_delayed = claimed_ms < now_ms - TOLERANCE_MS;
+    let at_ms = if is_delayed {
+        let limits = Limits {
+            previous_ms: previous.timestamp_millis(),
+            place,
+            starts_meter: matches!(step, Step::Start { .. }) && driven::is_by_way(trip),
+        };
+        limits
+            .apply(claimed_ms, &Track::new(fixes(listed.positions)).points)
+            .unwrap_or(now_ms)
+    } else {
+        claimed_ms
+    };
+    Some(Tap {
+        at: Timestamp::from_timestamp_millis(at_ms.max(previous.timestamp_millis()).min(now_ms))?,
+        is_delayed,
+        is_moved: at_ms.saturating_sub(claimed_ms) > TOLERANCE_MS,
+    })
+}
+
+struct Limits {
+    /// The time of the trip's previous step.
+    previous_ms: i64,
+    /// Where the car must have been, if that is known.
+    place: Option<Point>,
+    /// Whether the rider pays for the time from this step on.
+    starts_meter: bool,
+}
+
+impl Limits {
+    /// The earliest possible time from the claimed one on; `None` if the claim says nothing.
+    fn apply(&self, claimed_ms: i64, track: &[TrackPoint]) -> Option<i64> {
+        if claimed_ms < self.previous_ms - TOLERANCE_MS {
+            return None;
+        }
+        let Some(place) = self.place else {
+            return Some(claimed_ms);
+        };
+        let is_there = |point: &&TrackPoint| point.is_near(place, AT_PLACE_M);
+        let (before, after) =
+            track.split_at(track.partition_point(|it| it.recorded_ms < claimed_ms));
+        let was_elsewhere = !before.iter().any(|it| is_there(&it))
+            && after
+                .first()
+                .is_some_and(|it| !is_there(&it) && it.recorded_ms - claimed_ms <= TOLERANCE_MS);
+        let mut at_ms = claimed_ms;
+        if was_elsewhere {
+            at_ms = after.iter().find(is_there)?.recorded_ms;
+        }
+        let stay = after
+            .iter()
+            .skip_while(|it| it.recorded_ms < at_ms)
+            .take_while(is_there);
+        if self.starts_meter
+            && let Some(left) = stay.last()
+        {
+            at_ms = at_ms.max(left.recorded_ms - BOARDING_MAX_MS);
+        }
+        Some(at_ms)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hexcab_track::Fix;
+
+    use super::*;
+
+    fn north(metres: i32) -> Point {
+        Point::from_degrees(37.77 + f64::from(metres) / 111_195.0, -122.42).unwrap()
+    }
+
+    #[test]
+    fn a_tap_is_no_earlier_than_the_track_allows() {
+        // The car reaches the pickup after 200 s, and leaves it after 600 s.
+        let track: Vec<TrackPoint> = (0..=800)
+            .step_by(4)
+            .map(|s: i32| {
+                Fix::new(north(10 * (s - s.clamp(200, 600))), i64::from(s) * 1_000).into()
+            })
+            .collect();
+        for (case, starts_meter, claimed_s, track, expected_s) in [
+            ("true arrival", false, 205, &track[..], Some(205)),
+            ("arrival on the way", false, 20, &track, Some(172)),
+            ("never there", false, 20, &track[..20], None),
+            ("positions come later", false, 205, &track[..20], Some(205)),
+            ("before the previous step", false, -3_600, &track, None),
+            ("true start", true, 590, &track, Some(590)),
+            ("start that charges the wait", true, 205, &track, Some(508)),
+            ("forgotten start", true, 700, &track, Some(700)),
+        ] {
+            let limits = Limits {
+                previous_ms: 0,
+                place: Some(north(0)),
+                starts_meter,
+            };
+            let at_ms = limits.apply(claimed_s * 1_000, track);
+            assert_eq!(at_ms.map(|ms| ms / 1_000), expected_s, "{case}");
+        }
+    }
+}

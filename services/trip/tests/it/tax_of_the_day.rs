@@ -1,0 +1,25 @@
+//! A ride has the tax rate of the day on which it starts.
+
+use hexcab_types::BasisPoints;
+
+use crate::fixture::*;
+
+#[tokio::test]
+async fn a_ride_on_a_later_day_keeps_its_price_and_gets_that_days_rate() {
+    let store = Store::new().await;
+    let mut new = new_trip(rider(1));
+    new.quote.tax = usd(120);
+    let ordered = store.trips.create(key(), new).await.unwrap();
+    store
+        .execute_all(ordered.id, [offer_to(driver(1)), accept(driver(1), 1)])
+        .await;
+    store.advance(86_400);
+    for step in [start_ride, complete_ride] {
+        store.execute(ordered.id, step(driver(1))).await.unwrap();
+    }
+    let trip = store.trips.get(ordered.id).await.unwrap();
+    assert_eq!(trip.charge(), Some(ordered.order.fare));
+    assert_eq!(trip.driver_due(), Some(ordered.order.driver_pay));
+    assert_eq!(trip.order.tax_rate, Some(BasisPoints(325)));
+    assert_eq!(trip.tax(), usd(58));
+}

@@ -1,0 +1,92 @@
+/** What a new town lacks before its first real ride. Each line leads to the page on which it is entered. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { get } from '../../../shared/src/gateway/api';
+import type { LiveCity } from '../live/feed';
+import { t } from '../locale/language';
+import { useLoaded } from '../parts/data/load';
+import { Icon, type IconName } from '../parts/icon';
+import { Part } from '../parts/layout';
+import { isOfHouse, me } from '../people/fleets/me';
+import { queues } from './queues';
+
+interface FirstStep {
+  id: string;
+  icon: IconName;
+  title: string;
+  note: string;
+  href: string;
+}
+
+const STEPS: readonly FirstStep[] = [
+  {
+    id: 'COMPANY',
+    icon: 'city',
+    title: t('Enter your company', 'Unternehmen eintragen'),
+    note: t('Receipts need its name and address, and cannot be changed later.', 'Belege brauchen Namen und Anschrift und lassen sich später nicht ändern.'),
+    href: '/console/city/company',
+  },
+  {
+    id: 'FARES',
+    icon: 'tariffs',
+    title: t('Set your fares', 'Fahrpreise festlegen'),
+    note: t('The present ones are only examples.', 'Die jetzigen sind nur Beispiele.'),
+    href: '/console/tariffs',
+  },
+  {
+    id: 'TAX',
+    icon: 'books',
+    title: t('Set the tax rate', 'Steuersatz festlegen'),
+    note: t('Fares have no tax at present.', 'Die Fahrpreise enthalten bisher keine Steuer.'),
+    href: '/console/tariffs',
+  },
+  {
+    id: 'DRIVER',
+    icon: 'drivers',
+    title: t('Add a driver', 'Fahrer anlegen'),
+    note: t('Add or import drivers, or approve an application.', 'Legen Sie Fahrer an, importieren Sie sie, oder geben Sie eine Bewerbung frei.'),
+    href: '/console/drivers',
+  },
+  {
+    id: 'SOS_CONTACT',
+    icon: 'alerts',
+    title: t('Name a contact for emergencies', 'Kontakt für Notrufe nennen'),
+    note: t('Otherwise an SOS reaches only an open console.', 'Sonst erreicht ein SOS nur eine geöffnete Konsole.'),
+    href: '/manual/fleet/safety.html',
+  },
+];
+
+export function FirstSteps({ city: { city } }: { city: LiveCity }): JSX.Element | null {
+  // Some towns really have no tax.
+  const hiddenKey = `hexcab.first-steps-hidden.${city.id}`;
+  const [isHidden, setHidden] = useState(() => !!localStorage.getItem(hiddenKey));
+  const isShown = !isHidden && !!me.value && isOfHouse();
+  const { value: approved } = useLoaded(isShown ? city.id : undefined, (signal) => get('/v1/operator/drivers', { query: { state: 'APPROVED' }, signal }));
+  const steps = STEPS.filter(({ id }) => (id === 'DRIVER' ? approved?.drivers.length === 0 : queues.value?.missing_setup.includes(id)));
+  if (!isShown || steps.length === 0) return null;
+  const hide = (): void => {
+    localStorage.setItem(hiddenKey, '1');
+    setHidden(true);
+  };
+  return (
+    <Part title={t('Before the first real ride', 'Vor der ersten echten Fahrt')}>
+      <ul class="decisions">
+        {steps.map(({ id, icon, title, note, href }) => (
+          <li key={id}>
+            <a href={href} data-level={1}>
+              <Icon name={icon} />
+              <span>
+                <b>{title}</b>
+                <small>{note}</small>
+              </span>
+              <Icon name="after" />
+            </a>
+          </li>
+        ))}
+      </ul>
+      <p>
+        <button onClick={hide}>{t('Hide this list', 'Diese Liste ausblenden')}</button>
+      </p>
+    </Part>
+  );
+}
