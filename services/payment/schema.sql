@@ -2529,6 +2529,8 @@ CREATE INDEX intents_of_card ON public.intents USING btree (card) WHERE (card IS
 
 CREATE INDEX intents_of_rider ON public.intents USING btree (rider, created_at DESC, id DESC);
 
+CREATE INDEX intents_with_fee ON public.intents USING btree (id) WHERE ((ended_as <> 'DRIVEN'::text) AND (charge_minor > 0));
+
 CREATE INDEX invoice_payments_by_day ON public.invoice_payments USING btree (paid_on);
 
 CREATE UNIQUE INDEX invoice_replaced_once ON public.invoices USING btree (replaces) WHERE (replaces IS NOT NULL);

@@ -257,6 +257,10 @@ BEGIN
     ELSIF NEW.last_event = 'TripCompleted' THEN
         -- The tax rate can depend on the driven distance.
         OLD.meter_tax_bp := NEW.meter_tax_bp;
+        -- The day of the ride can have another rate than the quote.
+        IF NEW.tax_bp IS DISTINCT FROM OLD.tax_bp AND NEW.tax_minor <= NEW.fare_minor THEN
+            OLD.tax_minor := NEW.tax_minor; OLD.tax_bp := NEW.tax_bp;
+        END IF;
         -- In the car, the passenger can still choose between cash and terminal.
         IF 'CARD' NOT IN (OLD.payment_method, NEW.payment_method) THEN
             OLD.payment_method := NEW.payment_method;

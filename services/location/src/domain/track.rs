@@ -2,7 +2,7 @@
 //! one. [`hexcab_track`] filters them when somebody asks for the legs: one to the pickup, and one
 //! with the rider.
 
-use hexcab_track::{Fix, Gap, Quality};
+use hexcab_track::{Fix, Gap, Quality, can_drive};
 use hexcab_types::Point;
 
 use super::{Position, Status};
@@ -16,6 +16,8 @@ const POSITIONS_MAX: usize = 4_096;
 const GAPS_MAX: usize = 8;
 /// Positions from the minutes before a trip can still be on their way during it.
 const COVERED_BEFORE_MS: i64 = 300_000;
+/// A late position is compared with those that are this close in time.
+const COMPARED_MS: i64 = 20_000;
 
 #[derive(Debug, Clone, Default)]
 pub struct Track {
@@ -124,13 +126,23 @@ impl Track {
         self.clock_lag_s
     }
 
-    /// The lag of the phone's clock, if this time of the phone is in the track or shortly before
-    /// it. Its position was then delayed or repeated, however long the phone has been silent.
-    pub(crate) fn lag_if_covered_s(&self, phone_ms: i64) -> Option<i32> {
+    /// The lag of the phone's clock, if this position with the phone's time fits into the track or
+    /// shortly before it. It was then delayed or repeated, however long the phone has been silent.
+    /// After a clock was set back, the time fits, but the place does not.
+    pub(crate) fn lag_if_covered_s(&self, reported: Fix) -> Option<i32> {
         let start_ms = self.positions.first()?.0.recorded_ms - COVERED_BEFORE_MS;
-        let time_ms = phone_ms.saturating_add(i64::from(self.clock_lag_s) * 1_000);
-        (start_ms..=self.end_ms())
-            .contains(&time_ms)
+        let time_ms = reported
+            .recorded_ms
+            .saturating_add(i64::from(self.clock_lag_s) * 1_000);
+        if !(start_ms..self.end_ms()).contains(&time_ms) {
+            return None;
+        }
+        let fix = Fix::new(reported.point, time_ms);
+        self.fixes()
+            .filter(|known| {
+                known.quality.is_usable() && (known.recorded_ms - time_ms).abs() <= COMPARED_MS
+            })
+            .all(|known| can_drive(&known, &fix))
             .then_some(self.clock_lag_s)
     }
 

@@ -69,7 +69,11 @@ fn ride_review(evidence: &TrackEvidence, quoted_m: i32) -> Option<(AlertKind, Me
         .max(evidence.missing_s.saturating_mul(TOWN_SPEED_M_S));
     let is_large =
         uncertain_m >= UNCERTAIN_MIN_M.min(evidence.driven_m / 100 * UNCERTAIN_MIN_PERCENT);
-    (evidence.finding() == TrackFinding::Estimated && is_large)
+    // A fixed price can come from a new destination that was set while the position was frozen.
+    let exceeds_quote = quoted_m > 0
+        && evidence.estimated_m > 0
+        && evidence.driven_m - quoted_m > quoted_m / 4 + UNCERTAIN_MIN_M;
+    ((evidence.finding() == TrackFinding::Estimated || exceeds_quote) && is_large)
         .then_some((AlertKind::DistanceEstimated, measured))
 }
 

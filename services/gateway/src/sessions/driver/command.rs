@@ -196,7 +196,7 @@ async fn send(
                 request_id,
                 driver,
                 start_code: code,
-                evidence: pickup::check_waiting_until(context, command.trip, at).await,
+                evidence: pickup::check_waiting(context, command.trip, at).await,
                 tap_time,
             };
             call!(trips, start_trip(request)).await?.trip

@@ -54,7 +54,7 @@ pub async fn check(
 }
 
 /// The evidence for the start of a ride, if the car has left the pickup while it was waiting.
-pub(crate) async fn check_waiting_until(
+pub(crate) async fn check_waiting(
     context: &DriverContext,
     id: TripId,
     until: Timestamp,

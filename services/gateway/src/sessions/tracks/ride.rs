@@ -31,6 +31,8 @@ const STANDING_MAX_MS: i64 = 120_000;
 const AHEAD_MS: i64 = 1_000;
 /// A car that has arrived and starts its ride farther away has left with the rider, in metres.
 const FORGOTTEN_START_M: f64 = 500.0;
+/// Smoothing moves the last position by less than this, in metres.
+const UNREACHED_MIN_M: f64 = 200.0;
 /// A break in the track counts as missing for the time that a car in town needs for it.
 const BREAK_MS_PER_M: f64 = 125.0;
 /// A car that is farther from the pickup has a wrong position, in metres. Phones without a GPS fix
@@ -154,7 +156,7 @@ struct Ride {
 }
 
 impl Ride {
-    fn new(start: Fix, mut positions: Vec<Fix>, car: Option<Point>, now_ms: i64) -> Self {
+    fn new(start: Fix, positions: Vec<Fix>, car: Option<Point>, now_ms: i64) -> Self {
         let mut ride = Self {
             faked_positions: count_faked(&positions),
             ..Self::default()
@@ -174,8 +176,7 @@ impl Ride {
             }
             return ride;
         }
-        positions.extend(car);
-        let track = Track::new(positions);
+        let track = track_to(&positions, car);
         let first = Fix::new(track.points[0].point, track.points[0].recorded_ms);
         if first.recorded_ms - start.recorded_ms > LATE_MS && can_drive(&start, &first) {
             ride.add_gap(start, first);
@@ -188,7 +189,7 @@ impl Ride {
         if ride.end.is_none() || (tail_ms > LATE_MS && last.quality.is_driving()) {
             ride.silent_ms += tail_ms;
         }
-        ride.silent_ms += (track.breaks_m() * BREAK_MS_PER_M) as i64;
+        ride.silent_ms += ((track.breaks_m() + unreached_m(&track, car)) * BREAK_MS_PER_M) as i64;
         ride.distance_m += track.distance_m;
         ride.gaps.extend(track.gaps);
         ride
@@ -250,6 +251,25 @@ impl Ride {
     }
 }
 
+/// The track up to the position that the app states.
+fn track_to(positions: &[Fix], car: Option<Fix>) -> Track {
+    let track = Track::new(positions.iter().copied().chain(car));
+    let Some(car) = car.filter(|_| unreached_m(&track, car) > 0.0) else {
+        return track;
+    };
+    // It takes two positions to end a freeze, and none follows the end of a ride.
+    let again = Fix::new(car.point, car.recorded_ms + AHEAD_MS);
+    Track::new(positions.iter().copied().chain([car, again]))
+}
+
+/// How far the track ends from the stated position, if it has dropped that as a jump.
+fn unreached_m(track: &Track, car: Option<Fix>) -> f64 {
+    car.zip(track.points.last())
+        .map(|(car, last)| car.point.distance_m(last.point))
+        .filter(|metres| *metres > UNREACHED_MIN_M)
+        .unwrap_or_default()
+}
+
 fn is_far(left_m: f64, trip: &Trip) -> bool {
     left_m >= (f64::from(trip.trip_distance_m) / 4.0).clamp(FAR_OF_SHORT_RIDE_M, FAR_M)
 }
@@ -297,6 +317,8 @@ mod tests {
             ..Trip::default()
         };
         let end = Some(north(4_000));
+        let mut frozen = drive(0..=200);
+        frozen.extend((51..100).map(|step| Fix::new(north(2_000), step * 4_000)));
         let mut to_mast = drive(0..=340);
         to_mast.push(Fix {
             quality: Quality::new(3_000, 0, false),
@@ -318,8 +340,9 @@ mod tests {
                 "ends with a jump",
                 drive(0..400),
                 Some(north(9_000)),
-                (Measured, 40, 0),
+                (Estimated, 40, 0),
             ),
+            ("frozen to the end", frozen, end, (Estimated, 40, 20)),
             (
                 "ends at a mast",
                 to_mast,

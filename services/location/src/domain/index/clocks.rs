@@ -14,14 +14,16 @@
 //! Finished: change it only to correct a fault, and run `./dev bench location` before and after.
 
 use std::{
+    cmp::max_by_key,
     collections::{HashMap, HashSet},
     ops::RangeInclusive,
 };
 
+use hexcab_track::Fix;
 use hexcab_types::{DriverId, Timestamp};
 
 use super::{FleetIndex, SHARDS, driver_table::Hash, ingest::PositionBatch};
-use crate::domain::FUTURE_MAX_MS;
+use crate::domain::{FUTURE_MAX_MS, Status};
 
 /// The delay between recording and arrival that is possible with a correct clock, in milliseconds.
 const LATE_MS: RangeInclusive<i64> = -FUTURE_MAX_MS..=5_000;
@@ -32,6 +34,8 @@ const SILENT_MS: i64 = 15_000;
 const HARMLESS_LAG_S: i32 = 60;
 /// A driver's first position is believed up to this lag, which a clock can have by drift. Seconds.
 const DRIFT_MAX_S: i32 = 300;
+/// A position whose time is this far after the previous one repeats it.
+const REPEATED_MS: RangeInclusive<i64> = -5_000..=100;
 
 #[derive(Clone, Copy)]
 struct ClockLag {
@@ -50,16 +54,17 @@ impl FleetIndex {
         {
             return;
         }
-        let mut newest: HashMap<DriverId, i64> = HashMap::new();
-        for (driver, recorded_ms) in batch.recorded() {
-            let known = newest.entry(driver).or_insert(recorded_ms);
-            *known = recorded_ms.max(*known);
+        let mut newest: HashMap<DriverId, Fix> = HashMap::new();
+        for position in batch.positions() {
+            let fix = Fix::new(position.point, position.recorded_ms);
+            let known = newest.entry(position.driver).or_insert(fix);
+            *known = max_by_key(*known, fix, |it| it.recorded_ms);
         }
-        newest.retain(|_, recorded_ms| !is_right(*recorded_ms));
+        newest.retain(|_, fix| !is_right(fix.recorded_ms));
         let mut clock_lag = HashMap::new();
         let mut in_backlog = HashSet::new();
-        for (driver, recorded_ms) in newest {
-            let lag = self.clock_lag(driver, recorded_ms, now_ms);
+        for (driver, fix) in newest {
+            let lag = self.clock_lag(driver, fix, now_ms);
             clock_lag.insert(driver, lag.seconds);
             if lag.may_be_backlog && lag.seconds > HARMLESS_LAG_S {
                 in_backlog.insert(driver);
@@ -69,7 +74,8 @@ impl FleetIndex {
         batch.make_unavailable(&in_backlog);
     }
 
-    fn clock_lag(&self, driver: DriverId, newest_ms: i64, now_ms: i64) -> ClockLag {
+    fn clock_lag(&self, driver: DriverId, newest: Fix, now_ms: i64) -> ClockLag {
+        let newest_ms = newest.recorded_ms;
         // `i32::MIN` means "not known" in a record.
         let late_s = now_ms
             .saturating_sub(newest_ms)
@@ -78,7 +84,7 @@ impl FleetIndex {
         let hash = Hash::new(driver);
         let shard = self.shards[hash.shard(SHARDS)].lock();
         let track = shard.tracks.get(&driver);
-        if let Some(lag_s) = track.and_then(|track| track.lag_if_covered_s(newest_ms)) {
+        if let Some(lag_s) = track.and_then(|track| track.lag_if_covered_s(newest)) {
             return ClockLag {
                 seconds: lag_s.min(late_s),
                 may_be_backlog: false,
@@ -89,20 +95,23 @@ impl FleetIndex {
             .find(hash, driver, &self.records)
             .and_then(|slot| {
                 let record = self.records.get(slot);
-                Some((
-                    record.clock_lag_s()?,
-                    record.read_as_writer().0.recorded_ms(),
-                ))
+                Some((record.clock_lag_s()?, record.read_as_writer().0))
             });
-        let Some((known_s, known_ms)) = known else {
+        let Some((known_s, known)) = known else {
             return ClockLag {
                 seconds: late_s,
                 may_be_backlog: late_s > DRIFT_MAX_S,
             };
         };
-        let silent_ms = now_ms - known_ms;
+        let silent_ms = now_ms - known.recorded_ms();
         let shrunk_ms = (i64::from(known_s) - i64::from(late_s)) * 1_000;
-        let goes_back = newest_ms.saturating_add(i64::from(known_s) * 1_000) <= known_ms;
+        let advance_ms = newest_ms.saturating_add(i64::from(known_s) * 1_000 - known.recorded_ms());
+        let may_be_backlog = if REPEATED_MS.contains(&advance_ms) {
+            // Some browsers repeat one position while they lie still. That confirms and refutes nothing.
+            known.status_bits() == Status::Offline.bits()
+        } else {
+            advance_ms < 0 || shrunk_ms > (silent_ms / 2).max(0)
+        };
         ClockLag {
             // A position cannot arrive before it was recorded, so the smaller value is right.
             seconds: if silent_ms <= SILENT_MS {
@@ -110,7 +119,7 @@ impl FleetIndex {
             } else {
                 late_s
             },
-            may_be_backlog: goes_back || shrunk_ms > (silent_ms / 2).max(0),
+            may_be_backlog,
         }
     }
 }
@@ -121,7 +130,7 @@ mod tests {
     use uuid::Uuid;
 
     use super::*;
-    use crate::domain::{FeaturesNumber, Position, ProductNumber, Status};
+    use crate::domain::{FeaturesNumber, Position, ProductNumber};
 
     const MINUTE_MS: i64 = 60_000;
 
@@ -224,6 +233,17 @@ mod tests {
         assert!(phone.is_available());
         phone.sends(30, &[3_600, 3_596]);
         assert!(!phone.is_available());
+    }
+
+    #[test]
+    fn a_repeated_position_keeps_its_driver_as_they_were() {
+        for (first_age_s, is_available) in [(0, true), (86_400, false)] {
+            let mut phone = Phone::new(0);
+            for sent in 0..10 {
+                phone.sends(20, &[first_age_s + sent * 20]);
+                assert_eq!(phone.is_available(), is_available);
+            }
+        }
     }
 
     #[test]

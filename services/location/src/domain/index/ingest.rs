@@ -126,6 +126,10 @@ impl PositionBatch {
         }
     }
 
+    pub(super) fn positions(&self) -> impl Iterator<Item = &Position> {
+        self.entries.iter().map(|entry| &entry.position)
+    }
+
     pub(super) fn make_unavailable(&mut self, drivers: &HashSet<DriverId>) {
         for Entry { position, .. } in &mut self.entries {
             if position.status == Status::Available && drivers.contains(&position.driver) {

@@ -114,3 +114,13 @@ fn a_long_drive_keeps_its_distance_in_limited_memory() {
     assert!(track.fixes().count() <= POSITIONS_MAX);
     assert_eq!(driven(&track), [(Status::OnTrip, 100_000)]);
 }
+
+#[test]
+fn a_late_position_is_told_from_a_clock_that_was_set_back_by_its_place() {
+    let track = drive((0..=200).step_by(4), Status::OnTrip);
+    let late_ms = position(82, Status::OnTrip).recorded_ms;
+    for (second, expected) in [(82, Some(0)), (204, None)] {
+        let reported = Fix::new(position(second, Status::OnTrip).point, late_ms);
+        assert_eq!(track.lag_if_covered_s(reported), expected);
+    }
+}

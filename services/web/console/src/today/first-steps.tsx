@@ -23,7 +23,7 @@ const STEPS: readonly FirstStep[] = [
     id: 'COMPANY',
     icon: 'city',
     title: t('Enter your company', 'Unternehmen eintragen'),
-    note: t('Receipts need its name and address, and cannot be changed later.', 'Belege brauchen Namen und Anschrift und lassen sich später nicht ändern.'),
+    note: t('Every receipt needs its name and address.', 'Jeder Beleg braucht Namen und Anschrift.'),
     href: '/console/city/company',
   },
   {

@@ -84,8 +84,8 @@ export class Shift {
 
   private readonly pingMs = signal(PING_MS);
   private readonly commands: Commands;
-  /** The last status that was sent. */
-  private reported: string | undefined;
+  /** The last status that was sent, and since when. */
+  private reported = { status: '', since: 0 };
   /** The trip that the driver has given back. */
   private givenBack: string | undefined;
   /** The newest known version of each trip. The result of a command and the events about it arrive in any order. */
@@ -139,7 +139,7 @@ export class Shift {
       effect(() => (this.offer.value ? startRinging() : stopRinging())),
       // The first position and each new status are sent at once.
       effect(() => {
-        const isKnown = positionState.value === 'found' && this.connection.state.value === 'open';
+        const isKnown = positionState.value === 'found' && this.connection.state.value !== 'connecting';
         if (this.status() && isKnown) untracked(() => this.ping());
       }),
     ];
@@ -367,9 +367,9 @@ export class Shift {
 
   /** Location ignores a position that is not newer than the last one, and with it a new status. So that counts from now on. */
   private message(at: Position, status: string): Ping {
-    const isNew = status !== this.reported;
-    this.reported = status;
-    return ping(isNew ? { ...at, at: Math.max(at.at, Date.now()) } : at, status);
+    // The phone's clock can be set back.
+    if (status !== this.reported.status || Date.now() < this.reported.since) this.reported = { status, since: Date.now() };
+    return ping({ ...at, at: Math.max(at.at, this.reported.since) }, status);
   }
 }
 

@@ -71,14 +71,16 @@ export function EndedTrip({ city, trip }: { city: City; trip: Trip }) {
       {(isCompleted || hasFee) && (billing ? <p>{t().onAccount}</p> : <Receipt trip={trip} />)}
       {hasFee && <ObjectionTo trip={trip.id} />}
       {trip.driver && <Block trip={trip.id} me="rider" />}
-      {wantsOther && (
-        <button class="main" onClick={() => void again()}>
-          {t().searchAgain}
+      <div class="action">
+        {wantsOther && (
+          <button class="main" onClick={() => void again()}>
+            {t().searchAgain}
+          </button>
+        )}
+        <button class={wantsOther ? '' : 'main'} onClick={close}>
+          {t().done}
         </button>
-      )}
-      <button class={wantsOther ? '' : 'main'} onClick={close}>
-        {t().done}
-      </button>
+      </div>
     </Screen>
   );
 }
