@@ -259,7 +259,10 @@ fn track_to(positions: &[Fix], car: Option<Fix>) -> Track {
     };
     // It takes two positions to end a freeze, and none follows the end of a ride.
     let again = Fix::new(car.point, car.recorded_ms + AHEAD_MS);
-    Track::new(positions.iter().copied().chain([car, again]))
+    let earlier = positions
+        .iter()
+        .filter(|fix| fix.recorded_ms < car.recorded_ms);
+    Track::new(earlier.copied().chain([car, again]))
 }
 
 /// How far the track ends from the stated position, if it has dropped that as a jump.
@@ -318,7 +321,7 @@ mod tests {
         };
         let end = Some(north(4_000));
         let mut frozen = drive(0..=200);
-        frozen.extend((51..100).map(|step| Fix::new(north(2_000), step * 4_000)));
+        frozen.extend((51..=100).map(|step| Fix::new(north(2_000), step * 4_000)));
         let mut to_mast = drive(0..=340);
         to_mast.push(Fix {
             quality: Quality::new(3_000, 0, false),
