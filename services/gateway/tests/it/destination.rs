@@ -73,3 +73,29 @@ async fn the_new_price_replaces_the_quote_and_includes_the_way_to_the_car() {
         refused.refused(409, reason);
     }
 }
+
+#[tokio::test]
+async fn only_the_driver_lowers_the_price_of_a_car_that_is_not_seen() {
+    let harness = Harness::open().await;
+    let mut ride = Trip {
+        driver: driver(),
+        start_time: Some(prost_types::Timestamp::default()),
+        ..trip(State::InProgress, 4)
+    };
+    ride.fare.get_or_insert_default().amount_minor = 100_000;
+    harness.peers.put(&ride);
+    let path = format!("/v1/trips/{}/destination", id(&ride.name));
+    for (user, reason) in [(&ride.rider, Some("CAR_NOT_SEEN")), (&ride.driver, None)] {
+        let me = harness.user(user);
+        let quote = me
+            .post(
+                &format!("{path}/quote"),
+                json!({"dropoff": {"lat": 37.79, "lon": -122.39}}),
+            )
+            .await;
+        let changed = me
+            .post(&path, json!({"quote_token": quote.body["token"]}))
+            .await;
+        assert_eq!(changed.body["reason"].as_str(), reason, "{changed:?}");
+    }
+}

@@ -13,6 +13,7 @@ import { useLoaded } from '../parts/data/load';
 import { needsAttention, waitedMs, waitingTrips } from '../trips/trouble';
 import { QUEUE_TEXTS } from './queue-texts';
 import { areQueuesUncertain, queues } from './queues';
+import { TaskLink } from './task-link';
 
 interface Decision {
   icon: IconName;
@@ -30,17 +31,8 @@ export function Decisions({ city }: { city: LiveCity }) {
   return (
     <Part title={t('Needs attention', 'Zu erledigen')}>
       <ul class="decisions">
-        {all.map(({ icon, level, title, note, path }) => (
-          <li key={title.replace(/\d/g, '')}>
-            <a href={`/console${path}`} data-level={level} data-row>
-              <Icon name={icon} />
-              <span>
-                <b>{title}</b>
-                <small>{note}</small>
-              </span>
-              <Icon name="after" />
-            </a>
-          </li>
+        {all.map(({ path, ...task }) => (
+          <TaskLink key={task.title.replace(/\d/g, '')} href={`/console${path}`} {...task} />
         ))}
       </ul>
       {isIncomplete ? (

@@ -5,20 +5,12 @@ import { get } from '../../../shared/src/gateway/api';
 import type { LiveCity } from '../live/feed';
 import { t } from '../locale/language';
 import { useLoaded } from '../parts/data/load';
-import { Icon, type IconName } from '../parts/icon';
 import { Part } from '../parts/layout';
 import { isOfHouse, me } from '../people/fleets/me';
 import { queues } from './queues';
+import { TaskLink, type Task } from './task-link';
 
-interface FirstStep {
-  id: string;
-  icon: IconName;
-  title: string;
-  note: string;
-  href: string;
-}
-
-const STEPS: readonly FirstStep[] = [
+const STEPS: readonly (Task & { id: string })[] = [
   {
     id: 'COMPANY',
     icon: 'city',
@@ -71,17 +63,8 @@ export function FirstSteps({ city: { city } }: { city: LiveCity }): JSX.Element 
   return (
     <Part title={t('Before the first real ride', 'Vor der ersten echten Fahrt')}>
       <ul class="decisions">
-        {steps.map(({ id, icon, title, note, href }) => (
-          <li key={id}>
-            <a href={href} data-level={1}>
-              <Icon name={icon} />
-              <span>
-                <b>{title}</b>
-                <small>{note}</small>
-              </span>
-              <Icon name="after" />
-            </a>
-          </li>
+        {steps.map(({ id, ...task }) => (
+          <TaskLink key={id} level={1} {...task} />
         ))}
       </ul>
       <p>
