@@ -44,7 +44,7 @@ static CALLS: Histogram = Histogram::new(
 );
 
 /// A read without a trace is a poll. Traces of polls would evict those of rides.
-const READING_VERBS: [&str; 6] = ["Count", "Find", "Get", "List", "Sample", "Watch"];
+const READING_VERBS: [&str; 7] = ["Count", "Find", "Get", "List", "Sample", "Search", "Watch"];
 
 #[derive(Clone)]
 pub struct MiddlewareLayer(Arc<CallPolicy>);
