@@ -126,7 +126,7 @@ pub enum Event {
         additions: Additions,
         /// How the passenger paid in the car, if that is not what was ordered.
         paid_otherwise: Option<PaymentMethod>,
-        /// The tax rate of the driven way or of the ride's day, which replaces that of the quote.
+        /// The tax rate for the distance driven or the ride's day. It replaces the quote's rate.
         meter_tax: Option<BasisPoints>,
         /// The operator who completed the ride instead of the driver, if one did.
         completion: Option<Completion>,
