@@ -353,9 +353,15 @@ pub fn blocks(tags: Tags<'_>) -> bool {
 fn node_access(tags: Tags<'_>) -> Access {
     let barrier = match tags.get("barrier") {
         Some(_) if !fitness::is_passable(tags) => return Access::Closed,
-        Some("kerb") if tags.get("kerb") == Some("raised") && tags.get("highway").is_none() => {
-            Access::Closed
-        }
+        // At a crossing, the tag describes the ends of the footway.
+        Some("kerb") if tags.get("highway").is_none() => match tags.get("kerb") {
+            Some("flush" | "lowered" | "rolled" | "no") => Access::Open,
+            Some("raised") => Access::Closed,
+            // Most kerbs of unknown height are at the entrance to a property.
+            Some(_) | None => Access::Private,
+        },
+        // Such a fence stops livestock with a sound.
+        Some("fence") if matches!(tags.get("sensory"), Some("audible" | "audio")) => Access::Open,
         Some("bollard") if tags.get("bollard") == Some("rising") => Access::Open,
         Some("chain") => Access::Private,
         Some(barrier) if !PASSABLE.contains(&barrier) => Access::Closed,

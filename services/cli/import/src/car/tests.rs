@@ -230,6 +230,11 @@ fn a_limit_that_cannot_be_parsed_is_reported() {
 fn bollards_close_a_way_and_gates_do_not() {
     for (tags, expected) in [
         ("barrier=bollard", true),
+        ("barrier=kerb", true),
+        ("barrier=kerb kerb=rolled", false),
+        ("barrier=kerb highway=crossing", false),
+        ("barrier=fence", true),
+        ("barrier=fence sensory=audible", false),
         ("barrier=bollard bollard=rising", false),
         ("barrier=bollard motor_vehicle=yes", false),
         ("barrier=gate", false),
