@@ -235,6 +235,10 @@ impl ReleasedBy {
 impl Event {
     /// Whether [`super::Trip::apply`] changes the order, which the store does not write otherwise.
     pub const fn changes_order(&self) -> bool {
+        if let Self::Cancelled { cancellation, .. } = self {
+            // A fee can have another tax rate than the quote.
+            return cancellation.fee.minor > 0;
+        }
         matches!(
             self,
             Self::Moved(_)

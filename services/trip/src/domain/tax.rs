@@ -46,6 +46,22 @@ pub(crate) fn by_day_of_ride(
     Ok(event)
 }
 
+/// Gives the fee of a cancelled trip the tax rate of the day on which it is incurred.
+pub(crate) fn by_day_of_fee(
+    mut trip: Trip,
+    rate_at: impl FnOnce(&Trip, Timestamp) -> Option<BasisPoints>,
+) -> Trip {
+    if let State::Cancelled {
+        cancellation, at, ..
+    } = &trip.state
+        && cancellation.fee.minor > 0
+        && let Some(rate) = rate_at(&trip, *at).filter(|rate| !trip.order.has_tax_rate(*rate))
+    {
+        trip.order.set_tax_in_fare(rate);
+    }
+    trip
+}
+
 impl Order {
     fn has_tax_rate(&self, rate: BasisPoints) -> bool {
         match self.meter.map(|terms| terms.tax).or(self.tax_rate) {
@@ -58,7 +74,13 @@ impl Order {
     pub(super) fn set_tax_rate(&mut self, rate: BasisPoints) {
         if let Some(terms) = &mut self.meter {
             terms.tax = rate;
-        } else if let Ok(tax) = meter::included_tax(self.fare, rate) {
+        } else {
+            self.set_tax_in_fare(rate);
+        }
+    }
+
+    fn set_tax_in_fare(&mut self, rate: BasisPoints) {
+        if let Ok(tax) = meter::included_tax(self.fare, rate) {
             self.tax = tax;
             self.tax_rate = Some(rate);
         }

@@ -373,7 +373,7 @@ impl TripStore {
             Ok(event) => event,
             Err(refusal) => return Ok(Err(refusal)),
         };
-        let after = trip.apply_decided(command, &event, now);
+        let after = self.apply(trip, command, &event, now);
         let change = self.change(&after, &event, key);
         let location = save::update(conn, &change).await?;
         Ok(Ok((Arc::new(after), location)))
@@ -392,6 +392,19 @@ impl TripStore {
         let event = decide(trip, command, &rules, now)?;
         domain::tax::by_day_of_ride(trip, event, &rules, |started_at, distance_m| {
             self.rules.tax_rate(trip, started_at, distance_m)
+        })
+    }
+
+    /// Applies the event that [`Self::decide`] has returned.
+    pub(super) fn apply(
+        &self,
+        trip: Trip,
+        command: &Command,
+        event: &Event,
+        now: Timestamp,
+    ) -> Trip {
+        domain::tax::by_day_of_fee(trip.apply_decided(command, event, now), |trip, at| {
+            self.rules.tax_rate(trip, at, trip.order.distance_m)
         })
     }
 

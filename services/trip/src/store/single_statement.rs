@@ -74,7 +74,7 @@ impl TripStore {
         if event.changes_order() {
             return Ok(None);
         }
-        let after = Trip::clone(&trip).apply_decided(command, &event, now);
+        let after = self.apply(Trip::clone(&trip), command, &event, now);
         let change = self.change(&after, &event, Some(key));
         let row = self
             .pg
