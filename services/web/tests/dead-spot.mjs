@@ -1,4 +1,4 @@
-// Drives two cash rides through a dead spot on a small phone: one that is delivered after a reload, and one that the office has ended.
+// Drives two cash rides through a dead spot on a small phone: one that is delivered after a new sign-in, and one that the office has ended.
 //   node services/web/tests/dead-spot.mjs GATEWAY SIGN_IN [chromium|firefox|webkit]
 // The scenarios run it in Chromium, and `./dev browsers-test` in the others.
 import assert from 'node:assert/strict';
@@ -103,7 +103,14 @@ await picture('unsent');
 await wait(6_000);
 
 const { now: restoredAt } = await city.call('/v1/cities', rider);
+// The session ends before the network is back.
+await run(() => sessionStorage.clear());
+await phone.open(`${network.url}/drive/?expired`);
 network.restore();
+await phone.open(`${network.url}/drive/?signed-out`);
+await sees(/Sign in again to send/);
+await picture('signed-out');
+await phone.open(`${network.url}/drive/#token=${driver}`);
 await sees(/Not accepted: start.*This code is wrong/s);
 await picture('wrong-code');
 await run(enterCode, ride.start_code);
@@ -113,6 +120,7 @@ const completed = await city.call(`/v1/trips/${ride.id}`, rider);
 assert.deepEqual(completed.charge, ride.fare);
 assert.ok(Date.parse(completed.ended_at) < Date.parse(restoredAt), `the ride ends at the tap, before ${restoredAt}: ${completed.ended_at}`);
 await tap('Continue');
+await tap('Go online');
 
 const ended = await acceptOrder();
 await arriveWithoutNetwork();

@@ -20,6 +20,7 @@ import { Drive } from './shift/drive';
 import { OfferDialog } from './shift/offer';
 import { position } from './shift/position';
 import { Shift, type Message } from './shift/shift';
+import { hasUnsentSteps } from './shift/unsent-list';
 
 const Bookings = lazyPage(async () => (await import('./bookings')).Bookings);
 const Earnings = lazyPage(async () => (await import('./earnings/earnings')).Earnings);
@@ -30,6 +31,7 @@ const Settings = lazyPage(async () => (await import('./settings')).Settings);
 const t = texts(
   {
     signIn: 'Drive with us',
+    signInToSend: 'Sign in again to send your last trip',
     loading: 'Loading…',
     again: 'Try again',
     noCity: 'This gateway serves no city.',
@@ -45,6 +47,7 @@ const t = texts(
   },
   {
     signIn: 'Fahren Sie mit uns',
+    signInToSend: 'Melden Sie sich neu an, um Ihre letzte Fahrt zu senden',
     loading: 'Wird geladen …',
     again: 'Noch einmal',
     noCity: 'Dieser Server bedient keine Stadt.',
@@ -102,7 +105,7 @@ export function App() {
     document.title = `${t()[page.name]} – ${FLEET_NAME}`;
   });
   usePageFocus();
-  if (session.value === 'none') return <PhoneSignIn app="DRIVER" title={t().signIn} />;
+  if (session.value === 'none') return <PhoneSignIn app="DRIVER" title={hasUnsentSteps() ? t().signInToSend : t().signIn} />;
   const work = shift.value;
   if (!work) {
     const text = startProblem.value ?? (cities.value?.length === 0 ? t().noCity : t().loading);

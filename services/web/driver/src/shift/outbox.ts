@@ -3,10 +3,10 @@
  * positions. A step leaves the outbox only when it has taken effect, or when the driver has seen why it cannot.
  */
 import { signal, type Signal } from '@preact/signals';
-import { remember, remembered } from '../../../shared/src/account/account';
 import { ApiError, post, type Posted, type Schemas } from '../../../shared/src/gateway/api';
 import { cityNow, reportedTime } from '../../../shared/src/gateway/cities';
 import type { StoredPositions } from './stored-positions';
+import { UnsentList } from './unsent-list';
 
 const PATHS = { arrive: '/v1/trips/{id}/arrive', start: '/v1/trips/{id}/start', complete: '/v1/trips/{id}/complete' } as const;
 
@@ -23,7 +23,6 @@ export interface Step {
   refusal?: { reason: string; detail: string } | undefined;
 }
 
-const KEY = 'steps';
 /** How long a tap waits for its result. After that, the app goes on as if it had succeeded. */
 const PATIENCE_MS = 4_000;
 const RETRY_MS = 3_000;
@@ -31,7 +30,8 @@ const RETRY_MS = 3_000;
 const OVERTAKEN = new Set(['ALREADY_ARRIVED', 'TRIP_STARTED']);
 
 export class Outbox {
-  readonly steps: Signal<readonly Step[]> = signal(remembered<Step[]>(KEY) ?? []);
+  private readonly list: UnsentList<Step> = new UnsentList('steps');
+  readonly steps: Signal<readonly Step[]> = signal(this.list.read());
   /** The step whose button still waits. */
   readonly awaited: Signal<{ key: string; finish: (refusal?: ApiError) => void } | undefined> = signal(undefined);
   private isDelivering = false;
@@ -124,7 +124,7 @@ export class Outbox {
   }
 
   private store(steps: readonly Step[]): void {
-    remember(KEY, steps);
+    this.list.write(steps);
     this.steps.value = steps;
   }
 }

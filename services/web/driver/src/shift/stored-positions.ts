@@ -1,11 +1,10 @@
 /** The positions of a trip that the gateway may not have. They are stored, because the price can depend on them. */
 import { signal, type Signal } from '@preact/signals';
-import { remember, remembered } from '../../../shared/src/account/account';
 import { ApiError, post, type Posted } from '../../../shared/src/gateway/api';
+import { UnsentList } from './unsent-list';
 
 export type Ping = Posted<'/v1/driver/pings'>['pings'][number];
 
-const KEY = 'positions';
 /** A dead WebSocket takes messages until its heartbeat fails, so the last ones that it took are kept, too. */
 const UNCERTAIN = 20;
 /** More than three hours. Then every second position is dropped. */
@@ -13,7 +12,8 @@ const STORED_MAX = 3_000;
 const BATCH_MAX = 500;
 
 export class StoredPositions {
-  private pings: Ping[] = remembered<Ping[]>(KEY) ?? [];
+  private readonly list: UnsentList<Ping> = new UnsentList('positions');
+  private pings: Ping[] = this.list.read();
   /** Whether some positions have certainly not been sent. */
   readonly hasGap: Signal<boolean> = signal(this.pings.length > 0);
 
@@ -47,6 +47,6 @@ export class StoredPositions {
 
   private store(pings: Ping[]): void {
     this.pings = pings;
-    remember(KEY, pings);
+    this.list.write(pings);
   }
 }

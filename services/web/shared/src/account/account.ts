@@ -13,19 +13,21 @@ export type AppRole = 'RIDER' | 'DRIVER';
 
 /** What the app stores about its user begins with this, and is removed when they sign out. */
 export const STORED = 'hexcab.mine.';
+/** This and a driver's id begin the keys of what they have not delivered. It outlasts their session. */
+export const UNSENT = 'hexcab.unsent.';
 
 export const account = signal<Account | undefined>(undefined);
 /** Set if somebody is signed in to another app in this browser. */
 export const otherRole = signal<Account['role'] | undefined>(undefined);
 
 /** Stores a value for the time without a network. */
-export function remember(name: string, value: unknown): void {
-  if (value === undefined) localStorage.removeItem(STORED + name);
-  else localStorage.setItem(STORED + name, JSON.stringify(value));
+export function remember(name: string, value: unknown, prefix: string = STORED): void {
+  if (value === undefined) localStorage.removeItem(prefix + name);
+  else localStorage.setItem(prefix + name, JSON.stringify(value));
 }
 
-export function remembered<T>(name: string): T | undefined {
-  const text = localStorage.getItem(STORED + name);
+export function remembered<T>(name: string, prefix: string = STORED): T | undefined {
+  const text = localStorage.getItem(prefix + name);
   try {
     return text ? (JSON.parse(text) as T) : undefined;
   } catch {
@@ -33,11 +35,11 @@ export function remembered<T>(name: string): T | undefined {
   }
 }
 
-/** Removes everything about the user from this browser. */
-export async function forget(): Promise<void> {
+/** Removes what this browser knows about the user, and the keys with these prefixes. */
+export async function forget(...prefixes: string[]): Promise<void> {
   for (const storage of [localStorage, sessionStorage]) {
     for (const key of Object.keys(storage)) {
-      if (key.startsWith(STORED)) storage.removeItem(key);
+      if ([STORED, ...prefixes].some((prefix) => key.startsWith(prefix))) storage.removeItem(key);
     }
   }
   await endPush().catch(() => undefined);
