@@ -1,25 +1,30 @@
 //! A seeded property of the running services: however a ride's messages are delayed, repeated or
 //! reordered, its price is within 3 % of the price with a perfect network, or the office is told.
 //!
-//! All cars drive the same metered ride at the same time, each with another network and clock.
+//! All cars drive the same metered ride at the same time, each with another network and clock. Some
+//! are hailed; the others are ordered, and also report their arrival and start.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use chrono::TimeDelta;
 use futures::future::join_all;
-use hexcab_e2e::{City, LatLon, eventually};
+use hexcab_e2e::{City, LatLon, eventually, new_key};
 use hexcab_types::Timestamp;
 use rand::{RngExt as _, SeedableRng as _, seq::SliceRandom as _};
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Value, json};
 
 use crate::{
-    PICKUP,
+    PICKUP, accepted_trip,
     positions::{ping, send_pings},
+    start_code,
 };
 
 /// Seed 0 is the perfect network.
-const SEEDS: u64 = 24;
+const SEEDS: u64 = 18;
+/// Times count from the start of the ride.
+const APPROACH_S: i64 = -60;
+const ARRIVAL_S: i64 = -30;
 const RIDE_S: i64 = 420;
 /// The phone still reports while the car drives on without its passenger.
 const REPORTED_S: i64 = 540;
@@ -28,42 +33,43 @@ const TICK_S: usize = 20;
 
 /// Three quarters of a circle at 16 m/s, so that no straight line replaces a missing part.
 fn place(second: i64) -> LatLon {
-    let angle = second as f64 * 16.0 / 1_400.0;
+    let angle = second.max(0) as f64 * 16.0 / 1_400.0;
     let mut at = PICKUP.north(1_400.0 * angle.sin());
     at.lon += 1_400.0 * (angle.cos() - 1.0) / 87_900.0;
     at
 }
 
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Debug, Clone, Copy, PartialEq)]
 enum Message {
     Position(i64),
-    Complete,
+    Step(&'static str, i64),
 }
 
 /// The messages with the seconds at which they arrive. Those of one tick arrive in this order.
-fn deliveries(seed: u64) -> Vec<(i64, Message)> {
-    let mut all: Vec<(i64, Message)> = (4..=REPORTED_S)
+fn deliveries(seed: u64, is_ordered: bool) -> Vec<(i64, Message)> {
+    let first_s = if is_ordered { APPROACH_S } else { 4 };
+    let steps = [("arrive", ARRIVAL_S), ("start", 0), ("complete", RIDE_S)];
+    let mut all: Vec<(i64, Message)> = (first_s..=REPORTED_S)
         .step_by(4)
         .map(|s| (s, Message::Position(s)))
+        .chain(steps.map(|(name, s)| (s, Message::Step(name, s))))
+        .filter(|(s, _)| *s >= first_s)
         .collect();
-    all.push((RIDE_S, Message::Complete));
     if seed == 0 {
         return all;
     }
     let mut rng = ChaCha8Rng::seed_from_u64(seed);
-    for _ in 0..rng.random_range(1..4) {
-        let from_s = rng.random_range(20..RIDE_S);
+    for spot in 0..rng.random_range(1..4) {
+        let last_s = if is_ordered && spot == 0 { 0 } else { RIDE_S };
+        let from_s = rng.random_range(first_s + 16..last_s);
         let dead = from_s..from_s + rng.random_range(20..280);
         for (at_s, _) in all.iter_mut().filter(|(at_s, _)| dead.contains(at_s)) {
             *at_s = dead.end;
         }
     }
     for (at_s, message) in all.clone() {
-        if rng.random_bool(if message == Message::Complete {
-            0.5
-        } else {
-            0.05
-        }) {
+        let is_step = matches!(message, Message::Step(..));
+        if rng.random_bool(if is_step { 0.5 } else { 0.05 }) {
             all.push((at_s + rng.random_range(0..180), message));
         }
     }
@@ -78,21 +84,44 @@ fn deliveries(seed: u64) -> Vec<(i64, Message)> {
 struct Car {
     token: String,
     trip: String,
+    code: String,
+    /// The idempotency key of each step begins with it.
+    key: String,
     started_at: Timestamp,
     clock_error: TimeDelta,
     waiting: Vec<(i64, Message)>,
     charge_minor: i64,
 }
 
+/// Orders a ride without a destination, which this driver accepts. Returns the rider's view of it.
+async fn order(city: &City, token: &str, driver: &str) -> Value {
+    let api = &city.api;
+    let (rider, _) = api.sign_in("rider").await;
+    let (operator, _) = api.sign_in("operator").await;
+    let journey = json!({"city": "sf", "pickup": PICKUP.json(), "dropoff": null});
+    let quote = api.post(&rider, "/v1/quotes", &journey).await.ok();
+    let order = json!({"quote_token": quote["token"], "payment_method": "CASH"});
+    let trip = api.post(&rider, "/v1/trips", &order).await.ok();
+    let id = trip["id"].as_str().unwrap();
+    let path = format!("/v1/operator/trips/{id}/assign");
+    api.post(
+        &operator,
+        &path,
+        &json!({"driver": driver, "note": "is at the pickup"}),
+    )
+    .await
+    .ok();
+    let current = api.get(token, "/v1/driver/current").await.ok();
+    let reply = json!({"epoch": current["offer"]["epoch"]});
+    api.post(token, &format!("/v1/trips/{id}/accept"), &reply)
+        .await
+        .ok();
+    trip
+}
+
 impl Car {
-    async fn start(city: &City, seed: u64) -> Self {
-        let (token, _) = city.api.sign_in("driver").await;
-        let hailed = json!({"city": "sf", "position": PICKUP.json()});
-        let trip = city
-            .api
-            .post(&token, "/v1/driver/street-rides", &hailed)
-            .await
-            .ok();
+    async fn new(city: &City, seed: u64, is_ordered: bool) -> Self {
+        let (token, id) = city.api.sign_in("driver").await;
         let clock_error = TimeDelta::seconds([0, 0, -240, 3_600][seed as usize % 4]);
         // The least delayed of these tells the error of the clock.
         for _ in 0..3 {
@@ -103,12 +132,30 @@ impl Car {
             )
             .await;
         }
+        let trip = if is_ordered {
+            order(city, &token, &id).await
+        } else {
+            let hailed = json!({"city": "sf", "position": PICKUP.json()});
+            city.api
+                .post(&token, "/v1/driver/street-rides", &hailed)
+                .await
+                .ok()
+        };
         Self {
             token,
             trip: trip["id"].as_str().unwrap().to_owned(),
-            started_at: trip["started_at"].as_str().unwrap().parse().unwrap(),
+            code: if is_ordered {
+                start_code(&trip)
+            } else {
+                String::new()
+            },
+            key: new_key(),
+            started_at: trip["started_at"].as_str().map_or_else(
+                || city.clock().now() - TimeDelta::seconds(APPROACH_S),
+                |at| at.parse().unwrap(),
+            ),
             clock_error,
-            waiting: deliveries(seed),
+            waiting: deliveries(seed, is_ordered),
             charge_minor: 0,
         }
     }
@@ -124,51 +171,71 @@ impl Car {
             .extract_if(.., |(at_s, _)| *at_s <= now_s)
             .collect();
         for (_, message) in due {
-            if let Message::Position(second) = message {
-                send_pings(
-                    city,
-                    &self.token,
-                    &[ping(place(second), self.phone_time(second), "on_trip")],
-                )
-                .await;
-                continue;
+            match message {
+                Message::Position(second) => {
+                    let position = ping(place(second), self.phone_time(second), "on_trip");
+                    send_pings(city, &self.token, &[position]).await;
+                }
+                Message::Step(name, second) => self.send_step(city, name, second).await,
             }
-            let path = format!("/v1/trips/{}/complete", self.trip);
-            let step = json!({"position": place(RIDE_S).json(), "recorded_at_ms": self.phone_time(RIDE_S).timestamp_millis()});
-            let completed = city
-                .api
-                .post_with_key(&self.token, &path, &self.trip, &step)
-                .await
-                .ok();
-            self.charge_minor = completed["charge"]["amount_minor"].as_i64().unwrap();
+        }
+    }
+
+    async fn send_step(&mut self, city: &City, name: &'static str, second: i64) {
+        let mut step = match name {
+            "start" => json!({"code": self.code}),
+            _ => json!({"position": place(second).json()}),
+        };
+        step["recorded_at_ms"] = self.phone_time(second).timestamp_millis().into();
+        let path = format!("/v1/trips/{}/{name}", self.trip);
+        let key = format!("{} {name}", self.key);
+        let response = city
+            .api
+            .post_with_key(&self.token, &path, &key, &step)
+            .await;
+        if let Some(minor) = response.body["charge"]["amount_minor"].as_i64() {
+            self.charge_minor = minor;
+        } else if name == "complete" {
+            // It has overtaken the start, so the driver sends it again.
+            self.key = new_key();
+            self.waiting.push((second, Message::Step(name, second)));
         }
     }
 }
 
-pub async fn change_no_price_without_an_alert(city: Arc<City>) {
+async fn wait_for_alert(city: &City, trip: &str, what: &str) {
+    let (operator, _) = city.api.sign_in("operator").await;
+    eventually(&format!("the office is told that {what}"), || async {
+        let listed = city.api.get(&operator, "/v1/operator/alerts").await.body;
+        let is_it = |alert: &Value| {
+            alert["trip"] == trip
+                && (alert["kind"] == "DISTANCE_ESTIMATED" || alert["kind"] == "STEP_CONFLICT")
+        };
+        listed["alerts"].as_array()?.iter().any(is_it).then_some(())
+    })
+    .await;
+}
+
+async fn check_prices(city: &City, is_ordered: bool) {
     let mut cars = Vec::new();
     for seed in 0..SEEDS {
-        cars.push(Car::start(&city, seed).await);
+        cars.push(Car::new(city, seed, is_ordered).await);
     }
     let begun = city.clock().now();
-    for second in (0..=DELIVERED_S).step_by(TICK_S) {
+    for second in (0..=DELIVERED_S - APPROACH_S).step_by(TICK_S) {
         city.advance_clock_to(begun + TimeDelta::seconds(second))
             .await;
-        join_all(cars.iter_mut().map(|car| car.deliver(&city))).await;
+        join_all(cars.iter_mut().map(|car| car.deliver(city))).await;
     }
     let right_minor = cars[0].charge_minor;
-    let (operator, _) = city.api.sign_in("operator").await;
+    assert!(right_minor > 0);
     for (seed, car) in cars.iter().enumerate() {
-        send_pings(
-            &city,
-            &car.token,
-            &[ping(
-                place(REPORTED_S),
-                city.clock().now() + car.clock_error,
-                "offline",
-            )],
-        )
-        .await;
+        let last = ping(
+            place(REPORTED_S),
+            city.clock().now() + car.clock_error,
+            "offline",
+        );
+        send_pings(city, &car.token, &[last]).await;
         if (car.charge_minor - right_minor).abs() * 100 <= right_minor * 3 {
             continue;
         }
@@ -177,13 +244,28 @@ pub async fn change_no_price_without_an_alert(city: Arc<City>) {
             car.charge_minor
         );
         assert_ne!(seed % 3, 2, "{what}, although its messages came in order");
-        eventually(&format!("the office is told that {what}"), || async {
-            let listed = city.api.get(&operator, "/v1/operator/alerts").await.ok();
-            let is_it = |alert: &Value| {
-                alert["trip"] == car.trip.as_str() && alert["kind"] == "DISTANCE_ESTIMATED"
-            };
-            listed["alerts"].as_array()?.iter().any(is_it).then_some(())
-        })
-        .await;
+        wait_for_alert(city, &car.trip, &what).await;
     }
+}
+
+pub async fn change_no_price_of_a_street_hail_without_an_alert(city: Arc<City>) {
+    check_prices(&city, false).await;
+}
+
+pub async fn change_no_price_of_an_order_without_an_alert(city: Arc<City>) {
+    check_prices(&city, true).await;
+}
+
+pub async fn raise_their_alert_after_an_outage_of_notification(city: Arc<City>) {
+    let ride = accepted_trip(&city).await;
+    let arrival =
+        json!({"position": PICKUP.json(), "recorded_at_ms": city.clock().now().timestamp_millis()});
+    ride.rider.cancel(&ride.trip).await.ok();
+    city.advance_clock(Duration::from_secs(60)).await;
+    city.stop_process("notification").await;
+    let refused = ride.driver.command(&ride.trip, "arrive", arrival).await;
+    assert_eq!(refused.status, 409);
+    city.start_process("notification").await;
+    wait_for_alert(&city, &ride.trip, "an arrival is lost").await;
+    ride.driver.go_offline(&city).await;
 }

@@ -4,13 +4,14 @@
 //! - [`pickup`]: whether the driver came and waited; [`ride`]: what was driven with the rider
 //! - `tap`: when the driver took a step; `redirect`: where the car is when its destination changes
 //! - [`saver`]: stores the positions of metered rides, so that no restart loses them
-//! - [`faked`]: tells operators about faked positions
+//! - [`faked`]: tells operators about faked positions; `review`: about a fare to check
 //!
 //! Invariant: no command fails because positions cannot be read. They then count as missing.
 
 pub mod faked;
 pub mod pickup;
 pub(crate) mod redirect;
+pub(crate) mod review;
 pub mod ride;
 pub mod saver;
 pub(crate) mod tap;
@@ -20,13 +21,10 @@ use std::time::Duration;
 use hexcab_chassis::deadline;
 use hexcab_proto::{
     location::v1::{ListTrackPositionsRequest, ListTrackPositionsResponse},
-    notification::v1::{AlertKind, RequestReviewRequest},
     track::fixes,
-    trip::v1::Trip,
 };
 use hexcab_track::Fix;
 use hexcab_types::Timestamp;
-use uuid::Uuid;
 
 use crate::{call, peers::Peers};
 
@@ -52,24 +50,6 @@ async fn list_positions(
         call!(peers.location, list_track_positions(request)),
     );
     listed.await.unwrap_or_default()
-}
-
-/// Raises an alert about a trip. `driver` may have lost it.
-pub(crate) async fn request_review(peers: &Peers, kind: AlertKind, trip: &Trip, driver: String) {
-    let Ok(notification) = peers.notification() else {
-        return;
-    };
-    let request = RequestReviewRequest {
-        request_id: Uuid::now_v7().to_string(),
-        kind: kind.into(),
-        trip: trip.name.clone(),
-        driver,
-        city: trip.city.clone(),
-    };
-    let requested = call!(notification.alerts, request_review(request));
-    if let Err(problem) = deadline::scope(PATIENCE, requested).await {
-        tracing::error!(trip.id = trip.name, ?kind, %problem, "cannot alert the operators; check the fare of this trip");
-    }
 }
 
 fn count_faked(fixes: &[Fix]) -> i32 {

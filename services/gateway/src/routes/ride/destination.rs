@@ -257,7 +257,7 @@ async fn change_destination(
     let change = Change::Destination(quote, place);
     let trip = change_trip(gateway, trip, by, key.or_generate(), change).await?;
     if needs_review {
-        tracks::request_review(
+        tracks::review::request(
             &gateway.peers,
             AlertKind::DistanceEstimated,
             &trip,

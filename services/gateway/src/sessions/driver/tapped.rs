@@ -16,7 +16,7 @@ use crate::{
     api::problem::Problem,
     call,
     peers::Peers,
-    sessions::tracks::{self, tap},
+    sessions::tracks::{review, tap},
     views::instant,
 };
 
@@ -56,14 +56,14 @@ pub(crate) async fn execute(
         // A retry gets the first result.
         Ok(trip) if trip.version <= before.version => false,
         Ok(trip) => {
-            tap.is_moved
+            tap.is_doubtful
                 || has_waiting_to_collect(trip)
                 || was_changed(peers, trip, unseen_since.unwrap_or(tap.at)).await
         }
         Err(problem) => is_lost(problem, before.driver == driver.name()),
     };
     if is_conflict {
-        tracks::request_review(peers, AlertKind::StepConflict, &before, driver.name()).await;
+        review::request(peers, AlertKind::StepConflict, &before, driver.name()).await;
     }
     result
 }

@@ -19,16 +19,18 @@ use crate::{
 const TOLERANCE_MS: i64 = 20_000;
 /// A car within this distance is at the place of the step. It exceeds the usual geofence.
 const AT_PLACE_M: f64 = 300.0;
-/// A start that is dated back charges at most this much time in which the car stayed at the pickup.
-const BOARDING_MAX_MS: i64 = 120_000;
+/// A slower car waits, in metres per second.
+const MOVING_M_S: f64 = 2.0;
+/// A car that needs longer to leave the pickup is circling the block.
+const LEAVING_MAX_MS: i64 = 120_000;
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Tap {
     pub(crate) at: Timestamp,
     /// Whether the phone says that the step has waited.
     pub(crate) is_delayed: bool,
-    /// Whether the trip or the track contradicts the phone's time.
-    pub(crate) is_moved: bool,
+    /// Whether the trip or the track contradicts the phone's time, or a meter rests on it alone.
+    pub(crate) is_doubtful: bool,
 }
 
 /// `None` for a step that always counts from its arrival. `phone_ms` is the time that the app states.
@@ -51,22 +53,24 @@ pub(crate) async fn date(
     let claimed_ms = phone_ms.saturating_add(i64::from(listed.clock_lag_s) * 1_000);
     let now_ms = now.timestamp_millis();
     let is_delayed = claimed_ms < now_ms - TOLERANCE_MS;
+    let starts_meter = matches!(step, Step::Start { .. }) && driven::is_by_way(trip);
+    let mut is_unseen = false;
     let at_ms = if is_delayed {
         let limits = Limits {
             previous_ms: previous.timestamp_millis(),
             place,
-            starts_meter: matches!(step, Step::Start { .. }) && driven::is_by_way(trip),
+            starts_meter,
         };
-        limits
-            .apply(claimed_ms, &Track::new(fixes(listed.positions)).points)
-            .unwrap_or(now_ms)
+        let track = Track::new(fixes(listed.positions)).points;
+        is_unseen = starts_meter && limits.misses_departure(&track, claimed_ms, now_ms);
+        limits.apply(claimed_ms, &track).unwrap_or(now_ms)
     } else {
         claimed_ms
     };
     Some(Tap {
         at: Timestamp::from_timestamp_millis(at_ms.max(previous.timestamp_millis()).min(now_ms))?,
         is_delayed,
-        is_moved: at_ms.saturating_sub(claimed_ms) > TOLERANCE_MS,
+        is_doubtful: is_unseen || at_ms.saturating_sub(claimed_ms) > TOLERANCE_MS,
     })
 }
 
@@ -99,17 +103,48 @@ impl Limits {
         if was_elsewhere {
             at_ms = after.iter().find(is_there)?.recorded_ms;
         }
-        let stay = after
+        if !self.starts_meter {
+            return Some(at_ms);
+        }
+        let stay: Vec<_> = after
             .iter()
             .skip_while(|it| it.recorded_ms < at_ms)
-            .take_while(is_there);
-        if self.starts_meter
-            && let Some(left) = stay.last()
-        {
-            at_ms = at_ms.max(left.recorded_ms - BOARDING_MAX_MS);
-        }
-        Some(at_ms)
+            .take_while(is_there)
+            .collect();
+        Some(
+            meter_start_ms(&stay)
+                .filter(|ms| ms - at_ms > TOLERANCE_MS)
+                .unwrap_or(at_ms),
+        )
     }
+
+    /// Whether the track ends too early to show how long the car has stayed.
+    fn misses_departure(&self, track: &[TrackPoint], claimed_ms: i64, now_ms: i64) -> bool {
+        let has_left = |it: &TrackPoint| {
+            self.place
+                .is_some_and(|place| !it.is_near(place, AT_PLACE_M))
+        };
+        !track.iter().any(|it| {
+            it.recorded_ms >= now_ms - TOLERANCE_MS || (it.recorded_ms > claimed_ms && has_left(it))
+        })
+    }
+}
+
+/// Of a stay at the pickup, only the time in motion is charged: nothing shows that the rider was in
+/// the car while it stood.
+fn meter_start_ms(stay: &[&TrackPoint]) -> Option<i64> {
+    let moving_ms: i64 = stay
+        .windows(2)
+        .map(|pair| {
+            (
+                pair[0].point.distance_m(pair[1].point),
+                pair[1].recorded_ms - pair[0].recorded_ms,
+            )
+        })
+        .filter(|(metres, ms)| metres * 1_000.0 > MOVING_M_S * *ms as f64)
+        .map(|(_, ms)| ms)
+        .sum();
+    Some(stay.last()?.recorded_ms - moving_ms.min(LEAVING_MAX_MS))
 }
 
 #[cfg(test)]
@@ -122,15 +157,41 @@ mod tests {
         Point::from_degrees(37.77 + f64::from(metres) / 111_195.0, -122.42).unwrap()
     }
 
-    #[test]
-    fn a_tap_is_no_earlier_than_the_track_allows() {
-        // The car reaches the pickup after 200 s, and leaves it after 600 s.
-        let track: Vec<TrackPoint> = (0..=800)
+    /// The car reaches the pickup after 200 s, and leaves it after 600 s.
+    fn drive() -> Vec<TrackPoint> {
+        (0..=800)
             .step_by(4)
             .map(|s: i32| {
                 Fix::new(north(10 * (s - s.clamp(200, 600))), i64::from(s) * 1_000).into()
             })
-            .collect();
+            .collect()
+    }
+
+    #[test]
+    fn a_late_start_needs_positions_until_the_car_leaves() {
+        let limits = Limits {
+            previous_ms: 0,
+            place: Some(north(0)),
+            starts_meter: true,
+        };
+        for (positions, now_s, is_missed) in [
+            (20, 900, true),
+            (100, 900, true),
+            (100, 400, false),
+            (170, 900, false),
+        ] {
+            let track = &drive()[..positions];
+            assert_eq!(
+                limits.misses_departure(track, 205_000, now_s * 1_000),
+                is_missed,
+                "{positions}, {now_s}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_tap_is_no_earlier_than_the_track_allows() {
+        let track = drive();
         for (case, starts_meter, claimed_s, track, expected_s) in [
             ("true arrival", false, 205, &track[..], Some(205)),
             ("arrival on the way", false, 20, &track, Some(172)),
@@ -138,7 +199,15 @@ mod tests {
             ("positions come later", false, 205, &track[..20], Some(205)),
             ("before the previous step", false, -3_600, &track, None),
             ("true start", true, 590, &track, Some(590)),
-            ("start that charges the wait", true, 205, &track, Some(508)),
+            ("start that charges the wait", true, 205, &track, Some(600)),
+            ("start a minute early", true, 540, &track, Some(600)),
+            (
+                "start while still there",
+                true,
+                205,
+                &track[..100],
+                Some(396),
+            ),
             ("forgotten start", true, 700, &track, Some(700)),
         ] {
             let limits = Limits {
