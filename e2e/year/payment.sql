@@ -3,12 +3,12 @@ CALL pg_temp.copy_rows('customers', '{}', 'c.k < 100');
 CALL pg_temp.copy_rows('cards', '{"id": "pg_temp.copy_id(@, c.riders)"}', 'c.k < 100');
 
 CALL pg_temp.copy_rows('intents');
-CALL pg_temp.copy_rows('work');
+CALL pg_temp.copy_rows('work', '{}', $$c.age < '31 days' OR t.ordinal > 3 OR t.intent IN (SELECT id FROM intents WHERE method <> 'CARD')$$);
 CALL pg_temp.copy_rows('extras');
 CALL pg_temp.copy_rows('refunds');
 CALL pg_temp.copy_rows('confirmations');
 CALL pg_temp.copy_rows('requests');
-CALL pg_temp.copy_rows('webhook_events', '{"id": "pg_temp.copy_key(@, c.k)"}');
+CALL pg_temp.copy_rows('webhook_events', '{"id": "pg_temp.copy_key(@, c.k)"}', $$c.age < '31 days'$$);
 
 -- Each copy continues the numbers of its year.
 SELECT count(*) AS receipts FROM receipts \gset

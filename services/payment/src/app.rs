@@ -3,6 +3,7 @@
 
 pub mod consumer;
 pub mod grpc;
+mod pruning;
 
 use std::sync::Arc;
 
@@ -145,6 +146,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     let (server, reconciler) = reconciler::start(context, server);
     let server = server.bind().await?;
     processor_balance::start(context);
+    pruning::start(context.db.pg.clone(), &tasks);
     let wake = intents::start(context);
     webhook::start(context, reconciler, checkout, wake.clone()).await?;
     exchange_events(context, owner, wake, &readiness);

@@ -1,5 +1,6 @@
 //! The gRPC service `hexcab.payment.v1.BooksService`: reports and files for the bookkeeper.
 
+mod files;
 pub(crate) mod manual_transfer;
 pub mod trial_balance;
 
@@ -14,24 +15,21 @@ use hexcab_chassis::{
     status,
 };
 use hexcab_cities::{City, CurrentRules};
-use hexcab_invoice::Language;
 use hexcab_proto::{
     convert::{FieldError, optional_name, parsed, required, to_timestamp},
     identity::v1::{GetAccountSummariesRequest, directory_service_client::DirectoryServiceClient},
-    payment::v1::{self as proto, BooksFile, books_service_server::BooksService},
+    payment::v1::{self as proto, books_service_server::BooksService},
 };
 use hexcab_types::{CityId, DriverId};
-use tonic::{Code, Request, Response, Status};
+use tokio::sync::Semaphore;
+use tonic::{Code, Request, Response, Status, codegen::BoxStream};
 
 use super::{
     domain::{
         InvalidPeriod, Period,
-        datev::Batch,
-        quickbooks,
         reports::{SalesLine, Takings},
-        table,
     },
-    store::{BookStore, BooksError},
+    store::{BookStore, BooksError, BooksReader},
 };
 use crate::{
     config::{Config, cities::Cities},
@@ -41,7 +39,6 @@ use crate::{
 
 /// Identity's limit for one request.
 const NAMES_PER_REQUEST: usize = 1_000;
-const CSV: &str = "text/csv; charset=utf-8";
 
 pub struct Books {
     store: BookStore,
@@ -49,6 +46,7 @@ pub struct Books {
     clock: Clock,
     /// `None` if identity is not configured.
     directory: Option<DirectoryServiceClient<Channel>>,
+    downloads: Arc<Semaphore>,
 }
 
 impl Books {
@@ -73,6 +71,7 @@ impl Books {
             cities,
             clock,
             directory,
+            downloads: Arc::new(Semaphore::new(files::DOWNLOADS_MAX)),
         })
     }
 
@@ -95,11 +94,10 @@ impl Books {
 
     async fn shifts(
         &self,
-        city: &City,
-        period: Period,
+        books: BooksReader<'_>,
         driver: Option<DriverId>,
     ) -> Result<Vec<Takings>, BooksError> {
-        let mut shifts = self.store.books(city, period).await?.shifts(driver).await?;
+        let mut shifts = books.shifts(driver).await?;
         let drivers: BTreeSet<String> = shifts.iter().map(|shift| shift.driver.name()).collect();
         let names = self.full_names(&Vec::from_iter(drivers)).await;
         for shift in &mut shifts {
@@ -126,63 +124,6 @@ impl Books {
         }
         names
     }
-
-    /// The first part of the file's name, and its content.
-    async fn file(
-        &self,
-        city: &City,
-        period: Period,
-        file: BooksFile,
-        language: Language,
-    ) -> Result<(&'static str, Vec<u8>), Status> {
-        let books = self.store.books(city, period);
-        let currency = city.currency;
-        Ok(match file {
-            BooksFile::Unspecified => return Err(FieldError::new("file", "is required").into()),
-            BooksFile::Sales => {
-                let sales = books.await?.sales_lines().await?;
-                ("sales", table::file(&sales, language, currency))
-            }
-            BooksFile::Shifts => {
-                let shifts = self.shifts(city, period, None).await?;
-                ("shifts", table::file(&shifts, language, currency))
-            }
-            BooksFile::Documents => {
-                let documents = books.await?.documents().await?;
-                ("documents", table::file(&documents, language, currency))
-            }
-            BooksFile::OpenItems => {
-                let items = books.await?.open_items().await?;
-                ("open-items", table::file(&items, language, currency))
-            }
-            BooksFile::Journal => {
-                let journal = books.await?.journal().await?;
-                ("journal", table::file(&journal, language, currency))
-            }
-            BooksFile::Quickbooks => {
-                let journal = books.await?.journal().await?;
-                (
-                    "quickbooks",
-                    quickbooks::file(&journal, &city.books, currency),
-                )
-            }
-            BooksFile::Datev => {
-                let batch = Batch {
-                    rules: &city.books,
-                    period,
-                    currency,
-                    created_at: self
-                        .clock
-                        .now()
-                        .with_timezone(&city.calendar())
-                        .naive_local(),
-                };
-                let journal = books.await?.journal().await?;
-                // DATEV offers only files whose name begins with EXTF_ for an import.
-                ("EXTF_Buchungsstapel", batch.file(&journal)?)
-            }
-        })
-    }
 }
 
 #[tonic::async_trait]
@@ -206,7 +147,8 @@ impl BooksService for Books {
         let request = request.into_inner();
         let driver = optional_name(&request.driver, "driver")?;
         let (city, period) = self.scope(request.period)?;
-        let shifts = self.shifts(&city, period, driver).await?;
+        let books = self.store.books(&city, period).await?;
+        let shifts = self.shifts(books, driver).await?;
         Ok(Response::new(proto::GetShiftReportResponse {
             currency_code: city.currency.to_string(),
             shifts: shifts.into_iter().map(shift_takings).collect(),
@@ -218,26 +160,17 @@ impl BooksService for Books {
         request: Request<proto::ExportBooksRequest>,
     ) -> Result<Response<proto::ExportBooksResponse>, Status> {
         let request = request.into_inner();
-        let file = request.file();
-        let (city, period) = self.scope(request.period)?;
-        let language = Language::from_tag(match request.language.as_str() {
-            "" => city.language(),
-            tag => tag,
-        });
-        let (kind, content) = self.file(&city, period, file, language).await?;
-        let content_type = if file == BooksFile::Datev {
-            "text/csv; charset=windows-1252"
-        } else {
-            CSV
-        };
-        Ok(Response::new(proto::ExportBooksResponse {
-            file_name: format!(
-                "{kind}_{}_{}_{}.csv",
-                city.id, period.first_day, period.last_day
-            ),
-            content_type: content_type.to_owned(),
-            content,
-        }))
+        let file = self.wanted_file(request.file(), request.period, &request.language)?;
+        Ok(Response::new(self.export(&file).await?))
+    }
+
+    async fn stream_books(
+        &self,
+        request: Request<proto::StreamBooksRequest>,
+    ) -> Result<Response<BoxStream<proto::StreamBooksResponse>>, Status> {
+        let request = request.into_inner();
+        let file = self.wanted_file(request.file(), request.period, &request.language)?;
+        Ok(Response::new(self.stream(file).await?))
     }
 }
 

@@ -1,5 +1,6 @@
 //! Reads the reports and the journal for the bookkeeper. The statements are in the folder `books`.
 
+mod document_cursor;
 mod manual_transfer;
 
 use chrono::NaiveDate;
@@ -10,6 +11,7 @@ use hexcab_types::{BasisPoints, DriverId, Timestamp};
 use sqlx::{FromRow, Postgres, Transaction, postgres::PgRow};
 use uuid::Uuid;
 
+pub(crate) use self::document_cursor::DocumentCursor;
 use super::domain::{
     Debtor, Period, ROWS_MAX,
     journal::{self, Booking, Documents, Transfers},
@@ -39,7 +41,9 @@ macro_rules! statement {
 
 #[derive(Debug, thiserror::Error)]
 pub enum BooksError {
-    #[error("the report has more than {ROWS_MAX} rows; request a shorter period")]
+    #[error(
+        "the report has more than {ROWS_MAX} rows; request a shorter period, or download it as a file"
+    )]
     TooLong,
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -56,6 +60,7 @@ pub struct BooksReader<'a> {
     tx: Transaction<'static, Postgres>,
     city: &'a City,
     period: Period,
+    rows_max: Option<usize>,
 }
 
 /// The books in the database.
@@ -76,11 +81,36 @@ impl BookStore {
     ) -> Result<BooksReader<'a>, BooksError> {
         let mut tx = self.db.pg.pool().begin_with(BEGIN).await?;
         sqlx::raw_sql(LONG_STATEMENTS).execute(&mut *tx).await?;
-        Ok(BooksReader { tx, city, period })
+        Ok(BooksReader {
+            tx,
+            city,
+            period,
+            rows_max: Some(ROWS_MAX),
+        })
     }
 }
 
 impl BooksReader<'_> {
+    /// For a file that need not fit into one response.
+    pub(crate) fn without_limit(self) -> Self {
+        Self {
+            rows_max: None,
+            ..self
+        }
+    }
+
+    pub(crate) async fn document_cursor(mut self) -> Result<DocumentCursor, BooksError> {
+        sqlx::raw_sql(document_cursor::SETTINGS)
+            .execute(&mut *self.tx)
+            .await?;
+        let declare = concat!(
+            "DECLARE documents NO SCROLL CURSOR FOR ",
+            statement!("store/documents.sql")
+        );
+        self.rows::<()>(declare, None).await?;
+        Ok(DocumentCursor(self.tx))
+    }
+
     pub async fn sales(self) -> Result<Vec<Sales>, BooksError> {
         let lines = self.sales_lines().await?;
         Ok(lines.into_iter().map(|line| line.sales).collect())
@@ -142,10 +172,10 @@ impl BooksReader<'_> {
             .bind(self.period.first_day)
             .bind(self.period.last_day)
             .bind(driver.map(DriverId::uuid))
-            .bind(i64::try_from(ROWS_MAX).unwrap_or(i64::MAX) + 1)
+            .bind(self.rows_max.and_then(|max| i64::try_from(max + 1).ok()))
             .fetch_all(&mut *self.tx)
             .await?;
-        if rows.len() > ROWS_MAX {
+        if self.rows_max.is_some_and(|max| rows.len() > max) {
             return Err(BooksError::TooLong);
         }
         Ok(rows)

@@ -3,6 +3,7 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use chrono_tz::America::Los_Angeles;
+use futures::TryStreamExt as _;
 use hexcab_bus::{Incoming, Prefix};
 use hexcab_chassis::{Clock, status};
 use hexcab_invoice::Party;
@@ -24,7 +25,7 @@ use hexcab_payment::{
 use hexcab_proto::{
     convert::to_timestamp,
     payment::v1::{
-        BooksFile, BooksPeriod, ExportBooksRequest, MoveRideToAccountRequest,
+        BooksFile, BooksPeriod, ExportBooksRequest, MoveRideToAccountRequest, StreamBooksRequest,
         books_service_server::BooksService as _, credit_service_server::CreditService as _,
     },
     trip::v1::TripEvent,
@@ -191,11 +192,23 @@ pub async fn export(
     file: BooksFile,
     days: [&str; 2],
 ) -> Result<String, Status> {
+    let parts = books(rig)
+        .stream_books(file_request(city, file, days))
+        .await?
+        .into_inner();
+    let content = parts.map_ok(|part| part.content).try_concat().await?;
+    Ok(String::from_utf8_lossy(&content).into_owned())
+}
+
+fn books(rig: &Rig) -> Books {
     let mut config = Config::default();
     config.peers.identity.clear();
     let served = cities::load(&["sf".to_owned()], &Prefix::default()).unwrap();
-    let books = Books::new(rig.store.clone(), served, Clock::system(), &config).unwrap();
-    let request = ExportBooksRequest {
+    Books::new(rig.store.clone(), served, Clock::system(), &config).unwrap()
+}
+
+fn file_request(city: &str, file: BooksFile, days: [&str; 2]) -> Request<StreamBooksRequest> {
+    Request::new(StreamBooksRequest {
         period: Some(BooksPeriod {
             city: city.to_owned(),
             first_day: days[0].to_owned(),
@@ -203,9 +216,50 @@ pub async fn export(
         }),
         file: file.into(),
         language: "en".to_owned(),
+    })
+}
+
+#[tokio::test]
+async fn a_streamed_file_has_more_rows_than_one_response() {
+    let (rig, _) = two_months().await;
+    let books = books(&rig);
+    let request = || file_request("sf", BooksFile::Documents, MAY);
+    let whole = async || {
+        let StreamBooksRequest {
+            period,
+            file,
+            language,
+        } = request().into_inner();
+        books
+            .export_books(Request::new(ExportBooksRequest {
+                period,
+                file,
+                language,
+            }))
+            .await
     };
-    let answer = books.export_books(Request::new(request)).await?;
-    Ok(String::from_utf8_lossy(&answer.into_inner().content).into_owned())
+    let short = export(&rig, "sf", BooksFile::Documents, MAY).await.unwrap();
+    assert_eq!(
+        whole().await.unwrap().into_inner().content,
+        short.as_bytes()
+    );
+
+    let copy = "BEGIN; SET LOCAL session_replication_role = replica; SET LOCAL statement_timeout = 0;
+        INSERT INTO receipts (id, intent, issued_at, prefix, year, number, page_key, document)
+        SELECT gen_random_uuid(), gen_random_uuid(), issued_at, prefix, year, 100 + n, n, document
+        FROM (SELECT * FROM receipts WHERE refund IS NULL LIMIT 1) one, generate_series(1, 20500) n; ANALYZE; COMMIT";
+    sqlx::raw_sql(copy).execute(rig.pg.pool()).await.unwrap();
+    assert_eq!(whole().await.unwrap_err().code(), Code::FailedPrecondition);
+    let long = export(&rig, "sf", BooksFile::Documents, MAY).await.unwrap();
+    assert!(long.starts_with(&short));
+    assert_eq!(long.lines().count(), short.lines().count() + 20_500);
+
+    let mut unread = Vec::new();
+    for _ in 0..4 {
+        unread.push(books.stream_books(request()).await.unwrap());
+    }
+    let refused = books.stream_books(request()).await.err().unwrap();
+    assert_eq!(refused.code(), Code::ResourceExhausted);
 }
 
 #[tokio::test]

@@ -34,6 +34,7 @@ mod payout_accounts;
 mod payouts;
 mod processor;
 mod processor_balance;
+mod pruning;
 mod random_trips;
 mod rate_limits;
 mod receipts;

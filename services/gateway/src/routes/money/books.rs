@@ -1,24 +1,20 @@
 //! The routes for the bookkeeper's reports and files. The payment service writes all of them.
 
-use axum::{
-    Json,
-    extract::State,
-    response::{IntoResponse, Response},
-};
+mod download;
+
+use axum::{Json, extract::State};
 use chrono::NaiveDate;
 use hexcab_proto::payment::v1::{
-    BooksFile, BooksPeriod, ExportBooksRequest, ExportBooksResponse, GetSalesReportRequest,
-    GetShiftReportRequest,
+    BooksFile, BooksPeriod, GetSalesReportRequest, GetShiftReportRequest, StreamBooksRequest,
 };
 use hexcab_types::DriverId;
-use http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_TYPE, X_CONTENT_TYPE_OPTIONS};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use uuid::Uuid;
 
+use self::download::Download;
 use crate::{
     api::{
-        operation::{Describe, Operation},
         problem::Problem,
         text::{EnumName, Label, enum_value},
     },
@@ -50,7 +46,7 @@ pub fn routes() -> Vec<Route> {
         get("/v1/operator/books/file", READ, file, "Get a file for the bookkeeper")
             .details("CSV for a spreadsheet, or the journal for DATEV or QuickBooks. docs/fleet/bookkeeping.md describes each file.")
             .long_report()
-            .calls(&["BooksService/ExportBooks"]),
+            .calls(&["BooksService/StreamBooks"]),
     ]
 }
 
@@ -146,33 +142,10 @@ async fn file(
     Operator(_): Operator,
     Query(query): Query<BooksFileQuery>,
 ) -> Result<Download, Problem> {
-    let request = ExportBooksRequest {
+    let request = StreamBooksRequest {
         period: Some(period(query.city, query.from, query.to)),
         file: query.file.into(),
         language: query.language.map(String::from).unwrap_or_default(),
     };
-    let file = call!(gateway.peers.books, export_books(request)).await?;
-    Ok(Download(file))
-}
-
-struct Download(ExportBooksResponse);
-
-impl IntoResponse for Download {
-    fn into_response(self) -> Response {
-        let Self(file) = self;
-        let attachment = format!("attachment; filename=\"{}\"", file.file_name);
-        let headers = [
-            (CONTENT_TYPE, file.content_type.as_str()),
-            (CONTENT_DISPOSITION, &attachment),
-            (CACHE_CONTROL, "private, no-store"),
-            (X_CONTENT_TYPE_OPTIONS, "nosniff"),
-        ];
-        (headers, file.content).into_response()
-    }
-}
-
-impl Describe for Download {
-    fn describe(operation: &mut Operation<'_>) {
-        operation.result_file("text/csv", "The file.");
-    }
+    gateway.peers.books.call(request, Download::begin).await
 }

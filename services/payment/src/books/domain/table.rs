@@ -56,6 +56,13 @@ pub fn file<R: Row>(rows: &[R], language: Language, currency: Currency) -> Vec<u
         names.map(|name| translated(*name, language).to_owned()),
         separator,
     );
+    [text.into_bytes(), lines(rows, language, currency)].concat()
+}
+
+/// Further lines of a [`file()`].
+pub(crate) fn lines<R: Row>(rows: &[R], language: Language, currency: Currency) -> Vec<u8> {
+    let separator = translated([",", ";"], language);
+    let mut text = String::new();
     for row in rows {
         let cells = row.cells(language);
         let fields = cells.iter().map(|cell| cell.text(language, currency));

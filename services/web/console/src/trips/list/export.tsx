@@ -12,12 +12,11 @@ import { say } from '../../parts/notice';
 import { LOCALE, t, words } from '../../locale/language';
 import { problemText } from '../../locale/problems';
 import type { Search } from './search';
-import { spreadsheet, type Cell } from './spreadsheet';
+import { spreadsheet, spreadsheetLines, type Cell } from './spreadsheet';
 import { shortPlace, whoRides } from '../title';
 
 type Trip = Schemas['OperatorTripView'];
 
-const TRIPS_MAX = 20_000;
 const PAGE_SIZE = 500;
 /** How long the names and addresses of one page may take. */
 const NAMES_MS = 30_000;
@@ -64,23 +63,22 @@ function rowsOf(trips: readonly Trip[], city: City): Promise<Cell[][]> {
   });
 }
 
-const tooMany = () => t(`A file has at most ${TRIPS_MAX.toLocaleString(LOCALE)} trips. Choose a shorter period.`, `Eine Datei hat höchstens ${TRIPS_MAX.toLocaleString(LOCALE)} Fahrten. Wählen Sie einen kürzeren Zeitraum.`);
-
 async function save(search: Search, city: City, signal: AbortSignal, progress: (trips: number) => void): Promise<void> {
-  const rows: Cell[][] = [];
+  // A browser keeps large blobs on its disk.
+  const parts = [new Blob([spreadsheet([COLUMNS.map(([name]) => name)], LOCALE)])];
+  let saved = 0;
   let next = '';
   do {
     // oxlint-disable-next-line no-await-in-loop -- Each page needs the token of the one before.
     const page = await post('/v1/operator/trip-search', { ...search, page_size: PAGE_SIZE, page_token: next }, { signal });
     // oxlint-disable-next-line no-await-in-loop -- Only some thousand names are kept at a time.
-    rows.push(...(await rowsOf(page.trips, city)));
-    if (rows.length > TRIPS_MAX) throw new Error(tooMany());
-    progress(rows.length);
+    parts.push(new Blob([spreadsheetLines(await rowsOf(page.trips, city), LOCALE)]));
+    saved += page.trips.length;
+    progress(saved);
     next = page.next_page_token ?? '';
   } while (next);
-  const text = spreadsheet([COLUMNS.map(([name]) => name), ...rows], LOCALE);
   const name = ['trips', city.id, ...new Set([search.from, search.to])].filter(Boolean).join('-');
-  saveFile(new Blob([text], { type: 'text/csv' }), `${name}.csv`);
+  saveFile(new Blob(parts, { type: 'text/csv' }), `${name}.csv`);
 }
 
 /** Without `search`, there is nothing to export. `count` is the number of its trips, if that is known. */
@@ -90,10 +88,6 @@ export function ExportTrips({ city, search, count }: { city: City; search: Searc
   useEffect(() => () => runningRef.current?.abort(), []);
   const begin = () => {
     if (!search) return;
-    if (count && count > TRIPS_MAX) {
-      say(tooMany());
-      return;
-    }
     const stop = new AbortController();
     runningRef.current = stop;
     setDone(0);
@@ -101,9 +95,10 @@ export function ExportTrips({ city, search, count }: { city: City; search: Searc
       .catch((error: unknown) => !stop.signal.aborted && say(problemText(error)))
       .finally(() => setDone(undefined));
   };
+  const progress = [done, count].flatMap((trips) => trips?.toLocaleString(LOCALE) ?? []).join(' / ');
   return (
     <button class="trip-export" disabled={!search || done !== undefined} onClick={begin}>
-      {done === undefined ? t('Export as CSV', 'Als CSV exportieren') : t(`Exporting… ${done.toLocaleString(LOCALE)}`, `Export läuft… ${done.toLocaleString(LOCALE)}`)}
+      {done === undefined ? t('Export as CSV', 'Als CSV exportieren') : t(`Exporting… ${progress}`, `Export läuft… ${progress}`)}
     </button>
   );
 }

@@ -8,8 +8,12 @@ const FORMULA = /^\s*[=+\-@＝＋－＠]/;
 /** Without it, Excel does not read the file as UTF-8. */
 const BYTE_ORDER_MARK = '\uFEFF';
 
-/** Where numbers have a decimal comma, spreadsheets expect semicolons between cells. */
 export function spreadsheet(rows: readonly (readonly Cell[])[], locale: string): string {
+  return BYTE_ORDER_MARK + spreadsheetLines(rows, locale);
+}
+
+/** Where numbers have a decimal comma, spreadsheets expect semicolons between cells. */
+export function spreadsheetLines(rows: readonly (readonly Cell[])[], locale: string): string {
   const hasComma = (0.5).toLocaleString(locale).includes(',');
   const write = (cell: Cell) => {
     if (!cell) return '';
@@ -18,5 +22,5 @@ export function spreadsheet(rows: readonly (readonly Cell[])[], locale: string):
     const text = cell.replace(/[\t\r\n]+/g, ' ').replace(/([,;])(?=[\s"]*[=+\-@])/g, "$1'");
     return `"${FORMULA.test(text) ? "'" : ''}${text.replaceAll('"', '""')}"`;
   };
-  return BYTE_ORDER_MARK + rows.map((row) => `${row.map(write).join(hasComma ? ';' : ',')}\r\n`).join('');
+  return rows.map((row) => `${row.map(write).join(hasComma ? ';' : ',')}\r\n`).join('');
 }
