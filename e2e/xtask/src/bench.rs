@@ -41,7 +41,7 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
             overload.arg("overload");
             overload
         }
-        "gateway" | "market" | "roads" | "year" => {
+        "gateway" | "market" | "positions" | "roads" | "year" => {
             let mut script = environment::command(workspace.root.join(format!("e2e/{name}/run")));
             script.arg(hexcab(workspace)?);
             script
@@ -52,7 +52,7 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
         }
         _ => bail!(
             "there is no benchmark {name}: use trip, sign-in, notification, payment, location, \
-             matching, market, roads, gateway, console, city, overload or year"
+             matching, market, roads, gateway, positions, console, city, overload or year"
         ),
     };
     process::exec(command.args(options))
@@ -63,7 +63,15 @@ fn hexcab(workspace: &Workspace) -> anyhow::Result<PathBuf> {
     if let Some(folder) = variable("BINARIES") {
         return Ok(workspace.root.join(folder).join("hexcab"));
     }
-    let mut build = cargo(&["build", "--locked", "--release", "-p", "hexcab"]);
+    let mut build = cargo(&[
+        "build",
+        "--locked",
+        "--release",
+        "-p",
+        "hexcab",
+        "-p",
+        "hexcab-positions",
+    ]);
     process::run(workspace, &mut build)?;
     Ok(workspace.target().join("release/hexcab"))
 }
