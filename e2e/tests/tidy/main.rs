@@ -506,3 +506,25 @@ fn every_degraded_scenario_is_in_degraded_md() {
             .collect(),
     );
 }
+
+#[test]
+fn the_manual_says_why_each_table_grows() {
+    let read = |path: &str| std::fs::read_to_string(root().join(path)).unwrap();
+    let page = read("docs/reference/tables.md");
+    let mut violations = Vec::new();
+    for service in ["trip", "pricing", "payment", "identity", "notification"] {
+        let section = page
+            .split("## ")
+            .find(|it| it.starts_with(service))
+            .unwrap();
+        let schema = read(&format!("services/{service}/schema.sql")).replace("UNLOGGED ", "");
+        let missing = schema
+            .lines()
+            .filter_map(|line| line.strip_prefix("CREATE TABLE ")?.split(['.', ' ']).nth(1))
+            .filter(|table| !table.starts_with('_') && !section.contains(&format!("`{table}`")));
+        violations.extend(
+            missing.map(|table| format!("docs/reference/tables.md lacks {table} of {service}")),
+        );
+    }
+    assert_no_violations(violations);
+}

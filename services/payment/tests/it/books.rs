@@ -245,8 +245,8 @@ async fn a_streamed_file_has_more_rows_than_one_response() {
     );
 
     let copy = "BEGIN; SET LOCAL session_replication_role = replica; SET LOCAL statement_timeout = 0;
-        INSERT INTO receipts (id, intent, issued_at, prefix, year, number, page_key, document)
-        SELECT gen_random_uuid(), gen_random_uuid(), issued_at, prefix, year, 100 + n, n, document
+        INSERT INTO receipts (id, intent, refund, issued_at, prefix, year, number, page_key, document)
+        SELECT gen_random_uuid(), intent, gen_random_uuid(), issued_at, prefix, year, 100 + n, n, document
         FROM (SELECT * FROM receipts WHERE refund IS NULL LIMIT 1) one, generate_series(1, 20500) n; ANALYZE; COMMIT";
     sqlx::raw_sql(copy).execute(rig.pg.pool()).await.unwrap();
     assert_eq!(whole().await.unwrap_err().code(), Code::FailedPrecondition);

@@ -15,7 +15,7 @@ use hexcab_types::TripId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub use self::positions::{PingsRequest, PingsResponse, pings};
+pub use self::positions::{PingsResponse, pings};
 pub(crate) use self::positions::{RejectedPing, report_pings};
 use crate::{
     api::{
