@@ -1077,6 +1077,22 @@ BEGIN
     RETURN created;
 END $_$;
 
+CREATE FUNCTION public.prune_finished_work(at_most integer) RETURNS integer
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path TO '$user', 'public'
+    AS $$
+DECLARE
+    -- Both searches come before the first write, because the relay publishes nothing while a writing transaction is open.
+    steps  work[] := ARRAY(SELECT w FROM work w JOIN intents i ON i.id = w.intent
+                           WHERE w.finished_at < now() - interval '31 days' AND w.ordinal <= 3 AND i.method = 'CARD'
+                             AND i.held_minor > 0 AND (i.captured_minor > 0 OR i.state = 'VOIDED') LIMIT at_most);
+    events text[] := ARRAY(SELECT id FROM webhook_events WHERE followed_at < now() - interval '31 days' LIMIT at_most);
+BEGIN
+    DELETE FROM work w USING unnest(steps) step WHERE (w.intent, w.ordinal) = (step.intent, step.ordinal);
+    DELETE FROM webhook_events WHERE id = ANY (events);
+    RETURN cardinality(steps) + cardinality(events);
+END $$;
+
 CREATE FUNCTION public.receipt_numbers_are_counted() RETURNS trigger
     LANGUAGE plpgsql
     AS $$
@@ -1266,6 +1282,17 @@ CREATE FUNCTION public.returned_refunds_get_debit_notes() RETURNS trigger
 BEGIN
     INSERT INTO receipts (id, intent, refund, is_debit_note)
     SELECT gen_random_uuid(), NEW.intent, NEW.id, true FROM receipts WHERE refund = NEW.id AND NOT is_debit_note;
+    RETURN NULL;
+END $$;
+
+CREATE FUNCTION public.settled_hold_gets_no_step() RETURNS trigger
+    LANGUAGE plpgsql
+    AS $$
+BEGIN
+    IF EXISTS (SELECT FROM intents WHERE id = NEW.intent AND held_minor > 0 AND (captured_minor > 0 OR state = 'VOIDED')) THEN
+        RAISE EXCEPTION 'the hold of intent % is settled, so it gets no %', NEW.intent, NEW.step
+            USING ERRCODE = 'check_violation', CONSTRAINT = 'settled_hold_gets_no_step';
+    END IF;
     RETURN NULL;
 END $$;
 
@@ -2754,6 +2781,8 @@ CREATE TRIGGER requests_answered_once BEFORE UPDATE ON public.requests FOR EACH 
 CREATE TRIGGER requests_are_kept BEFORE DELETE OR TRUNCATE ON public.requests FOR EACH STATEMENT EXECUTE FUNCTION public.are_kept('requests_kept');
 
 CREATE TRIGGER returned_refunds_get_debit_notes AFTER UPDATE ON public.refunds FOR EACH ROW WHEN (((new.returned_at IS NOT NULL) AND (old.returned_at IS NULL))) EXECUTE FUNCTION public.returned_refunds_get_debit_notes();
+
+CREATE TRIGGER settled_hold_gets_no_step AFTER INSERT ON public.work FOR EACH ROW WHEN (((new.ordinal <= 3) AND (new.finished_at IS NULL))) EXECUTE FUNCTION public.settled_hold_gets_no_step();
 
 CREATE CONSTRAINT TRIGGER settlement_is_kept AFTER INSERT OR UPDATE ON public.work DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((new.ordinal = 3) AND (new.finished_at IS NOT NULL))) EXECUTE FUNCTION public.settlement_is_kept();
 

@@ -254,6 +254,9 @@ BEGIN
     ELSIF NEW.last_event = 'TripOverdue' THEN
         OLD.waits_for_call := true;
         OLD.activates_at := NEW.activates_at;
+    ELSIF NEW.last_event = 'TripCancelled' AND NEW.tax_bp IS DISTINCT FROM OLD.tax_bp
+            AND NEW.tax_minor <= NEW.fare_minor THEN
+        OLD.tax_minor := NEW.tax_minor; OLD.tax_bp := NEW.tax_bp;
     ELSIF NEW.last_event = 'TripCompleted' THEN
         -- The tax rate can depend on the driven distance.
         OLD.meter_tax_bp := NEW.meter_tax_bp;

@@ -112,7 +112,11 @@ fn the_package_of_features_has_those_of_a_whole_build() {
         tree.lines()
             .map(|line| line.trim_end_matches("(*)").trim().to_owned())
             // A package without a library cannot be a dependency.
-            .filter(|line| !line.starts_with("xtask") && !line.starts_with("hexcab-api-check"))
+            .filter(|line| {
+                !["xtask", "hexcab-api-check", "hexcab-positions"]
+                    .iter()
+                    .any(|name| line.starts_with(name))
+            })
             .collect()
     };
     let listed = features("--package=hexcab-features");
@@ -212,6 +216,7 @@ fn every_mutation_has_a_request_id() {
         "ReportVehicleUse",
         "AuthorizeOrder",
         "ExportBooks",
+        "StreamBooks",
     ];
     let protos = files(&["proto/hexcab"], "proto");
     let violations = rpcs().into_iter().filter(|(_, rpc, request, _)| {

@@ -88,6 +88,7 @@ async fn an_operator_gets_the_reports_and_files_of_a_period() {
     assert_eq!(shift["driver"], driver, "{shifts:?}");
     assert_eq!(shift["cash"]["amount_minor"], 500);
 
+    // Like payment of 0.1.4, the fake has no StreamBooks. The scenarios use the real one.
     let file = get("file", "&file=open_items&language=de").await;
     assert_eq!(file.body, "OpenItems sf 2026-12-01 2026-12-31 de");
     get("file", "&file=pdf").await.refused(400, "FIELD_INVALID");

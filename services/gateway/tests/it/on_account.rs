@@ -93,6 +93,23 @@ async fn a_member_orders_at_the_customers_prices_after_both_checks() {
 }
 
 #[tokio::test]
+async fn an_order_with_only_points_gets_addresses_for_its_invoice() {
+    let harness = open().await;
+    let me = harness.user(ACCOUNT);
+    let nearest = me
+        .get("/v1/places/nearest?city=sf&lat=37.77&lon=-122.41")
+        .await;
+    order(&me, &quote(&me, &of_clinic()).await, &of_clinic()).await;
+    let call = harness.peers.calls("create_trip").pop().unwrap();
+    let address = format!("address: {}", nearest.body["place"]["name"]);
+    assert_eq!(
+        call.body.matches(&address).count(),
+        2,
+        "{address}: {call:?}"
+    );
+}
+
+#[tokio::test]
 async fn only_a_confirmed_address_makes_a_rider_a_member() {
     let harness = open().await;
     let me = harness.user(&rider());
