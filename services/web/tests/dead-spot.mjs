@@ -19,12 +19,13 @@ const network = await phoneNetwork(gateway);
 const phone = await engines[engine]();
 
 const run = (script, argument) => phone.evaluate(`(${script})(${JSON.stringify(argument)})`);
-const text = () => run(() => document.body.innerText);
+// The app reloads itself when its session has ended.
+const text = () => run(() => document.body.innerText).catch(() => '');
 const sees = (pattern) => until(pattern, async () => pattern.test(await text()));
 const driveTo = (place) => run((to) => localStorage.setItem('gps', JSON.stringify(to)), place);
 const tap = (name) => until(`a tap on ${name}`, () => run(click, name));
 process.on('uncaughtException', async (failure) => {
-  console.error(failure, await text().catch(() => ''));
+  console.error(failure, await text());
   process.exit(1);
 });
 

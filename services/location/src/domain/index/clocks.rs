@@ -3,7 +3,7 @@
 //! A phone sends its newest position at once, so the difference between that position's time and
 //! its arrival is the error of the phone's clock. The exception is a position that was delayed. It
 //! is treated as delayed when the index has a newer position of the same driver from the last
-//! [`SILENT_MS`], or when the driver's track already covers its time.
+//! [`SILENT_MS`], or when the driver's track already covers its time or the start of its batch.
 //!
 //! A backlog that is sent oldest first looks like a slow clock, except that the lag keeps shrinking.
 //! So an old position makes its driver available only if the previous one confirms its lag.
@@ -14,7 +14,7 @@
 //! Finished: change it only to correct a fault, and run `./dev bench location` before and after.
 
 use std::{
-    cmp::max_by_key,
+    cmp::{max_by_key, min_by_key},
     collections::{HashMap, HashSet},
     ops::RangeInclusive,
 };
@@ -54,17 +54,18 @@ impl FleetIndex {
         {
             return;
         }
-        let mut newest: HashMap<DriverId, Fix> = HashMap::new();
+        let mut ends: HashMap<DriverId, [Fix; 2]> = HashMap::new();
         for position in batch.positions() {
             let fix = Fix::new(position.point, position.recorded_ms);
-            let known = newest.entry(position.driver).or_insert(fix);
-            *known = max_by_key(*known, fix, |it| it.recorded_ms);
+            let [oldest, newest] = ends.entry(position.driver).or_insert([fix; 2]);
+            *oldest = min_by_key(*oldest, fix, |it| it.recorded_ms);
+            *newest = max_by_key(*newest, fix, |it| it.recorded_ms);
         }
-        newest.retain(|_, fix| !is_right(fix.recorded_ms));
+        ends.retain(|_, [_, newest]| !is_right(newest.recorded_ms));
         let mut clock_lag = HashMap::new();
         let mut in_backlog = HashSet::new();
-        for (driver, fix) in newest {
-            let lag = self.clock_lag(driver, fix, now_ms);
+        for (driver, ends) in ends {
+            let lag = self.clock_lag(driver, ends, now_ms);
             clock_lag.insert(driver, lag.seconds);
             if lag.may_be_backlog && lag.seconds > HARMLESS_LAG_S {
                 in_backlog.insert(driver);
@@ -74,7 +75,8 @@ impl FleetIndex {
         batch.make_unavailable(&in_backlog);
     }
 
-    fn clock_lag(&self, driver: DriverId, newest: Fix, now_ms: i64) -> ClockLag {
+    fn clock_lag(&self, driver: DriverId, ends: [Fix; 2], now_ms: i64) -> ClockLag {
+        let [_, newest] = ends;
         let newest_ms = newest.recorded_ms;
         // `i32::MIN` means "not known" in a record.
         let late_s = now_ms
@@ -84,7 +86,10 @@ impl FleetIndex {
         let hash = Hash::new(driver);
         let shard = self.shards[hash.shard(SHARDS)].lock();
         let track = shard.tracks.get(&driver);
-        if let Some(lag_s) = track.and_then(|track| track.lag_if_covered_s(newest)) {
+        if let Some(lag_s) = ends
+            .into_iter()
+            .find_map(|end| track?.lag_if_covered_s(end))
+        {
             return ClockLag {
                 seconds: lag_s.min(late_s),
                 may_be_backlog: false,
@@ -140,6 +145,7 @@ mod tests {
         now_ms: i64,
         /// The error of the phone's clock.
         clock_ms: i64,
+        status: Status,
     }
 
     impl Phone {
@@ -149,6 +155,7 @@ mod tests {
                 index: FleetIndex::new([("sf".to_owned(), products)]),
                 now_ms: 1_200_000_000_000,
                 clock_ms,
+                status: Status::Available,
             }
         }
 
@@ -164,7 +171,7 @@ mod tests {
                     // the index kept.
                     point: Point::from_e7((true_ms / 1_000 % 100_000_000) as i32, 0).unwrap(),
                     recorded_ms: true_ms + self.clock_ms,
-                    status: Status::Available,
+                    status: self.status,
                     product: ProductNumber(0),
                     features: FeaturesNumber::NONE,
                     heading_deg: 0,
@@ -233,6 +240,22 @@ mod tests {
         assert!(phone.is_available());
         phone.sends(30, &[3_600, 3_596]);
         assert!(!phone.is_available());
+    }
+
+    #[test]
+    fn a_backlog_that_begins_with_repeats_is_no_slow_clock() {
+        for silent_s in [60, 600] {
+            let mut phone = Phone::new(0);
+            phone.status = Status::OnTrip;
+            phone.sends(0, &[8, 4, 0]);
+            let cut_ms = phone.now_ms;
+            phone.sends(silent_s, &[4, 0, -4, -8].map(|age_s| age_s + silent_s));
+            let driver = DriverId::from(Uuid::from_u128(7));
+            assert_eq!(phone.index.track_clock_lag_s(driver), 0);
+            let later = phone.index.track_positions(driver, cut_ms + 1);
+            let times_ms: Vec<i64> = later.iter().map(|fix| fix.recorded_ms - cut_ms).collect();
+            assert_eq!(times_ms, [4_000, 8_000]);
+        }
     }
 
     #[test]
