@@ -21,7 +21,7 @@ use hexcab_proto::{
     },
     pricing::v1::{GetQuoteRequest, Quote, pricing_service_client::PricingServiceClient},
     trip::v1::{
-        Extra, GetCarrierRequest, GetSavedTrackRequest, GetTripRequest, Meter, Trip,
+        Extra, GetCarrierRequest, GetSavedTrackRequest, GetTripRequest, Meter, TrackFinding, Trip,
         handover_service_client::HandoverServiceClient, track_service_client::TrackServiceClient,
         trip_service_client::TripServiceClient,
     },
@@ -310,7 +310,7 @@ fn measured(trip: &Trip) -> Option<(i32, i32)> {
     let driven_m = trip
         .evidence
         .as_ref()
-        .filter(|it| it.driven_m > 0)?
+        .filter(|it| it.driven_m > 0 || it.finding() == TrackFinding::Measured)?
         .driven_m;
     Some((
         driven_m,
@@ -534,5 +534,9 @@ mod tests {
         assert_eq!(measured(&trip), None);
         trip.meter.get_or_insert_default().is_by_way = true;
         assert_eq!(measured(&trip), Some((8_000, 600)));
+        let parked = trip.evidence.as_mut().unwrap();
+        parked.driven_m = 0;
+        parked.set_finding(TrackFinding::Measured);
+        assert_eq!(measured(&trip), Some((0, 600)));
     }
 }

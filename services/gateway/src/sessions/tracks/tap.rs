@@ -133,8 +133,14 @@ impl Limits {
 /// Of a stay at the pickup, only the time in motion is charged: nothing shows that the rider was in
 /// the car while it stood.
 fn meter_start_ms(stay: &[&TrackPoint]) -> Option<i64> {
+    let first = stay.first()?;
+    let last = stay.last()?;
+    // Scatter looks like motion, but has no speed and leads nowhere.
+    let has_speeds = stay.iter().any(|it| it.quality.is_driving());
+    let progress_m = first.point.distance_m(last.point) - f64::from(last.quality.accuracy_m);
     let moving_ms: i64 = stay
         .windows(2)
+        .filter(|pair| !has_speeds || !reports_standstill(pair[1]))
         .map(|pair| {
             (
                 pair[0].point.distance_m(pair[1].point),
@@ -144,12 +150,20 @@ fn meter_start_ms(stay: &[&TrackPoint]) -> Option<i64> {
         .filter(|(metres, ms)| metres * 1_000.0 > MOVING_M_S * *ms as f64)
         .map(|(_, ms)| ms)
         .sum();
-    Some(stay.last()?.recorded_ms - moving_ms.min(LEAVING_MAX_MS))
+    let possible_ms = ((progress_m / MOVING_M_S * 1_000.0) as i64).clamp(0, LEAVING_MAX_MS);
+    Some(last.recorded_ms - moving_ms.min(possible_ms))
+}
+
+fn reports_standstill(point: &TrackPoint) -> bool {
+    point
+        .quality
+        .speed_cm_s
+        .is_some_and(|cm_s| f64::from(cm_s) < MOVING_M_S * 100.0)
 }
 
 #[cfg(test)]
 mod tests {
-    use hexcab_track::Fix;
+    use hexcab_track::{Fix, Quality};
 
     use super::*;
 
@@ -165,6 +179,23 @@ mod tests {
                 Fix::new(north(10 * (s - s.clamp(200, 600))), i64::from(s) * 1_000).into()
             })
             .collect()
+    }
+
+    #[test]
+    fn scatter_is_no_motion() {
+        // The car leaves after 60 s.
+        let point = |s: i32| Fix {
+            quality: Quality::new(40, if s > 60 { 1_000 } else { 0 }, false),
+            ..Fix::new(
+                north(s % 8 * 5 + 15 * (s - 60).max(0)),
+                i64::from(s) * 1_000,
+            )
+        };
+        for until_s in [60, 80] {
+            let track: Vec<TrackPoint> =
+                (0..=until_s).step_by(4).map(|s| point(s).into()).collect();
+            assert_eq!(meter_start_ms(&Vec::from_iter(&track)), Some(60_000));
+        }
     }
 
     #[test]
