@@ -3,7 +3,10 @@
 use std::hint::black_box;
 
 use futures::TryStreamExt as _;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::{
+    net::{TcpListener, TcpStream},
+    task::JoinSet,
+};
 
 use crate::{Ping, buffers};
 
@@ -11,8 +14,9 @@ use crate::{Ping, buffers};
 pub(crate) async fn serve() -> anyhow::Result<()> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     println!("ws://{}", listener.local_addr()?);
+    let mut sessions = JoinSet::new();
     loop {
-        tokio::spawn(read(listener.accept().await?.0));
+        sessions.spawn(read(listener.accept().await?.0));
     }
 }
 

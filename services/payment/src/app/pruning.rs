@@ -37,6 +37,10 @@ async fn prune(pg: Pg) {
 }
 
 async fn prune_some(pg: &Pg) -> sqlx::Result<i64> {
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "as SERIALIZABLE, its scans would conflict with every payment"
+    )]
     let mut tx = pg.pool().begin().await?;
     sqlx::raw_sql(LONG_STATEMENTS).execute(&mut *tx).await?;
     let deleted = sqlx::query_scalar("SELECT prune_finished_work($1)")

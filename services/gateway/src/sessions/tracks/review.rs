@@ -38,6 +38,10 @@ pub(crate) async fn request(peers: &Peers, kind: AlertKind, trip: &Trip, driver:
         return;
     };
     let peers = peers.clone();
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "shutdown must not wait for the end of an outage"
+    )]
     tokio::spawn(async move {
         for _ in 0..RETRIES_MAX {
             sleep(RETRY_EVERY).await;

@@ -96,6 +96,10 @@ impl Books {
         // A stalled stream is not polled, so only a task can give up on it.
         let (parts, mut received) = mpsc::channel(1);
         let (end, ended) = oneshot::channel();
+        #[expect(
+            clippy::disallowed_methods,
+            reason = "it ends with its response, for which the server waits"
+        )]
         tokio::spawn(async move {
             let sent = file.send(first, rest, parts).await;
             drop(permit);
