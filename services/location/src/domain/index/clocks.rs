@@ -247,7 +247,7 @@ mod tests {
         for silent_s in [60, 600] {
             let mut phone = Phone::new(0);
             phone.status = Status::OnTrip;
-            phone.sends(0, &[8, 4, 0]);
+            phone.sends(8, &[8, 4, 0]);
             let cut_ms = phone.now_ms;
             phone.sends(silent_s, &[4, 0, -4, -8].map(|age_s| age_s + silent_s));
             let driver = DriverId::from(Uuid::from_u128(7));
