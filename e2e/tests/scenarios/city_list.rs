@@ -52,11 +52,12 @@ async fn accepted_trip_in_new_city(city: &City) -> OfferedTrip {
     assert_eq!(cities["cities"][1]["id"], NEW_CITY);
     let driver = Driver::in_city(city, NEW_CITY, PICKUP).await;
     let request = json!({"city": NEW_CITY, "pickup": PICKUP.json(), "dropoff": DROPOFF.json()});
-    let quote = city
-        .api
-        .post(&rider.token, "/v1/quotes", &request)
-        .await
-        .ok();
+    // Pricing needs its database to add a city, and retries after a timeout.
+    let quote = eventually("the new city has prices", || async {
+        let response = city.api.post(&rider.token, "/v1/quotes", &request).await;
+        (response.status == 201).then_some(response.body)
+    })
+    .await;
     let token = quote["token"].as_str().expect("a token");
     let requested = rider.request_with_quote(token, &new_key()).await.ok();
     let trip = requested["id"].as_str().expect("an id").to_owned();
