@@ -106,9 +106,11 @@ await wait(6_000);
 const { now: restoredAt } = await city.call('/v1/cities', rider);
 // The session ends before the network is back.
 await run(() => sessionStorage.clear());
-await phone.open(`${network.url}/drive/?expired`);
+await phone.open('about:blank');
 network.restore();
 await phone.open(`${network.url}/drive/?signed-out`);
+// The sign-in shows before the app reloads itself, which would abort the next navigation.
+await until('the reload', () => run(() => performance.getEntriesByType('navigation')[0].type === 'reload').catch(() => false));
 await sees(/Sign in again to send/);
 await picture('signed-out');
 await phone.open(`${network.url}/drive/#token=${driver}`);
