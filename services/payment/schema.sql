@@ -329,35 +329,7 @@ CREATE TABLE public.intents (
     trip_event uuid,
     rider_absent boolean DEFAULT false NOT NULL,
     extras_minor bigint DEFAULT 0 NOT NULL,
-    rounding_minor bigint DEFAULT 0 NOT NULL,
-    CONSTRAINT intent_amount_not_negative CHECK ((amount_minor >= 0)),
-    CONSTRAINT intent_captured_within_hold CHECK (
-CASE
-    WHEN (state = ANY (ARRAY['CAPTURED'::text, 'PARTLY_REFUNDED'::text, 'REFUNDED'::text])) THEN ((captured_minor >= 1) AND (captured_minor <= held_minor))
-    ELSE (captured_minor = 0)
-END),
-    CONSTRAINT intent_currency_iso CHECK ((currency ~ '^[A-Z]{3}$'::text)),
-    CONSTRAINT intent_declined_has_code CHECK (((state = ANY (ARRAY['DECLINED'::text, 'CAPTURE_FAILED'::text])) = (decline_code IS NOT NULL))),
-    CONSTRAINT intent_ending_known CHECK ((ended_as = ANY (ARRAY['DRIVEN'::text, 'CANCELLED'::text, 'NO_SHOW'::text]))),
-    CONSTRAINT intent_ending_whole CHECK (((num_nonnulls(ended_as, ended_at, charge_minor, driver_due_minor, tax_minor) = ANY (ARRAY[0, 5])) AND ((ended_as IS NOT NULL) OR (driver IS NULL)) AND (charge_minor >= 0) AND (driver_due_minor >= 0) AND ((tax_minor >= 0) AND (tax_minor <= charge_minor)) AND ((driver IS NOT NULL) OR ((ended_as IS DISTINCT FROM 'DRIVEN'::text) AND (COALESCE(driver_due_minor, (0)::bigint) = 0))))),
-    CONSTRAINT intent_held_has_processor_id CHECK ((((held_minor > 0) = (processor_id IS NOT NULL)) AND (held_minor >= 0) AND
-CASE
-    WHEN ((state = ANY (ARRAY['HELD'::text, 'CAPTURED'::text, 'PARTLY_REFUNDED'::text, 'REFUNDED'::text, 'CAPTURE_FAILED'::text])) OR (asked = ANY (ARRAY['raise'::text, 'capture'::text, 'void'::text]))) THEN (processor_id IS NOT NULL)
-    WHEN (state = 'VOIDED'::text) THEN true
-    ELSE (processor_id IS NULL)
-END)),
-    CONSTRAINT intent_raise_not_negative CHECK ((raise_minor >= 0)),
-    CONSTRAINT intent_refunded_within_taken CHECK (
-CASE state
-    WHEN 'PARTLY_REFUNDED'::text THEN ((refunded_minor >= 1) AND (refunded_minor <= ((captured_minor + rest_minor) - 1)))
-    WHEN 'REFUNDED'::text THEN (refunded_minor = (captured_minor + rest_minor))
-    ELSE (refunded_minor = 0)
-END),
-    CONSTRAINT intent_unknown_says_what CHECK (
-CASE
-    WHEN (state = 'UNKNOWN'::text) THEN ((asked IS NOT NULL) AND (asked = ANY (ARRAY['hold'::text, 'raise'::text, 'capture'::text, 'void'::text])))
-    ELSE (asked IS NULL)
-END)
+    rounding_minor bigint DEFAULT 0 NOT NULL
 );
 
 CREATE TABLE public.receipts (
@@ -378,7 +350,12 @@ CREATE TABLE public.receipts (
     is_debit_note boolean DEFAULT false NOT NULL,
     CONSTRAINT receipt_in_its_year CHECK (((year)::numeric = EXTRACT(year FROM (issued_at AT TIME ZONE (document ->> 'time_zone'::text))))),
     CONSTRAINT receipt_issued_whole CHECK ((num_nonnulls(issued_at, prefix, year, number, page_key, document) = ANY (ARRAY[0, 6])))
-);
+)
+WITH (toast_tuple_target='128');
+ALTER TABLE ONLY public.receipts ALTER COLUMN prefix SET STORAGE MAIN;
+ALTER TABLE ONLY public.receipts ALTER COLUMN page_key SET STORAGE MAIN;
+ALTER TABLE ONLY public.receipts ALTER COLUMN document SET STORAGE MAIN;
+ALTER TABLE ONLY public.receipts ALTER COLUMN route SET STORAGE MAIN;
 
 CREATE VIEW public.receipt_parts AS
  SELECT
@@ -718,71 +695,127 @@ BEGIN
     RETURN NULL;
 END $$;
 
+CREATE FUNCTION public.intent_is_sound(i public.intents) RETURNS boolean
+    LANGUAGE plpgsql IMMUTABLE
+    AS $_$
+DECLARE
+    is_captured constant boolean := i.state IN ('CAPTURED', 'PARTLY_REFUNDED', 'REFUNDED');
+    broken      constant text := CASE false
+        WHEN i.amount_minor >= 0
+            THEN 'intent_amount_not_negative'
+        WHEN CASE WHEN is_captured THEN i.captured_minor BETWEEN 1 AND i.held_minor ELSE i.captured_minor = 0 END
+            THEN 'intent_captured_within_hold'
+        WHEN i.currency ~ '^[A-Z]{3}$'
+            THEN 'intent_currency_iso'
+        WHEN (i.state IN ('DECLINED', 'CAPTURE_FAILED')) = (i.decline_code IS NOT NULL)
+            THEN 'intent_declined_has_code'
+        WHEN i.ended_as IN ('DRIVEN', 'CANCELLED', 'NO_SHOW')
+            THEN 'intent_ending_known'
+        WHEN num_nonnulls(i.ended_as, i.ended_at, i.charge_minor, i.driver_due_minor, i.tax_minor) IN (0, 5)
+             AND (i.ended_as IS NOT NULL OR i.driver IS NULL)
+             AND i.charge_minor >= 0 AND i.driver_due_minor >= 0 AND i.tax_minor BETWEEN 0 AND i.charge_minor
+             AND (i.driver IS NOT NULL OR (i.ended_as IS DISTINCT FROM 'DRIVEN' AND coalesce(i.driver_due_minor, 0) = 0))
+            THEN 'intent_ending_whole'
+        WHEN i.extras_minor >= 0
+            THEN 'intent_extras_not_negative'
+        WHEN (i.held_minor > 0) = (i.processor_id IS NOT NULL) AND i.held_minor >= 0 AND CASE
+                 WHEN is_captured OR i.state IN ('HELD', 'CAPTURE_FAILED') OR i.asked IN ('raise', 'capture', 'void')
+                     THEN i.processor_id IS NOT NULL
+                 ELSE i.state = 'VOIDED' OR i.processor_id IS NULL END
+            THEN 'intent_held_has_processor_id'
+        WHEN i.method IN ('CARD', 'CASH', 'TERMINAL', 'ACCOUNT')
+            THEN 'intent_method_known'
+        WHEN i.raise_minor >= 0
+            THEN 'intent_raise_not_negative'
+        WHEN CASE i.state
+                 WHEN 'PARTLY_REFUNDED' THEN i.refunded_minor BETWEEN 1 AND i.captured_minor + i.rest_minor - 1
+                 WHEN 'REFUNDED' THEN i.refunded_minor = i.captured_minor + i.rest_minor
+                 ELSE i.refunded_minor = 0 END
+            THEN 'intent_refunded_within_taken'
+        WHEN CASE
+                 WHEN is_captured THEN i.captured_minor = least(i.charge_minor, i.held_minor)
+                     AND i.charge_minor IS NOT NULL AND 0 IN (i.rest_minor, i.owed_minor)
+                     AND i.rest_minor IN (0, i.charge_minor - i.captured_minor)
+                     AND i.owed_minor IN (0, i.charge_minor - i.captured_minor)
+                 WHEN i.rest_minor <> 0 THEN false
+                 WHEN i.state IN ('CAPTURE_FAILED', 'OWED') THEN i.charge_minor > 0 AND i.owed_minor = i.charge_minor
+                 WHEN i.state = 'DECLINED' THEN i.owed_minor IS NULL OR i.owed_minor = i.charge_minor
+                 WHEN i.owed_minor IS NOT NULL THEN false
+                 WHEN i.state IN ('CASH_COLLECTED', 'TERMINAL_COLLECTED') THEN i.ended_as = 'DRIVEN' AND i.charge_minor > 0
+                 WHEN i.state = 'BILLED' THEN i.charge_minor > 0
+                 WHEN i.state = 'VOIDED' THEN i.charge_minor = 0
+                 ELSE true END IS TRUE
+            THEN 'intent_settled_as_charged'
+        WHEN CASE
+                 WHEN i.state IN ('AWAITS_CASH', 'CASH_COLLECTED') THEN i.method = 'CASH'
+                 WHEN i.state IN ('AWAITS_TERMINAL', 'TERMINAL_COLLECTED') THEN i.method = 'TERMINAL'
+                 WHEN i.state IN ('AWAITS_BILLING', 'BILLED') THEN i.method = 'ACCOUNT'
+                 WHEN i.state = 'OWED' THEN i.method IN ('CASH', 'TERMINAL')
+                 ELSE i.state = 'VOIDED' OR i.method = 'CARD' END
+            THEN 'intent_state_fits_method'
+        WHEN is_captured OR i.state IN ('REQUIRES_HOLD', 'HELD', 'UNKNOWN', 'CAPTURE_FAILED', 'VOIDED', 'DECLINED', 'AWAITS_CASH',
+                                        'CASH_COLLECTED', 'AWAITS_TERMINAL', 'TERMINAL_COLLECTED', 'OWED', 'AWAITS_BILLING', 'BILLED')
+            THEN 'intent_state_known'
+        WHEN (i.state = 'UNKNOWN') = (i.asked IS NOT NULL) AND i.asked IN ('hold', 'raise', 'capture', 'void')
+            THEN 'intent_unknown_says_what'
+        END;
+BEGIN
+    IF broken IS NOT NULL THEN
+        PERFORM refuse(broken, format('intent %s violates the rule %s', i.id, broken));
+    END IF;
+    RETURN true;
+END $_$;
+
 CREATE FUNCTION public.intent_story(of uuid) RETURNS TABLE(account text, posted numeric, pending numeric)
     LANGUAGE sql STABLE
     AS $$
-    WITH i AS (
-        SELECT *, 'riders/' || rider AS who_pays, 'drivers/' || driver AS who_drove,
-               coalesce(state IN ('CAPTURED', 'PARTLY_REFUNDED', 'REFUNDED', 'CAPTURE_FAILED', 'VOIDED', 'CASH_COLLECTED',
-                                  'TERMINAL_COLLECTED', 'OWED', 'BILLED')
-                        OR (state = 'DECLINED' AND owed_minor IS NOT NULL), false) AS settled,
-               method = 'CARD' AND state IN ('REQUIRES_HOLD', 'HELD', 'UNKNOWN') AS promised,
+    WITH i AS MATERIALIZED (
+        SELECT trip, method, state, captured_minor, charge_minor, driver_due_minor, tax_minor,
+               'riders/' || rider AS who_pays, 'drivers/' || driver AS who_drove,
+               CASE WHEN method = 'CARD' AND state IN ('REQUIRES_HOLD', 'HELD', 'UNKNOWN') THEN amount_minor + raise_minor ELSE 0 END AS promised,
+               state IN ('CAPTURED', 'PARTLY_REFUNDED', 'REFUNDED', 'CAPTURE_FAILED', 'VOIDED', 'CASH_COLLECTED', 'TERMINAL_COLLECTED', 'OWED', 'BILLED')
+                   OR (state = 'DECLINED' AND owed_minor IS NOT NULL) AS settled,
                state IN ('CASH_COLLECTED', 'TERMINAL_COLLECTED') AS paid_in_car
-        FROM intents WHERE id = of),
-    lines (account, posted, pending) AS (
-        -- the hold, and what was captured of it
-        SELECT 'processor', -captured_minor, CASE WHEN promised THEN -amount_minor - raise_minor ELSE 0 END FROM i
-        UNION ALL
-        SELECT who_pays, captured_minor, CASE WHEN promised THEN amount_minor + raise_minor ELSE 0 END FROM i
-        -- whose the charge is, whoever owes it
-        UNION ALL SELECT who_pays, -charge_minor, 0 FROM i WHERE settled
-        UNION ALL SELECT who_drove, driver_due_minor, 0 FROM i WHERE settled AND driver_due_minor > 0
-        UNION ALL SELECT 'platform:tax', tax_minor, 0 FROM i WHERE settled
-        UNION ALL SELECT 'platform:revenue', charge_minor - driver_due_minor - tax_minor, 0 FROM i WHERE settled
-        -- the driver has the cash, or the provider of the terminal has the money
-        UNION ALL SELECT CASE method WHEN 'CASH' THEN who_drove ELSE 'terminal' END, -charge_minor, 0 FROM i WHERE paid_in_car
-        UNION ALL SELECT who_pays, charge_minor, 0 FROM i WHERE paid_in_car
+        FROM intents WHERE id = of)
+    SELECT account, sum(posted), sum(pending) FROM i CROSS JOIN LATERAL (
+        VALUES
+            -- the hold, and what was captured of it
+            (true, 'processor', -captured_minor, -promised),
+            (true, who_pays, captured_minor, promised),
+            -- whose the charge is, whoever owes it
+            (settled, who_pays, -charge_minor, 0),
+            (settled, who_drove, driver_due_minor, 0),
+            (settled, 'platform:tax', tax_minor, 0),
+            (settled, 'platform:revenue', charge_minor - driver_due_minor - tax_minor, 0),
+            -- the driver has the cash, or the provider of the terminal has the money
+            (paid_in_car, CASE method WHEN 'CASH' THEN who_drove ELSE 'terminal' END, -charge_minor, 0),
+            (paid_in_car OR state = 'BILLED', who_pays, charge_minor, 0)
         -- the customer owes it; the amount is that of the row which goes on the invoice
-        UNION ALL
-        SELECT (SELECT 'customers/' || customer FROM account_rides WHERE trip = i.trip),
-               (SELECT -charge_minor FROM account_rides WHERE trip = i.trip), 0
-        FROM i WHERE state = 'BILLED'
-        UNION ALL SELECT who_pays, charge_minor, 0 FROM i WHERE state = 'BILLED'
+        UNION ALL SELECT true, 'customers/' || a.customer, -a.charge_minor, 0
+        FROM account_rides a WHERE i.state = 'BILLED' AND a.trip = i.trip
         -- charges beside the hold
-        UNION ALL
-        SELECT 'processor', CASE x.state WHEN 'DONE' THEN -x.amount_minor ELSE 0 END,
-               CASE WHEN x.state IN ('AWAITED', 'UNKNOWN') THEN -x.amount_minor ELSE 0 END
-        FROM i JOIN extras x ON x.intent = i.id
-        UNION ALL
-        SELECT who_pays, CASE WHEN x.state = 'DONE' AND x.kind = 'REST' THEN x.amount_minor ELSE 0 END,
-               CASE WHEN x.state IN ('AWAITED', 'UNKNOWN') THEN x.amount_minor ELSE 0 END
-        FROM i JOIN extras x ON x.intent = i.id
-        UNION ALL
-        SELECT 'drivers/' || x.driver, x.amount_minor, 0
-        FROM i JOIN extras x ON x.intent = i.id WHERE x.state = 'DONE' AND x.kind = 'TIP'
-        -- refunds
-        UNION ALL
-        SELECT 'processor', CASE r.state WHEN 'DONE' THEN r.amount_minor ELSE 0 END,
-               CASE WHEN r.state IN ('AWAITED', 'UNKNOWN') THEN r.amount_minor ELSE 0 END
-        FROM i JOIN refunds r ON r.intent = i.id
-        UNION ALL
-        SELECT who_pays, 0, CASE WHEN r.state IN ('AWAITED', 'UNKNOWN') THEN -r.amount_minor ELSE 0 END
-        FROM i JOIN refunds r ON r.intent = i.id
-        UNION ALL SELECT who_drove, -r.driver_minor, 0 FROM i JOIN refunds r ON r.intent = i.id WHERE r.state = 'DONE'
-        UNION ALL SELECT 'platform:tax', -r.tax_minor, 0 FROM i JOIN refunds r ON r.intent = i.id WHERE r.state = 'DONE'
-        UNION ALL
-        SELECT 'platform:revenue', r.driver_minor + r.tax_minor - r.amount_minor, 0
-        FROM i JOIN refunds r ON r.intent = i.id WHERE r.state = 'DONE'
+        UNION ALL SELECT line.* FROM extras x CROSS JOIN LATERAL (VALUES
+            (x.state IN ('AWAITED', 'UNKNOWN'), 'processor', 0, -x.amount_minor),
+            (x.state IN ('AWAITED', 'UNKNOWN'), who_pays, 0, x.amount_minor),
+            (x.state = 'DONE', 'processor', -x.amount_minor, 0),
+            (x.state = 'DONE', CASE x.kind WHEN 'REST' THEN who_pays WHEN 'TIP' THEN 'drivers/' || x.driver END, x.amount_minor, 0)
+        ) line WHERE x.intent = of
+        UNION ALL SELECT line.* FROM refunds r CROSS JOIN LATERAL (VALUES
+            (r.state IN ('AWAITED', 'UNKNOWN'), 'processor', 0, r.amount_minor),
+            (r.state IN ('AWAITED', 'UNKNOWN'), who_pays, 0, -r.amount_minor),
+            (r.state = 'DONE', 'processor', r.amount_minor, 0),
+            (r.state = 'DONE', who_drove, -r.driver_minor, 0),
+            (r.state = 'DONE', 'platform:tax', -r.tax_minor, 0),
+            (r.state = 'DONE', 'platform:revenue', r.driver_minor + r.tax_minor - r.amount_minor, 0)
+        ) line WHERE r.intent = of
         -- chargebacks
-        UNION ALL
-        SELECT 'processor', CASE d.state WHEN 'WON' THEN 0 ELSE d.amount_minor END, 0 FROM i JOIN disputes d ON d.intent = i.id
-        UNION ALL
-        SELECT 'processor:disputes', CASE d.state WHEN 'OPEN' THEN -d.amount_minor ELSE 0 END, 0
-        FROM i JOIN disputes d ON d.intent = i.id
-        UNION ALL
-        SELECT 'platform:losses', CASE d.state WHEN 'LOST' THEN -d.amount_minor ELSE 0 END, 0
-        FROM i JOIN disputes d ON d.intent = i.id)
-    SELECT account, sum(posted), sum(pending) FROM lines WHERE account IS NOT NULL GROUP BY account
+        UNION ALL SELECT line.* FROM disputes d CROSS JOIN LATERAL (VALUES
+            (d.state <> 'WON', 'processor', d.amount_minor, 0),
+            (d.state = 'OPEN', 'processor:disputes', -d.amount_minor, 0),
+            (d.state = 'LOST', 'platform:losses', -d.amount_minor, 0)
+        ) line WHERE d.intent = of
+    ) AS lines (applies, account, posted, pending)
+    WHERE applies AND account IS NOT NULL GROUP BY account
     HAVING sum(posted) <> 0 OR sum(pending) <> 0
 $$;
 
@@ -2305,42 +2338,11 @@ ALTER TABLE ONLY public.driver_payments
 ALTER TABLE ONLY public.extras
     ADD CONSTRAINT extras_pkey PRIMARY KEY (id);
 
-ALTER TABLE public.intents
-    ADD CONSTRAINT intent_extras_not_negative CHECK ((extras_minor >= 0)) NOT VALID;
-
-ALTER TABLE public.intents
-    ADD CONSTRAINT intent_method_known CHECK ((method = ANY (ARRAY['CARD'::text, 'CASH'::text, 'TERMINAL'::text, 'ACCOUNT'::text]))) NOT VALID;
-
-ALTER TABLE public.intents
-    ADD CONSTRAINT intent_settled_as_charged CHECK (
-CASE
-    WHEN (state = ANY (ARRAY['CAPTURED'::text, 'PARTLY_REFUNDED'::text, 'REFUNDED'::text])) THEN ((charge_minor IS NOT NULL) AND (captured_minor = LEAST(charge_minor, held_minor)) AND ((rest_minor = 0) OR (rest_minor = (charge_minor - captured_minor))) AND (owed_minor IS NOT NULL) AND ((owed_minor = 0) OR (owed_minor = (charge_minor - captured_minor))) AND ((rest_minor = 0) OR (owed_minor = 0)))
-    WHEN (rest_minor <> 0) THEN false
-    WHEN (state = ANY (ARRAY['CAPTURE_FAILED'::text, 'OWED'::text])) THEN ((charge_minor IS NOT NULL) AND (charge_minor > 0) AND (owed_minor IS NOT NULL) AND (owed_minor = charge_minor))
-    WHEN (state = 'DECLINED'::text) THEN ((owed_minor IS NULL) OR ((charge_minor IS NOT NULL) AND (owed_minor = charge_minor)))
-    WHEN (owed_minor IS NOT NULL) THEN false
-    WHEN (state = ANY (ARRAY['CASH_COLLECTED'::text, 'TERMINAL_COLLECTED'::text])) THEN ((ended_as IS NOT NULL) AND (ended_as = 'DRIVEN'::text) AND (charge_minor > 0))
-    WHEN (state = 'BILLED'::text) THEN ((charge_minor IS NOT NULL) AND (charge_minor > 0))
-    WHEN (state = 'VOIDED'::text) THEN ((charge_minor IS NOT NULL) AND (charge_minor = 0))
-    ELSE true
-END) NOT VALID;
-
-ALTER TABLE public.intents
-    ADD CONSTRAINT intent_state_fits_method CHECK (
-CASE
-    WHEN (state = ANY (ARRAY['AWAITS_CASH'::text, 'CASH_COLLECTED'::text])) THEN (method = 'CASH'::text)
-    WHEN (state = ANY (ARRAY['AWAITS_TERMINAL'::text, 'TERMINAL_COLLECTED'::text])) THEN (method = 'TERMINAL'::text)
-    WHEN (state = ANY (ARRAY['AWAITS_BILLING'::text, 'BILLED'::text])) THEN (method = 'ACCOUNT'::text)
-    WHEN (state = 'OWED'::text) THEN (method = ANY (ARRAY['CASH'::text, 'TERMINAL'::text]))
-    WHEN (state = 'VOIDED'::text) THEN true
-    ELSE (method = 'CARD'::text)
-END) NOT VALID;
-
-ALTER TABLE public.intents
-    ADD CONSTRAINT intent_state_known CHECK ((state = ANY (ARRAY['REQUIRES_HOLD'::text, 'HELD'::text, 'UNKNOWN'::text, 'CAPTURED'::text, 'PARTLY_REFUNDED'::text, 'REFUNDED'::text, 'CAPTURE_FAILED'::text, 'VOIDED'::text, 'DECLINED'::text, 'AWAITS_CASH'::text, 'CASH_COLLECTED'::text, 'AWAITS_TERMINAL'::text, 'TERMINAL_COLLECTED'::text, 'OWED'::text, 'AWAITS_BILLING'::text, 'BILLED'::text]))) NOT VALID;
-
 ALTER TABLE ONLY public.intent_transitions
     ADD CONSTRAINT intent_transitions_pkey PRIMARY KEY (from_state, to_state);
+
+ALTER TABLE public.intents
+    ADD CONSTRAINT intents_are_sound CHECK (public.intent_is_sound(intents.*)) NOT VALID;
 
 ALTER TABLE ONLY public.intents
     ADD CONSTRAINT intents_pkey PRIMARY KEY (id);
