@@ -108,6 +108,11 @@ impl StatementPool {
             options: options.options([
                 ("default_transaction_isolation", "serializable"),
                 ("plan_cache_mode", "force_generic_plan"),
+                // The planner would scan a small table, such as a queue. A scan reads all rows, and
+                // so conflicts with every other writer.
+                ("enable_seqscan", "off"),
+                // A scan that cannot be avoided then looks expensive enough to be compiled.
+                ("jit", "off"),
             ]),
             breaker,
             idle: Mutex::default(),

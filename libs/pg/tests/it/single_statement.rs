@@ -127,6 +127,22 @@ async fn conflicting_statements_are_retried_and_applied_once() {
     assert!(done >= 1);
 }
 
+#[tokio::test]
+async fn statements_on_different_rows_of_a_small_table_do_not_conflict() {
+    let (_db, pg) = database().await;
+    let mut rival = pg.pool().acquire().await.unwrap();
+    for sql in [
+        "INSERT INTO kept VALUES (1, 0), (2, 0); ANALYZE kept",
+        "BEGIN ISOLATION LEVEL SERIALIZABLE; UPDATE kept SET value = 1 WHERE id = 1",
+    ] {
+        sqlx::raw_sql(sql).execute(&mut *rival).await.unwrap();
+    }
+    let update = || sqlx::query("UPDATE kept SET value = 2 WHERE id = 2");
+    pg.single_statement("test.update", update).await.unwrap();
+    sqlx::raw_sql("COMMIT").execute(&mut *rival).await.unwrap();
+    assert_eq!(rows(&pg).await, [1, 2]);
+}
+
 /// Connects to the same database through a proxy.
 async fn through_a_proxy(db: &TestDb) -> (Proxy, Pg) {
     let (proxy, config) = proxied(db).await;
