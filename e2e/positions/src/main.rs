@@ -35,13 +35,14 @@ fn buffers() -> WebSocketConfig {
 #[tokio::main]
 async fn main() -> anyhow::Result<()> {
     match Vec::from_iter(std::env::args().skip(1)).as_slice() {
-        [] => floor::serve().await,
+        [] => floor::serve(false).await,
+        [flag] if flag == "--keepalives" => floor::serve(true).await,
         [url, pid, now_ms] => {
             let tokens: Vec<String> = std::io::stdin().lines().collect::<Result<_, _>>()?;
             let cost_us = phones::measure(url, &tokens, pid.parse()?, now_ms.parse()?).await?;
             println!("{cost_us:.1}");
             Ok(())
         }
-        _ => anyhow::bail!("usage: positions [URL SERVER_PID CITY_TIME_MS <TOKENS]"),
+        _ => anyhow::bail!("usage: positions [--keepalives | URL SERVER_PID CITY_TIME_MS <TOKENS]"),
     }
 }

@@ -41,10 +41,10 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
             overload.arg("overload");
             overload
         }
-        "gateway" | "market" | "positions" | "roads" | "year" => {
+        "gateway" | "market" | "positions" | "roads" | "rows" | "year" => {
             let mut script = environment::command(workspace.root.join(format!("e2e/{name}/run")));
             script.arg(hexcab(workspace)?);
-            script
+            with_pgbench(script)
         }
         "" => {
             build_gateway(workspace)?;
@@ -52,7 +52,7 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
         }
         _ => bail!(
             "there is no benchmark {name}: use trip, sign-in, notification, payment, location, \
-             matching, market, roads, gateway, positions, console, city, overload or year"
+             matching, market, roads, gateway, positions, rows, console, city, overload or year"
         ),
     };
     process::exec(command.args(options))
