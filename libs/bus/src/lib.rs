@@ -18,6 +18,7 @@
 mod config;
 mod consumer;
 mod database;
+mod detached;
 pub mod dlq;
 mod event;
 pub mod inbox;

@@ -10,7 +10,7 @@ use rdkafka::{
     message::{BorrowedMessage, Headers as _},
 };
 
-use crate::BusConfig;
+use crate::{BusConfig, detached::Detached};
 
 pub const BROKER_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -142,6 +142,7 @@ pub async fn fold_newest<T: Send + 'static>(
     // Calls of librdkafka block the thread.
     tokio::task::spawn_blocking(move || {
         let client: BaseConsumer = settings.create().context("cannot connect to the broker")?;
+        let client = Detached::new(client);
         let mut remaining = partitions(&client, &topics)
             .with_context(|| format!("cannot read from the broker at {brokers}"))?;
         remaining.retain(|partition| !partition.is_empty());

@@ -9,9 +9,10 @@ use rdkafka::{
     error::KafkaError,
 };
 use tokio::sync::mpsc;
-use tokio_util::sync::CancellationToken;
+use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::{lag, origins::ClusterId, watchdog::Watchdog};
+use crate::detached::Detached;
 
 /// Longest wait for the client to leave its group at shutdown.
 const CLOSE_WAIT: Duration = Duration::from_secs(3);
@@ -64,14 +65,12 @@ pub fn names(partitions: &TopicPartitionList) -> Vec<Partition> {
 /// A handle to the Kafka client. Clones are for blocking calls on other threads. The client closes
 /// when the last handle is dropped.
 #[derive(Clone)]
-pub struct Client(Arc<OpenClient>);
+pub struct Client(Arc<Detached<OpenClient>>);
 
-/// Closes on a separate thread, because closing commits offsets and leaves the group, which blocks
-/// while the broker does not answer. On a thread of the runtime it could keep the process from
-/// ending.
 struct OpenClient {
-    consumer: Option<StreamConsumer<Rebalances>>,
-    closed: CancellationToken,
+    consumer: StreamConsumer<Rebalances>,
+    /// Fields are dropped in their order, so this signals that the consumer has closed.
+    closed: DropGuard,
 }
 
 impl Client {
@@ -87,10 +86,10 @@ impl Client {
             changes,
             watchdog,
         };
-        Ok(Self(Arc::new(OpenClient {
-            consumer: Some(config.create_with_context(context)?),
-            closed: CancellationToken::new(),
-        })))
+        Ok(Self(Arc::new(Detached::new(OpenClient {
+            consumer: config.create_with_context(context)?,
+            closed: CancellationToken::new().drop_guard(),
+        }))))
     }
 
     /// The cluster that answered last; none before the first answer.
@@ -100,7 +99,7 @@ impl Client {
 
     /// Closes the client and waits up to 3 s for it.
     pub async fn close(self) {
-        let closed = self.0.closed.clone();
+        let closed = self.0.closed.token().clone();
         drop(self);
         if tokio::time::timeout(CLOSE_WAIT, closed.cancelled())
             .await
@@ -114,20 +113,6 @@ impl Client {
 impl Deref for Client {
     type Target = StreamConsumer<Rebalances>;
     fn deref(&self) -> &Self::Target {
-        self.0
-            .consumer
-            .as_ref()
-            .expect("the consumer is present until it is dropped")
-    }
-}
-
-impl Drop for OpenClient {
-    fn drop(&mut self) {
-        let consumer = self.consumer.take();
-        let closed = self.closed.clone();
-        std::thread::spawn(move || {
-            drop(consumer);
-            closed.cancel();
-        });
+        &self.0.consumer
     }
 }

@@ -20,7 +20,9 @@ use rdkafka::{
 
 use super::client::Client;
 use crate::{
-    BusConfig, dlq, event,
+    BusConfig,
+    detached::Detached,
+    dlq, event,
     measures::{self, DLQ_DEPTH},
     topic,
 };
@@ -149,7 +151,7 @@ impl DeadLetters {
         from: &str,
         fresh: &[(i32, i64, i64)],
     ) -> Result<(), KafkaError> {
-        let client: BaseConsumer = reader.create()?;
+        let client = Detached::<BaseConsumer>::new(reader.create()?);
         let mut start_offsets = TopicPartitionList::new();
         for (partition, next, _) in fresh {
             start_offsets.add_partition_offset(from, *partition, Offset::Offset(*next))?;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use rdkafka::consumer::{BaseConsumer, Consumer, ConsumerContext};
 
 use super::client::Client;
-use crate::BusConfig;
+use crate::{BusConfig, detached::Detached};
 
 /// Not shorter than librdkafka's longest pause between two attempts to connect.
 pub const CHECK_INTERVAL: Duration = Duration::from_secs(10);
@@ -36,7 +36,8 @@ async fn is_left_behind(config: &BusConfig, topic: Option<String>, client: Clien
         !reaches_broker(&*client, topic)
             && settings
                 .create()
-                .is_ok_and(|new: BaseConsumer| reaches_broker(&new, topic))
+                .map(Detached::<BaseConsumer>::new)
+                .is_ok_and(|new| reaches_broker(&*new, topic))
     });
     checked.await.unwrap_or(false)
 }
