@@ -11,9 +11,11 @@ use hexcab_cities::{City, CurrentRules, PerCity};
 use hexcab_pg::PgError;
 use hexcab_road::RoadTimes;
 use hexcab_types::{BasisPoints, Cell, CityId, SnapshotId, Timestamp};
+use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
 use crate::{
+    cell_drives::CellDrives,
     domain::surge::{Counts, Snapshot},
     store::Store,
     streets::Streets,
@@ -62,6 +64,7 @@ pub struct CityState {
     /// Calculates drive times and distances.
     pub roads: Arc<dyn RoadTimes>,
     pub streets: Arc<Streets>,
+    pub(crate) cell_drives: Arc<Mutex<CellDrives>>,
     surge: ArcSwapOption<Snapshot>,
     supply: ArcSwapOption<Supply>,
 }
@@ -78,6 +81,7 @@ impl CityState {
             rules,
             streets: Arc::new(Streets::new(roads.clone(), folder_or_id)),
             roads,
+            cell_drives: Arc::default(),
             surge: ArcSwapOption::empty(),
             supply: ArcSwapOption::empty(),
         }

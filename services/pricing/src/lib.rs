@@ -11,7 +11,7 @@
 //!   supply
 //! - [`quote_service`]: creates and returns signed quotes
 //! - [`streets`]: the way of a ride, for maps
-//! - [`surge_task`]: computes surge at regular intervals
+//! - [`surge_task`]: computes surge at regular intervals, with the routes in `cell_drives`
 //! - [`events`]: consumes trip and supply events, publishes surge and demand events
 //! - [`store`]: quotes, fare versions, demand and surge snapshots in Postgres
 //! - [`status`]: converts errors to gRPC statuses
@@ -19,6 +19,7 @@
 //! Pricing takes no payments and does not know whether a quote was used; the trip service does.
 
 pub mod app;
+mod cell_drives;
 mod city_adder;
 pub mod city_state;
 pub mod config;

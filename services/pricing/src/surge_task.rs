@@ -138,9 +138,11 @@ impl SurgeTask {
         let rules = city_state.rules();
         let hour = rules.city.hour_of_week(now);
         let roads = city_state.roads.clone();
+        let drives = city_state.cell_drives.clone();
         // A large city needs thousands of routes, which would delay quotes.
         let targets = spawn_blocking(move || {
-            let mut roads = RoadsAt::new(roads.as_ref(), hour);
+            let mut drives = drives.lock();
+            let mut roads = drives.cached(RoadsAt::new(roads.as_ref(), hour), now);
             pickup_time::targets(&rules.city.surge, &waiting, &supply.available, &mut roads)
         });
         Ok(PickupTimes {
