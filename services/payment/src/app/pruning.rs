@@ -36,7 +36,7 @@ async fn prune(pg: Pg) {
     }
 }
 
-async fn prune_some(pg: &Pg) -> sqlx::Result<i64> {
+async fn prune_some(pg: &Pg) -> sqlx::Result<i32> {
     #[expect(
         clippy::disallowed_methods,
         reason = "as SERIALIZABLE, its scans would conflict with every payment"

@@ -47,8 +47,11 @@ struct Service {
 
 impl Service {
     async fn start() -> Self {
+        Self::start_on(migrated_database().await).await
+    }
+
+    async fn start_on(db: TestDb) -> Self {
         hexcab_testkit::telemetry();
-        let db = migrated_database().await;
         let sandbox = Sandbox::start().await;
         let broker = Broker::start();
         for topic in [topic::TRIP, topic::PAYMENT, topic::IDENTITY] {
@@ -583,4 +586,20 @@ async fn a_rider_adds_a_card_and_removes_it() {
     let mut debts = DebtServiceClient::new(service.channel.clone());
     let refused = debts.pay_debt(pay).await.unwrap_err();
     assert_eq!(status::reason(&refused).as_deref(), Some("NO_DEBT"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_service_prunes_more_old_webhooks_than_fit_in_a_batch() {
+    let db = migrated_database().await;
+    let pg = db.connect().await;
+    let old = "INSERT INTO webhook_events (id, type, about, object, created_at, followed_at, outcome)
+        SELECT 'evt_' || n, 'any', 'payment', 'pi_1', now() - interval '1 year', now() - interval '32 days', 'told'
+        FROM generate_series(1, 2500) n";
+    sqlx::query(old).execute(pg.pool()).await.unwrap();
+    let _service = Service::start_on(db).await;
+    eventually(|| async {
+        let left = sqlx::query_scalar::<_, i64>("SELECT count(*) FROM webhook_events");
+        (left.fetch_one(pg.pool()).await.unwrap() == 0).then_some(())
+    })
+    .await;
 }
