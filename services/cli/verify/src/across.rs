@@ -21,7 +21,7 @@ use super::{CheckResult, Databases, Finding, money};
 pub async fn run(databases: &mut Databases, by: Timestamp) -> anyhow::Result<Vec<CheckResult>> {
     let mut results = money::run(databases).await?;
     results.extend(events(databases, by).await?);
-    Ok(results)
+    Ok(results.into_iter().map(CheckResult::shortened).collect())
 }
 
 /// The checks of [`run`] that compare outboxes with inboxes.

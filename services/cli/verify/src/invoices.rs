@@ -53,7 +53,7 @@ async fn customers_of_trips(databases: &mut Databases) -> anyhow::Result<CheckRe
     for (trip, payer) in &billed {
         report(trip, None, payer.as_ref());
     }
-    Ok(CheckResult::new(
+    Ok(CheckResult::tracked(
         "account trips",
         "payment bills every trip on account to the customer for whom it was ordered, and no other trip",
         ordered.len(),

@@ -40,6 +40,8 @@ pub use self::round::{run_checks, run_checks_until_settled, run_checks_with_prog
 
 /// The largest number of violations that a check lists.
 pub const MAX_FINDINGS: usize = 20;
+/// How many differences between two databases a check remembers for its next round.
+const MAX_TRACKED: usize = 10_000;
 
 /// Read-only sessions to the databases of a city.
 #[derive(Debug)]
@@ -192,7 +194,25 @@ impl CheckResult {
         self.rows_checked += rows_checked;
         self.violations += findings.len();
         self.findings.extend(findings);
+        self.findings.truncate(MAX_TRACKED);
+    }
+
+    /// The result of a comparison in which each ride in progress can be a finding. It must be
+    /// [`Self::shortened`] before it leaves this crate.
+    fn tracked(
+        name: &'static str,
+        rule: &'static str,
+        rows_checked: usize,
+        findings: Vec<Finding>,
+    ) -> Self {
+        let mut result = Self::new(name, rule, 0, Vec::new());
+        result.add(rows_checked, findings);
+        result
+    }
+
+    fn shortened(mut self) -> Self {
         self.findings.truncate(MAX_FINDINGS);
+        self
     }
 }
 

@@ -73,14 +73,14 @@ pub async fn run(databases: &mut Databases) -> anyhow::Result<Vec<CheckResult>> 
 /// Compares the trips with their intents in batches, so that the memory does not depend on their
 /// number.
 async fn trips_and_holds(databases: &mut Databases) -> anyhow::Result<[CheckResult; 2]> {
-    let mut of_trips = CheckResult::new(
+    let mut of_trips = CheckResult::tracked(
         "money of trips",
         "every trip has one intent; it captured the fare, recorded it as the rider's debt or as paid in the car, or billed it to a customer",
         0,
         Vec::new(),
     );
     let rule = "every hold is captured or released when its trip has ended";
-    let mut of_holds = CheckResult::new("holds", rule, 0, Vec::new());
+    let mut of_holds = CheckResult::tracked("holds", rule, 0, Vec::new());
     let mut next = Some(Uuid::nil());
     while let Some(first) = next {
         let batch = TripBatch::read(databases, first).await?;
@@ -239,7 +239,7 @@ fn drivers_owed(amounts: &[DriverAmount]) -> CheckResult {
             format!("is owed {difference} {currency} more than the account has"),
         )
     });
-    CheckResult::new(
+    CheckResult::tracked(
         "drivers owed",
         "a driver's account equals their shares, tips, compensations and payments, less collected cash, refunds and payouts",
         owed.len(),

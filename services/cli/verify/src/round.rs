@@ -1,6 +1,6 @@
 //! Runs the checks in steps, and repeats them while events between services are on their way.
 
-use std::time::Duration;
+use std::{collections::HashSet, time::Duration};
 
 use hexcab_chassis::Clock;
 use hexcab_types::Timestamp;
@@ -85,8 +85,8 @@ pub async fn run_checks(
 }
 
 /// Repeats the checks until none finds a violation or until `settle` has passed after the first
-/// round, because events between services may still be on their way. Newer events do not count, so
-/// this also works in a city with rides.
+/// round, because events between services may still be on their way. A busy city always has
+/// payments in progress, so if the last round has new findings, they get `settle` to disappear.
 pub async fn run_checks_until_settled(
     databases: &mut Databases,
     clock: &Clock,
@@ -120,20 +120,96 @@ pub async fn run_checks_with_progress(
         progress(results.len(), steps.len());
     }
     let repeats_all = started.elapsed() < SLOW_ROUND;
+    let first = found(&results);
     let deadline = Instant::now() + settle;
-    while results.iter().any(|of_step| violations(of_step) > 0) && Instant::now() < deadline {
-        tokio::time::sleep(SETTLE_POLL).await;
+    while next_round(&results, deadline).await {
         for (step, of_step) in steps.iter().zip(&mut results) {
             if repeats_all || violations(of_step) > 0 {
                 *of_step = step.run(databases, times()).await?;
             }
         }
     }
+    if !found(&results).is_subset(&first) {
+        let deadline = Instant::now() + settle;
+        while next_round(&results, deadline).await {
+            for (step, of_step) in steps.iter().zip(&mut results) {
+                if violations(of_step) > 0 {
+                    let later = step.run(databases, times()).await?;
+                    for (result, later) in of_step.iter_mut().zip(later) {
+                        keep_lasting(result, later);
+                    }
+                }
+            }
+        }
+    }
     Ok(sorted(results))
 }
 
+/// Returns whether another round is needed and allowed, when it is due.
+async fn next_round(by_step: &[Vec<CheckResult>], deadline: Instant) -> bool {
+    let is_due = by_step.iter().any(|of_step| violations(of_step) > 0) && Instant::now() < deadline;
+    if is_due {
+        tokio::time::sleep(SETTLE_POLL).await;
+    }
+    is_due
+}
+
+/// The check and the id of each finding.
+fn found(by_step: &[Vec<CheckResult>]) -> HashSet<(&'static str, String)> {
+    let results = by_step.iter().flatten();
+    results
+        .flat_map(|result| {
+            result
+                .findings
+                .iter()
+                .map(|it| (result.name, it.id.clone()))
+        })
+        .collect()
+}
+
+/// Keeps the findings that a later round has, too. A list that was cut off clears nothing.
+fn keep_lasting(result: &mut CheckResult, mut later: CheckResult) {
+    let is_complete = |result: &CheckResult| result.findings.len() == result.violations;
+    if !is_complete(result) {
+        *result = later;
+    } else if is_complete(&later) {
+        let ids: HashSet<&String> = result.findings.iter().map(|it| &it.id).collect();
+        later.findings.retain(|it| ids.contains(&it.id));
+        later.violations = later.findings.len();
+        *result = later;
+    }
+}
+
 fn sorted(by_step: Vec<Vec<CheckResult>>) -> Vec<CheckResult> {
-    let mut results: Vec<CheckResult> = by_step.into_iter().flatten().collect();
+    let results = by_step.into_iter().flatten();
+    let mut results: Vec<CheckResult> = results.map(CheckResult::shortened).collect();
     results.sort_by_key(|result| result.name);
     results
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Finding;
+
+    #[test]
+    fn a_finding_is_cleared_only_by_a_complete_list() {
+        let result = |ids: std::ops::Range<u32>| {
+            let findings = ids.map(|id| Finding {
+                id: id.to_string(),
+                detail: String::new(),
+            });
+            CheckResult::new("", "", 0, findings.collect())
+        };
+        for (earlier, later, lasting) in [
+            (0..5, 3..9, 3..5),
+            (0..5, 5..9, 0..0),
+            (25..27, 0..30, 25..27),
+            (0..30, 25..27, 25..27),
+        ] {
+            let mut kept = result(earlier);
+            keep_lasting(&mut kept, result(later));
+            assert_eq!(kept, result(lasting));
+        }
+    }
 }

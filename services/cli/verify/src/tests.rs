@@ -475,6 +475,41 @@ async fn an_unknown_payment_and_an_event_that_pricing_missed_are_found() {
     assert_eq!(failed, ["events trip→pricing", "processor"]);
 }
 
+#[tokio::test]
+async fn a_busy_city_has_only_its_lasting_violations() {
+    const ALWAYS_OTHER_CAPTURES: &str = "ALTER TABLE payment_intents RENAME TO lasting;
+        CREATE VIEW payment_intents AS SELECT id, status, currency, amount, amount_received, metadata FROM lasting
+        UNION ALL SELECT gen_random_uuid()::text, 'succeeded', 'usd', 5, 5, NULL FROM generate_series(1, 30)";
+    async fn reported(city: &mut City, settle_s: u64) -> Vec<(&'static str, String)> {
+        let settle = std::time::Duration::from_secs(settle_s);
+        let results = run_checks_until_settled(&mut city.databases, &Clock::system(), settle).await;
+        let results = results.unwrap().into_iter();
+        results
+            .filter(|result| result.name.starts_with("processor"))
+            .flat_map(|result| {
+                result
+                    .findings
+                    .into_iter()
+                    .map(move |it| (result.name, it.id))
+            })
+            .collect()
+    }
+    let mut city = city().await;
+    ride(&mut city, &COMPLETED_RIDE, "COMPLETED", "CAPTURED").await;
+    change(
+        city.databases.sandbox.as_mut().unwrap(),
+        ALWAYS_OTHER_CAPTURES,
+    )
+    .await;
+    assert_eq!(reported(&mut city, 0).await.len(), 2 * MAX_FINDINGS);
+    assert_eq!(reported(&mut city, 1).await, []);
+
+    let too_little = "UPDATE lasting SET amount_received = amount_received - 1";
+    change(city.databases.sandbox.as_mut().unwrap(), too_little).await;
+    let lasting = ["processor", "processor account"].map(|check| (check, INTENT.to_owned()));
+    assert_eq!(reported(&mut city, 1).await, lasting);
+}
+
 #[test]
 fn the_parameters_of_a_server_apply_to_its_databases() {
     for (server, expected) in [

@@ -113,7 +113,7 @@ pub async fn run(databases: &mut Databases) -> anyhow::Result<CheckResult> {
         .into_iter()
         .map(|(id, transfer)| finding(id, format!("no trip has this commission: {transfer:?}")));
     findings.extend(unknown);
-    Ok(CheckResult::new(
+    Ok(CheckResult::tracked(
         "commissions",
         "each fleet that took a trip over owes the agreed part of the charge, without extras and rounding, to the one that had it before",
         count,

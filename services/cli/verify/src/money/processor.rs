@@ -3,6 +3,8 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
+use uuid::Uuid;
+
 use super::{
     finding,
     rows::{AdditionalCharge, Intent, ProcessorPayment, ProcessorRecords},
@@ -43,7 +45,7 @@ fn payments(records: &ProcessorRecords) -> CheckResult {
         findings.extend(check_extra(extra, &by_id));
         known.extend(extra.processor_id.as_deref());
     }
-    known.extend(records.debt_payments.iter().map(|(id,)| id.as_str()));
+    known.extend(records.debt_payments.iter().map(|(id, _)| id.as_str()));
     // A declined payment may be missing in our records, but a payment with held or captured money
     // must not be.
     let unknown = records.payments.iter().filter(|payment| {
@@ -59,7 +61,7 @@ fn payments(records: &ProcessorRecords) -> CheckResult {
             ),
         )
     }));
-    CheckResult::new(
+    CheckResult::tracked(
         "processor",
         "the processor's payments match our intents and additional charges",
         records.payments.len(),
@@ -150,7 +152,7 @@ fn keys(records: &ProcessorRecords) -> CheckResult {
         .into_iter()
         .filter(|(_, ids)| ids.len() > 1)
         .map(|(key, ids)| finding(key, format!("produced {}", ids.join(", "))));
-    CheckResult::new(
+    CheckResult::tracked(
         "processor keys",
         "each idempotency key produced at most one payment or refund",
         rows_checked,
@@ -194,7 +196,7 @@ fn refunds(records: &ProcessorRecords) -> CheckResult {
         .collect();
     let missing = ours.iter().filter(|id| !theirs.contains(**id));
     findings.extend(missing.map(|id| finding(id, "the processor does not know this refund")));
-    CheckResult::new(
+    CheckResult::tracked(
         "processor refunds",
         "the refunds of each payment match the processor's",
         records.processor_refunds.len(),
@@ -234,7 +236,7 @@ fn disputes(records: &ProcessorRecords) -> CheckResult {
         .iter()
         .filter(|dispute| !theirs.contains_key(dispute.id.as_str()))
         .map(|dispute| finding(&dispute.id, "the processor does not know this dispute"));
-    CheckResult::new(
+    CheckResult::tracked(
         "processor disputes",
         "the processor's disputes match ours",
         records.processor_disputes.len(),
@@ -242,16 +244,41 @@ fn disputes(records: &ProcessorRecords) -> CheckResult {
     )
 }
 
+/// The intent or debt payment that each of the processor's payments belongs to.
+fn references(records: &ProcessorRecords) -> HashMap<&str, Uuid> {
+    let holds = records.intents.iter().map(|it| (&it.processor_id, it.id));
+    let extras = records
+        .extras
+        .iter()
+        .map(|it| (&it.processor_id, it.intent));
+    let debts = records.debt_payments.iter();
+    holds
+        .chain(extras)
+        .filter_map(|(payment, intent)| Some((payment.as_deref()?, intent)))
+        .chain(debts.map(|(payment, id)| (payment.as_str(), *id)))
+        .collect()
+}
+
+/// A wrong total is reported by its parts, so that a lasting difference can be told from captures
+/// in progress.
 fn account(records: &ProcessorRecords) -> CheckResult {
-    let mut differences: BTreeMap<&str, i64> = BTreeMap::new();
+    let references = references(records);
+    let reference = |payment: &str| {
+        let known = references.get(payment);
+        known.map_or_else(|| payment.to_owned(), Uuid::to_string)
+    };
+    let mut differences: BTreeMap<(&str, String), i64> = BTreeMap::new();
     let mut currencies: HashMap<&str, &str> = HashMap::new();
     for payment in &records.payments {
         currencies.insert(&payment.id, &payment.currency);
-        *differences.entry(&payment.currency).or_default() += payment.amount_received;
+        let part = (payment.currency.as_str(), reference(&payment.id));
+        *differences.entry(part).or_default() += payment.amount_received;
     }
     let mut subtract = |payment: &str, minor: i64| {
         if let Some(currency) = currencies.get(payment) {
-            *differences.entry(currency).or_default() -= minor;
+            *differences
+                .entry((currency, reference(payment)))
+                .or_default() -= minor;
         }
     };
     for refund in records
@@ -271,20 +298,24 @@ fn account(records: &ProcessorRecords) -> CheckResult {
     for (payment, minor) in &records.adopted {
         subtract(payment, *minor);
     }
-    for (currency, balance) in &records.processor_balances {
+    for (currency, id, balance) in &records.processor_balances {
         // The amount that the processor owes us is negative in the ledger.
-        *differences.entry(currency).or_default() += balance;
+        *differences.entry((currency, id.to_string())).or_default() += balance;
+    }
+    let mut totals: HashMap<&str, i64> = HashMap::new();
+    for ((currency, _), difference) in &differences {
+        *totals.entry(currency).or_default() += difference;
     }
     let findings = differences
         .iter()
-        .filter(|(_, difference)| **difference != 0)
-        .map(|(currency, difference)| {
+        .filter(|((currency, _), difference)| **difference != 0 && totals.get(currency) != Some(&0))
+        .map(|((currency, id), difference)| {
             finding(
-                currency,
-                format!("the processor captured {difference} more than the ledger has"),
+                id,
+                format!("the processor captured {difference} {currency} more than the ledger has"),
             )
         });
-    CheckResult::new(
+    CheckResult::tracked(
         "processor account",
         "the processor's ledger account equals the captured amounts less refunds and disputes",
         records.payments.len(),

@@ -107,6 +107,7 @@ impl Intent {
 #[derive(Debug, Clone, FromRow)]
 pub struct AdditionalCharge {
     pub id: Uuid,
+    pub intent: Uuid,
     pub kind: String,
     pub amount_minor: i64,
     pub state: String,
@@ -250,12 +251,12 @@ pub struct ProcessorRecords {
     pub extras: Vec<AdditionalCharge>,
     pub refunds: Vec<Refund>,
     pub disputes: Vec<Dispute>,
-    /// The processor's ids of payments with which riders paid a debt.
-    pub debt_payments: Vec<(String,)>,
+    /// The processor's ids of payments with which riders paid a debt, and ours.
+    pub debt_payments: Vec<(String, Uuid)>,
     /// What the ledger has of payments that a restore has lost, beyond their intents.
     pub adopted: HashMap<String, i64>,
-    /// The balance of the processor's account for each currency.
-    pub processor_balances: Vec<(String, i64)>,
+    /// The balance of the processor's account for each currency, and each intent or debt payment.
+    pub processor_balances: Vec<(String, Uuid, i64)>,
     pub payments: Vec<ProcessorPayment>,
     pub processor_refunds: Vec<ProcessorRefund>,
     pub processor_disputes: Vec<ProcessorDispute>,
@@ -298,7 +299,7 @@ impl ProcessorRecords {
             .await?,
             processor_disputes: all(sandbox, "SELECT id, payment_intent, amount, status FROM disputes").await?,
             intents: all(payment, intents!()).await?,
-            extras: all(payment, "SELECT id, kind, amount_minor, state, processor_id FROM extras").await?,
+            extras: all(payment, "SELECT id, intent, kind, amount_minor, state, processor_id FROM extras").await?,
             refunds: all(
                 payment,
                 "SELECT coalesce(x.processor_id, i.processor_id) AS payment, r.amount_minor, r.state, r.processor_id
@@ -317,7 +318,7 @@ impl ProcessorRecords {
             .await?,
             debt_payments: all(
                 payment,
-                "SELECT payment FROM checkout_sessions WHERE payment IS NOT NULL",
+                "SELECT payment, id FROM checkout_sessions WHERE payment IS NOT NULL",
             )
             .await?,
             adopted: adopted(payment).await?,
@@ -325,11 +326,11 @@ impl ProcessorRecords {
             // fees, are not in the processor's records of payments.
             processor_balances: all(
                 payment,
-                "SELECT e.currency::text, sum(CASE e.side WHEN 'credit' THEN e.posted_minor ELSE -e.posted_minor END)::bigint
+                "SELECT e.currency::text, t.reference, sum(CASE e.side WHEN 'credit' THEN e.posted_minor ELSE -e.posted_minor END)::bigint
                  FROM ledger.entries e JOIN ledger.transfers t ON t.id = e.transfer
                  WHERE e.account = 'processor' AND (EXISTS (SELECT FROM intents WHERE id = t.reference)
                                                     OR EXISTS (SELECT FROM checkout_sessions WHERE id = t.reference))
-                 GROUP BY e.currency",
+                 GROUP BY e.currency, t.reference",
             )
             .await?,
         })
