@@ -237,7 +237,8 @@ pub struct VerifyArguments {
     /// With --postgres: the city's clock for deadlines, in the format of HEXCAB_CLOCK
     #[arg(long, value_name = "SPEC", default_value = "system")]
     pub clock: ClockConfig,
-    /// How long to wait for events between services before a missing event counts as a violation
+    /// How long an event or a payment may take before it counts as a violation. A busy city can
+    /// need twice this time
     #[arg(long, value_name = "TIME", default_value = "60s", value_parser = duration)]
     pub settle: Duration,
     /// Print the results as JSON

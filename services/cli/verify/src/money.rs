@@ -156,9 +156,16 @@ fn compare_money(trip: &Trip, intent: &Intent) -> Option<String> {
     }
     let ended = (trip.charge_minor, trip.driver_due_minor);
     if (intent.charge_minor, intent.driver_due_minor) != ended {
+        let amounts = [
+            ended.0,
+            ended.1,
+            intent.charge_minor,
+            intent.driver_due_minor,
+        ];
+        let [charge, due, known_charge, known_due] =
+            amounts.map(|minor| minor.map_or("none".to_owned(), |minor| minor.to_string()));
         return Some(format!(
-            "the trip charges {:?}, with {:?} for the driver; the intent has {:?} and {:?}",
-            ended.0, ended.1, intent.charge_minor, intent.driver_due_minor
+            "the trip charges {charge}, with {due} for the driver; the intent has {known_charge} and {known_due}"
         ));
     }
     if (intent.extras_minor, intent.rounding_minor) != (trip.extras_minor, trip.rounding_minor) {
@@ -236,7 +243,7 @@ fn drivers_owed(amounts: &[DriverAmount]) -> CheckResult {
     let findings = wrong.map(|((account, currency), difference)| {
         finding(
             account,
-            format!("is owed {difference} {currency} more than the account has"),
+            format!("is owed {difference} minor units of {currency} more than the account has"),
         )
     });
     CheckResult::tracked(

@@ -151,7 +151,7 @@ pub const MONEY: &[SqlCheck] = &[
         name: "ledger rules",
         rule: "balances follow from the transfers; a pending transfer ends once, in time and within its amount; account limits hold",
         count_sql: "SELECT count(*) FROM ledger.transfers",
-        violations_sql: "SELECT subject::text AS id, rule::text AS detail FROM ledger.violations",
+        violations_sql: "SELECT subject::text AS id, 'violates: ' || rule AS detail FROM ledger.violations",
     },
     SqlCheck {
         name: "ledger references",

@@ -312,7 +312,7 @@ fn account(records: &ProcessorRecords) -> CheckResult {
         .map(|((currency, id), difference)| {
             finding(
                 id,
-                format!("the processor captured {difference} {currency} more than the ledger has"),
+                format!("the processor captured {difference} minor units of {currency} more than the ledger has"),
             )
         });
     CheckResult::tracked(

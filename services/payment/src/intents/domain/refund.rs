@@ -114,7 +114,7 @@ pub struct PaymentHistory<'a> {
 pub enum RefundRefusal {
     /// The processor has no payment, or all of it is already refunded.
     #[error(
-        "there is no payment that could be refunded; what was paid in the car is given back in cash or at the terminal"
+        "no card payment is left to refund; what was paid in the car is given back in cash or at the terminal"
     )]
     NothingTaken,
     #[error(
