@@ -30,7 +30,7 @@ pub async fn run(arguments: ExplainArguments) -> anyhow::Result<ExitCode> {
         Ok(explanation) => explanation.into_inner(),
         Err(status) if status.code() == tonic::Code::NotFound => {
             println!(
-                "dispatch has no stored decision about trip {}",
+                "dispatch has no stored decision about trip {}; it remembers only its latest decisions, until it restarts",
                 arguments.trip
             );
             return Ok(ExitCode::FAILURE);
