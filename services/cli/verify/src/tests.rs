@@ -483,8 +483,9 @@ async fn a_busy_city_has_only_its_lasting_violations() {
     async fn reported(city: &mut City, settle_s: u64) -> Vec<(&'static str, String)> {
         let settle = std::time::Duration::from_secs(settle_s);
         let results = run_checks_until_settled(&mut city.databases, &Clock::system(), settle).await;
-        let results = results.unwrap().into_iter();
         results
+            .unwrap()
+            .into_iter()
             .filter(|result| result.name.starts_with("processor"))
             .flat_map(|result| {
                 result
