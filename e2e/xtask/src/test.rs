@@ -3,6 +3,7 @@
 //! Tests often wait, so several binaries run at the same time. The output of each is printed as a
 //! whole when it has finished.
 
+mod failure;
 mod plan;
 mod postgres;
 mod recorded;
@@ -96,7 +97,7 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
     let seconds = began.elapsed().as_secs();
 
     for job in &failed {
-        terminal::line(format_args!("    failed: {}", job.name(runner.root)));
+        runner.print_failure(job);
     }
     drop(runner.postgres);
     let skipped = runner.skipped.summary();
@@ -161,6 +162,15 @@ impl Runner<'_> {
         }
         stdout.flush()?;
         Ok(exit_code == 0)
+    }
+
+    fn print_failure(&self, job: &Job) {
+        terminal::line(format_args!("    failed: {}", job.name(self.root)));
+        // A job without a log has printed why it could not start.
+        let printed = fs::read(self.logs.join(job.log_name())).unwrap_or_default();
+        for line in failure::excerpt(&String::from_utf8_lossy(&printed)) {
+            terminal::line(format_args!("        {line}"));
+        }
     }
 
     fn command(&self, job: &Job, output: &File) -> io::Result<Command> {
