@@ -27,6 +27,7 @@ impl Environment {
             "TZ",
             "RUST_BACKTRACE",
             "RUST_LIB_BACKTRACE",
+            "TOKIO_WORKER_THREADS",
         ];
         let kept = names.iter().filter_map(|name| {
             let value = std::env::var_os(name)?.into_string().ok()?;
