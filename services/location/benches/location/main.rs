@@ -15,8 +15,6 @@
 //! - `outage`: an outage of the store; `churn`: whether reads of the store skip tombstones
 //! - `replicas`: two replicas that share ten cities through the store
 //! - `report`: the tables for docs/reference/benchmarks.md
-//!
-//! A ratio below its target is printed but is not an error.
 
 mod churn;
 mod fleet;

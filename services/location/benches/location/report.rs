@@ -1,4 +1,4 @@
-//! Creates the tables of docs/reference/benchmarks.md: medians of all rounds, and ratios with their targets.
+//! Creates the tables of docs/reference/benchmarks.md: medians of all rounds, and ratios to peers.
 
 use std::{fmt::Write as _, path::Path};
 
@@ -16,8 +16,6 @@ const PAGE: &str = concat!(
 );
 const BEGIN: &str = "<!-- ./dev bench location -->";
 const END: &str = "<!-- end of ./dev bench location -->";
-/// The fleet sizes that have targets.
-const TARGET_SIZES: [usize; 3] = [10_000, 100_000, 1_000_000];
 
 /// The results of one round at one size. Rates are per second of the server's CPU time.
 #[derive(Debug, Clone, Default)]
@@ -43,38 +41,26 @@ pub struct Report {
 
 type Of = fn(&Figures) -> Option<f64>;
 
-/// The name of a ratio, its calculation, and its target for each of [`TARGET_SIZES`].
-const RATIOS: [(&str, Of, [f64; 3]); 6] = [
-    (
-        "pings / Redis GEOADD",
-        |round| Some(round.pings / round.redis?.0),
-        [4.0, 7.0, 12.0],
-    ),
-    (
-        "pings / decode-only stream",
-        |round| Some(round.pings / round.decode_only),
-        [0.30, 0.30, 0.20],
-    ),
-    (
-        "FindNearby / empty unary call",
-        |round| Some(round.nearby / round.empty_call),
-        [0.48, 0.48, 0.36],
-    ),
-    (
-        "FindNearbyBatch points / empty unary call",
-        |round| Some(round.nearby_batch / round.empty_call),
-        [1.8, 1.5, 0.9],
-    ),
-    (
-        "FindNearby / Redis GEOSEARCH",
-        |round| Some(round.nearby / round.redis?.1),
-        [4.0, 80.0, 1000.0],
-    ),
-    (
-        "FindNearby / Tile38 NEARBY",
-        |round| Some(round.nearby / round.tile38?.1),
-        [4.5, 7.5, 10.0],
-    ),
+/// The name of a ratio, and its calculation.
+const RATIOS: [(&str, Of); 6] = [
+    ("pings / Redis GEOADD", |round| {
+        Some(round.pings / round.redis?.0)
+    }),
+    ("pings / decode-only stream", |round| {
+        Some(round.pings / round.decode_only)
+    }),
+    ("FindNearby / empty unary call", |round| {
+        Some(round.nearby / round.empty_call)
+    }),
+    ("FindNearbyBatch points / empty unary call", |round| {
+        Some(round.nearby_batch / round.empty_call)
+    }),
+    ("FindNearby / Redis GEOSEARCH", |round| {
+        Some(round.nearby / round.redis?.1)
+    }),
+    ("FindNearby / Tile38 NEARBY", |round| {
+        Some(round.nearby / round.tile38?.1)
+    }),
 ];
 
 const RATES: [(&str, Of); 9] = [
@@ -133,19 +119,12 @@ impl Report {
         for (name, of) in RATES {
             self.row(&mut table, name, |size| self.median(size, of).map(rate));
         }
-        table.push_str("\nRatios in the same rounds, each with its target:\n\n");
+        table.push_str("\nRatios in the same rounds:\n\n");
         self.head(&mut table);
-        for (name, of, targets) in RATIOS {
+        for (name, of) in RATIOS {
             self.row(&mut table, name, |size| {
                 let ratio = self.median(size, of)?;
-                let target = TARGET_SIZES
-                    .iter()
-                    .position(|target_size| *target_size == size)
-                    .map(|at| targets[at]);
-                let verdict = target.map_or(String::new(), |target| {
-                    format!(" (≥ {target}{})", missed_if(ratio < target))
-                });
-                Some(format!("{ratio:.2}{verdict}"))
+                Some(format!("{ratio:.2}"))
             });
         }
         self.row(&mut table, "memory per driver, bytes", |size| {
@@ -160,27 +139,26 @@ impl Report {
 
     fn rest(&self, table: &mut String) {
         if let (Some(small), Some(large)) = (
-            self.median(TARGET_SIZES[0], |round| Some(round.pings)),
-            self.median(TARGET_SIZES[2], |round| Some(round.pings)),
+            self.median(10_000, |round| Some(round.pings)),
+            self.median(1_000_000, |round| Some(round.pings)),
         ) {
             let _ = writeln!(
                 table,
-                "\nA ping at 1,000,000 drivers costs {:.2} times what it costs at 10,000 (≤ 2{}).",
-                small / large,
-                missed_if(small / large > 2.0)
+                "\nA ping at 1,000,000 drivers costs {:.2} times what it costs at 10,000.",
+                small / large
             );
         }
         let latencies = |of: fn(&Figures) -> Option<Latency>| {
             let quantile = |part: fn(Latency) -> u64| {
-                let value = self.median(TARGET_SIZES[1], |round| Some(part(of(round)?) as f64))?;
+                let value = self.median(100_000, |round| Some(part(of(round)?) as f64))?;
                 Some(value / 1000.0)
             };
             let p50 = quantile(|latency| latency.p50_us)?;
             let p99 = quantile(|latency| latency.p99_us)?;
             Some((p50, p99, quantile(|latency| latency.p999_us)?))
         };
-        let said = |(p50, p99, p999): (f64, f64, f64), target: &str| {
-            format!("p50 {p50:.2} ms, p99 {p99:.2} ms{target}, p99.9 {p999:.2} ms")
+        let said = |(p50, p99, p999): (f64, f64, f64)| {
+            format!("p50 {p50:.2} ms, p99 {p99:.2} ms, p99.9 {p999:.2} ms")
         };
         if let (Some(query), Some(empty)) = (
             latencies(|round| round.latency),
@@ -190,8 +168,8 @@ impl Report {
                 table,
                 "\nA query at 100,000 drivers during 50,000 pings per second: {}. An empty call to a bare server that \
                  only decodes the same pings: {}. Ratio of the p99: {:.2}.",
-                said(query, &format!(" (≤ 1 ms{})", missed_if(query.1 > 1.0))),
-                said(empty, ""),
+                said(query),
+                said(empty),
                 query.1 / empty.1
             );
         }
@@ -222,10 +200,6 @@ impl Report {
         };
         std::fs::write(path, written).with_context(|| format!("cannot write {}", path.display()))
     }
-}
-
-fn missed_if(is_missed: bool) -> &'static str {
-    if is_missed { ", **missed**" } else { "" }
 }
 
 fn rate(value: f64) -> String {
