@@ -1,4 +1,4 @@
-# ./dev check runs `buf lint`, and `buf breaking` against the previous commit of main.
+# ./dev protos runs `buf lint`, and `buf breaking` against the last release.
 version: v2
 lint:
   # Without the rules for comments of fields, enum values and messages: buf does not read trailing comments, which

@@ -9,32 +9,23 @@ lint() {
     exec cargo xtask lint
 }
 
-# The commit from which clients may have generated code: the branch point from main, or on main the previous commit.
-proto_base() {
-    local base
-    base=$(git merge-base HEAD main 2>/dev/null || git merge-base HEAD origin/main 2>/dev/null || git rev-parse HEAD)
-    [ "$base" != "$(git rev-parse HEAD)" ] || base=HEAD^
-    git rev-parse --verify --quiet "$base^{commit}"
-}
+# Prints the number and the commit of the last release.
+last_release() { sed -n '/^\[workspace.metadata.releases\]/,/^\[/s/^"\(.*\)" = "\(.*\)"/\1 \2/p' Cargo.toml | tail -n 1; }
 
-protos() {
-    local base old breaks meant
+protos() (
+    read -r release commit <<<"$(last_release)"
+    git rev-parse --verify --quiet "$commit^{commit}" >/dev/null ||
+        die "this clone lacks commit $commit of release $release: run git fetch --unshallow"
     setup_buf
-    buf lint proto
-    if ! base=$(proto_base); then
-        say "the protos are not compared, because there is no earlier commit"
-        return
-    fi
+    buf lint proto || exit
     old=$(mktemp -d)
-    git archive "$base" proto | tar -x -C "$old"
-    breaks=$(buf breaking proto --against "$old/proto" 2>&1) && breaks=""
-    rm -rf "$old"
-    [ -n "$breaks" ] || return 0
-    printf '%s\n' "$breaks" >&2
-    meant=$(git log --format=%B "$base..HEAD" | sed -n 's/^Breaks-Api: //p')
-    [ -n "$meant" ] || die "the protos break clients that were generated from commit ${base:0:12}. If that is intended, add a line \"Breaks-Api: REASON\" to the commit message"
-    say "the protos break clients intentionally: $meant"
-}
+    trap 'rm -rf "$old"' EXIT
+    git archive "$commit" proto | tar -x -C "$old"
+    # The rules are those of the release, so that an edit of buf.yaml excuses nothing.
+    (cd proto && buf breaking --against "$old/proto" --config "$old/proto/buf.yaml") ||
+        die "the protos break clients of release $release: restore what is listed above, and add beside it"
+    say "the protos are compatible with release $release"
+)
 
 check() {
     setup test

@@ -34,12 +34,20 @@ run_tests() {
     exec cargo xtask test "$@"
 }
 
+# The branch point from main, or on main the previous commit.
+branch_point() {
+    local base
+    base=$(git merge-base HEAD main 2>/dev/null || git merge-base HEAD origin/main 2>/dev/null || git rev-parse HEAD)
+    [ "$base" != "$(git rev-parse HEAD)" ] || base=HEAD^
+    git rev-parse --verify --quiet "$base^{commit}"
+}
+
 guards() {
     setup test
     export PATH="$root/target/tools/bin:$PATH"
     # Without optimisation, because it mostly waits for cargo.
     have cargo-mutants || cargo install --locked --quiet --debug --root "$root/target/tools" cargo-mutants --version 27.1.0
-    case "$*" in "" | --list) set -- "$@" --since "$(proto_base)" ;; esac
+    case "$*" in "" | --list) set -- "$@" --since "$(branch_point)" ;; esac
     exec cargo xtask guards "$@"
 }
 
