@@ -12,6 +12,7 @@ start_broker() {
 node.id=$id
 controller.quorum.voters=1@localhost:9193,2@localhost:9293,3@localhost:9393
 listeners=PLAINTEXT://$CONTROL:9${id}92,CONTROLLER://localhost:9${id}93
+inter.broker.listener.name=PLAINTEXT
 log.dirs=$home/data
 offsets.topic.replication.factor=3
 PROPERTIES
