@@ -1,6 +1,9 @@
 // Starts Chromium for the tests, the measurement and the screenshots. HEXCAB_CHROMIUM names another browser than the one on the
 // PATH.
 import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
 import { chromium } from 'playwright-core';
 
 function found() {
@@ -15,11 +18,19 @@ function found() {
   throw new Error('there is no Chromium on the PATH: run ./dev setup, or set HEXCAB_CHROMIUM');
 }
 
+/** Ubuntu's Chromium is a snap, whose /tmp is private. Both it and the tests can use its folder in the home directory. */
+function snapDownloads() {
+  if (!existsSync('/snap/bin/chromium')) return undefined;
+  const folder = join(homedir(), 'snap/chromium/common/hexcab-downloads');
+  mkdirSync(folder, { recursive: true });
+  return folder;
+}
+
 /** Without a graphics card, WebGL needs --enable-unsafe-swiftshader. */
 export function launch(more = []) {
   const args = ['--enable-unsafe-swiftshader', '--disable-background-networking', '--disable-component-update', '--disable-sync', '--no-first-run', ...more];
   // A busy machine needs long to start it.
-  return chromium.launch({ executablePath: found(), args, timeout: 120_000 });
+  return chromium.launch({ executablePath: found(), args, downloadsPath: snapDownloads(), timeout: 120_000 });
 }
 
 /**
