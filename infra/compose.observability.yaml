@@ -91,9 +91,13 @@ services:
       GF_AUTH_ANONYMOUS_ORG_ROLE: Viewer
       GF_ANALYTICS_REPORTING_ENABLED: "false"
       GF_ANALYTICS_CHECK_FOR_UPDATES: "false"
+      # By default, Grafana downloads plugins at its start. The boards need none.
+      GF_PLUGINS_PREINSTALL_DISABLED: "true"
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/boards/the-city.json
     volumes:
-      - ./grafana/provisioning:/etc/grafana/provisioning:ro
+      # Grafana logs errors if the image's other folders in `provisioning` are hidden.
+      - ./grafana/provisioning/dashboards:/etc/grafana/provisioning/dashboards:ro
+      - ./grafana/provisioning/datasources:/etc/grafana/provisioning/datasources:ro
       - ./grafana/boards:/etc/grafana/boards:ro
       - grafana:/var/lib/grafana
     tmpfs: [/tmp]

@@ -1,6 +1,6 @@
 //! The options of the tables, and reads that never have to skip tombstones.
 
-use std::{process::Command, time::Duration};
+use std::{collections::HashMap, process::Command, time::Duration};
 
 use hexcab_chassis::Clock;
 use hexcab_proto::location::v1::Ping;
@@ -52,6 +52,29 @@ async fn rows_expire_and_tombstones_are_dropped_earlier() {
             ("position_logs".to_owned(), 180, 120)
         ]
     );
+    if is_scylla(&session).await {
+        assert_tombstones_need_no_repair(&session, &store.keyspace).await;
+    }
+}
+
+async fn is_scylla(session: &Session) -> bool {
+    let cql = "SELECT table_name FROM system_schema.tables \
+               WHERE keyspace_name = 'system_schema' AND table_name = 'scylla_tables'";
+    let response = session.query_unpaged(cql, ()).await.unwrap();
+    response.into_rows_result().unwrap().rows_num() > 0
+}
+
+/// The migration ignores a syntax error in `tombstone_gc`, because Cassandra lacks the option.
+async fn assert_tombstones_need_no_repair(session: &Session, keyspace: &str) {
+    let cql = "SELECT table_name, extensions FROM system_schema.tables WHERE keyspace_name = ?";
+    let response = session.query_unpaged(cql, (keyspace,)).await.unwrap();
+    let tables = response.into_rows_result().unwrap();
+    for row in tables.rows::<(String, HashMap<String, Vec<u8>>)>().unwrap() {
+        let (table, extensions) = row.unwrap();
+        // ScyllaDB serializes the option as strings with their lengths.
+        let option = String::from_utf8_lossy(&extensions["tombstone_gc"]);
+        assert!(option.contains("immediate"), "{table}: {option:?}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -84,6 +107,11 @@ async fn no_read_has_to_skip_tombstones() {
     let Some(store) = keyspace().await else {
         return;
     };
+    let session = session(&store.nodes).await;
+    // Only Cassandra has a table that counts them. The service's statements are the same for both.
+    if is_scylla(&session).await {
+        return;
+    }
     let (_, mut chance) = seeded("churn");
     let clock = Clock::manual(start());
     let mut service = Service::with_store(store.clone(), clock.clone()).await;
@@ -106,7 +134,6 @@ async fn no_read_has_to_skip_tombstones() {
         }
         service.manual_clock.advance(TURN);
     }
-    let session = session(&store.nodes).await;
     let read = |table| tombstones(&session, &store.keyspace, table);
     // Active cells are read in the background.
     let (most, _) = eventually(|| async {
