@@ -1,21 +1,35 @@
-//! The rules for public items: nothing is removed or changed, a released type grows only if the
-//! release notes name it, and a new type has room to grow.
+//! The rules for public Rust items: nothing is removed or changed, only certain released types
+//! grow, and a new type has room to grow.
 
 use std::collections::BTreeSet;
 
-use crate::items::{EXHAUSTIVE, Items, REEXPORTS, REQUIRES};
+use crate::items::{EXHAUSTIVE, Items, REEXPORTS, REQUIRES, SAME_AS};
 
-/// Released structs that are aliases of a type with all their abilities. The gateway's test
-/// `released` compiles their uses.
-const ALIASES: [&str; 1] = ["hexcab_gateway::callers::quote_token::QuoteToken"];
-/// prost generates exhaustive types.
-const GENERATED: &str = "hexcab_proto::";
+/// A released type may grow only if both texts name it. One from the protos needs only the notes.
+#[derive(Default)]
+pub(crate) struct Exceptions<'a> {
+    /// A path on each line.
+    pub growing: &'a str,
+    /// The section of the release notes for this version, with paths in backticks.
+    pub notes: &'a str,
+}
 
-/// Describes each broken rule. `notes` is the section of the release notes for this version.
-pub(crate) fn breaks(released: &Items, present: &Items, notes: &str) -> Vec<String> {
-    let is_announced = |path: &str| notes.split('`').any(|named| is_same_type(named, path));
+pub(crate) struct Comparison {
+    /// A description of each broken rule.
+    pub breaks: Vec<String>,
+    /// One path of each type that has grown under an exception.
+    pub excused: BTreeSet<String>,
+}
+
+pub(crate) fn compare(
+    released: &Items,
+    present: &Items,
+    exceptions: &Exceptions<'_>,
+) -> Comparison {
+    let growing = all_paths(present, exceptions.growing.lines());
+    let announced = all_paths(present, exceptions.notes.split('`'));
     let mut breaks = Vec::new();
-    let mut moved = BTreeSet::new();
+    let mut excused = BTreeSet::new();
     for (path, before) in released {
         // An item that was released as a re-export is checked in its own crate.
         let mut homes = reexported(present, path);
@@ -28,52 +42,76 @@ pub(crate) fn breaks(released: &Items, present: &Items, notes: &str) -> Vec<Stri
             .flatten()
             .cloned()
             .collect();
-        moved.extend(homes);
         if now.is_empty() {
             breaks.push(format!("{path} was removed; restore it"));
             continue;
         }
-        if !ALIASES.contains(&path.as_str()) {
-            let lost = before
-                .difference(&now)
-                // No program can tell whether a struct's private field has a name.
-                .filter(|it| !it.strip_suffix("(_)").is_some_and(|it| now.contains(it)))
-                .filter(|it| !it.starts_with(REQUIRES) && !it.starts_with(REEXPORTS))
-                .filter(|it| {
-                    !(is_announced(path)
-                        && is_list_of_variants(it)
-                        && now.iter().any(|it| is_list_of_variants(it)))
-                });
-            breaks.extend(lost.map(|fact| format!("{path} has lost `{fact}`; restore it")));
-        }
-        for member in now
+        let mut gained: Vec<&str> = now
             .difference(before)
-            .filter_map(|it| it.strip_prefix(REQUIRES))
-        {
-            if !is_announced(path) {
-                breaks.push(format!(
-                    "{path} has gained `{member}`; add a type beside it, or name it in the release \
-                     notes if it mirrors a format that must grow"
-                ));
+            .filter_map(|fact| fact.strip_prefix(REQUIRES))
+            .collect();
+        for fact in before.difference(&now).filter(|it| is_loss(it, &now)) {
+            if is_list_of_variants(fact) && now.iter().any(|it| is_list_of_variants(it)) {
+                gained.push("ALL[..]");
+            } else {
+                breaks.push(format!("{path} has lost `{fact}`; restore it"));
             }
         }
-    }
-    for (path, facts) in present {
-        if facts.contains(EXHAUSTIVE)
-            && !released.contains_key(path)
-            && !moved.contains(path)
-            && !path.starts_with(GENERATED)
-            && !is_announced(path)
-            && !released
-                .keys()
-                .any(|old| is_same_type(old, path) && present.get(old) == Some(facts))
-        {
+        if gained.is_empty() {
+            continue;
+        }
+        let growth = format!("{path} has gained `{}`", gained.join("`, `"));
+        if !growing.contains(path) && !is_generated(path) {
+            breaks.push(format!("{growth}, but may not grow; add a type beside it"));
+        } else if announced.contains(path) {
+            excused.extend(all_paths(present, [path.as_str()]).pop_first());
+        } else {
             breaks.push(format!(
-                "{path} is new and cannot grow; make it `pub(crate)` or `#[non_exhaustive]`"
+                "{growth}; name its whole path in this version's release notes"
             ));
         }
     }
-    breaks
+    breaks.extend(new_exhaustive_types(released, present));
+    Comparison { breaks, excused }
+}
+
+fn new_exhaustive_types(released: &Items, present: &Items) -> Vec<String> {
+    let known = all_paths(present, released.keys().map(String::as_str));
+    present
+        .iter()
+        .filter(|(path, facts)| {
+            facts.contains(EXHAUSTIVE) && !known.contains(*path) && !is_generated(path)
+        })
+        .map(|(path, _)| {
+            format!("{path} is new and cannot grow; make it `pub(crate)` or `#[non_exhaustive]`")
+        })
+        .collect()
+}
+
+/// Whether a program can notice that this fact is missing from the item's present facts.
+fn is_loss(fact: &str, now: &BTreeSet<String>) -> bool {
+    // No program can tell whether a struct's private field has a name.
+    let has_named_its_field = fact.strip_suffix("(_)").is_some_and(|it| now.contains(it));
+    let is_derived = [REQUIRES, REEXPORTS, SAME_AS]
+        .iter()
+        .any(|kind| fact.starts_with(kind));
+    !has_named_its_field && !is_derived
+}
+
+/// These paths, and the others that re-exports give the same types.
+fn all_paths<'a>(present: &Items, paths: impl IntoIterator<Item = &'a str>) -> BTreeSet<String> {
+    let mut all = BTreeSet::new();
+    for path in paths {
+        for home in reexported(present, path)
+            .into_iter()
+            .chain([path.to_owned()])
+        {
+            let facts = present.get(&home).into_iter().flatten();
+            all.extend(facts.filter_map(|fact| Some(fact.strip_prefix(SAME_AS)?.to_owned())));
+            all.insert(home);
+        }
+    }
+    all
 }
 
 /// The item's paths in other crates, if it or one of its modules is re-exported from there. A
@@ -105,9 +143,9 @@ fn is_list_of_variants(fact: &str) -> bool {
     fact.contains("::ALL: [Self; ")
 }
 
-/// Compares crate and name, because re-exports give a type several paths.
-fn is_same_type(a: &str, b: &str) -> bool {
-    a.split("::").next() == b.split("::").next() && a.rsplit("::").next() == b.rsplit("::").next()
+/// prost generates exhaustive types. The crate's modules without a version are written by hand.
+fn is_generated(path: &str) -> bool {
+    path.starts_with("hexcab_proto::") && path.split("::").nth(2) == Some("v1")
 }
 
 #[cfg(test)]
@@ -122,6 +160,10 @@ mod tests {
         pub enum Event { Started, Ended { fare: Fare } }
         pub trait Store { fn get(&self); }
     ";
+
+    fn breaks(released: &Items, present: &Items) -> Vec<String> {
+        compare(released, present, &Exceptions::default()).breaks
+    }
 
     fn items_of(code: &str) -> Items {
         let folder = tempfile::tempdir().unwrap();
@@ -160,7 +202,7 @@ mod tests {
                 "cab::Tip is new",
             ),
         ] {
-            let found = breaks(&released, &items_of(&RELEASED.replace(from, to)), "");
+            let found = breaks(&released, &items_of(&RELEASED.replace(from, to)));
             assert!(found.concat().contains(expected), "{to}: {found:?}");
         }
     }
@@ -170,8 +212,8 @@ mod tests {
         let released = items::parse("cab::fare::Fare\texhaustive\ncab::fare::Fare\tpub fn add()");
         let moved = "cab::fare\tre-exports meter::fare\nmeter::fare::Fare\texhaustive";
         let whole = items::parse(&format!("{moved}\nmeter::fare::Fare\tpub fn add()"));
-        assert!(breaks(&released, &whole, "").is_empty());
-        assert!(breaks(&released, &items::parse(moved), "")[0].contains("has lost"));
+        assert!(breaks(&released, &whole).is_empty());
+        assert!(breaks(&released, &items::parse(moved))[0].contains("has lost"));
     }
 
     #[test]
@@ -180,15 +222,15 @@ mod tests {
         let moved = "cab::plan\tre-exports meter::plan\ncab::plan\tre-exports plan::plan\n\
                      meter::plan\tpub mod plan";
         let whole = items::parse(&format!("{moved}\nmeter::plan::plan\tpub fn plan()"));
-        assert!(breaks(&released, &whole, "").is_empty());
-        assert!(breaks(&released, &items::parse(moved), "")[0].contains("has lost"));
+        assert!(breaks(&released, &whole).is_empty());
+        assert!(breaks(&released, &items::parse(moved))[0].contains("has lost"));
     }
 
     #[test]
     fn only_a_private_field_may_get_a_name() {
         let named = items_of("pub struct Seat { row: u8 }");
-        assert!(breaks(&items_of("pub struct Seat(u8);"), &named, "").is_empty());
-        assert!(!breaks(&items_of("pub struct Seat(pub u8);"), &named, "").is_empty());
+        assert!(breaks(&items_of("pub struct Seat(u8);"), &named).is_empty());
+        assert!(!breaks(&items_of("pub struct Seat(pub u8);"), &named).is_empty());
     }
 
     #[test]
@@ -201,7 +243,54 @@ mod tests {
         let present = items_of(&format!(
             "pub mod ride {{ {changed} }} pub use ride::*; #[non_exhaustive] pub enum Tip {{ A }}"
         ));
-        let found = breaks(&items_of(RELEASED), &present, "`cab::Event` has grown");
+        let exceptions = Exceptions {
+            growing: "cab::Event",
+            notes: "`cab::Event` has grown",
+        };
+        let found = compare(&items_of(RELEASED), &present, &exceptions).breaks;
         assert!(found.is_empty(), "{found:?}");
+    }
+
+    #[test]
+    fn a_type_grows_only_if_the_list_and_the_notes_have_one_of_its_whole_paths() {
+        let code = "pub mod trip { pub enum Event { Started } } pub use trip::Event;
+                    pub mod payment { pub enum Event { Held } }";
+        let released = items_of(code);
+        let present = items_of(&code.replace("Started", "Started, Ended"));
+        for (growing, notes, expected) in [
+            ("", "`cab::trip::Event`", "may not grow"),
+            ("cab::payment::Event", "`cab::trip::Event`", "may not grow"),
+            ("cab::trip::Event", "`cab::payment::Event`", "release notes"),
+        ] {
+            let found = compare(&released, &present, &Exceptions { growing, notes }).breaks;
+            assert!(found.concat().contains(expected), "{growing}: {found:?}");
+        }
+        let exceptions = Exceptions {
+            growing: "cab::trip::Event",
+            notes: "`cab::Event`",
+        };
+        let comparison = compare(&released, &present, &exceptions);
+        assert_eq!(comparison.breaks, [""; 0]);
+        assert_eq!(comparison.excused.len(), 1);
+    }
+
+    #[test]
+    fn the_notes_alone_excuse_only_types_from_the_protos() {
+        for (path, is_excused) in [
+            ("hexcab_proto::trip::v1::Trip", true),
+            ("hexcab_proto::convert::FieldError", false),
+        ] {
+            let released = items::parse(&format!("{path}\texhaustive"));
+            let present = items::parse(&format!("{path}\texhaustive\n{path}\trequires tip"));
+            let exceptions = Exceptions {
+                growing: "",
+                notes: &format!("`{path}`"),
+            };
+            for before in [&released, &Items::new()] {
+                let found = compare(before, &present, &exceptions).breaks;
+                assert_eq!(found.is_empty(), is_excused, "{path}: {found:?}");
+            }
+            assert!(!breaks(&released, &present).is_empty());
+        }
     }
 }

@@ -21,6 +21,8 @@ pub(crate) const EXHAUSTIVE: &str = "exhaustive";
 pub(crate) const REQUIRES: &str = "requires ";
 /// Begins the fact that an item is that of another crate, whose path follows.
 pub(crate) const REEXPORTS: &str = "re-exports ";
+/// Begins the fact that a type has another path in its crate. It is not recorded for a release.
+pub(crate) const SAME_AS: &str = "same as ";
 
 pub(crate) fn parse(text: &str) -> Items {
     let mut items = Items::new();
@@ -115,6 +117,9 @@ impl Library<'_> {
                 .iter()
                 .filter_map(|id| self.documented.index.get(id)?.name.as_ref());
             facts.extend(names.map(|name| format!("{REQUIRES}{name}")));
+            for other in &self.listed[&listed.id()] {
+                facts.push(format!("{SAME_AS}{}", path(other)));
+            }
         }
         facts
     }

@@ -17,6 +17,7 @@ const ARTIFACTS: &str = "target/artifacts.json";
 pub(crate) struct Library {
     pub name: String,
     pub source: PathBuf,
+    pub rlib: PathBuf,
     /// The folder for rustdoc's result.
     pub output: PathBuf,
     pub arguments: Vec<String>,
@@ -51,6 +52,25 @@ impl Library {
             .context("cannot run rustdoc")?;
         ensure!(status.success(), "rustdoc has failed for {}", self.name);
         Ok(self.output.join(&self.name).with_extension("json"))
+    }
+
+    /// Compiles and runs a program that uses this library, and returns its output.
+    pub(crate) fn run(&self, code: &str) -> anyhow::Result<Vec<u8>> {
+        let program = self.output.join("program");
+        let source = program.with_extension("rs");
+        fs::create_dir_all(&self.output)?;
+        fs::write(&source, code)?;
+        let status = Command::new("rustc")
+            .args(["--edition=2024", "-o"])
+            .args([&program, &source])
+            .arg(format!("--extern={}={}", self.name, self.rlib.display()))
+            .args(&self.arguments)
+            .status()
+            .context("cannot run rustc")?;
+        ensure!(status.success(), "{} does not compile", source.display());
+        let output = Command::new(&program).stderr(Stdio::inherit()).output()?;
+        ensure!(output.status.success(), "{} has failed", program.display());
+        Ok(output.stdout)
     }
 }
 
@@ -114,6 +134,7 @@ impl Build {
         Ok(Library {
             name: text(&artifact["target"]["name"]).to_owned(),
             source: text(&artifact["target"]["src_path"]).into(),
+            rlib: text(&artifact["filenames"][0]).into(),
             output: "target/api".into(),
             arguments: dependencies
                 .chain(features)
@@ -142,10 +163,10 @@ fn linked_crates(library: &str) -> anyhow::Result<Vec<String>> {
         .collect())
 }
 
-fn list(value: &Value) -> impl Iterator<Item = &Value> {
+pub(crate) fn list(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().into_iter().flatten()
 }
 
-fn text(value: &Value) -> &str {
+pub(crate) fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
