@@ -5,6 +5,7 @@
 mod architecture;
 mod build_hook;
 mod calls;
+mod event_kinds;
 mod idiom;
 
 use std::{

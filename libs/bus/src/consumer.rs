@@ -18,14 +18,17 @@
 //!
 //! When a broker comes back without its data, the consumer reads the new log from its beginning
 //! (`origins`). A consumer that makes no progress although a broker is available ends with an
-//! error (`watchdog`).
+//! error (`watchdog`). After an upgrade, it first handles the events whose kind the older version
+//! did not know (`catch_up`).
 
 mod batch;
 mod broker_health;
+mod catch_up;
 mod client;
 mod depth;
 mod disconnection;
 mod handling;
+mod kinds;
 mod lag;
 mod origins;
 mod paused;
@@ -98,6 +101,12 @@ pub trait Handler: Send + Sync {
     /// first event.
     async fn assigned(&self, _partitions: &[(String, i32)]) -> Result<(), Failure> {
         Ok(())
+    }
+
+    /// Whether events have effects that outlast the process. A handler that rebuilds its state in
+    /// [`Handler::assigned`] returns false, and gets no past events after an upgrade.
+    fn keeps_effects(&self) -> bool {
+        true
     }
 
     /// Called when these partitions are taken from this process.
@@ -338,19 +347,11 @@ impl Consumer {
                 state.positions.forget(&partitions);
                 state.origins.assigned(&partitions, &client.cluster_id());
                 state.paused.assigned(client, &partitions);
-                let partitions = self.without_prefix(&partitions);
-                let mut wait = self.backoff().after(None);
-                while let Err(error) = self.handler.assigned(&partitions).await {
-                    tracing::warn!(consumer = self.name, %error, ?wait, "the handler cannot accept the partitions yet; retrying");
-                    state.watchdog.reset();
-                    tokio::select! {
-                        () = tokio::time::sleep(wait) => {}
-                        // After shutdown no event of these partitions is handled.
-                        () = shutdown.cancelled() => return,
-                    }
-                    wait = self.backoff().after(Some(wait)).min(ASSIGN_WAIT_MAX);
+                let accepted = self.accept(client, &partitions, &state.watchdog);
+                // After shutdown no event of these partitions is handled.
+                if shutdown.run_until_cancelled(accepted).await.is_some() {
+                    state.broker_health.mark_up();
                 }
-                state.broker_health.mark_up();
             }
             Change::Revoked(partitions) => {
                 tracing::info!(consumer = self.name, ?partitions, "partitions revoked");
@@ -363,6 +364,29 @@ impl Consumer {
             }
         }
         state.paused.resume_due(client);
+    }
+
+    /// Prepares the handler for newly assigned partitions, and retries until that succeeds.
+    async fn accept(&self, client: &Client, partitions: &[Partition], watchdog: &Watchdog) {
+        let mut wait = self.backoff().after(None);
+        loop {
+            let attempt = async {
+                self.handler
+                    .assigned(&self.without_prefix(partitions))
+                    .await?;
+                self.catch_up(client, partitions, watchdog).await
+            };
+            let Err(error) = attempt.await else { return };
+            tracing::warn!(
+                consumer = self.name,
+                error = format!("{error:#}"),
+                ?wait,
+                "the handler cannot accept the partitions yet; retrying"
+            );
+            watchdog.reset();
+            tokio::time::sleep(wait).await;
+            wait = self.backoff().after(Some(wait)).min(ASSIGN_WAIT_MAX);
+        }
     }
 
     /// Returns this record and those that the client has already fetched, up to the limit for one
@@ -463,7 +487,9 @@ impl Consumer {
             Ok(()) => {
                 state.paused.forget(partition);
                 state.positions.handled(partition, record.offset());
-                if let Err(error) = client.store_offset_from_message(record) {
+                let stored = kinds::offset_after(partition, record.offset())
+                    .and_then(|offset| client.store_offsets(&offset));
+                if let Err(error) = stored {
                     // The partition was reassigned in the meantime: its new owner handles the event
                     // again.
                     tracing::debug!(%error, "offset not stored");

@@ -7,10 +7,10 @@
 use std::ops::Deref;
 
 /// A value that is dropped on a thread of its own.
-pub(crate) struct Detached<T: Send + 'static>(Option<T>);
+pub struct Detached<T: Send + 'static>(Option<T>);
 
 impl<T: Send> Detached<T> {
-    pub(crate) const fn new(client: T) -> Self {
+    pub const fn new(client: T) -> Self {
         Self(Some(client))
     }
 }

@@ -114,3 +114,19 @@ pub(crate) async fn send_to_dead_letters(
     DEAD_LETTERS.add(1, &attributes);
     Ok(())
 }
+
+/// Marks a dead letter whose event was passed to its consumer again.
+pub(crate) async fn mark_replayed(producer: &Producer, letter: &Record) -> Result<(), BusError> {
+    let position = format!("{}:{}", letter.partition, letter.offset);
+    let headers = OwnedHeaders::new()
+        .insert(Header {
+            key: SETTLED,
+            value: Some(&position),
+        })
+        .insert(Header {
+            key: RESOLUTION,
+            value: Some("replayed"),
+        });
+    let topic = producer.prefix().strip(&letter.topic);
+    producer.publish_raw(topic, &letter.key, &[], headers).await
+}

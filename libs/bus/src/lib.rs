@@ -36,6 +36,7 @@ use hexcab_pg::{Pg, PgError};
 pub use config::{BusConfig, SaslMechanism, SecurityProtocol};
 pub use consumer::{Consumer, Failure, Handler};
 pub use database::ServiceDatabase;
+pub use detached::Detached;
 pub use event::{Incoming, Outgoing};
 pub use prefix::{InvalidPrefix, Prefix};
 pub use producer::{BusError, Producer};

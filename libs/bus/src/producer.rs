@@ -23,6 +23,7 @@ use uuid::Uuid;
 
 use crate::{
     BusConfig, Outgoing, Prefix,
+    detached::Detached,
     event::{self, Record},
 };
 
@@ -33,6 +34,8 @@ const QUEUE_WAIT: Duration = Duration::from_secs(5);
 
 /// A client whose request times out is replaced if no broker has answered it for so long.
 const SILENCE_MAX: Duration = Duration::from_secs(20);
+
+type Client = Arc<Detached<FutureProducer>>;
 
 /// Why an event was not published.
 #[derive(Debug, thiserror::Error)]
@@ -58,9 +61,17 @@ pub struct Producer {
 
 struct Shared {
     config: BusConfig,
-    client: RwLock<Arc<FutureProducer>>,
+    client: RwLock<Client>,
     /// When the client was created or last got an answer.
     answered_at: Mutex<Instant>,
+}
+
+impl Drop for Shared {
+    fn drop(&mut self) {
+        // The client closes in the background, and must not publish after its successor.
+        let unacknowledged = PurgeConfig::default().queue().inflight().non_blocking();
+        self.client.get_mut().purge(unacknowledged);
+    }
 }
 
 impl Producer {
@@ -176,13 +187,13 @@ impl Producer {
         &self.shared.config.prefix
     }
 
-    fn client(&self) -> Arc<FutureProducer> {
+    fn client(&self) -> Client {
         self.shared.client.read().clone()
     }
 
     /// Converts a failure of `client` to an error, and replaces the client if it failed
     /// permanently.
-    fn failed(&self, client: &Arc<FutureProducer>, topic: String, source: KafkaError) -> BusError {
+    fn failed(&self, client: &Client, topic: String, source: KafkaError) -> BusError {
         match client.client().fatal_error() {
             Some((code, text)) => {
                 if self.replace(client) {
@@ -205,7 +216,7 @@ impl Producer {
         *self.shared.answered_at.lock() = Instant::now();
     }
 
-    fn replace_if_silent(&self, client: &Arc<FutureProducer>, error: &KafkaError) {
+    fn replace_if_silent(&self, client: &Client, error: &KafkaError) {
         use RDKafkaErrorCode::{
             AllBrokersDown, BrokerTransportFailure, MessageTimedOut, OperationTimedOut,
         };
@@ -226,7 +237,7 @@ impl Producer {
     }
 
     /// Returns false if a concurrent failure has already replaced the client, or none can be made.
-    fn replace(&self, failed: &Arc<FutureProducer>) -> bool {
+    fn replace(&self, failed: &Client) -> bool {
         let mut current = self.shared.client.write();
         if !Arc::ptr_eq(&current, failed) {
             return false;
@@ -282,9 +293,9 @@ impl Producer {
     }
 }
 
-fn create(config: &BusConfig) -> Result<Arc<FutureProducer>, BusError> {
+fn create(config: &BusConfig) -> Result<Client, BusError> {
     let client = config.producer().create().map_err(BusError::Client)?;
-    Ok(Arc::new(client))
+    Ok(Arc::new(Detached::new(client)))
 }
 
 fn record_failure(span: &Span, error: &KafkaError) {

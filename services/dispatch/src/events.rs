@@ -140,6 +140,10 @@ impl Handler for TripEvents {
         Ok(())
     }
 
+    fn keeps_effects(&self) -> bool {
+        false
+    }
+
     async fn assigned(&self, partitions: &[(String, i32)]) -> Result<(), Failure> {
         let taken = self.take_over(partitions).await;
         taken.map_err(Failure::Dependency)?;

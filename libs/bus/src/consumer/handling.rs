@@ -58,7 +58,7 @@ impl Consumer {
     ///
     /// # Errors
     /// If the producer of dead letters fails permanently.
-    async fn handle_or_dead_letter(
+    pub(super) async fn handle_or_dead_letter(
         &self,
         producer: &Producer,
         record: &BorrowedMessage<'_>,

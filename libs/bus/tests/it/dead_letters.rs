@@ -25,6 +25,7 @@ pub fn dead_letters(bench: &Bench) -> Vec<OwnedMessage> {
         .set("group.id", "letters")
         .create()
         .unwrap();
+    let client = hexcab_bus::Detached::new(client);
     let (first, next) = client.fetch_watermarks(&topic, 0, TEST_TIMEOUT).unwrap();
     let mut list = TopicPartitionList::new();
     list.add_partition_offset(&topic, 0, Offset::Beginning)

@@ -19,12 +19,15 @@ mod relaying;
 mod retention;
 mod stalled;
 mod together;
+mod upgrades;
 
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use futures::future::{AbortHandle, abortable};
-use hexcab_bus::{BusConfig, Consumer, Failure, Handler, Incoming, Outgoing, Producer, topic};
+use hexcab_bus::{
+    BusConfig, Consumer, Detached, Failure, Handler, Incoming, Outgoing, Producer, topic,
+};
 use hexcab_chassis::{Readiness, Tasks};
 use hexcab_pg::Pg;
 use hexcab_testkit::{Broker, TEST_TIMEOUT, TestDb, eventually};
@@ -98,7 +101,7 @@ impl Bench {
     /// Reads all present and future events of the trip topic. It uses no consumer group, because a
     /// group takes 3 s to form.
     fn read(&self, recorder: Arc<Recorder>) {
-        let client: StreamConsumer = self.reader();
+        let client = self.reader::<StreamConsumer>();
         client.assign(&self.beginning()).unwrap();
         let shutdown = self.tasks.shutdown();
         self.killable("reader", async move {
@@ -114,7 +117,7 @@ impl Bench {
 
     /// Number of events that were ever sent to the trip topic.
     fn sent(&self) -> i64 {
-        let client: BaseConsumer = self.reader();
+        let client = self.reader::<BaseConsumer>();
         let partitions = self.beginning();
         let ends = partitions.elements().into_iter().map(|partition| {
             let topic = partition.topic();
@@ -127,14 +130,14 @@ impl Bench {
         ends.sum()
     }
 
-    fn reader<C: rdkafka::config::FromClientConfig>(&self) -> C {
+    fn reader<C: rdkafka::config::FromClientConfig + Send>(&self) -> Detached<C> {
         let mut settings = ClientConfig::new();
         settings
             .set("bootstrap.servers", self.broker.brokers())
             .set("group.id", "reader")
             .set("enable.auto.commit", "false")
             .set("fetch.wait.max.ms", "10");
-        settings.create().unwrap()
+        Detached::new(settings.create().unwrap())
     }
 
     fn beginning(&self) -> TopicPartitionList {

@@ -6,7 +6,7 @@
 use anyhow::Context as _;
 pub use hexcab_bus::records::Record;
 use hexcab_bus::{
-    BusConfig, SecurityProtocol,
+    BusConfig, Detached, SecurityProtocol,
     records::{BROKER_TIMEOUT, fold_newest, partitions, settings},
 };
 use hexcab_chassis::Secret;
@@ -65,7 +65,7 @@ pub async fn follow(brokers: &str, topics: Vec<String>) -> anyhow::Result<Stream
     // librdkafka blocks the thread while it fetches the partitions.
     tokio::task::spawn_blocking(move || {
         let client: BaseConsumer = settings.create().context("cannot connect to the broker")?;
-        let all = partitions(&client, &topics)?;
+        let all = partitions(&Detached::new(client), &topics)?;
         let consumer: StreamConsumer = settings.create()?;
         let mut list = TopicPartitionList::new();
         for partition in &all {
@@ -79,7 +79,7 @@ pub async fn follow(brokers: &str, topics: Vec<String>) -> anyhow::Result<Stream
 }
 
 /// Writes records one after another.
-pub struct Writer(FutureProducer);
+pub struct Writer(Detached<FutureProducer>);
 
 impl Writer {
     /// Creates a writer for this broker.
@@ -91,9 +91,8 @@ impl Writer {
         settings
             .set("enable.idempotence", "true")
             .set("message.timeout.ms", "10000");
-        Ok(Self(
-            settings.create().context("cannot connect to the broker")?,
-        ))
+        let producer = settings.create().context("cannot connect to the broker")?;
+        Ok(Self(Detached::new(producer)))
     }
 
     /// Writes a record to a topic, named as on the broker, and waits for the confirmation.

@@ -31,7 +31,7 @@ pub async fn run(
             .for_each(drop);
         return Ok(());
     }
-    let consumer = follow(brokers, topics).await?;
+    let consumer = hexcab_bus::Detached::new(follow(brokers, topics).await?);
     loop {
         tokio::select! {
             () = stop.cancelled() => return Ok(()),

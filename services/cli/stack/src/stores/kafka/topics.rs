@@ -109,6 +109,7 @@ pub async fn create_missing(kafka: &BusConfig, new: NewTopics) -> anyhow::Result
     let admin = kafka
         .client()
         .create()
+        .map(hexcab_bus::Detached::<AdminClient<DefaultClientContext>>::new)
         .context("cannot create a Kafka client")?;
     let created = retry(|| create_once(&admin, &kafka.prefix, new)).await;
     created.context("cannot create the topics")
