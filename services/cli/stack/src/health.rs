@@ -13,7 +13,8 @@ use tonic_health::pb::{
     HealthCheckRequest, health_check_response::ServingStatus, health_client::HealthClient,
 };
 
-const CHECK_TIMEOUT: Duration = Duration::from_secs(1);
+/// On a busy machine, a healthy process can wait seconds for a CPU.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 /// A new client for each check would read the system's certificates each time.
 static HTTP: LazyLock<reqwest::Client> = LazyLock::new(reqwest::Client::new);
 /// Kafka's ApiVersions request: length 10, API key 18, version 0, correlation id 7, no client id.
@@ -147,9 +148,11 @@ mod tests {
             Probe::Cassandra(address.clone()),
         ];
         let silent = tokio::net::TcpListener::bind(address).await.unwrap();
+        tokio::time::pause();
         for probe in &probes {
             until(probe, Some("does not answer")).await;
         }
+        tokio::time::resume();
         drop(silent);
         for probe in &probes {
             until(probe, Some("does not listen yet")).await;
