@@ -3,6 +3,7 @@
 
 mod acceptor;
 mod callers;
+mod lazy;
 mod middleware;
 mod tls;
 
@@ -27,6 +28,7 @@ use tonic_health::ServingStatus;
 use tonic_reflection::pb::{v1, v1alpha};
 use tower::Service;
 
+use self::lazy::LazyService;
 use crate::{Readiness, Secret};
 
 /// Interval of HTTP/2 keepalive pings.
@@ -189,19 +191,20 @@ impl GrpcServer {
         let mut names: Vec<&'static str> = vec![""];
         names.extend(&self.names);
         set_health(&reporter, &names, ServingStatus::NotServing).await;
-        let reflection_v1 = self
-            .reflection()
-            .build_v1()
-            .context("cannot set up reflection v1")?;
-        let reflection_v1alpha = self
-            .reflection()
-            .build_v1alpha()
-            .context("cannot set up reflection v1alpha")?;
+        let [for_v1, for_v1alpha] = [self.reflection(), self.reflection()];
+        let reflection_v1 = LazyService::new(|| {
+            let service = for_v1.build_v1();
+            service.map(|service| service.accept_compressed(CompressionEncoding::Gzip))
+        });
+        let reflection_v1alpha = LazyService::new(|| {
+            let service = for_v1alpha.build_v1alpha();
+            service.map(|service| service.accept_compressed(CompressionEncoding::Gzip))
+        });
         // The servers of `hexcab_proto` accept gzip by default.
         self.routes
             .add_service(health.accept_compressed(CompressionEncoding::Gzip))
-            .add_service(reflection_v1.accept_compressed(CompressionEncoding::Gzip))
-            .add_service(reflection_v1alpha.accept_compressed(CompressionEncoding::Gzip));
+            .add_service(reflection_v1)
+            .add_service(reflection_v1alpha);
         let open =
             callers::open_to_users(self.descriptors).context("cannot read the descriptors")?;
         let middleware = middleware::MiddlewareLayer::new(

@@ -4,7 +4,11 @@
 //! `./dev web` builds them. Each text file has compressed copies with the endings `.br` and `.gz`.
 //! A compressed file without its original, as in the manual, is a file of its own.
 
-use std::{collections::HashMap, path::Path};
+use std::{
+    collections::HashMap,
+    path::Path,
+    sync::{Arc, LazyLock},
+};
 
 use anyhow::Context as _;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
@@ -19,7 +23,7 @@ const ENCODINGS: [(&str, &str); 2] = [("br", ".br"), ("gzip", ".gz")];
 
 /// The files of all apps, by path, such as `console/index.html`.
 #[derive(Debug)]
-pub struct WebApps(HashMap<String, WebFile>);
+pub struct WebApps(Arc<HashMap<String, WebFile>>);
 
 #[derive(Debug)]
 pub struct WebFile {
@@ -36,18 +40,22 @@ impl WebApps {
     /// # Errors
     /// Fails when the folder cannot be read.
     pub fn load(folder: Option<&Path>) -> anyhow::Result<Self> {
+        // Hashing the files takes a tenth of a second, and tests start hundreds of gateways.
+        static BUILT_IN: LazyLock<WebApps> = LazyLock::new(|| {
+            let contents = EMBEDDED
+                .iter()
+                .map(|(path, content)| ((*path).to_owned(), Bytes::from_static(content)));
+            WebApps::index(&contents.collect())
+        });
+        let Some(folder) = folder else {
+            return Ok(Self(BUILT_IN.0.clone()));
+        };
         let mut contents = HashMap::new();
-        match folder {
-            None => {
-                let embedded = EMBEDDED.iter();
-                contents.extend(
-                    embedded
-                        .map(|(path, content)| ((*path).to_owned(), Bytes::from_static(content))),
-                );
-            }
-            Some(folder) => read(folder, "", &mut contents)
-                .with_context(|| format!("web.dir {}", folder.display()))?,
-        }
+        read(folder, "", &mut contents).with_context(|| format!("web.dir {}", folder.display()))?;
+        Ok(Self::index(&contents))
+    }
+
+    fn index(contents: &HashMap<String, Bytes>) -> Self {
         let is_copy = |path: &str| {
             ENCODINGS
                 .iter()
@@ -66,7 +74,7 @@ impl WebApps {
             };
             (path.clone(), file)
         });
-        Ok(Self(files.collect()))
+        Self(Arc::new(files.collect()))
     }
 
     pub fn file(&self, path: &str) -> Option<&WebFile> {
