@@ -197,3 +197,18 @@ fn kafka_transactions_are_not_used() {
     let words = ["init_transactions", "transactional.id"];
     assert_no_violations(lines_with(&words, &["libs/bus/src"]));
 }
+
+#[test]
+fn plain_cargo_tests_every_library_and_service() {
+    let manifest = manifest(".");
+    let listed = |key: &str| -> std::collections::BTreeSet<&str> {
+        manifest
+            .lines()
+            .skip_while(|line| !line.starts_with(key))
+            .skip(1)
+            .take_while(|line| *line != "]")
+            .filter(|line| !line.contains("\"e2e"))
+            .collect()
+    };
+    assert_eq!(listed("default-members"), listed("members"));
+}

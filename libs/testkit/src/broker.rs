@@ -1,7 +1,10 @@
 //! An embedded Kafka broker: the mock cluster of librdkafka, which speaks the real protocol over
 //! TCP.
 
-use std::sync::{OnceLock, mpsc};
+use std::{
+    sync::{OnceLock, mpsc},
+    time::Duration,
+};
 
 use rdkafka::{mocking::MockCluster, producer::DefaultProducerContext};
 
@@ -26,6 +29,16 @@ pub fn broker() -> &'static Broker {
 impl Broker {
     /// Starts a separate broker, for a test that cannot share one.
     pub fn start() -> Self {
+        Self::start_with_grace(Duration::ZERO)
+    }
+
+    /// Starts a separate broker that outlives this value by some seconds. Consumers close in the
+    /// background, and one that finds no broker keeps reconnecting until its session times out.
+    pub fn for_consumers() -> Self {
+        Self::start_with_grace(Duration::from_secs(10))
+    }
+
+    fn start_with_grace(grace: Duration) -> Self {
         let (commands, todo) = mpsc::channel::<Command>();
         let (started, address) = mpsc::channel();
         // The cluster cannot be moved to another thread.
@@ -41,6 +54,7 @@ impl Broker {
             for command in todo {
                 command(&cluster);
             }
+            std::thread::sleep(grace);
             drop(cluster);
             // Clients can outlive their broker, and connect again. In another test's broker on this
             // port, they would create topics and publish their events.

@@ -58,18 +58,16 @@ where
     Fut: Future<Output = Option<T>>,
 {
     let timeout = timeout.max(TEST_TIMEOUT);
-    let until = tokio::time::Instant::now() + timeout;
-    loop {
-        if let Some(found) = check().await {
-            return found;
+    let attempts = async {
+        loop {
+            if let Some(found) = check().await {
+                return found;
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
-        assert!(
-            tokio::time::Instant::now() < until,
-            "timeout after {timeout:?}; expected: {}",
-            what()
-        );
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
+    };
+    let found = tokio::time::timeout(timeout, attempts).await;
+    found.unwrap_or_else(|_| panic!("timeout after {timeout:?}; expected: {}", what()))
 }
 
 /// A random number generator with the same seed in each run, so that a failure can be repeated.
@@ -100,4 +98,13 @@ pub fn telemetry() {
         .with_env_filter(filter)
         .with_test_writer()
         .try_init();
+}
+
+#[cfg(test)]
+mod tests {
+    #[tokio::test(start_paused = true)]
+    #[should_panic = "timeout after 300s"]
+    async fn an_attempt_that_hangs_times_out() {
+        super::eventually(std::future::pending::<Option<()>>).await;
+    }
 }

@@ -289,7 +289,7 @@ impl Drop for Harness {
 }
 
 fn start_broker() -> Broker {
-    let broker = Broker::start();
+    let broker = Broker::for_consumers();
     broker.create_topic(topic::TRIP, 2);
     broker.create_topic(topic::DISPATCH, 1);
     broker

@@ -58,7 +58,7 @@ impl TestService {
     /// Starts the service with changed settings. `change` also gets the URL of the receiver.
     pub async fn with(change: impl FnOnce(&mut Config, &str)) -> Self {
         hexcab_testkit::telemetry();
-        let broker = Broker::start();
+        let broker = Broker::for_consumers();
         let db = TestDb::copy_of("notification", async |pg| {
             schema::migrate(&pg).await.unwrap()
         })

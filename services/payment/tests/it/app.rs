@@ -53,7 +53,7 @@ impl Service {
     async fn start_on(db: TestDb) -> Self {
         hexcab_testkit::telemetry();
         let sandbox = Sandbox::start().await;
-        let broker = Broker::start();
+        let broker = Broker::for_consumers();
         for topic in [topic::TRIP, topic::PAYMENT, topic::IDENTITY] {
             broker.create_topic(topic, 2);
         }

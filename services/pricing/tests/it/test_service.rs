@@ -86,7 +86,7 @@ impl TestService {
 
     async fn start_in(city: Option<TempDir>) -> Self {
         hexcab_testkit::telemetry();
-        let broker = Broker::start();
+        let broker = Broker::for_consumers();
         let db = TestDb::copy_of("pricing", async |pg| DATABASE.migrate(&pg).await.unwrap()).await;
         for topic in [
             topic::TRIP,

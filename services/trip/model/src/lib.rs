@@ -56,6 +56,10 @@ use row::Mistake;
 use service::domain;
 use stateright::{Checker as _, HasDiscoveries, Model as _};
 
+/// The checker copies a state for each step, and spends a third of its time in glibc's allocator.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 const ONE_TRIP: Bounds = Bounds {
     trips: 1,
     drivers: 2,

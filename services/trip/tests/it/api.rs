@@ -41,7 +41,7 @@ impl Service {
     async fn with_clock(choose: impl FnOnce(Clock) -> Clock) -> Self {
         hexcab_testkit::telemetry();
         let db = migrated_database().await;
-        let broker = Broker::start();
+        let broker = Broker::for_consumers();
         for topic in hexcab_bus::topic::ALL {
             broker.create_topic(topic, 1);
         }

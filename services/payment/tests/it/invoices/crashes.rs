@@ -143,10 +143,7 @@ impl Drop for Process {
 #[tokio::test]
 async fn a_process_that_is_killed_at_each_crash_point_loses_and_repeats_nothing() {
     const REMINDERS_DUE: &str = "2008-06-22T18:00:00Z";
-    // `./dev test` has the feature.
-    if !crash::compiled_in() {
-        return;
-    }
+    assert!(crash::compiled_in(), "hexcab-testkit enables the feature");
     let rig = InvoiceRig::start().await;
     for _ in 0..2 {
         rig.ride(rig.customer(InvoicePeriod::Monthly), IN_MAY).await;
