@@ -8,6 +8,7 @@
 
 mod clock;
 mod environment;
+mod logs;
 mod requirement;
 mod start;
 
@@ -45,6 +46,8 @@ pub struct City {
     pub(crate) process_control: ProcessControl,
     pub(crate) active_faults: Mutex<ActiveFaults>,
     prometheus: Option<String>,
+    /// It is dropped before the directories below.
+    logs: logs::Logs,
     scratch: tempfile::TempDir,
     /// The folder with the city's rules, if the tests created it.
     _rules: Option<tempfile::TempDir>,
@@ -117,6 +120,11 @@ impl City {
 
     pub fn scratch(&self, file: &str) -> PathBuf {
         self.scratch.path().join(file)
+    }
+
+    /// Prints the end of each log in the city's directory.
+    pub fn print_logs(&self) {
+        self.logs.print();
     }
 
     /// Checks every invariant. Panics with the violations.

@@ -145,6 +145,16 @@ impl City {
         }
     }
 
+    /// The process id of a running service of the launcher.
+    pub async fn pid(&self, name: &str) -> u64 {
+        let status = self.control("GET", "/status").await;
+        let services = status["services"].as_array().expect("services");
+        let found = services.iter().find(|service| service["name"] == name);
+        found
+            .and_then(|service| service["pid"].as_u64())
+            .unwrap_or_else(|| panic!("{name} does not run"))
+    }
+
     /// The run IDs of all services, without the stores. They stay the same as long as no service is
     /// restarted.
     pub async fn service_run_ids(&self) -> Vec<String> {

@@ -36,7 +36,7 @@ pub enum Requirement {
 }
 
 impl Requirement {
-    /// Whether the kind of city can have this at all. If not, the scenario is not listed. For
+    /// Whether the kind of city can have this at all. If not, the scenario is ignored. For
     /// example, `hexcab up` starts one replica of each service and no Prometheus.
     pub fn is_possible(self) -> bool {
         let has = |name| variable(name).is_some();

@@ -20,6 +20,7 @@ use super::{
     environment::{
         CITY_DIR, CLOCK, COMPOSE_PROJECT, GATEWAY, JAEGER, PROMETHEUS, SIGN_IN, STACK, variable,
     },
+    logs::Logs,
     old_release, read_city_file,
 };
 use crate::{
@@ -111,6 +112,8 @@ const EMBEDDED_CONSUMER_SETTING: &str = "kafka.fetch_wait_ms=100";
 /// A service ends if its consumer cannot join its group within this time. On a busy machine, a
 /// restarted Kafka accepts connections long before it has loaded its groups.
 const KAFKA_CONSUMER_SETTING: &str = "kafka.stands_still_ms=240000";
+/// A consumer continues soon after an outage has ended.
+const BACKOFF_SETTING: &str = "kafka.backoff_max_ms=2000";
 const CONSUMERS: [&str; 7] = [
     "trip",
     "pricing",
@@ -152,7 +155,7 @@ fn settings(stack: &str) -> Vec<String> {
         each(&WITH_RELAY, &[RELAY_SETTING]),
         each(&SERVERS, &[LOAD_SETTING]),
         each(&["gateway"], &[REQUESTS_SETTING]),
-        each(&CONSUMERS, &[consumer_setting]),
+        each(&CONSUMERS, &[consumer_setting, BACKOFF_SETTING]),
     ]
     .concat()
 }
@@ -258,6 +261,7 @@ impl City {
             prometheus: variable(PROMETHEUS),
             clock: CityClock::new(&file),
             file,
+            logs: Logs::new(dir.as_deref().unwrap_or(Path::new(""))),
             dir: dir.unwrap_or_default(),
             scratch: tempfile::tempdir().expect("create a folder"),
             _rules: None,
@@ -357,6 +361,7 @@ impl City {
             prometheus: None,
             clock: CityClock::new(&file),
             file,
+            logs: Logs::new(&dir),
             dir,
             scratch,
             _rules: None,
@@ -430,6 +435,7 @@ impl City {
             left.is_empty(),
             "these processes are still running: {left:?}"
         );
+        self.logs.mark_stopped();
     }
 }
 

@@ -5,7 +5,6 @@
 use std::{
     fs,
     path::{Path, PathBuf},
-    sync::Arc,
 };
 
 use hexcab_e2e::{
@@ -215,7 +214,7 @@ async fn prepare_databases(server: &ArchivedServer, time: &str) {
     assert_eq!(exit, 0, "{output}");
 }
 
-pub async fn restores_a_point_in_time_and_finds_the_lost_payment(_: Arc<City>) {
+pub async fn restores_a_point_in_time_and_finds_the_lost_payment() {
     if which::which("pgbackrest").is_err() {
         return hexcab_fixtures::skip_named(
             "archiving",

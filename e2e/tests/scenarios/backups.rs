@@ -1,7 +1,7 @@
 //! The machine of a city is lost in the middle of an evening, and the city is restored from its
 //! last backup. The scenario starts its own city.
 
-use std::{path::Path, sync::Arc};
+use std::path::Path;
 
 use hexcab_e2e::{
     City, Driver, FAR_SOUTH, Rider, binary, eventually, san_francisco_without_streets,
@@ -100,7 +100,7 @@ async fn messages(rider: &Rider, since: i64) -> Vec<(i64, String)> {
     messages.map(parts).collect()
 }
 
-pub async fn bring_back_a_city_whose_machine_was_lost(_: Arc<City>) {
+pub async fn bring_back_a_city_whose_machine_was_lost() {
     let rules = tempfile::tempdir().unwrap();
     san_francisco_without_streets(rules.path(), &[]);
     let city = City::start_with_rules(rules.path()).await;

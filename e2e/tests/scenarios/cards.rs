@@ -99,10 +99,12 @@ pub async fn of_riders_pay_for_their_rides(city: Arc<City>) {
     ride.driver.go_offline(&city).await;
 }
 
-pub async fn that_need_a_confirmation_do_not_lose_a_booked_ride(_: Arc<City>) {
+pub async fn that_need_a_confirmation_do_not_lose_a_booked_ride() {
     let folder = tempfile::tempdir().unwrap();
     let settings = embedded_settings();
-    let mut arguments = vec!["--no-fsync", "--city", "sf"];
+    let rules = tempfile::tempdir().unwrap();
+    hexcab_e2e::san_francisco_without_streets(rules.path(), &[]);
+    let mut arguments = vec!["--no-fsync", "--city", rules.path().to_str().unwrap()];
     arguments.extend(settings.iter().flat_map(|it| ["--set", it]));
     arguments.extend(["--set", "payment.processor.confirm_within_s=10"]);
     let city = City::start_in(folder.path(), &binary("hexcab"), &arguments).await;

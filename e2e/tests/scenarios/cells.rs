@@ -2,7 +2,7 @@
 //! starts two cities, and makes the second one the cell `west`: it uses the broker, the identity
 //! service and the keys of the first.
 
-use std::{path::Path, sync::Arc};
+use std::path::Path;
 
 use hexcab_e2e::{
     Api, City, Driver, Rider, binary, embedded_settings, eventually, san_francisco_without_streets,
@@ -88,7 +88,7 @@ fn write_directory(scratch: &Path, cells: &[(&str, &City)]) {
     std::fs::write(scratch.join(DIRECTORY), text).unwrap();
 }
 
-pub async fn serve_a_travelling_rider_with_one_account(_: Arc<City>) {
+pub async fn serve_a_travelling_rider_with_one_account() {
     let folder = tempfile::tempdir().unwrap();
     let scratch = folder.path();
     write_directory(scratch, &[]);

@@ -1,7 +1,5 @@
 //! A city is added to running services through their setting `city_list`.
 
-use std::sync::Arc;
-
 use hexcab_cities::RULES_HEALTH;
 use hexcab_e2e::{City, Driver, Rider, eventually, new_key};
 use serde_json::json;
@@ -17,7 +15,7 @@ use crate::{
 
 const NEW_CITY: &str = "harbour";
 
-pub async fn adds_a_city_without_a_restart(_: Arc<City>) {
+pub async fn adds_a_city_without_a_restart() {
     let folder = tempfile::tempdir().unwrap();
     let scratch = folder.path();
     let list = scratch.join("cities.json");

@@ -30,7 +30,7 @@ pub async fn shows_drivers_and_explains_a_trip(city: Arc<City>) {
 }
 
 /// It needs a test city of its own, because the rush hour fills it with riders and drivers.
-pub async fn shows_engineers_a_rush_hour_and_the_manual(_shared: Arc<City>) {
+pub async fn shows_engineers_a_rush_hour_and_the_manual() {
     let Some(browser) = Browser::for_console() else {
         return;
     };

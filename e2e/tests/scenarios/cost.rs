@@ -1,7 +1,7 @@
 //! A city stays cheap: it sends PostgreSQL few statements for a ride, and few while drivers only
 //! wait.
 
-use std::{collections::HashSet, path::Path, sync::Arc, time::Duration};
+use std::{collections::HashSet, path::Path, time::Duration};
 
 use hexcab_e2e::{City, Driver, Rider, binary, embedded_settings, eventually, new_key};
 use hexcab_proto::identity::v1::{
@@ -35,7 +35,7 @@ struct Statement {
     calls: i64,
 }
 
-pub async fn of_an_idle_minute_and_a_ride_does_not_grow(_: Arc<City>) {
+pub async fn of_an_idle_minute_and_a_ride_does_not_grow() {
     let dir = tempfile::tempdir().unwrap();
     let city = start_with_statistics(dir.path()).await;
     let suspended = become_driver(&city, &Phone::new("driver").sign_in(&city).await).await;
@@ -116,8 +116,8 @@ async fn start_with_statistics(dir: &Path) -> City {
     let settings = embedded_settings();
     let mut arguments = vec!["--no-fsync", "--city", "sf"];
     arguments.extend(settings.iter().flat_map(|it| ["--set", it]));
-    let first = City::start_in(dir, &binary("hexcab"), &arguments).await;
-    let mut postgres = connect(&first, "postgres").await;
+    let city = City::start_in(dir, &binary("hexcab"), &arguments).await;
+    let mut postgres = connect(&city, "postgres").await;
     for sql in [
         "ALTER SYSTEM SET shared_preload_libraries = 'pg_stat_statements'",
         "CREATE EXTENSION pg_stat_statements",
@@ -125,8 +125,8 @@ async fn start_with_statistics(dir: &Path) -> City {
         sqlx::query(sql).execute(&mut postgres).await.unwrap();
     }
     postgres.close().await.unwrap();
-    first.stop().await;
-    City::start_in(dir, &binary("hexcab"), &arguments).await
+    city.restart("postgres").await;
+    city
 }
 
 async fn connect(city: &City, database: &str) -> PgConnection {

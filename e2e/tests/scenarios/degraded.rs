@@ -363,7 +363,7 @@ pub async fn without_the_gateway_nothing_is_lost(city: Arc<City>) {
     check_messages(&city.api, &token, &RIDER_MESSAGES).await;
 }
 
-pub async fn without_a_street_graph_prices_use_the_speed_profile(_: Arc<City>) {
+pub async fn without_a_street_graph_prices_use_the_speed_profile() {
     let rules = tempfile::tempdir().expect("create a folder");
     hexcab_e2e::san_francisco_without_streets(rules.path(), &[]);
     let city = City::start_with_rules(rules.path()).await;

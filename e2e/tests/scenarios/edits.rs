@@ -13,7 +13,7 @@ use crate::{
     start_code, wait_for_payment,
 };
 
-async fn add_hotel(office: &Office<'_>) -> String {
+pub async fn add_hotel(office: &Office<'_>) -> String {
     let hotel = json!({
         "city": "sf", "title": format!("Hotel {}", hexcab_e2e::new_key()),
         "address": {"street": "1 Main St", "post_code": "94105", "town": "San Francisco", "country": "US"},
@@ -31,7 +31,12 @@ async fn book(office: &Office<'_>, mut order: Value) -> Value {
 }
 
 /// Saves the changes, with a quote for `ride` if there is one.
-async fn edit(office: &Office<'_>, trip: &str, ride: Option<Value>, mut changes: Value) -> Value {
+pub async fn edit(
+    office: &Office<'_>,
+    trip: &str,
+    ride: Option<Value>,
+    mut changes: Value,
+) -> Value {
     if let Some(ride) = ride {
         let mut quote = office.post(&format!("trips/{trip}/edit/quote"), ride).await;
         changes["quote_token"] = quote["token"].take();

@@ -2,7 +2,7 @@
 //! scenario starts its own city, with small cell groups, and sets the clock forward to the next
 //! period.
 
-use std::{collections::BTreeSet, path::Path, sync::Arc};
+use std::{collections::BTreeSet, path::Path};
 
 use hexcab_e2e::{City, Driver, FAR_SOUTH, Rider, eventually, san_francisco_without_streets};
 use hexcab_types::Timestamp;
@@ -96,7 +96,7 @@ async fn evaluate(city: &City, log: &Path) -> (i32, String) {
 
 /// The log contains every request with the same arm as its explanation. A log that is too short is
 /// refused, a longer one is analysed.
-pub async fn are_explained_logged_and_analysed(_: Arc<City>) {
+pub async fn are_explained_logged_and_analysed() {
     let folder = tempfile::tempdir().unwrap();
     create_rules(folder.path());
     let city = City::start_with_experiment(folder.path()).await;

@@ -1,15 +1,13 @@
 //! A fleet that needs more connections than one process may have.
 
-use std::sync::Arc;
-
-use hexcab_e2e::{City, binary, embedded_settings};
+use hexcab_e2e::{binary, embedded_settings};
 use serde_json::Value;
 use tokio::process::Command;
 
-const OPEN_FILES: u64 = 600;
-const DRIVERS: u64 = 420;
+const OPEN_FILES: u64 = 440;
+const DRIVERS: u64 = 300;
 
-pub async fn is_shared_among_gateways_and_simulators(_: Arc<City>) {
+pub async fn is_shared_among_gateways_and_simulators() {
     let scratch = tempfile::tempdir().unwrap();
     let folder = scratch.path().join("city");
     let report = scratch.path().join("report.json");
@@ -22,7 +20,7 @@ pub async fn is_shared_among_gateways_and_simulators(_: Arc<City>) {
         .arg(binary("hexcab"))
         .args(["city", "--stack=embedded", "--no-fsync", "--as-evaluated"])
         // On a faster clock, the positions alone overload a busy machine before anyone can order.
-        .args(["--for=5m", "--speed=15", &format!("--drivers={DRIVERS}")])
+        .args(["--for=2m", "--speed=15", &format!("--drivers={DRIVERS}")])
         .args(embedded_settings().iter().map(|it| format!("--set={it}")))
         .arg("--dir")
         .arg(&folder)

@@ -1,7 +1,7 @@
 //! End-to-end scenarios that use the public APIs of a running city, whose services are separate
 //! processes.
 //!
-//! All scenarios share one city. It is started here as a user would start it, or is already running
+//! Most scenarios share one city. It is started as a user would start it, or is already running
 //! (see `hexcab_e2e::City`). Each scenario declares what it must have for itself, and leaves no
 //! open trip and no driver online. At the end the invariants are checked for everything that
 //! happened. Then the city is stopped, and no process may be left.
@@ -33,6 +33,7 @@ mod events;
 mod exchanges;
 mod experiments;
 mod grpc;
+mod harness;
 mod invalid_input;
 mod large_fleet;
 mod month;
@@ -43,6 +44,7 @@ mod payments;
 mod positions;
 mod privacy;
 mod readme;
+mod replicas;
 mod restarts;
 mod ride;
 mod sign_in;
@@ -55,129 +57,85 @@ mod tutorial;
 mod upgrades;
 mod websocket;
 
-use std::{
-    future::Future,
-    panic::AssertUnwindSafe,
-    pin::Pin,
-    sync::{Arc, OnceLock},
-    time::{Duration, Instant},
-};
+use std::{sync::Arc, time::Duration};
 
-use futures::FutureExt as _;
 use hexcab_chassis::client::{Channel, ClientConfig, channel};
 use hexcab_e2e::{CIVIC_CENTER, City, Driver, FERRY_BUILDING, LatLon, Requirement, Rider};
 use hexcab_proto::payment::v1::{
     GetIntentRequest, Intent, IntentState, payment_service_client::PaymentServiceClient,
 };
-use libtest_mimic::{Arguments, Failed, Trial};
 use serde_json::Value;
-use tokio::sync::{Mutex, RwLock};
 
-type Run = Arc<dyn Fn(Arc<City>) -> Pin<Box<dyn Future<Output = ()> + Send>> + Send + Sync>;
-
-/// What a scenario cannot share with the others that run at the same time.
-#[derive(Clone, Copy)]
-enum Exclusive {
-    /// Nothing: it has no drivers and disrupts nothing.
-    Nothing,
-    /// Nothing in this city, because it starts its own.
-    OwnCity,
-    /// The area around the pickup: its riders and drivers must not be matched with those of another
-    /// scenario.
-    Pickup,
-    /// The whole city: it stops processes or changes the clock.
-    City,
-}
-
-/// The stacks on which a scenario runs when `./dev test` runs both.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Stacks {
-    /// Both: its result depends on the broker or the stores.
-    Both,
-    /// Only the local stack, which has the real broker and stores.
-    Local,
-    /// Only the embedded stack, whose stores need less time. Both stacks have the same Postgres.
-    /// The two run at the same time, so they should take about as long.
-    Embedded,
-}
-
-impl Stacks {
-    /// Whether the scenario runs on the stack of this process.
-    fn include_this(self) -> bool {
-        #[expect(clippy::disallowed_methods, reason = "tests find their stack here")]
-        let is = |variable, value| std::env::var(variable).is_ok_and(|given| given == value);
-        let is_only = |stack| !is("HEXCAB_BOTH_STACKS", "1") || is("HEXCAB_STACK", stack);
-        match self {
-            Self::Both => true,
-            Self::Local => is_only("local"),
-            Self::Embedded => is_only("embedded"),
-        }
-    }
-}
-
-/// The locks that implement [`Exclusive`].
-#[derive(Default)]
-struct Locks {
-    city: RwLock<()>,
-    pickup: Mutex<()>,
-}
+use crate::harness::{Exclusive, Run, Scenario, Stacks};
 
 macro_rules! scenarios {
-    ($($exclusive:ident $requirement:ident $stacks:ident $($name:ident)::+),+ $(,)?) => {
+    ($($exclusive:ident $requirement:ident $(+ $further:ident)? $stacks:ident $($name:ident)::+),+ $(,)?) => {
         vec![$(Scenario {
             name: stringify!($($name)::+).replace(' ', ""),
-            exclusive: Exclusive::$exclusive,
-            requirement: Requirement::$requirement,
-            stacks: Stacks::$stacks,
-            run: Arc::new(|city| Box::pin($($name)::+(city))),
+            requirements: &[Requirement::$requirement $(, Requirement::$further)?],
+            run: Run::InSharedCity(
+                Exclusive::$exclusive,
+                Stacks::$stacks,
+                Arc::new(|city| Box::pin($($name)::+(city))),
+            ),
         }),+]
     };
 }
 
-struct Scenario {
-    name: String,
-    exclusive: Exclusive,
-    requirement: Requirement,
-    stacks: Stacks,
-    run: Run,
+macro_rules! with_own_city {
+    ($($requirement:ident $($name:ident)::+),+ $(,)?) => {
+        vec![$(Scenario {
+            name: stringify!($($name)::+).replace(' ', ""),
+            requirements: &[Requirement::$requirement],
+            run: Run::InOwnCity(|| Box::pin($($name)::+())),
+        }),+]
+    };
 }
 
-/// The scenarios whose names begin so run a second time, over gRPC.
-const RIDES: [&str; 11] = [
+/// The scenarios whose names begin so run a second time, over gRPC. A public RPC calls the handler
+/// of its REST route, so a scenario is here only for a call or field that the others lack.
+const RIDES: [&str; 12] = [
     "ride::is_",
     "sign_in::by_phone_is_",
-    "offers::",
-    "cancellations::",
+    "offers::a_declined_",
+    "offers::only_",
+    "cancellations::by_the_driver_",
+    "cancellations::after_",
     "bookings::can_",
     "invalid_input::cannot_",
     "dispatcher::",
-    "payments::declined_",
     "payments::in_cash_",
     "payments::are_",
     "cards::of_",
 ];
 
-fn all() -> Vec<Scenario> {
+fn main() {
     let mut all = Vec::new();
-    for scenario in over_rest() {
-        if RIDES.iter().any(|name| scenario.name.starts_with(name)) {
-            let run = scenario.run.clone();
-            all.push(Scenario {
-                name: format!("over_grpc::{}", scenario.name),
-                stacks: Stacks::Embedded,
-                run: Arc::new(move |city| {
-                    let ride = run(city.clone());
-                    Box::pin(async move { hexcab_e2e::grpc::over_grpc(&city, ride).await })
-                }),
-                ..scenario
-            });
-        }
+    for scenario in in_the_shared_city() {
+        all.extend(over_grpc(&scenario));
         all.push(scenario);
     }
-    all
+    all.extend(in_their_own_cities());
+    harness::main(all);
 }
 
-fn over_rest() -> Vec<Scenario> {
+fn over_grpc(scenario: &Scenario) -> Option<Scenario> {
+    let Run::InSharedCity(exclusive, _, steps) = scenario.run.clone() else {
+        return None;
+    };
+    let steps: harness::Steps = Arc::new(move |city| {
+        let ride = steps(city.clone());
+        Box::pin(async move { hexcab_e2e::grpc::over_grpc(&city, ride).await })
+    });
+    let is_ride = RIDES.iter().any(|name| scenario.name.starts_with(name));
+    is_ride.then(|| Scenario {
+        name: format!("over_grpc::{}", scenario.name),
+        requirements: scenario.requirements,
+        run: Run::InSharedCity(exclusive, Stacks::Embedded, steps),
+    })
+}
+
+fn in_the_shared_city() -> Vec<Scenario> {
     scenarios![
         City Services Local offers::a_trip_without_drivers_expires,
         Pickup Services Both ride::is_completed_and_paid,
@@ -236,20 +194,7 @@ fn over_rest() -> Vec<Scenario> {
         Pickup Services Embedded edits::use_a_voucher_once_and_give_it_back,
         Pickup Services Embedded edits::keep_an_agreed_price_which_the_audit_log_records,
         Pickup Services Embedded edits::of_several_bookings_are_made_once_and_a_refusal_stops_no_other,
-        // These start their own cities, so they are skipped if the tests run against an existing
-        // one.
-        OwnCity Metrics Embedded suggestions::are_followed_or_dismissed,
-        OwnCity Launcher Embedded degraded::without_a_street_graph_prices_use_the_speed_profile,
-        OwnCity Metrics Embedded experiments::are_explained_logged_and_analysed,
-        OwnCity Launcher Embedded backups::bring_back_a_city_whose_machine_was_lost,
-        OwnCity Launcher Embedded archiving::restores_a_point_in_time_and_finds_the_lost_payment,
-        OwnCity Launcher Embedded cards::that_need_a_confirmation_do_not_lose_a_booked_ride,
-        OwnCity Launcher Embedded cells::serve_a_travelling_rider_with_one_account,
-        OwnCity Launcher Embedded city_list::adds_a_city_without_a_restart,
-        OwnCity Launcher Embedded cost::of_an_idle_minute_and_a_ride_does_not_grow,
-        OwnCity Launcher Embedded console::shows_engineers_a_rush_hour_and_the_manual,
-        OwnCity Launcher Embedded large_fleet::is_shared_among_gateways_and_simulators,
-        OwnCity Month Embedded month::of_a_clinic_a_hotel_and_a_school,
+        City Launcher + PositionStore Local replicas::share_a_ride_and_take_over_from_each_other,
         City TwoReplicas Local crashes::of_each_replica_only_delay_rides,
         City Processes Both stores::a_crash_of_the_broker_only_delays_a_ride,
         City Processes Local stores::a_crash_of_the_database_only_delays_a_ride,
@@ -271,9 +216,29 @@ fn over_rest() -> Vec<Scenario> {
         City PositionStore Local degraded::stores::without_the_position_store_everything_works,
         City Launcher Embedded restarts::of_every_service_fail_no_call,
         City TwoReplicas Local restarts::of_every_replica_fail_no_repeated_call,
-        City OldRelease Embedded upgrades::from_an_older_release_fail_no_call,
         City Services Both invariants::hold_after_all_scenarios,
         City Prometheus Local dashboards::show_data_in_every_panel,
+    ]
+}
+
+/// They are skipped if the tests run against an existing city. The longest come first.
+fn in_their_own_cities() -> Vec<Scenario> {
+    with_own_city![
+        Launcher cost::of_an_idle_minute_and_a_ride_does_not_grow,
+        Launcher console::shows_engineers_a_rush_hour_and_the_manual,
+        Launcher large_fleet::is_shared_among_gateways_and_simulators,
+        Metrics suggestions::are_followed_or_dismissed,
+        Launcher degraded::without_a_street_graph_prices_use_the_speed_profile,
+        Metrics experiments::are_explained_logged_and_analysed,
+        Launcher backups::bring_back_a_city_whose_machine_was_lost,
+        Launcher archiving::restores_a_point_in_time_and_finds_the_lost_payment,
+        Launcher cards::that_need_a_confirmation_do_not_lose_a_booked_ride,
+        Launcher cells::serve_a_travelling_rider_with_one_account,
+        Launcher city_list::adds_a_city_without_a_restart,
+        Month month::of_a_clinic_a_hotel_and_a_school,
+        OldRelease upgrades::with_trip_before_its_consumers_lose_nothing,
+        OldRelease upgrades::with_trip_after_its_consumers_lose_nothing,
+        OldRelease upgrades::of_all_services_at_once_lose_nothing,
     ]
 }
 
@@ -281,110 +246,6 @@ mod invariants {
     pub async fn hold_after_all_scenarios(city: std::sync::Arc<hexcab_e2e::City>) {
         city.verify().await;
     }
-}
-
-const AT_ONCE: usize = 4;
-
-fn main() {
-    let mut arguments = Arguments::from_args();
-    arguments.test_threads = Some(arguments.test_threads.unwrap_or(AT_ONCE).min(AT_ONCE));
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .enable_all()
-        .build()
-        .expect("a runtime");
-    let runtime: &'static tokio::runtime::Runtime = Box::leak(Box::new(runtime));
-    let locks: &'static Locks = Box::leak(Box::default());
-    static CITY: OnceLock<Arc<City>> = OnceLock::new();
-    let city = || {
-        CITY.get_or_init(|| runtime.block_on(async { Arc::new(City::start().await) }))
-            .clone()
-    };
-
-    let scenarios = all()
-        .into_iter()
-        .filter(|scenario| scenario.requirement.is_possible() && scenario.stacks.include_this());
-    let trials = scenarios.map(|scenario| {
-        let Scenario {
-            name,
-            exclusive,
-            requirement,
-            run,
-            ..
-        } = scenario;
-        let missing = requirement.missing();
-        if let Some(missing) = &missing {
-            eprintln!("skipped: {name} {missing}");
-        }
-        let trial = Trial::test(name.clone(), move || {
-            let scenario = run_exclusively(locks, exclusive, &name, run, city());
-            catch_panic(|| runtime.block_on(scenario))
-        });
-        trial.with_ignored_flag(missing.is_some())
-    });
-    let conclusion = libtest_mimic::run(&arguments, trials.collect());
-    let stopped = match CITY.get() {
-        Some(city) => catch_panic(|| runtime.block_on(city.stop())),
-        None => Ok(()),
-    };
-    if let Err(failed) = &stopped {
-        eprintln!("the city did not stop properly: {:?}", failed.message());
-    }
-    let code = i32::from(conclusion.has_failed() || stopped.is_err());
-    std::process::exit(code);
-}
-
-/// Runs a scenario while it holds the locks of what it cannot share.
-async fn run_exclusively(
-    locks: &Locks,
-    exclusive: Exclusive,
-    name: &str,
-    run: Run,
-    city: Arc<City>,
-) {
-    match exclusive {
-        // It leaves no fault in the shared city, where another scenario may need its own.
-        Exclusive::OwnCity => run_and_print_time(name, run, city).await,
-        Exclusive::Nothing => {
-            let _shared = locks.city.read().await;
-            run_and_remove_faults(name, run, city).await;
-        }
-        Exclusive::Pickup => {
-            let _pickup = locks.pickup.lock().await;
-            let _shared = locks.city.read().await;
-            run_and_remove_faults(name, run, city).await;
-        }
-        Exclusive::City => {
-            let _whole = locks.city.write().await;
-            run_and_remove_faults(name, run, city).await;
-        }
-    }
-}
-
-/// If the scenario fails, starts everything that it has stopped, so that the others can run.
-async fn run_and_remove_faults(name: &str, run: Run, city: Arc<City>) {
-    let scenario = run_and_print_time(name, run, city.clone());
-    if let Err(panic) = AssertUnwindSafe(scenario).catch_unwind().await {
-        city.remove_faults().await;
-        std::panic::resume_unwind(panic);
-    }
-}
-
-async fn run_and_print_time(name: &str, run: Run, city: Arc<City>) {
-    let began = Instant::now();
-    let result = AssertUnwindSafe(run(city)).catch_unwind().await;
-    eprintln!("{name} took {} s", began.elapsed().as_secs());
-    if let Err(panic) = result {
-        std::panic::resume_unwind(panic);
-    }
-}
-
-fn catch_panic(work: impl FnOnce()) -> Result<(), Failed> {
-    std::panic::catch_unwind(AssertUnwindSafe(work)).map_err(|panic| {
-        let text = panic.downcast_ref::<String>().cloned();
-        text.or_else(|| panic.downcast_ref::<&str>().map(|text| (*text).to_owned()))
-            .unwrap_or_default()
-            .into()
-    })
 }
 
 const PICKUP: LatLon = CIVIC_CENTER;

@@ -13,7 +13,7 @@ mod files;
 mod fleet;
 mod rides;
 
-use std::{path::Path, sync::Arc};
+use std::path::Path;
 
 use chrono::{FixedOffset, TimeZone as _};
 use hexcab_chassis::Tasks;
@@ -28,7 +28,7 @@ const YEAR: i32 = 2026;
 /// Germany is one hour ahead of UTC in November and December.
 const UTC_OFFSET_S: i32 = 3_600;
 
-pub async fn of_a_clinic_a_hotel_and_a_school(_: Arc<City>) {
+pub async fn of_a_clinic_a_hotel_and_a_school() {
     let folder = month_folder();
     let tasks = Tasks::new();
     let mail = SmtpServer::start(&tasks, false, SmtpAnswer::Accept).await;

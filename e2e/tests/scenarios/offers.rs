@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use chrono::TimeDelta;
-use hexcab_e2e::{City, Driver, FAR_SOUTH, Rider};
+use hexcab_e2e::{City, Driver, FAR_SOUTH, Rider, eventually};
 use hexcab_proto::payment::v1::IntentState;
 use hexcab_types::Timestamp;
 use serde_json::json;
@@ -45,10 +45,17 @@ pub async fn an_ignored_offer_expires_and_another_follows(city: Arc<City>) {
         offer,
     } = offered_trip(&city).await;
     let second = Driver::new(&city, PICKUP.north(800.0)).await;
-    let expires_at = offer["expires_at"].as_str().expect("the end of the offer");
-    let expires_at: Timestamp = expires_at.parse().expect("a time");
-    city.advance_clock_to(expires_at + GRACE).await;
     // The first driver may get another offer before the position of the second one arrives.
+    eventually("the second driver has an offer", || async {
+        let ignored = driver.wait_for_offer(&trip).await;
+        let expires_at = ignored["expires_at"]
+            .as_str()
+            .expect("the end of the offer");
+        let expires_at: Timestamp = expires_at.parse().expect("a time");
+        city.advance_clock_to(expires_at + GRACE).await;
+        second.was_offered(&trip, 0).then_some(())
+    })
+    .await;
     let next = second.wait_for_offer(&trip).await;
     assert!(next["epoch"].as_u64() > offer["epoch"].as_u64(), "{next}");
     driver

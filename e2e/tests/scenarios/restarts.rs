@@ -65,17 +65,8 @@ pub async fn of_every_replica_fail_no_repeated_call(city: Arc<City>) {
     city.verify().await;
 }
 
-async fn pids(city: &City) -> Vec<Value> {
-    let status = city.control("GET", "/status").await;
-    let services = status["services"].as_array().expect("services");
-    services
-        .iter()
-        .filter(|service| {
-            let name = service["name"].as_str().unwrap_or_default();
-            SERVICES.contains(&name)
-        })
-        .map(|service| service["pid"].clone())
-        .collect()
+async fn pids(city: &City) -> Vec<u64> {
+    join_all(SERVICES.map(|service| city.pid(service))).await
 }
 
 /// Riders who send requests all the time, and the failures they see.

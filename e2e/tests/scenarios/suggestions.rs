@@ -2,7 +2,7 @@
 //! starts its own city, whose forecast has requests in only one place, and which updates its
 //! suggestions every few seconds.
 
-use std::{collections::BTreeSet, path::Path, sync::Arc};
+use std::{collections::BTreeSet, path::Path};
 
 use hexcab_e2e::{City, Driver, LatLon, Rider, eventually, san_francisco};
 use serde_json::{Value, json};
@@ -71,7 +71,7 @@ async fn wait_for_message(driver: &Driver, kind: &str) -> Value {
 
 /// One driver follows a suggestion and is offered a trip there. Another dismisses it and gets no
 /// more.
-pub async fn are_followed_or_dismissed(_: Arc<City>) {
+pub async fn are_followed_or_dismissed() {
     let folder = tempfile::tempdir().unwrap();
     create_rules(folder.path());
     let city = City::start_with_rules(folder.path()).await;

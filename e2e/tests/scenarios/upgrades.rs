@@ -1,63 +1,24 @@
 //! A city of an older release is upgraded while it is in use: every service is replaced by that of
-//! this release, one after the other, and no call fails that a client repeats as the API asks. Then
-//! this release opens the data, and rides continue that the older one began.
+//! this release, and no call fails that a client repeats as the API asks. Then this release opens
+//! the data, and rides continue that the older one began.
 
-use std::{fs::Permissions, os::unix::fs::PermissionsExt as _, path::Path, sync::Arc};
+mod edited_booking;
+mod installation;
 
 use chrono::TimeDelta;
-use hexcab_e2e::{City, Driver, FAR_SOUTH, Rider, SERVICES, binary, old_release, old_rules};
+use futures::future::{OptionFuture, join_all};
+use hexcab_e2e::{City, Driver, FAR_SOUTH, Rider, binary, old_rules};
 use hexcab_proto::payment::v1::IntentState;
 use serde_json::{Value, json};
 
+use self::{
+    edited_booking::EditedBooking,
+    installation::{Installation, LAUNCHER, old_release_has},
+};
 use crate::{
     DROPOFF, OfferedTrip, PICKUP, accepted_trip, backups::sign_in_again, bookings::book,
     offered_trip, restarts::Load, start_code, wait_for_payment,
 };
-
-/// The launcher, which also runs the broker.
-const LAUNCHER: &str = "hexcab";
-
-fn program(service: &str) -> String {
-    match service {
-        "sandbox" => "hexcab-payment-sandbox".to_owned(),
-        _ => format!("hexcab-{service}"),
-    }
-}
-
-/// Time limits of calls. The older launcher has no option for them, and a busy machine needs more
-/// than the usual seconds.
-const TIME_LIMITS: [(&str, &str); 2] = [
-    (
-        "hexcab-gateway",
-        "HEXCAB_HTTP__DEADLINE_MS=60000 HEXCAB_PEERS_TIMEOUT_MS=60000",
-    ),
-    (
-        "hexcab-dispatch",
-        "HEXCAB_TRIP_TIMEOUT_MS=60000 HEXCAB_LOCATION_TIMEOUT_MS=60000",
-    ),
-];
-
-/// Puts a program into the folder from which the city runs: a copy, or a script that sets time
-/// limits. A running process stays.
-fn install(program: &Path, folder: &Path) {
-    assert!(program.exists(), "{} is not built", program.display());
-    let name = program.file_name().expect("a file");
-    let new = folder.join("new");
-    match TIME_LIMITS.iter().find(|(limited, _)| name == *limited) {
-        Some((_, limits)) => {
-            let script = format!(
-                "#!/bin/sh\nexport {limits}\nexec '{}' \"$@\"\n",
-                program.display()
-            );
-            std::fs::write(&new, script).unwrap();
-            std::fs::set_permissions(&new, Permissions::from_mode(0o755)).unwrap();
-        }
-        None => {
-            std::fs::copy(program, &new).unwrap();
-        }
-    }
-    std::fs::rename(new, folder.join(name)).expect("replace the program");
-}
 
 /// What the older release leaves to this one: trips in every state, with their holds, and a payout.
 struct Inheritance {
@@ -197,40 +158,59 @@ impl Inheritance {
     }
 }
 
-pub async fn from_an_older_release_fail_no_call(_: Arc<City>) {
+pub async fn with_trip_before_its_consumers_lose_nothing() {
+    let before = ["location", "identity", "pricing", "trip", "gateway"];
+    upgrade(&before, &["dispatch", "notification", "payment"]).await;
+}
+
+pub async fn with_trip_after_its_consumers_lose_nothing() {
+    let order = [
+        "payment",
+        "notification",
+        "dispatch",
+        "gateway",
+        "pricing",
+        "trip",
+        "identity",
+        "location",
+    ];
+    let can_edit = old_release_has("proto/hexcab/trip/v1/trip_events.proto", "TripEdited");
+    let (before, after) = order.split_at(if can_edit { 4 } else { 6 });
+    upgrade(before, after).await;
+}
+
+pub async fn of_all_services_at_once_lose_nothing() {
+    upgrade(&[&hexcab_e2e::REPLICATED.join(" ")], &[]).await;
+}
+
+/// Each step names the services that are replaced together.
+async fn upgrade(steps_before_edit: &[&str], steps_after_edit: &[&str]) {
     let scratch = tempfile::tempdir().unwrap();
     let [programs, data, rules] =
         ["programs", "data", "rules"].map(|folder| scratch.path().join(folder));
-    std::fs::create_dir(&programs).unwrap();
-    let old = old_release();
-    install(&old.join(LAUNCHER), &programs);
-    for service in SERVICES {
-        let program = old.join(program(service));
-        // Older releases have fewer services.
-        if program.exists() {
-            install(&program, &programs);
-        }
-    }
     old_rules(&rules);
     let rules = rules.display().to_string();
     let options = ["--no-fsync", "--city", &rules];
-    let city = City::start_in(&data, &programs.join(LAUNCHER), &options).await;
+    let installation = Installation::new(programs);
+    let city = installation.start(&data, &options).await;
+    let has_vouchers = old_release_has("proto/hexcab/identity/v1/customer.proto", "Voucher");
+    let booking = OptionFuture::from(has_vouchers.then(|| EditedBooking::book(&city))).await;
     let inheritance = Inheritance::new(&city).await;
-    let services = city.file["services"].as_object().expect("services").clone();
     // A client repeats a request that was answered with 503.
     Load::new(std::slice::from_ref(&city.api), 3)
         .run_during(async {
-            // The sandbox comes last: like Stripe, it rejects the holds of an older payment.
-            let mut order = SERVICES;
-            order.sort_by_key(|service| *service == "sandbox");
-            for service in order {
-                if services.contains_key(service) {
-                    install(&binary(&program(service)), &programs);
-                    city.restart(service).await;
-                }
+            roll_out(&installation, &city, steps_before_edit).await;
+            if let Some(booking) = &booking {
+                booking.edit().await;
             }
+            roll_out(&installation, &city, steps_after_edit).await;
+            // The sandbox comes last: like Stripe, it rejects the holds of an older payment.
+            installation.upgrade(&city, "sandbox").await;
         })
         .await;
+    if let Some(booking) = booking {
+        booking.expect_effects().await;
+    }
 
     // This release has replaced the services, but not yet the launcher and its broker.
     let Inheritance {
@@ -252,4 +232,11 @@ pub async fn from_an_older_release_fail_no_call(_: Arc<City>) {
     let (exit, output) = city.hexcab(&["reconcile"]).await;
     assert_eq!(exit, 0, "{output}");
     city.stop().await;
+}
+
+async fn roll_out(installation: &Installation, city: &City, steps: &[&str]) {
+    for step in steps {
+        let services = step.split(' ');
+        join_all(services.map(|service| installation.upgrade(city, service))).await;
+    }
 }

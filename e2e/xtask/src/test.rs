@@ -4,19 +4,22 @@
 //! whole when it has finished.
 
 mod failure;
+mod left_out;
 mod plan;
 mod postgres;
+mod progress;
 mod recorded;
 mod selection;
 mod skipped;
 
 use std::{
     fs::{self, File},
-    io::{self, Write as _},
+    io::{self, Seek as _, Write as _},
     num::NonZero,
     path::{Path, PathBuf},
     process::{Command, Stdio},
-    time::Instant,
+    sync::Mutex,
+    time::{Duration, Instant},
 };
 
 use anyhow::{Context as _, ensure};
@@ -31,14 +34,17 @@ use crate::{
     workspace::{Workspace, create_folder},
 };
 
-/// Each scenario names its stacks: the local one, which has the real stores, the embedded one,
-/// which is the default of `hexcab up`, or both if the result depends on the stack.
-const STACKS: &str = "local embedded";
+/// Each scenario names its groups: the shared city on the local stack, which has the real stores,
+/// the one on the embedded stack, or those that start their own city.
+const GROUPS: &str = "local embedded own";
+/// A single certificate in place of the system's, which every new HTTP client would parse.
+const CERTIFICATE: &str = "libs/testkit/src/smtp_server/server.pem";
 /// Selects one stack for all scenarios.
 const STACK: &str = "HEXCAB_STACK";
-/// One binary runs for each processor, and these in addition: the scenarios on both stacks.
-const WAITING_BINARIES: usize = 2;
-/// The other binaries yield to the scenarios, whose cities use CPU time for as long as they run.
+/// One binary runs for each processor, and these in addition: the groups of scenarios.
+const WAITING_BINARIES: usize = 3;
+/// The other binaries and their Postgres yield to the scenarios, whose cities use CPU time for as
+/// long as they run.
 const NICENESS: &str = "5";
 
 /// Prints the files with the tests that these arguments select, or nothing if they select all.
@@ -53,6 +59,7 @@ pub fn print_files(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<
 
 pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
     let filters = Filters::parse(arguments);
+    let limit = progress::limit()?;
     let binaries = match filters.select(workspace)? {
         None => compile::all_tests(workspace)?,
         Some(selection) => compile::tests(workspace, &selection.targets)?,
@@ -72,13 +79,15 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
         count > 0,
         "cargo lists no test binary in target/artifacts.json"
     );
-    let stacks = variable(STACK).unwrap_or_else(|| STACKS.to_owned());
-    let jobs = plan::jobs(binaries, &stacks, |file| {
+    let groups = variable(STACK).unwrap_or_else(|| GROUPS.to_owned());
+    let jobs = plan::jobs(binaries, &groups, |file| {
         fs::metadata(file).map_or(0, |metadata| metadata.len())
     });
     let runner = Runner {
         root: &workspace.root,
         logs,
+        limit,
+        short_groups: Mutex::default(),
         postgres,
         arguments: &filters.arguments,
         skipped: Skipped::default(),
@@ -101,9 +110,13 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
     }
     drop(runner.postgres);
     let skipped = runner.skipped.summary();
+    let is_whole_run = arguments.is_empty();
+    let other_stack = variable(STACK).map(|stack| format!("only on the stack {stack} ({STACK})"));
     let but: String = skipped
         .iter()
+        .chain(&other_stack)
         .chain(&runner.recorded.summary())
+        .chain(&is_whole_run.then(left_out::summary))
         .flat_map(|remark| ["; ", remark])
         .collect();
     ensure!(
@@ -117,8 +130,10 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
     );
     let which = if skipped.is_some() {
         "the other"
-    } else {
+    } else if is_whole_run {
         "all"
+    } else {
+        "the selected"
     };
     terminal::step(format_args!("{which} tests passed after {seconds} s{but}"));
     Ok(())
@@ -127,6 +142,10 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
 struct Runner<'a> {
     root: &'a Path,
     logs: PathBuf,
+    limit: Duration,
+    /// The two shorter groups of scenarios take turns. With more cities at once, each runs longer,
+    /// and they need more CPU time in total.
+    short_groups: Mutex<()>,
     postgres: Option<Postgres>,
     arguments: &'a [&'a str],
     skipped: Skipped,
@@ -136,19 +155,22 @@ struct Runner<'a> {
 impl Runner<'_> {
     /// Runs one binary and prints its output. Returns whether it has passed.
     fn run(&self, job: &Job) -> anyhow::Result<bool> {
+        let is_short_group = matches!(job.group.as_deref(), Some("local" | "own"));
+        let _turn = is_short_group.then(|| self.short_groups.lock());
         let began = Instant::now();
         // A file and not a pipe: a process that a test leaves behind would keep a pipe open.
         let log = self.logs.join(job.log_name());
         let output = File::create(&log).with_context(|| format!("cannot write {log:?}"))?;
         let mut tests = process::spawn(&mut self.command(job, &output)?)?;
-        let exit_code = process::exit_code(tests.wait()?);
+        let name = job.name(self.root);
+        let exit_code = process::exit_code(progress::wait(&mut tests, &name, &log, self.limit)?);
+        (&output).seek(io::SeekFrom::End(0))?;
         if let Some(postgres) = &self.postgres
             && let Err(error) = postgres.drop_databases(tests.id(), &output)
         {
             writeln!(&output, "the databases were not dropped: {error:#}")?;
         }
 
-        let name = job.name(self.root);
         let seconds = began.elapsed().as_secs();
         let printed = fs::read(&log)?;
         let text = String::from_utf8_lossy(&printed);
@@ -175,7 +197,7 @@ impl Runner<'_> {
 
     fn command(&self, job: &Job, output: &File) -> io::Result<Command> {
         let setting = |name, default: &str| variable(name).unwrap_or_else(|| default.to_owned());
-        let niceness = if job.stack.is_some() { "0" } else { NICENESS };
+        let niceness = if job.group.is_some() { "0" } else { NICENESS };
         let mut command = environment::command("nice");
         command
             .args(["-n", niceness])
@@ -184,17 +206,19 @@ impl Runner<'_> {
             .current_dir(&job.binary.package)
             // Without backtraces the message of a failed test is easier to find.
             .env("RUST_BACKTRACE", setting("HEXCAB_BACKTRACE", "0"))
-            // Random tests are the same in each run.
-            .env("PROPTEST_RNG_SEED", setting("PROPTEST_RNG_SEED", "1"))
             .env("RUST_TEST_THREADS", setting("RUST_TEST_THREADS", "4"))
+            .env("SSL_CERT_FILE", self.root.join(CERTIFICATE))
+            .env_remove("SSL_CERT_DIR")
             .stdin(Stdio::null())
             .stdout(output.try_clone()?)
             .stderr(output.try_clone()?);
-        if variable(STACK).is_none() {
-            command.env("HEXCAB_BOTH_STACKS", "1");
-        }
-        if let Some(stack) = &job.stack {
-            command.env(STACK, stack);
+        if let Some(group) = &job.group
+            && variable(STACK).is_none()
+        {
+            let stack = if group == "own" { "embedded" } else { group };
+            command
+                .env("HEXCAB_SCENARIO_GROUP", group)
+                .env(STACK, stack);
         }
         if let Some(postgres) = &self.postgres {
             postgres.connect(&mut command);

@@ -23,7 +23,7 @@ pub fn run(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()> {
     let old_release = release(workspace, commit.unwrap_or("first"))?;
     let mut scenarios = environment::command(compile::scenarios(workspace)?);
     scenarios
-        .arg("upgrades::")
+        .args(["upgrades::", "--test-threads=1"])
         .env(OLD_RELEASE, old_release)
         .env("HEXCAB_STACK", "embedded");
     process::exec(&mut scenarios)

@@ -2,7 +2,7 @@
 //   node services/web/tests/engineering.mjs GATEWAY
 // The test of the scenarios calls this (e2e/tests/scenarios/console.rs).
 import assert from 'node:assert/strict';
-import { launch, quick, sizes } from './browser.mjs';
+import { drawSeldom, launch, quick, sizes } from './browser.mjs';
 import { checkAccessibility, explainFailure, watch } from './checks.mjs';
 
 /** Questions of an engineer, an owner and an SRE, and the pages that answer them. */
@@ -21,6 +21,7 @@ const { test_city: signIn } = await (await fetch(`${gateway}/visit.json`)).json(
 const browser = await launch();
 const problems = [];
 const page = await browser.newPage({ viewport: sizes.wide, ...quick });
+await page.addInitScript(drawSeldom);
 watch(page, { gateway, problems, name: 'engineering', isAllowed: (request) => request.url().startsWith(`${signIn}/console`) });
 explainFailure(page, problems);
 

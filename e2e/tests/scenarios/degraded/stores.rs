@@ -40,9 +40,11 @@ pub async fn without_postgres_only_positions_work(city: Arc<City>) {
     let rider = Rider::new(&city.api).await;
     let run_ids = city.service_run_ids().await;
     city.stop_process("postgres").await;
-    is_refused("a price", || quote_once(&rider, PICKUP)).await;
-    is_refused("the trip", || ride.get_once()).await;
-    is_refused("the payment", || ride.get_payment_once()).await;
+    tokio::join!(
+        is_refused("a price", || quote_once(&rider, PICKUP)),
+        is_refused("the trip", || ride.get_once()),
+        is_refused("the payment", || ride.get_payment_once()),
+    );
     surge_works(&rider).await;
     ride.driver.move_to(ELSEWHERE);
     wait_for_map(&rider, ELSEWHERE, true).await;
@@ -58,14 +60,14 @@ pub async fn without_the_database_of_trip_prices_and_positions_work(city: Arc<Ci
     let rider = Rider::new(&city.api).await;
     let run_ids = city.service_run_ids().await;
     city.disconnect("trip->postgres").await;
-    is_refused("the trip", || ride.get_once()).await;
     let quote = rider.quote_token(PICKUP, DROPOFF).await;
     let key = new_key();
     let body = json!({"quote_token": quote});
-    is_refused("a request", || {
-        city.api.post_once(&rider.token, "/v1/trips", &key, &body)
-    })
-    .await;
+    let request = || city.api.post_once(&rider.token, "/v1/trips", &key, &body);
+    tokio::join!(
+        is_refused("the trip", || ride.get_once()),
+        is_refused("a request", request),
+    );
     ride.driver.move_to(ELSEWHERE);
     wait_for_map(&rider, ELSEWHERE, true).await;
 
@@ -101,10 +103,12 @@ pub async fn without_the_database_of_payment_rides_are_paid_later(city: Arc<City
     let run_ids = city.service_run_ids().await;
     city.disconnect("payment->postgres").await;
     let ride = ArrivedTrip::new(&city).await;
-    is_refused("the payment", || ride.get_payment_once()).await;
     ride.start().await;
     ride.complete().await;
-    ride.tip_is_refused().await;
+    tokio::join!(
+        is_refused("the payment", || ride.get_payment_once()),
+        ride.tip_is_refused(),
+    );
 
     city.reconnect("payment->postgres").await;
     ride.wait_until_paid(&city).await;

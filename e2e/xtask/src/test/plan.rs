@@ -13,7 +13,7 @@ const TRIP_MODEL: &str = "hexcab_trip_model";
 pub struct Job {
     pub binary: TestBinary,
     /// `None` for everything but the scenarios.
-    pub stack: Option<String>,
+    pub group: Option<String>,
 }
 
 impl Job {
@@ -21,15 +21,15 @@ impl Job {
         let package = &self.binary.package;
         let folder = package.strip_prefix(root).unwrap_or(package);
         let name = format!("{}: {}", folder.display(), self.file_name());
-        match &self.stack {
-            Some(stack) => format!("{name} on the stack {stack}"),
+        match &self.group {
+            Some(group) => format!("{name} in the group {group}"),
             None => name,
         }
     }
 
     pub fn log_name(&self) -> String {
-        let stack = self.stack.as_deref().unwrap_or("out");
-        format!("{}.{stack}", self.file_name())
+        let group = self.group.as_deref().unwrap_or("out");
+        format!("{}.{group}", self.file_name())
     }
 
     fn file_name(&self) -> impl std::fmt::Display {
@@ -37,11 +37,11 @@ impl Job {
     }
 }
 
-/// The scenarios on each of the stacks, which are separated by spaces, then the model of a trip,
+/// The scenarios in each of the groups, which are separated by spaces, then the model of a trip,
 /// then the others by the size of their files.
 pub fn jobs(
     mut binaries: Vec<TestBinary>,
-    stacks: &str,
+    groups: &str,
     size_bytes: impl Fn(&Path) -> u64,
 ) -> Vec<Job> {
     binaries.sort_by_cached_key(|binary| {
@@ -54,14 +54,14 @@ pub fn jobs(
     let mut jobs = Vec::new();
     for binary in binaries {
         if binary.target == SCENARIOS {
-            jobs.extend(stacks.split_whitespace().map(|stack| Job {
+            jobs.extend(groups.split_whitespace().map(|group| Job {
                 binary: binary.clone(),
-                stack: Some(stack.to_owned()),
+                group: Some(group.to_owned()),
             }));
         } else {
             jobs.push(Job {
                 binary,
-                stack: None,
+                group: None,
             });
         }
     }
@@ -93,8 +93,8 @@ mod tests {
         assert_eq!(
             names,
             [
-                "e2e: scenarios-1f on the stack local",
-                "e2e: scenarios-1f on the stack embedded",
+                "e2e: scenarios-1f in the group local",
+                "e2e: scenarios-1f in the group embedded",
                 "e2e: hexcab_trip_model-1f",
                 "e2e: the_largest_of_all_binaries-1f",
                 "e2e: small-1f",

@@ -49,8 +49,10 @@ impl Postgres {
         };
         folders.add(&databases);
 
-        let mut command = environment::command(workspace.binary("hexcab"));
+        let mut command = environment::command("nice");
         command
+            .args(["-n", super::NICENESS])
+            .arg(workspace.binary("hexcab"))
             .args(["postgres", "--fast", "--dir"])
             .arg(databases.join("pg"))
             .env("TMPDIR", &temporary)
@@ -86,6 +88,8 @@ impl Postgres {
         command
             .args(["--quiet", "--no-psqlrc", "--output", "/dev/null"])
             .arg(format!("{}/postgres", self.url.trim_end_matches('/')))
+            .env("PGCONNECT_TIMEOUT", "300")
+            .env("PGOPTIONS", "-c statement_timeout=5min")
             .stdin(Stdio::piped())
             .stdout(output.try_clone()?)
             .stderr(output.try_clone()?);

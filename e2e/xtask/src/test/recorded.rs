@@ -24,7 +24,7 @@ impl RecordedSuite {
             (run, 0) => Some(format!("the suite `recorded` ran (tests: {run})")),
             (_, left_out) => Some(format!(
                 "the optional suite `recorded` did not run (tests: {left_out}), because it needs \
-                 recorded rides in HEXCAB_DATA: see docs/internals/development.md"
+                 recorded rides (HEXCAB_DATA=DIR ./dev test; see docs/internals/development.md)"
             )),
         }
     }

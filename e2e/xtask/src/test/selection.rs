@@ -109,7 +109,7 @@ impl<'a> Filters<'a> {
     }
 }
 
-/// The functions with a test attribute, and the scenarios, whose only parameter is the city.
+/// The functions with a test attribute, and the scenarios, which take at most the shared city.
 fn test_functions(text: &str) -> Vec<&str> {
     let mut tests = Vec::new();
     let mut is_test = false;
@@ -117,8 +117,8 @@ fn test_functions(text: &str) -> Vec<&str> {
         is_test |= line.starts_with("#[test") || line.starts_with("#[tokio::test");
         if let Some((_, rest)) = line.split_once("fn ") {
             let is_scenario = line.starts_with("pub async fn ")
-                && text.contains("Arc<City>")
-                && (rest.ends_with('(') || rest.contains("Arc<"));
+                && text.contains("hexcab_e2e")
+                && (rest.ends_with('(') || rest.ends_with("() {") || rest.contains("Arc<"));
             if is_test || is_scenario {
                 tests.push(first_identifier(rest));
             }
@@ -185,7 +185,7 @@ mod tests {
 
     #[test]
     fn a_scenario_is_a_test_without_an_attribute() {
-        let text = "pub async fn is_paid(city: Arc<City>) {\n}\npub async fn pay(city: &City) {\n}";
+        let text = "use hexcab_e2e::City;\npub async fn is_paid(city: Arc<City>) {\n}\npub async fn pay(city: &City) {\n}";
         assert_eq!(test_functions(text), ["is_paid"]);
     }
 }

@@ -1,0 +1,111 @@
+//! The programs from which a city of an older release runs, and their replacement.
+
+use std::{
+    fs::{self, Permissions},
+    os::unix::fs::PermissionsExt as _,
+    path::{Path, PathBuf},
+};
+
+use hexcab_e2e::{City, SERVICES, binary, old_release};
+
+/// The launcher. From release 0.1.3 on, this program also runs the services.
+pub const LAUNCHER: &str = "hexcab";
+
+/// Time limits of calls, because a busy machine needs more than the usual seconds.
+const TIME_LIMITS: [(&str, &str); 4] = [
+    ("gateway", "http.deadline_ms=60000"),
+    ("gateway", "peers_timeout_ms=60000"),
+    ("dispatch", "trip_timeout_ms=60000"),
+    ("dispatch", "location_timeout_ms=60000"),
+];
+
+/// Whether a source file of the older release contains this text.
+pub fn old_release_has(file: &str, text: &str) -> bool {
+    fs::read_to_string(old_release().join("../..").join(file))
+        .is_ok_and(|source| source.contains(text))
+}
+
+pub struct Installation {
+    folder: PathBuf,
+    is_one_program: bool,
+}
+
+impl Installation {
+    /// Installs the older release.
+    pub fn new(folder: PathBuf) -> Self {
+        fs::create_dir(&folder).unwrap();
+        let is_one_program = old_release_has("services/cli/stack/src/lib.rs", "link_own_program");
+        let installation = Self {
+            folder,
+            is_one_program,
+        };
+        installation.install_launcher(&old_release().join(LAUNCHER));
+        if !is_one_program {
+            for service in SERVICES {
+                installation.install_service(service, &old_release().join(program(service)));
+            }
+        }
+        installation
+    }
+
+    /// Starts the older release, and then installs this one for the services that restart.
+    pub async fn start(&self, data: &Path, options: &[&str]) -> City {
+        let limits = TIME_LIMITS.map(|(service, limit)| format!("--set={service}.{limit}"));
+        let mut options = options.to_vec();
+        if self.is_one_program {
+            options.extend(limits.iter().map(String::as_str));
+        }
+        let city = City::start_in(data, &self.folder.join(LAUNCHER), &options).await;
+        if self.is_one_program {
+            self.install_launcher(&binary(LAUNCHER));
+        }
+        city
+    }
+
+    /// Replaces a running service by that of this release. Older releases lack some services.
+    pub async fn upgrade(&self, city: &City, service: &str) {
+        if city.file["services"][service].is_null() {
+            return;
+        }
+        let expected = if self.is_one_program {
+            self.folder.join(LAUNCHER)
+        } else {
+            let program = binary(&program(service));
+            self.install_service(service, &program);
+            program
+        };
+        city.restart(service).await;
+        let running = fs::read_link(format!("/proc/{}/exe", city.pid(service).await)).unwrap();
+        assert_eq!(running, expected.canonicalize().unwrap(), "{service}");
+    }
+
+    fn install_launcher(&self, program: &Path) {
+        let new = self.folder.join("new");
+        fs::copy(program, &new).unwrap_or_else(|error| panic!("{program:?}: {error}"));
+        fs::rename(new, self.folder.join(LAUNCHER)).unwrap();
+    }
+
+    /// Installs a script that sets the time limits, for which these launchers have no option.
+    fn install_service(&self, service: &str, target: &Path) {
+        let variables: Vec<_> = TIME_LIMITS
+            .iter()
+            .filter(|(limited, _)| *limited == service)
+            .map(|(_, limit)| format!("HEXCAB_{}", limit.replace('.', "__").to_uppercase()))
+            .collect();
+        let script = format!(
+            "#!/bin/sh\nexec env {} '{}' \"$@\"\n",
+            variables.join(" "),
+            target.display()
+        );
+        let file = self.folder.join(program(service));
+        fs::write(&file, script).unwrap();
+        fs::set_permissions(file, Permissions::from_mode(0o755)).unwrap();
+    }
+}
+
+fn program(service: &str) -> String {
+    match service {
+        "sandbox" => "hexcab-payment-sandbox".to_owned(),
+        _ => format!("hexcab-{service}"),
+    }
+}
