@@ -4,9 +4,13 @@
 # Whether a selected test is in a file that matches the pattern. Without a filter, all tests are selected.
 selects() { [ -z "$selected" ] || grep -qE "$1" <<<"$selected"; }
 
+# Positions, trips, matching, surge and the ledger. They need no city, and no store but PostgreSQL.
+CORE_TESTS=(services/location/src services/trip/tests libs/matching libs/market services/payment/ledger)
+
 run_tests() {
     local selected="" scenario=^e2e/tests/scenarios/ stores
     stores="$scenario|^services/(location/tests/it/store|cli/tests|cli/stack/src/stores/kafka)"
+    [ "${1:-}" != --core ] || set -- "${CORE_TESTS[@]}" "${@:2}"
     setup
     [ $# -eq 0 ] || selected=$(cargo xtask test-files "$@")
     if selects "$scenario|/stripe_mock"; then setup test; fi
@@ -28,7 +32,7 @@ run_tests() {
     if selects "$stores"; then setup_local; fi
     if [ -z "$selected" ] && has_node; then
         say "testing the parts of the web apps"
-        npm --prefix "$web" test --silent
+        timeout --verbose 20m npm --prefix "$web" test --silent </dev/null
     fi
     [ -n "$selected" ] || wait $!
     exec cargo xtask test "$@"

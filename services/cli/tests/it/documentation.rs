@@ -61,7 +61,7 @@ fn the_parser_of_each_program_accepts_the_documented_commands() {
 }
 
 #[test]
-fn the_readme_begins_with_the_two_commands_for_a_fresh_clone() {
+fn the_readme_begins_with_the_commands_for_a_fresh_clone() {
     const FIRST_SCREEN_LINES: usize = 20;
     let readme = std::fs::read_to_string(repository().join("README.md")).unwrap();
     let lines: Vec<&str> = readme.lines().take(FIRST_SCREEN_LINES).collect();
@@ -72,7 +72,7 @@ fn the_readme_begins_with_the_two_commands_for_a_fresh_clone() {
     let mut calls = first_screen.calls();
     calls.retain(|call| !call.is_mention);
     let commands: Vec<String> = calls.iter().map(|call| call.words.join(" ")).collect();
-    assert_eq!(commands, ["./dev city", "./dev test"]);
+    assert_eq!(commands, ["./dev city", "./dev test", "./dev test --core"]);
     for call in &calls {
         assert_eq!(problem(call), Ok(()), "{call:?}");
     }
