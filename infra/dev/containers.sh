@@ -48,7 +48,6 @@ setup_engine() {
 setup_compose() {
     local module
     setup_engine
-    setup_helm
     export HEXCAB_COMPOSE="docker compose"
     docker compose version >/dev/null 2>&1 && return
     HEXCAB_COMPOSE=$cache/offline/docker-compose-$COMPOSE_VERSION
