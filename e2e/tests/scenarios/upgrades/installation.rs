@@ -6,7 +6,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use hexcab_e2e::{City, SERVICES, binary, old_release};
+use hexcab_e2e::{City, SERVICES, binary, eventually, old_release};
 
 /// The launcher. From release 0.1.3 on, this program also runs the services.
 pub const LAUNCHER: &str = "hexcab";
@@ -74,7 +74,13 @@ impl Installation {
             self.install_service(service, &program);
             program
         };
+        let older = PathBuf::from(format!("/proc/{}", city.pid(service).await));
         city.restart(service).await;
+        // Until then, it still answers on its open connections.
+        eventually(&format!("the older {service} has ended"), || async {
+            (!older.exists()).then_some(())
+        })
+        .await;
         let running = fs::read_link(format!("/proc/{}/exe", city.pid(service).await)).unwrap();
         assert_eq!(running, expected.canonicalize().unwrap(), "{service}");
     }
