@@ -43,8 +43,7 @@ const CERTIFICATE: &str = "libs/testkit/src/smtp_server/server.pem";
 const STACK: &str = "HEXCAB_STACK";
 /// One binary runs for each processor, and these in addition: the groups of scenarios.
 const WAITING_BINARIES: usize = 3;
-/// The other binaries and their Postgres yield to the scenarios, whose cities use CPU time for as
-/// long as they run.
+/// The other binaries yield to the scenarios, whose cities use CPU time for as long as they run.
 const NICENESS: &str = "5";
 
 /// Prints the files with the tests that these arguments select, or nothing if they select all.
@@ -87,7 +86,7 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
         root: &workspace.root,
         logs,
         limit,
-        short_groups: Mutex::default(),
+        embedded_turn: Mutex::default(),
         postgres,
         arguments: &filters.arguments,
         skipped: Skipped::default(),
@@ -143,9 +142,9 @@ struct Runner<'a> {
     root: &'a Path,
     logs: PathBuf,
     limit: Duration,
-    /// The two shorter groups of scenarios take turns. With more cities at once, each runs longer,
-    /// and they need more CPU time in total.
-    short_groups: Mutex<()>,
+    /// The two groups on the embedded stack take turns. Beside four more cities, the shared one
+    /// falls behind its clock.
+    embedded_turn: Mutex<()>,
     postgres: Option<Postgres>,
     arguments: &'a [&'a str],
     skipped: Skipped,
@@ -155,8 +154,8 @@ struct Runner<'a> {
 impl Runner<'_> {
     /// Runs one binary and prints its output. Returns whether it has passed.
     fn run(&self, job: &Job) -> anyhow::Result<bool> {
-        let is_short_group = matches!(job.group.as_deref(), Some("local" | "own"));
-        let _turn = is_short_group.then(|| self.short_groups.lock());
+        let is_embedded = matches!(job.group.as_deref(), Some("embedded" | "own"));
+        let _turn = is_embedded.then(|| self.embedded_turn.lock());
         let began = Instant::now();
         // A file and not a pipe: a process that a test leaves behind would keep a pipe open.
         let log = self.logs.join(job.log_name());

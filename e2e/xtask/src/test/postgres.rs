@@ -49,10 +49,8 @@ impl Postgres {
         };
         folders.add(&databases);
 
-        let mut command = environment::command("nice");
+        let mut command = environment::command(workspace.binary("hexcab"));
         command
-            .args(["-n", super::NICENESS])
-            .arg(workspace.binary("hexcab"))
             .args(["postgres", "--fast", "--dir"])
             .arg(databases.join("pg"))
             .env("TMPDIR", &temporary)
