@@ -30,6 +30,7 @@ const RIDE_S: i64 = 420;
 const REPORTED_S: i64 = 540;
 const DELIVERED_S: i64 = 900;
 const TICK_S: usize = 20;
+const STEP_CONFLICT: &str = "STEP_CONFLICT";
 
 /// Three quarters of a circle at 16 m/s, so that no straight line replaces a missing part.
 fn place(second: i64) -> LatLon {
@@ -203,13 +204,12 @@ impl Car {
     }
 }
 
-async fn wait_for_alert(city: &City, trip: &str, what: &str) {
+async fn wait_for_alert(city: &City, trip: &str, kinds: &[&str], what: &str) {
     let (operator, _) = city.api.sign_in("operator").await;
     eventually(&format!("the office is told that {what}"), || async {
         let listed = city.api.get(&operator, "/v1/operator/alerts").await.body;
         let is_it = |alert: &Value| {
-            alert["trip"] == trip
-                && (alert["kind"] == "DISTANCE_ESTIMATED" || alert["kind"] == "STEP_CONFLICT")
+            alert["trip"] == trip && kinds.iter().any(|kind| alert["kind"] == *kind)
         };
         listed["alerts"].as_array()?.iter().any(is_it).then_some(())
     })
@@ -244,7 +244,13 @@ async fn check_prices(city: &City, is_ordered: bool) {
             car.charge_minor
         );
         assert_ne!(seed % 3, 2, "{what}, although its messages came in order");
-        wait_for_alert(city, &car.trip, &what).await;
+        wait_for_alert(
+            city,
+            &car.trip,
+            &["DISTANCE_ESTIMATED", STEP_CONFLICT],
+            &what,
+        )
+        .await;
     }
 }
 
@@ -266,6 +272,23 @@ pub async fn raise_their_alert_after_an_outage_of_notification(city: Arc<City>) 
     let refused = ride.driver.command(&ride.trip, "arrive", arrival).await;
     assert_eq!(refused.status, 409);
     city.start_process("notification").await;
-    wait_for_alert(&city, &ride.trip, "an arrival is lost").await;
+    wait_for_alert(&city, &ride.trip, &[STEP_CONFLICT], "an arrival is lost").await;
     ride.driver.go_offline(&city).await;
+}
+
+pub async fn that_may_be_a_slow_clock_raise_an_alert(city: Arc<City>) {
+    let mut car = Car::new(&city, 2, false).await;
+    assert!(car.clock_error < TimeDelta::zero());
+    city.advance_clock_to(car.started_at + TimeDelta::seconds(RIDE_S))
+        .await;
+    city.stop_process("location").await;
+    car.send_step(&city, "complete", RIDE_S).await;
+    city.start_process("location").await;
+    wait_for_alert(
+        &city,
+        &car.trip,
+        &[STEP_CONFLICT],
+        "the ride may be cut short",
+    )
+    .await;
 }

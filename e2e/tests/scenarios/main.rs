@@ -180,6 +180,7 @@ fn in_the_shared_city() -> Vec<Scenario> {
         City Services Embedded dead_spots::change_no_price_of_a_street_hail_without_an_alert,
         City Services Embedded dead_spots::change_no_price_of_an_order_without_an_alert,
         City Processes Embedded dead_spots::raise_their_alert_after_an_outage_of_notification,
+        City Launcher Embedded dead_spots::that_may_be_a_slow_clock_raise_an_alert,
         City Processes Both positions::of_a_bad_phone_give_the_distance_after_crashes,
         City Launcher Embedded evening::has_series_promises_links_and_an_sos,
         Pickup Metrics Local exchanges::give_a_trip_to_a_nearer_driver,

@@ -179,7 +179,8 @@ pub struct HttpConfig {
     /// than a proxy in front of the gateway keeps unused connections. Otherwise the proxy sends
     /// requests on connections that the gateway is closing.
     pub idle_ms: u64,
-    /// Timeout for handling a request that has arrived, milliseconds.
+    /// Timeout for handling a request that has arrived, milliseconds. With a longer one, the
+    /// gateway also waits proportionally longer for positions, names and routes.
     pub deadline_ms: u64,
     /// Origins of web apps that may call this API, such as `https://rides.example`; `*` allows all.
     /// The default allows none. In the environment variable, separate several with commas.

@@ -23,7 +23,10 @@ pub use calls::{DRIVER_STATES, RIDER_STATES, required_trip};
 pub use clients::*;
 pub use peer::Peer;
 
-use crate::{api::problem::Problem, config::Config};
+use crate::{
+    api::problem::Problem,
+    config::{Config, HttpConfig},
+};
 
 /// Maximum size of an answer of a watch. The first one has all drivers of a city, about 74 bytes
 /// each, and the default of 4 MiB would end at 56,000 drivers.
@@ -73,6 +76,8 @@ pub struct Peers {
     watches: Location,
     ping_streams: PingStreams,
     channels: Vec<(&'static str, Channel)>,
+    /// `http.deadline_ms` as a multiple of its default.
+    deadline_factor: f64,
 }
 
 /// Creates the clients for streams of pings.
@@ -176,7 +181,15 @@ impl Peers {
                 config: endless,
             },
             channels,
+            deadline_factor: config.http.deadline_ms as f64
+                / HttpConfig::default().deadline_ms as f64,
         })
+    }
+
+    /// How long to wait for a call without which the work can go on. `usual` fits the default
+    /// deadline of a request, and grows with a longer one.
+    pub(crate) fn patience(&self, usual: Duration) -> Duration {
+        usual.mul_f64(self.deadline_factor.max(1.0))
     }
 
     /// The identity service.

@@ -43,7 +43,7 @@ pub async fn add_rider_names(peers: &Peers, caller: &Login, trips: &mut [Operato
     let request = GetRidersRequest { names };
     let riders = &identity.riders;
     let call = riders.call_once(|mut r| async move { r.get_riders(request).await });
-    let found = match timeout(WITHIN, call).await {
+    let found = match timeout(peers.patience(WITHIN), call).await {
         Ok(Ok(found)) => found.riders,
         Ok(Err(problem)) => {
             tracing::warn!(%problem, "identity cannot tell the names of riders; the list has none");
@@ -83,7 +83,7 @@ async fn riders_of_fleet(
             )
         })
         .buffer_unordered(CHECKS_AT_ONCE)
-        .take_until(sleep(WITHIN))
+        .take_until(sleep(peers.patience(WITHIN)))
         .collect::<Vec<_>>();
     for (rider, is_known) in checked.await {
         known.extend(is_known.unwrap_or(false).then_some(rider));

@@ -44,6 +44,7 @@ pub async fn line_for_page(
     let Some((start, end)) = start.zip(end) else {
         return Vec::new();
     };
-    let found = tokio::time::timeout(PATIENCE, line(gateway, city, start, end)).await;
+    let patience = gateway.peers.patience(PATIENCE);
+    let found = tokio::time::timeout(patience, line(gateway, city, start, end)).await;
     found.ok().and_then(Result::ok).unwrap_or_default()
 }

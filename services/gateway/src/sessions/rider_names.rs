@@ -78,7 +78,7 @@ impl RiderNames {
         let call = identity
             .riders
             .call_once(|mut riders| async move { riders.get_riders(request).await });
-        if let Ok(Ok(found)) = timeout(ANSWER_WITHIN, call).await {
+        if let Ok(Ok(found)) = timeout(self.peers.patience(ANSWER_WITHIN), call).await {
             let full_name = found.riders.first().map_or("", |rider| &rider.full_name);
             let name = shown_part(full_name, trip).to_owned();
             self.known.insert(trip.name.clone(), name);

@@ -46,7 +46,7 @@ async fn list_positions(
         start_time_ms: since.timestamp_millis(),
     };
     let listed = deadline::scope(
-        PATIENCE,
+        peers.patience(PATIENCE),
         call!(peers.location, list_track_positions(request)),
     );
     listed.await.unwrap_or_default()

@@ -91,7 +91,7 @@ pub async fn check(
         debts_first,
     };
     let asked = call!(peers.cards, check_trip_payment(request));
-    let problem = match deadline::scope(PATIENCE, asked).await {
+    let problem = match deadline::scope(peers.patience(PATIENCE), asked).await {
         Ok(answer) if answer.debts.is_empty() => return Ok(()),
         Ok(answer) => debts_open(answer.debts),
         Err(problem) if problem.status.is_server_error() => {

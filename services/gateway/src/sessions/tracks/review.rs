@@ -56,7 +56,7 @@ pub(crate) async fn request(peers: &Peers, kind: AlertKind, trip: &Trip, driver:
 async fn send(peers: &Peers, request: RequestReviewRequest) -> Result<(), Problem> {
     if let Ok(notification) = peers.notification() {
         deadline::scope(
-            PATIENCE,
+            peers.patience(PATIENCE),
             call!(notification.alerts, request_review(request)),
         )
         .await?;

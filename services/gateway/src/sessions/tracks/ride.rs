@@ -108,7 +108,10 @@ pub(super) async fn saved_positions(peers: &Peers, trip: &Trip) -> Vec<Fix> {
     let request = GetSavedTrackRequest {
         trip: trip.name.clone(),
     };
-    let saved = deadline::scope(PATIENCE, call!(peers.tracks, get_saved_track(request)));
+    let saved = deadline::scope(
+        peers.patience(PATIENCE),
+        call!(peers.tracks, get_saved_track(request)),
+    );
     saved
         .await
         .map_or_else(|_| Vec::new(), |saved| fixes(saved.positions))
@@ -116,7 +119,7 @@ pub(super) async fn saved_positions(peers: &Peers, trip: &Trip) -> Vec<Fix> {
 
 pub(super) async fn last_position(peers: &Peers, trip: &Trip) -> Option<Point> {
     let driver = DriverId::from_name(&trip.driver).ok()?;
-    let last = deadline::scope(PATIENCE, peers.driver_position(driver))
+    let last = deadline::scope(peers.patience(PATIENCE), peers.driver_position(driver))
         .await
         .ok()?;
     convert::point(last.position, "")

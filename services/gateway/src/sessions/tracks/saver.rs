@@ -190,7 +190,11 @@ async fn save(peers: &Peers, mut tracks: Vec<SavedTrack>) -> bool {
         return true;
     }
     let request = SaveTracksRequest { tracks };
-    let saved = deadline::scope(PATIENCE, call!(peers.tracks, save_tracks(request))).await;
+    let saved = deadline::scope(
+        peers.patience(PATIENCE),
+        call!(peers.tracks, save_tracks(request)),
+    )
+    .await;
     if let Err(problem) = &saved {
         tracing::info!(%problem, "cannot save the positions of metered rides; retrying");
     }

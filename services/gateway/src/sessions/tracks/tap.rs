@@ -54,7 +54,9 @@ pub(crate) async fn date(
     let now_ms = now.timestamp_millis();
     let is_delayed = claimed_ms < now_ms - TOLERANCE_MS;
     let starts_meter = matches!(step, Step::Start { .. }) && driven::is_by_way(trip);
-    let mut is_unseen = false;
+    let ends_meter = matches!(step, Step::Complete(_)) && driven::is_by_way(trip);
+    // Without positions, a slow clock looks like a dead spot, and cuts off the end of the ride.
+    let mut is_unseen = is_delayed && ends_meter && listed.positions.is_empty();
     let at_ms = if is_delayed {
         let limits = Limits {
             previous_ms: previous.timestamp_millis(),
@@ -62,7 +64,7 @@ pub(crate) async fn date(
             starts_meter,
         };
         let track = Track::new(fixes(listed.positions)).points;
-        is_unseen = starts_meter && limits.misses_departure(&track, claimed_ms, now_ms);
+        is_unseen |= starts_meter && limits.misses_departure(&track, claimed_ms, now_ms);
         limits.apply(claimed_ms, &track).unwrap_or(now_ms)
     } else {
         claimed_ms
