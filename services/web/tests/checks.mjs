@@ -53,7 +53,7 @@ export async function checkAccessibility(page, name, problems) {
     await page.locator(`html[data-theme="${colorScheme}"]`).waitFor({ state: 'attached' });
     // The page's policy forbids to add a script to it, but not to evaluate one from outside.
     if (!(await page.evaluate(() => 'axe' in globalThis))) await page.evaluate(axe);
-    const { violations } = await page.evaluate(() => globalThis.axe.run({ resultTypes: ['violations'] }));
+    const violations = await page.evaluate(async () => (await globalThis.axe.run({ reporter: 'no-passes' })).violations);
     for (const { id, nodes } of violations) problems.push(`${name}, ${view}, ${colorScheme}: ${id}: ${nodes.map((node) => node.html).join(' ')}`);
     if (pictures) await page.screenshot({ path: `${pictures}/${name.replaceAll(/\W+/g, '-')}-${view}-${colorScheme}.png`, fullPage: true });
   }

@@ -1,9 +1,10 @@
 // The driver app in a browser: what a driver taps, from signing in to the end of a ride. Tests use it for their driver.
+import { useBlankMap } from './blank-map.mjs';
 import { drawSeldom, quick, sizes } from './browser.mjs';
 import { checkAccessibility, watch } from './checks.mjs';
 
 /** Opens the app on a phone at this place. `problems` gets everything that is wrong: errors, other hosts, and what axe finds. */
-export async function openDriverApp(browser, { gateway, problems, at, size = 'narrow', colorScheme = 'light', locale = 'en-US', token }) {
+export async function openDriverApp(browser, { gateway, problems, at, size = 'narrow', colorScheme = 'light', locale = 'en-US', token, drawsMap = false }) {
   const page = await browser.newPage({
     viewport: sizes[size],
     colorScheme,
@@ -13,6 +14,7 @@ export async function openDriverApp(browser, { gateway, problems, at, size = 'na
     permissions: ['geolocation'],
   });
   await page.addInitScript(drawSeldom);
+  if (!drawsMap) await useBlankMap(page);
   watch(page, { gateway, problems, name: 'driver app' });
   await page.goto(`${gateway}/drive/${token ? `#token=${token}` : ''}`);
   return new DriverApp(page, problems);

@@ -19,7 +19,7 @@ const problems = [];
 const city = new City(gateway, signIn);
 const [operator, rider] = [await city.token('operator'), await city.token('rider')];
 const browser = await launch();
-const app = await openDriverApp(browser, { gateway, problems, at: pickup });
+const app = await openDriverApp(browser, { gateway, problems, at: pickup, drawsMap: true });
 const { page } = app;
 explainFailure(page, problems);
 await page.getByLabel('Your phone number').waitFor();

@@ -2,6 +2,7 @@
 //   node services/web/tests/engineering.mjs GATEWAY
 // The test of the scenarios calls this (e2e/tests/scenarios/console.rs).
 import assert from 'node:assert/strict';
+import { useBlankMap } from './blank-map.mjs';
 import { drawSeldom, launch, quick, sizes } from './browser.mjs';
 import { checkAccessibility, explainFailure, watch } from './checks.mjs';
 
@@ -22,6 +23,7 @@ const browser = await launch();
 const problems = [];
 const page = await browser.newPage({ viewport: sizes.wide, ...quick });
 await page.addInitScript(drawSeldom);
+await useBlankMap(page);
 watch(page, { gateway, problems, name: 'engineering', isAllowed: (request) => request.url().startsWith(`${signIn}/console`) });
 explainFailure(page, problems);
 

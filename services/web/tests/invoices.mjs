@@ -1,6 +1,7 @@
 // An accountant invoices a customer's ride, corrects the invoice, gets it paid, and finds it in the books. rider.mjs calls this.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
+import { useBlankMap } from './blank-map.mjs';
 import { drawSeldom, quick, sizes } from './browser.mjs';
 import { checkAccessibility, watch } from './checks.mjs';
 import { until } from './city.mjs';
@@ -25,6 +26,7 @@ export async function invoiceRide(browser, { city, problems, customer, trip }) {
   await until('the charge of the ride', async () => (await read(`customers/${customer.id}/balance`)).uninvoiced.amount_minor > 0);
   const page = await browser.newPage({ viewport: sizes.wide, locale: 'en-US', ...quick });
   await page.addInitScript(drawSeldom);
+  await useBlankMap(page);
   watch(page, { gateway: city.gateway, problems, name: 'console' });
   const dialog = page.getByRole('dialog');
   const button = (name) => page.getByRole('button', { name, exact: true });

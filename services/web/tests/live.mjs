@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { openPage, start, until } from './page.mjs';
 
 const [gateway, token, trip] = process.argv.slice(2);
-const { page, problems, check } = await start(gateway, token, 'wide');
+const { page, problems, check } = await start(gateway, token, 'wide', { drawsMap: true });
 assert.ok(!page.url().includes('token'), 'the token stays in the address');
 
 /** The colour of drivers on the way to a rider, on a dark map. */

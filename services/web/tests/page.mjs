@@ -1,5 +1,6 @@
 // Opens the console as an operator. `problems` gets everything that is wrong on its pages.
 import assert from 'node:assert/strict';
+import { useBlankMap } from './blank-map.mjs';
 import { drawSeldom, launch, quick, sizes } from './browser.mjs';
 import { checkAccessibility, explainFailure, watch } from './checks.mjs';
 
@@ -20,11 +21,12 @@ export async function openPage(page, name) {
   await link.click();
 }
 
-export async function start(gateway, token, size) {
+export async function start(gateway, token, size, { drawsMap = false } = {}) {
   const browser = await launch();
   const problems = [];
   const page = await browser.newPage({ viewport: sizes[size], ...quick });
   await page.addInitScript(drawSeldom);
+  if (!drawsMap) await useBlankMap(page);
   watch(page, { gateway, problems, name: 'console' });
   explainFailure(page, problems);
   await page.goto(`${gateway}/console/#token=${token}`);

@@ -1,6 +1,7 @@
 // Watches a synthetic evening in the console: node services/web/tests/replay.mjs
 // It needs no city. The test of the scenarios calls this (e2e/tests/scenarios/console.rs).
 import assert from 'node:assert/strict';
+import { useBlankMap } from './blank-map.mjs';
 import { drawSeldom, launch, quick, sizes } from './browser.mjs';
 import { until } from './page.mjs';
 import { Recording } from './recording.mjs';
@@ -9,6 +10,7 @@ import { origin, serve } from './synthetic.mjs';
 const browser = await launch();
 const page = await browser.newPage({ viewport: sizes.wide, ...quick });
 await page.addInitScript(drawSeldom);
+await useBlankMap(page);
 // A busy machine needs long for each step.
 page.setDefaultTimeout(120_000);
 await serve(page, 1);

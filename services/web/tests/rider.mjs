@@ -3,6 +3,7 @@
 //   node services/web/tests/rider.mjs GATEWAY SIGN_IN RIDERS_PHONE DRIVERS_PHONE
 // SIGN_IN is the address where a test city returns codes and tokens. The scenarios call this (e2e/tests/scenarios/apps.rs).
 import assert from 'node:assert/strict';
+import { useBlankMap } from './blank-map.mjs';
 import { drawSeldom, launch, quick, sizes, tapEnter } from './browser.mjs';
 import { addSchool, rideOnAccount } from './business.mjs';
 import { checkAccessibility, explainFailure, watch } from './checks.mjs';
@@ -28,6 +29,7 @@ const context = await browser.newContext({
   permissions: ['geolocation'],
 });
 await context.addInitScript(drawSeldom);
+await useBlankMap(context);
 const page = await context.newPage();
 // The rider enters their card on a page of the processor.
 const isProcessor = (request) => request.isNavigationRequest() || (page.url().startsWith('http') && new URL(page.url()).origin !== gateway);
