@@ -1,32 +1,24 @@
 //! Runs the scripts of `services/web/tests` that open a web app in a browser.
 
-use std::{
-    path::{Path, PathBuf},
-    time::Duration,
-};
+use std::path::{Path, PathBuf};
 
 use tokio::process::Command;
 
-/// For each script of the console. Together they must end before the token of the operator.
-const CONSOLE_TIMEOUT: Duration = Duration::from_secs(900);
-const APPS_TIMEOUT: Duration = Duration::from_secs(1_800);
-
 pub struct Browser {
     web: PathBuf,
-    timeout: Duration,
 }
 
 impl Browser {
     pub fn for_console() -> Option<Self> {
-        Self::find(&["console"], CONSOLE_TIMEOUT)
+        Self::find(&["console"])
     }
 
     pub fn for_apps() -> Option<Self> {
-        Self::find(&["drive", "ride"], APPS_TIMEOUT)
+        Self::find(&["drive", "ride"])
     }
 
     /// Prints a message and returns none if Chromium or one of these built apps is missing.
-    fn find(apps: &[&str], timeout: Duration) -> Option<Self> {
+    fn find(apps: &[&str]) -> Option<Self> {
         let web = Path::new(env!("CARGO_MANIFEST_DIR")).join("../services/web");
         let is_installed = has_chromium() && web.join("node_modules").exists();
         if !is_installed || !apps.iter().all(|app| web.join("dist").join(app).exists()) {
@@ -36,19 +28,17 @@ impl Browser {
             );
             return None;
         }
-        Some(Self { web, timeout })
+        Some(Self { web })
     }
 
     /// Panics with the output of the script if it fails.
     pub async fn run(&self, script: &str, arguments: &[&str]) {
-        let node = Command::new("node")
+        let output = Command::new("node")
             .arg(self.web.join("tests").join(script))
             .args(arguments)
             .kill_on_drop(true)
-            .output();
-        let output = tokio::time::timeout(self.timeout, node)
+            .output()
             .await
-            .expect("the browser took too long")
             .expect("run node");
         let printed =
             String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();

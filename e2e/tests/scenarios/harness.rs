@@ -20,7 +20,7 @@ const AT_ONCE: usize = 4;
 /// After this time a scenario is reported as still running, in the words of Rust's own harness.
 const SLOW: Duration = Duration::from_mins(1);
 /// The time in which a scenario waits for its locks does not count.
-const TIME_LIMIT: Duration = Duration::from_mins(15);
+const TIME_LIMIT: Duration = Duration::from_mins(30);
 /// For a month of rides, and for a city whose clock the scenarios cannot set forward.
 const LONG_TIME_LIMIT: Duration = Duration::from_hours(1);
 

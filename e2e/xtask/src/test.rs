@@ -3,6 +3,7 @@
 //! Tests often wait, so several binaries run at the same time. The output of each is printed as a
 //! whole when it has finished.
 
+mod admission;
 mod failure;
 mod left_out;
 mod plan;
@@ -25,7 +26,8 @@ use std::{
 use anyhow::{Context as _, ensure};
 
 use self::{
-    plan::Job, postgres::Postgres, recorded::RecordedSuite, selection::Filters, skipped::Skipped,
+    admission::Admission, plan::Job, postgres::Postgres, recorded::RecordedSuite,
+    selection::Filters, skipped::Skipped,
 };
 use crate::{
     compile::{self, SCENARIOS},
@@ -41,10 +43,8 @@ const GROUPS: &str = "local embedded own";
 const CERTIFICATE: &str = "libs/testkit/src/smtp_server/server.pem";
 /// Selects one stack for all scenarios.
 const STACK: &str = "HEXCAB_STACK";
-/// One binary runs for each processor, and these in addition: the groups of scenarios.
-const WAITING_BINARIES: usize = 3;
-/// The other binaries yield to the scenarios, whose cities use CPU time for as long as they run.
-const NICENESS: &str = "5";
+/// At most one binary runs for each processor, and these in addition.
+const WAITING_BINARIES: usize = 4;
 
 /// Prints the files with the tests that these arguments select, or nothing if they select all.
 /// `./dev` installs the tools that these files need.
@@ -82,10 +82,12 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
     let jobs = plan::jobs(binaries, &groups, |file| {
         fs::metadata(file).map_or(0, |metadata| metadata.len())
     });
+    let processors = std::thread::available_parallelism().map_or(1, NonZero::get);
     let runner = Runner {
         root: &workspace.root,
         logs,
         limit,
+        admission: Admission::new(processors + 1),
         embedded_turn: Mutex::default(),
         postgres,
         arguments: &filters.arguments,
@@ -95,7 +97,6 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
 
     let began = Instant::now();
     terminal::step(format_args!("running {count} test binaries"));
-    let processors = std::thread::available_parallelism().map_or(1, NonZero::get);
     let failed = parallel::failures(&jobs, processors + WAITING_BINARIES, |job| {
         runner
             .run(job)
@@ -120,8 +121,9 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
         .collect();
     ensure!(
         failed.is_empty(),
-        "{} of {count} test binaries failed after {seconds} s{but}",
-        failed.len()
+        "{} of {} runs of test binaries failed after {seconds} s{but}",
+        failed.len(),
+        jobs.len()
     );
     ensure!(
         skipped.is_none() || variable("CI").is_none(),
@@ -142,8 +144,8 @@ struct Runner<'a> {
     root: &'a Path,
     logs: PathBuf,
     limit: Duration,
-    /// The two groups on the embedded stack take turns. Beside four more cities, the shared one
-    /// falls behind its clock.
+    admission: Admission,
+    /// The two groups on the embedded stack take turns. Each of them keeps a processor busy.
     embedded_turn: Mutex<()>,
     postgres: Option<Postgres>,
     arguments: &'a [&'a str],
@@ -156,6 +158,10 @@ impl Runner<'_> {
     fn run(&self, job: &Job) -> anyhow::Result<bool> {
         let is_embedded = matches!(job.group.as_deref(), Some("embedded" | "own"));
         let _turn = is_embedded.then(|| self.embedded_turn.lock());
+        let _permit = match job.group {
+            Some(_) => self.admission.enter(),
+            None => self.admission.wait(),
+        };
         let began = Instant::now();
         // A file and not a pipe: a process that a test leaves behind would keep a pipe open.
         let log = self.logs.join(job.log_name());
@@ -196,11 +202,8 @@ impl Runner<'_> {
 
     fn command(&self, job: &Job, output: &File) -> io::Result<Command> {
         let setting = |name, default: &str| variable(name).unwrap_or_else(|| default.to_owned());
-        let niceness = if job.group.is_some() { "0" } else { NICENESS };
-        let mut command = environment::command("nice");
+        let mut command = environment::command(&job.binary.file);
         command
-            .args(["-n", niceness])
-            .arg(&job.binary.file)
             .args(self.arguments)
             .current_dir(&job.binary.package)
             // Without backtraces the message of a failed test is easier to find.

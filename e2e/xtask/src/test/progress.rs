@@ -14,7 +14,7 @@ use crate::{environment::variable, terminal};
 
 const LIMIT_VARIABLE: &str = "HEXCAB_TEST_LIMIT_S";
 /// Longer than the limit of a scenario, whose own report has the logs of its city.
-const DEFAULT_LIMIT: Duration = Duration::from_mins(30);
+const DEFAULT_LIMIT: Duration = Duration::from_mins(35);
 const REPORT_INTERVAL: Duration = Duration::from_mins(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 

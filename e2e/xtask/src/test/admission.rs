@@ -1,0 +1,127 @@
+//! Decides when the next test binary starts.
+//!
+//! Cities and browsers use CPU time for as long as they run, even while they wait. An overloaded
+//! machine therefore needs more of it for the same tests. `nice` cannot prevent that: each process
+//! of PostgreSQL has a session of its own, and Linux's autogroups share the CPU among sessions.
+
+use std::{
+    fs,
+    sync::{Condvar, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+/// Long enough for a binary that has just started to show its load.
+const SAMPLE: Duration = Duration::from_secs(2);
+/// With this share of the CPU time unused, a further binary starts.
+const IDLE_MIN_PERCENT: u64 = 20;
+
+#[derive(Debug)]
+pub(super) struct Admission {
+    /// This many binaries run however busy the machine is.
+    guaranteed: usize,
+    running: Mutex<usize>,
+    ended: Condvar,
+    /// Each sample admits one binary.
+    sampler: Mutex<()>,
+}
+
+/// Counts as a running binary until it is dropped.
+#[derive(Debug)]
+pub(super) struct Permit<'a>(&'a Admission);
+
+impl Admission {
+    pub(super) fn new(guaranteed: usize) -> Self {
+        Self {
+            guaranteed,
+            running: Mutex::default(),
+            ended: Condvar::new(),
+            sampler: Mutex::default(),
+        }
+    }
+
+    pub(super) fn enter(&self) -> Permit<'_> {
+        *self.running() += 1;
+        Permit(self)
+    }
+
+    pub(super) fn wait(&self) -> Permit<'_> {
+        let _sampler = self.sampler.lock();
+        while !self.finds_room() {}
+        self.enter()
+    }
+
+    fn finds_room(&self) -> bool {
+        let before = CpuTicks::read();
+        let has_slot = self
+            .ended
+            .wait_timeout_while(self.running(), SAMPLE, |count| *count >= self.guaranteed)
+            .is_ok_and(|(_running, sample)| !sample.timed_out());
+        has_slot || CpuTicks::read().was_idle_since(before)
+    }
+
+    fn running(&self) -> MutexGuard<'_, usize> {
+        self.running.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Drop for Permit<'_> {
+    fn drop(&mut self) {
+        *self.0.running() -= 1;
+        self.0.ended.notify_one();
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+struct CpuTicks {
+    idle: u64,
+    total: u64,
+}
+
+impl CpuTicks {
+    fn read() -> Self {
+        Self::parse(&fs::read_to_string("/proc/stat").unwrap_or_default())
+    }
+
+    /// The columns are user, nice, system, idle, iowait, irq, softirq and steal.
+    fn parse(stat: &str) -> Self {
+        let ticks = stat.split_whitespace().flat_map(str::parse::<u64>).take(8);
+        Self {
+            idle: ticks.clone().skip(3).take(2).sum(),
+            total: ticks.sum(),
+        }
+    }
+
+    fn was_idle_since(self, before: Self) -> bool {
+        self.idle.saturating_sub(before.idle) * 100
+            >= self.total.saturating_sub(before.total) * IDLE_MIN_PERCENT
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn waiting_for_the_disk_is_idle_time_and_stolen_time_is_not() {
+        let before = CpuTicks::parse("cpu  100 0 0 900 0 0 0 0 0 0\ncpu0 1 2");
+        for (stat, is_idle) in [
+            ("cpu  180 0 0 910 10 0 0 0 0 0", true),
+            ("cpu  190 0 0 910 0 0 0 0 0 0", false),
+            ("cpu  110 0 0 910 0 0 0 80 0 0", false),
+        ] {
+            assert_eq!(
+                CpuTicks::parse(stat).was_idle_since(before),
+                is_idle,
+                "{stat}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_binary_that_ends_makes_room() {
+        let admission = Admission::new(1);
+        drop(admission.wait());
+        assert_eq!(*admission.running(), 0);
+        assert!(admission.finds_room());
+    }
+}
