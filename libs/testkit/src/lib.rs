@@ -29,8 +29,11 @@ pub use smtp_server::{ReceivedMail, SmtpAnswer, SmtpServer};
 /// How long a test waits for anything before it fails. It is long because a busy machine can be
 /// many times slower, and a passing test never waits that long.
 pub const TEST_TIMEOUT: Duration = Duration::from_secs(300);
-/// Pause between two checks of [`eventually`].
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// The pause between two checks of [`eventually`] is this part of the time waited so far, within
+/// the two limits. Frequent checks would take CPU time from the work that they wait for.
+const WAITED_PER_PAUSE: u32 = 16;
+const PAUSE_MIN: Duration = Duration::from_millis(10);
+const PAUSE_MAX: Duration = Duration::from_millis(100);
 const DEFAULT_SEED: u64 = 1;
 
 /// Runs a future. Panics if it takes longer than [`TEST_TIMEOUT`].
@@ -39,7 +42,7 @@ pub async fn within_timeout<F: Future>(work: F) -> F::Output {
     done.unwrap_or_else(|_| panic!("not done within {TEST_TIMEOUT:?}"))
 }
 
-/// Checks a condition every 10 ms until it returns a value. Panics after [`TEST_TIMEOUT`]. Use this
+/// Checks a condition until it returns a value. Panics after [`TEST_TIMEOUT`]. Use this
 /// instead of sleeping.
 pub async fn eventually<T, F, Fut>(check: F) -> T
 where
@@ -49,7 +52,7 @@ where
     within(TEST_TIMEOUT, || "the condition is met", check).await
 }
 
-/// Checks a condition every 10 ms until it returns a value, for at most `timeout`, but no less than
+/// Checks a condition until it returns a value, for at most `timeout`, but no less than
 /// [`TEST_TIMEOUT`]. `what` describes the condition for the panic message.
 pub async fn within<T, F, Fut, W>(timeout: Duration, what: impl Fn() -> W, mut check: F) -> T
 where
@@ -58,12 +61,14 @@ where
     Fut: Future<Output = Option<T>>,
 {
     let timeout = timeout.max(TEST_TIMEOUT);
+    let began = tokio::time::Instant::now();
     let attempts = async {
         loop {
             if let Some(found) = check().await {
                 return found;
             }
-            tokio::time::sleep(POLL_INTERVAL).await;
+            let pause = began.elapsed() / WAITED_PER_PAUSE;
+            tokio::time::sleep(pause.clamp(PAUSE_MIN, PAUSE_MAX)).await;
         }
     };
     let found = tokio::time::timeout(timeout, attempts).await;

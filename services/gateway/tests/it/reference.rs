@@ -4,7 +4,6 @@
 use std::{collections::HashMap, fmt::Write as _, path::Path, sync::LazyLock};
 
 use boon::{Compiler, SchemaIndex, Schemas};
-use futures::future::join_all;
 use hexcab_gateway::{
     routes::{
         groups,
@@ -30,6 +29,8 @@ static SESSIONS: LazyLock<Reference> = LazyLock::new(|| Reference::new(sessions:
 
 struct Reference {
     document: Value,
+    /// The segments of each route's path. Every request of every test looks its route up.
+    paths: Vec<Vec<String>>,
     schemas: Schemas,
     /// The schemas of bodies, parameters and messages by their JSON pointer.
     known: HashMap<String, SchemaIndex>,
@@ -51,8 +52,15 @@ impl Reference {
                 known.insert(pointer.to_owned(), index);
             }
         });
+        let paths = document["paths"]
+            .as_object()
+            .into_iter()
+            .flatten()
+            .map(|(path, _)| path.split('/').map(str::to_owned).collect())
+            .collect();
         Self {
             document,
+            paths,
             schemas,
             known,
         }
@@ -71,23 +79,27 @@ impl Reference {
 
     /// The pointer to the operation for this request, or `None` if there is no such route.
     fn operation(&self, method: &Method, path: &str) -> Option<String> {
-        let fits = |known: &str| {
-            let parts = || known.split('/').zip(path.split('/'));
-            known.split('/').count() == path.split('/').count()
-                && parts().all(|(known, given)| known.starts_with('{') || known == given)
-        };
-        let paths = self.document["paths"].as_object().unwrap().keys();
+        let given: Vec<&str> = path.split('/').collect();
         // `/v1/sessions/refresh` also fits `/v1/sessions/{id}`.
-        let found = paths
-            .filter(|known| fits(known))
+        let found = self
+            .paths
+            .iter()
+            .filter(|known| fits(known, &given))
+            .map(|known| known.join("/"))
             .min_by_key(|known| known.contains('{'))?;
         let operation = format!(
             "/paths/{}/{}",
-            escaped(found),
+            escaped(&found),
             method.as_str().to_lowercase()
         );
         self.at(&operation).is_some().then_some(operation)
     }
+}
+
+fn fits(known: &[String], given: &[&str]) -> bool {
+    known.len() == given.len()
+        && std::iter::zip(known, given)
+            .all(|(known, given)| known == given || known.starts_with('{'))
 }
 
 /// Escapes a part of a JSON pointer (RFC 6901).
@@ -333,8 +345,9 @@ async fn a_property_based_client_gets_only_documented_answers() {
     // phase "coverage" sends hundreds of values at the limits of each type. The extractors are the
     // same for all routes, so this is done only for two, which have a body and parameters.
     let random = "fuzzing";
-    // At the same time, because each client uses only one processor.
-    let clients = [
+    // The first client leaves its tables of characters and constants there for the others.
+    let folder = tempfile::tempdir().unwrap();
+    for (name, paths, phases) in [
         (rider(), "^/v1/(quotes|nearby)$", "coverage,fuzzing"),
         (rider(), "^/v1/(trips|surge|sessions|rider)", random),
         (driver(), "^/v1/(driver|trips)", random),
@@ -343,11 +356,8 @@ async fn a_property_based_client_gets_only_documented_answers() {
             "^/v1/operator",
             random,
         ),
-    ]
-    .map(async |(name, paths, phases)| {
+    ] {
         let Some(mut client) = tool("st") else { return };
-        // It writes its files there.
-        let folder = tempfile::tempdir().unwrap();
         client.current_dir(folder.path());
         client.args([
             "run",
@@ -368,8 +378,7 @@ async fn a_property_based_client_gets_only_documented_answers() {
             &format!("authorization: Bearer {}", harness.token(&name)),
         ]);
         succeeds(client).await;
-    });
-    join_all(clients).await;
+    }
 }
 
 #[tokio::test]

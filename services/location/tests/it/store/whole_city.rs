@@ -91,7 +91,7 @@ async fn each_replica_publishes_the_supply_of_all_replicas() {
     for (counts, tasks, _broker) in streams {
         // The clock is slow, so that no position becomes too old before the test times out.
         eventually(|| async {
-            clock.1.advance(Duration::from_millis(5));
+            clock.1.advance(Duration::from_millis(50));
             (counted(&counts) == Some(80)).then_some(())
         })
         .await;

@@ -107,7 +107,7 @@ impl RunningSandbox {
     async fn with_account(account: AccountConfig, url: Option<String>) -> Self {
         let db = TestDb::copy_of("sandbox", async |pg| migrate(&pg).await.unwrap()).await;
         let config = Config {
-            postgres: with_long_timeouts(&db),
+            postgres: without_migration(&db),
             latency_ms: 0,
             account,
             webhooks: WebhookConfig {
