@@ -17,10 +17,11 @@
 //!   know the members, the proxy gives an id to each member that joins without one. A member that
 //!   only lost its connection gets the error "unknown member" and joins again.
 //! - **Lost responses.** The proxy closes a connection when a JoinGroup request gets no response
-//!   within the session timeout. It closes all connections after this process was paused, because
-//!   the mock cluster then forgets waiting members and never answers them. Otherwise clients would
-//!   wait for five minutes (`max.poll.interval.ms`). They handle a closed connection at once and
-//!   join again.
+//!   within the session timeout. It closes the connections of group members after this process was
+//!   paused, because the mock cluster then forgets waiting members and never answers them.
+//!   Otherwise clients would wait for five minutes (`max.poll.interval.ms`). They handle a closed
+//!   connection at once and join again. Other connections stay open: a busy machine pauses
+//!   processes, too, and clients without any connection report an outage.
 //!
 //! It also holds back fetches that would find nothing ([`super::fetch_hold`]), and answers those
 //! for the newest records itself ([`super::tails`]).
@@ -50,7 +51,7 @@ use tokio::{
     sync::{Mutex as AsyncMutex, Notify},
     time::Instant,
 };
-use tokio_util::sync::{CancellationToken, DropGuard};
+use tokio_util::sync::DropGuard;
 use uuid::Uuid;
 
 use super::{
@@ -99,13 +100,13 @@ impl BrokerProxy {
             replacements: Replacements::new(cluster, address),
             joined: Arc::default(),
             tails: Tails::new(leader_epoch),
-            close_all: Arc::default(),
+            resumed: Arc::default(),
         };
         let tasks = Tasks::new();
         let closes = tasks.shutdown().drop_guard();
         let closed = tasks.shutdown();
         let connections = tasks.clone();
-        let watchdog = watchdog(state.close_all.clone());
+        let watchdog = watchdog(state.resumed.clone());
         tasks.spawn("proxy", async move {
             tokio::select! {
                 () = accept_connections(listener, state, &connections) => {}
@@ -132,18 +133,16 @@ struct ProxyState {
     /// The groups that a member has joined on this broker.
     joined: Arc<Mutex<BTreeSet<Vec<u8>>>>,
     tails: Tails,
-    /// Cancelled to close every connection, and then replaced.
-    close_all: Arc<Mutex<CancellationToken>>,
+    /// Signals the end of a pause of this process.
+    resumed: Arc<Notify>,
 }
 
-/// Closes every connection when this process was paused.
-async fn watchdog(close_all: Arc<Mutex<CancellationToken>>) {
+async fn watchdog(resumed: Arc<Notify>) {
     loop {
         let before = Instant::now();
         tokio::time::sleep(WATCHDOG_INTERVAL).await;
         if before.elapsed() > WATCHDOG_INTERVAL + PAUSE_TOLERANCE {
-            // `take` leaves a new token, so that later connections stay open.
-            std::mem::take(&mut *close_all.lock()).cancel();
+            resumed.notify_waiters();
         }
     }
 }
@@ -153,12 +152,10 @@ async fn accept_connections(listener: TcpListener, state: ProxyState, connection
         let (client, _) = hexcab_chassis::accept(&listener).await;
         let state = state.clone();
         let closed = connections.shutdown();
-        let close = state.close_all.lock().clone();
         connections.spawn("connection", async move {
             tokio::select! {
                 // The client sees a closed connection, whatever the reason is.
                 _ended = forward(client, &state) => {}
-                () = close.cancelled() => {}
                 () = closed.cancelled() => {}
             }
             Ok(())
@@ -183,6 +180,7 @@ async fn forward(mut client: TcpStream, state: &ProxyState) -> io::Result<()> {
             _ended = forward_requests(from_client, to_server, &to_client, &connection, state) => true,
             _ended = forward_responses(from_server, &to_client, &connection, state) => false,
             () = connection.response_is_late() => false,
+            () = connection.may_be_forgotten(&state.resumed) => false,
         }
     };
     drop(server);
@@ -292,6 +290,16 @@ impl Connection {
         }
     }
 
+    /// Returns after a pause of this process, if a member has joined over this connection.
+    async fn may_be_forgotten(&self, resumed: &Notify) {
+        loop {
+            resumed.notified().await;
+            if !self.members.lock().is_empty() {
+                return;
+            }
+        }
+    }
+
     /// The earliest time by which an open JoinGroup request must be answered.
     fn join_deadline(&self) -> Option<Instant> {
         let deadline = |expected: &ExpectedResponse| match expected {
@@ -372,30 +380,42 @@ async fn read_message<R: AsyncRead + Unpin>(
 mod tests {
     use super::*;
 
+    /// JoinGroup in version 0: the member `m` joins the group `g`, with a session of weeks.
+    const JOIN: &[u8] = b"\0\0\0\x14\0\x0b\0\0\0\0\0\x07\0\0\0\x01g\x7f\0\0\0\0\x01m";
+    const OTHER: &[u8] = &[0, 0, 0, 4, 1, 2, 3, 4];
+
+    async fn assert_forwarded(message: &[u8], client: &mut TcpStream, server: &mut TcpStream) {
+        let mut passed = vec![0; message.len()];
+        client.write_all(message).await.unwrap();
+        server.read_exact(&mut passed).await.unwrap();
+        assert_eq!(passed, message);
+    }
+
     #[tokio::test(start_paused = true)]
-    async fn connections_are_closed_only_after_this_process_was_paused() {
+    async fn a_pause_of_this_process_closes_only_the_connections_of_members() {
         let here = || SocketAddr::from(([127, 0, 0, 1], 0));
         let cluster = TcpListener::bind(here()).await.unwrap();
         let proxy = BrokerProxy::start(here(), cluster.local_addr().unwrap(), 0)
             .await
             .unwrap();
-        let mut client = TcpStream::connect(proxy.address()).await.unwrap();
-        let (mut server, _) = cluster.accept().await.unwrap();
-        let message = [0, 0, 0, 4, 1, 2, 3, 4];
-        let mut passed = [0; 8];
+        let mut member = TcpStream::connect(proxy.address()).await.unwrap();
+        let (mut from_member, _) = cluster.accept().await.unwrap();
+        let mut producer = TcpStream::connect(proxy.address()).await.unwrap();
+        let (mut from_producer, _) = cluster.accept().await.unwrap();
         for _ in 0..3 {
-            client.write_all(&message).await.unwrap();
-            server.read_exact(&mut passed).await.unwrap();
+            assert_forwarded(JOIN, &mut member, &mut from_member).await;
+            assert_forwarded(OTHER, &mut producer, &mut from_producer).await;
             tokio::time::sleep(WATCHDOG_INTERVAL * 2).await;
         }
-        assert_eq!(passed, message);
+
         tokio::time::advance(WATCHDOG_INTERVAL + PAUSE_TOLERANCE * 2).await;
-        assert_eq!(client.read(&mut passed).await.unwrap_or(0), 0);
-        // The proxy accepts new connections.
-        let mut client = TcpStream::connect(proxy.address()).await.unwrap();
-        let (mut server, _) = cluster.accept().await.unwrap();
-        client.write_all(&message).await.unwrap();
-        server.read_exact(&mut passed).await.unwrap();
+
+        let read = tokio::time::timeout(Duration::from_hours(24), member.read_u8()).await;
+        assert!(
+            read.expect("the connection ends before the session")
+                .is_err()
+        );
+        assert_forwarded(OTHER, &mut producer, &mut from_producer).await;
     }
 
     /// Builds a JoinGroup request for the group "it" with this session timeout and member id, and
@@ -482,7 +502,7 @@ mod tests {
             replacements: Replacements::new(address, address),
             joined: Arc::default(),
             tails: Tails::new(0),
-            close_all: Arc::default(),
+            resumed: Arc::default(),
         };
         let connection = Connection::default();
         let sent_at = Instant::now();

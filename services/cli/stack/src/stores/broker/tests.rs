@@ -89,7 +89,6 @@ async fn all_topics_exist_and_the_proxy_is_the_only_broker() {
     let address = broker.address();
     let client: BaseConsumer = settings(&address.to_string()).create().unwrap();
     for (topic, partitions) in topics::all() {
-        // The proxy closes its connections when this process was paused, which fails a request.
         let fetch = || async { client.fetch_metadata(Some(&topic), TIMEOUT).ok() };
         let meta = hexcab_testkit::eventually(fetch).await;
         let found = meta.topics()[0].partitions().len();
