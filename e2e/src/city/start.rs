@@ -77,17 +77,18 @@ const fn changed(name: &'static str, usual_s: u32, test_s: u32) -> ChangedRule {
 }
 
 /// Time limits of calls, for the same reason. All users of the scenarios sign in from one address.
-const SETTINGS: [&str; 7] = [
+const SETTINGS: [&str; 6] = [
     "gateway.http.deadline_ms=60000",
     "gateway.peers_timeout_ms=60000",
-    // After this time a stopping gateway closes the connections that are still open.
-    "gateway.http.leave_ms=3000",
     "dispatch.trip_timeout_ms=60000",
     "dispatch.location_timeout_ms=60000",
     "notification.peers_timeout_ms=60000",
     "identity.codes.per_address_per_hour=10000",
 ];
-/// The same for each service with a database.
+/// After this time a stopping gateway closes idle connections, and loses a request that is sent at
+/// that moment. Each stop takes as long, so only the shared city has this setting.
+const LEAVE_SETTING: &str = "gateway.http.leave_ms=10000";
+/// Time limits of each service with a database.
 const DATABASE_SETTINGS: [&str; 4] = [
     "postgres.statement_timeout_ms=30000",
     "postgres.lock_timeout_ms=20000",
@@ -110,8 +111,9 @@ const WITH_RELAY: [&str; 4] = ["trip", "pricing", "payment", "identity"];
 /// event.
 const EMBEDDED_CONSUMER_SETTING: &str = "kafka.fetch_wait_ms=100";
 /// A service ends if its consumer cannot join its group within this time. On a busy machine, a
-/// restarted Kafka accepts connections long before it has loaded its groups.
-const KAFKA_CONSUMER_SETTING: &str = "kafka.stands_still_ms=240000";
+/// restarted Kafka accepts connections long before it has loaded its groups, and the embedded
+/// broker lets members join again and again.
+const JOIN_SETTING: &str = "kafka.stands_still_ms=240000";
 /// A consumer continues soon after an outage has ended.
 const BACKOFF_SETTING: &str = "kafka.backoff_max_ms=2000";
 const CONSUMERS: [&str; 7] = [
@@ -144,18 +146,15 @@ fn settings(stack: &str) -> Vec<String> {
         let for_service = |service| settings.iter().map(move |it| format!("{service}.{it}"));
         services.iter().flat_map(for_service).collect()
     };
-    let consumer_setting = if stack == EMBEDDED {
-        EMBEDDED_CONSUMER_SETTING
-    } else {
-        KAFKA_CONSUMER_SETTING
-    };
+    let fetch_setting = (stack == EMBEDDED).then_some(EMBEDDED_CONSUMER_SETTING);
     [
         SETTINGS.map(str::to_owned).to_vec(),
         each(&WITH_DATABASE, &DATABASE_SETTINGS),
         each(&WITH_RELAY, &[RELAY_SETTING]),
         each(&SERVERS, &[LOAD_SETTING]),
         each(&["gateway"], &[REQUESTS_SETTING]),
-        each(&CONSUMERS, &[consumer_setting, BACKOFF_SETTING]),
+        each(&CONSUMERS, &[JOIN_SETTING, BACKOFF_SETTING]),
+        each(&CONSUMERS, fetch_setting.as_slice()),
     ]
     .concat()
 }
@@ -230,6 +229,15 @@ fn copy_folder(from: &Path, to: &Path) {
     }
 }
 
+/// Linux's autogroups share the CPU among sessions, and each process of PostgreSQL has its own. In
+/// the session of the tests, all cities together would get as much as one database connection. The
+/// launcher keeps its process id, and ends with its parent.
+fn in_own_session(launcher: &Path) -> Command {
+    let mut command = Command::new("setsid");
+    command.arg(launcher);
+    command
+}
+
 impl City {
     /// Starts a city, or uses the one that the environment names.
     pub async fn start() -> Self {
@@ -296,18 +304,20 @@ impl City {
     async fn launch(rules: &Path, policy: Option<&str>, stack: Option<&str>) -> Self {
         let spans = Collector::start().await;
         let of_run = variable(STACK).unwrap_or_else(|| EMBEDDED.to_owned());
+        let is_shared = stack.is_none();
         let stack = stack.unwrap_or(&of_run);
         let dir = tempfile::Builder::new()
             .prefix("hexcab-e2e-")
             .tempdir()
             .expect("create a folder");
-        let mut launcher = Command::new(binary("hexcab"));
+        let mut launcher = in_own_session(&binary("hexcab"));
         launcher
             .args(["up", "--speed", SPEED, "--from", "2008-05-30T17:00"])
             .args(["--no-fsync", "--faults", "--otlp", &spans.url(), "--city"])
             .arg(rules)
             .args(["--stack", stack])
             .args(settings(stack).iter().flat_map(|it| ["--set", it]))
+            .args(is_shared.then(|| format!("--set={LEAVE_SETTING}")))
             .args(policy.into_iter().flat_map(|policy| ["--policy", policy]))
             .arg("--dir")
             .arg(dir.path());
@@ -318,7 +328,7 @@ impl City {
     /// Starts a city in this folder with these arguments of `hexcab up`. `program` is the launcher,
     /// which can be that of another release. The folder stays when the city has stopped.
     pub async fn start_in(dir: &Path, program: &Path, arguments: &[&str]) -> Self {
-        let mut launcher = Command::new(program);
+        let mut launcher = in_own_session(program);
         launcher.arg("up").args(arguments).arg("--dir").arg(dir);
         let scratch = tempfile::tempdir().expect("create a folder");
         Self::run_launcher(launcher, dir.to_owned(), scratch, Spans::None).await
