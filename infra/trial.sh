@@ -13,6 +13,7 @@ hexcab() { trial exec -T sign-in /service "$@"; }
 eval "$(hexcab env)"
 GATEWAY=http://$(trial port gateway 8080)
 SIGN_IN=http://$(trial port sign-in 7000)
+SANDBOX=http://$(trial port sandbox 7000)
 BROKERS=$(trial port kafka 9094)
 for trial_service in gateway location trip pricing payment dispatch identity notification; do
     printf -v "$(tr '[:lower:]' '[:upper:]' <<<"$trial_service")_GRPC" %s "$(trial port "$trial_service" 7000)"

@@ -12,6 +12,11 @@ use tracing_opentelemetry::OpenTelemetrySpanExt as _;
 /// The header's name, in HTTP, gRPC and Kafka.
 pub const TRACEPARENT: &str = "traceparent";
 
+/// Adds an attribute to the current span, which need not have declared it.
+pub fn annotate(key: &'static str, value: impl Into<opentelemetry::Value>) {
+    Span::current().set_attribute(key, value);
+}
+
 /// The context of the current span, if the span is recorded.
 pub fn current_traceparent() -> Option<String> {
     traceparent_of(&Span::current())

@@ -30,7 +30,7 @@ use tracing_subscriber::{
 };
 
 pub use context::{
-    add_link, current_traceparent, record_failure, set_parent, trace_id, traceparent_of,
+    add_link, annotate, current_traceparent, record_failure, set_parent, trace_id, traceparent_of,
 };
 pub use log::{LogFormat, with_causes};
 

@@ -180,7 +180,7 @@ pub struct HttpConfig {
     /// requests on connections that the gateway is closing.
     pub idle_ms: u64,
     /// Timeout for handling a request that has arrived, milliseconds. With a longer one, the
-    /// gateway also waits proportionally longer for positions, names and routes.
+    /// gateway also waits proportionally longer for positions, names, routes, cards and alerts.
     pub deadline_ms: u64,
     /// Origins of web apps that may call this API, such as `https://rides.example`; `*` allows all.
     /// The default allows none. In the environment variable, separate several with commas.

@@ -28,6 +28,9 @@ pub async fn run(city: RunningCity) -> anyhow::Result<ExitCode> {
     println!("BROKERS={}", city.brokers);
     let clock = present_clock(&city.clock)?;
     println!("CLOCK={clock}");
+    if let Some(sandbox) = city.services.get("sandbox") {
+        println!("SANDBOX={}", sandbox.grpc);
+    }
     // The sandbox has no gRPC API, and the gateway's gRPC address was printed above.
     for (name, service) in &city.services {
         if name.contains('-') || ["gateway", "sandbox"].contains(&name.as_str()) {

@@ -92,6 +92,15 @@ pub(crate) fn rpc(name: &'static str, info: &RequestInfo<'_>, ride: Option<&str>
     span
 }
 
+/// Whether the client records this trace: the lowest bit of the fourth field, by W3C Trace Context.
+pub(crate) fn is_sampled(traceparent: &str) -> bool {
+    traceparent
+        .split('-')
+        .nth(3)
+        .and_then(|flags| u8::from_str_radix(flags, 16).ok())
+        .is_some_and(|flags| flags & 1 == 1)
+}
+
 /// A parent whose trace is not exported. Its id is still in logs and errors.
 pub(crate) fn unsampled_context() -> String {
     format!(

@@ -51,7 +51,7 @@ pub struct SpanView {
     /// The service.
     #[schemars(example = &"trip")]
     pub service: String,
-    /// What the service did.
+    /// What the service did. The type of an event follows in parentheses.
     #[schemars(example = &"hexcab.trip.v1.TripService/AcceptOffer")]
     pub name: String,
     /// When it began, in microseconds after the first span.
@@ -221,13 +221,22 @@ fn spans(trace: Trace, trace_id: &str) -> Vec<SpanView> {
             id: span.span_id,
             parent: parent.map(|parent| parent.span_id),
             service: process.map_or_else(String::new, |process| process.service_name.clone()),
-            name: span.operation_name,
+            name: match event_type(&span.tags) {
+                Some(event) => format!("{} ({event})", span.operation_name),
+                None => span.operation_name,
+            },
             start_us: span.start_time,
             duration_us: span.duration,
             failed,
         }
     };
     trace.spans.into_iter().map(view).collect()
+}
+
+/// `TripRequested` for a span that sends or handles `hexcab.trip.v1.TripRequested`.
+fn event_type(tags: &[Tag]) -> Option<&str> {
+    let tag = tags.iter().find(|tag| tag.key == "hexcab.event")?;
+    tag.value.as_str()?.rsplit('.').next()
 }
 
 fn view(trace_id: &str, mut spans: Vec<SpanView>) -> TraceView {
@@ -258,9 +267,12 @@ mod tests {
         let id = "0af7651916cd43dd8448eb211c80319c";
         let span = |span: &str, start: u64, references: serde_json::Value| {
             json!({
-                "traceID": id, "spanID": span, "operationName": "GET /v1", "startTime": start, "duration": 7,
+                "traceID": id, "spanID": span, "operationName": "process", "startTime": start, "duration": 7,
                 "processID": "p1", "references": references, "logs": [], "warnings": null,
-                "tags": [{"key": "error", "type": "bool", "value": span == "b"}],
+                "tags": [
+                    {"key": "error", "type": "bool", "value": span == "b"},
+                    {"key": "hexcab.event", "type": "string", "value": "hexcab.trip.v1.OfferMade"},
+                ],
             })
         };
         let to = |trace: &str| json!([{"refType": "CHILD_OF", "traceID": trace, "spanID": "a"}]);
@@ -295,5 +307,6 @@ mod tests {
         );
         assert_eq!(trace.began_at, Timestamp::from_timestamp(1_700_000_000, 0));
         assert_eq!(trace.spans[0].service, "gateway");
+        assert_eq!(trace.spans[0].name, "process (OfferMade)");
     }
 }

@@ -396,8 +396,8 @@ pub(super) fn span(request: &Request, route: &str, ride: Option<&Ride>) -> Span 
         traceparent,
         trip: ride.and_then(|ride| ride.trip),
     };
-    let unsampled =
-        (POLLS.contains(&route) && traceparent.is_none()).then(spans::unsampled_context);
+    let unsampled = (POLLS.contains(&route) && !traceparent.is_some_and(spans::is_sampled))
+        .then(spans::unsampled_context);
     let parent = ride
         .map(|ride| ride.traceparent.as_str())
         .or(unsampled.as_deref());

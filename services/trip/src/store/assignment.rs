@@ -2,7 +2,6 @@
 //! if there is one, and the offer to the new driver, in one SERIALIZABLE transaction.
 
 use hexcab_types::{RequestKey, TripId};
-use tracing::field::Empty;
 
 use super::{CommandResult, ExecuteError, fetch, postgres::TripStore, requests};
 use crate::domain::{Assignment, reassignment::assignment};
@@ -12,7 +11,6 @@ impl TripStore {
     ///
     /// # Errors
     /// See [`ExecuteError`]. A refusal is stored under the key.
-    #[tracing::instrument(name = "trip.assign", skip_all, fields(hexcab.trip.id = %id, hexcab.trip.state = Empty))]
     pub async fn assign(
         &self,
         key: RequestKey,

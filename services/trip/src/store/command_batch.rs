@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use hexcab_telemetry::annotate;
 use hexcab_types::{RequestKey, Timestamp, TripId};
 use sqlx::PgConnection;
-use tracing::Span;
 
 use super::{
     CommandResult, ExecuteError,
@@ -80,7 +80,8 @@ impl TripStore {
         self.cache.remove(id);
         let answer = self.finish(key, result).await?;
         if let CommandResult::Executed(trip) = &answer {
-            Span::current().record("hexcab.trip.state", trip.state.name());
+            annotate("hexcab.trip.id", trip.id.to_string());
+            annotate("hexcab.trip.state", trip.state.name());
         }
         Ok(answer)
     }

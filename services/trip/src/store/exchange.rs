@@ -7,9 +7,9 @@
 
 use std::sync::Arc;
 
+use hexcab_telemetry::annotate;
 use hexcab_types::{RequestKey, Timestamp, TripId};
 use sqlx::PgConnection;
-use tracing::{Span, field::Empty};
 
 use super::{
     CommandResult, ExchangeResult, ExecuteError, fetch, postgres::TripStore, queries::list,
@@ -33,7 +33,6 @@ impl TripStore {
     /// # Errors
     /// See [`ExecuteError`]. A refusal is stored under the key, unless the caller can retry with
     /// newer versions.
-    #[tracing::instrument(name = "trip.exchange", skip_all, fields(hexcab.exchange.id = %exchange.id, hexcab.exchange.trips = Empty))]
     pub async fn exchange(
         &self,
         key: RequestKey,
@@ -41,7 +40,8 @@ impl TripStore {
     ) -> Result<ExchangeResult, ExecuteError> {
         let key = &key;
         let exchange = &exchange;
-        Span::current().record("hexcab.exchange.trips", exchange.legs.len());
+        annotate("hexcab.exchange.id", exchange.id.to_string());
+        annotate("hexcab.exchange.trips", exchange.legs.len() as i64);
         let result = self.pg.idempotent("trip.exchange", |mut tx| async move {
             if !requests::claim(&mut tx, key, self.clock.now()).await? {
                 return Ok(match requests::replay(&mut tx, key).await? {

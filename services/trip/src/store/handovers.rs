@@ -239,7 +239,6 @@ impl TripStore {
 
     /// Accepts an offer for a fleet, or for the house: only its cars serve the trip from now on.
     /// Accepting it again changes nothing.
-    #[tracing::instrument(name = "trip.accept_handover", skip_all)]
     pub async fn accept_handover(
         &self,
         id: HandoverId,

@@ -11,9 +11,9 @@ use std::sync::Arc;
 use hexcab_bus::{Incoming, inbox, outbox};
 use hexcab_chassis::{Clock, crash};
 use hexcab_pg::Pg;
+use hexcab_telemetry::annotate;
 use hexcab_types::{DriverId, PageToken, RequestKey, Timestamp, TripId};
 use sqlx::PgConnection;
-use tracing::{Span, field::Empty};
 
 use super::{
     CommandResult, ConsumeResult, DueTrip, EncodeEvent, ExecuteError, TripFilter, fetch, guards,
@@ -93,7 +93,6 @@ impl TripStore {
     ///
     /// # Errors
     /// See [`ExecuteError`]. A refusal is stored under the key.
-    #[tracing::instrument(name = "trip.create", skip_all, fields(hexcab.trip.id = Empty, hexcab.trip.state = Empty))]
     pub async fn create(
         &self,
         key: RequestKey,
@@ -163,7 +162,6 @@ impl TripStore {
     ///
     /// # Errors
     /// See [`ExecuteError`]. A refusal is stored under the key, unless the caller can retry it.
-    #[tracing::instrument(name = "trip.execute", skip_all, fields(hexcab.trip.id = %id, hexcab.trip.state = Empty))]
     pub async fn execute(
         &self,
         key: RequestKey,
@@ -225,7 +223,6 @@ impl TripStore {
     ///
     /// # Errors
     /// See [`ExecuteError`]. It never returns `Refused`.
-    #[tracing::instrument(name = "trip.consume", skip_all, fields(hexcab.trip.id = Empty, hexcab.trip.state = Empty))]
     pub async fn consume(
         &self,
         event: &Incoming,
@@ -233,7 +230,7 @@ impl TripStore {
     ) -> Result<ConsumeResult, ExecuteError> {
         let command = &command;
         if let Some((id, _)) = command {
-            Span::current().record("hexcab.trip.id", id.to_string());
+            annotate("hexcab.trip.id", id.to_string());
         }
         let consumed = self.pg.idempotent("trip.consume", |mut tx| async move {
             if !inbox::first_time(&mut tx, CONSUMER, event).await? {
@@ -256,7 +253,7 @@ impl TripStore {
         let (consumed, location) = consumed.await?;
         if let ConsumeResult::Executed(trip) = &consumed {
             self.after_commit(trip, location);
-            Span::current().record("hexcab.trip.state", trip.state.name());
+            annotate("hexcab.trip.state", trip.state.name());
         }
         Ok(consumed)
     }
@@ -267,7 +264,6 @@ impl TripStore {
     ///
     /// # Errors
     /// See [`ExecuteError`]. It never returns `Refused`.
-    #[tracing::instrument(name = "trip.expire", skip_all, fields(hexcab.trip.id = %id, hexcab.trip.state = Empty))]
     pub async fn execute_due_deadline(
         &self,
         id: TripId,
@@ -292,7 +288,7 @@ impl TripStore {
         };
         Ok(result.map(|(trip, location)| {
             self.after_commit(&trip, Some(location));
-            Span::current().record("hexcab.trip.state", trip.state.name());
+            annotate("hexcab.trip.state", trip.state.name());
             trip
         }))
     }
@@ -524,9 +520,8 @@ fn replayed(
 }
 
 fn executed(trip: Arc<Trip>) -> CommandResult {
-    Span::current()
-        .record("hexcab.trip.id", trip.id.to_string())
-        .record("hexcab.trip.state", trip.state.name());
+    annotate("hexcab.trip.id", trip.id.to_string());
+    annotate("hexcab.trip.state", trip.state.name());
     tracing::info!(trip.id = %trip.id, trip.state = trip.state.name(), trip.version = trip.version, "executed a command");
     CommandResult::Executed(trip)
 }

@@ -2,7 +2,6 @@
 //! trip with its four events, in one SERIALIZABLE transaction.
 
 use hexcab_types::{RequestKey, Timestamp};
-use tracing::field::Empty;
 
 use super::{
     CommandResult, ExecuteError, command_batch::Changes, fetch, postgres::TripStore, requests, save,
@@ -25,7 +24,6 @@ impl TripStore {
     ///
     /// # Errors
     /// See [`ExecuteError`]. A refusal is stored under the key.
-    #[tracing::instrument(name = "trip.street_ride", skip_all, fields(hexcab.trip.id = Empty, hexcab.trip.state = Empty))]
     pub async fn start_street_ride(
         &self,
         key: RequestKey,

@@ -9,11 +9,16 @@ use std::{
     sync::Arc,
 };
 
-use opentelemetry_proto::tonic::trace::v1::{Span, status::StatusCode};
+use opentelemetry_proto::tonic::{
+    common::v1::any_value,
+    trace::v1::{Span, status::StatusCode},
+};
 use serde_json::{Value, json};
 
 /// The largest number of spans in memory: those of about a thousand trips.
 const MAX_SPANS: usize = 200_000;
+/// The attribute with the type of the event that a span sends or handles.
+const EVENT: &str = "hexcab.event";
 
 #[derive(Debug, Default)]
 pub struct SpanStore {
@@ -38,6 +43,7 @@ struct StoredSpan {
     parent: Option<u64>,
     service: Arc<str>,
     name: Box<str>,
+    event: Option<Box<str>>,
     start_us: u64,
     duration_us: u64,
     failed: bool,
@@ -67,6 +73,7 @@ impl SpanStore {
             parent: ids.1,
             service: service.clone(),
             name: span.name.as_str().into(),
+            event: event_type(span).map(Into::into),
             start_us: start / 1_000,
             duration_us: end.saturating_sub(start) / 1_000,
             failed: span
@@ -107,6 +114,10 @@ impl SpanStore {
             let error = span
                 .failed
                 .then(|| json!({"key": "error", "type": "bool", "value": true}));
+            let event = span
+                .event
+                .as_ref()
+                .map(|event| json!({"key": EVENT, "type": "string", "value": event}));
             processes
                 .entry(span.service.to_string())
                 .or_insert_with(|| json!({"serviceName": &*span.service, "tags": []}));
@@ -117,7 +128,7 @@ impl SpanStore {
                 "references": Vec::from_iter(parent),
                 "startTime": span.start_us,
                 "duration": span.duration_us,
-                "tags": Vec::from_iter(error),
+                "tags": Vec::from_iter(error.into_iter().chain(event)),
                 "logs": [],
                 "processID": &*span.service,
                 "warnings": null,
@@ -128,6 +139,14 @@ impl SpanStore {
             json!({"traceID": id, "spans": spans, "processes": processes, "warnings": null});
         Some(json!({"data": [trace], "total": 0, "limit": 0, "offset": 0, "errors": null}))
     }
+}
+
+fn event_type(span: &Span) -> Option<&str> {
+    let attribute = span.attributes.iter().find(|one| one.key == EVENT)?;
+    let any_value::Value::StringValue(text) = attribute.value.as_ref()?.value.as_ref()? else {
+        return None;
+    };
+    Some(text)
 }
 
 #[cfg(test)]

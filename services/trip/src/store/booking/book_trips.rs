@@ -34,7 +34,6 @@ impl TripStore {
     /// # Errors
     /// See [`ExecuteError`]. Then no trip was created. Refusals are results, and are stored under
     /// their keys.
-    #[tracing::instrument(name = "trip.book_trips", skip_all, fields(trips = new.len()))]
     pub async fn book_trips(
         &self,
         new: &[(RequestKey, NewTrip)],

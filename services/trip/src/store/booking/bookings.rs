@@ -7,7 +7,6 @@ use hexcab_types::{
     CityId, DriverId, Page, PageToken, QuoteId, RequestKey, RiderId, SeriesId, Timestamp, TripId,
 };
 use sqlx::{PgConnection, Postgres, QueryBuilder};
-use tracing::field::Empty;
 
 use crate::{
     domain::{Command, NewPromise, NewTime, PromiseEnd, Refusal, Trip, booked::booking},
@@ -66,7 +65,6 @@ impl TripStore {
     ///
     /// # Errors
     /// See [`ExecuteError`]. A refusal is stored under the key.
-    #[tracing::instrument(name = "trip.promise", skip_all, fields(hexcab.trip.id = %id, hexcab.trip.state = Empty))]
     pub async fn promise(
         &self,
         key: RequestKey,
@@ -113,7 +111,6 @@ impl TripStore {
     ///
     /// # Errors
     /// See [`ExecuteError`]. `TRIP_CHANGED` is not stored under the key.
-    #[tracing::instrument(name = "trip.move", skip_all, fields(hexcab.trip.id = %id, hexcab.trip.state = Empty))]
     pub async fn move_checked(
         &self,
         key: RequestKey,

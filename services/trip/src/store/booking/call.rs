@@ -2,7 +2,6 @@
 //! driver who promised the trip or the end of their promise, in one SERIALIZABLE transaction.
 
 use hexcab_types::{QuoteId, RequestKey, TripId};
-use tracing::field::Empty;
 
 use crate::{
     domain::{
@@ -36,7 +35,6 @@ impl TripStore {
     ///
     /// # Errors
     /// See [`ExecuteError`]. `TRIP_CHANGED` is not stored under the key.
-    #[tracing::instrument(name = "trip.call", skip_all, fields(hexcab.trip.id = %id, hexcab.trip.state = Empty))]
     pub async fn call_checked(
         &self,
         key: RequestKey,

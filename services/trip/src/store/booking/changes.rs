@@ -29,7 +29,6 @@ pub(crate) enum BookingAction {
 
 impl TripStore {
     /// Returns a result for each change, in their order. After the outer error, no trip has changed.
-    #[tracing::instrument(name = "trip.change_bookings", skip_all, fields(trips = changes.len()))]
     pub(crate) async fn change_bookings(
         &self,
         changes: &[BookingChange],

@@ -22,7 +22,6 @@ impl TripStore {
     ///
     /// # Errors
     /// See [`ExecuteError`]. The first refusal is stored under the key, except for `TRIP_CHANGED`.
-    #[tracing::instrument(name = "trip.edit", skip_all, fields(trips = edits.len()))]
     pub async fn edit(
         &self,
         key: RequestKey,

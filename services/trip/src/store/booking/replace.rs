@@ -2,7 +2,6 @@
 
 use hexcab_types::{OperatorId, RequestKey, TripId};
 use sqlx::PgConnection;
-use tracing::field::Empty;
 
 use crate::{
     domain::{Command, NewTrip, Refusal},
@@ -19,7 +18,6 @@ impl TripStore {
     ///
     /// # Errors
     /// See [`ExecuteError`]. A refusal of either half is stored under the key, and changes nothing.
-    #[tracing::instrument(name = "trip.replace", skip_all, fields(hexcab.trip.id = Empty, hexcab.trip.state = Empty))]
     pub async fn replace(
         &self,
         key: RequestKey,
