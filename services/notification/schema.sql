@@ -313,6 +313,40 @@ CREATE TABLE public.alerts (
     CONSTRAINT alerts_position_complete CHECK ((num_nonnulls(lat_e7, lon_e7) = ANY (ARRAY[0, 2])))
 );
 
+CREATE TABLE public.lapses (
+    lapse_id uuid NOT NULL,
+    trip_id uuid NOT NULL,
+    kind text NOT NULL,
+    city text NOT NULL,
+    occur_time timestamp with time zone NOT NULL,
+    distance_m integer,
+    late_s integer,
+    currency text,
+    former_fare_minor bigint,
+    fare_minor bigint
+);
+
+CREATE VIEW public.broken_promises AS
+ SELECT lapses.lapse_id,
+    lapses.trip_id,
+    lapses.kind,
+    lapses.city,
+    lapses.occur_time,
+    lapses.distance_m,
+    lapses.late_s,
+    lapses.currency,
+    lapses.former_fare_minor,
+    lapses.fare_minor
+   FROM public.lapses
+  WHERE (NOT (EXISTS ( SELECT
+           FROM public.alerts
+          WHERE ((alerts.trip_id = lapses.trip_id) AND
+                CASE
+                    WHEN (lapses.kind = ANY (ARRAY['BOOKING_LATE'::text, 'BOOKING_EXPIRED'::text, 'DRIVER_STOOD'::text])) THEN (alerts.create_time <= lapses.occur_time)
+                    WHEN (lapses.kind = 'RIDE_UNPAID'::text) THEN (alerts.kind = 'STEP_CONFLICT'::text)
+                    ELSE false
+                END))));
+
 CREATE TABLE public.calls (
     request_id uuid NOT NULL,
     trip_id uuid NOT NULL,
@@ -618,6 +652,12 @@ ALTER TABLE ONLY public.emails
 ALTER TABLE ONLY public.invoice_mails
     ADD CONSTRAINT invoice_mails_pkey PRIMARY KEY (event_id);
 
+ALTER TABLE ONLY public.lapses
+    ADD CONSTRAINT lapses_once_per_trip UNIQUE (trip_id, kind);
+
+ALTER TABLE ONLY public.lapses
+    ADD CONSTRAINT lapses_pkey PRIMARY KEY (lapse_id);
+
 ALTER TABLE ONLY public.lines
     ADD CONSTRAINT lines_numbered_once PRIMARY KEY (trip_id, driver, number);
 
@@ -722,6 +762,8 @@ CREATE INDEX email_codes_of_address ON public.email_codes USING btree (address, 
 CREATE INDEX email_codes_of_user ON public.email_codes USING btree (user_name, create_time);
 
 CREATE INDEX invoice_mails_by_time ON public.invoice_mails USING btree (due_time);
+
+CREATE INDEX lapses_newest ON public.lapses USING btree (occur_time, lapse_id);
 
 CREATE INDEX lines_by_time ON public.lines USING btree (write_time);
 

@@ -43,6 +43,7 @@ use crate::{
     },
     keys::Keys,
     peers,
+    promises::consumer::CheckedEvents,
     store::{Store, schema},
     wake_ups::WakeUps,
 };
@@ -164,7 +165,7 @@ async fn assemble(config: Config, city: Clock, clock: Clock) -> anyhow::Result<A
         &parts.city,
         parts.trip_events(),
     )?;
-    parts.spawn_consumer(&readiness);
+    parts.spawn_consumer(&readiness)?;
     parts.spawn_senders()?;
     parts.spawn_upkeep(pg, &readiness)?;
     let Wake { texts, emails, .. } = parts.wake;
@@ -279,16 +280,22 @@ impl Parts {
         }
     }
 
-    fn spawn_consumer(&self, readiness: &Readiness) {
+    fn spawn_consumer(&self, readiness: &Readiness) -> anyhow::Result<()> {
         let Self { config, tasks, .. } = self;
-        let handler = Arc::new(self.trip_events());
-        let overdue = Arc::clone(&handler).record_overdue(tasks.shutdown());
+        let messages = Arc::new(self.trip_events());
+        let overdue = Arc::clone(&messages).record_overdue(tasks.shutdown());
         tasks.spawn("early events", overdue);
+        let handler = Arc::new(CheckedEvents {
+            messages,
+            rules: self.alerts.rules.clone(),
+            trips: peers::trips(config)?,
+        });
         let kafka = readiness.component("kafka");
         let topics = [topic::TRIP, topic::PAYMENT, topic::IDENTITY];
         let consumer = Consumer::new(&config.kafka, CONSUMER, &topics, handler, kafka)
             .max_together(EVENTS_TOGETHER);
         tasks.spawn("consumer", consumer.run(tasks.shutdown()));
+        Ok(())
     }
 
     fn spawn_senders(&self) -> anyhow::Result<()> {

@@ -14,6 +14,7 @@
 //!   of the city; [`peers`]: other services that it asks
 //! - [`calls`]: connects riders and drivers by phone
 //! - [`alerts`]: alerts operators about the safety of riders and drivers
+//! - `promises`: records the promises that were broken without an alert
 //! - [`text_drivers`]: drivers without the app, who get their offers as text messages
 //! - [`status`]: converts errors to gRPC statuses
 //!
@@ -35,6 +36,7 @@ pub mod events;
 pub mod grpc;
 pub mod keys;
 pub mod peers;
+mod promises;
 pub mod status;
 pub mod store;
 pub mod text_drivers;

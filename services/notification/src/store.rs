@@ -54,7 +54,7 @@ const DELETED_AT_ONCE: i64 = 5_000;
 
 #[derive(Debug, Clone)]
 pub struct Store {
-    pg: Pg,
+    pub(crate) pg: Pg,
     /// The channels besides push notifications that are configured.
     channels: Vec<Channel>,
     /// Who gets offers as text messages.

@@ -11,6 +11,7 @@
 //! - [`messages`]: compares the messages to riders and drivers with the events of their trips.
 //! - [`trace_index`] stores the received spans; [`rides`] checks that each ride is one connected
 //!   trace.
+//! - [`promises`]: reads where riders and drivers were let down, although the books agree.
 //! - [`round`] runs the checks in order, and repeats them.
 //! - [`funnel`] counts what happened to the requests; [`summary`] prints the results.
 //!
@@ -25,6 +26,7 @@ mod history;
 mod invoices;
 mod messages;
 mod money;
+pub mod promises;
 mod receipts;
 pub mod rides;
 mod round;
@@ -124,12 +126,15 @@ async fn open_if_used(url: &str, table: &str) -> anyhow::Result<Option<PgConnect
             };
         }
     };
-    let has_table: bool = sqlx::query_scalar("SELECT to_regclass($1) IS NOT NULL")
+    Ok(has_table(&mut database, table).await?.then_some(database))
+}
+
+async fn has_table(database: &mut PgConnection, table: &str) -> anyhow::Result<bool> {
+    sqlx::query_scalar("SELECT to_regclass($1) IS NOT NULL")
         .bind(table)
-        .fetch_one(&mut database)
+        .fetch_one(database)
         .await
-        .with_context(|| format!("cannot look for the table {table}"))?;
-    Ok(has_table.then_some(database))
+        .with_context(|| format!("cannot look for the table {table}"))
 }
 
 /// Opens a read-only session.

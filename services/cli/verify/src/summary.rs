@@ -26,8 +26,12 @@ impl CheckSummary {
 
 /// Prints a table of the checks, and below it the ids that violate them.
 pub fn print(results: &[CheckResult]) {
-    println!("{}", table(results));
+    print_table(results);
     print_violations(results);
+}
+
+pub fn print_table(results: &[CheckResult]) {
+    println!("{}", table(results));
 }
 
 /// Prints the ids that violate checks, and the number of checks and violations.

@@ -36,6 +36,7 @@ use crate::{
         ride_watch::{CarTrack, WatchedRide, is_jam},
     },
     peers::RidePeers,
+    promises::watch::WaitingRiders,
 };
 
 /// Interval between two checks of a ride, by the city's clock.
@@ -43,7 +44,7 @@ const LOOK_EVERY: Duration = Duration::from_secs(15);
 /// The shortest interval by the machine's clock, for simulations that run faster.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 /// Number of positions that are requested at the same time.
-const AT_ONCE: usize = 32;
+pub(crate) const AT_ONCE: usize = 32;
 /// Maximum number of trips in a page of the trip service.
 const PAGE: i32 = 1_000;
 /// Cars within this distance of a standing one show whether there is a traffic jam.
@@ -98,6 +99,7 @@ struct WatchedCity {
     rides: HashMap<TripId, Watched>,
     /// The late pickups whose riders were told.
     told: HashSet<Uuid>,
+    waiting: WaitingRiders,
 }
 
 impl RideWatcher {
@@ -144,13 +146,14 @@ impl RideWatcher {
             .rides(id)
             .await?
             .into_iter()
-            .partition(|trip| trip.state() == State::EnRoute);
+            .partition(|trip| trip.state() != State::InProgress);
         self.check_rides(id, &city.safety, rides, &mut watched.rides)
             .await;
         if let Some(messages) = messages {
             self.check_pickups(city, &pickups, &mut watched.told, messages)
                 .await;
         }
+        watched.waiting.check(self, city, pickups).await;
         Ok(())
     }
 
@@ -214,7 +217,14 @@ impl RideWatcher {
         let mut trips = Vec::new();
         let mut request = ListTripsRequest {
             city: city.to_owned(),
-            states: vec![State::EnRoute.into(), State::InProgress.into()],
+            states: [
+                State::Requested,
+                State::Offered,
+                State::EnRoute,
+                State::InProgress,
+            ]
+            .map(i32::from)
+            .to_vec(),
             page_size: PAGE,
             ..ListTripsRequest::default()
         };
@@ -301,7 +311,7 @@ impl RideWatcher {
         }
     }
 
-    async fn position(&self, driver: DriverId) -> Option<(Timestamp, Point)> {
+    pub(crate) async fn position(&self, driver: DriverId) -> Option<(Timestamp, Point)> {
         let request = GetDriverPositionRequest {
             driver: driver.name(),
         };
@@ -346,7 +356,12 @@ impl RideWatcher {
     }
 
     /// Whether the cars around a standing one stand, too; `None` if location does not answer.
-    async fn is_in_jam(&self, city: &str, driver: DriverId, position: Point) -> Option<bool> {
+    pub(crate) async fn is_in_jam(
+        &self,
+        city: &str,
+        driver: DriverId,
+        position: Point,
+    ) -> Option<bool> {
         let request = FindNearbyRequest {
             city: city.to_owned(),
             point: Some(position.into()),

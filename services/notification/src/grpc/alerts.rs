@@ -19,6 +19,7 @@ use crate::{
         operator_text::operator_text,
         user::User,
     },
+    promises,
     status::Failure,
     store::{
         Store,
@@ -76,6 +77,28 @@ impl AlertService for AlertApi {
         Ok(Response::new(pb::RequestReviewResponse {
             alert: Some(alert.into()),
         }))
+    }
+
+    async fn report_refused_completion(
+        &self,
+        request: Request<pb::ReportRefusedCompletionRequest>,
+    ) -> Result<Response<pb::ReportRefusedCompletionResponse>, Status> {
+        promises::grpc::record_refused_completion(
+            &self.store,
+            request.into_inner(),
+            self.city.now(),
+        )
+        .await?;
+        Ok(Response::new(pb::ReportRefusedCompletionResponse {}))
+    }
+
+    async fn list_broken_promises(
+        &self,
+        request: Request<pb::ListBrokenPromisesRequest>,
+    ) -> Result<Response<pb::ListBrokenPromisesResponse>, Status> {
+        promises::grpc::list(&self.store, request.into_inner())
+            .await
+            .map(Response::new)
     }
 
     async fn list_alerts(

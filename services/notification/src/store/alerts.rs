@@ -255,9 +255,13 @@ impl Store {
     }
 
     /// Deletes alerts that were closed before this time of the city's clock, and those about rides
-    /// that nobody has closed since. An open SOS stays.
+    /// that nobody has closed since. An open SOS stays. Lapses are kept as long as alerts.
     pub async fn delete_alerts(&self, before: Timestamp) -> Result<(), PgError> {
-        sqlx::query("DELETE FROM alerts WHERE close_time < $1 OR (close_time IS NULL AND kind <> 'SOS' AND create_time < $1)")
+        // Without its alert, a lapse would look like a broken promise.
+        sqlx::query(
+            "WITH deleted AS (DELETE FROM alerts WHERE close_time < $1 OR (close_time IS NULL AND kind <> 'SOS' AND create_time < $1) \
+             RETURNING trip_id) DELETE FROM lapses WHERE occur_time < $1 OR trip_id IN (SELECT trip_id FROM deleted)",
+        )
             .bind(before)
             .execute(self.pg.pool())
             .await?;

@@ -1,7 +1,9 @@
 //! The route for the figures of a day, beside those of the day before. docs/fleet/console.md defines them.
 //!
+//! - [`broken_promises`]: where the platform has let people down on that day
 //! - [`day`]: days and hours in a city's time zone
 
+mod broken_promises;
 mod day;
 
 use std::ops::Range;
@@ -47,6 +49,10 @@ pub fn routes() -> Vec<Route> {
             .details("With those of the day before, and by hour. A trip counts when it ends. The revenue needs the scope `payments:read`, and the drivers `drivers:read`.")
             .calls(&["ReportService/GetTripReport", "DriverCountService/GetOnlineDriverCounts"])
             .fails(&[(StatusCode::BAD_REQUEST, "CITY_UNKNOWN")]),
+        get("/v1/operator/broken-promises", Access::Operator(Scope::TripsRead), broken_promises::list, "List the broken promises of a day")
+            .details("Where the platform has let a rider or driver down, the newest first, 100 per page.")
+            .calls(&["AlertService/ListBrokenPromises"])
+            .fails(&[(StatusCode::BAD_REQUEST, "CITY_UNKNOWN"), (StatusCode::NOT_FOUND, "MESSAGES_NOT_CONFIGURED")]),
     ]
 }
 
@@ -72,11 +78,7 @@ pub async fn report(
     let city = shown_city(&gateway, &id)?.rules();
     let now = gateway.clock.now();
     let today = now.with_timezone(&city.calendar()).date_naive();
-    let date = query.date.unwrap_or(today);
-    if date > today || date.year() < YEAR_MIN {
-        let problem = format!("must be a day from {YEAR_MIN} until {today}");
-        return Err(Problem::field("date", problem));
-    }
+    let date = check_date(query.date.unwrap_or(today), today)?;
     let days = Day::with_day_before(date, city.time_zone, now);
     let periods: Vec<Range<Timestamp>> = days.iter().flat_map(Day::periods).cloned().collect();
     let boundaries = boundaries(&periods);
@@ -106,6 +108,14 @@ pub async fn report(
         is_today: date == today,
         drivers_of_all_cities: gateway.shown_cities.iter().count() > 1,
     }))
+}
+
+fn check_date(date: NaiveDate, today: NaiveDate) -> Result<NaiveDate, Problem> {
+    if date > today || date.year() < YEAR_MIN {
+        let problem = format!("must be a day from {YEAR_MIN} until {today}");
+        return Err(Problem::field("date", problem));
+    }
+    Ok(date)
 }
 
 /// Cuts overlapping periods into parts, so that the trip service reads each trip once.

@@ -2,11 +2,12 @@
 //! an outdated trip. The driver learns that from the result.
 
 use hexcab_proto::{
-    notification::v1::AlertKind,
+    notification::v1::{AlertKind, ReportRefusedCompletionRequest},
     trip::v1::{ListTripEventsRequest, PaymentMethod, State, Trip, trip_event::Event},
 };
 use hexcab_types::{DriverId, Timestamp};
 use http::StatusCode;
+use uuid::Uuid;
 
 use super::{
     DriverContext,
@@ -45,9 +46,9 @@ pub(crate) async fn execute(
         now,
     )
     .await;
+    let is_completion = matches!(command.step, Step::Complete(_));
     // The driver may have collected the fare of a change that they never saw.
-    let unseen_since =
-        instant(before.accept_time).filter(|_| matches!(command.step, Step::Complete(_)));
+    let unseen_since = instant(before.accept_time).filter(|_| is_completion);
     let result = command::execute_at(context, driver, command, tap.map(|tap| tap.at)).await;
     let Some(tap) = tap.filter(|tap| tap.is_delayed) else {
         return result;
@@ -65,7 +66,38 @@ pub(crate) async fn execute(
     if is_conflict {
         review::request(peers, AlertKind::StepConflict, &before, driver.name()).await;
     }
+    if is_completion
+        && result.is_err()
+        && let Err(problem) = report_unpaid_ride(peers, &before, &driver.name()).await
+    {
+        tracing::warn!(trip.id = before.name, %problem, "cannot record a ride whose end was refused");
+    }
     result
+}
+
+/// Does nothing for a stranger, or for a driver who can still complete the trip.
+async fn report_unpaid_ride(peers: &Peers, trip: &Trip, driver: &str) -> Result<(), Problem> {
+    if trip.driver == driver && trip.state() != State::Cancelled {
+        return Ok(());
+    }
+    let request = ListTripEventsRequest {
+        name: trip.name.clone(),
+    };
+    let history = call!(peers.trip, list_trip_events(request)).await?.events;
+    if history
+        .iter()
+        .flat_map(|event| &event.after)
+        .any(|earlier| earlier.driver == driver)
+    {
+        let request = ReportRefusedCompletionRequest {
+            request_id: Uuid::now_v7().to_string(),
+            trip: trip.name.clone(),
+            city: trip.city.clone(),
+        };
+        let alerts = &peers.notification()?.alerts;
+        call!(alerts, report_refused_completion(request)).await?;
+    }
+    Ok(())
 }
 
 /// Whether a retry cannot deliver the step. Strangers get other statuses, and so raise no alert.

@@ -7,6 +7,7 @@ import { dateLocale, t } from '../locale/language';
 import type { LiveCity } from '../live/feed';
 import { Part, Skeleton, Waiting } from '../parts/layout';
 import { usePolled } from '../parts/data/load';
+import { BrokenPromises } from './broken-promises';
 import { Chart, Curve, type DayNames } from './chart';
 import { FirstSteps } from './first-steps';
 import { Decisions } from './decisions';
@@ -47,6 +48,7 @@ export function TodayPage({ city }: { city: LiveCity }) {
         <Decisions city={city} />
         {report && chosen && (isCurrent || !problem) && <ByHour figure={chosen} report={report} />}
       </div>
+      {report && isCurrent && <BrokenPromises city={city} report={report} />}
     </main>
   );
 }
