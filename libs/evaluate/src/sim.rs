@@ -10,6 +10,7 @@
 mod cabs;
 mod drive;
 mod etas;
+mod inattention;
 mod market;
 mod moves;
 mod riders;
@@ -138,6 +139,11 @@ enum Event {
     /// The search ends if no driver is on the way.
     Expire {
         trip: usize,
+    },
+    /// A driver who has not arrived loses the trip.
+    Stall {
+        cab: usize,
+        plan_number: u32,
     },
     /// A driver has stood idle for long.
     Return {
@@ -311,6 +317,7 @@ impl Sim<'_> {
             Event::GiveUp { trip } | Event::Leave { trip } => self.leave(trip, Wait::GaveUp),
             Event::Expire { trip } => self.leave(trip, Wait::Stayed),
             Event::Return { cab, plan_number } => self.return_to_busy_place(cab, plan_number),
+            Event::Stall { cab, plan_number } => self.stall(cab, plan_number),
             Event::Surge => self.compute_surge(),
             Event::LearnPatience => self.learn_patience(),
             Event::Refused { cab, trip } => self.refused(cab, trip),

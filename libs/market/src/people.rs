@@ -2,7 +2,10 @@
 //!
 //! All of it is assumed: recordings have neither the riders who did not order nor those who gave up.
 
-use std::{f64::consts::TAU, time::Duration};
+use std::{
+    f64::consts::{GOLDEN_RATIO, TAU},
+    time::Duration,
+};
 
 use clap::Args;
 use hexcab_road::RoadTimes;
@@ -26,6 +29,8 @@ const DEFAULT: Assumptions = Assumptions {
     price_elasticity: 0.5,
     wait_aversion: 0.03,
     return_after: 10.0,
+    away_share: 0.0,
+    stay_share: 0.0,
 };
 
 #[derive(Debug, Clone, Copy, PartialEq, Args)]
@@ -47,6 +52,13 @@ pub struct Assumptions {
     /// A driver who has stood idle for this time drives to a busy place
     #[arg(long, value_name = "MINUTES", default_value_t = DEFAULT.return_after, value_parser = minutes)]
     pub return_after: f64,
+    /// Share of the drivers who are online, but away from the phone: they answer no offer, and do
+    /// not drive
+    #[arg(long, value_name = "SHARE", default_value_t = DEFAULT.away_share, value_parser = share)]
+    pub away_share: f64,
+    /// Share of the drivers who accept offers, and then stay where they are
+    #[arg(long, value_name = "SHARE", default_value_t = DEFAULT.stay_share, value_parser = share)]
+    pub stay_share: f64,
 }
 
 impl Default for Assumptions {
@@ -95,6 +107,16 @@ impl Assumptions {
             .clamp(ACCEPTED_WAIT_S, LONGEST_WAIT_S);
         let excess_minutes = (wait_s - ACCEPTED_WAIT_S) / 60.0;
         self.price_elasticity * price_rise + self.wait_aversion * excess_minutes <= rider.tolerance
+    }
+
+    /// Whether the driver with this number answers no offer.
+    pub fn is_away(&self, driver: u64) -> bool {
+        attention(driver) < self.away_share
+    }
+
+    /// Whether the driver with this number never sets out, as those who are away do not either.
+    pub fn stays(&self, driver: u64) -> bool {
+        attention(driver) < self.away_share + self.stay_share
     }
 
     pub fn idle_limit(&self) -> Duration {
@@ -162,6 +184,12 @@ impl BusyPlaces {
     }
 }
 
+/// A number from 0 to 1. Multiples of the golden ratio are spread evenly, so even a small fleet has
+/// the assumed shares.
+fn attention(driver: u64) -> f64 {
+    ((driver + 1) as f64 * GOLDEN_RATIO).fract()
+}
+
 const MINUTES_MAX: f64 = 1_440.0;
 
 fn minutes(text: &str) -> Result<f64, String> {
@@ -213,6 +241,18 @@ mod tests {
             let share = share_of_riders(|rider| DEFAULT.orders(rider, price_rise, announced_s));
             assert!((share - expected).abs() < 0.01, "{share}, not {expected}");
         }
+    }
+
+    #[test]
+    fn a_small_fleet_has_the_assumed_shares_of_inattentive_drivers() {
+        let assumed = Assumptions {
+            away_share: 0.1,
+            stay_share: 0.1,
+            ..DEFAULT
+        };
+        assert_eq!((0..30).filter(|n| assumed.is_away(*n)).count(), 3);
+        assert!((5..=7).contains(&(0..30).filter(|n| assumed.stays(*n)).count()));
+        assert!(!(0..1_000).any(|n| DEFAULT.stays(n)));
     }
 
     #[test]

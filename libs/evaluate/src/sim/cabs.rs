@@ -145,7 +145,7 @@ impl Sim<'_> {
     fn schedule_return(&mut self, cab: usize) {
         let Some(market) = self.market else { return };
         let at = self.now + market.assumptions.idle_limit().as_millis() as i64;
-        if at < self.scenario.length_ms {
+        if at < self.scenario.length_ms && !self.stays(cab) {
             let plan_number = self.cabs[cab].plan_number;
             self.queue
                 .push(Reverse((at, Event::Return { cab, plan_number })));
@@ -255,14 +255,19 @@ impl Sim<'_> {
         street_point: Option<&StreetPoint>,
     ) -> bool {
         let target = Target::Location(self.trips[trip].pickup);
-        let Some(drive) = self.begin_drive(from, street_point, target) else {
+        let Some(mut drive) = self.begin_drive(from, street_point, target) else {
             return false;
         };
-        let plan_number = self.cabs[cab].plan_number;
-        self.queue.push(Reverse((
-            drive.arrive_ms,
-            Event::Arrive { cab, plan_number },
-        )));
+        if self.stays(cab) {
+            drive.stay_at(*from);
+            self.schedule_stall(cab, &drive);
+        } else {
+            let plan_number = self.cabs[cab].plan_number;
+            self.queue.push(Reverse((
+                drive.arrive_ms,
+                Event::Arrive { cab, plan_number },
+            )));
+        }
         self.cabs[cab].activity = Activity::Fetching(trip, drive);
         self.trip_states[trip].cab = Some(cab);
         true

@@ -86,6 +86,8 @@ pub(super) struct Drive {
     /// The next junction with its time and the position there. It is cached because it is needed
     /// often.
     next: Option<(i64, CabPosition)>,
+    /// The position of a cab that never sets out.
+    stays_at: Option<CabPosition>,
 }
 
 impl Drive {
@@ -144,6 +146,7 @@ impl Drive {
             target,
             steps: Vec::new(),
             next: None,
+            stays_at: None,
         })
     }
 
@@ -158,6 +161,13 @@ impl Drive {
             .map_or(1.0, |(other, own)| other / own)
     }
 
+    pub fn stay_at(&mut self, position: CabPosition) {
+        self.stays_at = Some(CabPosition {
+            driven_m: 0.0,
+            ..position
+        });
+    }
+
     /// Multiplies the time of a drive that has not begun.
     pub fn stretch(&mut self, factor: f64) {
         self.scale *= factor;
@@ -168,6 +178,9 @@ impl Drive {
     /// The position from which the cab can take a new route. `factor` is the traffic factor, which
     /// converts the remaining time back to the time of the street graph.
     pub fn position(&mut self, network: &RoadNetwork, now_ms: i64, factor: f64) -> CabPosition {
+        if let Some(position) = self.stays_at {
+            return position;
+        }
         if let Some((at_ms, next)) = &mut self.next
             && now_ms <= *at_ms
         {
@@ -196,7 +209,7 @@ impl Drive {
 
     /// Whether the cab has passed its last junction, as of the last call of [`Self::position`].
     pub fn is_on_last_street(&self, now_ms: i64) -> bool {
-        self.next.is_none_or(|(at_ms, _)| at_ms < now_ms)
+        self.stays_at.is_none() && self.next.is_none_or(|(at_ms, _)| at_ms < now_ms)
     }
 
     fn look_up(&mut self, network: &RoadNetwork) {

@@ -116,8 +116,9 @@ impl Sim<'_> {
             made_at,
             ..
         } = suggestion;
+        let stays = self.stays(index_of(driver.uuid()));
         let registry = &mut self.suggestions.registry;
-        if !registry.add(suggestion) {
+        if !registry.add(suggestion) || stays {
             return;
         }
         let response = SuggestionResponse::draw(self.rules.follow, &mut self.random);

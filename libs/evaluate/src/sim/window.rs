@@ -130,11 +130,13 @@ impl<'a> Sim<'a> {
     /// The driver and the trip are in no other plan until the driver responds.
     fn offer(&mut self, trip: usize, cab: usize) {
         let (least_ms, most_ms) = self.rules.answer_ms;
-        let declines = self.random.random_bool(self.rules.refusals);
-        let delay_ms = match most_ms {
-            0 if declines => self.rules.refusal_ms,
-            0 => return self.assign(trip, cab),
-            _ => self.random.random_range(least_ms..=most_ms),
+        let unanswered_ms = self.unanswered_ms(cab);
+        let declines = self.random.random_bool(self.rules.refusals) || unanswered_ms.is_some();
+        let delay_ms = match (unanswered_ms, most_ms) {
+            (Some(ms), _) => ms,
+            (None, 0) if declines => self.rules.refusal_ms,
+            (None, 0) => return self.assign(trip, cab),
+            (None, _) => self.random.random_range(least_ms..=most_ms),
         };
         let response = if declines {
             Event::Refused { cab, trip }

@@ -70,3 +70,27 @@ fn surge_deters_riders_only_when_cabs_are_scarce() {
         "{scarce:?}"
     );
 }
+
+#[test]
+fn an_inattentive_driver_delays_a_rider_until_the_next_cab_is_asked() {
+    let mut town = Town::default();
+    // With half of the drivers inattentive, the second cab is one of them.
+    town.cab(28, 0, 3_600, (6, 1))
+        .cab(28, 1, 3_600, (2, 1))
+        .ride(28, 10, (1, 1), (5, 5), 300);
+    for (away_share, stay_share, patience_s, is_served) in [
+        (0.0, 0.0, 60, true),
+        (0.5, 0.0, 60, false),
+        (0.5, 0.0, 300, true),
+        (0.0, 0.5, 300, false),
+        (0.0, 0.5, 1_500, true),
+    ] {
+        let mut assumptions = Assumptions::default()
+            .with_everybody_ordering()
+            .with_fixed_patience(Duration::from_secs(patience_s));
+        assumptions.away_share = away_share;
+        assumptions.stay_share = stay_share;
+        let served = figures(&town.evaluator().with_assumptions(assumptions)).served_share;
+        assert_eq!(served > 0.5, is_served, "{assumptions:?}");
+    }
+}
