@@ -8,6 +8,7 @@ use std::{
 };
 
 use futures::future::join_all;
+use hexcab_stack::processes::Processes;
 use serde_json::Value;
 use tokio::process::Command;
 
@@ -164,16 +165,10 @@ impl City {
     /// Stops a service or a store, as if its machine had failed, until [`City::start_process`].
     pub async fn stop_process(&self, name: &str) {
         self.active_faults.lock().stopped.push(name.to_owned());
-        match &self.process_control {
-            ProcessControl::Launcher { .. } => {
-                self.control("POST", &format!("/services/{name}/away"))
-                    .await;
-            }
-            ProcessControl::Compose { .. } => {
-                self.docker(&["stop"], name).await;
-            }
-            ProcessControl::None => panic!("{name} cannot be stopped"),
-        }
+        self.controlled()
+            .take_down(name)
+            .await
+            .expect("stop a process");
     }
 
     /// Starts it again, and waits until all services are healthy that are not stopped.
@@ -187,15 +182,17 @@ impl City {
             .lock()
             .stopped
             .retain(|stopped| stopped != name);
+        self.controlled()
+            .bring_back(name)
+            .await
+            .expect("start a process");
+    }
+
+    fn controlled(&self) -> Processes {
         match &self.process_control {
-            ProcessControl::Launcher { .. } => {
-                self.control("POST", &format!("/services/{name}/back"))
-                    .await;
-            }
-            ProcessControl::Compose { .. } => {
-                self.docker(&["start"], name).await;
-            }
-            ProcessControl::None => panic!("{name} cannot be started"),
+            ProcessControl::Launcher { url } => Processes::Launcher(url.clone()),
+            ProcessControl::Compose { project } => Processes::Compose(project.clone()),
+            ProcessControl::None => panic!("the processes of this city cannot be controlled"),
         }
     }
 

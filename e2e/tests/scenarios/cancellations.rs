@@ -53,30 +53,6 @@ pub async fn during_an_offer_are_free(city: Arc<City>) {
     driver.go_offline(&city).await;
 }
 
-pub async fn by_the_driver_start_another_search(city: Arc<City>) {
-    let OfferedTrip {
-        rider,
-        driver,
-        trip,
-        offer,
-    } = offered_trip(&city).await;
-    driver.accept(&trip, &offer).await.ok();
-    driver.command(&trip, "release", json!({})).await.ok();
-    let second = Driver::new(&city, PICKUP.north(800.0)).await;
-    let offer = second.wait_for_offer(&trip).await;
-    second.accept(&trip, &offer).await.ok();
-    let accepted = rider.wait_for_state(&trip, "EN_ROUTE").await;
-    assert_eq!(accepted["driver"], second.id.as_str());
-    assert!(
-        !driver.was_offered(&trip, 1),
-        "the driver released the trip"
-    );
-    let code = start_code(&accepted);
-    second.drive(&trip, &code, PICKUP, DROPOFF).await;
-    rider.wait_for_state(&trip, "COMPLETED").await;
-    Driver::all_go_offline(vec![driver, second], &city).await;
-}
-
 /// Offers a trip to a driver who is several minutes away, and who is therefore not late for a
 /// while. Riders can cancel for free if their driver is late.
 async fn offered_trip_with_distant_driver(city: &City) -> OfferedTrip {

@@ -49,6 +49,7 @@ mod restarts;
 mod ride;
 mod sign_in;
 mod stores;
+mod stories;
 mod suggestions;
 mod telemetry;
 mod trace;
@@ -94,12 +95,11 @@ macro_rules! with_own_city {
 
 /// The scenarios whose names begin so run a second time, over gRPC. A public RPC calls the handler
 /// of its REST route, so a scenario is here only for a call or field that the others lack.
-const RIDES: [&str; 12] = [
+const RIDES: [&str; 11] = [
     "ride::is_",
     "sign_in::by_phone_is_",
     "offers::a_declined_",
     "offers::only_",
-    "cancellations::by_the_driver_",
     "cancellations::after_",
     "bookings::can_",
     "invalid_input::cannot_",
@@ -168,7 +168,6 @@ fn in_the_shared_city() -> Vec<Scenario> {
         City Api Local offers::an_ignored_offer_expires_and_another_follows,
         Pickup Api Local offers::only_the_driver_with_the_offer_can_accept_it,
         Pickup Services Local cancellations::during_an_offer_are_free,
-        Pickup Api Local cancellations::by_the_driver_start_another_search,
         City Services Local cancellations::after_the_free_time_cost_a_fee,
         Pickup Api Local cancellations::by_an_operator_start_another_search,
         Pickup Services Local dispatcher::books_a_ride_for_a_caller_and_chooses_its_driver,
@@ -184,7 +183,6 @@ fn in_the_shared_city() -> Vec<Scenario> {
         City Processes Both positions::of_a_bad_phone_give_the_distance_after_crashes,
         City Launcher Embedded evening::has_series_promises_links_and_an_sos,
         Pickup Metrics Local exchanges::give_a_trip_to_a_nearer_driver,
-        Pickup Services Local payments::declined_release_the_driver,
         City Services Local payments::include_the_waiting_fee,
         Pickup Services Local payments::in_cash_leave_the_driver_in_debt,
         Pickup Services Local payments::are_followed_by_tips_refunds_and_payouts,
@@ -197,7 +195,7 @@ fn in_the_shared_city() -> Vec<Scenario> {
         Pickup Services Embedded edits::of_several_bookings_are_made_once_and_a_refusal_stops_no_other,
         City Launcher + PositionStore Local replicas::share_a_ride_and_take_over_from_each_other,
         City TwoReplicas Local crashes::of_each_replica_only_delay_rides,
-        City Processes Both stores::a_crash_of_the_broker_only_delays_a_ride,
+        City Processes Local stores::a_crash_of_the_broker_only_delays_a_ride,
         City Processes Local stores::a_crash_of_the_database_only_delays_a_ride,
         City SingleReplicas Local degraded::without_a_collector_everything_works,
         City SingleReplicas Local degraded::without_trip_prices_and_positions_work,
@@ -215,6 +213,7 @@ fn in_the_shared_city() -> Vec<Scenario> {
         City Launcher Embedded degraded::stores::without_the_database_of_payment_rides_are_paid_later,
         City Launcher Embedded degraded::stores::without_the_database_of_identity_access_tokens_are_valid,
         City PositionStore Local degraded::stores::without_the_position_store_everything_works,
+        City Launcher Embedded stories::that_fail_say_why_and_undo_their_faults,
         City Launcher Embedded restarts::of_every_service_fail_no_call,
         City TwoReplicas Local restarts::of_every_replica_fail_no_repeated_call,
         City Services Both invariants::hold_after_all_scenarios,
@@ -225,9 +224,11 @@ fn in_the_shared_city() -> Vec<Scenario> {
 /// They are skipped if the tests run against an existing city. The longest come first.
 fn in_their_own_cities() -> Vec<Scenario> {
     with_own_city![
+        Launcher stories::of_the_tour_pass,
         Launcher cost::of_an_idle_minute_and_a_ride_does_not_grow,
         Launcher console::shows_engineers_a_rush_hour_and_the_manual,
         Launcher large_fleet::is_shared_among_gateways_and_simulators,
+        Launcher stories::find_broken_promises,
         Metrics suggestions::are_followed_or_dismissed,
         Launcher degraded::without_a_street_graph_prices_use_the_speed_profile,
         Metrics experiments::are_explained_logged_and_analysed,

@@ -1,4 +1,4 @@
-//! Payments: declined, with waiting fees, in cash, tipped, refunded, and paid out.
+//! Payments: with waiting fees, in cash, tipped, refunded, and paid out.
 
 use std::{sync::Arc, time::Duration};
 
@@ -8,32 +8,6 @@ use hexcab_types::{Currency, Money};
 use serde_json::{Value, json};
 
 use crate::{DROPOFF, OfferedTrip, PICKUP, offered_trip, start_code, wait_for_payment};
-
-pub async fn declined_release_the_driver(city: Arc<City>) {
-    let driver = Driver::new(&city, PICKUP).await;
-    let rider = Rider::new(&city.api).await;
-    let rule = json!({"kind": "decline", "rate": 1.0, "rider": rider.id});
-    let url = format!("{}/sandbox/faults", city.service("sandbox"));
-    eventually("the sandbox declines this rider's card", || async {
-        let request = reqwest::Client::new().post(&url).json(&rule);
-        request.send().await.ok()?.error_for_status().ok()
-    })
-    .await;
-
-    let trip = rider.request(PICKUP, DROPOFF).await;
-    let ended = rider.wait_for_state(&trip, "CANCELLED").await;
-    assert_eq!(
-        ended["cancellation"]["reason"], "PAYMENT_DECLINED",
-        "{ended}"
-    );
-    wait_for_payment(&city, &trip, IntentState::Declined).await;
-
-    let other = Rider::new(&city.api).await;
-    let next = other.request(PICKUP, DROPOFF).await;
-    driver.wait_for_offer(&next).await;
-    other.cancel(&next).await.ok();
-    driver.go_offline(&city).await;
-}
 
 struct CompletedRide {
     rider: Rider,

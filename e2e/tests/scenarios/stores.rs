@@ -7,8 +7,8 @@ use hexcab_e2e::City;
 
 use crate::accepted_trip;
 
-/// The embedded broker restarts empty, and the launcher publishes the outboxes again. Every
-/// consumer processes the events that it had not received, and none twice. No service is restarted.
+/// Every consumer processes the events that it had not received, and none twice. No service is
+/// restarted. A story shows this for the embedded broker, which restarts empty.
 pub async fn a_crash_of_the_broker_only_delays_a_ride(city: Arc<City>) {
     crash_during_a_ride(&city, "kafka").await;
 }

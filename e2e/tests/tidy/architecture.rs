@@ -130,7 +130,7 @@ fn crates_have_no_dependency_that_their_invariant_forbids() {
         ),
         (
             "services/simulator",
-            &["hexcab-proto", "hexcab-bus", "hexcab-pg"],
+            &["hexcab-bus", "hexcab-pg"],
             "uses the public API only",
         ),
     ];
@@ -145,6 +145,18 @@ fn crates_have_no_dependency_that_their_invariant_forbids() {
             );
         }
     }
+}
+
+#[test]
+fn simulated_people_call_only_the_gateway() {
+    let public = ["caller", "city", "driver_app", "driver_trip", "rider_app"]
+        .map(|service| format!("{service}_service_client"));
+    let mut clients = lines_with(
+        &["_service_client"],
+        &["services/simulator/src", "services/cli/src/story"],
+    );
+    clients.retain(|line| !public.iter().any(|client| line.contains(client)));
+    assert_no_violations(clients);
 }
 
 #[test]

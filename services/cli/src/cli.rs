@@ -13,6 +13,7 @@ mod operator;
 mod overload;
 mod prices;
 mod recovered;
+mod scenario;
 mod service;
 mod setup;
 mod up;
@@ -21,7 +22,7 @@ mod values;
 
 use std::{path::PathBuf, time::Duration};
 
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, CommandFactory as _, Parser, Subcommand};
 use hexcab_chaos::{ChaosCommand, RunArguments};
 use hexcab_chassis::ClockConfig;
 use hexcab_stack::{Stores, settings::duration};
@@ -48,6 +49,7 @@ pub use operator::{InviteArguments, OperatorArguments, OperatorCommand};
 pub use overload::OverloadArguments;
 pub use prices::PricesArguments;
 pub use recovered::RecoveredArguments;
+pub(crate) use scenario::ScenarioArguments;
 pub use service::ServiceArguments;
 pub use setup::SetupArguments;
 pub use up::{UpArguments, UpCommand};
@@ -67,6 +69,23 @@ pub struct Cli {
     /// The command.
     #[command(subcommand)]
     pub command: Command,
+}
+
+/// The whole command line. Released types cannot grow, so later commands and flags are added here.
+pub fn definition() -> clap::Command {
+    Cli::command()
+        .mut_subcommands(|command| match command.get_name() {
+            "verify" => PromiseArguments::augment_args(command),
+            _ => command,
+        })
+        .subcommand(ScenarioArguments::command().display_order(6))
+}
+
+#[derive(Debug, Clone, Copy, Default, Args)]
+pub(crate) struct PromiseArguments {
+    /// Also exit with 1 if a promise was broken, such as an order that expired beside a free car
+    #[arg(long)]
+    pub fail_on_broken_promises: bool,
 }
 
 /// The commands.
@@ -339,13 +358,11 @@ pub struct DoctorArguments {
 
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory as _;
-
     use super::*;
 
     #[test]
     fn the_command_line_is_consistent() {
-        Cli::command().debug_assert();
+        definition().debug_assert();
     }
 
     #[test]

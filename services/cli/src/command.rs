@@ -14,6 +14,7 @@ pub mod log;
 pub mod money;
 pub mod overload;
 pub mod ride;
+mod scenario;
 pub mod service;
 pub mod setup;
 pub mod status;
@@ -31,10 +32,27 @@ pub use self::{
 
 use std::process::ExitCode;
 
+use clap::{ArgMatches, FromArgMatches};
 use hexcab_chassis::config::exit_with_parent;
 use hexcab_stack::stop::Stop;
 
 use crate::cli::{Cli, Command};
+
+/// Runs what [`crate::cli::definition`] has parsed.
+pub async fn run_matches(matches: &ArgMatches) -> anyhow::Result<ExitCode> {
+    match matches.subcommand() {
+        Some(("scenario", own)) => Box::pin(scenario::run(parsed(own), Stop::listen()?)).await,
+        Some(("verify", own)) => {
+            exit_with_parent()?;
+            verify::check(parsed(own), parsed(own)).await
+        }
+        Some(_) | None => run(parsed(matches)).await,
+    }
+}
+
+fn parsed<T: FromArgMatches>(matches: &ArgMatches) -> T {
+    T::from_arg_matches(matches).unwrap_or_else(|error| error.exit())
+}
 
 /// Runs the command. Commands that start processes handle Ctrl-C and watch their parent, so that
 /// they can stop what they started. The other commands just end.

@@ -10,6 +10,7 @@
 //! - `hexcab-events` reads and writes the events on the broker.
 //! - `hexcab-chaos` injects faults, and checks that the city recovers.
 //!
+//! `story` plays the files of `hexcab scenario`.
 //! [`backup`] makes and restores backups. [`report`] writes the result of an evening as JSON, and
 //! [`experiment_log`] builds the log of an experiment from dispatch decisions and trip rows.
 //!
@@ -24,6 +25,7 @@ pub mod image;
 pub mod local_time;
 pub mod report;
 pub mod server;
+mod story;
 mod supervision;
 mod table;
 pub mod version;

@@ -3,9 +3,9 @@
 
 use std::process::ExitCode;
 
-use clap::{CommandFactory as _, FromArgMatches as _};
+use clap::FromArgMatches as _;
 use hexcab_cli::{
-    cli::{Cli, Command},
+    cli::{self, Cli, Command},
     command, image, version,
 };
 use hexcab_stack::terminal;
@@ -20,13 +20,12 @@ async fn main() -> ExitCode {
     if let Some(of_package) = option_env!("HEXCAB_BUILD_VERSION") {
         version::set(of_package);
     }
-    let matches = Cli::command()
+    let matches = cli::definition()
         .version(version::get())
         .get_matches_from(image::arguments());
-    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     #[cfg(target_os = "linux")]
-    choose_page_size(&cli.command);
-    match command::run(cli).await {
+    choose_page_size(Cli::from_arg_matches(&matches).ok().map(|cli| cli.command));
+    match command::run_matches(&matches).await {
         Ok(code) => code,
         Err(error) => {
             terminal::warn(format_args!("{error:#}"));
@@ -39,9 +38,9 @@ async fn main() -> ExitCode {
 /// only with thousands of connections, whose memory is all used within seconds: there they save a
 /// quarter of the CPU time.
 #[cfg(target_os = "linux")]
-fn choose_page_size(command: &Command) {
-    let has_many_connections = matches!(command, Command::Simulate(_))
-        || matches!(command, Command::Service(service) if service.words[0] == "gateway");
+fn choose_page_size(command: Option<Command>) {
+    let has_many_connections = matches!(command, Some(Command::Simulate(_)))
+        || matches!(command, Some(Command::Service(service)) if service.words[0] == "gateway");
     // Both values are set, because a process inherits the flag. It works with any page size.
     let _ = nix::sys::prctl::set_thp_disable(!has_many_connections);
 }

@@ -4,9 +4,10 @@
 //! - [`wire`]: the JSON messages
 //! - [`error`]: why a call failed, and whether to repeat it
 //! - [`patience`]: for how long it is repeated
-//! - [`socket`]: WebSocket connections
+//! - [`socket`]: WebSocket connections; [`grpc`]: the same API over gRPC
 
 pub mod error;
+pub mod grpc;
 pub mod patience;
 pub mod sign_in;
 pub mod socket;
@@ -51,6 +52,7 @@ pub struct Api {
     http: reqwest::Client,
     gateway: String,
     web_socket: String,
+    grpc: Option<grpc::Port>,
     sign_in: String,
     sign_in_permits: Semaphore,
     response_times: Arc<ResponseTimes>,
@@ -86,6 +88,7 @@ impl Api {
             http,
             gateway: base(gateway),
             web_socket: format!("ws://{}", base(rest)),
+            grpc: None,
             sign_in: base(sign_in),
             sign_in_permits: Semaphore::new(CONCURRENT_SIGN_INS),
             response_times: Arc::default(),
@@ -293,20 +296,31 @@ impl UserClient {
                 Err(error) => error,
             };
             self.statistics.error(what, error.reason());
-            let backoff = self.random.backoff(self.number, attempt);
-            let wait = match &error {
-                CallError::Busy { wait, .. } => backoff.max(*wait),
-                CallError::Network(_)
-                | CallError::Unauthorized
-                | CallError::Temporary(_)
-                | CallError::Refused(_) => backoff,
-            };
-            // `Unauthorized` is repeated, too: `call` has dropped the token and gets a new one.
-            if !patience.allows(&error, Instant::now() + wait) {
-                return Err(error);
-            }
-            tokio::time::sleep(wait).await;
+            self.wait_for_retry(error, attempt, &mut patience).await?;
             attempt += 1;
         }
+    }
+
+    /// Returns the error if there is no further attempt.
+    async fn wait_for_retry(
+        &self,
+        error: CallError,
+        attempt: u32,
+        patience: &mut Patience,
+    ) -> Result<(), CallError> {
+        let backoff = self.random.backoff(self.number, attempt);
+        let wait = match &error {
+            CallError::Busy { wait, .. } => backoff.max(*wait),
+            CallError::Network(_)
+            | CallError::Unauthorized
+            | CallError::Temporary(_)
+            | CallError::Refused(_) => backoff,
+        };
+        // `Unauthorized` is repeated, too: the token was dropped, and the next attempt gets a new one.
+        if !patience.allows(&error, Instant::now() + wait) {
+            return Err(error);
+        }
+        tokio::time::sleep(wait).await;
+        Ok(())
     }
 }

@@ -21,7 +21,9 @@ use crate::{
     config::Flags,
     demand::{self, Request},
     driver::{
-        self,
+        self, Circumstances,
+        conduct::Controls,
+        dead_spot::DeadSpots,
         processes::{self, Parent, Share},
     },
     limits,
@@ -31,7 +33,7 @@ use crate::{
     progress,
     random::SeededRandom,
     report::Report,
-    rider,
+    rider::{self, Bookings},
     simulation::Simulation,
     statistics::Statistics,
     supply::{self, DriverPlan},
@@ -59,6 +61,8 @@ pub struct App {
     drivers: Vec<DriverPlan>,
     window: Range<Timestamp>,
     drain: TimeDelta,
+    dead_spots: DeadSpots,
+    bookings: Bookings,
     /// How the city's clock runs.
     clock: ClockConfig,
     /// The part of the report that describes the simulation itself.
@@ -132,6 +136,14 @@ impl App {
             drivers,
             window,
             drain: flags.drain.0,
+            dead_spots: DeadSpots {
+                rate: flags.dead_spot_rate,
+                length: flags.dead_spot_length.0,
+            },
+            bookings: Bookings {
+                rate: flags.booking_rate,
+                lead: flags.booking_lead.0,
+            },
             clock: flags.clock.clone(),
             header,
             children: Vec::new(),
@@ -196,13 +208,23 @@ impl App {
 
     fn spawn_drivers(&mut self, share: Share, shutdown: &CancellationToken) -> JoinSet<()> {
         supply::begin_before(&mut self.drivers, self.window.start, share.warm_up);
+        let assumptions = self
+            .market
+            .as_ref()
+            .map(|market| market.assumptions)
+            .unwrap_or_default();
         share
             .select(std::mem::take(&mut self.drivers))
             // With a token for each, thousands of drivers do not share one lock.
             .map(|plan| {
-                driver::run_in_market(
+                let circumstances = Circumstances {
+                    market: self.market.clone(),
+                    controls: Controls::assumed(&assumptions, plan.number),
+                    dead_spots: self.dead_spots,
+                };
+                driver::run_under(
                     Arc::clone(&self.simulation),
-                    self.market.clone(),
+                    circumstances,
                     plan,
                     share.offset,
                     shutdown.child_token(),
@@ -243,6 +265,7 @@ impl App {
             let rides = run_riders(
                 &self.simulation,
                 self.market,
+                self.bookings,
                 self.requests,
                 offset,
                 ends,
@@ -323,6 +346,7 @@ async fn keep_pace(clock: &ClockConfig, simulation: &Simulation) {
 async fn run_riders(
     simulation: &Arc<Simulation>,
     market: Option<Arc<Market>>,
+    bookings: Bookings,
     requests: Vec<Request>,
     offset: TimeDelta,
     ends: Timestamp,
@@ -334,6 +358,7 @@ async fn run_riders(
         riders.spawn(rider::ride_in_market(
             Arc::clone(simulation),
             market.clone(),
+            bookings,
             request,
         ));
         while let Some(ended) = riders.try_join_next() {

@@ -119,6 +119,19 @@ pub struct Flags {
     /// Share of riders who tip. Riders who pay in cash do not tip
     #[arg(long, value_name = "SHARE", default_value_t = 0.20, value_parser = share)]
     pub tip_rate: f64,
+    /// Share of riders who pre-book
+    #[arg(long, value_name = "SHARE", default_value_t = 0.0, value_parser = share)]
+    pub booking_rate: f64,
+    /// How long before the pickup they book, in city time. Add it to --drain
+    #[arg(long, value_name = "TIME", default_value = "30m")]
+    pub booking_lead: CityDuration,
+    /// Share of pickups at which the driver's phone loses the network. The ride goes on, and its
+    /// positions and steps arrive later
+    #[arg(long, value_name = "SHARE", default_value_t = 0.0, value_parser = share, conflicts_with = "on_call")]
+    pub dead_spot_rate: f64,
+    /// How long such a dead spot lasts, in city time
+    #[arg(long, value_name = "TIME", default_value = "20m")]
+    pub dead_spot_length: CityDuration,
     /// How long open rides may continue after the window, in city time
     #[arg(long, value_name = "TIME", default_value = "45m")]
     pub drain: CityDuration,

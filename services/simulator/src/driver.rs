@@ -1,8 +1,11 @@
-//! Simulates a driver with a phone: a task that keeps a WebSocket open, sends pings, and sends the
+//! Simulates a driver with a phone: a task that keeps a session open, sends pings, and sends the
 //! commands of its [`state_machine`]. After any failure it reconnects, asks the platform for the
 //! current offer and trip, and continues.
 
+pub mod conduct;
+pub(crate) mod dead_spot;
 pub mod drive;
+mod link;
 pub mod ping;
 pub(crate) mod processes;
 pub mod state_machine;
@@ -13,8 +16,6 @@ use chrono::TimeDelta;
 use futures::future::{BoxFuture, FutureExt as _, OptionFuture};
 use hexcab_road::Origin;
 use hexcab_types::{Point, Timestamp};
-use reqwest::Method;
-use serde_json::json;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
@@ -23,8 +24,7 @@ use crate::{
     api::{
         Role, UserClient,
         error::CallError,
-        socket::Socket,
-        wire::{CommandMessage, CurrentWork, Offer, ServerMessage},
+        wire::{CurrentWork, Offer, ServerMessage},
     },
     driver::drive::Drive,
     market::Market,
@@ -35,6 +35,9 @@ use crate::{
     statistics::DriverEvent,
     supply::DriverPlan,
 };
+use conduct::Controls;
+use dead_spot::{Backlog, DeadSpots};
+use link::{Link, Position};
 use ping::Pinger;
 use state_machine::{CommandResult, Environment, Phase, StateMachine, Status, Timeouts};
 
@@ -50,6 +53,7 @@ const RENEWAL_RETRY_DELAY: Duration = Duration::from_secs(10);
 struct DriverEnvironment {
     simulation: Arc<Simulation>,
     number: u64,
+    controls: Controls,
 }
 
 impl Environment for DriverEnvironment {
@@ -59,12 +63,20 @@ impl Environment for DriverEnvironment {
     }
 
     fn offer_reaction(&self, nth: u64) -> OfferReaction {
-        self.simulation
-            .random
-            .offer_reaction(self.number, nth, self.simulation.answers)
+        let usual =
+            self.simulation
+                .random
+                .offer_reaction(self.number, nth, self.simulation.answers);
+        OfferReaction {
+            answer: self.controls.conduct().answer.unwrap_or(usual.answer),
+            ..usual
+        }
     }
 
     fn suggestion_answer(&self, nth: u64) -> SuggestionAnswer {
+        if self.controls.conduct().stands_still {
+            return SuggestionAnswer::Ignore;
+        }
         self.simulation
             .random
             .suggestion_answer(self.number, nth, self.simulation.follow)
@@ -114,6 +126,18 @@ pub struct Driver {
     market: Option<Arc<Market>>,
     idle_since: Option<Timestamp>,
     idle_spells: u64,
+    controls: Controls,
+    stepped_at: Timestamp,
+    dead_spots: DeadSpots,
+    backlog: Backlog,
+}
+
+/// What makes a driver's day differ from the plain one.
+#[derive(Default)]
+pub(crate) struct Circumstances {
+    pub market: Option<Arc<Market>>,
+    pub controls: Controls,
+    pub dead_spots: DeadSpots,
 }
 
 /// Simulates all periods of a driver until the last one ends or `shutdown` is cancelled. `offset`
@@ -124,12 +148,26 @@ pub async fn run(
     offset: TimeDelta,
     shutdown: CancellationToken,
 ) {
-    run_in_market(simulation, None, plan, offset, shutdown).await;
+    run_under(simulation, Circumstances::default(), plan, offset, shutdown).await;
 }
 
-pub(crate) async fn run_in_market(
+/// Like [`run`], for a driver whose conduct the caller changes meanwhile.
+pub fn run_controlled(
     simulation: Arc<Simulation>,
-    market: Option<Arc<Market>>,
+    controls: Controls,
+    plan: DriverPlan,
+    shutdown: CancellationToken,
+) -> BoxFuture<'static, ()> {
+    let circumstances = Circumstances {
+        controls,
+        ..Circumstances::default()
+    };
+    run_under(simulation, circumstances, plan, TimeDelta::zero(), shutdown).boxed()
+}
+
+pub(crate) async fn run_under(
+    simulation: Arc<Simulation>,
+    circumstances: Circumstances,
     plan: DriverPlan,
     offset: TimeDelta,
     shutdown: CancellationToken,
@@ -137,6 +175,11 @@ pub(crate) async fn run_in_market(
     let Some(first) = plan.periods.first().copied() else {
         return;
     };
+    let Circumstances {
+        market,
+        controls,
+        dead_spots,
+    } = circumstances;
     let number = plan.number;
     let client = simulation.client(Role::Driver, number);
     let city = |real| TimeDelta::from_std(simulation.clock.to_city(real)).unwrap_or(TimeDelta::MAX);
@@ -147,6 +190,7 @@ pub(crate) async fn run_in_market(
     let environment = DriverEnvironment {
         simulation: Arc::clone(&simulation),
         number,
+        controls: controls.clone(),
     };
     let state_machine =
         StateMachine::new(environment, timeouts, first.start, simulation.clock.now());
@@ -163,6 +207,10 @@ pub(crate) async fn run_in_market(
         market,
         idle_since: None,
         idle_spells: 0,
+        controls,
+        stepped_at: first.from + offset,
+        dead_spots,
+        backlog: Backlog::default(),
     };
     for period in plan.periods {
         let from = period.from + offset;
@@ -184,18 +232,34 @@ impl Driver {
         let shutdown = self.shutdown.clone();
         let mut tries = 0;
         while !self.goes_offline(until) {
+            let now = self.simulation.clock.now();
+            if self.takes_break() || !self.has_network(now) {
+                if !self.takes_break() {
+                    self.step_without_network(now);
+                }
+                let next_ping = self
+                    .simulation
+                    .clock
+                    .sleep_until_unchecked(self.pinger.next(now));
+                shutdown.run_until_cancelled(next_ping).await;
+                continue;
+            }
             let connected = tokio::select! {
                 () = shutdown.cancelled() => return,
-                connected = self.connect() => connected,
+                connected = Box::pin(self.connect()) => connected,
             };
             match connected {
                 Ok(socket) => {
                     tries = 0;
                     self.simulation.statistics.online(true);
+                    self.controls.set_connected(true);
                     let ended = self.session(socket, until).await;
+                    self.controls.set_connected(false);
                     self.simulation.statistics.online(false);
-                    if ended == SessionEnd::ShiftOver {
-                        return;
+                    if ended == SessionEnd::ShiftOver
+                        || !self.has_network(self.simulation.clock.now())
+                    {
+                        continue;
                     }
                     self.simulation.statistics.reconnected();
                 }
@@ -215,13 +279,49 @@ impl Driver {
         }
     }
 
-    async fn connect(&mut self) -> Result<Socket, CallError> {
-        let token = self.client.token().await?;
-        let path = format!("/v1/driver/ws?city={}", self.simulation.city.id);
-        self.client.api().connect(&token, &path).await
+    async fn connect(&mut self) -> Result<Link, CallError> {
+        let mut link = Link::open(&mut self.client, self.simulation.city.id.as_str()).await?;
+        if self.client.api().uses_grpc() {
+            // The next step of a story relies on this position.
+            let now = self.simulation.clock.now();
+            self.hold_back(now);
+            self.backlog.store(self.position(now));
+        }
+        self.send_backlog(&mut link).await?;
+        Ok(link)
     }
 
-    async fn session(&mut self, mut socket: Socket, until: Option<Timestamp>) -> SessionEnd {
+    fn position(&self, now: Timestamp) -> Position {
+        let mut motion = self.state_machine.motion(now);
+        if self.controls.conduct().stands_still {
+            motion.speed_cm_s = 0;
+        }
+        Position {
+            motion,
+            status: self.state_machine.status(),
+            at: now,
+        }
+    }
+
+    /// Keeps a driver who stands still where they were at the last call.
+    fn hold_back(&mut self, now: Timestamp) {
+        let since = std::mem::replace(&mut self.stepped_at, now);
+        if self.controls.conduct().stands_still
+            && let Some(drive) = self.state_machine.drive_mut()
+        {
+            drive.pause(since..now);
+        }
+    }
+
+    fn takes_break(&self) -> bool {
+        self.controls.conduct().is_offline && self.may_go_offline()
+    }
+
+    fn may_go_offline(&self) -> bool {
+        self.state_machine.may_go_offline() && !self.backlog.has_steps()
+    }
+
+    async fn session(&mut self, mut socket: Link, until: Option<Timestamp>) -> SessionEnd {
         let shutdown = self.shutdown.clone();
         self.state_machine.connected(self.simulation.clock.now());
         // The gateway closes the connection when its token expires.
@@ -234,29 +334,27 @@ impl Driver {
                 self.ask_rider().await;
             }
             let now = self.simulation.clock.now();
-            if self.goes_offline(until) {
-                // If this last ping is lost, the position expires after a few seconds.
-                let _ = socket
-                    .send(
-                        self.pinger
-                            .ping(self.state_machine.motion(now), Status::Offline, now),
-                    )
-                    .await;
+            self.hold_back(now);
+            self.draw_dead_spot(now);
+            if self.goes_offline(until) || self.takes_break() {
+                let last = Position {
+                    status: Status::Offline,
+                    ..self.position(now)
+                };
+                // If this ping is lost, the position expires after a few seconds.
+                let _ = socket.ping(&mut self.pinger, last).await;
                 socket.close().await;
                 return SessionEnd::ShiftOver;
             }
-            if self.send_commands(&mut socket, now).await.is_err()
+            if !self.has_network(now)
+                || self.send_commands(&mut socket, now).await.is_err()
                 || self.state_machine.needs_reconnect()
             {
                 return SessionEnd::ConnectionLost;
             }
             if now >= next_ping {
-                let ping = self.pinger.ping(
-                    self.state_machine.motion(now),
-                    self.state_machine.status(),
-                    now,
-                );
-                if socket.send(ping).await.is_err() {
+                let position = self.position(now);
+                if socket.ping(&mut self.pinger, position).await.is_err() {
                     return SessionEnd::ConnectionLost;
                 }
                 next_ping = self.pinger.next(now);
@@ -271,8 +369,8 @@ impl Driver {
             tokio::select! {
                 () = &mut stopped => {}
                 message = socket.next() => match message {
-                    Some(message) => self.on_message(message),
-                    None => return SessionEnd::ConnectionLost,
+                    Some(message) if self.has_network(now) => self.on_message(message),
+                    Some(_) | None => return SessionEnd::ConnectionLost,
                 },
                 Some(current) = &mut self.refreshing => self.on_current_work(current),
                 () = self.simulation.clock.sleep_until_unchecked(wake) => {}
@@ -289,10 +387,9 @@ impl Driver {
 
     /// Sends the gateway a new token, and returns when the next one is due. If the gateway refuses
     /// it, the connection ends with the old token, and the driver connects again.
-    async fn renew_token(&mut self, socket: &mut Socket) -> Result<Instant, CallError> {
+    async fn renew_token(&mut self, socket: &mut Link) -> Result<Instant, CallError> {
         let token = self.client.token().await?;
-        let message = json!({"type": "renew", "request_id": Uuid::new_v4(), "token": token});
-        socket.send(message.to_string().into()).await?;
+        socket.renew(token).await?;
         let soonest = Instant::now() + RENEWAL_RETRY_DELAY;
         Ok(self.client.renew_at().map_or(soonest, |at| at.max(soonest)))
     }
@@ -318,7 +415,7 @@ impl Driver {
 
     fn goes_offline(&self, until: Option<Timestamp>) -> bool {
         let over = until.is_some_and(|until| self.simulation.clock.now() >= until);
-        self.shutdown.is_cancelled() || over && self.state_machine.may_go_offline()
+        self.shutdown.is_cancelled() || over && self.may_go_offline()
     }
 
     /// It needs no timer, because the driver wakes for each ping.
@@ -337,23 +434,14 @@ impl Driver {
         }
     }
 
-    async fn send_commands(
-        &mut self,
-        socket: &mut Socket,
-        now: Timestamp,
-    ) -> Result<(), CallError> {
+    async fn send_commands(&mut self, socket: &mut Link, now: Timestamp) -> Result<(), CallError> {
         self.return_if_idle(now);
         while let Some((request_id, command)) = self.state_machine.step(now) {
-            let json = serde_json::to_vec(&CommandMessage {
-                request_id,
-                command,
-            })
-            .map_err(|_| CallError::Refused("NOT_JSON".to_owned()))?;
             // A repeated command keeps its first time, so that the whole wait is measured.
             if self.sent.is_none_or(|(last, _)| last != request_id) {
                 self.sent = Some((request_id, Instant::now()));
             }
-            socket.send(json.into()).await?;
+            socket.command(request_id, command, None).await?;
         }
         Ok(())
     }
@@ -411,10 +499,7 @@ impl Driver {
             Err(error) => return self.on_current_work(Err(error)),
         };
         let api = Arc::clone(self.client.api());
-        let refreshing = async move {
-            api.call(&token, Method::GET, "/v1/driver/current", None, None)
-                .await
-        };
+        let refreshing = async move { api.current_work(&token).await };
         self.refreshing = Some(refreshing.boxed()).into();
     }
 

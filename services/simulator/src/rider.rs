@@ -9,6 +9,7 @@ use std::{sync::Arc, time::Duration};
 use chrono::TimeDelta;
 use futures::future::{FutureExt as _, OptionFuture};
 use hexcab_types::Timestamp;
+use rand::RngExt as _;
 use reqwest::Method;
 use serde_json::json;
 use tokio::time::Instant;
@@ -53,7 +54,15 @@ const TIP_ATTEMPTS_MAX: u32 = 30;
 /// The tip is the price of the ride divided by this.
 const TIP_DIVISOR: i64 = 8;
 
+/// How many riders pre-book, and how long before the pickup.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Bookings {
+    pub rate: f64,
+    pub lead: TimeDelta,
+}
+
 struct Rider {
+    booked_for: Option<Timestamp>,
     simulation: Arc<Simulation>,
     market: Option<Arc<Market>>,
     patience: Option<TimeDelta>,
@@ -64,18 +73,24 @@ struct Rider {
 }
 
 pub async fn ride(simulation: Arc<Simulation>, request: Request) {
-    ride_in_market(simulation, None, request).await;
+    ride_in_market(simulation, None, Bookings::default(), request).await;
 }
 
 pub(crate) async fn ride_in_market(
     simulation: Arc<Simulation>,
     market: Option<Arc<Market>>,
+    bookings: Bookings,
     request: Request,
 ) {
     let number = request.number;
     let client = simulation.client(Role::Rider, number);
     let behavior = simulation.random.rider_behavior(number, simulation.riders);
+    let books = simulation
+        .random
+        .stream(Stream::Rider, number, 1)
+        .random_bool(bookings.rate);
     let mut rider = Rider {
+        booked_for: books.then(|| simulation.clock.now() + bookings.lead),
         patience: simulation
             .patience
             .or_else(|| market.as_ref()?.patience(number)),
@@ -88,7 +103,9 @@ pub(crate) async fn ride_in_market(
     };
     rider.simulation.statistics.wanted();
     match rider.request_trip().await {
-        Ok((quote, view)) => {
+        Ok((quote, mut view)) => {
+            // Patience and waiting times count from the booked time.
+            view.created_at = rider.booked_for.or(view.created_at);
             rider.simulation.statistics.requested(view.id);
             let trip = view.id;
             rider.follow(&quote, view).await;
@@ -110,6 +127,7 @@ impl Rider {
             "city": self.simulation.city.id,
             "pickup": Place::from(self.request.pickup),
             "dropoff": Place::from(self.request.dropoff),
+            "pickup_at": self.booked_for,
         });
         let patience = ORDER_PATIENCE
             .div_f64(self.simulation.clock.speed().max(1.0))
@@ -169,7 +187,7 @@ impl Rider {
         quote: &PricedQuote,
         gives_up_at: Instant,
     ) -> Result<bool, CallError> {
-        let Some(market) = &self.market else {
+        let (Some(market), None) = (&self.market, self.booked_for) else {
             return Ok(true);
         };
         let pickup = self.request.pickup;
@@ -364,10 +382,15 @@ impl Rider {
             && !view.state.is_final()
             && !self.behavior.no_show
         {
+            let early = self
+                .booked_for
+                .zip(view.arrived_at)
+                .map(|(booked, arrived)| booked - arrived);
             let details = PickupDetails {
                 code: code.clone(),
                 ride_s: self.request.ride_s,
-                late: TimeDelta::from_std(self.behavior.late).unwrap_or_default(),
+                late: TimeDelta::from_std(self.behavior.late).unwrap_or_default()
+                    + early.unwrap_or_default().max(TimeDelta::zero()),
             };
             self.simulation.waiting_riders.add(view.id, details);
         }

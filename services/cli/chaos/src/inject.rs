@@ -16,15 +16,13 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anyhow::Context as _;
 use hexcab_proxy::{Mode, Proxy, Trap};
 use hexcab_stack::{
-    Stack,
+    SandboxRules, Stack,
     node::{Link, Node},
     process::{self, Process},
     services::Service,
 };
-use reqwest::{Method, Response};
 use serde_json::{Value, json};
 
 use super::{fault::Fault, log_watcher::LogWatcher};
@@ -32,7 +30,6 @@ use super::{fault::Fault, log_watcher::LogWatcher};
 /// The longest time for which a process is observed after a fault.
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(30);
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
-const RULE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The SQL command that commits a transaction.
 const COMMIT: &[u8] = b"COMMIT";
 
@@ -265,41 +262,15 @@ async fn break_processor(stack: &Stack, kind: &str, rate: f64, lasts: Duration) 
 
 /// Returns the active rules of the payment processor's sandbox.
 pub async fn rules(stack: &Stack) -> anyhow::Result<Vec<Value>> {
-    let response = ask_sandbox(stack, Method::GET, None).await?;
-    response
-        .json()
-        .await
-        .context("cannot read the rules of the sandbox")
+    SandboxRules::new(&stack.file())?.list().await
 }
 
 pub async fn set_rule(stack: &Stack, rule: Value) -> anyhow::Result<()> {
-    ask_sandbox(stack, Method::POST, Some(rule)).await.map(drop)
+    SandboxRules::new(&stack.file())?.add(&rule).await
 }
 
 async fn remove_rules(stack: &Stack) -> anyhow::Result<()> {
-    ask_sandbox(stack, Method::DELETE, None).await.map(drop)
-}
-
-async fn ask_sandbox(
-    stack: &Stack,
-    method: Method,
-    body: Option<Value>,
-) -> anyhow::Result<Response> {
-    let file = stack.file();
-    let sandbox = &file.services[Service::Sandbox.name()].grpc;
-    let mut request = reqwest::Client::new()
-        .request(method, format!("{sandbox}/sandbox/faults"))
-        .timeout(RULE_TIMEOUT);
-    if let Some(body) = body {
-        request = request.json(&body);
-    }
-    let response = request
-        .send()
-        .await
-        .context("cannot send a request to the sandbox")?;
-    response
-        .error_for_status()
-        .context("cannot change the rules of the sandbox")
+    SandboxRules::new(&stack.file())?.clear().await
 }
 
 /// Continues a paused process when it is dropped.

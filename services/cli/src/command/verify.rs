@@ -4,14 +4,26 @@ use std::{process::ExitCode, time::Duration};
 
 use hexcab_chassis::ClockConfig;
 use hexcab_stack::{folder::CityFile, terminal};
-use hexcab_verify::{Databases, run_checks_with_progress, summary, violations};
+use hexcab_verify::{
+    CheckResult, Databases,
+    promises::{self, BrokenPromise},
+    run_checks_with_progress, summary, violations,
+};
+use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use crate::cli::VerifyArguments;
+use crate::cli::{PromiseArguments, VerifyArguments};
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 
 pub async fn run(arguments: VerifyArguments) -> anyhow::Result<ExitCode> {
+    check(arguments, PromiseArguments::default()).await
+}
+
+pub(super) async fn check(
+    arguments: VerifyArguments,
+    strict: PromiseArguments,
+) -> anyhow::Result<ExitCode> {
     let (server, clock) = match &arguments.postgres {
         Some(server) => (server.clone(), arguments.clock),
         None => {
@@ -33,10 +45,27 @@ pub async fn run(arguments: VerifyArguments) -> anyhow::Result<ExitCode> {
     let clock = clock.clock();
     let results =
         run_checks_with_progress(&mut databases, &clock, arguments.settle, progress).await?;
+    let broken = promises::read(&mut databases).await?;
     if arguments.json {
-        println!("{}", serde_json::to_string_pretty(&results)?);
+        println!("{:#}", to_json(&results, &broken));
     } else {
-        summary::print(&results);
+        // Scripts expect the number of violations in the last line.
+        summary::print_table(&results);
+        promises::print(&broken);
+        summary::print_violations(&results);
     }
-    Ok(super::exit_code(violations(&results) == 0))
+    let is_kept = broken.is_empty() || !strict.fail_on_broken_promises;
+    Ok(super::exit_code(violations(&results) == 0 && is_kept))
+}
+
+/// Programs expect a list of checks, so the promises have the fields of one without violations.
+fn to_json(results: &[CheckResult], broken: &[BrokenPromise]) -> Value {
+    let rule = "a promise is kept, or somebody is told in time";
+    let mut last = json!(CheckResult::new("promises", rule, broken.len(), Vec::new()));
+    last["broken_promises"] = json!(broken);
+    results
+        .iter()
+        .map(|result| json!(result))
+        .chain([last])
+        .collect()
 }

@@ -305,6 +305,10 @@ impl Child {
     }
 
     fn report(&self, how: &str, pause: Duration) {
+        // It was taken down on purpose, and stays down.
+        if !*self.may_run.borrow() {
+            return;
+        }
         let spec = self.spec.lock();
         let name = &spec.name;
         let log = spec.log.display();

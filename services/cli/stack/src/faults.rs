@@ -5,6 +5,8 @@
 
 pub mod links;
 pub mod node;
+pub mod processes;
+pub mod sandbox;
 
 use std::{
     path::PathBuf,

@@ -70,6 +70,8 @@ use stop::Stop;
 pub use stores::Programs;
 use stores::database::Database;
 
+pub use endpoints::test_city::is_test_city;
+pub use faults::{processes, sandbox::SandboxRules};
 pub use machine::{disk, private_file};
 pub use running::Running;
 

@@ -6,14 +6,32 @@
 //! Invariant: they never panic. `hexcab up` must also stop its processes when the terminal or the
 //! reader of a pipe is gone, and `eprintln!` would panic then.
 
-use std::{fmt::Display, io::Write};
+use std::{
+    fmt::Display,
+    io::Write,
+    sync::atomic::{AtomicBool, Ordering},
+};
+
+static IS_QUIET: AtomicBool = AtomicBool::new(false);
+
+/// Leaves out all further steps and titles, for a command that reports its own progress.
+pub fn be_quiet() {
+    IS_QUIET.store(true, Ordering::Relaxed);
+}
 
 pub fn step(text: impl Display) {
-    print(std::io::stderr(), format_args!("  {text}"));
+    title(format_args!("  {text}"));
 }
 
 pub fn title(text: impl Display) {
-    print(std::io::stderr(), text);
+    if !IS_QUIET.load(Ordering::Relaxed) {
+        print(std::io::stderr(), text);
+    }
+}
+
+/// Prints a line of the result, for a command that must clean up even if its reader is gone.
+pub fn result(text: impl Display) {
+    print(std::io::stdout(), text);
 }
 
 /// Prints a warning. The command continues.

@@ -325,6 +325,7 @@ async fn a_ride_that_stands_still_is_reported_once_unless_all_cars_do() {
         let mut known = known.lock();
         known.nearby = vec![car(false); 4];
         known.rides = vec![Trip {
+            state: State::InProgress.into(),
             pickup: Some(place(0.0).into()),
             dropoff: Some(place(0.05).into()),
             trip_distance_m: 6_000,

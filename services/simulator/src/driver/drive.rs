@@ -74,6 +74,11 @@ impl Drive {
         }
     }
 
+    /// The car has not moved in this time.
+    pub(crate) fn pause(&mut self, time: std::ops::Range<Timestamp>) {
+        self.began += (time.end - time.start.max(self.began)).max(TimeDelta::zero());
+    }
+
     pub fn ends(&self) -> Timestamp {
         self.began + TimeDelta::microseconds((self.seconds * 1e6) as i64)
     }

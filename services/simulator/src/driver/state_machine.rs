@@ -236,6 +236,16 @@ impl<W: Environment> StateMachine<W> {
         }
     }
 
+    pub(super) const fn drive_mut(&mut self) -> Option<&mut Drive> {
+        match &mut self.phase {
+            Phase::Repositioning { drive }
+            | Phase::EnRoute { drive, .. }
+            | Phase::OnTrip { drive, .. } => Some(drive),
+            Phase::Considering { drive, .. } => drive.as_mut(),
+            Phase::Idle | Phase::Waiting { .. } => None,
+        }
+    }
+
     /// Moves the driver to the starting point of the next online period.
     pub fn go_online_at(&mut self, place: Point) {
         if self.is_free() {

@@ -218,3 +218,16 @@ async fn a_stopped_simulation_still_returns_a_report() {
     assert_eq!(report.drivers_peak, 3);
     gateway.wait_for_offline(3).await;
 }
+
+#[tokio::test]
+async fn the_steps_of_a_ride_in_a_dead_spot_arrive_afterwards() {
+    let flags = ["--dead-spot-rate=1", "--dead-spot-length=1h"];
+    let (report, gateway) = simulate(FEW, &[], &flags).await;
+    all_completed(&report, &gateway);
+    let longest_silence_ms = gateway
+        .pings()
+        .windows(2)
+        .map(|pair| pair[1].1 - pair[0].1)
+        .max();
+    assert!(longest_silence_ms >= Some(3_600_000), "{report:#?}");
+}

@@ -199,10 +199,10 @@ impl Supervisor {
                 status.pid = None;
                 status.restarts += u32::from(crashed);
             });
-            if crashed {
-                terminal::warn("postgres ended; restarting it");
-            } else {
+            if !crashed {
                 postgres.stop().await;
+            } else if *self.may_run.borrow() {
+                terminal::warn("postgres ended; restarting it");
             }
             let Some(restarted) = self.restart_server().await else {
                 break;

@@ -3,11 +3,8 @@
 
 use std::{fs, iter::once};
 
-use clap::{
-    Parser as _,
-    error::{ContextKind, ContextValue, ErrorKind},
-};
-use hexcab_cli::cli::Cli;
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+use hexcab_cli::cli;
 use hexcab_testkit::documentation::{Call, ID, repository};
 
 /// Programs whose commands no test checks, with the reason.
@@ -112,7 +109,8 @@ fn hexcab(arguments: &[&str], is_mention: bool) -> Result<(), String> {
             _ => word.replace("{uuid}", ID),
         }
     });
-    let Err(error) = Cli::try_parse_from(once("hexcab".to_owned()).chain(words)) else {
+    let Err(error) = cli::definition().try_get_matches_from(once("hexcab".to_owned()).chain(words))
+    else {
         return Ok(());
     };
     let has_no_value =
