@@ -1,4 +1,4 @@
-//! Prints the end of a city's logs after a failure, because its directory is temporary.
+//! Keeps a city's logs after a failure and prints their ends, because its directory is temporary.
 
 use std::{
     fs,
@@ -27,12 +27,24 @@ impl Logs {
         self.is_stopped.store(true, Relaxed);
     }
 
+    /// Copies a log to `target/test-logs`. The running binary is in `target/PROFILE/deps`.
+    fn keep(&self, log: &fs::DirEntry) -> Option<PathBuf> {
+        let binary = std::env::current_exe().ok()?;
+        let city = self.folder.parent()?.file_name()?;
+        let folder = binary.ancestors().nth(3)?.join("test-logs").join(city);
+        fs::create_dir_all(&folder).ok()?;
+        let copy = folder.join(log.file_name());
+        fs::copy(log.path(), &copy).ok()?;
+        Some(copy)
+    }
+
     pub(super) fn print(&self) {
         for file in fs::read_dir(&self.folder).into_iter().flatten().flatten() {
             let log = fs::read(file.path()).unwrap_or_default();
             let log = String::from_utf8_lossy(&log);
             let last: Vec<&str> = log.lines().rev().take(LINES_PER_LOG).collect();
-            eprintln!("the end of {}:", file.path().display());
+            let kept = self.keep(&file).unwrap_or_else(|| file.path());
+            eprintln!("the end of {}:", kept.display());
             for line in last.iter().rev() {
                 eprintln!("    {line:.LINE_CHARS_MAX$}");
             }
