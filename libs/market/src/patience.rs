@@ -22,6 +22,9 @@ const INTERVALS: usize = 120;
 /// Each interval has this many imagined riders who behave as in the interval before. So few
 /// cancellations mean little, and the estimate continues beyond the longest wait.
 const PRIOR_RIDERS: f64 = 20.0;
+/// The last interval's rate continues for all longer waits. Without this minimum, one cancellation
+/// in a town with short waits would withhold every distant car.
+const CANCELLATIONS_MIN: f64 = 10.0;
 /// A rider who cancels sooner has changed their mind. Nor is a drive this short ever withheld.
 const SHORT_WAIT_S: f64 = 120.0;
 /// A scarce car is sent only if the rider stays with this probability.
@@ -59,6 +62,9 @@ impl Patience {
             if matches!(wait, Wait::GaveUp(_)) && seconds >= SHORT_WAIT_S {
                 gave_up[interval] += 1.0;
             }
+        }
+        if gave_up.iter().sum::<f64>() < CANCELLATIONS_MIN {
+            return Self::default();
         }
         let mut waiting = waits.len() as f64;
         let mut hazard = 0.0;
@@ -154,6 +160,7 @@ mod tests {
             Patience::default(),
             Patience::learn(&[Wait::Stayed(400.0); 50], BUSY),
             Patience::learn(&[Wait::GaveUp(20.0); 500], BUSY),
+            Patience::learn(&[Wait::Stayed(5.0), Wait::GaveUp(130.0)], BUSY),
         ] {
             assert!(patience.longest_drive_s(0.0..480.0, 1).is_infinite());
         }
