@@ -99,6 +99,7 @@ fn cargo(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<Artifacts>
         terminal::step("building; the first build takes some minutes");
     }
     crate_cache::restore(workspace, &workspace.target())?;
+    let _lock = workspace.lock("build")?;
     let list = workspace.target().join("artifacts.json");
     let output = File::create(&list).with_context(|| format!("cannot write {}", list.display()))?;
     let mut cargo = environment::command("cargo");

@@ -17,9 +17,12 @@ use std::{
     fs::{self, File},
     io::{self, Seek as _, Write as _},
     num::NonZero,
-    path::{Path, PathBuf},
+    path::PathBuf,
     process::{Command, Stdio},
-    sync::Mutex,
+    sync::{
+        Mutex,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
     time::{Duration, Instant},
 };
 
@@ -30,6 +33,7 @@ use self::{
     selection::Filters, skipped::Skipped,
 };
 use crate::{
+    cleanup::Watchdog,
     compile::{self, SCENARIOS},
     environment::{self, variable},
     parallel, process, terminal,
@@ -59,6 +63,7 @@ pub fn print_files(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<
 pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
     let filters = Filters::parse(arguments);
     let limit = progress::limit()?;
+    let _lock = workspace.lock("test")?;
     let binaries = match filters.select(workspace)? {
         None => compile::all_tests(workspace)?,
         Some(selection) => compile::tests(workspace, &selection.targets)?,
@@ -84,7 +89,8 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
     });
     let processors = std::thread::available_parallelism().map_or(1, NonZero::get);
     let runner = Runner {
-        root: &workspace.root,
+        workspace,
+        has_run_a_test: AtomicBool::new(false),
         logs,
         limit,
         admission: Admission::new(processors + 1),
@@ -129,6 +135,10 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
         skipped.is_none() || variable("CI").is_none(),
         "CI must run every test{but}"
     );
+    ensure!(
+        runner.has_run_a_test.into_inner() || arguments.contains(&"--list"),
+        "no test has run; with --exact, give a test's whole path, such as money::tests::NAME"
+    );
     let which = if skipped.is_some() {
         "the other"
     } else if is_whole_run {
@@ -141,7 +151,8 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
 }
 
 struct Runner<'a> {
-    root: &'a Path,
+    workspace: &'a Workspace,
+    has_run_a_test: AtomicBool,
     logs: PathBuf,
     limit: Duration,
     admission: Admission,
@@ -167,8 +178,10 @@ impl Runner<'_> {
         let log = self.logs.join(job.log_name());
         let output = File::create(&log).with_context(|| format!("cannot write {log:?}"))?;
         let mut tests = process::spawn(&mut self.command(job, &output)?)?;
-        let name = job.name(self.root);
+        let watchdog = Watchdog::for_process(self.workspace, &tests)?;
+        let name = job.name(&self.workspace.root);
         let exit_code = process::exit_code(progress::wait(&mut tests, &name, &log, self.limit)?);
+        drop(watchdog);
         (&output).seek(io::SeekFrom::End(0))?;
         if let Some(postgres) = &self.postgres
             && let Err(error) = postgres.drop_databases(tests.id(), &output)
@@ -179,6 +192,11 @@ impl Runner<'_> {
         let seconds = began.elapsed().as_secs();
         let printed = fs::read(&log)?;
         let text = String::from_utf8_lossy(&printed);
+        self.has_run_a_test.fetch_or(
+            text.lines()
+                .any(|line| line.starts_with("running ") && line != "running 0 tests"),
+            Relaxed,
+        );
         self.skipped.read(&text);
         self.recorded.read(&text);
         let mut stdout = io::stdout().lock();
@@ -192,7 +210,10 @@ impl Runner<'_> {
     }
 
     fn print_failure(&self, job: &Job) {
-        terminal::line(format_args!("    failed: {}", job.name(self.root)));
+        terminal::line(format_args!(
+            "    failed: {}",
+            job.name(&self.workspace.root)
+        ));
         // A job without a log has printed why it could not start.
         let printed = fs::read(self.logs.join(job.log_name())).unwrap_or_default();
         for line in failure::excerpt(&String::from_utf8_lossy(&printed)) {
@@ -209,7 +230,7 @@ impl Runner<'_> {
             // Without backtraces the message of a failed test is easier to find.
             .env("RUST_BACKTRACE", setting("HEXCAB_BACKTRACE", "0"))
             .env("RUST_TEST_THREADS", setting("RUST_TEST_THREADS", "4"))
-            .env("SSL_CERT_FILE", self.root.join(CERTIFICATE))
+            .env("SSL_CERT_FILE", self.workspace.root.join(CERTIFICATE))
             .env_remove("SSL_CERT_DIR")
             .stdin(Stdio::null())
             .stdout(output.try_clone()?)

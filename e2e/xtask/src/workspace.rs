@@ -20,6 +20,19 @@ pub struct Workspace {
 }
 
 impl Workspace {
+    /// Waits until no other task of this clone does this job, because they would write the same files.
+    pub fn lock(&self, job: &str) -> anyhow::Result<std::fs::File> {
+        create_folder(&self.target())?;
+        let path = self.target().join(format!("{job}.lock"));
+        let file = std::fs::File::create(&path)
+            .with_context(|| format!("cannot write {}", path.display()))?;
+        if file.try_lock().is_err() {
+            crate::terminal::step(format_args!("waiting for another {job} in this clone"));
+            file.lock()?;
+        }
+        Ok(file)
+    }
+
     /// Finds the workspace and makes its root the current folder.
     pub fn enter() -> anyhow::Result<Self> {
         // Not `env!`: a copy of a built clone would work in the original.

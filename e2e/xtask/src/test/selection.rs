@@ -55,6 +55,13 @@ impl<'a> Filters<'a> {
         if self.paths.is_empty() && self.names.is_empty() {
             return Ok(None);
         }
+        for path in &self.paths {
+            ensure!(
+                workspace.root.join(path).exists(),
+                "{} does not exist; give a directory such as services/trip",
+                path.display()
+            );
+        }
         let mut selection = Selection::default();
         for target in TestTarget::all()? {
             let files = self

@@ -354,7 +354,7 @@ mod tests {
             child.unwrap(),
             Topics::CreatedByLauncher,
             address.clone(),
-            log,
+            log.clone(),
             &tasks,
         );
         let config = BusConfig {
@@ -368,7 +368,14 @@ mod tests {
             one(&old).set("min.insync.replicas", "1"),
             one(&chosen).set(RETENTION, "-1"),
         ];
-        hexcab_testkit::eventually(async || {
+        // On a busy machine, the JVM needs as long as a whole city to start.
+        let expected = || {
+            format!(
+                "Kafka starts; its log:\n{}",
+                std::fs::read_to_string(&log).unwrap_or_default()
+            )
+        };
+        hexcab_testkit::within(Duration::from_secs(900), expected, async || {
             let options = AdminOptions::new();
             let created = admin.create_topics(&by_earlier_version, &options).await;
             let exists = |result: &TopicResult| {
