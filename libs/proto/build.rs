@@ -8,7 +8,8 @@ use prost_types::FileDescriptorProto;
 
 /// The generated files of the services whose methods have defaults, so that fakes in tests and
 /// programs of earlier releases need not implement every RPC.
-const WITH_FAKES: [&str; 6] = [
+const WITH_FAKES: [&str; 7] = [
+    "hexcab.dispatch.v1.rs",
     "hexcab.pricing.v1.rs",
     "hexcab.identity.v1.rs",
     "hexcab.location.v1.rs",

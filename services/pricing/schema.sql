@@ -156,7 +156,9 @@ CREATE TABLE public.waiting_trips (
     trip_id uuid NOT NULL,
     city text NOT NULL,
     cell bigint NOT NULL,
-    start_time timestamp with time zone NOT NULL
+    start_time timestamp with time zone NOT NULL,
+    rider uuid,
+    arrive_time timestamp with time zone
 );
 
 ALTER TABLE ONLY public._hexcab_bus_migrations

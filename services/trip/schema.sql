@@ -375,6 +375,8 @@ BEGIN
     END IF;
     -- I4, I9: nobody's time is over before it is.
     IF (NEW.last_event IN ('TripActivated', 'TripExpired', 'OfferExpired') OR its_cause IN ('STALLED', 'NOT_CALLED'))
+       -- A driver who does not set out loses the trip sooner, but not in the first two minutes.
+       AND NOT (OLD.state = 'EN_ROUTE' AND NEW.updated_at > OLD.accepted_at + interval '2 minutes')
        -- A call begins the search at any time.
        AND NOT (NEW.last_event = 'TripActivated' AND NEW.pickup_time = NEW.updated_at AND NEW.activates_at = NEW.updated_at)
        AND NEW.updated_at <= OLD.due_at AND its_cause <> 'WITHDRAWN'
@@ -812,6 +814,13 @@ CREATE TABLE public.driver_fleets (
     fleet text NOT NULL
 );
 
+CREATE TABLE public.fair_shares (
+    city text NOT NULL,
+    saved_at timestamp with time zone NOT NULL,
+    drivers uuid[] NOT NULL,
+    deficits real[] NOT NULL
+);
+
 CREATE TABLE public.handovers (
     id uuid NOT NULL,
     trip uuid NOT NULL,
@@ -965,6 +974,9 @@ ALTER TABLE ONLY public.blocks
 
 ALTER TABLE ONLY public.driver_fleets
     ADD CONSTRAINT driver_fleets_pkey PRIMARY KEY (driver);
+
+ALTER TABLE ONLY public.fair_shares
+    ADD CONSTRAINT fair_shares_pkey PRIMARY KEY (city);
 
 ALTER TABLE ONLY public.handovers
     ADD CONSTRAINT handovers_pkey PRIMARY KEY (id);

@@ -47,11 +47,12 @@ const TOPICS: [Topic; 7] = [
     },
     Topic {
         name: "hexcab.dispatch.v1",
-        key: "the trip's UUID; for suggestions the driver's",
+        key: "the trip's UUID; for suggestions and swaps the driver's",
         messages: &[
             "hexcab.dispatch.v1.DecisionMade",
             "hexcab.dispatch.v1.SuggestionMade",
             "hexcab.dispatch.v1.SuggestionEnded",
+            "hexcab.dispatch.v1.SwapOffered",
         ],
         order: "per key",
         delivery: DIRECT,

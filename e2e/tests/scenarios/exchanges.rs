@@ -37,12 +37,15 @@ pub async fn give_a_trip_to_a_nearer_driver(city: Arc<City>) {
     let other_trip = waiting_rider
         .request(FAR_SOUTH, FAR_SOUTH.north(1_000.0))
         .await;
+    let swap = near.wait_for_offer(&trip).await;
+    assert_eq!(swap["is_swap"], true, "{swap}");
+    assert_eq!(rider.trip(&trip).await.body["driver"], far.id.as_str());
+    assert_eq!(
+        near.accept(&trip, &swap).await.ok()["driver"],
+        near.id.as_str()
+    );
     let assigned = wait_for_trip_message(&near, &trip, true).await;
     assert_eq!(assigned["trip"]["state"], "EN_ROUTE");
-    assert!(
-        !near.was_offered(&trip, 0),
-        "the driver is assigned the trip without an offer"
-    );
     wait_for_trip_message(&far, &trip, false).await;
     waiting_rider.cancel(&other_trip).await.ok();
     let exchanged = eventually("the rider sees the other driver", || async {

@@ -46,7 +46,7 @@ pub async fn find_broken_promises() {
     assert_eq!(code, 1, "{output}");
     for text in [
         "PRICE_CHANGED: 90.00 USD became",
-        "to Tom: BOOKING_EXPIRED",
+        "to Eva: CAR_NOT_ASKED",
         "FAILED: broken promises: ",
     ] {
         assert!(output.contains(text), "{output}");

@@ -203,6 +203,7 @@ fn every_mutation_has_a_request_id() {
         "StartSingleSignOn",
         "RateTrip",
         "SaveQueues",
+        "SaveFairShares",
         "SaveTracks",
         "RecordWork",
         "RefreshOnlineDrivers",

@@ -13,6 +13,7 @@ use crate::{Calendar, TzExt as _, folder::Folder};
 use problem::Problem;
 use tariffs::{Tariff, dates::Holidays, zone::TariffZone};
 
+mod advice;
 mod books;
 mod brand;
 mod by_distance;
@@ -21,6 +22,7 @@ mod company;
 mod country;
 mod dispatch;
 mod extras;
+mod fairness;
 mod needs;
 mod percent;
 mod pickup_area;
@@ -42,6 +44,7 @@ pub use company::Company;
 pub use country::country_of_time_zone;
 pub use dispatch::{DispatchPolicy, DispatchRules, ExchangeRules, ExperimentRules};
 pub use extras::Extra;
+pub use fairness::FairnessRules;
 pub use needs::{Need, NeedError};
 pub use pickup_area::PickupArea;
 pub use prices::{FarePolicy, MeterRules, Product, SurgeRule, SurgeRules};
@@ -115,6 +118,9 @@ pub struct City {
     pub surge: SurgeRules,
     /// How requests are matched with drivers.
     pub dispatch: DispatchRules,
+    /// How work is shared between drivers. The policy `nearest` and queues ignore it.
+    #[serde(default)]
+    pub fairness: FairnessRules,
     /// Pickups, pre-bookings and payment methods.
     pub trip: TripRules,
     /// Suggestions to idle drivers where to wait. They need a forecast, `forecast.json`, which a

@@ -22,6 +22,7 @@
 //!
 //! Fares and surge are computed by the pricing service.
 
+pub mod absence;
 pub mod build;
 mod built_in_streets;
 pub mod calendar;

@@ -3,8 +3,8 @@
 //! Recordings can be old. So the prices of other weeks can be used for them: the days of the week
 //! and the times of day stay, and the date decides which tariffs are valid.
 //!
-//! Prices are those of the city's first product, without surge and without surcharges for what
-//! riders need, because recordings do not have this.
+//! Prices are those of the city's first product, without surcharges for what riders need, because
+//! recordings do not have them. Only simulated rides have surge.
 
 use chrono::{NaiveDate, TimeDelta, TimeZone as _};
 use hexcab_cities::{
@@ -59,6 +59,20 @@ impl<'a> PriceList<'a> {
         };
         let product = self.city.products.first()?;
         self.city.fare(product, &journey, &ride).ok()
+    }
+
+    /// What the rider of a simulated request has paid. `None` if they were not served.
+    pub(crate) fn paid(
+        &self,
+        start: Timestamp,
+        trips: &[Trip],
+        day: &DayResult,
+        trip: usize,
+    ) -> Option<Fare> {
+        day.request_results.get(trip)?.wait_ms?;
+        let pickup_at = start + TimeDelta::milliseconds(trips[trip].request_ms);
+        let surge = day.surges.get(&trip).copied().unwrap_or(BasisPoints::ONE);
+        self.surged_fare(pickup_at, &trips[trip], surge)
     }
 
     /// What the house pays to the drivers who lost a trip in an exchange, in minor units.

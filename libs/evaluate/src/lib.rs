@@ -23,6 +23,7 @@
 pub mod bound;
 pub mod cars;
 pub mod compare;
+pub mod earnings;
 mod error;
 pub mod experiment;
 pub mod forecast;

@@ -33,7 +33,7 @@ pub struct Figures {
     pub ride_time_served_share: f64,
     /// The number of times that a rider got another driver, per ride.
     pub swaps_a_ride: f64,
-    /// What riders paid, in minor units, at the standard fare with its tariffs, without surge.
+    /// What riders paid, in minor units, at the standard fare with its tariffs and surge.
     #[serde(default)]
     pub fares_minor: f64,
     /// The drivers' part of it.
@@ -69,8 +69,10 @@ pub fn figures(
         .zip(&day_result.request_results)
         .filter(|(_, result)| result.wait_ms.is_some())
         .map(|(trip, _)| trip);
-    let served_ms: f64 = served.clone().map(ride_ms).sum();
-    let income = prices.income(start, served);
+    let served_ms: f64 = served.map(ride_ms).sum();
+    let fares: Vec<_> = (0..trips.len())
+        .filter_map(|trip| prices.paid(start, trips, day_result, trip))
+        .collect();
     let swaps: u32 = day_result
         .request_results
         .iter()
@@ -95,8 +97,8 @@ pub fn figures(
         occupied_time_share: share(day_result.occupied_ms as f64, day_result.online_ms as f64),
         ride_time_served_share: share(served_ms, trips.iter().map(ride_ms).sum()),
         swaps_a_ride: f64::from(swaps) / rides,
-        fares_minor: income.riders_pay_minor as f64,
-        driver_pay_minor: income.drivers_get_minor as f64,
+        fares_minor: fares.iter().map(|fare| fare.price.minor as f64).sum(),
+        driver_pay_minor: fares.iter().map(|fare| fare.driver_pay.minor as f64).sum(),
         compensations_minor: prices.compensations_minor(day_result),
         window_p99_ms: f64::from(quantile(&windows, 0.99).unwrap_or(0)) / 1_000.0,
     }
@@ -127,7 +129,7 @@ pub fn mean(all: &[Figures]) -> Figures {
     }
 }
 
-fn quantile<T: Copy>(sorted: &[T], share: f64) -> Option<T> {
+pub(crate) fn quantile<T: Copy>(sorted: &[T], share: f64) -> Option<T> {
     let at = (sorted.len() as f64 * share) as usize;
     sorted.get(at.min(sorted.len().checked_sub(1)?)).copied()
 }

@@ -13,7 +13,7 @@ use serde::Serialize;
 use crate::{
     EvaluateError, Evaluator,
     forecast::Forecast,
-    night::{Night, PastRide, PastTrip, Service, with_exchanges_and_suggestions},
+    night::{Night, PastRide, PastTrip, Service, with_suggestions},
     page::{Axis, Series, line_plot},
     run::{CityDay, in_parallel},
     scenario::{RoadNetwork, Scenario, Trip},
@@ -83,7 +83,7 @@ impl Evaluator {
             reposition: None,
             ..self.city.clone()
         };
-        let fitted_rules = with_exchanges_and_suggestions(&self.city);
+        let fitted_rules = with_suggestions(&self.city);
         let mut town = Town {
             city: first_rules.clone(),
             network: RoadNetwork::new(map()),
@@ -179,7 +179,7 @@ impl Town {
         }
         self.forecast = learned.forecast.or(self.forecast.take());
         if learned.report.gain.is_some_and(|gain| gain.is_worthwhile()) {
-            self.city = with_exchanges_and_suggestions(&self.city);
+            self.city = with_suggestions(&self.city);
         }
     }
 }

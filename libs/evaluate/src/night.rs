@@ -3,11 +3,12 @@
 //!
 //! - driving times, with `hexcab_road::learning`
 //! - [`demand`]: the forecast of requests
-//! - [`gain`]: what exchanges and suggestions would have gained on the city's last days
+//! - [`gain`]: what suggestions would have gained on the city's last days; `choices`: surge and swaps
 //!
 //! Invariant: a new model is returned only if it predicts the newest trips better than the present
 //! one.
 
+mod choices;
 mod demand;
 mod gain;
 
@@ -20,8 +21,9 @@ use hexcab_road::{
 use hexcab_types::{BasisPoints, FeatureSet, Point, Timestamp};
 use serde::{Deserialize, Serialize};
 
+pub use choices::{Choice, ChoiceEffect, MarketFigures};
 pub(crate) use gain::USUAL_REPOSITIONING;
-pub use gain::{Gain, Service, with_exchanges_and_suggestions};
+pub use gain::{Gain, Service, with_exchanges_and_suggestions, with_suggestions};
 
 /// More rides gain about a second, and need more memory than the worker has.
 const RIDES_MAX: usize = 100_000;
@@ -77,7 +79,7 @@ pub struct NightReport {
     /// The root mean square errors, in requests per hour and H3 cell of resolution 8. `None` with
     /// too few days.
     pub forecast: Option<Comparison>,
-    /// `None` if the city already uses exchanges and suggestions, or has too few days.
+    /// `None` if the city already uses suggestions, or has too few days.
     pub gain: Option<Gain>,
 }
 
@@ -96,7 +98,21 @@ impl Comparison {
 
 impl Night<'_> {
     /// The trips can be in any order.
-    pub fn learn(self, mut trips: Vec<PastTrip>) -> Learned {
+    pub fn learn(self, trips: Vec<PastTrip>) -> Learned {
+        self.learn_with_days(trips).0
+    }
+
+    /// Like [`Self::learn`], with the effects of what the owner has not switched on.
+    pub fn learn_with_choices(self, trips: Vec<PastTrip>) -> (Learned, Vec<ChoiceEffect>) {
+        let city = self.city;
+        let (learned, days) = self.learn_with_days(trips);
+        (
+            learned,
+            days.map_or_else(Vec::new, |days| choices::estimate(city, &days)),
+        )
+    }
+
+    fn learn_with_days(self, mut trips: Vec<PastTrip>) -> (Learned, Option<gain::LastDays>) {
         trips.sort_by_key(|trip| trip.wanted_at);
         let city = self.city;
         let rides = direct_rides(city, &trips);
@@ -127,8 +143,8 @@ impl Night<'_> {
         let (compared_forecasts, forecast) = history.learn(&graph, self.forecast).unzip();
         let forecast = forecast.flatten();
         let has_forecast = forecast.is_some() || self.forecast.is_some();
-        let gain = has_forecast.then(|| gain::estimate(&history, graph));
-        Learned {
+        let days = gain::LastDays::new(&history, graph);
+        let learned = Learned {
             times,
             forecast,
             report: NightReport {
@@ -136,9 +152,13 @@ impl Night<'_> {
                 times: compared_times,
                 fare_change,
                 forecast: compared_forecasts,
-                gain: gain.flatten(),
+                gain: days
+                    .as_ref()
+                    .filter(|_| has_forecast)
+                    .and_then(|days| gain::estimate(city, days)),
             },
-        }
+        };
+        (learned, days)
     }
 }
 

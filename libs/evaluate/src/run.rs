@@ -17,6 +17,7 @@ use rand::SeedableRng as _;
 use rand_chacha::ChaCha8Rng;
 
 use crate::{
+    earnings::Earnings,
     forecast::{Forecast, ForecastError},
     part::Part,
     recording::{Recording, day_time},
@@ -163,6 +164,19 @@ impl Evaluator {
         evaluation: &Evaluation,
         progress: &mut dyn FnMut(&str),
     ) -> Result<Report, EvaluateError> {
+        self.run_with_earnings(evaluation, progress)
+            .map(|(report, _)| report)
+    }
+
+    /// Like [`Self::run`], with the earnings of each line of the report.
+    ///
+    /// # Errors
+    /// See there.
+    pub fn run_with_earnings(
+        &self,
+        evaluation: &Evaluation,
+        progress: &mut dyn FnMut(&str),
+    ) -> Result<(Report, Vec<Earnings>), EvaluateError> {
         let prepared_policies = evaluation
             .policies
             .iter()
@@ -219,7 +233,8 @@ impl Evaluator {
                 }
             }
         }
-        Ok(results.report(evaluation, forecast_from))
+        let earnings = results.earnings();
+        Ok((results.report(evaluation, forecast_from), earnings))
     }
 
     /// The forecast for a day and the days that it uses, if a policy needs one.

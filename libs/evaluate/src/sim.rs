@@ -16,7 +16,9 @@ mod moves;
 mod riders;
 mod search;
 mod setup;
+mod shares;
 mod surge;
+mod swaps;
 mod window;
 
 use std::{
@@ -27,11 +29,13 @@ use std::{
 
 use chrono::TimeDelta;
 use hexcab_market::{
+    fair_share::FairShares,
     patience::{Patience, Wait},
     people::BusyPlaces,
+    window::exchanges::PlannedExchange,
     zone_map::ZoneCosts,
 };
-use hexcab_types::Timestamp;
+use hexcab_types::{BasisPoints, Timestamp};
 use rand::SeedableRng as _;
 use rand_chacha::ChaCha8Rng;
 
@@ -84,6 +88,10 @@ pub struct DayResult {
     pub trips_turned: usize,
     /// The cab of each request that was served, both by their index.
     pub cabs: HashMap<usize, usize>,
+    /// The multiplier of each request that had surge, by its index.
+    pub surges: HashMap<usize, BasisPoints>,
+    /// What each cab got for the trips that it lost in exchanges, in minor units.
+    pub compensations_minor: HashMap<usize, i64>,
 }
 
 pub(crate) struct SimulatedDay {
@@ -140,7 +148,12 @@ enum Event {
     Expire {
         trip: usize,
     },
-    /// A driver who has not arrived loses the trip.
+    /// All drivers of an exchange have answered. `swap` is the index of its first trip.
+    SwapAnswered {
+        swap: usize,
+        is_accepted: bool,
+    },
+    /// A driver who has not set out may lose the trip.
     Stall {
         cab: usize,
         plan_number: u32,
@@ -154,6 +167,7 @@ enum Event {
     Moves,
     Surge,
     LearnPatience,
+    DivideEarnings,
 }
 
 struct Sim<'a> {
@@ -172,6 +186,8 @@ struct Sim<'a> {
     suggestions: Suggestions,
     surge: Option<Surge<'a>>,
     patience: Patience,
+    shares: FairShares,
+    offered_swaps: HashMap<usize, PlannedExchange>,
     /// The riders who have ordered, and whose cab has not arrived.
     waiting: BTreeSet<usize>,
     waits: Vec<Wait>,
@@ -244,11 +260,13 @@ pub(crate) fn run_day(
             .map(|trip| trip.pickup.street_point.at)
             .collect(),
         suggestions: Suggestions::new(repositioning.unwrap_or(USUAL_REPOSITIONING)),
-        // Surge changes nothing if nobody responds to it.
+        // Where everybody orders, the requests are real orders, or only dispatch is compared.
         surge: market
             .filter(|market| market.assumptions.price_elasticity > 0.0)
             .and_then(|market| Surge::new(&market.city.surge, network, trips)),
         patience: Patience::default(),
+        shares: FairShares::default(),
+        offered_swaps: HashMap::new(),
         waiting: BTreeSet::new(),
         waits: Vec::new(),
         looks: vec![Look::default(); trips.len()],
@@ -296,6 +314,7 @@ impl Sim<'_> {
         }
         self.compute_surge();
         self.learn_patience();
+        self.divide_earnings();
     }
 
     fn time(&self, ms: i64) -> Timestamp {
@@ -320,6 +339,8 @@ impl Sim<'_> {
             Event::Stall { cab, plan_number } => self.stall(cab, plan_number),
             Event::Surge => self.compute_surge(),
             Event::LearnPatience => self.learn_patience(),
+            Event::DivideEarnings => self.divide_earnings(),
+            Event::SwapAnswered { swap, is_accepted } => self.end_swap(swap, is_accepted),
             Event::Refused { cab, trip } => self.refused(cab, trip),
             Event::Accepted { cab, trip } => self.accepted(cab, trip),
             Event::Window => self.window(),

@@ -1,4 +1,5 @@
-//! Simulates the same riders and cabs with a city's surge and without any.
+//! Simulates the same riders and cabs with a city's surge and without any. A city without surge
+//! is compared with the one that the console offers.
 
 use std::iter::Sum;
 
@@ -8,7 +9,9 @@ use serde::Serialize;
 
 use crate::{
     EvaluateError, Evaluation, Evaluator,
+    earnings::{DayEarnings, Earnings},
     new_town::TownSize,
+    night::Choice,
     page::{Axis, Series, line_plot},
     run::{CityDay, in_parallel},
     sim::SimulatedDay,
@@ -66,6 +69,8 @@ pub struct SurgeEffect {
     pub size: TownSize,
     pub without_surge: Funnel,
     pub with_surge: Funnel,
+    pub earnings_without_surge: Earnings,
+    pub earnings_with_surge: Earnings,
     #[serde(skip)]
     hours: Vec<Hour>,
 }
@@ -77,6 +82,12 @@ struct Hour {
     with_surge: Funnel,
 }
 
+struct SurgeDay {
+    hours: Vec<Hour>,
+    without_surge: DayEarnings,
+    with_surge: DayEarnings,
+}
+
 impl Evaluator {
     /// # Errors
     /// Fails if a day has no rides, or no earlier day for the forecast of a city that repositions.
@@ -86,12 +97,19 @@ impl Evaluator {
         days: &[NaiveDate],
         threads: usize,
     ) -> Result<SurgeEffect, EvaluateError> {
-        let simulate = |job: usize| self.surge_hours(size, days[job], job as u64);
-        let hours = in_parallel(threads, days.len(), simulate, |_, _| {})
-            .into_iter()
-            .collect::<Result<Vec<_>, _>>()?
-            .concat();
+        let simulate = |job: usize| self.surge_day(size, days[job], job as u64);
+        let mut hours = Vec::new();
+        let mut without_surge = Vec::new();
+        let mut with_surge = Vec::new();
+        for day in in_parallel(threads, days.len(), simulate, |_, _| {}) {
+            let day = day?;
+            hours.extend(day.hours);
+            without_surge.push(day.without_surge);
+            with_surge.push(day.with_surge);
+        }
         Ok(SurgeEffect {
+            earnings_without_surge: Earnings::new(&without_surge),
+            earnings_with_surge: Earnings::new(&with_surge),
             size,
             without_surge: hours.iter().map(|hour| hour.without_surge).sum(),
             with_surge: hours.iter().map(|hour| hour.with_surge).sum(),
@@ -99,12 +117,12 @@ impl Evaluator {
         })
     }
 
-    fn surge_hours(
+    fn surge_day(
         &self,
         size: TownSize,
         date: NaiveDate,
         seed: u64,
-    ) -> Result<Vec<Hour>, EvaluateError> {
+    ) -> Result<SurgeDay, EvaluateError> {
         let (scenario, _) = self.scenario(date, None)?;
         let evaluation = Evaluation {
             demand: size.demand,
@@ -124,7 +142,10 @@ impl Evaluator {
         fixed_prices.surge.floor = BasisPoints::ONE;
         fixed_prices.surge.cap = BasisPoints::ONE;
         let assumptions = self.assumptions.unwrap_or_default();
-        let with_surge = day.simulate(&self.city, assumptions);
+        let surging = Choice::Surge
+            .switch_on(&self.city)
+            .unwrap_or_else(|| self.city.clone());
+        let with_surge = day.simulate(&surging, assumptions);
         let without_surge = day.simulate(&fixed_prices, assumptions);
         let hours = (0..=(scenario.length_ms - 1) / HOUR_MS).map(|hour| {
             let [first, end] = [hour, hour + 1].map(|hour| {
@@ -138,7 +159,11 @@ impl Evaluator {
                 with_surge: (first..end).map(|trip| funnel(&with_surge, trip)).sum(),
             }
         });
-        Ok(hours.collect())
+        Ok(SurgeDay {
+            hours: hours.collect(),
+            without_surge: day.earnings(&fixed_prices, &without_surge),
+            with_surge: day.earnings(&surging, &with_surge),
+        })
     }
 }
 

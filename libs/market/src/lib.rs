@@ -3,6 +3,7 @@
 //! - [`window`]: matches requests with drivers
 //! - [`surge`]: the multiplier of each H3 cell
 //! - [`patience`]: how long a city's riders wait, and how far a car should drive to them
+//! - [`fair_share`]: favours drivers who have earned less than their colleagues
 //! - [`options`]: the options of the policies that follow from a city's rules
 //! - [`zone_map`], [`rides`], [`moves`]: plan where idle drivers should wait; [`suggestion`],
 //!   [`suggestion_registry`]: the suggestions to them
@@ -10,6 +11,7 @@
 //!
 //! Nothing here reads a clock or does I/O. Callers pass the time, ids and random numbers.
 
+pub mod fair_share;
 pub mod moves;
 pub mod options;
 pub mod patience;

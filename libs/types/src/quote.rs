@@ -81,6 +81,10 @@ pub struct QuoteClaims {
     /// Whether an operator has set the price.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_price_agreed: bool,
+    /// The drive from the middle of the service area to the pickup, seconds. `None` for an
+    /// immediate pickup, or without a route.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub approach_s: Option<i32>,
 }
 
 /// What a price depends on besides the two ends of the ride.

@@ -86,7 +86,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         location,
         location_streams: location_streams(&config)?,
         events: listener.clone(),
-        windows,
+        windows: windows.clone(),
         resync,
         decisions: publish,
         tasks: tasks.clone(),
@@ -95,7 +95,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     CityList::new(&config.cities, config.city_list.as_deref())
         .serve(adder, &tasks, &rules_in_use)
         .await?;
-    let api = Dispatch::new(cities, clock, Replicas::new(&config)?);
+    let api = Dispatch::new(cities, clock, Replicas::new(&config)?).with_swaps(windows);
     let server = GrpcServer::new("dispatch", &config.server, readiness, FILE_DESCRIPTOR_SET)
         .add(DispatchServiceServer::new(api))
         .extra_health(RULES_HEALTH, rules_in_use)

@@ -20,6 +20,7 @@ use crate::{
     dispatcher::Dispatcher,
     domain::DecisionLog,
     events::TripEvents,
+    fairness::FairnessLoop,
     patience_loop::PatienceLoop,
     peers::{Location, Trips},
     policies::{named_policy, policies},
@@ -104,6 +105,13 @@ impl AddCity for CityAdder {
         );
         files.rules.follow_in(tasks, &self.rules_in_use);
         queue_loop.start(tasks);
+        FairnessLoop {
+            state: state.clone(),
+            clock: clock.clone(),
+            trips: self.trips.clone(),
+            location: self.location_streams.clone(),
+        }
+        .start(tasks);
         PatienceLoop::start(state.clone(), clock.clone(), self.trips.clone(), tasks);
         tasks.spawn("mover", reposition_loop.run(tasks.shutdown()));
         tasks.spawn("dispatcher", dispatcher.run(tasks.shutdown()));

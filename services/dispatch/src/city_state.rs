@@ -24,8 +24,10 @@ use crate::{
         Revision, TripUpdate, WindowInput, WindowSize, exchanges,
         missed_rides::{self, MissedRide},
         queues::{ArrivesInTime, Queues, Turn},
+        swap_offers::SwapOffers,
         zone_map::ZoneCosts,
     },
+    fairness::Fairness,
     reposition::{Disabled, Repositioning},
 };
 
@@ -78,6 +80,8 @@ pub struct CityState {
     /// read them from the trip service.
     queues: Mutex<Option<(Vec<String>, Queues)>>,
     patience: Mutex<Arc<Patience>>,
+    pub(crate) fairness: Mutex<Fairness>,
+    pub(crate) swap_offers: Mutex<SwapOffers>,
     changed: Notify,
     resync_wanted: Notify,
 }
@@ -128,6 +132,8 @@ impl CityState {
             decisions: Mutex::new(decisions),
             queues: Mutex::default(),
             patience: Mutex::default(),
+            fairness: Mutex::default(),
+            swap_offers: Mutex::default(),
             changed: Notify::new(),
             resync_wanted: Notify::new(),
         }
@@ -158,6 +164,7 @@ impl CityState {
 
     /// Takes over the city, without any active trips.
     pub fn take_over(&self) {
+        *self.fairness.lock() = Fairness::default();
         *self.queues.lock() = None;
         *self.inner.lock() = OwnedState {
             trips: Some(ActiveTrips::default()),
@@ -364,6 +371,9 @@ impl CityState {
         if rules.exchanges() {
             trips.add_exchangeable(&mut input, now, |it| rules.may_exchange(it));
         }
+        self.swap_offers
+            .lock()
+            .reserve(&mut input, |trip| trips.version(trip), now);
         if input.requests.is_empty() && input.exchangeable.is_empty() {
             return None;
         }

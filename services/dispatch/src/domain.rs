@@ -11,7 +11,7 @@
 //! - [`zone_map`], [`rides`], [`moves`]: plan where idle drivers should wait; [`suggestion`],
 //!   [`suggestion_registry`]: the suggestions to them
 //! - [`assigned_trips`]: trips whose driver is on the way; [`exchanges`]: exchanges of such trips
-//!   between drivers
+//!   between drivers; `swap_offers`: those that wait for an answer
 //! - [`promised_rides`]: booked rides that drivers have promised, for which they must be free in
 //!   time
 //! - [`policies`]: the policy of each request, also in an experiment
@@ -27,6 +27,7 @@ pub mod missed_rides;
 pub mod policies;
 pub mod promised_rides;
 pub mod queues;
+pub(crate) mod swap_offers;
 pub mod trip_update;
 pub mod window_size;
 

@@ -27,6 +27,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     city_state::{Cities, CityState},
     domain::Decision,
+    fairness,
     peers::Trips,
     resync, wire,
 };
@@ -136,6 +137,7 @@ impl Handler for TripEvents {
         };
         let update =
             wire::trip_update(after).map_err(|error| Failure::Poison(error.to_string()))?;
+        state.fairness.lock().on_event(&event, after);
         state.on_event(update, ride_context(after));
         Ok(())
     }
@@ -148,6 +150,9 @@ impl Handler for TripEvents {
         let taken = self.take_over(partitions).await;
         taken.map_err(Failure::Dependency)?;
         for state in self.cities.values() {
+            if let Err(error) = fairness::restore(state, &self.trips).await {
+                tracing::warn!(city = %state.id, %error, "cannot load the fair shares yet, trying again");
+            }
             // If the trip service is unavailable, events are consumed anyway, and the resync loop
             // tries again.
             if let Err(error) = resync::compare(state, &self.trips, &self.clock).await {

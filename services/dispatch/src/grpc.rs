@@ -7,11 +7,12 @@ use std::{sync::Arc, time::Duration};
 
 use hexcab_chassis::Clock;
 use hexcab_proto::{
-    convert::{FieldError, name, to_timestamp},
+    convert::{FieldError, name, parsed, to_timestamp},
     dispatch::v1::{
         self as pb, dispatch_service_server::DispatchService, explain_offer_request::What,
     },
 };
+use hexcab_types::RequestId;
 use tonic::{Request, Response, Status};
 
 use crate::{
@@ -19,6 +20,7 @@ use crate::{
     domain::{self, Decision, explanation::explain},
     replicas::{Client, Replicas},
     status::Refusal,
+    window::WindowRunner,
     wire,
 };
 
@@ -27,6 +29,7 @@ pub struct Dispatch {
     cities: Cities,
     clock: Clock,
     replicas: Replicas,
+    windows: Option<WindowRunner>,
 }
 
 impl Dispatch {
@@ -35,7 +38,42 @@ impl Dispatch {
             cities,
             clock,
             replicas,
+            windows: None,
         }
+    }
+
+    pub(crate) fn with_swaps(self, windows: WindowRunner) -> Self {
+        Self {
+            windows: Some(windows),
+            ..self
+        }
+    }
+
+    async fn answer_own_swap(
+        &self,
+        request: &pb::AnswerSwapRequest,
+    ) -> Result<pb::AnswerSwapResponse, Refusal> {
+        let _: RequestId = parsed(&request.request_id, "request_id")?;
+        let exchange = name(&request.exchange, "exchange")?;
+        let driver = name(&request.driver, "driver")?;
+        let city = &request.city;
+        if city.is_empty() {
+            return Err(FieldError::new("city", "is required").into());
+        }
+        let state = self
+            .cities
+            .get(city)
+            .ok_or_else(|| Refusal::CityUnknown(city.clone()))?;
+        let windows = self
+            .windows
+            .as_ref()
+            .filter(|_| state.is_owned())
+            .ok_or_else(|| Refusal::CityNotOwned(city.clone()))?;
+        Ok(pb::AnswerSwapResponse {
+            is_pending: windows
+                .answer_swap(state, exchange, driver, request.accept)
+                .await,
+        })
     }
 
     fn first(
@@ -44,9 +82,11 @@ impl Dispatch {
     ) -> Option<pb::ExplainOfferResponse> {
         self.cities.values().find_map(|state| {
             let made = find(state)?;
+            let mut words = explain(&made);
+            words.splice(1..1, state.fairness.lock().explain(made.id));
             Some(pb::ExplainOfferResponse {
                 decision: Some(wire::decision(&state.rules().city, &made)),
-                words: explain(&made),
+                words,
             })
         })
     }
@@ -125,6 +165,15 @@ impl DispatchService for Dispatch {
             .map(|()| pb::AnswerSuggestionResponse {});
         let ask =
             |mut owner: Client, request| async move { owner.answer_suggestion(request).await };
+        self.replicas.answer(own, &request, ask).await
+    }
+
+    async fn answer_swap(
+        &self,
+        request: Request<pb::AnswerSwapRequest>,
+    ) -> Result<Response<pb::AnswerSwapResponse>, Status> {
+        let own = self.answer_own_swap(request.get_ref()).await;
+        let ask = |mut owner: Client, request| async move { owner.answer_swap(request).await };
         self.replicas.answer(own, &request, ask).await
     }
 

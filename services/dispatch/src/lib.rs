@@ -9,7 +9,7 @@
 //! - [`events`]: trip events update the state; Kafka partitions decide which process owns a city
 //! - [`dispatcher`]: the loop that runs a [`window`]: search drivers, plan, make offers
 //! - [`reposition`]: suggests to idle drivers where to wait
-//! - [`queue_loop`]: the queues of drivers at ranks and airports
+//! - [`queue_loop`]: the queues of drivers at ranks and airports; `fairness`: their fair shares
 //! - [`resync`]: compares the state with the trip service, at the start, at intervals, and after an
 //!   inconsistency
 //! - [`peers`]: clients for trip and location; [`replicas`]: the other dispatch processes
@@ -31,6 +31,7 @@ pub mod config;
 pub mod dispatcher;
 pub mod domain;
 pub mod events;
+mod fairness;
 pub mod grpc;
 mod patience_loop;
 pub mod peers;

@@ -19,8 +19,9 @@ use hexcab_proto::{
         GetDriverPositionRequest, NearbyDriver, location_service_client::LocationServiceClient,
     },
     trip::v1::{
-        ExchangeTripsRequest, GetQueuesRequest, GetTripRequest, ListTripsRequest, OfferTripRequest,
-        QueuePlace, SaveQueuesRequest, SearchTripsRequest, State, Trip, TripQuery,
+        ExchangeTripsRequest, GetFairSharesRequest, GetFairSharesResponse, GetQueuesRequest,
+        GetTripRequest, ListTripsRequest, OfferTripRequest, QueuePlace, SaveFairSharesRequest,
+        SaveQueuesRequest, SearchTripsRequest, State, Trip, TripQuery,
         queue_service_client::QueueServiceClient,
         trip_search_service_client::TripSearchServiceClient,
         trip_service_client::TripServiceClient,
@@ -215,6 +216,26 @@ impl Trips {
             places,
         };
         self.queues.clone().save_queues(request).await?;
+        Ok(())
+    }
+
+    pub(crate) async fn fair_shares(&self, city: &str) -> Result<GetFairSharesResponse, Status> {
+        let request = GetFairSharesRequest {
+            city: city.to_owned(),
+        };
+        Ok(self
+            .queues
+            .clone()
+            .get_fair_shares(request)
+            .await?
+            .into_inner())
+    }
+
+    pub(crate) async fn save_fair_shares(
+        &self,
+        request: SaveFairSharesRequest,
+    ) -> Result<(), Status> {
+        self.queues.clone().save_fair_shares(request).await?;
         Ok(())
     }
 

@@ -6,7 +6,9 @@
 
 mod exchange;
 mod offer;
+mod remote;
 mod search;
+mod swap_offer;
 mod trip_response;
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
@@ -128,15 +130,14 @@ impl WindowRunner {
             requests: input.requests.len(),
             now,
         };
-        let searched = window.search(&input).await;
+        let mut searched = window.search(&input).await;
+        window.wait_for_rides(&input, &mut searched.found).await;
         let (found, turns) = window.assign_queues(searched.found, input).await?;
         let plan = window.plan(found, turns).await?;
-        // Offers and exchanges share no trip and no driver, so they can run concurrently.
-        let (exchanged, offered) = tokio::join!(
-            window.exchange_all(plan.exchanges, &plan.reasons),
-            window.offer_all(plan.offers, &plan.reasons)
-        );
-        let told = known.and(exchanged).and(offered);
+        for exchange in &plan.exchanges {
+            window.offer_swap(exchange, &plan.reasons);
+        }
+        let told = known.and(window.offer_all(plan.offers, &plan.reasons).await);
         // A simulation runs the clock of the city faster, which leaves a window less real time.
         let may_take = self.clock.to_real(Duration::from_secs(WINDOW_MAX_S));
         state.record_window(window.requests, started.elapsed(), may_take);
@@ -217,14 +218,20 @@ impl Window<'_> {
                 exchanges::keep_close_drivers(&mut found, road, context.hour, until_s);
             }
             let policy = rules.policies.for_window(&found);
-            let planned = plan::plan_with_patience(
-                found,
-                policy.as_ref(),
-                road,
+            let etas_s = plan::all_etas_s(&found, road, context.hour);
+            let mut input = plan::policy_input(
+                &found,
+                &etas_s,
                 context,
                 costs.as_deref(),
                 &state.patience(),
             );
+            state
+                .fairness
+                .lock()
+                .shares
+                .weigh(&mut input, policy.as_ref(), city.fairness);
+            let planned = plan::choose(found, &input, policy.as_ref(), context.needs);
             let rivals = plan::rivals(&planned);
             let new_id = || ExchangeId::from(Uuid::now_v7());
             let (offers, exchanges) = exchanges::split(planned, new_id);
@@ -240,12 +247,23 @@ impl Window<'_> {
     /// Creates and stores the decision about a request. A request that gets no driver again at the
     /// same version keeps its decision with updated data. The returned flag tells whether the
     /// decision is new and must be published.
-    fn decide(
+    fn decide(&self, planned: &RequestPlan, reasons: &PlanReasons) -> (Arc<Decision>, bool) {
+        let (decision, is_new) = self.decision(planned, None, reasons);
+        self.state
+            .fairness
+            .lock()
+            .note_decision(&decision, self.rules.city.fairness);
+        let decision = Arc::new(decision);
+        self.state.record(decision.clone());
+        (decision, is_new)
+    }
+
+    fn decision(
         &self,
         planned: &RequestPlan,
         exchange: Option<&PlannedExchange>,
         reasons: &PlanReasons,
-    ) -> (Arc<Decision>, bool) {
+    ) -> (Decision, bool) {
         let state = self.state;
         let request = &planned.request;
         let policy = self.rules.policies.for_request(request);
@@ -259,7 +277,7 @@ impl Window<'_> {
             .filter(|before| planned.chosen.is_none() && left_over(before));
         let turn = reasons.turns.get(&request.trip);
         let queues = &self.rules.city.queues;
-        let decision = Arc::new(Decision {
+        let decision = Decision {
             id: again
                 .as_ref()
                 .map_or_else(|| DecisionId::from(Uuid::now_v7()), |before| before.id),
@@ -288,8 +306,7 @@ impl Window<'_> {
             },
             needs: request.needs.clone(),
             trial: self.rules.policies.trial(request),
-        });
-        state.record(decision.clone());
+        };
         (decision, again.is_none())
     }
 

@@ -277,6 +277,7 @@ fn connect(
         cities: cities.clone(),
         clock: clock.clone(),
         faked: FakedPositions::default(),
+        swaps: Default::default(),
         commands_max: config.session.commands_max,
     });
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use hexcab_bus::{Failure, Handler, Incoming, topic};
-use hexcab_proto::trip::v1::{Trip, TripEvent};
+use hexcab_proto::trip::v1::{Trip, TripEvent, trip_event::Event};
 use hexcab_types::{DriverId, TripId};
 use tokio::sync::Notify;
 
@@ -15,9 +15,12 @@ use crate::{
     api::spans,
     gateway::Gateway,
     sessions::{
-        driver::suggestion, trip_cache::current_driver, trip_state::is_street_ride_before_start,
+        attention,
+        driver::{suggestion, swap},
+        trip_cache::current_driver,
+        trip_state::is_street_ride_before_start,
     },
-    views::console::operator::named_driver,
+    views::{console::operator::named_driver, message::DriverMessage},
 };
 
 pub struct TripEvents {
@@ -61,9 +64,9 @@ impl TripEvents {
             .sum()
     }
 
-    /// Notifies drivers of suggestions. Decisions need no notification, because drivers get the
-    /// resulting offers.
-    fn suggestion(&self, event: &Incoming) -> Result<(), Failure> {
+    /// Notifies drivers of suggestions and swaps. Decisions need no notification, because drivers
+    /// get the resulting offers.
+    async fn dispatch_event(&self, event: &Incoming) -> Result<(), Failure> {
         match event.kind.as_str() {
             "hexcab.dispatch.v1.SuggestionMade" => {
                 suggestion::notify_made(&self.gateway.drivers, &event.decode()?)
@@ -71,9 +74,30 @@ impl TripEvents {
             "hexcab.dispatch.v1.SuggestionEnded" => {
                 suggestion::notify_ended(&self.gateway.drivers, &event.decode()?);
             }
+            "hexcab.dispatch.v1.SwapOffered" => {
+                let offered = event.decode()?;
+                swap::notify(&self.gateway.driver_context, offered).await;
+            }
             _ => {}
         }
         Ok(())
+    }
+
+    fn observe_driver(&self, driver: DriverId, event: &TripEvent) {
+        let gateway = &self.gateway;
+        if matches!(event.event, Some(Event::OfferMade(_))) {
+            gateway.driver_context.swaps.forget(driver);
+        }
+        if gateway
+            .profiles
+            .attention
+            .observe(driver, event, gateway.clock.now())
+        {
+            tracing::info!(%driver, "paused a driver who does not respond");
+            for session in gateway.drivers.get(driver) {
+                session.send(DriverMessage::Error(attention::paused().into()));
+            }
+        }
     }
 
     fn is_rider_connected(&self, update: &TripUpdate<'_>) -> bool {
@@ -104,7 +128,7 @@ struct TripUpdate<'a> {
 impl Handler for TripEvents {
     async fn handle(&self, event: &Incoming) -> Result<(), Failure> {
         if event.topic == topic::DISPATCH {
-            return self.suggestion(event);
+            return self.dispatch_event(event).await;
         }
         let event: TripEvent = event.decode()?;
         let id = TripId::from_name(&event.trip)
@@ -120,6 +144,9 @@ impl Handler for TripEvents {
         }
         self.gateway.live.see_event(id, &event);
         let named = named_driver(&event).and_then(|name| DriverId::from_name(name).ok());
+        if let Some(driver) = current_driver(trip).or(named) {
+            self.observe_driver(driver, &event);
+        }
         // The driver who has just lost the trip may be named only in the cached version.
         let before = known.as_ref().and_then(|ride| ride.driver);
         let mut drivers: Vec<DriverId> = [current_driver(trip), named, before]

@@ -9,12 +9,14 @@
 //! - [`pings`]: the queue of pings for location; [`profiles`], [`shifts`]: whether a driver may go
 //!   online; [`driver_trips`]: what a driver is doing, for positions that do not say so;
 //!   `per_driver`: the map in which they keep what a position needs
+//! - `attention`: pauses a driver who is away from the phone
 //! - [`positions`], [`arrival`]: where the car is and when it arrives, for the rider
 //! - [`tracks`]: what the car's positions say about fees and prices
 //! - [`rider_names`]: whom a driver asks for at the pickup
 //! - [`trip_cache`]: the participants and traces of recent trips; [`trip_state`]: groups of states
 
 pub mod arrival;
+pub(crate) mod attention;
 mod close_problem;
 pub mod driver;
 pub mod driver_trips;

@@ -1,17 +1,21 @@
 //! Alerts operators about the safety of riders and drivers.
 //!
 //! - [`watcher`]: watches all rides, also when no console is open
-//! - `late_pickups`: tells riders that their car is late
+//! - `late_pickups`: tells riders that their car is late; `bookings`: tells the office
+//! - `standing`: asks and releases a driver who does not set out; `pickup`: what these three share
 //! - [`contacts`]: sends each SOS to the phones and e-mail addresses of its city
 //! - [`not_reached`]: riders who have not got a text message
 //! - `reviews`: fees, prices and payments about which an operator should decide
 //!
 //! An operator sees alerts in the console, because the gateway reads them from here.
 
+mod bookings;
 pub mod contacts;
 mod late_pickups;
 pub mod not_reached;
+pub(crate) mod pickup;
 pub(crate) mod reviews;
+mod standing;
 pub mod watcher;
 
 use std::sync::Arc;

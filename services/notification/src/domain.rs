@@ -22,6 +22,7 @@ pub mod operator_text;
 pub mod phone;
 pub mod preferences;
 pub mod ride_watch;
+pub(crate) mod standstill;
 pub mod text;
 pub mod title;
 pub mod user;

@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use chrono::TimeDelta;
 use hexcab_bus::{Failure, Handler, Incoming, Outgoing, topic};
 use hexcab_proto::{
     convert::{FieldError, name, parsed, point, required, timestamp, to_timestamp},
@@ -14,7 +15,7 @@ use hexcab_proto::{
     identity::v1::IdentityEvent,
     location::v1::SupplyCounted,
     pricing::v1 as pb,
-    trip::v1::{State, TripEvent, trip_event::Event},
+    trip::v1::{State, Trip, TripEvent, trip_event::Event},
 };
 use hexcab_types::{BasisPoints, Cell, CityId, Timestamp};
 use prost::Message;
@@ -90,6 +91,22 @@ impl TripHandler {
                     .map_or(request.at, |at| at.max(request.at));
                 self.store.start_wait(&request, since).await
             }
+            State::Requested | State::EnRoute
+                if matches!(
+                    event.event,
+                    Some(
+                        Event::OfferAccepted(_)
+                            | Event::Exchanged(_)
+                            | Event::Released(_)
+                            | Event::Edited(_)
+                    )
+                ) =>
+            {
+                let id = name(&event.trip, "trip").map_err(invalid_event)?;
+                self.store
+                    .expect_car(id, self.announced_arrival(trip))
+                    .await
+            }
             State::Unspecified | State::Requested | State::Offered | State::EnRoute => Ok(()),
             // The arrival has ended the wait.
             State::InProgress | State::Completed if trip.arrive_time.is_some() => Ok(()),
@@ -104,6 +121,18 @@ impl TripHandler {
             }
         };
         stored.map_err(|error| Failure::Dependency(error.into()))
+    }
+
+    fn announced_arrival(&self, trip: &Trip) -> Option<Timestamp> {
+        let margin_s = self
+            .cities
+            .get(&trip.city)?
+            .rules()
+            .city
+            .dispatch
+            .exchange
+            .until_s;
+        Some(timestamp(trip.exchange_limit_time, "").ok()? + TimeDelta::seconds(margin_s.into()))
     }
 
     async fn keep_quote(&self, event: &TripEvent) -> Result<(), Failure> {

@@ -280,17 +280,37 @@ impl QuoteService {
     }
 
     /// Signs a quote. EdDSA is deterministic, so the same quote always gets the same token, as long
-    /// as the city's rules about debts and taxed fees stay the same.
+    /// as the city's driving times and its rules about debts and taxed fees stay the same.
     fn sign(&self, quote: Quote) -> Result<SignedQuote, QuoteError> {
         let city_state = self.cities.get(quote.request.city.as_str());
         let claims = QuoteClaims {
             debts_first: city_state.is_some_and(|state| state.rules().city.trip.debts_first),
             taxed_fees: city_state.map(|state| state.rules().city.company().taxed_fees),
+            approach_s: city_state.and_then(|state| approach_s(state, &quote.request)),
             ..quote.claims()
         };
         let token = self.signer.sign(QUOTE_TOKEN_TYPE, &claims)?;
         Ok(SignedQuote { quote, token })
     }
+}
+
+/// The drive to a booked pickup. Nobody knows yet where the car will be, and the middle of the area
+/// is nearest to the worst case.
+fn approach_s(state: &CityState, request: &QuoteRequest) -> Option<i32> {
+    let pickup_at = request.pickup_at?;
+    let city = &state.rules().city;
+    let area = city.area;
+    let middle = Point::from_degrees(
+        area.south.midpoint(area.north),
+        area.west.midpoint(area.east),
+    )
+    .ok()?;
+    let leg = state.roads.leg(
+        state.roads.kerb(middle),
+        request.pickup,
+        city.hour_of_week(pickup_at),
+    )?;
+    Some(leg.seconds as i32)
 }
 
 /// What a price depends on, besides the request.

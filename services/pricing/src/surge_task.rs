@@ -134,8 +134,11 @@ impl SurgeTask {
         supply: Arc<Supply>,
         now: Timestamp,
     ) -> Result<PickupTimes<'a>, PgError> {
-        let waiting = self.store.waiting_riders(&city_state.id, now).await?;
         let rules = city_state.rules();
+        let waiting = self
+            .store
+            .waiting_riders(&city_state.id, &rules.city.surge, now)
+            .await?;
         let hour = rules.city.hour_of_week(now);
         let roads = city_state.roads.clone();
         let drives = city_state.cell_drives.clone();

@@ -30,6 +30,7 @@ use crate::{
     market::Market,
     on_call,
     pickup::PickupDetails,
+    random::OfferAnswer,
     random::{OfferReaction, Stream, SuggestionAnswer},
     simulation::Simulation,
     statistics::DriverEvent,
@@ -126,6 +127,7 @@ pub struct Driver {
     market: Option<Arc<Market>>,
     idle_since: Option<Timestamp>,
     idle_spells: u64,
+    is_paused: bool,
     controls: Controls,
     stepped_at: Timestamp,
     dead_spots: DeadSpots,
@@ -207,6 +209,7 @@ pub(crate) async fn run_under(
         market,
         idle_since: None,
         idle_spells: 0,
+        is_paused: false,
         controls,
         stepped_at: first.from + offset,
         dead_spots,
@@ -353,7 +356,10 @@ impl Driver {
                 return SessionEnd::ConnectionLost;
             }
             if now >= next_ping {
-                let position = self.position(now);
+                let mut position = self.position(now);
+                if std::mem::take(&mut self.is_paused) {
+                    position.status = Status::Offline;
+                }
                 if socket.ping(&mut self.pinger, position).await.is_err() {
                     return SessionEnd::ConnectionLost;
                 }
@@ -475,6 +481,14 @@ impl Driver {
                 self.state_machine.on_result(request_id, &outcome, now);
             }
             ServerMessage::PingInterval { interval_s } => self.pinger.set_interval(interval_s),
+            ServerMessage::Error { reason } if reason == "DRIVER_PAUSED" => {
+                // The app goes offline, and a driver who is there goes online again.
+                self.is_paused = true;
+                self.controls.change(|conduct| {
+                    conduct.is_offline |=
+                        conduct.stands_still || conduct.answer == Some(OfferAnswer::Ignore);
+                });
+            }
             ServerMessage::Error { reason } => {
                 self.simulation.statistics.error("driver.socket", &reason)
             }

@@ -366,6 +366,21 @@ impl TripService for TripApi {
         )
     }
 
+    async fn release_absent_driver(
+        &self,
+        request: Request<proto::ReleaseAbsentDriverRequest>,
+    ) -> Result<Response<proto::ReleaseAbsentDriverResponse>, Status> {
+        execute!(
+            self,
+            request,
+            "ReleaseAbsentDriver",
+            ReleaseAbsentDriverResponse,
+            Command::ReleaseAbsent {
+                offer_number: request.epoch
+            }
+        )
+    }
+
     async fn release_trip(
         &self,
         request: Request<proto::ReleaseTripRequest>,

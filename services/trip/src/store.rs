@@ -60,6 +60,7 @@ pub use queries::report::{Figures, ReportFilter};
 pub use queries::trip_records::TripRecord;
 pub use queries::trip_search::{TripQuery, TripTotal};
 pub use records::blocks::{Block, BlockedBy};
+pub(crate) use records::fair_shares::StoredShares;
 pub use records::links::StoredLink;
 pub use records::objections::{
     Decided, Decision, Objected, Objection, ObjectionFilter, ObjectionState,

@@ -83,6 +83,7 @@ pub(super) fn city(city: &City) -> CheckResult {
     extras::check(&city.extras)?;
     shifts::check(&city.shifts)?;
     queues::check(&city.queues)?;
+    within("fairness.credit_max_s", city.fairness.credit_max_s, 0, 600)?;
     city.reposition.as_ref().map_or(Ok(()), reposition)
 }
 

@@ -24,7 +24,8 @@ pub struct DispatchRules {
     pub request_ttl_s: u32,
     /// The maximum number of candidate drivers per request.
     pub max_candidates: u32,
-    /// The maximum great-circle distance between a driver and the pickup, in metres.
+    /// The maximum great-circle distance between a driver and the pickup, in metres. Beyond 6 km,
+    /// a driver is considered only among the three nearest free ones.
     pub radius_m: u32,
     /// The maximum age of a driver's position, in seconds; at most 180.
     pub max_position_age_s: u32,
@@ -41,8 +42,8 @@ pub struct DispatchRules {
     /// are scarce, short rides are then served first, and more riders are served in total.
     #[serde(default = "nothing")]
     pub ride_weight: BasisPoints,
-    /// Swaps, for the policy `swaps`. Drivers are notified and do not confirm. The new driver never
-    /// arrives later, and a locked driver keeps the trip.
+    /// Swaps, for the policy `swaps`. The new driver gets an offer, and never arrives later. A
+    /// locked driver keeps the trip.
     #[serde(default)]
     pub exchange: ExchangeRules,
     /// A switchback experiment that compares two policies in the running city. It replaces

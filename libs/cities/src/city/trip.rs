@@ -10,7 +10,8 @@ pub struct TripRules {
     /// The time for boarding and payment, in seconds. It is added to the driving time.
     pub boarding_s: u32,
     /// How long before the pickup time the search for a driver begins for a booked ride, in
-    /// seconds. If a ride is booked later than that, the search begins immediately.
+    /// seconds; earlier if the drive there takes longer. If a ride is booked later than that, the
+    /// search begins immediately.
     #[serde(default = "schedule_lead_s")]
     pub schedule_lead_s: u32,
     /// How far in advance a ride can be booked, in seconds.

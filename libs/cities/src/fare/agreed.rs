@@ -126,8 +126,8 @@ mod tests {
     fn agreed_prices_have_no_surge_and_no_taximeter() {
         // The terms, the price, its tax and the driver's pay, and whether a taximeter decides.
         for (terms, amounts, is_metered) in [
-            (terms(0, None), [4_290, 390, 2_850], Some(true)),
-            (terms(0, Some("xl")), [4_290, 390, 2_850], Some(true)),
+            (terms(0, None), [2_200, 200, 1_425], Some(true)),
+            (terms(0, Some("xl")), [2_200, 200, 1_425], Some(true)),
             (terms(2_000, None), [1_760, 160, 1_140], None),
             (terms(0, Some("standard")), [1_100, 100, 750], None),
             (terms(1_000, Some("standard")), [990, 90, 675], None),

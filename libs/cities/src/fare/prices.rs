@@ -109,14 +109,16 @@ impl Prices<'_> {
         };
         let currency = self.city.currency;
         let fare = |ride: &Ride| with_tariffs(&policy, currency, ride, &self.tariffs, self.details);
-        let Some(discount) = self.discount else {
-            return fare(ride);
-        };
         let without_surge = Ride {
             surge: BasisPoints::ONE,
             ..*ride
         };
-        agreed::with_discount(fare(&without_surge)?, discount)
+        match self.discount {
+            Some(discount) => agreed::with_discount(fare(&without_surge)?, discount),
+            // A taximeter knows no surge, so its estimate, hold and limit have none.
+            None if self.product.meter.is_some() => fare(&without_surge),
+            None => fare(ride),
+        }
     }
 
     /// The first of the fare's `tax_rates` that fits, or else its `tax`.

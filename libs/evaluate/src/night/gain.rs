@@ -1,4 +1,4 @@
-//! Simulates the last days of a city with its own rules, and with exchanges and suggestions.
+//! Simulates the last days of a city with its own rules, and with those that the console offers.
 //!
 //! Each day has the requests that really came, and a forecast from the days before it. Shifts are
 //! estimated from the rides of each driver.
@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use chrono::{NaiveDate, TimeDelta};
 use hexcab_cities::{
-    City, DispatchPolicy, RepositionPolicy, RepositionRules,
+    City, RepositionPolicy, RepositionRules,
     forecast::day_time,
     replay::{LastPositions, Ride, Shift},
 };
@@ -16,8 +16,9 @@ use hexcab_road::RoadGraph;
 use hexcab_types::BasisPoints;
 use serde::{Deserialize, Serialize};
 
-use super::{PastTrip, demand::History};
+use super::{Choice, MarketFigures, PastTrip, choices, demand::History};
 use crate::{
+    earnings::Earnings,
     forecast::Forecast,
     run::CityDay,
     scenario::{RoadNetwork, Scenario},
@@ -84,65 +85,107 @@ impl Service {
     }
 }
 
-/// The rules that the console offers. Values that the city has chosen stay, and the others are those
-/// of docs/reference/dispatch-results.md.
-pub fn with_exchanges_and_suggestions(city: &City) -> City {
+/// The repositioning that the console offers. Values that the city has chosen stay, and the others
+/// are those of docs/reference/dispatch-results.md.
+pub fn with_suggestions(city: &City) -> City {
     let mut city = city.clone();
-    city.dispatch.policy = DispatchPolicy::Swaps;
-    let exchange = &mut city.dispatch.exchange;
-    if !exchange.on {
-        exchange.on = true;
-        exchange.takeover = true;
-        exchange.min_gain_s = 120;
-    }
-    let reposition = city.reposition.get_or_insert(USUAL_REPOSITIONING);
-    reposition.suggestions = true;
+    city.reposition
+        .get_or_insert(USUAL_REPOSITIONING)
+        .suggestions = true;
     city
 }
 
-pub(super) fn estimate(history: &History<'_>, graph: RoadGraph) -> Option<Gain> {
-    let city = history.city;
-    let offered = with_exchanges_and_suggestions(city);
-    if offered == *city || history.days.len() < HISTORY_DAYS_MIN || graph.edge_count() > EDGES_MAX {
-        return None;
-    }
-    let network = RoadNetwork::new(graph);
+/// [`with_suggestions`] and [`Choice::Swaps`] together.
+pub fn with_exchanges_and_suggestions(city: &City) -> City {
+    with_suggestions(Choice::Swaps.switch_on(city).as_ref().unwrap_or(city))
+}
+
+pub(super) fn estimate(city: &City, days: &LastDays) -> Option<Gain> {
+    let offered = with_suggestions(city);
     let assumptions = Assumptions::default().with_everybody_ordering();
-    let mut present = Vec::new();
-    let mut switched_on = Vec::new();
-    let mut requests = 0;
-    for (position, &day) in history
-        .days
-        .iter()
-        .enumerate()
-        .rev()
-        .take(SIMULATED_DAYS_MAX)
-    {
-        let counted = history.forecast(&network.graph, &history.days[..position])?;
-        let forecast = Forecast::from_counts(&network, &counted, day).ok()?;
-        let scenario = scenario(&network, history, day)?;
-        let simulated = CityDay {
-            network: &network,
-            scenario: &scenario,
-            trips: &scenario.trips,
-            cabs: &scenario.cabs,
-            forecast: Some(&forecast),
-            traffic: None,
-            seed: position as u64,
-        };
-        present.push(simulated.simulate(city, assumptions).result);
-        switched_on.push(simulated.simulate(&offered, assumptions).result);
-        requests += scenario.trips.len();
-        if requests >= REQUESTS_ENOUGH {
-            break;
+    (offered != *city).then(|| Gain {
+        days: days.count(),
+        requests: days.requests,
+        present: days.simulate(city, assumptions).service,
+        switched_on: days.simulate(&offered, assumptions).service,
+    })
+}
+
+pub(super) struct LastDays {
+    network: RoadNetwork,
+    days: Vec<PastDay>,
+    requests: usize,
+}
+
+struct PastDay {
+    scenario: Scenario,
+    forecast: Forecast,
+    seed: u64,
+}
+
+impl LastDays {
+    /// `None` with too few days, too large a map, or nothing left to offer.
+    pub(super) fn new(history: &History<'_>, graph: RoadGraph) -> Option<Self> {
+        let city = history.city;
+        let has_offer = with_suggestions(city) != *city || choices::open(city).next().is_some();
+        if !has_offer || history.days.len() < HISTORY_DAYS_MIN || graph.edge_count() > EDGES_MAX {
+            return None;
+        }
+        let network = RoadNetwork::new(graph);
+        let mut days = Vec::new();
+        let mut requests = 0;
+        for (position, &day) in history
+            .days
+            .iter()
+            .enumerate()
+            .rev()
+            .take(SIMULATED_DAYS_MAX)
+        {
+            let counted = history.forecast(&network.graph, &history.days[..position])?;
+            let scenario = scenario(&network, history, day)?;
+            requests += scenario.trips.len();
+            days.push(PastDay {
+                scenario,
+                forecast: Forecast::from_counts(&network, &counted, day).ok()?,
+                seed: position as u64,
+            });
+            if requests >= REQUESTS_ENOUGH {
+                break;
+            }
+        }
+        (requests > 0).then_some(Self {
+            network,
+            days,
+            requests,
+        })
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.days.len()
+    }
+
+    pub(super) fn simulate(&self, city: &City, assumptions: Assumptions) -> MarketFigures {
+        let mut results = Vec::new();
+        let mut earnings = Vec::new();
+        for past in &self.days {
+            let day = CityDay {
+                network: &self.network,
+                scenario: &past.scenario,
+                trips: &past.scenario.trips,
+                cabs: &past.scenario.cabs,
+                forecast: Some(&past.forecast),
+                traffic: None,
+                seed: past.seed,
+            };
+            let simulated = day.simulate(city, assumptions);
+            earnings.push(day.earnings(city, &simulated));
+            results.push(simulated.result);
+        }
+        MarketFigures {
+            service: Service::new(&results),
+            earnings: Earnings::new(&earnings),
         }
     }
-    (requests > 0).then(|| Gain {
-        days: present.len(),
-        requests,
-        present: Service::new(&present),
-        switched_on: Service::new(&switched_on),
-    })
 }
 
 fn scenario(network: &RoadNetwork, history: &History<'_>, day: NaiveDate) -> Option<Scenario> {

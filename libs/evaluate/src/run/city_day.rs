@@ -1,12 +1,15 @@
 //! Simulates one day with the rules of a city, and with drivers who decline offers, answer late and
 //! ignore suggestions.
 
+use chrono::TimeDelta;
 use hexcab_cities::{City, DispatchPolicy};
 use hexcab_market::people::Assumptions;
 
 use super::{Evaluation, PreparedPolicy};
 use crate::{
+    earnings::DayEarnings,
     forecast::Forecast,
+    income::PriceList,
     scenario::{Cab, RoadNetwork, Scenario, Trip},
     sim::{self, Market, RealTraffic, Rules, SimulatedDay},
 };
@@ -25,6 +28,14 @@ pub(crate) struct CityDay<'a> {
 }
 
 impl CityDay<'_> {
+    pub fn earnings(&self, city: &City, simulated: &SimulatedDay) -> DayEarnings {
+        DayEarnings::new(
+            &PriceList::new(city, TimeDelta::zero()),
+            self,
+            &simulated.result,
+        )
+    }
+
     pub fn simulate(&self, city: &City, assumptions: Assumptions) -> SimulatedDay {
         let mut evaluation = Evaluation::of_city(city);
         let mut choice = evaluation.policies.remove(0);

@@ -102,8 +102,7 @@ impl Evaluation {
         if dispatch.exchange.on {
             evaluation.swap_until_ms = i64::from(dispatch.exchange.until_s) * 1_000;
         } else {
-            // The city has not chosen these, and can still ask what `swaps` would gain.
-            evaluation.options.swap_price_s = Options::default().swap_price_s;
+            // The city can still ask what `swaps` would gain.
             evaluation.options.takeover = true;
         }
         if let Some(rules) = reposition {

@@ -11,6 +11,7 @@ use super::{
 };
 use crate::{
     compare::{self, Block, Gain},
+    earnings::{DayEarnings, Earnings},
     measure::{Figures, mean},
     settings::Setting,
 };
@@ -76,6 +77,7 @@ pub(super) struct ResultTable {
 #[derive(Default)]
 struct PolicyResults {
     days: Vec<DayFigures>,
+    earnings: Vec<DayEarnings>,
     blocks: Vec<Block>,
     seconds: f64,
 }
@@ -110,6 +112,7 @@ impl ResultTable {
                 seed: sample.seed,
                 figures: sample_result.figures,
             });
+            cell.earnings.push(sample_result.earnings.clone());
             cell.seconds += sample_result.seconds;
             cell.blocks.extend(compare::blocks(
                 &sample.trips,
@@ -117,6 +120,15 @@ impl ResultTable {
                 &sample_result.request_results,
             ));
         }
+    }
+
+    /// In the order of the report's lines.
+    pub(super) fn earnings(&self) -> Vec<Earnings> {
+        self.cells
+            .iter()
+            .flatten()
+            .map(|cell| Earnings::new(&cell.earnings))
+            .collect()
     }
 
     pub(super) fn report(

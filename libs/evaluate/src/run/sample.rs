@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::{CityDay, Evaluation, Evaluator};
 use crate::{
     bound,
+    earnings::DayEarnings,
     forecast::Forecast,
     measure::{Figures, figures},
     scenario::{Cab, Scenario, Trip},
@@ -92,6 +93,7 @@ pub(crate) struct DaySample<'a> {
 pub(crate) struct SampleResult {
     pub(super) figures: Figures,
     pub(crate) request_results: Vec<RequestResult>,
+    pub(super) earnings: DayEarnings,
     pub(super) seconds: f64,
 }
 
@@ -133,13 +135,10 @@ impl<'a> DaySample<'a> {
         };
         let day_result =
             sim::run_day(day, self.evaluation.rules, &setup, self.evaluator.market()).result;
+        let prices = self.evaluation.prices(&self.evaluator.city);
         SampleResult {
-            figures: figures(
-                &self.evaluation.prices(&self.evaluator.city),
-                self.scenario.starts_at,
-                &self.trips,
-                &day_result,
-            ),
+            earnings: DayEarnings::new(&prices, &day, &day_result),
+            figures: figures(&prices, self.scenario.starts_at, &self.trips, &day_result),
             request_results: day_result.request_results,
             seconds: start.elapsed().as_secs_f64(),
         }

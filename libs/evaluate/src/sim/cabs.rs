@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use hexcab_cities::absence::{ANSWER_WITHIN, ASK_AFTER};
 use hexcab_market::patience::Wait;
 use hexcab_road::graph::StreetPoint;
 use rand::RngExt as _;
@@ -33,6 +34,8 @@ pub(super) struct CabState {
     pub next: Option<usize>,
     /// The driver will decline an offer at this time and gets no other offer until then.
     pub thinking_until_ms: i64,
+    pub no_swap_until_ms: i64,
+    pub missed_offers: usize,
     pub shift_over: bool,
 }
 
@@ -45,6 +48,8 @@ impl CabState {
             free_at_ms: 0,
             next: None,
             thinking_until_ms: i64::MIN,
+            no_swap_until_ms: i64::MIN,
+            missed_offers: 0,
             shift_over: false,
         }
     }
@@ -101,6 +106,7 @@ impl Sim<'_> {
         let Activity::Riding(trip) = self.cabs[cab].activity else {
             return;
         };
+        self.record_pay(cab, trip);
         let there = self.trips[trip].dropoff;
         if let Some(next) = self.cabs[cab].next.take() {
             let from = CabPosition::standing(&there);
@@ -260,7 +266,7 @@ impl Sim<'_> {
         };
         if self.stays(cab) {
             drive.stay_at(*from);
-            self.schedule_stall(cab, &drive);
+            self.schedule_stall(cab, ASK_AFTER + ANSWER_WITHIN);
         } else {
             let plan_number = self.cabs[cab].plan_number;
             self.queue.push(Reverse((

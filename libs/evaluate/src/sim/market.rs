@@ -61,11 +61,12 @@ impl Sim<'_> {
         ordered.then_some(rider.patience.as_millis() as i64)
     }
 
-    fn price_rise(&self, city: &City, trip: usize) -> Option<f64> {
+    fn price_rise(&mut self, city: &City, trip: usize) -> Option<f64> {
         let surge = self.surge.as_ref()?.multiplier(trip);
         if surge == BasisPoints::ONE {
             return None;
         }
+        self.day_result.surges.insert(trip, surge);
         let prices = PriceList::new(city, TimeDelta::zero());
         let now = self.time(self.now);
         let usual = prices.fare(now, &self.trips[trip])?.price.minor;

@@ -69,9 +69,7 @@ impl Sim<'_> {
             .free_cabs()
             .map(|(cab, from)| (driver_id(cab), nodes[from.starts()[0].node as usize].point))
             .collect();
-        let rides: Vec<Ride> = (0..self.cabs.len())
-            .filter_map(|cab| self.ride(cab))
-            .collect();
+        let rides = self.running_rides();
         let Suggestions {
             rules,
             registry,
@@ -131,6 +129,12 @@ impl Sim<'_> {
             self.redirect(index_of(driver.uuid()), Target::Node(node));
             self.day_result.moves += 1;
         }
+    }
+
+    pub(super) fn running_rides(&self) -> Vec<Ride> {
+        (0..self.cabs.len())
+            .filter_map(|cab| self.ride(cab))
+            .collect()
     }
 
     /// What trip events would tell dispatch about a busy cab.

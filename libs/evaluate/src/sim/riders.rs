@@ -103,6 +103,8 @@ impl Sim<'_> {
     }
 
     pub(super) fn refused(&mut self, cab: usize, trip: usize) {
+        self.shares.record_refusal(driver_id(cab));
+        self.count_missed_offer(cab);
         self.trip_states[trip].exclude(cab);
         self.trip_states[trip].has_offer = false;
         if !self.trip_states[trip].over {

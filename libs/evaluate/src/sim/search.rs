@@ -4,6 +4,7 @@ use std::collections::HashSet;
 
 use hexcab_market::window::{
     plan::{PickupCandidate, PositionTrust, RequestCandidates},
+    reach,
     reserved_vehicles::NeedBits,
     shortlist::{self, ASSIGNED_EXTRA},
 };
@@ -117,6 +118,7 @@ impl Sim<'_> {
             searched_in: None,
         };
         shortlist::keep_nearest(&mut found, &HashSet::new(), limit);
+        reach::drop_distant(&mut found);
         Some(found)
     }
 

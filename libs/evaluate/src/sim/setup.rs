@@ -15,7 +15,7 @@ pub struct Rules {
     /// The share of offers that drivers decline.
     pub refusals: f64,
     /// The shortest and longest time until a driver answers an offer. All times in between have the
-    /// same probability. After an exchange, drivers start immediately.
+    /// same probability.
     pub answer_ms: (i64, i64),
     /// The time until a driver declines, if the other drivers answer immediately.
     pub refusal_ms: i64,

@@ -2,6 +2,7 @@
 
 use std::{cmp::Reverse, collections::HashMap};
 
+use chrono::TimeDelta;
 use hexcab_cities::{SurgeRule, SurgeRules};
 use hexcab_market::surge::{
     self, CellSurge, Counts, DemandAndSupply,
@@ -10,7 +11,7 @@ use hexcab_market::surge::{
 };
 use hexcab_types::{BasisPoints, Cell};
 
-use super::{Event, Sim};
+use super::{Event, Sim, cabs::Activity};
 use crate::scenario::{RoadNetwork, Trip};
 
 pub(super) struct Surge<'a> {
@@ -79,6 +80,17 @@ impl CellRoads for CachedRoads<'_> {
 }
 
 impl Sim<'_> {
+    fn has_timely_cab(&self, trip: usize, rules: &SurgeRules) -> bool {
+        let activity = self.trip_states[trip]
+            .cab
+            .map(|cab| &self.cabs[cab].activity);
+        let Some(Activity::Fetching(_, drive)) = activity else {
+            return false;
+        };
+        let wait_ms = drive.arrive_ms.max(self.now) - self.trips[trip].request_ms;
+        pickup_time::comes_in_time(rules, TimeDelta::milliseconds(wait_ms))
+    }
+
     pub(super) fn compute_surge(&mut self) {
         let Some(mut state) = self.surge.take() else {
             return;
@@ -95,6 +107,7 @@ impl Sim<'_> {
             let waiting = count(
                 self.waiting
                     .range(..ordered)
+                    .filter(|&&trip| !self.has_timely_cab(trip, rules))
                     .map(|&trip| state.cell_of_trip[trip]),
             );
             state.roads.traffic_factor = self.scenario.factor(self.now);

@@ -3,16 +3,22 @@
 use std::cmp::Reverse;
 
 use hexcab_market::window::{
-    exchanges::{self, PlannedExchange},
+    exchanges,
     plan::{self, PlanContext, RequestCandidates, RequestPlan},
+    reach,
 };
-use hexcab_matching::Window;
+use hexcab_matching::{Nearest, Window};
 use hexcab_road::HourOfWeek;
 use hexcab_types::{DriverId, TripId};
 use rand::RngExt as _;
 use uuid::Uuid;
 
 use super::{Event, Sim, cabs::Activity, search::Fleet};
+
+pub(super) struct DriverAnswer {
+    pub accepts: bool,
+    pub delay_ms: i64,
+}
 
 pub(super) fn driver_id(cab: usize) -> DriverId {
     DriverId::from(Uuid::from_u128(cab as u128 + 1))
@@ -28,7 +34,7 @@ pub(super) fn index_of(id: Uuid) -> usize {
 }
 
 /// The indices of a trip and its chosen cab.
-fn chosen_pair(plan: &RequestPlan) -> Option<(usize, usize)> {
+pub(super) fn chosen_pair(plan: &RequestPlan) -> Option<(usize, usize)> {
     Some((
         index_of(plan.request.trip.uuid()),
         index_of(plan.chosen?.driver.uuid()),
@@ -39,6 +45,17 @@ impl<'a> Sim<'a> {
     pub(super) fn plan_window(&mut self) {
         let fleet = self.fleet();
         let mut found = self.search(&fleet);
+        exchanges::leave_out(&mut found, |driver| {
+            self.now < self.cabs[index_of(driver.uuid())].no_swap_until_ms
+        });
+        if found.iter().any(reach::is_remote) && self.setup.matching.name() != Nearest::NAME {
+            reach::wait_for_rides(
+                &mut found,
+                &self.running_rides(),
+                self.time(self.now),
+                |_, _| true,
+            );
+        }
         let until_s = self.setup.swap_until_ms as f64 / 1_000.0;
         exchanges::keep_drivers_within(&mut found, until_s, |request, own| {
             Some(self.eta_s(request.trip, fleet.get(own.driver)))
@@ -56,10 +73,14 @@ impl<'a> Sim<'a> {
             &self.patience,
         );
         self.add_foresight(&mut window, &fleet);
+        if let Some(market) = self.market {
+            self.shares
+                .weigh(&mut window, self.setup.matching, market.city.fairness);
+        }
         let planned = plan::choose(found, &window, self.setup.matching, context.needs);
         let (offers, exchanges) = exchanges::split(planned, || Uuid::nil().into());
-        for exchange in &exchanges {
-            self.exchange(exchange);
+        for exchange in exchanges {
+            self.offer_swap(exchange);
         }
         for (trip, cab) in offers.iter().filter_map(chosen_pair) {
             self.offer(trip, cab);
@@ -104,44 +125,29 @@ impl<'a> Sim<'a> {
         }
     }
 
-    /// As in the services, drivers cannot decline an exchange.
-    fn exchange(&mut self, exchange: &PlannedExchange) {
-        let pairs: Vec<(usize, usize)> = exchange.legs.iter().filter_map(chosen_pair).collect();
-        let mut replaced = Vec::new();
-        for &(trip, cab) in &pairs {
-            let state = &mut self.trip_states[trip];
-            if let Some(before) = state.cab.take() {
-                state.exclude(before);
-                state.swaps += 1;
-                replaced.push(before);
-            }
-            self.assign(trip, cab);
-        }
-        for cab in replaced {
-            if pairs.iter().any(|&(_, taker)| taker == cab) {
-                self.day_result.trips_turned += 1;
-            } else {
-                self.day_result.trips_lost += 1;
-                self.unassign(cab);
-            }
-        }
+    pub(super) fn draw_answer(&mut self, cab: usize) -> DriverAnswer {
+        let (least_ms, most_ms) = self.rules.answer_ms;
+        let unanswered_ms = self.unanswered_ms(cab);
+        let accepts = !self.random.random_bool(self.rules.refusals) && unanswered_ms.is_none();
+        let delay_ms = match (unanswered_ms, most_ms) {
+            (Some(ms), _) => ms,
+            (None, 0) if accepts => 0,
+            (None, 0) => self.rules.refusal_ms,
+            (None, _) => self.random.random_range(least_ms..=most_ms),
+        };
+        DriverAnswer { accepts, delay_ms }
     }
 
     /// The driver and the trip are in no other plan until the driver responds.
     fn offer(&mut self, trip: usize, cab: usize) {
-        let (least_ms, most_ms) = self.rules.answer_ms;
-        let unanswered_ms = self.unanswered_ms(cab);
-        let declines = self.random.random_bool(self.rules.refusals) || unanswered_ms.is_some();
-        let delay_ms = match (unanswered_ms, most_ms) {
-            (Some(ms), _) => ms,
-            (None, 0) if declines => self.rules.refusal_ms,
-            (None, 0) => return self.assign(trip, cab),
-            (None, _) => self.random.random_range(least_ms..=most_ms),
-        };
-        let response = if declines {
-            Event::Refused { cab, trip }
-        } else {
+        let DriverAnswer { accepts, delay_ms } = self.draw_answer(cab);
+        if accepts && delay_ms == 0 {
+            return self.assign(trip, cab);
+        }
+        let response = if accepts {
             Event::Accepted { cab, trip }
+        } else {
+            Event::Refused { cab, trip }
         };
         self.trip_states[trip].has_offer = true;
         self.cabs[cab].thinking_until_ms = self.now + delay_ms;

@@ -4,10 +4,10 @@ use chrono::DateTime;
 use hexcab_cities::{City, Forecast};
 use hexcab_evaluate::{
     new_town::TownSize,
-    night::{Learned, Night, PastRide, PastTrip},
+    night::{Choice, Learned, Night, PastRide, PastTrip},
 };
 use hexcab_road::RoadGraph;
-use hexcab_types::Point;
+use hexcab_types::{BasisPoints, Point};
 
 use crate::town::{BLOCK_S, Corner, Town, coordinates, date, day_start};
 
@@ -127,5 +127,35 @@ fn a_town_whose_map_is_too_fast_learns_and_then_uses_suggestions() {
     assert!(
         last.learning.wait_mean_s < last.map_only.wait_mean_s,
         "{last:#?}"
+    );
+}
+
+#[test]
+fn a_town_with_fixed_prices_sees_what_surge_would_cost_and_earn() {
+    let folder = tempfile::tempdir().unwrap();
+    Town::default().write(folder.path());
+    let mut city = City::built_in("sf").unwrap();
+    city.surge.cap = BasisPoints::ONE;
+    let night = Night {
+        city: &city,
+        map: RoadGraph::read(folder.path()).unwrap(),
+        times: None,
+        forecast: None,
+        today: date(25),
+    };
+    let rush = |day| (0..200).map(move |n| trip(day, 4 * HOUR_S + n * 10, STATION, (15, 15)));
+    let (_, choices) = night.learn_with_choices((19..25).flat_map(rush).collect());
+    let [effect] = choices[..] else {
+        panic!("{choices:?}")
+    };
+    assert_eq!(effect.choice, Choice::Surge);
+    let [fixed, surged] = [effect.present, effect.switched_on].map(|it| it.earnings);
+    assert!(
+        surged.fleet_keeps_minor > fixed.fleet_keeps_minor,
+        "{effect:?}"
+    );
+    assert!(
+        surged.drivers_get_minor > fixed.drivers_get_minor,
+        "{effect:?}"
     );
 }

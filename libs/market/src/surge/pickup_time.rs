@@ -23,7 +23,7 @@ use rstar::{RTree, primitives::GeomWithData};
 use super::{CellSurge, Counts, ONE_BP, SMOOTH_ONE, SMOOTH_PER_BP, Target, Targets, approach};
 use crate::zone_map::flat;
 
-/// A rider counts as waiting if no car has arrived this long after their order.
+/// A rider counts as waiting this long after their order, unless a car [`comes_in_time`].
 pub const WAITING_AFTER: TimeDelta = TimeDelta::seconds(120);
 /// A waiting rider counts for the cells within this many steps, about 8 km: their cars could be sent.
 const REACH_CELLS: u32 = 10;
@@ -75,6 +75,11 @@ impl CellRoads for RoadsAt<'_> {
 pub fn has_street(roads: &dyn RoadTimes, cell: Cell) -> bool {
     let centre = cell.center();
     roads.kerb(centre).distance_m(centre) <= CELL_RADIUS_M + SNAP_RADIUS_M
+}
+
+/// Whether a car that arrives this long after the order, or after the booked time, is not late.
+pub fn comes_in_time(rules: &SurgeRules, wait: TimeDelta) -> bool {
+    wait.num_seconds() <= rules.good_pickup_s.into()
 }
 
 /// `waiting` has the riders who have waited for [`WAITING_AFTER`], and `supply` the free cars.
@@ -179,6 +184,8 @@ fn flatten(rules: &SurgeRules, cells: &mut [CellSurge], roads: &mut dyn CellRoad
 
 struct FreeCars {
     origin: Point,
+    /// A tiny fleet seldom has a second or third free car, and needs none where one stands.
+    are_few: bool,
     cells: RTree<GeomWithData<[f64; 2], (Cell, u32)>>,
 }
 
@@ -191,6 +198,7 @@ impl FreeCars {
             .collect();
         Self {
             origin,
+            are_few: supply.values().sum::<u32>() <= RIDERS_ENOUGH,
             cells: RTree::bulk_load(cells),
         }
     }
@@ -205,7 +213,7 @@ impl FreeCars {
             .take(RIDERS_ENOUGH as usize)
         {
             let (from, cars) = near.data;
-            if from == to && cars as usize >= nth {
+            if from == to && (cars as usize >= nth || self.are_few) {
                 return 0.0;
             }
             drives_s

@@ -7,6 +7,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
+use chrono::TimeDelta;
 use hexcab_road::{HourOfWeek, RoadTimes};
 use hexcab_types::{DriverId, ExchangeId, TripId};
 
@@ -14,6 +15,9 @@ use super::{
     Request,
     plan::{PickupCandidate, RequestCandidates, RequestPlan},
 };
+
+/// A driver who has not accepted a swap is offered no other for this long.
+pub const REST_AFTER_REFUSAL: TimeDelta = TimeDelta::minutes(5);
 
 /// Trips that change drivers together.
 #[derive(Debug, Clone)]
@@ -65,6 +69,20 @@ pub fn keep_drivers_within(
     for it in found {
         it.nearby.retain(|near| {
             !stays.contains(&near.driver) && (!near.has_trip || holders.contains(&near.driver))
+        });
+    }
+}
+
+/// Removes resting drivers from the trips that only an exchange could give them.
+pub fn leave_out(found: &mut [RequestCandidates], is_resting: impl Fn(DriverId) -> bool) {
+    let holders: HashSet<DriverId> = found.iter().filter_map(|it| it.held).collect();
+    for it in found {
+        it.nearby.retain(|near| {
+            let is_exchange = it.held.map_or_else(
+                || holders.contains(&near.driver),
+                |held| held != near.driver,
+            );
+            !(is_exchange && is_resting(near.driver))
         });
     }
 }

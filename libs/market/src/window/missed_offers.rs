@@ -2,8 +2,7 @@
 //! have been offline. Drivers who declined the trip, gave it back or lost it get no further offer.
 //!
 //! Invariants: a driver gets at most [`OFFERS_MAX`] offers of a trip. Requests that the driver has
-//! not missed yet come first. An exchange never gives a trip to such a driver, because it does not
-//! ask the driver.
+//! not missed yet come first. An exchange never gives a trip to such a driver.
 
 use std::collections::HashSet;
 

@@ -27,6 +27,8 @@ const REQUESTS_PER_THREAD: usize = 64;
 
 /// Minimum time by which a driver must be closer to count as a rival, seconds.
 const SOONER_S: f64 = 1.0;
+/// A pre-booking gets a car even if an order for now is this much nearer to it, seconds.
+const BOOKING_PRIORITY_S: f64 = 1_800.0;
 /// Maximum number of rivals that a decision records.
 const RIVALS_MAX: usize = 5;
 
@@ -261,6 +263,7 @@ pub fn policy_input(
     if context.patience_s.is_infinite() {
         limit_drives(found, &mut window, patience);
     }
+    prefer_bookings(found, &mut window);
     if let Some(costs) = costs {
         weigh_places(found, &mut window, costs);
     }
@@ -334,7 +337,8 @@ fn rank_by_cost(
     ranked
 }
 
-fn all_etas_s(
+/// The driving times for [`policy_input`].
+pub fn all_etas_s(
     found: &[RequestCandidates],
     road: &dyn RoadTimes,
     hour: HourOfWeek,
@@ -370,6 +374,21 @@ fn limit_drives(found: &[RequestCandidates], window: &mut Window, patience: &Pat
                 open.waiting_s..(request.expires_at - request.created_at).as_seconds_f64();
             let free_cars = found.nearby.iter().filter(|near| !near.has_trip).count();
             open.leaves_in_s = patience.longest_drive_s(search_s, free_cars);
+        }
+    }
+}
+
+/// A pre-booking was promised, so it gets a scarce car before an order for now does.
+fn prefer_bookings(found: &[RequestCandidates], window: &mut Window) {
+    let is_booked = |it: &RequestCandidates| it.request.pickup_time > Some(it.request.created_at);
+    if !found.iter().any(|it| it.held.is_none() && is_booked(it)) {
+        return;
+    }
+    for (found, (_, candidates)) in found.iter().zip(&mut window.requests) {
+        if found.held.is_none() && !is_booked(found) {
+            for candidate in candidates {
+                candidate.reserve_s += BOOKING_PRIORITY_S;
+            }
         }
     }
 }

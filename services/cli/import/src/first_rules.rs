@@ -147,26 +147,26 @@ window_s = 300
 half_life_s = 60
 minimum_samples = 8
 floor = 10000
-cap = 25000
+cap = 10000   # fixed prices; with 25000, fares rise up to 2.5 times while cars are scarce
 step = 1000
 hysteresis = 700
 neighbour_weight = 3000
 stale_after_s = 120
 
 [dispatch]
-policy = "swaps"
+policy = "batched"
 window_ms = 2000
 offer_ttl_s = 15
-request_ttl_s = 480
+request_ttl_s = 1800
 max_candidates = 30
-radius_m = 6000
+radius_m = 200000   # every car of the fleet, however far away
 max_position_age_s = 15
 waiting_credit = 0
 ride_weight = 2500   # where cabs are scarce: short rides first, so that more riders are served; 0 treats all rides alike
 
-# A trip can go to another driver, once, if that saves its rider two minutes. Drivers are compensated.
+# With this and policy = "swaps", a trip can go to another driver, once, if that saves its rider two minutes. Drivers are compensated.
 [dispatch.exchange]
-on = true
+on = false
 takeover = true
 min_gain_s = 120
 lost_minor = {lost}
@@ -244,6 +244,7 @@ mod tests {
             let request = request("Berlin \"Mitte\" \\ \n", *code);
             let city = City::parse("city.toml", &text(&request, AREA, None)).unwrap();
             assert_eq!(city.area, AREA);
+            assert_eq!(city.advice(), [""; 0]);
             assert_eq!(city.currency, request.currency);
             assert_eq!(city.name, "Berlin \"Mitte\" \\  ");
             assert!(city.products[0].fare.minimum_minor > 0, "{code}");

@@ -2,6 +2,7 @@
 //! log of an experiment, or answers [`questions`] of a fleet's owner.
 
 mod changed;
+mod earnings;
 mod experiment;
 mod questions;
 
@@ -83,10 +84,19 @@ pub fn run(arguments: &EvaluateArguments) -> anyhow::Result<ExitCode> {
     }
     let mut progress = Progress::new();
     let started = Instant::now();
-    let report = evaluator.run(&parameters, &mut |text| progress.show(text))?;
+    let (report, earned) =
+        evaluator.run_with_earnings(&parameters, &mut |text| progress.show(text))?;
     let took_s = started.elapsed().as_secs_f64();
     progress.end();
     print(&report);
+    let labels = report
+        .lines
+        .iter()
+        .map(|line| format!("{:.0} %, {}", line.fleet * 100.0, line.policy));
+    println!(
+        "{}",
+        earnings::table(labels.zip(earned), evaluator.city.currency)
+    );
     let rides: u64 = report.lines.iter().map(|line| line.figures.requests).sum();
     println!(
         "simulated {rides} rides in {took_s:.1} s: {:.0} per second on {} threads, including the forecasts",

@@ -4,7 +4,7 @@
 //! is only what the driver's app reports. The trip service knows who is free.
 
 use std::{
-    collections::{BTreeSet, HashMap},
+    collections::{BTreeSet, HashMap, HashSet},
     time::Duration,
 };
 
@@ -18,7 +18,7 @@ use hexcab_proto::location::v1::{
 };
 use hexcab_types::{DriverId, Point, Timestamp};
 use parking_lot::Mutex;
-use tonic::Status;
+use tonic::{Status, Streaming};
 
 use crate::city_state::CityState;
 
@@ -36,6 +36,8 @@ const INTERVAL: Duration = Duration::from_secs(2);
 const SILENT: Duration = Duration::from_secs(60);
 /// Pause before a failed stream is opened again, real time.
 const REST: Duration = Duration::from_secs(1);
+/// Timeout for a single look at the fleet, real time.
+const LOOK_TIMEOUT: Duration = Duration::from_secs(30);
 /// Maximum size of a response, bytes. The first one contains the whole fleet.
 const ANSWER_MAX: usize = 64 << 20;
 
@@ -83,16 +85,7 @@ impl Fleet {
         location: &LocationServiceClient<Channel>,
         cells: Vec<u64>,
     ) -> Result<(), Status> {
-        let ms = |time: Duration| i32::try_from(time.as_millis()).unwrap_or(i32::MAX);
-        let request = WatchAreaRequest {
-            city: state.id.to_string(),
-            cells,
-            interval_ms: ms(INTERVAL),
-            max_age_ms: ms(SILENT),
-            needs: Vec::new(),
-        };
-        let mut location = location.clone().max_decoding_message_size(ANSWER_MAX);
-        let mut answers = location.watch_area(request).await?.into_inner();
+        let mut answers = open(state, location, cells).await?;
         let mut is_first = true;
         while let Some(answer) = answers.next().await {
             self.apply(&answer?, std::mem::take(&mut is_first));
@@ -124,6 +117,42 @@ impl FleetDriver {
     pub fn is_idle(&self, now: Timestamp, max_age: TimeDelta) -> bool {
         self.is_available && now - self.seen_at <= max_age
     }
+}
+
+/// The drivers who are online in the city's area now.
+pub(crate) async fn online(
+    state: &CityState,
+    location: &LocationServiceClient<Channel>,
+) -> anyhow::Result<HashSet<DriverId>> {
+    let cells = cells(&state.rules().city.area);
+    let first = async { open(state, location, cells).await?.message().await };
+    let fleet = tokio::time::timeout(LOOK_TIMEOUT, first)
+        .await??
+        .unwrap_or_default();
+    Ok(fleet
+        .drivers
+        .iter()
+        .filter_map(cab)
+        .filter(|(_, seen)| !seen.is_offline)
+        .map(|(driver, _)| driver)
+        .collect())
+}
+
+async fn open(
+    state: &CityState,
+    location: &LocationServiceClient<Channel>,
+    cells: Vec<u64>,
+) -> Result<Streaming<WatchAreaResponse>, Status> {
+    let ms = |time: Duration| i32::try_from(time.as_millis()).unwrap_or(i32::MAX);
+    let request = WatchAreaRequest {
+        city: state.id.to_string(),
+        cells,
+        interval_ms: ms(INTERVAL),
+        max_age_ms: ms(SILENT),
+        needs: Vec::new(),
+    };
+    let mut location = location.clone().max_decoding_message_size(ANSWER_MAX);
+    Ok(location.watch_area(request).await?.into_inner())
 }
 
 fn cab(seen: &WatchedDriver) -> Option<(DriverId, FleetDriver)> {

@@ -1,4 +1,4 @@
-//! Sends the exchanges of a window to the trip service.
+//! Sends an exchange that its drivers have accepted to the trip service.
 //!
 //! - The exchange was made: the state is updated at once, before the events arrive.
 //! - A trip has changed: all its trips are looked up, and the next window uses their new state.
@@ -11,17 +11,17 @@
 //! Invariant: the decision about each trip is stored before the exchange is sent. An exchange is
 //! never split.
 
-use futures::{StreamExt as _, stream};
+use std::sync::Arc;
+
 use hexcab_chassis::crash;
 use hexcab_proto::trip::v1::{ExchangeLeg, ExchangeTripsRequest, Trip};
 use hexcab_telemetry::metrics::{Counter, KeyValue};
 use hexcab_types::{DecisionId, DriverId};
 use tracing::{Instrument as _, Span};
 
-use super::{PlanReasons, Window, trip_response::TripResponse};
+use super::{Window, trip_response::TripResponse};
 use crate::{
-    domain::{PlannedExchange, RequestPlan},
-    peers::CallResults,
+    domain::{Decision, PlannedExchange, RequestPlan, swap_offers::Swap},
     resync,
     wire::{self, round_to_i32},
 };
@@ -32,28 +32,17 @@ static EXCHANGES: Counter = Counter::new(
     "swaps that dispatch sent to the trip service, by city and result",
 );
 
-const EXCHANGES_AT_ONCE: usize = 8;
-
 impl Window<'_> {
-    /// Stores and publishes the decisions of all exchanges, and sends the exchanges.
-    pub(super) async fn exchange_all(
-        &self,
-        planned: Vec<PlannedExchange>,
-        reasons: &PlanReasons,
-    ) -> CallResults {
-        stream::iter(planned)
-            .map(|exchange| self.exchange(exchange, reasons))
-            .buffer_unordered(EXCHANGES_AT_ONCE)
-            .fold(CallResults::default(), async |all, results| {
-                all.and(results)
-            })
-            .await
-    }
-
-    async fn exchange(&self, exchange: PlannedExchange, reasons: &PlanReasons) -> CallResults {
+    /// Stores and publishes the decisions, and sends the exchange.
+    pub(super) async fn exchange(&self, swap: Swap) {
+        let exchange = swap.exchange;
         let mut legs = Vec::new();
-        for leg in &exchange.legs {
-            let (decision, _) = self.decide(leg, Some(&exchange), reasons);
+        for (leg, decision) in exchange.legs.iter().zip(swap.decisions) {
+            let decision = Arc::new(Decision {
+                at: self.now,
+                ..decision
+            });
+            self.state.record(decision.clone());
             self.publish(&decision, leg.request.context.clone());
             legs.extend(to_proto(leg, decision.id));
         }
@@ -73,14 +62,14 @@ impl Window<'_> {
         let city = KeyValue::new("hexcab.city", self.state.id.to_string());
         let outcome = KeyValue::new("hexcab.exchange.outcome", response.name().to_owned());
         EXCHANGES.add(1, &[city, outcome]);
-        self.handle_exchange_response(&exchange, response).await
+        self.handle_exchange_response(&exchange, response).await;
     }
 
     async fn handle_exchange_response(
         &self,
         exchange: &PlannedExchange,
         response: TripResponse<Vec<Trip>>,
-    ) -> CallResults {
+    ) {
         let legs = &exchange.legs;
         tracing::debug!(exchange = %exchange.id, response = response.name(), "the trip service responded to an exchange");
         match response {
@@ -102,10 +91,8 @@ impl Window<'_> {
                 tracing::warn!(exchange = %exchange.id, code = ?status.code(), error = status.message(), "the result of an exchange is unknown, looking up its trips");
                 self.state
                     .with_trips(|trips| trips.mark_exchange_unknown(legs));
-                return CallResults::failed(status);
             }
         }
-        CallResults::answer()
     }
 
     fn apply_exchanged(&self, exchange: &PlannedExchange, after: &[Trip]) {

@@ -44,7 +44,7 @@ impl Window<'_> {
     }
 
     async fn handle_plan(&self, planned: RequestPlan, reasons: &PlanReasons) -> CallResults {
-        let (decision, new) = self.decide(&planned, None, reasons);
+        let (decision, new) = self.decide(&planned, reasons);
         let Some(chosen) = planned.chosen else {
             if new {
                 self.publish(&decision, planned.request.context.clone());

@@ -8,7 +8,10 @@
 use std::{collections::HashMap, sync::Arc};
 
 use futures::{FutureExt as _, StreamExt as _, future, stream};
-use hexcab_market::window::shortlist::{self, ASSIGNED_EXTRA};
+use hexcab_market::window::{
+    exchanges, reach,
+    shortlist::{self, ASSIGNED_EXTRA},
+};
 use hexcab_proto::location::v1::{DriverStatus, FindNearbyRequest};
 use hexcab_types::DriverId;
 use tonic::{Code, Status};
@@ -29,7 +32,7 @@ const FIRST_SEARCHES_MAX: usize = 256;
 const CALLS_AT_ONCE: usize = 32;
 /// Maximum number of queries per batch. With all their exclusions, they stay below gRPC's limit of
 /// 4 MiB.
-const BATCH_MAX: usize = 200;
+pub(super) const BATCH_MAX: usize = 200;
 /// Maximum number of links of a span. OpenTelemetry drops further ones.
 const LINKS_MAX: usize = 128;
 /// Maximum number of drivers that location excludes from a query. The others are removed from its
@@ -155,6 +158,9 @@ impl Window<'_> {
                 .with_trips(|trips| trips.mark_searched(found.request.trip, found.request.version));
         }
         missed_offers::restrict(&mut searched.found);
+        let swaps = self.state.swap_offers.lock();
+        exchanges::leave_out(&mut searched.found, |driver| swaps.is_resting(driver));
+        searched.found.iter_mut().for_each(reach::drop_distant);
         // The answers arrive in any order, and the plan must not depend on it.
         searched.found.sort_by_key(|found| found.request.trip);
         searched
@@ -299,7 +305,7 @@ impl Window<'_> {
         (usize::try_from(candidates).unwrap_or(LIMIT_MAX) + beyond + beside).clamp(1, LIMIT_MAX)
     }
 
-    fn query(&self, input: &WindowInput, request: &Request) -> FindNearbyRequest {
+    pub(super) fn query(&self, input: &WindowInput, request: &Request) -> FindNearbyRequest {
         let rules = &self.rules.city.dispatch;
         let mut statuses = vec![DriverStatus::Available.into()];
         if !input.exchangeable.is_empty() {

@@ -2,14 +2,44 @@
 
 use std::collections::BTreeSet;
 
-use hexcab_proto::trip::v1::State;
+use hexcab_proto::{
+    dispatch::v1::{AnswerSwapRequest, SwapOffered},
+    trip::v1::State,
+};
 use hexcab_testkit::eventually;
 use hexcab_types::{DriverId, TripId};
 use uuid::Uuid;
 
-use crate::{Harness, experiments::city_with, place};
+use crate::{Harness, TICK, experiments::city_with, place};
+
+fn answer(swap: &SwapOffered, accept: bool) -> AnswerSwapRequest {
+    AnswerSwapRequest {
+        exchange: swap.exchange.clone(),
+        request_id: Uuid::now_v7().to_string(),
+        driver: swap.driver.clone(),
+        city: swap.city.clone(),
+        accept,
+    }
+}
 
 impl Harness {
+    pub fn accept_all_swaps(&self) {
+        let published = self.listen();
+        let mut client = self.dispatch.client.clone();
+        let shutdown = self.tasks.shutdown();
+        self.tasks.spawn("drivers", async move {
+            let mut answered = 0;
+            while !shutdown.is_cancelled() {
+                for swap in &published.swaps()[answered..] {
+                    client.answer_swap(answer(swap, true)).await?;
+                    answered += 1;
+                }
+                tokio::time::sleep(TICK.0).await;
+            }
+            Ok(())
+        });
+    }
+
     /// Creates a trip at `to` whose only possible driver accepts it and is on the way from `from`.
     async fn on_the_way(&self, from: i32, to: i32) -> (TripId, DriverId) {
         let driver = self.location.driver_at(place(from));
@@ -41,6 +71,7 @@ impl Harness {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_closer_driver_takes_over_a_trip_with_an_explanation() {
     let harness = Harness::with_policy("swaps").await;
+    harness.accept_all_swaps();
     let (trip, far) = harness.on_the_way(25, 0).await;
     let near = harness.location.driver_at(place(6));
     harness.until_driven_by(&[trip], &[near]).await;
@@ -65,6 +96,7 @@ async fn a_closer_driver_takes_over_a_trip_with_an_explanation() {
 #[tokio::test(flavor = "multi_thread")]
 async fn two_drivers_swap_trips_if_both_get_closer() {
     let harness = Harness::with_policy("swaps").await;
+    harness.accept_all_swaps();
     let northern = harness.trip.request(place(26)).await;
     let southern = harness.trip.request(place(-3)).await;
     // If dispatch knew only one trip, it would take the driver of the other one for a free driver.
@@ -95,6 +127,7 @@ async fn two_drivers_swap_trips_if_both_get_closer() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_rider_gets_a_close_driver_whose_trip_another_driver_takes_over() {
     let harness = Harness::with_policy("swaps").await;
+    harness.accept_all_swaps();
     let (far, driver) = harness.on_the_way(-6, 26).await;
     let free = harness.location.driver_at(place(33));
     let near = harness.trip.request(place(-5)).await;
@@ -106,7 +139,7 @@ async fn a_new_rider_gets_a_close_driver_whose_trip_another_driver_takes_over() 
     assert_eq!(
         harness.trip.offers_of(near),
         [],
-        "the driver is notified; no confirmation is required"
+        "the trip service sees only the accepted swap"
     );
     let explanation = harness.words(near).await;
     assert!(
@@ -118,6 +151,7 @@ async fn a_new_rider_gets_a_close_driver_whose_trip_another_driver_takes_over() 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refused_exchange_is_planned_again() {
     let harness = Harness::with_policy("swaps").await;
+    harness.accept_all_swaps();
     let (trip, _) = harness.on_the_way(25, 0).await;
     harness.trip.refuse_next_exchange();
     let near = harness.location.driver_at(place(6));
@@ -129,6 +163,7 @@ async fn a_refused_exchange_is_planned_again() {
 #[tokio::test(flavor = "multi_thread")]
 async fn after_a_refused_exchange_the_rider_gets_an_ordinary_offer() {
     let harness = Harness::with_policy("swaps").await;
+    harness.accept_all_swaps();
     let (far, driver) = harness.on_the_way(-6, 26).await;
     harness.trip.refuse_exchanges();
     let free = harness.location.driver_at(place(33));
@@ -173,6 +208,7 @@ waiting = { lat = 37.7879, lon = -122.4075, radius_m = 250 }
     harness.cities = vec![folder.path().display().to_string()];
     harness.policy = Some("swaps".to_owned());
     harness.start().await;
+    harness.accept_all_swaps();
     let (at_rank, first) = harness.on_the_way(25, 0).await;
     let (elsewhere, _) = harness.on_the_way(-40, -15).await;
     harness.location.driver_at(place(6));
@@ -185,6 +221,7 @@ waiting = { lat = 37.7879, lon = -122.4075, radius_m = 250 }
 #[tokio::test(flavor = "multi_thread")]
 async fn a_crowd_of_drivers_on_their_way_does_not_hide_a_free_one() {
     let harness = Harness::with_policy("swaps").await;
+    harness.accept_all_swaps();
     // With a trip that can be exchanged, a search also returns drivers who are on their way.
     harness.on_the_way(-30, -20).await;
     for _ in 0..60 {
@@ -193,4 +230,28 @@ async fn a_crowd_of_drivers_on_their_way_does_not_hide_a_free_one() {
     let free = harness.location.driver_at(place(16));
     let trip = harness.trip.request(place(10)).await;
     assert_eq!(harness.until_offered(trip, 1).await, free.name());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_swap_changes_nothing_unless_every_driver_accepts() {
+    let harness = Harness::with_policy("swaps").await;
+    let published = harness.listen();
+    let (far, driver) = harness.on_the_way(-6, 26).await;
+    let free = harness.location.driver_at(place(33));
+    let near = harness.trip.request(place(-5)).await;
+    let swaps = eventually(async || Some(published.swaps()).filter(|swaps| swaps.len() == 2)).await;
+    let mut client = harness.dispatch.client.clone();
+    for (who, accept, is_pending) in [
+        (driver, true, true),
+        (driver, true, true),
+        (free, false, false),
+        (free, true, false),
+    ] {
+        let swap = swaps.iter().find(|swap| swap.driver == who.name()).unwrap();
+        let answered = client.answer_swap(answer(swap, accept)).await.unwrap();
+        assert_eq!(answered.into_inner().is_pending, is_pending);
+    }
+    assert_eq!(harness.until_offered(near, 1).await, free.name());
+    assert_eq!(harness.trip.exchanges(), []);
+    assert_eq!(harness.trip.trip(far).driver, driver.name());
 }

@@ -31,6 +31,11 @@ pub fn city_with(more: &str) -> TempDir {
     let folder = TempDir::new().unwrap();
     let sf = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../infra/cities/sf");
     let rules = fs::read_to_string(sf.join("city.toml")).unwrap();
+    // No swap expires while a test waits for a processor.
+    let rules = rules.replace(
+        "offer_ttl_s = 15\nrequest_ttl_s = 480",
+        "offer_ttl_s = 3600\nrequest_ttl_s = 3600",
+    );
     fs::write(folder.path().join("city.toml"), rules + more).unwrap();
     fs::create_dir(folder.path().join("profile")).unwrap();
     for file in fs::read_dir(sf.join("profile")).unwrap() {
@@ -119,6 +124,7 @@ async fn the_arm_of_a_request_selects_its_policy_and_is_published() {
 #[tokio::test(flavor = "multi_thread")]
 async fn only_the_arm_with_swaps_exchanges_trips_in_a_common_window() {
     let (harness, _folder) = Harness::experimenting(None).await;
+    harness.accept_all_swaps();
     // The places are so far apart that no driver of one is the nearest for the other.
     let of_a = harness.step_of(Arm::A, -100);
     let of_b = harness.step_of(Arm::B, of_a + 50);

@@ -6,6 +6,7 @@
 mod api;
 mod exchanges;
 mod experiments;
+mod fairness;
 mod fakes;
 mod faults;
 mod matching;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use hexcab_bus::{Consumer, Failure, Handler, Incoming, topic};
 use hexcab_chassis::Readiness;
+use hexcab_proto::dispatch::v1::SwapOffered;
 use hexcab_testkit::eventually;
 use parking_lot::Mutex;
 
@@ -22,6 +23,15 @@ impl Handler for PublishedEvents {
 }
 
 impl PublishedEvents {
+    pub fn swaps(&self) -> Vec<SwapOffered> {
+        self.0
+            .lock()
+            .iter()
+            .filter(|event| event.kind.ends_with("SwapOffered"))
+            .map(|event| event.decode().unwrap())
+            .collect()
+    }
+
     pub async fn first(&self) -> Incoming {
         eventually(|| async { self.0.lock().first().cloned() }).await
     }

@@ -61,7 +61,22 @@ struct Report {
 
 #[derive(Deserialize)]
 struct ReportLine {
-    figures: FiguresView,
+    figures: Figures,
+}
+
+#[derive(Deserialize)]
+struct Figures {
+    #[serde(flatten)]
+    view: FiguresView,
+    #[serde(default)]
+    compensations_minor: f64,
+}
+
+impl Figures {
+    fn into_view(mut self) -> FiguresView {
+        self.view.driver_pay_minor += self.compensations_minor;
+        self.view
+    }
 }
 
 impl DryRuns {
@@ -135,7 +150,13 @@ impl DryRuns {
         let result = std::fs::read_to_string(folder.path().join(RESULT)).map_err(broken)?;
         let result: Comparison =
             serde_json::from_str(&result).map_err(|error| broken(error.into()))?;
-        let figures = |report: Report| report.lines.into_iter().next().map(|line| line.figures);
+        let figures = |report: Report| {
+            report
+                .lines
+                .into_iter()
+                .next()
+                .map(|line| line.figures.into_view())
+        };
         let missing = || failed("the simulation has no result".to_owned());
         Ok(DryRunMessage::Result {
             before: figures(result.before).ok_or_else(missing)?,

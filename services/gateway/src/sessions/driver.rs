@@ -5,7 +5,7 @@
 //! invalid message gets an error, and the session continues.
 //!
 //! - [`command`]: the steps of a trip, also used by REST; [`driven`]: the price of the driven way
-//! - `tapped`: steps that state when the driver took them
+//! - `tapped`: steps that state when the driver took them; `swap`: offers to take over a trip
 //! - [`suggestion`]: where an idle driver could wait; [`message`]: the messages that driver apps
 //!   send; [`traccar`]: the positions of another app
 //!
@@ -15,6 +15,7 @@ pub mod command;
 pub mod driven;
 pub mod message;
 pub mod suggestion;
+pub(crate) mod swap;
 pub(crate) mod tapped;
 pub mod traccar;
 mod turns;
@@ -82,6 +83,7 @@ pub struct DriverContext {
     pub cities: ShownCities,
     pub clock: Clock,
     pub(crate) faked: FakedPositions,
+    pub(crate) swaps: swap::SwapOffers,
     /// Maximum number of commands in progress per session.
     pub commands_max: usize,
 }

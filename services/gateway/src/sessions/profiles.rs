@@ -25,7 +25,7 @@ use tokio::{sync::Semaphore, time::Instant};
 use tonic::{Code, Status};
 
 use self::{expiry::Expiry, vehicles::Vehicles};
-use super::{per_driver::PerDriver, shifts::Shifts, trip_state::is_driven};
+use super::{attention::Attention, per_driver::PerDriver, shifts::Shifts, trip_state::is_driven};
 use crate::{
     api::{problem::Problem, text::non_empty},
     peers::Peers,
@@ -313,11 +313,13 @@ pub struct Profiles {
     peers: Arc<Peers>,
     shifts: Arc<Shifts>,
     vehicles: Arc<Vehicles>,
+    pub(crate) attention: Attention,
 }
 
 impl Profiles {
     pub fn new(peers: Arc<Peers>, shifts: Arc<Shifts>, tasks: Tasks) -> Self {
         Self {
+            attention: Attention::default(),
             answers: Answers::default(),
             vehicles: Arc::new(Vehicles::new(shifts.sessions(), peers.clone(), tasks)),
             peers,
@@ -352,6 +354,8 @@ impl Profiles {
                 || self.shifts.start(driver, city),
             )?;
         }
+        self.attention
+            .admit(driver, ping.status(), self.shifts.now())?;
         // Before the limits of the shift change the status: the end of a rest takes no vehicle.
         if let Some(plate) = &profile.plate {
             self.vehicles.admit(driver, plate, ping.status())?;

@@ -181,6 +181,10 @@ impl Shifts {
         self.drivers.clone()
     }
 
+    pub(super) fn now(&self) -> Timestamp {
+        self.clock.now()
+    }
+
     fn work(&self, driver: DriverId) -> Arc<Mutex<Work>> {
         self.work.get_or_default(driver)
     }

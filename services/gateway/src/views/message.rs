@@ -95,6 +95,9 @@ pub struct OfferView {
     /// Whether the taximeter or the distance driven decides the price. `driver_pay` is then an
     /// estimate, and for an open order the lowest pay.
     pub is_estimate: bool,
+    /// Whether this is a swap. Accepting replaces the driver's present trip, if any. Declining has no
+    /// consequence.
+    pub is_swap: bool,
     /// The time of a pre-booked pickup, or null for a pickup as soon as possible.
     pub pickup_at: Option<Timestamp>,
     /// How the rider pays.
@@ -131,6 +134,7 @@ impl OfferView {
             pickup: trip.pickup.map(Into::into),
             dropoff: destination(trip),
             order: OrderView::for_offer(trip),
+            is_swap: false,
             is_estimate: trip.meter.is_some(),
             pickup_at: instant(trip.pickup_time),
             payment_method: trip.payment_method().text(),

@@ -45,8 +45,8 @@ pub struct QuoteView {
     /// What the vehicle must offer.
     #[schemars(example = ["child_seat"])]
     pub needs: Vec<String>,
-    /// Whether a vehicle that offers this is online near the pickup. If not, a request now would
-    /// probably find no driver. Null without needs, for a pre-booked ride, and while the service
+    /// Whether a vehicle that offers this is online within reach of the pickup. If not, a request
+    /// now would probably find no driver. Null for a pre-booked ride, and while the service
     /// that knows it is unavailable.
     pub is_suitable_online: Option<bool>,
     /// The parts of the price.

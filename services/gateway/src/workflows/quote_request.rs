@@ -153,13 +153,21 @@ pub(crate) async fn create_quote_at(
         PriceBasis::Agreed(price) => request.agreed_price = Some(price),
         PriceBasis::AsBefore(quote) => request.earlier_quote = quote,
     }
+    let product = request.product.clone();
     let is_suitable_online = async {
         // Who is online now says nothing about a ride that is booked ahead.
-        if needs.is_empty() || ride.pickup_at.is_some() {
+        if ride.pickup_at.is_some() {
             return None;
         }
-        suitable::is_suitable_online(&gateway.peers, &gateway.shown_cities, &city, pickup, &needs)
-            .await
+        suitable::is_suitable_online(
+            &gateway.peers,
+            &gateway.shown_cities,
+            &city,
+            pickup,
+            &product,
+            &needs,
+        )
+        .await
     };
     let quote = call!(gateway.peers.pricing, create_quote(request));
     let (quote, is_suitable_online) = tokio::join!(quote, is_suitable_online);

@@ -1,19 +1,24 @@
 //! Compares what vehicles offer with what riders need. Features of vehicles must be needs of a
 //! city, and a quote says whether a suitable vehicle is online.
 
+use std::time::Duration;
+
 use hexcab_proto::{
     identity::v1::Vehicle,
     location::v1::{DriverStatus, FindNearbyRequest},
 };
 use hexcab_types::Point;
 
-use crate::{api::problem::Problem, call, cities::ShownCities, peers::Peers};
+use crate::{api::problem::Problem, cities::ShownCities, peers::Peers};
 
 /// The search radius in a city whose rules this gateway does not have, metres.
 const RADIUS_M: u32 = 5_000;
 /// A driver whose last position is older than this counts as offline, milliseconds of the city's
 /// clock.
 const MAX_AGE_MS: i32 = 60_000;
+
+/// A price does not wait longer for location.
+const ANSWER_WITHIN: Duration = Duration::from_millis(300);
 
 /// Checks that the features of vehicles are needs in one of the cities. Drivers do not belong to a
 /// city.
@@ -46,11 +51,13 @@ pub fn unknown_feature(cities: &ShownCities, vehicles: &[Vehicle]) -> Option<(St
 
 /// Whether a suitable driver is near enough to the pickup, free or with another rider. None if
 /// location does not answer: the rider then gets the price without this.
+/// An empty `product` is any.
 pub async fn is_suitable_online(
     peers: &Peers,
     cities: &ShownCities,
     city: &str,
     pickup: Point,
+    product: &str,
     needs: &[String],
 ) -> Option<bool> {
     let rules = cities.get(city);
@@ -67,10 +74,13 @@ pub async fn is_suitable_online(
         limit: 1,
         max_age_ms: MAX_AGE_MS,
         statuses: online.map(i32::from).to_vec(),
+        product: product.to_owned(),
         needs: needs.to_vec(),
         ..FindNearbyRequest::default()
     };
-    let location = &peers.location;
-    let found = call!(location, find_nearby(request));
-    Some(!found.await.ok()?.drivers.is_empty())
+    let search = peers
+        .location
+        .call_once(|mut location| async move { location.find_nearby(request).await });
+    let found = tokio::time::timeout(peers.patience(ANSWER_WITHIN), search).await;
+    Some(!found.ok()?.ok()?.drivers.is_empty())
 }

@@ -223,7 +223,7 @@ async fn a_rider_learns_with_the_price_whether_a_suitable_car_is_online() {
     let price = harness.peers.calls("create_quote").remove(0);
     assert!(price.body.contains(r#"needs: ["wheelchair"]"#), "{price:?}");
     let answer = quote(json!([]), Value::Null).await;
-    assert_eq!(answer.body["is_suitable_online"], Value::Null);
+    assert_eq!(answer.body["is_suitable_online"], true);
     let answer = quote(json!(["wheelchair"]), json!("2099-05-30T08:00:00Z")).await;
     assert_eq!(answer.body["is_suitable_online"], Value::Null);
     quote(json!(["fleet:acme"]), Value::Null)

@@ -3,20 +3,20 @@
 //! Invariant: a rider is told once for each driver, however many replicas notice it.
 
 use chrono::TimeDelta;
-use hexcab_cities::{City, punctuality::AnnouncedPickup};
+use hexcab_cities::City;
 use hexcab_proto::{
-    convert::{name, point, timestamp},
+    convert::{name, point},
     trip::v1::Trip,
 };
-use hexcab_types::{DriverId, Point, Timestamp, TripId};
+use hexcab_types::{DriverId, Point, Timestamp};
 use uuid::Uuid;
 
+use super::pickup::{announced, news, occasion_id};
 use crate::{
     domain::{
         message::{Kind, NewMessage},
         user::User,
     },
-    events::{TripNews, tells_passenger},
     store::record::EventNews,
 };
 
@@ -31,29 +31,19 @@ pub struct DuePickup<'a> {
     pub id: Uuid,
     pub driver: DriverId,
     trip: &'a Trip,
-    trip_id: TripId,
     late_after: Timestamp,
 }
 
 impl<'a> DuePickup<'a> {
     pub fn new(trip: &'a Trip, city: &City, now: Timestamp) -> Option<Self> {
-        let announced = AnnouncedPickup {
-            accepted_at: timestamp(trip.accept_time, "").ok()?,
-            exchange_limit: timestamp(trip.exchange_limit_time, "").ok()?,
-            booked_for: timestamp(trip.pickup_time, "").ok(),
-        };
-        let late_after = announced.late_after(city)?;
+        let late_after = announced(trip)?.late_after(city)?;
         if now < late_after - WATCHED_FOR {
             return None;
         }
-        let trip_id: TripId = name(&trip.name, "").ok()?;
-        let bits = trip_id.uuid().as_u128() ^ u128::from(trip.epoch.unsigned_abs());
         Some(Self {
-            // The inbox would take a UUID of version 7 for an event from the time of the booking.
-            id: uuid::Builder::from_custom_bytes(bits.to_be_bytes()).into_uuid(),
+            id: occasion_id(name(&trip.name, "").ok()?, trip.epoch),
             driver: name(&trip.driver, "").ok()?,
             trip,
-            trip_id,
             late_after,
         })
     }
@@ -71,22 +61,13 @@ impl<'a> DuePickup<'a> {
 
     pub fn news(&self, now: Timestamp) -> Option<EventNews<'a>> {
         let rider = User::Rider(name(&self.trip.rider, "").ok()?);
-        Some(EventNews {
-            event_id: self.id,
-            kind: "hexcab.notification.v1.DriverLate",
-            subject: &self.trip.name,
-            news: TripNews {
-                trip: self.trip_id,
-                at: now,
-                messages: vec![NewMessage::new(rider, Kind::DriverLate)],
-                ends_offer: false,
-                webhook_event: None,
-                body: serde_json::Value::Null,
-                city: self.trip.city.clone(),
-                about: self.trip.driver.clone(),
-                tells_passenger: tells_passenger(self.trip),
-                pickup_eta_s: 0,
-            },
-        })
+        let message = NewMessage::new(rider, Kind::DriverLate);
+        news(
+            self.id,
+            "hexcab.notification.v1.DriverLate",
+            self.trip,
+            message,
+            now,
+        )
     }
 }

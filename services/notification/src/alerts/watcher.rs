@@ -28,7 +28,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::Status;
 use uuid::Uuid;
 
-use super::{Alerts, late_pickups::DuePickup};
+use super::{Alerts, bookings::BookingsAtRisk, late_pickups::DuePickup, standing::Approaches};
 use crate::{
     consumer::TripEvents,
     domain::{
@@ -99,6 +99,8 @@ struct WatchedCity {
     rides: HashMap<TripId, Watched>,
     /// The late pickups whose riders were told.
     told: HashSet<Uuid>,
+    approaches: Approaches,
+    bookings: BookingsAtRisk,
     waiting: WaitingRiders,
 }
 
@@ -152,7 +154,12 @@ impl RideWatcher {
         if let Some(messages) = messages {
             self.check_pickups(city, &pickups, &mut watched.told, messages)
                 .await;
+            watched
+                .approaches
+                .check(self, messages, city, &pickups)
+                .await;
         }
+        watched.bookings.check(self, city, &pickups).await;
         watched.waiting.check(self, city, pickups).await;
         Ok(())
     }

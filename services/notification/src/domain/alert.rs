@@ -31,6 +31,10 @@ text_enum! {
         BookingOverdue = "BOOKING_OVERDUE",
         /// A driver's step has arrived late, and does not fit the trip or its track.
         StepConflict = "STEP_CONFLICT",
+        /// A pre-booking has no driver after its departure time, or its car will be late.
+        BookingAtRisk = "BOOKING_AT_RISK",
+        /// The car stands on its way to the pickup, and keeps the trip.
+        DriverStanding = "DRIVER_STANDING",
     }
 }
 
@@ -50,6 +54,8 @@ impl AlertKind {
             Self::PaymentUnconfirmed => "alert.payment_unconfirmed",
             Self::BookingOverdue => "alert.booking_overdue",
             Self::StepConflict => "alert.step_conflict",
+            Self::BookingAtRisk => "alert.booking_at_risk",
+            Self::DriverStanding => "alert.driver_standing",
         }
     }
 }

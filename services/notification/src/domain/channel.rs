@@ -57,6 +57,7 @@ impl Channel {
                 | Kind::RefundReturned
                 | Kind::RidePromised
                 | Kind::PromiseEnded
+                | Kind::DepartureCheck
                 | Kind::OperatorMessage,
                 User::Rider(_),
             )
@@ -93,6 +94,7 @@ impl Channel {
             | Kind::Refunded
             | Kind::RefundReturned
             | Kind::ReceiptIssued
+            | Kind::DepartureCheck
             | Kind::OperatorMessage => None,
         }
     }

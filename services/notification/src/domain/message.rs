@@ -62,6 +62,8 @@ text_enum! {
         DriverLate = "DRIVER_LATE",
         /// To both: an operator corrected the order. The reason names what has changed.
         RideEdited = "RIDE_EDITED",
+        /// To the driver: the car has not set out, and another driver can get the trip.
+        DepartureCheck = "DEPARTURE_CHECK",
     }
 }
 
@@ -101,6 +103,7 @@ impl Kind {
             | Self::LineWritten
             | Self::DestinationChanged
             | Self::DriverLate
+            | Self::DepartureCheck
             | Self::OperatorMessage => Some(expires_in.unwrap_or(PUSH_KEPT.saturating_sub(age))),
             Self::SearchStarted | Self::RideStarted | Self::RideCompleted | Self::ReceiptIssued => {
                 None
@@ -129,6 +132,7 @@ impl Kind {
             | Self::LineWritten
             | Self::DestinationChanged
             | Self::DriverLate
+            | Self::DepartureCheck
             | Self::OperatorMessage => true,
             Self::SearchStarted
             | Self::RidePromised

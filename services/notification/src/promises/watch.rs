@@ -10,7 +10,6 @@ use futures::{StreamExt as _, stream};
 use hexcab_cities::{City, SafetyRules};
 use hexcab_proto::{
     convert::{name, point, timestamp, to_timestamp},
-    location::v1::FindNearbyRequest,
     notification::v1::{BrokenPromise, BrokenPromiseKind as Kind},
     trip::v1::{GetTripRequest, State, Trip},
 };
@@ -18,7 +17,10 @@ use hexcab_types::Timestamp;
 
 use super::rules::lapse;
 use crate::{
-    alerts::watcher::{AT_ONCE, RideWatcher},
+    alerts::{
+        pickup::free_cars,
+        watcher::{AT_ONCE, RideWatcher},
+    },
     domain::ride_watch::{CarTrack, WatchedRide},
 };
 
@@ -28,9 +30,6 @@ const CHECK_EVERY: TimeDelta = TimeDelta::seconds(45);
 const LAST_PART: TimeDelta = TimeDelta::minutes(5);
 /// The largest radius that location searches.
 const RADIUS_M: i32 = 200_000;
-const CARS_MAX: i32 = 5;
-/// Location excludes no more drivers from a search.
-const EXCLUDED_MAX: usize = 200;
 const STANDING_S: u32 = 300;
 
 /// The riders of a city who wait for a car, by the name of their trip.
@@ -103,31 +102,8 @@ impl Wait {
     }
 
     async fn find_free_cars(&self, watcher: &RideWatcher, city: &City) -> Vec<(String, i32)> {
-        let request = FindNearbyRequest {
-            city: self.trip.city.clone(),
-            point: self.trip.pickup,
-            radius_m: RADIUS_M,
-            limit: CARS_MAX,
-            max_age_ms: (city.dispatch.max_position_age_s * 1_000)
-                .try_into()
-                .unwrap_or_default(),
-            product: self.trip.product.clone(),
-            needs: self.trip.needs.clone(),
-            excluded_drivers: self
-                .trip
-                .excluded_drivers
-                .iter()
-                .take(EXCLUDED_MAX)
-                .cloned()
-                .collect(),
-            ..FindNearbyRequest::default()
-        };
-        let Ok(found) = watcher.peers.location.clone().find_nearby(request).await else {
-            return Vec::new();
-        };
-        found
-            .into_inner()
-            .drivers
+        free_cars(watcher, city, &self.trip, RADIUS_M)
+            .await
             .into_iter()
             .filter(|car| point(car.position, "").is_ok_and(|at| city.area.contains(at)))
             .map(|car| (car.driver, car.distance_m as i32))

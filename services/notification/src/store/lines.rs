@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use hexcab_pg::{PgError, Tx, named};
-use hexcab_types::{Page, PageToken, RequestId, Timestamp};
+use hexcab_types::{DriverId, Page, PageToken, RequestId, Timestamp, TripId};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
@@ -172,6 +172,22 @@ impl Store {
         .fetch_all(self.pg.pool())
         .await?;
         Ok(lines)
+    }
+
+    pub(crate) async fn has_driver_written(
+        &self,
+        trip: TripId,
+        driver: DriverId,
+        since: Timestamp,
+    ) -> Result<bool, PgError> {
+        Ok(sqlx::query_scalar(
+            "SELECT EXISTS (SELECT FROM lines WHERE trip_id = $1 AND driver = $2 AND is_from_driver AND create_time >= $3)",
+        )
+        .bind(trip.uuid())
+        .bind(driver.name())
+        .bind(since)
+        .fetch_one(self.pg.pool())
+        .await?)
     }
 
     /// A page of the lines that a person wrote, the oldest first.

@@ -359,7 +359,7 @@ impl Quote {
         // A fixed price has no surge. An open order keeps its multiplier for the driven way, also
         // if the shortest ride has no such line.
         let is_agreed = request.price_terms.apply_to(&product.id);
-        let has_surge = request.journey.has_no_destination && !is_agreed
+        let has_surge = request.journey.has_no_destination && !is_agreed && product.meter.is_none()
             || fare
                 .lines
                 .iter()
@@ -485,6 +485,7 @@ impl Quote {
             tax_rate: self.request.customer.and(self.tax_rate),
             taxed_fees: None,
             is_price_agreed: self.request.price_terms.agreed_price.is_some(),
+            approach_s: None,
         }
     }
 

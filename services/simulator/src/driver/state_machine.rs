@@ -147,7 +147,7 @@ pub struct StateMachine<W> {
     place: Point,
     heading_deg: u16,
     pending: Option<PendingCommand>,
-    /// Answers to suggestions. They are sent only once, because nothing depends on them.
+    /// Answers to suggestions and swaps. They are sent only once, because nothing depends on them.
     suggestion_replies: VecDeque<(Uuid, Command)>,
     sent_reply: Option<(Uuid, Command)>,
     suggestions: u64,

@@ -74,6 +74,7 @@ fn request(stack: &Stack) -> anyhow::Result<CreateTripRequest> {
         tax_rate: None,
         taxed_fees: None,
         is_price_agreed: false,
+        approach_s: None,
     };
     Ok(CreateTripRequest {
         request_id: Uuid::new_v4().to_string(),

@@ -420,6 +420,7 @@ fn new_trip(number: u128) -> NewTrip {
             tax_rate: None,
             taxed_fees: None,
             is_price_agreed: false,
+            approach_s: None,
         },
         pickup_time: None,
         waits_for_call: false,

@@ -140,6 +140,10 @@ pub enum Command {
     },
     /// The pickup time of a booked trip has passed while no deadline was executed.
     NoteOverdue,
+    /// The driver who accepted this offer has not set out, and does not answer.
+    ReleaseAbsent {
+        offer_number: i32,
+    },
     /// A driver's arrival, start or completion, with the time at which they tapped it.
     Tapped {
         command: Box<Command>,
@@ -208,6 +212,7 @@ impl Command {
             Self::PayInCar { .. } => "pay in car",
             Self::Edit(_) => "edit",
             Self::Replace { .. } => "replace",
+            Self::ReleaseAbsent { .. } => "release absent",
             Self::NoteOverdue => "note overdue",
             Self::WithEvidence { command, .. } | Self::Tapped { command, .. } => command.name(),
         }

@@ -11,6 +11,7 @@
 //! [`decide`] is the source of the transitions. Tests compare the database's table of them, and the
 //! diagram in README.md.
 
+use hexcab_cities::absence;
 use hexcab_types::Timestamp;
 
 use super::{
@@ -37,7 +38,7 @@ pub fn decide(
         ConfirmPromise, Decline, Edit, EndPromise, Exchange, ExpireOffer, ExpireRequest,
         ForceComplete, ForceEnd, ForceStart, GiveUpCall, HandOver, KeepDriver, Move, NoShow,
         NoteOverdue, NoteUnconfirmedHold, Offer, OrderAgain, PayInCar, PickupTimeout, Promise,
-        Reassign, Release, Remind, Replace, Start, Tapped, WithEvidence, Withdraw,
+        Reassign, Release, ReleaseAbsent, Remind, Replace, Start, Tapped, WithEvidence, Withdraw,
     };
     use State::{
         Arrived, Cancelled, Completed, EnRoute, Expired, InProgress, Offered, Requested, Scheduled,
@@ -131,6 +132,7 @@ pub fn decide(
         (
             Scheduled(_) | Requested | Offered(_),
             PickupTimeout { .. }
+            | ReleaseAbsent { .. }
             | Reassign { .. }
             | ForceComplete { .. }
             | OrderAgain
@@ -202,6 +204,10 @@ pub fn decide(
             rules,
             now,
         ),
+        (EnRoute(acceptance), ReleaseAbsent { offer_number }) => {
+            let until = acceptance.at + absence::ASK_AFTER;
+            release::pickup_timeout(trip, acceptance, *offer_number, until, rules, now)
+        }
         (EnRoute(acceptance), Reassign { operator, note }) => Ok(release::reassign(
             trip, acceptance, *operator, note, rules, now,
         )),
@@ -233,7 +239,7 @@ pub fn decide(
             let until = waiting::arrival_deadline(arrival.no_show_from, rules);
             release::pickup_timeout(trip, &arrival.acceptance, *offer_number, until, rules, now)
         }
-        (Arrived(_), Exchange(_)) => Err(Refusal::AlreadyArrived),
+        (Arrived(_), Exchange(_) | ReleaseAbsent { .. }) => Err(Refusal::AlreadyArrived),
         (EnRoute(_) | Arrived(_), ForceComplete { .. } | OrderAgain | CloseRide) => {
             Err(Refusal::NotStarted)
         }
@@ -272,6 +278,7 @@ pub fn decide(
             InProgress(_),
             Cancel(_)
             | PickupTimeout { .. }
+            | ReleaseAbsent { .. }
             | Reassign { .. }
             | Exchange(_)
             | ForceStart(_)
@@ -342,6 +349,7 @@ pub fn decide(
             | ExpireOffer { .. }
             | ExpireRequest
             | PickupTimeout { .. }
+            | ReleaseAbsent { .. }
             | Arrive { .. }
             | Start { .. }
             | Complete { .. }

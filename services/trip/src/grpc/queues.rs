@@ -1,16 +1,17 @@
-//! The gRPC service `hexcab.trip.v1.QueueService`: stores the queues of drivers for dispatch.
+//! The gRPC service `hexcab.trip.v1.QueueService`: stores queues and fair shares for dispatch.
 
 use hexcab_proto::{
     convert::{FieldError, name, parsed, timestamp, to_timestamp},
     trip::v1::{
-        GetQueuesRequest, GetQueuesResponse, QueuePlace, SaveQueuesRequest, SaveQueuesResponse,
-        queue_service_server::QueueService,
+        EarningsDeficit, GetFairSharesRequest, GetFairSharesResponse, GetQueuesRequest,
+        GetQueuesResponse, QueuePlace, SaveFairSharesRequest, SaveFairSharesResponse,
+        SaveQueuesRequest, SaveQueuesResponse, queue_service_server::QueueService,
     },
 };
-use hexcab_types::CityId;
+use hexcab_types::{CityId, DriverId};
 use tonic::{Request, Response, Status};
 
-use crate::store::{StoredPlace, TripStore};
+use crate::store::{StoredPlace, StoredShares, TripStore};
 
 const PLACES_MAX: usize = 5_000;
 
@@ -55,6 +56,47 @@ impl QueueService for QueueApi {
         let places = self.trips.queues(&city).await?;
         Ok(Response::new(GetQueuesResponse {
             places: places.into_iter().map(Into::into).collect(),
+        }))
+    }
+
+    async fn save_fair_shares(
+        &self,
+        request: Request<SaveFairSharesRequest>,
+    ) -> Result<Response<SaveFairSharesResponse>, Status> {
+        let request = request.into_inner();
+        let city: CityId = parsed(&request.city, "city")?;
+        if !request.deficits.iter().all(|it| it.rides.is_finite()) {
+            return Err(FieldError::new("deficits.rides", "must be a finite number").into());
+        }
+        let shares = StoredShares {
+            saved_at: timestamp(request.save_time, "save_time")?,
+            drivers: request
+                .deficits
+                .iter()
+                .map(|it| name(&it.driver, "deficits.driver").map(DriverId::uuid))
+                .collect::<Result<_, _>>()?,
+            deficits: request.deficits.iter().map(|it| it.rides).collect(),
+        };
+        self.trips.save_fair_shares(&city, &shares).await?;
+        Ok(Response::new(SaveFairSharesResponse {}))
+    }
+
+    async fn get_fair_shares(
+        &self,
+        request: Request<GetFairSharesRequest>,
+    ) -> Result<Response<GetFairSharesResponse>, Status> {
+        let city: CityId = parsed(&request.get_ref().city, "city")?;
+        let stored = self.trips.fair_shares(&city).await?;
+        Ok(Response::new(GetFairSharesResponse {
+            save_time: stored.as_ref().map(|it| to_timestamp(it.saved_at)),
+            deficits: stored
+                .into_iter()
+                .flat_map(|it| it.drivers.into_iter().zip(it.deficits))
+                .map(|(driver, rides)| EarningsDeficit {
+                    driver: DriverId::from(driver).name(),
+                    rides,
+                })
+                .collect(),
         }))
     }
 }

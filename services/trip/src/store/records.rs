@@ -2,6 +2,7 @@
 
 pub(crate) mod blocks;
 mod erasure;
+pub(crate) mod fair_shares;
 mod fleets;
 pub(crate) mod links;
 mod months;

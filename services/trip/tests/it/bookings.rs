@@ -347,3 +347,26 @@ fn fresh_trip(store: &Store, n: u128) -> hexcab_trip::domain::NewTrip {
     new.quote.expires_at = store.trips.now() + chrono::TimeDelta::minutes(2);
     new
 }
+
+#[test]
+fn a_booking_departs_early_enough_for_the_drive_to_its_pickup() {
+    for (drive_min, lead_min) in [(None, 15), (Some(4), 15), (Some(53), 56)] {
+        let mut new = booking(rider(1), 3 * 3600);
+        new.quote.approach_s = drive_min.map(|minutes| minutes * 60);
+        let (trip, _) = hexcab_trip::domain::request(new, &rules(), start()).unwrap();
+        let lead = trip.order.pickup_time.unwrap() - trip.order.activates_at.unwrap();
+        assert_eq!(lead, TimeDelta::minutes(lead_min));
+        let departs_at = trip.order.activates_at.unwrap();
+        let promise = |at| {
+            decide(
+                &trip,
+                &Command::Promise(promise_of(driver(1))),
+                &rules(),
+                at,
+            )
+        };
+        assert!(
+            promise(departs_at - TimeDelta::minutes(1)).is_ok() && promise(departs_at).is_err()
+        );
+    }
+}

@@ -99,6 +99,8 @@ commands! {
         ["TRIP_SCHEDULED",   "SEARCH_NOT_OVER", "OFFER_PENDING",      "TRIP_TAKEN",    "TRIP_TAKEN",        "TRIP_TAKEN"];
     PickupTimeout { .. }, |it| Command::PickupTimeout { offer_number: it.offer_number },
         ["NO_DRIVER",        "NO_DRIVER",       "NO_DRIVER",          "NOT_STALLED",   "NOT_STALLED",       "TRIP_STARTED"];
+    ReleaseAbsent { .. }, |it| Command::ReleaseAbsent { offer_number: it.offer_number },
+        ["NO_DRIVER",        "NO_DRIVER",       "NO_DRIVER",          "NOT_STALLED",   "ALREADY_ARRIVED",   "TRIP_STARTED"];
     Arrive { .. }, |it| Command::Arrive { driver: it.driver, position: it.trip.order.pickup, accuracy_m: 0 },
         ["NOT_YOUR_TRIP",    "NOT_YOUR_TRIP",   "OFFER_NOT_ACCEPTED", "DriverArrived", "ALREADY_ARRIVED",   "TRIP_STARTED"];
     Start { .. }, |it| Command::Start { driver: it.driver, code: Some(it.code) },
@@ -169,12 +171,13 @@ const ENDS: [(&str, &str); 3] = [
 /// The expected event and state of commands that are only allowed after a deadline or a waiting
 /// time.
 #[rustfmt::skip]
-const LATE: [(&str, &str, &str, &str); 9] = [
+const LATE: [(&str, &str, &str, &str); 10] = [
     ("SCHEDULED",   "remind",         "PickupReminded", "SCHEDULED"),
     ("SCHEDULED",   "activate",       "TripActivated", "REQUESTED"),
     ("REQUESTED",   "expire request", "TripExpired",   "EXPIRED"),
     ("OFFERED",     "expire offer",   "OfferExpired",  "REQUESTED"),
     ("EN_ROUTE",    "pickup timeout", "TripReleased",  "REQUESTED"),
+    ("EN_ROUTE",    "release absent", "TripReleased",  "REQUESTED"),
     ("ARRIVED",     "report no-show", "TripCancelled", "CANCELLED"),
     ("ARRIVED",     "pickup timeout", "TripReleased",  "REQUESTED"),
     ("IN_PROGRESS", "order again",    "TripCompleted", "COMPLETED"),

@@ -160,6 +160,7 @@ pub fn quote(rider: RiderId) -> QuoteClaims {
         tax_rate: None,
         taxed_fees: None,
         is_price_agreed: false,
+        approach_s: None,
     }
 }
 

@@ -8,7 +8,11 @@ use hexcab_types::{FeatureSet, ProductId};
 use uuid::Uuid;
 
 use super::*;
-use crate::{window::missed_offers, zone_map::ZoneMap};
+use crate::{
+    rides::{Phase, Ride},
+    window::{missed_offers, reach},
+    zone_map::ZoneMap,
+};
 
 /// Straight lines at ten metres per second, and no way from north of the 38th parallel. A driver
 /// heading north or south can turn only at the next hundredth of a degree.
@@ -445,5 +449,50 @@ fn a_large_window_planned_by_several_threads_has_the_same_result() {
     assert_eq!(drivers.len(), plans.len());
     for plan in &plans {
         assert_eq!(plan.request.trip.uuid(), plan.chosen.unwrap().driver.uuid());
+    }
+}
+
+#[test]
+fn a_booking_gets_the_only_car_before_a_nearer_order_for_now() {
+    let mut booking = found(1, 37.75, vec![near(1, 37.7)]);
+    Arc::make_mut(&mut booking.request).pickup_time = Some(at(900));
+    let plans = planned(vec![booking, found(2, 37.7, vec![near(1, 37.7)])]);
+    assert!(plans[0].chosen.is_some() && plans[1].chosen.is_none());
+}
+
+#[test]
+fn distant_cars_count_only_among_the_three_nearest() {
+    for (cars, expected) in [
+        ([1, 2, 3, 4], 4),
+        ([1, 2, 3, 900], 3),
+        ([900, 901, 902, 903], 3),
+    ] {
+        let mut found = found(1, 37.7, cars.map(|n| near(n, 37.8)).into());
+        reach::drop_distant(&mut found);
+        assert_eq!(found.nearby.len(), expected, "{cars:?}");
+    }
+}
+
+#[test]
+fn one_remote_request_waits_for_a_ride_that_ends_there_in_time() {
+    for (free_at_s, suits, waiting) in [
+        (120, true, 1),
+        (120, false, 0),
+        (400, true, 0),
+        (-200, true, 0),
+    ] {
+        let mut found = [1, 2].map(|trip| found(trip, 37.7, vec![near(2_000, 37.8)]));
+        let ride = Ride {
+            driver: driver(7),
+            end: Some(found[0].request.pickup),
+            free_at: at(free_at_s),
+            phase: Phase::Riding,
+        };
+        reach::wait_for_rides(&mut found, &[ride], at(0), |_, _| suits);
+        assert_eq!(
+            found.iter().filter(|it| it.nearby.is_empty()).count(),
+            waiting,
+            "{free_at_s}"
+        );
     }
 }

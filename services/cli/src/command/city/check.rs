@@ -39,6 +39,9 @@ pub fn run(arguments: &CheckArguments) -> anyhow::Result<ExitCode> {
             products.join(", "),
             city.tariffs.len()
         );
+        for advice in city.advice() {
+            println!("  note: {advice}");
+        }
     }
     Ok(ExitCode::SUCCESS)
 }

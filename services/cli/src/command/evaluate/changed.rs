@@ -6,10 +6,10 @@ use std::{path::Path, process::ExitCode};
 use anyhow::Context as _;
 use comfy_table::Table;
 use hexcab_cities::City;
-use hexcab_evaluate::{Evaluation, Evaluator, Figures, Report};
+use hexcab_evaluate::{Evaluation, Evaluator, Figures, Report, earnings::Earnings};
 use serde::Serialize;
 
-use super::{Progress, evaluation, questions::date_of_prices};
+use super::{Progress, earnings, evaluation, questions::date_of_prices};
 use crate::cli::EvaluateArguments;
 
 /// The results on the same requests and cabs.
@@ -36,19 +36,24 @@ pub fn compare(
     let mut run = |evaluator: &Evaluator, rules: &str| {
         let mut evaluation = with_rules(arguments, &evaluator.city);
         evaluation.prices_on = Some(prices_on);
-        let report = evaluator.run(&evaluation, &mut |text| {
+        let report = evaluator.run_with_earnings(&evaluation, &mut |text| {
             progress.show(&format!("{rules}: {text}"))
         });
         report.with_context(|| format!("with the rules {rules} the change"))
     };
-    let before = run(&evaluator, "before")?;
+    let (before, earned_before) = run(&evaluator, "before")?;
     evaluator.city = changed;
-    let after = run(&evaluator, "after")?;
+    let (after, earned_after) = run(&evaluator, "after")?;
     progress.end();
     if let [Some(before), Some(after)] = [&before, &after].map(|report| report.lines.first()) {
         println!(
             "{}",
-            table(&evaluator.city, &before.figures, &after.figures)
+            table(
+                &evaluator.city,
+                &before.figures,
+                &after.figures,
+                [earned_before[0], earned_after[0]]
+            )
         );
     }
     if let Some(json) = &arguments.json {
@@ -73,9 +78,7 @@ fn with_rules(arguments: &EvaluateArguments, city: &City) -> Evaluation {
 /// The name of a figure, and how to get it.
 type Row = (&'static str, fn(&Figures) -> f64);
 
-fn table(city: &City, before: &Figures, after: &Figures) -> Table {
-    let money =
-        |minor: f64| hexcab_types::Money::new(minor.round() as i64, city.currency).to_string();
+fn table(city: &City, before: &Figures, after: &Figures, earned: [Earnings; 2]) -> Table {
     const FIGURES: [Row; 5] = [
         ("riders served %", |it| it.served_share * 100.0),
         ("mean wait s", |it| it.wait_mean_s),
@@ -85,18 +88,18 @@ fn table(city: &City, before: &Figures, after: &Figures) -> Table {
         }),
         ("empty km per ride", |it| it.empty_m_a_ride / 1_000.0),
     ];
-    const INCOME: [Row; 2] = [
-        ("riders pay", |it| it.fares_minor),
-        ("drivers earn", |it| it.driver_pay_minor),
-    ];
     let mut table = crate::table::with_header(["", "before", "after"]);
     for (name, value) in FIGURES {
         let cells = [before, after].map(|figures| format!("{:.1}", value(figures)));
         table.add_row([name.to_owned()].into_iter().chain(cells));
     }
-    for (name, value) in INCOME {
-        let cells = [before, after].map(|figures| money(value(figures)));
-        table.add_row([name.to_owned()].into_iter().chain(cells));
+    let [earned_before, earned_after] = earned.map(|it| earnings::cells(&it, city.currency));
+    for ((name, before), after) in earnings::NAMES
+        .into_iter()
+        .zip(earned_before)
+        .zip(earned_after)
+    {
+        table.add_row([name.to_owned(), before, after]);
     }
     crate::table::align_right(table, 1)
 }

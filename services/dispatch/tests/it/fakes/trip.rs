@@ -50,6 +50,7 @@ struct TripState {
     listings: usize,
     /// The places of drivers at ranks that dispatch has stored.
     queues: Vec<trip::QueuePlace>,
+    fair_shares: trip::GetFairSharesResponse,
 }
 
 #[derive(Clone)]
@@ -290,6 +291,10 @@ impl FakeTrip {
         self.state.lock().busy.insert(driver.name());
     }
 
+    pub fn saved_deficits(&self) -> usize {
+        self.state.lock().fair_shares.deficits.len()
+    }
+
     pub fn set_down(&self, down: bool) {
         self.state.lock().down = down;
     }
@@ -495,6 +500,29 @@ impl QueueService for FakeTrip {
         self.up()?;
         self.state.lock().queues = request.into_inner().places;
         Ok(Response::new(trip::SaveQueuesResponse {}))
+    }
+
+    async fn save_fair_shares(
+        &self,
+        request: Request<trip::SaveFairSharesRequest>,
+    ) -> Result<Response<trip::SaveFairSharesResponse>, Status> {
+        let trip::SaveFairSharesRequest {
+            save_time,
+            deficits,
+            ..
+        } = request.into_inner();
+        self.state.lock().fair_shares = trip::GetFairSharesResponse {
+            save_time,
+            deficits,
+        };
+        Ok(Response::new(trip::SaveFairSharesResponse {}))
+    }
+
+    async fn get_fair_shares(
+        &self,
+        _: Request<trip::GetFairSharesRequest>,
+    ) -> Result<Response<trip::GetFairSharesResponse>, Status> {
+        Ok(Response::new(self.state.lock().fair_shares.clone()))
     }
 
     async fn get_queues(

@@ -2,7 +2,7 @@
 
 use chrono::NaiveDate;
 use hexcab_cities::{City, Forecast, current::StreetFolders, forecast::FORECAST_FILE};
-use hexcab_evaluate::night::{Night, NightReport, PastTrip};
+use hexcab_evaluate::night::{ChoiceEffect, Night, NightReport, PastTrip};
 use hexcab_road::{LearnedTimes, learned::LEARNED_FILE};
 use serde::{Deserialize, Serialize};
 
@@ -24,6 +24,8 @@ pub(super) struct Model {
     times: Option<String>,
     forecast: Option<String>,
     pub report: NightReport,
+    #[serde(default)]
+    pub choices: Vec<ChoiceEffect>,
 }
 
 impl Job {
@@ -38,7 +40,7 @@ impl Job {
             forecast: self.forecast.as_ref(),
             today: self.today,
         };
-        let learned = night.learn(self.trips);
+        let (learned, choices) = night.learn_with_choices(self.trips);
         Ok(Model {
             times: learned.times.as_ref().map(to_csv).transpose()?,
             forecast: learned
@@ -47,6 +49,7 @@ impl Job {
                 .map(serde_json::to_string)
                 .transpose()?,
             report: learned.report,
+            choices,
         })
     }
 }

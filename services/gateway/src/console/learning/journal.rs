@@ -10,7 +10,7 @@ use std::{
 };
 
 use hexcab_cities::{CurrentRoads, forecast::FORECAST_FILE};
-use hexcab_evaluate::night::NightReport;
+use hexcab_evaluate::night::{ChoiceEffect, NightReport};
 use hexcab_road::learned::LEARNED_FILE;
 use hexcab_types::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -20,6 +20,7 @@ use crate::console::city_folder::{self, FileLock};
 
 const FOLDER: &str = "learning";
 const JOURNAL: &str = "journal.json";
+const CHOICES: &str = "choices.json";
 /// Held while the journal changes.
 const JOURNAL_LOCK: &str = "journal.lock";
 /// Held during a run or an undo.
@@ -90,6 +91,12 @@ impl JournalFolder {
             .unwrap_or_default())
     }
 
+    /// What surge and swaps would have changed, as of the last run that succeeded.
+    pub(crate) fn choices(&self) -> io::Result<Vec<ChoiceEffect>> {
+        read_optional(self.own(CHOICES))?
+            .map_or(Ok(Vec::new()), |bytes| Ok(serde_json::from_slice(&bytes)?))
+    }
+
     pub fn is_running(&self) -> bool {
         let lock = self.own(RUN_LOCK);
         // Under the journal's lock, so that no run finds its own lock taken by this question.
@@ -133,6 +140,9 @@ impl JournalFolder {
         let (_lock, mut journal) = self.lock()?;
         if journal.is_off && trigger == Trigger::Night {
             return Ok(());
+        }
+        if let Ok(model) = &learned {
+            city_folder::replace(&self.own(CHOICES), &serde_json::to_vec(&model.choices)?)?;
         }
         let files: Vec<_> = learned.iter().flat_map(Model::files).collect();
         let result = learned

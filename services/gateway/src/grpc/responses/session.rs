@@ -66,6 +66,7 @@ pub(crate) fn offer_to_proto(offer: OfferView) -> DriverOffer {
         note: offer.note_to_driver.unwrap_or_default(),
         order: Some(order_to_proto(offer.order)),
         is_estimate: offer.is_estimate,
+        is_swap: offer.is_swap,
         pickup_time: offer.pickup_at.into_proto(),
         payment_method: number::<PaymentMethod>(offer.payment_method),
     }

@@ -1,17 +1,18 @@
 //! The routes that show and control what a city learns from its own trips.
 
+mod choices;
+
 use std::io;
 
 use axum::{Json, extract::State};
 use hexcab_cities::City;
-use hexcab_evaluate::night::{
-    Comparison, Gain, NightReport, Service, with_exchanges_and_suggestions,
-};
+use hexcab_evaluate::night::{Comparison, Gain, NightReport, Service, with_suggestions};
 use hexcab_types::Timestamp;
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use self::choices::{ChoiceView, changed_values};
 use crate::{
     api::{problem::Problem, text::Label},
     callers::access::{Access, Scope},
@@ -101,8 +102,10 @@ pub struct LearningView {
     last_run: Option<LearningRunView>,
     /// The runs that have changed the model, the newest first.
     changes: Vec<ModelChangeView>,
-    /// Null unless swaps and suggestions would have served the riders better.
+    /// Null unless suggestions would have served the riders better.
     offer: Option<PolicyOfferView>,
+    /// Surge and swaps, while they are off. Empty until the city has learned from five days.
+    choices: Vec<ChoiceView>,
 }
 
 /// One attempt to learn.
@@ -150,7 +153,7 @@ struct ModelChangeView {
     run: LearningRunView,
 }
 
-/// A simulation of the city's last days, with its rules and with swaps and suggestions.
+/// A simulation of the city's last days, with its rules and with suggestions.
 #[derive(Serialize, JsonSchema)]
 struct PolicyOfferView {
     /// The number of simulated days.
@@ -161,7 +164,7 @@ struct PolicyOfferView {
     requests: usize,
     /// With the rules of that night.
     before: SimulatedServiceView,
-    /// With swaps and suggestions.
+    /// With suggestions.
     after: SimulatedServiceView,
     /// The values for `POST /v1/operator/rules/changes` that switch them on.
     values: Vec<NewValue>,
@@ -252,7 +255,13 @@ async fn view(city: &ShownCity) -> Result<Json<LearningView>, Problem> {
             .map(JournalFolder::read)
             .transpose()?
             .unwrap_or_default();
+        let effects = folder.as_ref().map(JournalFolder::choices).transpose()?;
         Ok(LearningView {
+            choices: effects
+                .iter()
+                .flatten()
+                .filter_map(|effect| ChoiceView::new(effect, &rules))
+                .collect(),
             has_streets,
             is_writable: folder.as_ref().is_some_and(JournalFolder::is_writable),
             is_on: !journal.is_off,
@@ -286,21 +295,7 @@ fn offer(journal: &Journal, city: &City) -> Option<PolicyOfferView> {
     let gain: Gain = report
         .gain
         .filter(|gain| gain.is_worthwhile() && !is_undone)?;
-    let present = city.rules().ok()?;
-    let values: Vec<NewValue> = with_exchanges_and_suggestions(city)
-        .rules()
-        .ok()?
-        .into_iter()
-        .filter(|rule| {
-            !present
-                .iter()
-                .any(|it| it.key == rule.key && it.value == rule.value)
-        })
-        .map(|rule| NewValue {
-            key: rule.key,
-            value: rule.value,
-        })
-        .collect();
+    let values = changed_values(city, &with_suggestions(city))?;
     (!values.is_empty()).then(|| PolicyOfferView {
         days: gain.days,
         requests: gain.requests,

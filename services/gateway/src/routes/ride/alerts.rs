@@ -117,6 +117,8 @@ pub struct AlertView {
     /// position as faked. FEE_WAIVED, DISTANCE_ESTIMATED, ENDED_FAR: see the trip's `evidence`.
     /// BOOKING_OVERDUE: the pickup time has passed during an outage, and no car is sent.
     /// STEP_CONFLICT: a driver's step has arrived late, and does not fit the trip or its track.
+    /// BOOKING_AT_RISK: a pre-booking has no driver after its departure time, or its car will be late.
+    /// DRIVER_STANDING: the car stands on its way to the pickup, and keeps the trip.
     /// PAYMENT_UNCONFIRMED: the rider of a booked ride has not confirmed its payment for their
     /// bank.
     #[schemars(with = "EnumName<AlertKind>")]

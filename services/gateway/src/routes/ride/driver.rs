@@ -32,6 +32,7 @@ use crate::{
         route::{Route, get, post},
         websocket::sized,
     },
+    sessions::driver::swap,
     sessions::{
         driver::{
             DriverSession,
@@ -56,7 +57,9 @@ pub fn routes() -> Vec<Route> {
         get("/v1/driver/current", DRIVER, current, "Get the open offer and the current trip")
             .calls(&["TripService/ListTrips"]),
         post("/v1/trips/{id}/accept", DRIVER, accept, "Accept an offer")
-            .calls(&["TripService/AcceptOffer"]),
+            .details("If a swap needs another driver's answer, too, the response is `SWAP_PENDING`. The trip then arrives as a message.")
+            .calls(&["TripService/AcceptOffer"])
+            .fails(&[(http::StatusCode::CONFLICT, "SWAP_PENDING")]),
         post("/v1/trips/{id}/decline", DRIVER, decline, "Decline an offer")
             .calls(&["TripService/DeclineOffer"]),
         post("/v1/trips/{id}/arrive", DRIVER, arrive, "Report the arrival at the pickup")
@@ -336,7 +339,7 @@ pub async fn current(
         None => None,
     };
     Ok(Json(Current {
-        offer: offered,
+        offer: offered.or(swap::open_offer(&gateway.driver_context, driver).await),
         trip,
     }))
 }

@@ -78,6 +78,7 @@ pub async fn start(
     let product = body
         .product
         .map_or_else(|| first_product(&city, &profile), Into::into);
+    gateway.profiles.attention.note_command(driver);
     check_may_work(&gateway, driver, body.city.as_str(), &product)?;
     // A repeated request must name the same rider and get the same quote.
     let key = key.or_generate();

@@ -12,7 +12,7 @@ use hexcab_proto::{
 use hexcab_types::{DriverId, Point, RequestId, Timestamp, TripId};
 use http::StatusCode;
 
-use super::{DriverContext, driven};
+use super::{DriverContext, driven, swap};
 use crate::{
     api::problem::Problem,
     call,
@@ -112,6 +112,10 @@ pub(super) async fn execute_at(
     command: Command,
     tapped_at: Option<Timestamp>,
 ) -> Result<Trip, Problem> {
+    context.profiles.attention.note_command(driver);
+    if let Some(offered) = context.swaps.answered_by(driver, &command) {
+        return swap::answer(context, driver, command, offered).await;
+    }
     let trip = command.trip;
     let response = send(context, driver, command, tapped_at).await;
     // These errors would tell a stranger that the trip exists, and what state it has.

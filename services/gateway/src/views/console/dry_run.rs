@@ -47,10 +47,10 @@ pub struct FiguresView {
     /// The metres that drivers drive without a rider, per ride.
     #[schemars(example = 1_410.0)]
     pub empty_m_a_ride: f64,
-    /// What riders pay, in minor units, without surge.
+    /// What riders pay, in minor units, with surge.
     #[schemars(example = 1_412_300.0)]
     pub fares_minor: f64,
-    /// The drivers' part of it.
+    /// The drivers' part of it, and their compensations for swaps.
     #[schemars(example = 903_000.0)]
     pub driver_pay_minor: f64,
 }

@@ -7,6 +7,16 @@ use super::{FakeServer, GrpcResult, refuse};
 
 #[tonic::async_trait]
 impl DispatchService for FakeServer {
+    async fn answer_swap(
+        &self,
+        request: Request<dispatch::AnswerSwapRequest>,
+    ) -> GrpcResult<dispatch::AnswerSwapResponse> {
+        self.0.record("answer_swap", request)?;
+        Ok(Response::new(dispatch::AnswerSwapResponse {
+            is_pending: true,
+        }))
+    }
+
     async fn list_missed_rides(
         &self,
         request: Request<dispatch::ListMissedRidesRequest>,

@@ -29,8 +29,13 @@ pub struct CommandResult {
 }
 
 impl<W: Environment> StateMachine<W> {
-    /// A new offer. A driver with a trip or another offer ignores it.
+    /// A new offer. A driver with a rider or another offer ignores it.
     pub fn on_offer(&mut self, offer: Offer, now: Timestamp) {
+        if matches!(&self.phase, Phase::EnRoute { active, .. } if active.trip != offer.trip)
+            && now < offer.expires_at
+        {
+            return self.answer_swap(&offer);
+        }
         if !self.is_free() || now >= offer.expires_at {
             return;
         }
@@ -62,6 +67,22 @@ impl<W: Environment> StateMachine<W> {
         };
     }
 
+    /// Answers a swap on the way to a pickup. The result needs no handling, because the new trip
+    /// arrives as a message.
+    fn answer_swap(&mut self, offer: &Offer) {
+        let Offer { trip, epoch, .. } = *offer;
+        let reaction = self.environment.offer_reaction(self.offers);
+        self.offers += 1;
+        let command = match reaction.answer {
+            OfferAnswer::Accept => Command::Accept { trip, epoch },
+            OfferAnswer::Decline => Command::Decline { trip, epoch },
+            OfferAnswer::Ignore => return,
+        };
+        self.suggestion_replies
+            .push_back((self.environment.key(self.keys), command));
+        self.keys += 1;
+    }
+
     /// A new state of a trip. `yours` tells whether it is assigned to this driver.
     pub fn on_trip(&mut self, view: &TripView, yours: bool, now: Timestamp) {
         if self.ended_trip == Some(view.id) {
@@ -79,7 +100,7 @@ impl<W: Environment> StateMachine<W> {
         self.on_given_trip(view, yours, now);
     }
 
-    /// Handles a trip that was assigned without an offer, in an exchange. The driver sets out at
+    /// Handles a trip that an exchange has assigned. The driver sets out at
     /// once and loses any other trip that has not reached its pickup.
     fn on_given_trip(&mut self, view: &TripView, yours: bool, now: Timestamp) {
         let had = match &self.phase {
@@ -137,6 +158,8 @@ impl<W: Environment> StateMachine<W> {
             pending.attempts = 0;
             pending.failures += 1;
             self.pending = Some(pending);
+        } else if reason == "SWAP_PENDING" {
+            self.become_idle();
         } else {
             self.environment.record(DriverEvent::Refused(verb, reason));
             self.on_refusal(&pending.command, now);

@@ -135,7 +135,7 @@ pub fn promise(
     if booking.promise.is_some() {
         return Err(Refusal::AlreadyPromised);
     }
-    if before_search(&trip.order, OFFER_BEFORE).is_some_and(|at| now >= at) {
+    if trip.order.search_begins_at().is_some_and(|at| now >= at) {
         return Err(Refusal::PromiseTooLate);
     }
     // A trip that was moved during its search has had offers. The first offer of the next search
@@ -310,7 +310,9 @@ pub fn check_time(trip: &Trip, other: &Trip, rules: &Rules) -> Result<(), Refusa
     };
     let way_s = earlier.to_place.distance_m(later.from_place) / DIRECT_SPEED_M_S;
     let way = TimeDelta::milliseconds((way_s * 1000.0).round() as i64);
-    if earlier.until + way.max(rules.schedule_lead) <= later.from {
+    if earlier.until + way.max(rules.schedule_lead) <= later.from
+        && later.departs_at.is_none_or(|at| earlier.until <= at)
+    {
         Ok(())
     } else {
         Err(Refusal::PromiseOverlaps)
@@ -322,6 +324,7 @@ struct Occupied {
     trip: hexcab_types::TripId,
     from: Timestamp,
     until: Timestamp,
+    departs_at: Option<Timestamp>,
     from_place: Point,
     to_place: Point,
 }
@@ -355,6 +358,7 @@ impl Occupied {
             trip: trip.id,
             from,
             until: from + duration,
+            departs_at: order.search_begins_at(),
             from_place: order.pickup,
             to_place: order.dropoff,
         })

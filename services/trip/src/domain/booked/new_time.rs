@@ -58,7 +58,7 @@ pub fn move_to(
         pickup_time + CALL_WINDOW
     } else {
         // If this has passed, the search begins at once.
-        pickup_time - rules.schedule_lead
+        pickup_time - schedule::lead(Some(quote), rules)
     };
     let offered_driver = if let State::Offered(open) = &trip.state {
         Some(open.driver)

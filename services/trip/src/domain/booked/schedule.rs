@@ -6,7 +6,7 @@
 //! [`super::booking`] has what happens until then: reminders, and the promise of a driver.
 
 use chrono::TimeDelta;
-use hexcab_types::Timestamp;
+use hexcab_types::{QuoteClaims, Timestamp};
 
 use super::booking;
 use crate::domain::{Booking, Command, Deadline, Event, Order, Refusal, Rules, Trip};
@@ -14,14 +14,43 @@ use crate::domain::{Booking, Command, Deadline, Event, Order, Refusal, Rules, Tr
 /// How far ahead operators can book, and riders a series. A treatment can take half a year.
 const SERIES_AHEAD: TimeDelta = TimeDelta::days(200);
 
-/// When the search for a driver begins. Returns `None` if it begins now, because the pickup time is
-/// closer than the city's lead time. `is_planned` is for trips of a series and trips that operators
-/// book.
+/// The time to find a driver, and for a drive that is slower than estimated.
+const DEPARTURE_MARGIN: TimeDelta = TimeDelta::minutes(3);
+
+/// How long before the pickup time a car must depart. The search, the offer to a driver who has
+/// promised the trip, and the end of their other rides all follow from that instant.
+pub(crate) fn lead(quote: Option<&QuoteClaims>, rules: &Rules) -> TimeDelta {
+    quote
+        .and_then(|quote| quote.approach_s)
+        .map_or(rules.schedule_lead, |drive_s| {
+            rules
+                .schedule_lead
+                .max(TimeDelta::seconds(drive_s.into()) + DEPARTURE_MARGIN)
+        })
+}
+
+/// Like `departs_at`, with the city's lead time.
 ///
 /// # Errors
 /// `PICKUP_TIME_PASSED` or `SCHEDULE_TOO_FAR`.
 pub fn activates_at(
     pickup_time: Option<Timestamp>,
+    is_planned: bool,
+    rules: &Rules,
+    now: Timestamp,
+) -> Result<Option<Timestamp>, Refusal> {
+    departs_at(pickup_time, rules.schedule_lead, is_planned, rules, now)
+}
+
+/// When the search for a driver begins. Returns `None` if it begins now, because the pickup time is
+/// closer than the [`lead`]. `is_planned` is for trips of a series and trips that operators
+/// book.
+///
+/// # Errors
+/// `PICKUP_TIME_PASSED` or `SCHEDULE_TOO_FAR`.
+pub(crate) fn departs_at(
+    pickup_time: Option<Timestamp>,
+    lead: TimeDelta,
     is_planned: bool,
     rules: &Rules,
     now: Timestamp,
@@ -40,7 +69,7 @@ pub fn activates_at(
     if wanted - now > ahead {
         return Err(Refusal::ScheduleTooFar);
     }
-    Ok((wanted - now > rules.schedule_lead).then(|| wanted - rules.schedule_lead))
+    Ok((wanted - now > lead).then(|| wanted - lead))
 }
 
 pub fn begin(order: &Order, rules: &Rules, now: Timestamp) -> Event {

@@ -6,7 +6,7 @@ use hexcab_types::{
 };
 
 use crate::domain::{
-    Edit, EditedPart, Order, PaymentMethod, Places, Refusal, Rules, Trip,
+    Edit, EditedPart, Order, PaymentMethod, Places, Refusal, Rules, State, Trip,
     booked::{call::CALL_WINDOW, new_time, schedule},
     reassignment::handover,
 };
@@ -100,11 +100,16 @@ fn set_time(
     order.waits_for_call = edit
         .waits_for_call
         .unwrap_or(before.waits_for_call && !edit.is_for_now);
+    let lead = schedule::lead(edit.quote.as_ref(), rules);
     if !has_other_time(before, order) {
+        let has_departure = matches!(trip.state, State::Scheduled(_)) && !order.waits_for_call;
+        if has_departure && order.pickup != before.pickup {
+            order.activates_at = order.pickup_time.map(|wanted| wanted - lead);
+        }
         return Ok(());
     }
     let wanted = order.pickup_time.ok_or(Refusal::PickupTimeNotQuoted)?;
-    let search_begins_at = schedule::activates_at(Some(wanted), true, rules, now)?;
+    let search_begins_at = schedule::departs_at(Some(wanted), lead, true, rules, now)?;
     new_time::check_hold_lasts(trip, wanted)?;
     order.activates_at = Some(if order.waits_for_call {
         wanted + CALL_WINDOW

@@ -83,7 +83,8 @@ pub fn request(new: NewTrip, rules: &Rules, now: Timestamp) -> Result<(Trip, Eve
     let pickup_time = quoted_pickup_time(&quote, pickup_time)?;
     rules.check_payment_method(payment_method)?;
     let is_planned = series.is_some() || booked_by.is_some();
-    let search_begins_at = schedule::activates_at(pickup_time, is_planned, rules, now)?;
+    let lead = schedule::lead(Some(&quote), rules);
+    let search_begins_at = schedule::departs_at(pickup_time, lead, is_planned, rules, now)?;
     let activates_at = if waits_for_call {
         Some(pickup_time.ok_or(Refusal::PickupTimeNotQuoted)? + CALL_WINDOW)
     } else {

@@ -9,7 +9,7 @@
 //!   over.
 //! - A driver without a trip can take over another driver's trip if the city allows it. Waiting
 //!   trips are offered to them instead.
-//! - The new driver is notified; no confirmation is required. They can give the trip back.
+//! - Dispatch has asked the new driver. They can give the trip back.
 //!
 //! The database checks that a driver has one trip only (I1). Dispatch measures the distances.
 

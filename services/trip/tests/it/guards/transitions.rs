@@ -3,7 +3,8 @@
 use super::*;
 
 /// The change happens exactly at the deadline, which is too early.
-const ON_TIME: &str = "updated_at = due_at";
+/// The last instant at which nothing has timed out. An absent driver can lose a trip before `due_at`.
+const ON_TIME: &str = "updated_at = CASE state WHEN 'EN_ROUTE' THEN accepted_at + interval '2 minutes' ELSE due_at END";
 const NO_DRIVER: &str = "driver = NULL, accepted_epoch = NULL, accepted_at = NULL, stalls_at = NULL, exchange_until = NULL";
 const NOT_ARRIVED: &str = "arrived_at = NULL, no_show_from = NULL";
 

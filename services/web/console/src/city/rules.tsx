@@ -18,7 +18,7 @@ import { typedValue, ValueField } from './value-field';
 import type { Changes } from './words';
 
 /** The rules that the API can change. */
-const CHANGEABLE = /^(surge|dispatch|dispatch\.exchange|trip|shifts|reposition)\.[^.]+$|^quote_ttl_s$|^products\./;
+const CHANGEABLE = /^(surge|dispatch|dispatch\.exchange|fairness|trip|shifts|reposition)\.[^.]+$|^quote_ttl_s$|^products\./;
 /** The amounts that a simulation considers. It has only the first vehicle class. */
 const SIMULATED_FARE = ['base_minor', 'per_km_minor', 'per_minute_minor', 'minimum_minor', 'booking_fee_minor', 'driver_share'];
 

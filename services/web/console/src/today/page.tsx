@@ -7,8 +7,10 @@ import { dateLocale, t } from '../locale/language';
 import type { LiveCity } from '../live/feed';
 import { Part, Skeleton, Waiting } from '../parts/layout';
 import { usePolled } from '../parts/data/load';
+import { isAdministrator, isOfHouse } from '../people/fleets/me';
 import { BrokenPromises } from './broken-promises';
 import { Chart, Curve, type DayNames } from './chart';
+import { Choices } from './choices';
 import { FirstSteps } from './first-steps';
 import { Decisions } from './decisions';
 import { changeOf, figuresOf, shown, type Figure, type Report } from './figures';
@@ -49,6 +51,7 @@ export function TodayPage({ city }: { city: LiveCity }) {
         {report && chosen && (isCurrent || !problem) && <ByHour figure={chosen} report={report} />}
       </div>
       {report && isCurrent && <BrokenPromises city={city} report={report} />}
+      {isAdministrator() && isOfHouse() && <Choices city={city.city} />}
     </main>
   );
 }

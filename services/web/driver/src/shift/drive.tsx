@@ -6,7 +6,9 @@ import { Screen } from '../../../shared/src/page/screen';
 import { SosButton } from '../../../shared/src/trip/sos';
 import { texts } from '../../../shared/src/locale/texts';
 import { isAwake } from './awake';
+import { DepartureCheck } from '../trip/departure-check';
 import { Ended } from '../trip/ended';
+import { FareReminder } from '../trip/fare-reminder';
 import { Icon } from '../parts/icon';
 import { useMap } from './map';
 import { directions } from '../trip/navigation';
@@ -27,6 +29,7 @@ const t = texts(
   {
     offline: 'You are offline',
     offlineText: 'You will not receive requests.',
+    paused: 'You missed several requests, or did not set out. Go online when you are ready again.',
     goOnline: 'Go online',
     online: 'You are online',
     onlineText: 'Finding your next rider.',
@@ -63,6 +66,7 @@ const t = texts(
   {
     offline: 'Sie sind offline',
     offlineText: 'Sie bekommen keine Aufträge.',
+    paused: 'Sie haben mehrere Aufträge verpasst oder sind nicht losgefahren. Gehen Sie online, sobald Sie wieder bereit sind.',
     goOnline: 'Online gehen',
     online: 'Sie sind online',
     onlineText: 'Wir suchen Ihren nächsten Fahrgast.',
@@ -131,6 +135,8 @@ export function Drive({ shift }: { shift: Shift }) {
     <Screen map={useMap(shift)} label={t().drive} bar={bar} panelMax={trip ? 50 : 100}>
       <Unsent shift={shift} />
       <Warnings shift={shift} />
+      {ended?.id !== shift.toCollect.value?.id && <FareReminder shift={shift} />}
+      <DepartureCheck shift={shift} />
       {trip ? <TripPanel key={trip.id} shift={shift} trip={trip} /> : ended ? <Ended key={ended.id} shift={shift} trip={ended} /> : <Waiting shift={shift} />}
     </Screen>
   );
@@ -196,9 +202,10 @@ function Waiting({ shift }: { shift: Shift }) {
   const { isBusy, problem, run } = useAction();
   const [isOnline, refusal] = [shift.isOnline.value, shift.refusal.value];
   const vehicleInUse = refusal && isVehicleInUse(refusal) ? refusal : undefined;
+  const isPaused = refusal?.reason === 'DRIVER_PAUSED';
   const known = profile.value?.obstacles ?? [];
   const isBlocked = known.length > 0;
-  const obstacles = isBlocked || !refusal || vehicleInUse ? known : [refusal];
+  const obstacles = isBlocked || !refusal || vehicleInUse || isPaused ? known : [refusal];
   useApproval(shift, isBlocked);
   const goOnline = async () => {
     allowSound();
@@ -257,6 +264,7 @@ function Waiting({ shift }: { shift: Shift }) {
       ) : (
         <>
           {vehicleInUse && <p role="alert">{obstacleText(vehicleInUse)}</p>}
+          {isPaused && <p role="alert">{t().paused}</p>}
           <p>{t().offlineText}</p>
           <Links />
         </>

@@ -4,6 +4,7 @@ import { cityNow } from '../../../shared/src/gateway/cities';
 import { amount, kilometres, minutes, when } from '../../../shared/src/locale/local';
 import { useModal } from '../../../shared/src/page/modal';
 import { texts } from '../../../shared/src/locale/texts';
+import { FareReminder } from '../trip/fare-reminder';
 import { Needs } from '../trip/needs';
 import { Note } from '../trip/note';
 import { Counts, Destination, Stops } from '../trip/order';
@@ -15,6 +16,7 @@ import { useAction } from '../parts/use-action';
 const t = texts(
   {
     title: 'New request',
+    swap: 'Swap your trip for this one?',
     left: (seconds: number) => `${seconds} seconds left`,
     pay: 'You earn',
     about: 'You earn about',
@@ -31,6 +33,7 @@ const t = texts(
   },
   {
     title: 'Neuer Auftrag',
+    swap: 'Ihren Auftrag gegen diesen tauschen?',
     left: (seconds) => `Noch ${seconds} Sekunden`,
     pay: 'Sie verdienen',
     about: 'Sie verdienen etwa',
@@ -78,12 +81,13 @@ export function OfferDialog({ shift, offer }: { shift: Shift; offer: Offer }) {
       onClose={() => dialog.current?.showModal()}
     >
       <header>
-        <h1 id="offer-title">{t().title}</h1>
+        <h1 id="offer-title">{offer.is_swap && shift.trip.value ? t().swap : t().title}</h1>
         <p class="countdown" role="timer" aria-label={t().left(left)}>
           {left}
         </p>
       </header>
       <progress max={whole} value={left} aria-hidden="true" />
+      <FareReminder shift={shift} />
       <p class="pay">
         <span>{!offer.dropoff ? t().least : offer.is_estimate ? t().about : t().pay}</span>
         <strong>{amount(offer.driver_pay)}</strong>

@@ -51,7 +51,7 @@ function vibrate(pattern: number | number[]): void {
   if ('vibrate' in navigator && navigator.userActivation?.hasBeenActive) navigator.vibrate(pattern);
 }
 
-function ringOnce(): void {
+export function ringOnce(): void {
   vibrate(VIBRATION_MS);
   if (!context || context.state !== 'running') return;
   for (const [pitch, after, length] of NOTES) play(context, pitch, context.currentTime + after, length);

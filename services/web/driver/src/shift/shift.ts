@@ -7,7 +7,7 @@
  */
 import { computed, effect, signal, untracked } from '@preact/signals';
 import { remember, remembered } from '../../../shared/src/account/account';
-import { get, post, put, type Schemas } from '../../../shared/src/gateway/api';
+import { ApiError, get, post, put, type Schemas } from '../../../shared/src/gateway/api';
 import { reportedTime, type City } from '../../../shared/src/gateway/cities';
 import { Connection } from '../../../shared/src/gateway/connection';
 import { isFromOperator } from '../../../shared/src/notifications/operator-message';
@@ -17,7 +17,7 @@ import { staysAwake } from './awake';
 import { Commands } from './commands';
 import { Outbox } from './outbox';
 import { forgetPosition, position, positionState, refreshPosition, watchPosition, type Position } from './position';
-import { startRinging, stopRinging } from './ring';
+import { ringOnce, startRinging, stopRinging } from './ring';
 import { StoredPositions, type Ping } from './stored-positions';
 import { afterSteps } from '../trip/expected';
 
@@ -46,6 +46,8 @@ const REREAD_MS = 5_000;
 const REFUSALS = /^(DRIVER|VEHICLE|DOCUMENT|PRODUCT)_/;
 /** Stored while the gateway may not know whether the driver is available. */
 const UNTOLD = 'untold';
+/** Messages that change where the driver must go, or that need an answer. */
+const AUDIBLE = new Set(['TRIP_ASSIGNED', 'TRIP_TAKEN', 'DEPARTURE_CHECK']);
 const DRIVEN = new Set(['EN_ROUTE', 'ARRIVED', 'IN_PROGRESS']);
 
 export class Shift {
@@ -66,6 +68,10 @@ export class Shift {
   readonly suggestion = signal<Suggestion | undefined>(undefined);
   /** The trip that has just ended, or was taken from the driver, until they have seen it. */
   readonly ended = signal<Trip | undefined>(undefined);
+  /** The last cash ride, until the driver has dismissed its fare. Another offer or trip can come before that. */
+  readonly toCollect = signal(remembered<Trip>('collect'));
+  /** The trip about which the driver is asked whether they are coming. */
+  readonly askedAbout = signal<string | undefined>(undefined);
   /** The trip whose destination the rider or an operator has changed, until the driver has seen it. */
   readonly redirected = signal<string | undefined>(undefined);
   /** The office's last change of a trip, until the driver has seen it. */
@@ -136,6 +142,7 @@ export class Shift {
         if (isWorking) watchPosition();
         else forgetPosition();
       }),
+      effect(() => remember('collect', this.toCollect.value)),
       effect(() => (this.offer.value ? startRinging() : stopRinging())),
       // The first position and each new status are sent at once.
       effect(() => {
@@ -188,12 +195,13 @@ export class Shift {
     // With a meter, the pay is known only after the ride.
     if (type === 'accept') this.pay.value = { trip, amount: this.offer.value?.is_estimate ? null : (this.offer.value?.driver_pay ?? null) };
     const result = await this.commands.run(type, { trip, ...fields }).catch((error: unknown) => {
+      if (error instanceof ApiError && error.reason === 'SWAP_PENDING') return undefined;
       // The trip can have changed without a message, for example because an operator has completed it.
       void this.readCurrent();
       throw error;
     });
-    if (type === 'decline' && this.offer.value?.trip === trip) this.offer.value = undefined;
-    if (result.trip) this.setTrip(result.trip, type !== 'decline' && type !== 'release');
+    if ((type === 'decline' || !result) && this.offer.value?.trip === trip) this.offer.value = undefined;
+    if (result?.trip) this.setTrip(result.trip, type !== 'decline' && type !== 'release');
   }
 
   async startStreetRide({ lat, lon }: Position): Promise<void> {
@@ -215,7 +223,7 @@ export class Shift {
     const open = this.offer.value;
     if (open?.trip !== trip || open.epoch !== epoch) return;
     this.offer.value = undefined;
-    this.hasMissed.value = true;
+    this.hasMissed.value = !open.is_swap;
   }
 
   /** The driver has read a message. */
@@ -225,7 +233,18 @@ export class Shift {
 
   /** The driver has seen how their last trip ended. */
   closeEnded(): void {
+    if (this.ended.value?.id === this.toCollect.value?.id) this.closeFare();
     this.ended.value = undefined;
+  }
+
+  closeFare(): void {
+    this.toCollect.value = undefined;
+  }
+
+  /** Tells the rider that the driver is coming, which keeps the trip theirs. */
+  async confirmDeparture(trip: string): Promise<void> {
+    await post('/v1/trips/{id}/conversation', { sentence: 'COMING' }, { id: trip });
+    this.askedAbout.value = undefined;
   }
 
   /** The driver has seen that their destination has changed. */
@@ -297,6 +316,7 @@ export class Shift {
     } else if (current?.id === trip.id) {
       this.confirmed.value = undefined;
       if (trip.id !== this.givenBack) this.ended.value = trip;
+      if (trip.state === 'COMPLETED' && trip.payment_method === 'CASH') this.toCollect.value = trip;
     }
   }
 
@@ -336,6 +356,8 @@ export class Shift {
     if (message.kind === 'RIDE_COMPLETED' && message.trip) this.pay.value = { trip: message.trip, amount: message.amount };
     if (message.kind === 'DESTINATION_CHANGED') this.redirected.value = message.trip ?? undefined;
     if (message.kind === 'RIDE_EDITED') this.edited.value = message;
+    if (message.kind === 'DEPARTURE_CHECK') this.askedAbout.value = message.trip ?? undefined;
+    if (AUDIBLE.has(message.kind)) ringOnce();
     noteMessage(message);
     if (isFromOperator(message)) this.keepMessages([...this.messages.value, message]);
     // Nobody sees a hidden page. Without this answer, the phone shows a notification.

@@ -9,7 +9,7 @@ use hexcab_evaluate::{
 };
 use hexcab_stack::terminal;
 
-use crate::{cli::SurgeArguments, table::aligned};
+use crate::{cli::SurgeArguments, command::evaluate::earnings, table::aligned};
 
 const DAYS_MAX: usize = 7;
 const COLUMNS: [&str; 6] = [
@@ -64,6 +64,19 @@ pub(super) fn answer(arguments: &SurgeArguments) -> anyhow::Result<()> {
             ]
         });
         println!("{}", aligned(COLUMNS, rows, 2));
+        let earned = effects.iter().flat_map(|it| {
+            [
+                ("off", it.earnings_without_surge),
+                ("on", it.earnings_with_surge),
+            ]
+            .map(|(surge, earned)| {
+                (
+                    format!("{:.0} %, surge {surge}", it.size.fleet * 100.0),
+                    earned,
+                )
+            })
+        });
+        println!("{}", earnings::table(earned, evaluator.city.currency));
     }
     if let Some((file, svg)) = arguments
         .plot

@@ -1,4 +1,4 @@
-/** Offers to switch on exchanges and suggestions, with what they would have gained on the city's own days. */
+/** Offers to switch on suggestions, with what they would have gained on the city's own days. */
 import { useState } from 'preact/hooks';
 import type { Schemas } from '../../../../shared/src/gateway/api';
 import { distance, duration } from '../../../../shared/src/locale/format';
@@ -19,11 +19,11 @@ const FIGURES: readonly Figure[] = [
 export function PolicyOffer({ city, offer, reload }: { city: string; offer: Schemas['PolicyOfferView']; reload: () => void }) {
   const rules = useRules(city).value?.saved;
   const [isApplying, setApplying] = useState(false);
-  const title = t('Swaps and repositioning', 'Tausch und Vorschläge');
+  const title = t('Repositioning', 'Vorschläge für freie Fahrer');
   return (
     <Part title={title}>
       <div class="learning">
-        <p>{t(`The forecast is good enough to suggest where idle drivers should wait, and to swap trips between cars. This simulates your last ${offer.days} days, with ${offer.requests} requests.`, `Die Prognose ist gut genug, um freien Fahrern Orte vorzuschlagen und Fahrgäste zwischen Autos zu tauschen. Simuliert sind Ihre letzten ${offer.days} Tage mit ${offer.requests} Anfragen.`)}</p>
+        <p>{t(`The forecast is good enough to suggest where idle drivers should wait. This simulates your last ${offer.days} days, with ${offer.requests} requests.`, `Die Prognose ist gut genug, um freien Fahrern Orte vorzuschlagen. Simuliert sind Ihre letzten ${offer.days} Tage mit ${offer.requests} Anfragen.`)}</p>
         <table class="arrival-table">
           <thead>
             <tr>
