@@ -99,6 +99,41 @@ impl Drop for Background {
     }
 }
 
+/// A program in a session of its own. What it has started is stopped when this value is dropped.
+///
+/// Linux's autogroups share the CPU among sessions, and each process of PostgreSQL has its own. In
+/// the session of the user's shell, a test would share the part of one database connection with all
+/// other tests, and with whatever else the user runs.
+#[derive(Debug)]
+pub struct Session {
+    pub leader: Child,
+    _watchdog: Watchdog,
+}
+
+impl Session {
+    /// `setsid` keeps the process id, unless the command is given a process group.
+    pub fn command(program: &Path) -> Command {
+        let mut command = environment::command("setsid");
+        command.arg(program);
+        command
+    }
+
+    /// `command` comes from [`Self::command`].
+    pub fn start(workspace: &Workspace, command: &mut Command) -> anyhow::Result<Self> {
+        let leader = process::spawn(command)?;
+        Ok(Self {
+            _watchdog: Watchdog::start(workspace, -pid(&leader).as_raw(), &[])?,
+            leader,
+        })
+    }
+}
+
+impl Drop for Session {
+    fn drop(&mut self) {
+        let _has_ended = killpg(pid(&self.leader), Signal::SIGTERM);
+    }
+}
+
 /// Cleans up if xtask ends while this value exists.
 #[derive(Debug)]
 pub struct Watchdog(Child);

@@ -33,9 +33,9 @@ use self::{
     selection::Filters, skipped::Skipped,
 };
 use crate::{
-    cleanup::Watchdog,
+    cleanup::Session,
     compile::{self, SCENARIOS},
-    environment::{self, variable},
+    environment::variable,
     parallel, process, terminal,
     workspace::{Workspace, create_folder},
 };
@@ -177,14 +177,15 @@ impl Runner<'_> {
         // A file and not a pipe: a process that a test leaves behind would keep a pipe open.
         let log = self.logs.join(job.log_name());
         let output = File::create(&log).with_context(|| format!("cannot write {log:?}"))?;
-        let mut tests = process::spawn(&mut self.command(job, &output)?)?;
-        let watchdog = Watchdog::for_process(self.workspace, &tests)?;
+        let mut tests = Session::start(self.workspace, &mut self.command(job, &output)?)?;
         let name = job.name(&self.workspace.root);
-        let exit_code = process::exit_code(progress::wait(&mut tests, &name, &log, self.limit)?);
-        drop(watchdog);
+        let status = progress::wait(&mut tests.leader, &name, &log, self.limit)?;
+        let exit_code = process::exit_code(status);
+        let process_id = tests.leader.id();
+        drop(tests);
         (&output).seek(io::SeekFrom::End(0))?;
         if let Some(postgres) = &self.postgres
-            && let Err(error) = postgres.drop_databases(tests.id(), &output)
+            && let Err(error) = postgres.drop_databases(process_id, &output)
         {
             writeln!(&output, "the databases were not dropped: {error:#}")?;
         }
@@ -223,7 +224,7 @@ impl Runner<'_> {
 
     fn command(&self, job: &Job, output: &File) -> io::Result<Command> {
         let setting = |name, default: &str| variable(name).unwrap_or_else(|| default.to_owned());
-        let mut command = environment::command(&job.binary.file);
+        let mut command = Session::command(&job.binary.file);
         command
             .args(self.arguments)
             .current_dir(&job.binary.package)

@@ -26,7 +26,7 @@ const MEMORY: &str = "/dev/shm";
 const MEMORY_NEEDED_BYTES: u128 = 4_096_000_000;
 const PREFIX: &str = "hexcab-test";
 
-/// Dropping it stops the server and the tests, and removes the folders.
+/// Dropping it stops the server, and removes the folders.
 #[derive(Debug)]
 pub struct Postgres {
     /// The `TMPDIR` of the tests.
@@ -68,12 +68,11 @@ impl Postgres {
         })
     }
 
-    /// Lets a command use this server, and stops the command with it.
+    /// Lets a command use this server.
     pub fn connect(&self, command: &mut Command) {
         command
             .env("HEXCAB_TEST_POSTGRES", &self.url)
             .env("TMPDIR", &self.temporary);
-        self.server.adopt(command);
     }
 
     /// Drops the databases of a test process, whose id is in their names. Without psql they stay
@@ -91,7 +90,7 @@ impl Postgres {
             .stdin(Stdio::piped())
             .stdout(output.try_clone()?)
             .stderr(output.try_clone()?);
-        self.connect(&mut command);
+        self.server.adopt(&mut command);
         let mut psql = process::spawn(&mut command)?;
         // `--command` does not accept SQL together with `\gexec`.
         let written = writeln!(
