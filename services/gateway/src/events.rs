@@ -15,12 +15,11 @@ use crate::{
     api::spans,
     gateway::Gateway,
     sessions::{
-        attention,
-        driver::{suggestion, swap},
+        driver::{pause, suggestion, swap},
         trip_cache::current_driver,
         trip_state::is_street_ride_before_start,
     },
-    views::{console::operator::named_driver, message::DriverMessage},
+    views::console::operator::named_driver,
 };
 
 pub struct TripEvents {
@@ -83,7 +82,7 @@ impl TripEvents {
         Ok(())
     }
 
-    fn observe_driver(&self, driver: DriverId, event: &TripEvent) {
+    fn observe_driver(&self, driver: DriverId, trip: TripId, event: &TripEvent) {
         let gateway = &self.gateway;
         if matches!(event.event, Some(Event::OfferMade(_))) {
             gateway.driver_context.swaps.forget(driver);
@@ -93,10 +92,7 @@ impl TripEvents {
             .attention
             .observe(driver, event, gateway.clock.now())
         {
-            tracing::info!(%driver, "paused a driver who does not respond");
-            for session in gateway.drivers.get(driver) {
-                session.send(DriverMessage::Error(attention::paused().into()));
-            }
+            pause::announce(gateway, driver, trip, event.version);
         }
     }
 
@@ -145,7 +141,7 @@ impl Handler for TripEvents {
         self.gateway.live.see_event(id, &event);
         let named = named_driver(&event).and_then(|name| DriverId::from_name(name).ok());
         if let Some(driver) = current_driver(trip).or(named) {
-            self.observe_driver(driver, &event);
+            self.observe_driver(driver, id, &event);
         }
         // The driver who has just lost the trip may be named only in the cached version.
         let before = known.as_ref().and_then(|ride| ride.driver);

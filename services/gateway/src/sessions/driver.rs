@@ -14,6 +14,7 @@
 pub mod command;
 pub mod driven;
 pub mod message;
+pub(crate) mod pause;
 pub mod suggestion;
 pub(crate) mod swap;
 pub(crate) mod tapped;

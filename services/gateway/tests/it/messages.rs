@@ -14,6 +14,7 @@ use hexcab_proto::{
         notification_service_server::NotificationService,
         preference_service_server::PreferenceService, webhook_service_server::WebhookService,
     },
+    trip::v1::{OfferAccepted, ReleaseReason, State, Trip, TripReleased, trip_event::Event},
 };
 use hexcab_testkit::eventually;
 use serde_json::json;
@@ -22,7 +23,7 @@ use tonic::{Request, Response, Streaming, codegen::BoxStream};
 
 use crate::{
     grpc::App,
-    harness::{Harness, driver, evening, id, rider, usd},
+    harness::{Harness, driver, evening, id, offered, rider, then, usd},
     peers::{FakeServer, GrpcResult},
 };
 
@@ -60,6 +61,14 @@ impl NotificationService for FakeServer {
     ) -> GrpcResult<pb::ReportUndeliveredTextResponse> {
         self.0.record("report_undelivered_text", request)?;
         Ok(Response::new(pb::ReportUndeliveredTextResponse {}))
+    }
+
+    async fn report_paused_driver(
+        &self,
+        request: Request<pb::ReportPausedDriverRequest>,
+    ) -> GrpcResult<pb::ReportPausedDriverResponse> {
+        self.0.record("report_paused_driver", request)?;
+        Ok(Response::new(pb::ReportPausedDriverResponse {}))
     }
 
     async fn send_message(
@@ -375,4 +384,35 @@ async fn only_reports_about_undelivered_text_messages_are_passed_on() {
     ] {
         assert_eq!(report(body).await, expected, "{body}");
     }
+}
+
+#[tokio::test]
+async fn a_driver_who_is_paused_is_notified_without_a_session() {
+    let harness = Harness::open().await;
+    let driver = driver();
+    let accepted = Trip {
+        update_time: Some(to_timestamp(evening())),
+        stall_time: Some(to_timestamp(evening() + Duration::from_secs(900))),
+        ..then(&offered(&driver, 2), State::EnRoute, &driver)
+    };
+    let acceptance = OfferAccepted {
+        driver: driver.clone(),
+        ..OfferAccepted::default()
+    };
+    harness
+        .publish_as(&accepted, Event::OfferAccepted(acceptance))
+        .await;
+    let release = TripReleased {
+        driver: driver.clone(),
+        reason: ReleaseReason::Stalled.into(),
+        ..TripReleased::default()
+    };
+    harness
+        .publish_as(
+            &then(&accepted, State::Requested, ""),
+            Event::Released(release),
+        )
+        .await;
+    let call = eventually(async || harness.peers.calls("report_paused_driver").pop()).await;
+    assert!(call.body.contains(&driver), "{call:?}");
 }

@@ -58,6 +58,7 @@ impl Channel {
                 | Kind::RidePromised
                 | Kind::PromiseEnded
                 | Kind::DepartureCheck
+                | Kind::DriverPaused
                 | Kind::OperatorMessage,
                 User::Rider(_),
             )
@@ -95,6 +96,7 @@ impl Channel {
             | Kind::RefundReturned
             | Kind::ReceiptIssued
             | Kind::DepartureCheck
+            | Kind::DriverPaused
             | Kind::OperatorMessage => None,
         }
     }

@@ -64,6 +64,8 @@ text_enum! {
         RideEdited = "RIDE_EDITED",
         /// To the driver: the car has not set out, and another driver can get the trip.
         DepartureCheck = "DEPARTURE_CHECK",
+        /// To the driver: they get no offers until they go online again.
+        DriverPaused = "DRIVER_PAUSED",
     }
 }
 
@@ -104,6 +106,7 @@ impl Kind {
             | Self::DestinationChanged
             | Self::DriverLate
             | Self::DepartureCheck
+            | Self::DriverPaused
             | Self::OperatorMessage => Some(expires_in.unwrap_or(PUSH_KEPT.saturating_sub(age))),
             Self::SearchStarted | Self::RideStarted | Self::RideCompleted | Self::ReceiptIssued => {
                 None
@@ -133,6 +136,7 @@ impl Kind {
             | Self::DestinationChanged
             | Self::DriverLate
             | Self::DepartureCheck
+            | Self::DriverPaused
             | Self::OperatorMessage => true,
             Self::SearchStarted
             | Self::RidePromised

@@ -124,6 +124,27 @@ impl NotificationService for MessageApi {
         }))
     }
 
+    async fn report_paused_driver(
+        &self,
+        request: Request<pb::ReportPausedDriverRequest>,
+    ) -> Result<Response<pb::ReportPausedDriverResponse>, Status> {
+        let request = request.get_ref();
+        let new = OperatorMessage {
+            request: parsed(&request.request_id, "request_id")?,
+            user: User::Driver(name(&request.driver, "driver")?),
+            text: String::new(),
+            fleet_title: String::new(),
+            trip: None,
+            at: self.city.now(),
+        };
+        self.store
+            .send_as(Kind::DriverPaused, &new, self.clock.now())
+            .await
+            .map_err(Failure::from)?;
+        self.pushes.notify_one();
+        Ok(Response::new(pb::ReportPausedDriverResponse {}))
+    }
+
     async fn watch_messages(
         &self,
         request: Request<Streaming<pb::WatchMessagesRequest>>,

@@ -1,5 +1,5 @@
-//! Writes an operator's message into the log of its user, in one statement with the push
-//! notifications about it.
+//! Writes a message that no event causes, such as an operator's, into the log of its user, in one
+//! statement with the push notifications about it.
 
 use hexcab_pg::{PgError, named};
 use hexcab_types::{RequestId, Timestamp, TripId};
@@ -52,11 +52,19 @@ SELECT last_seq, pg_notify($notify_channel, user_name) AS notified FROM log";
 impl Store {
     /// Writes a message and returns it with its number. `now` is the machine's time.
     pub async fn send(&self, new: &OperatorMessage, now: Timestamp) -> Result<Message, PgError> {
-        let earlier = self.sent(new).await?;
+        self.send_as(Kind::OperatorMessage, new, now).await
+    }
+
+    pub(crate) async fn send_as(
+        &self,
+        kind: Kind,
+        new: &OperatorMessage,
+        now: Timestamp,
+    ) -> Result<Message, PgError> {
+        let earlier = self.sent(kind, new).await?;
         if let Some(message) = earlier {
             return Ok(message);
         }
-        let kind = Kind::OperatorMessage;
         let trip = new.trip.map_or(Uuid::nil(), TripId::uuid);
         let useful = kind.push_for(None, std::time::Duration::ZERO);
         let user = new.user.to_string();
@@ -82,10 +90,10 @@ impl Store {
             })
             .await;
         match written {
-            Ok(Some(row)) => Ok(message(new, row.try_get(0)?, new.at)),
+            Ok(Some(row)) => Ok(message(kind, new, row.try_get(0)?, new.at)),
             // The same request was carried out at the same time, or its outcome was unknown.
             Ok(None) | Err(_) => {
-                let sent = self.sent(new).await?;
+                let sent = self.sent(kind, new).await?;
                 let failure = || {
                     written
                         .err()
@@ -98,7 +106,7 @@ impl Store {
 
     /// The message that an earlier request with this id has written. It is an error if that was
     /// another message.
-    async fn sent(&self, new: &OperatorMessage) -> Result<Option<Message>, PgError> {
+    async fn sent(&self, kind: Kind, new: &OperatorMessage) -> Result<Option<Message>, PgError> {
         let row: Option<(i64, Timestamp, bool)> = sqlx::query_as(
             "SELECT seq, create_time, EXISTS (SELECT FROM messages m JOIN logs l USING (log_id) \
                                               WHERE l.user_name = $2 AND m.seq = r.seq AND m.text = $3) \
@@ -111,16 +119,16 @@ impl Store {
         .await?;
         match row {
             None => Ok(None),
-            Some((seq, at, true)) => Ok(Some(message(new, seq, at))),
+            Some((seq, at, true)) => Ok(Some(message(kind, new, seq, at))),
             Some((_, _, false)) => Err(PgError::RequestIdReused),
         }
     }
 }
 
-fn message(new: &OperatorMessage, seq: i64, at: Timestamp) -> Message {
+fn message(kind: Kind, new: &OperatorMessage, seq: i64, at: Timestamp) -> Message {
     Message {
         seq,
-        kind: Some(Kind::OperatorMessage),
+        kind: Some(kind),
         trip: new.trip.unwrap_or_else(|| Uuid::nil().into()),
         offer_number: 0,
         reason: String::new(),

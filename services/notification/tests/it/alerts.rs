@@ -35,7 +35,7 @@ use crate::{
 };
 
 /// A service of a city with a phone for the night.
-async fn start(tasks: &Tasks, known: Arc<Mutex<Known>>) -> TestService {
+pub async fn start(tasks: &Tasks, known: Arc<Mutex<Known>>) -> TestService {
     let folder = tempfile::tempdir().unwrap();
     let rules = include_str!("../../../../infra/cities/sf/city.toml");
     let contacts = "[safety]\nphones = [\"+14155550177\"]\n";
@@ -58,7 +58,7 @@ async fn start(tasks: &Tasks, known: Arc<Mutex<Known>>) -> TestService {
     .await
 }
 
-fn place(east: f64) -> Point {
+pub fn place(east: f64) -> Point {
     Point::from_degrees(37.77, -122.45 + east).unwrap()
 }
 
@@ -80,7 +80,7 @@ impl TestService {
         raised.unwrap().into_inner().alert.unwrap()
     }
 
-    async fn open_alerts(&self, user: &str) -> Vec<Alert> {
+    pub async fn open_alerts(&self, user: &str) -> Vec<Alert> {
         let request = ListAlertsRequest {
             city: "sf".to_owned(),
             user: user.to_owned(),

@@ -5,14 +5,14 @@ use std::{collections::HashMap, sync::Arc};
 
 use hexcab_chassis::{Tasks, status::error};
 use hexcab_proto::{
-    common::v1::Money,
+    common::v1::{Money, TrackPosition},
     identity::v1::{
         ChangePhoneRequest, ChangePhoneResponse, GetContactRequest, GetContactResponse,
         contact_service_server::{ContactService, ContactServiceServer},
     },
     location::v1::{
         FindNearbyRequest, FindNearbyResponse, GetDriverPositionRequest, GetDriverPositionResponse,
-        NearbyDriver,
+        ListTrackPositionsRequest, ListTrackPositionsResponse, NearbyDriver,
         location_service_server::{LocationService, LocationServiceServer},
     },
     payment::v1::{
@@ -26,7 +26,7 @@ use hexcab_proto::{
         CreateFollowLinkRequest, CreateFollowLinkResponse, CreateOfferLinkRequest,
         CreateOfferLinkResponse, GetTripRequest, GetTripResponse, Link,
         ListTextOfferDriversRequest, ListTextOfferDriversResponse, ListTripsRequest,
-        ListTripsResponse, Trip,
+        ListTripsResponse, ReleaseAbsentDriverRequest, ReleaseAbsentDriverResponse, Trip,
         link_service_server::{LinkService, LinkServiceServer},
         trip_service_server::{TripService, TripServiceServer},
     },
@@ -46,6 +46,11 @@ pub const INVOICE_FILE: &[u8] = b"an\ninvoice";
 pub struct Known {
     /// Every other trip has only a start code.
     pub rides: Vec<Trip>,
+    /// How often somebody has listed them.
+    pub rides_listed: u32,
+    /// The trips that were taken from an absent driver.
+    pub released: Vec<String>,
+    pub track: Vec<TrackPosition>,
     pub phones: HashMap<String, String>,
     pub position: Option<GetDriverPositionResponse>,
     /// The cars around them.
@@ -90,10 +95,23 @@ impl TripService for FakePeers {
         &self,
         _: Request<ListTripsRequest>,
     ) -> Result<Response<ListTripsResponse>, Status> {
+        let mut known = self.0.lock();
+        known.rides_listed += 1;
         Ok(Response::new(ListTripsResponse {
-            trips: self.0.lock().rides.clone(),
+            trips: known.rides.clone(),
             next_page_token: String::new(),
         }))
+    }
+
+    async fn release_absent_driver(
+        &self,
+        request: Request<ReleaseAbsentDriverRequest>,
+    ) -> Result<Response<ReleaseAbsentDriverResponse>, Status> {
+        let name = request.into_inner().name;
+        let mut known = self.0.lock();
+        known.rides.retain(|ride| ride.name != name);
+        known.released.push(name);
+        Ok(Response::new(ReleaseAbsentDriverResponse::default()))
     }
 }
 
@@ -107,6 +125,16 @@ impl LocationService for FakePeers {
         position
             .map(Response::new)
             .ok_or_else(|| not_found("DRIVER_NOT_SEEN"))
+    }
+
+    async fn list_track_positions(
+        &self,
+        _: Request<ListTrackPositionsRequest>,
+    ) -> Result<Response<ListTrackPositionsResponse>, Status> {
+        Ok(Response::new(ListTrackPositionsResponse {
+            positions: self.0.lock().track.clone(),
+            clock_lag_s: 0,
+        }))
     }
 
     async fn find_nearby(

@@ -3,6 +3,7 @@
 
 #![expect(clippy::unwrap_used, reason = "all of this is a test")]
 
+mod absent_drivers;
 mod alerts;
 mod conversations;
 mod early_events;

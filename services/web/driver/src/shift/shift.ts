@@ -47,7 +47,7 @@ const REFUSALS = /^(DRIVER|VEHICLE|DOCUMENT|PRODUCT)_/;
 /** Stored while the gateway may not know whether the driver is available. */
 const UNTOLD = 'untold';
 /** Messages that change where the driver must go, or that need an answer. */
-const AUDIBLE = new Set(['TRIP_ASSIGNED', 'TRIP_TAKEN', 'DEPARTURE_CHECK']);
+const AUDIBLE = new Set(['TRIP_ASSIGNED', 'TRIP_TAKEN', 'DEPARTURE_CHECK', 'DRIVER_PAUSED']);
 const DRIVEN = new Set(['EN_ROUTE', 'ARRIVED', 'IN_PROGRESS']);
 
 export class Shift {
