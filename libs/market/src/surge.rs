@@ -15,7 +15,7 @@
 mod demand_ratio;
 pub mod pickup_time;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use hexcab_cities::SurgeRules;
 use hexcab_types::{BasisPoints, Cell, Point, SnapshotId, Timestamp};
@@ -73,11 +73,7 @@ pub struct Snapshot {
 
 impl Snapshot {
     pub fn multiplier(&self, cell: Cell) -> BasisPoints {
-        let found = self.cells.binary_search_by_key(&cell, |surge| surge.cell);
-        found
-            .ok()
-            .and_then(|at| self.cells.get(at))
-            .map_or(BasisPoints::ONE, |surge| surge.shown)
+        find(&self.cells, cell).map_or(BasisPoints::ONE, |at| self.cells[at].shown)
     }
 
     /// Returns whether the snapshot is recent enough to be used.
@@ -134,33 +130,47 @@ fn approach(
     elapsed_s: f64,
     targets: &Targets,
 ) -> Vec<CellSurge> {
-    let before: BTreeMap<Cell, &CellSurge> =
-        before.iter().map(|surge| (surge.cell, surge)).collect();
-    let cells: BTreeSet<Cell> = targets.0.keys().chain(before.keys()).copied().collect();
+    let mut cells = before.to_vec();
+    cells.extend(targets.0.keys().copied().map(CellSurge::at_rest));
+    // The sort is stable, so a cell keeps its previous values.
+    cells.sort_by_key(|surge| surge.cell);
+    cells.dedup_by_key(|surge| surge.cell);
     let remaining = remaining_share(rules.half_life_s, elapsed_s);
+    let mut targets = targets.0.iter().peekable();
+    for surge in &mut cells {
+        let target = targets
+            .next_if(|(cell, _)| **cell == surge.cell)
+            .map_or(&Target::REST, |(_, target)| target);
+        let goal = target.bp * SMOOTH_PER_BP;
+        // The division rounds towards the target, so the target is reached.
+        surge.smooth = goal + (surge.smooth - goal) * remaining / MILLION;
+        surge.shown = shown(rules, surge.shown, surge.smooth);
+        surge.demand = target.demand;
+        surge.supply = target.supply;
+    }
+    cells.retain(|surge| surge.demand > 0 || !surge.is_at_rest());
     cells
-        .into_iter()
-        .map(|cell| {
-            let target = targets.0.get(&cell).unwrap_or(&Target::REST);
-            let (shown_before, smooth_before) = before
-                .get(&cell)
-                .map_or((BasisPoints::ONE, SMOOTH_ONE), |it| (it.shown, it.smooth));
-            let goal = target.bp * SMOOTH_PER_BP;
-            // The division rounds towards the target, so the target is reached.
-            let smooth = goal + (smooth_before - goal) * remaining / MILLION;
-            CellSurge {
-                cell,
-                shown: shown(rules, shown_before, smooth),
-                smooth,
-                demand: target.demand,
-                supply: target.supply,
-            }
-        })
-        .filter(|surge| surge.demand > 0 || !surge.is_at_rest())
-        .collect()
+}
+
+/// The index of a cell among cells in ascending order.
+fn find(cells: &[CellSurge], cell: Cell) -> Option<usize> {
+    // Cells of one resolution have the order of their numbers, which compare several times faster.
+    cells
+        .binary_search_by_key(&cell.to_u64(), |surge| surge.cell.to_u64())
+        .ok()
 }
 
 impl CellSurge {
+    fn at_rest(cell: Cell) -> Self {
+        Self {
+            cell,
+            shown: BasisPoints::ONE,
+            smooth: SMOOTH_ONE,
+            demand: 0,
+            supply: 0,
+        }
+    }
+
     fn is_at_rest(&self) -> bool {
         self.shown == BasisPoints::ONE && self.smooth == SMOOTH_ONE
     }

@@ -1,15 +1,17 @@
 //! Computes surge with the rules of the pricing service, from the counts that events would bring it.
 
-use std::{cmp::Reverse, collections::HashMap};
+use std::{cmp::Reverse, collections::HashMap, sync::Arc};
 
 use chrono::TimeDelta;
+use foldhash::fast::FixedState;
 use hexcab_cities::{SurgeRule, SurgeRules};
 use hexcab_market::surge::{
     self, CellSurge, Counts, DemandAndSupply,
     pickup_time::{self, CellRoads},
     surge_cell,
 };
-use hexcab_types::{BasisPoints, Cell};
+use hexcab_road::graph::StreetPoint;
+use hexcab_types::{BasisPoints, Cell, Point};
 
 use super::{Event, Sim, cabs::Activity};
 use crate::scenario::{RoadNetwork, Trip};
@@ -18,16 +20,22 @@ pub(super) struct Surge<'a> {
     rules: &'a SurgeRules,
     cells: Vec<CellSurge>,
     cell_of_trip: Vec<Cell>,
-    cell_of_node: Vec<Cell>,
+    /// Only of the junctions at which a cab was free.
+    cell_of_node: Vec<Option<Cell>>,
     roads: CachedRoads<'a>,
 }
+
+type Cache<K, V> = HashMap<K, V, FixedState>;
 
 /// A day asks for the same few drives millions of times.
 struct CachedRoads<'a> {
     network: &'a RoadNetwork,
     traffic_factor: f64,
-    streets: HashMap<Cell, bool>,
-    drives_ms: HashMap<(Cell, Cell), Option<u32>>,
+    streets: Cache<Cell, bool>,
+    centres: Cache<Cell, Point>,
+    kerbs: Cache<Cell, Option<StreetPoint>>,
+    streets_within: Cache<(Cell, u32), Arc<[Cell]>>,
+    drives_ms: Cache<(Cell, Cell), Option<u32>>,
 }
 
 impl<'a> Surge<'a> {
@@ -40,17 +48,15 @@ impl<'a> Surge<'a> {
                 .iter()
                 .map(|trip| surge_cell(trip.pickup.street_point.at))
                 .collect(),
-            cell_of_node: network
-                .graph
-                .nodes()
-                .iter()
-                .map(|node| surge_cell(node.point))
-                .collect(),
+            cell_of_node: vec![None; network.graph.nodes().len()],
             roads: CachedRoads {
                 network,
                 traffic_factor: 1.0,
-                streets: HashMap::new(),
-                drives_ms: HashMap::new(),
+                streets: Cache::default(),
+                centres: Cache::default(),
+                kerbs: Cache::default(),
+                streets_within: Cache::default(),
+                drives_ms: Cache::default(),
             },
         })
     }
@@ -72,10 +78,28 @@ impl CellRoads for CachedRoads<'_> {
 
     fn drive_s(&mut self, from: Cell, to: Cell) -> Option<f64> {
         let drive_ms = self.drives_ms.entry((from, to)).or_insert_with(|| {
-            let [from, to] = [from, to].map(|cell| self.network.graph.street_point(cell.center()));
+            let [from, to] = [from, to].map(|cell| {
+                *self
+                    .kerbs
+                    .entry(cell)
+                    .or_insert_with(|| self.network.graph.street_point(cell.center()))
+            });
             Some(self.network.drive(&from?, &to?)?.0)
         });
         drive_ms.map(|ms| f64::from(ms) * self.traffic_factor / 1_000.0)
+    }
+
+    fn centre(&mut self, cell: Cell) -> Point {
+        *self.centres.entry(cell).or_insert_with(|| cell.center())
+    }
+
+    fn streets_within(&mut self, cell: Cell, steps: u32) -> Arc<[Cell]> {
+        if let Some(known) = self.streets_within.get(&(cell, steps)) {
+            return known.clone();
+        }
+        let cells = pickup_time::street_cells(self, cell, steps);
+        self.streets_within.insert((cell, steps), cells.clone());
+        cells
     }
 }
 
@@ -97,10 +121,11 @@ impl Sim<'_> {
         };
         let rules = state.rules;
         let elapsed_s = f64::from(rules.interval_s);
-        let supply = count(
-            self.free_cabs()
-                .map(|(_, from)| state.cell_of_node[from.starts()[0].node as usize]),
-        );
+        let nodes = self.network.graph.nodes();
+        let supply = count(self.free_cabs().map(|(_, from)| {
+            let node = from.starts()[0].node as usize;
+            *state.cell_of_node[node].get_or_insert_with(|| surge_cell(nodes[node].point))
+        }));
         state.cells = if rules.rule == SurgeRule::PickupTime {
             let ordered =
                 self.looks_until(self.now - pickup_time::WAITING_AFTER.num_milliseconds());

@@ -8,32 +8,30 @@
 //!   waits.
 //! - Neighbouring cells differ by at most 0.3, or by one step if that is more.
 
-use std::{
-    cmp::Reverse,
-    collections::{BTreeMap, BinaryHeap, HashMap},
-    iter,
-};
+mod free_cars;
+
+use std::{cmp::Reverse, collections::BinaryHeap, sync::Arc};
 
 use chrono::TimeDelta;
 use hexcab_cities::SurgeRules;
 use hexcab_road::{HourOfWeek, RoadTimes, graph::SNAP_RADIUS_M};
 use hexcab_types::{BasisPoints, Cell, Point};
-use rstar::{RTree, primitives::GeomWithData};
 
-use super::{CellSurge, Counts, ONE_BP, SMOOTH_ONE, SMOOTH_PER_BP, Target, Targets, approach};
-use crate::zone_map::flat;
+use self::free_cars::FreeCars;
+use super::{
+    CellSurge, Counts, ONE_BP, SMOOTH_ONE, SMOOTH_PER_BP, Target, Targets, approach, find,
+};
 
 /// A rider counts as waiting this long after their order, unless a car [`comes_in_time`].
 pub const WAITING_AFTER: TimeDelta = TimeDelta::seconds(120);
-/// A waiting rider counts for the cells within this many steps, about 8 km: their cars could be sent.
-const REACH_CELLS: u32 = 10;
-/// With this many waiting riders, scarcity counts in full. It is then measured by the drive of the
-/// third nearest car, because the nearest is gone with the next order.
+/// A waiting rider counts for the cells within this many steps, about 12 km: their cars could be sent.
+const REACH_CELLS: u32 = 14;
+const RIDERS_MIN: u32 = 2;
+/// With this many waiting riders, scarcity is measured by the drive of the third nearest car,
+/// because the nearest is gone with the next order.
 const RIDERS_ENOUGH: u32 = 3;
 /// The rise of the multiplier when that drive takes twice `good_pickup_s` or longer.
-const RISE_MAX_BP: f64 = 20_000.0;
-/// The share of the rise if only two riders wait.
-const TWO_RIDERS_SHARE: f64 = 0.75;
+const RISE_MAX_BP: f64 = 25_000.0;
 /// From the centre to a corner of the largest cell.
 const CELL_RADIUS_M: f64 = 600.0;
 const NEIGHBOUR_DIFFERENCE_MAX_BP: u32 = 3_000;
@@ -46,6 +44,26 @@ pub trait CellRoads {
     fn has_street(&mut self, cell: Cell) -> bool;
     /// The drive between the centres of two cells, or `None` without a route.
     fn drive_s(&mut self, from: Cell, to: Cell) -> Option<f64>;
+
+    /// A caller that computes many snapshots caches this.
+    fn centre(&mut self, cell: Cell) -> Point {
+        cell.center()
+    }
+
+    /// The result of [`street_cells`]. A caller that computes many snapshots caches this.
+    fn streets_within(&mut self, cell: Cell, steps: u32) -> Arc<[Cell]> {
+        street_cells(self, cell, steps)
+    }
+}
+
+/// The cells with streets at most `steps` away, in ascending order.
+pub fn street_cells(roads: &mut (impl CellRoads + ?Sized), cell: Cell, steps: u32) -> Arc<[Cell]> {
+    let mut cells: Vec<Cell> = cell
+        .disk(steps)
+        .filter(|near| roads.has_street(*near))
+        .collect();
+    cells.sort_unstable();
+    cells.into()
 }
 
 /// A city's streets at one hour.
@@ -78,8 +96,9 @@ pub fn has_street(roads: &dyn RoadTimes, cell: Cell) -> bool {
 }
 
 /// Whether a car that arrives this long after the order, or after the booked time, is not late.
+/// The limit is below `good_pickup_s`, so that riders already count when the price must rise.
 pub fn comes_in_time(rules: &SurgeRules, wait: TimeDelta) -> bool {
-    wait.num_seconds() <= rules.good_pickup_s.into()
+    wait.num_seconds() <= i64::from(rules.good_pickup_s) * 3 / 4
 }
 
 /// `waiting` has the riders who have waited for [`WAITING_AFTER`], and `supply` the free cars.
@@ -92,31 +111,29 @@ pub fn targets(
     let Some(first) = waiting.keys().next() else {
         return Targets::default();
     };
-    let cars = FreeCars::new(first.center(), supply);
-    let mut targets = BTreeMap::new();
-    for (cell, riders) in riders_within_reach(waiting) {
-        if riders < 2 || !roads.has_street(cell) {
+    if waiting.values().sum::<u32>() < RIDERS_MIN {
+        return Targets::default();
+    }
+    let cars = FreeCars::new(roads.centre(*first), supply, roads);
+    let mut targets = Vec::new();
+    for (cell, riders) in riders_within_reach(waiting, roads) {
+        if riders < RIDERS_MIN {
             continue;
         }
         let counted = riders.min(RIDERS_ENOUGH);
-        let evidence = if counted < RIDERS_ENOUGH {
-            TWO_RIDERS_SHARE
-        } else {
-            1.0
-        };
         let pickup_s = cars.nth_drive_s(cell, counted as usize, roads);
         let scarcity = (pickup_s / f64::from(rules.good_pickup_s) - 1.0).clamp(0.0, 1.0);
-        let rise_bp = (evidence * scarcity * RISE_MAX_BP) as i64;
+        let rise_bp = (scarcity * RISE_MAX_BP) as i64;
         if rise_bp > 0 {
             let target = Target {
                 bp: (ONE_BP as i64 + rise_bp).min(rules.cap.0.into()),
                 demand: riders,
                 supply: supply.get(&cell).copied().unwrap_or(0),
             };
-            targets.insert(cell, target);
+            targets.push((cell, target));
         }
     }
-    Targets(targets)
+    Targets(targets.into_iter().collect())
 }
 
 /// Computes the cells of the next snapshot. `elapsed_s` is the time since the previous one.
@@ -135,92 +152,55 @@ pub fn next_cells(
     cells
 }
 
-fn riders_within_reach(waiting: &Counts) -> HashMap<Cell, u32> {
-    let mut riders = HashMap::new();
-    for (cell, count) in waiting {
-        for near in cell.disk(REACH_CELLS) {
-            *riders.entry(near).or_default() += count;
-        }
+/// The cells with streets, in ascending order, and the waiting riders who count for each.
+fn riders_within_reach(waiting: &Counts, roads: &mut dyn CellRoads) -> Vec<(Cell, u32)> {
+    let mut riders = Vec::new();
+    for (&cell, &count) in waiting {
+        let reached = roads.streets_within(cell, REACH_CELLS);
+        riders.extend(reached.iter().map(|&near| (near, count)));
     }
+    // A stable sort only merges the sorted runs.
+    riders.sort_by_key(|(cell, _)| *cell);
     riders
+        .chunk_by(|(a, _), (b, _)| a == b)
+        .map(|run| (run[0].0, run.iter().map(|(_, count)| count).sum()))
+        .collect()
 }
 
 /// Lowers each multiplier that is too far above a neighbour's. As in Dijkstra's algorithm, the
-/// lowest cell is final, so each cell is visited once.
+/// lowest cell is final, so each cell is visited once. `cells` are in ascending order.
 fn flatten(rules: &SurgeRules, cells: &mut [CellSurge], roads: &mut dyn CellRoads) {
     let slope_bp = (NEIGHBOUR_DIFFERENCE_MAX_BP / rules.step.0).max(1) * rules.step.0;
     let lowest_peak_bp = BasisPoints::ONE.0 + slope_bp;
-    let mut shown: HashMap<Cell, u32> = cells.iter().map(|it| (it.cell, it.shown.0)).collect();
-    let mut limits: BinaryHeap<Reverse<(u32, Cell)>> = cells
-        .iter()
-        .filter(|surge| surge.shown.0 > lowest_peak_bp)
-        .filter_map(|surge| {
-            let lowest_bp = surge
-                .cell
-                .disk(1)
-                .filter_map(|near| {
-                    shown
-                        .get(&near)
-                        .copied()
-                        .or_else(|| roads.has_street(near).then_some(BasisPoints::ONE.0))
-                })
-                .min()?;
-            Some(Reverse((lowest_bp + slope_bp, surge.cell)))
-        })
-        .collect();
-    while let Some(Reverse((limit_bp, cell))) = limits.pop() {
-        if let Some(bp) = shown.get_mut(&cell).filter(|bp| **bp > limit_bp) {
-            *bp = limit_bp;
-            limits.extend(
-                cell.disk(1)
-                    .map(|near| Reverse((limit_bp + slope_bp, near))),
-            );
+    let mut limits = BinaryHeap::new();
+    for (at, surge) in cells.iter().enumerate() {
+        if surge.shown.0 <= lowest_peak_bp {
+            continue;
         }
-    }
-    for surge in cells {
-        surge.shown = BasisPoints(shown[&surge.cell]);
-    }
-}
-
-struct FreeCars {
-    origin: Point,
-    /// A tiny fleet seldom has a second or third free car, and needs none where one stands.
-    are_few: bool,
-    cells: RTree<GeomWithData<[f64; 2], (Cell, u32)>>,
-}
-
-impl FreeCars {
-    fn new(origin: Point, supply: &Counts) -> Self {
-        let cells = supply
+        let limit_bp = roads
+            .streets_within(surge.cell, 1)
             .iter()
-            .filter(|(_, cars)| **cars > 0)
-            .map(|(&cell, &cars)| GeomWithData::new(flat(origin, cell.center()), (cell, cars)))
-            .collect();
-        Self {
-            origin,
-            are_few: supply.values().sum::<u32>() <= RIDERS_ENOUGH,
-            cells: RTree::bulk_load(cells),
+            .map(|near| find(cells, *near).map_or(BasisPoints::ONE, |near| cells[near].shown))
+            .min()
+            .map(|lowest| lowest.0 + slope_bp);
+        if let Some(limit_bp) = limit_bp.filter(|bp| *bp < surge.shown.0) {
+            limits.push(Reverse((limit_bp, at)));
         }
     }
-
-    /// The drive of the `nth` nearest car, counted from 1. Only the cars of the nearest cells in a
-    /// direct line are routed.
-    fn nth_drive_s(&self, to: Cell, nth: usize, roads: &mut dyn CellRoads) -> f64 {
-        let mut drives_s: Vec<f64> = Vec::new();
-        for near in self
-            .cells
-            .nearest_neighbor_iter(&flat(self.origin, to.center()))
-            .take(RIDERS_ENOUGH as usize)
-        {
-            let (from, cars) = near.data;
-            if from == to && (cars as usize >= nth || self.are_few) {
-                return 0.0;
-            }
-            drives_s
-                .extend(iter::repeat_n(roads.drive_s(from, to), nth.min(cars as usize)).flatten());
+    while let Some(Reverse((limit_bp, at))) = limits.pop() {
+        if cells[at].shown.0 <= limit_bp {
+            continue;
         }
-        drives_s.sort_by(f64::total_cmp);
-        drives_s.get(nth - 1).copied().unwrap_or(f64::INFINITY)
+        cells[at].shown = BasisPoints(limit_bp);
+        let next_bp = limit_bp + slope_bp;
+        limits.extend(
+            roads
+                .streets_within(cells[at].cell, 1)
+                .iter()
+                .filter_map(|near| find(cells, *near))
+                .filter(|near| cells[*near].shown.0 > next_bp)
+                .map(|near| Reverse((next_bp, near))),
+        );
     }
 }
 
