@@ -114,7 +114,7 @@ pub const FERRY_BUILDING: LatLon = LatLon {
     lat: 37.7950,
     lon: -122.3950,
 };
-/// Visitacion Valley. It is too far from all drivers in the scenarios for an offer.
+/// Visitacion Valley, 7 km from the pickup.
 pub const FAR_SOUTH: LatLon = LatLon {
     lat: 37.7130,
     lon: -122.4080,

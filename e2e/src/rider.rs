@@ -3,7 +3,7 @@
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 
-use crate::{Api, LatLon, Response, TEST_TIMEOUT, api::new_key, within};
+use crate::{Api, FAR_SOUTH, FERRY_BUILDING, LatLon, Response, TEST_TIMEOUT, api::new_key, within};
 
 const FINAL_STATES: [&str; 3] = ["COMPLETED", "CANCELLED", "EXPIRED"];
 
@@ -46,8 +46,30 @@ impl Rider {
 
     /// Gets a quote and requests the trip. Returns the trip's ID.
     pub async fn request(&self, from: LatLon, to: LatLon) -> String {
-        let quote = self.quote_token(from, to).await;
-        let trip = self.request_with_quote(&quote, &new_key()).await.ok();
+        self.order(&self.quote_token(from, to).await).await
+    }
+
+    /// A quote for a trip that gets no offer.
+    pub async fn unserved_quote_token(&self) -> String {
+        let quote = self
+            .api
+            .post(&self.token, "/v1/quotes", &Self::unserved_ride())
+            .await;
+        quote.ok()["token"].as_str().expect("a token").to_owned()
+    }
+
+    /// Requests a trip that gets no offer, and returns its ID.
+    pub async fn request_unserved(&self) -> String {
+        self.order(&self.unserved_quote_token().await).await
+    }
+
+    /// The body of a quote for a product that no driver of the scenarios has.
+    pub fn unserved_ride() -> Value {
+        json!({"city": "sf", "product": "xl", "pickup": FAR_SOUTH.json(), "dropoff": FERRY_BUILDING.json()})
+    }
+
+    async fn order(&self, quote_token: &str) -> String {
+        let trip = self.request_with_quote(quote_token, &new_key()).await.ok();
         trip["id"].as_str().expect("an id").to_owned()
     }
 

@@ -3,9 +3,7 @@
 
 use std::path::Path;
 
-use hexcab_e2e::{
-    City, Driver, FAR_SOUTH, Rider, binary, eventually, san_francisco_without_streets,
-};
+use hexcab_e2e::{City, Driver, Rider, binary, eventually, san_francisco_without_streets};
 use hexcab_proto::payment::v1::IntentState;
 use serde_json::Value;
 
@@ -125,7 +123,7 @@ pub async fn bring_back_a_city_whose_machine_was_lost() {
     let lost_rider = Rider::new(&city.api).await;
     let evening = async {
         back_up(&city, &backups).await;
-        lost_rider.request(FAR_SOUTH, DROPOFF).await
+        lost_rider.request_unserved().await
     };
     let lost_trip = tokio::select! {
         () = run_evening(&city) => unreachable!("it lasts longer"),
@@ -181,7 +179,7 @@ pub async fn bring_back_a_city_whose_machine_was_lost() {
     })
     .await;
     let next = Rider::new(api).await;
-    let requested = next.request(FAR_SOUTH, DROPOFF).await;
+    let requested = next.request_unserved().await;
     next.cancel(&requested).await.ok();
     driver.go_offline(&city).await;
     city.verify().await;

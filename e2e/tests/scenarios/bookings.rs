@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use chrono::{SecondsFormat, TimeDelta};
-use hexcab_e2e::{City, Driver, FAR_SOUTH, Rider};
+use hexcab_e2e::{City, Driver, Rider};
 use hexcab_types::Timestamp;
 use serde_json::{Value, json};
 
@@ -51,7 +51,7 @@ pub async fn can_be_cancelled_for_free_and_allow_another_trip(city: Arc<City>) {
     let rider = Rider::new(&city.api).await;
     let tomorrow = city.clock().now() + TimeDelta::days(1);
     let booked = book(&rider, tomorrow).await;
-    let other = rider.request(FAR_SOUTH, DROPOFF).await;
+    let other = rider.request_unserved().await;
     rider.cancel(&other).await.ok();
     let cancelled = rider.cancel(booked["id"].as_str().unwrap()).await.ok();
     assert_eq!(cancelled["state"], "CANCELLED");

@@ -10,7 +10,7 @@ pub mod stores;
 
 use std::{future::Future, sync::Arc};
 
-use hexcab_e2e::{City, Driver, FAR_SOUTH, LatLon, Response, Rider, eventually, new_key};
+use hexcab_e2e::{City, Driver, LatLon, Response, Rider, eventually, new_key};
 use hexcab_proto::payment::v1::IntentState;
 use serde_json::{Value, json};
 
@@ -198,7 +198,7 @@ pub async fn without_trip_prices_and_positions_work(city: Arc<City>) {
 
     city.start_process("trip").await;
     // The refused request had no effect, so its key can be used for another quote.
-    let quote = rider.quote_token(FAR_SOUTH, DROPOFF).await;
+    let quote = rider.unserved_quote_token().await;
     let trip = id(&rider.request_with_quote(&quote, &key).await.ok());
     let repeated = id(&rider.request_with_quote(&quote, &key).await.ok());
     assert_eq!(repeated, trip);

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use hexcab_e2e::{City, Driver, FAR_SOUTH, Rider, eventually};
+use hexcab_e2e::{City, Driver, Rider, eventually};
 use hexcab_proto::payment::v1::IntentState;
 use serde_json::Value;
 
@@ -34,9 +34,7 @@ pub async fn give_a_trip_to_a_nearer_driver(city: Arc<City>) {
     // windows running.
     let near = Driver::new(&city, PICKUP.north(300.0)).await;
     let waiting_rider = Rider::new(&city.api).await;
-    let other_trip = waiting_rider
-        .request(FAR_SOUTH, FAR_SOUTH.north(1_000.0))
-        .await;
+    let other_trip = waiting_rider.request_unserved().await;
     let swap = near.wait_for_offer(&trip).await;
     assert_eq!(swap["is_swap"], true, "{swap}");
     assert_eq!(rider.trip(&trip).await.body["driver"], far.id.as_str());

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use futures::SinkExt as _;
-use hexcab_e2e::{City, FAR_SOUTH, Rider, TEST_TIMEOUT, new_key};
+use hexcab_e2e::{City, Rider, TEST_TIMEOUT, new_key};
 use serde_json::{Value, json};
 use tokio_tungstenite::tungstenite::Message;
 
@@ -86,7 +86,7 @@ pub async fn cannot_access_the_trips_of_others(city: Arc<City>) {
     let api = &city.api;
     let rider = Rider::new(api).await;
     let other = Rider::new(api).await;
-    let trip = rider.request(FAR_SOUTH, DROPOFF).await;
+    let trip = rider.request_unserved().await;
     let path = format!("/v1/trips/{trip}");
     other.trip(&trip).await.expect_error(404, "TRIP_NOT_FOUND");
     other
@@ -116,7 +116,7 @@ pub async fn cannot_access_the_trips_of_others(city: Arc<City>) {
         api.get(bad, &path).await.expect_error(401, "TOKEN_INVALID");
     }
     // A quote token is signed by the city too, but is not an access token.
-    let quote = other.quote_token(FAR_SOUTH, DROPOFF).await;
+    let quote = other.unserved_quote_token().await;
     api.get(&quote, &path)
         .await
         .expect_error(401, "TOKEN_INVALID");

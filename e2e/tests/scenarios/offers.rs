@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use chrono::TimeDelta;
-use hexcab_e2e::{City, Driver, FAR_SOUTH, Rider, eventually};
+use hexcab_e2e::{City, Driver, Rider, eventually};
 use hexcab_proto::payment::v1::IntentState;
 use hexcab_types::Timestamp;
 use serde_json::json;
@@ -69,7 +69,7 @@ pub async fn an_ignored_offer_expires_and_another_follows(city: Arc<City>) {
 
 pub async fn a_trip_without_drivers_expires(city: Arc<City>) {
     let rider = Rider::new(&city.api).await;
-    let trip = rider.request(FAR_SOUTH, FAR_SOUTH.north(1_000.0)).await;
+    let trip = rider.request_unserved().await;
     city.advance_clock(city.request_ttl()).await;
     let ended = rider.wait_for_state(&trip, "EXPIRED").await;
     assert_eq!(ended["epoch"], 0, "no driver got an offer: {ended}");

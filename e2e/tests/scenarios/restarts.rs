@@ -11,12 +11,12 @@ use std::{
 };
 
 use futures::future::join_all;
-use hexcab_e2e::{Api, City, FAR_SOUTH, REPLICATED, Response, Rider, SERVICES, new_key};
+use hexcab_e2e::{Api, City, REPLICATED, Response, Rider, SERVICES, new_key};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::time::MissedTickBehavior;
 
-use crate::{DROPOFF, degraded::ArrivedTrip};
+use crate::degraded::ArrivedTrip;
 
 /// The number of riders who send requests at the same time.
 const RIDERS: usize = 4;
@@ -116,8 +116,7 @@ impl Load {
         let mut pace = tokio::time::interval(REQUEST_INTERVAL);
         pace.set_missed_tick_behavior(MissedTickBehavior::Delay);
         while !self.is_over.load(Ordering::Relaxed) {
-            let request =
-                json!({"city": "sf", "pickup": FAR_SOUTH.json(), "dropoff": DROPOFF.json()});
+            let request = Rider::unserved_ride();
             let quote = self.post(n, &rider, "/v1/quotes", &request).await;
             pace.tick().await;
             let request = json!({"quote_token": quote["token"]});

@@ -7,7 +7,7 @@ mod installation;
 
 use chrono::TimeDelta;
 use futures::future::{OptionFuture, join_all};
-use hexcab_e2e::{City, Driver, FAR_SOUTH, Rider, binary, old_rules};
+use hexcab_e2e::{City, Driver, Rider, binary, old_rules};
 use hexcab_proto::payment::v1::IntentState;
 use serde_json::{Value, json};
 
@@ -116,7 +116,7 @@ impl Inheritance {
         let other = Rider::new(&city.api).await;
         let tomorrow = city.clock().now() + TimeDelta::days(1);
         let booked = id(&book(&next, tomorrow).await);
-        let searching = other.request(FAR_SOUTH, DROPOFF).await;
+        let searching = other.request_unserved().await;
         Self {
             paid: paid.trip,
             payout,

@@ -87,7 +87,6 @@ mod tests {
         let mut city = City::built_in("sf").unwrap();
         city.surge.cap = BasisPoints::ONE;
         city.dispatch.request_ttl_s = 1_800;
-        city.dispatch.radius_m = 30_000;
         assert_eq!(city.advice(), [""; 0]);
         city.reach_km = Some(50);
         assert!(

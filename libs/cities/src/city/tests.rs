@@ -110,7 +110,7 @@ fn the_error_for_an_invalid_rule_names_its_field() {
             "max_candidates = 0",
             "dispatch.max_candidates",
         ),
-        ("radius_m = 6000", "radius_m = 0", "dispatch.radius_m"),
+        ("radius_m = 30000", "radius_m = 0", "dispatch.radius_m"),
         (
             "ride_weight = 2500",
             "ride_weight = 100001",
