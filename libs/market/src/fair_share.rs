@@ -16,7 +16,7 @@ use hexcab_types::{DriverId, Timestamp};
 /// How often new earnings are divided, by the city's clock.
 pub const DIVIDE_EVERY: Duration = Duration::from_secs(60);
 
-const CREDIT_PER_RIDE_S: f64 = 40.0;
+const CREDIT_PER_RIDE_S: f64 = 80.0;
 /// Neither one very long ride nor a day in a remote lay-by decides the next shift.
 const DEFICIT_MAX: f64 = 8.0;
 const HALF_LIFE_S: f64 = 12.0 * 3_600.0;
@@ -96,10 +96,11 @@ impl FairShares {
         self.deficits.get(&driver).copied().unwrap_or(0.0)
     }
 
-    /// How much nearer a driver counts. It is negative for one who is ahead.
+    /// How much nearer a driver counts. It is negative for one who is ahead, but at most half as
+    /// large: passing them over also sends colleagues who are not behind on longer drives.
     pub fn credit_s(&self, driver: DriverId, rules: FairnessRules) -> f64 {
         let max_s = f64::from(rules.credit_max_s);
-        (self.deficit(driver) * CREDIT_PER_RIDE_S).clamp(-max_s, max_s)
+        (self.deficit(driver) * CREDIT_PER_RIDE_S).clamp(-max_s / 2.0, max_s)
     }
 
     /// Adds the credits to the costs of the open requests. They take no trip from a driver.
@@ -150,10 +151,10 @@ mod tests {
 
     #[test]
     fn the_credit_grows_with_time_online_up_to_its_bound() {
-        for (rides, expected_s) in [(1, CREDIT_PER_RIDE_S / 2.0), (50, 90.0)] {
+        for (rides, expected_s) in [(1, [-40.0, 40.0, 0.0]), (50, [-60.0, 120.0, 0.0])] {
             let (shares, drivers) = after(rides);
             let credits = drivers.map(|driver| shares.credit_s(driver, FairnessRules::default()));
-            assert_eq!(credits, [-expected_s, expected_s, 0.0]);
+            assert_eq!(credits, expected_s);
         }
     }
 

@@ -7,12 +7,13 @@ use serde::{Deserialize, Serialize};
 #[non_exhaustive]
 pub struct FairnessRules {
     /// A driver who has earned less per hour online than their colleagues counts as up to this many
-    /// seconds nearer, and one who has earned more as that much farther. At most 600; 0 turns it off.
+    /// seconds nearer, and one who has earned more as up to half as many farther. At most 600; 0
+    /// turns it off.
     pub credit_max_s: u32,
 }
 
 impl Default for FairnessRules {
     fn default() -> Self {
-        Self { credit_max_s: 90 }
+        Self { credit_max_s: 120 }
     }
 }

@@ -14,10 +14,15 @@ use crate::rides::{Phase, Ride};
 const NEAR_M: f64 = 6_000.0;
 /// The nearest one in a direct line can be across a river.
 const DISTANT_CARS: usize = 3;
-/// Metres of the direct line per second, out of town.
-const SPEED_M_S: f64 = 12.0;
-/// The end of a ride is an estimate. Waiting must save this much, and ends when the ride is this
-/// late or the search has this long left.
+/// No request waits for a ride while a car is this near.
+const REMOTE_M: f64 = 1_200.0;
+/// The first part of a drive is on a town's streets. Speeds are metres of the direct line per second.
+const TOWN_M: f64 = 3_000.0;
+const TOWN_M_S: f64 = 6.0;
+const COUNTRY_M_S: f64 = 16.0;
+/// The end of a ride is an estimate, so waiting for it must save this much.
+const GAIN_MIN: TimeDelta = TimeDelta::seconds(90);
+/// Waiting ends when the ride is this late, or the search has this long left.
 const MARGIN: TimeDelta = TimeDelta::minutes(3);
 
 /// Removes the distant cars that are not needed. The candidates are sorted by distance.
@@ -40,7 +45,12 @@ pub fn is_remote(found: &RequestCandidates) -> bool {
         && found
             .nearby
             .first()
-            .is_some_and(|near| near.distance_m > NEAR_M)
+            .is_some_and(|near| near.distance_m > REMOTE_M)
+}
+
+/// Whether [`wait_for_rides`] would hold this request back if every car suited it.
+pub fn could_wait(found: &RequestCandidates, rides: &[Ride], now: Timestamp) -> bool {
+    is_remote(found) && sooner_rides(found, rides, now).next().is_some()
 }
 
 /// Removes all candidates of the remote requests that should wait for the end of a ride. Each ride
@@ -53,20 +63,29 @@ pub fn wait_for_rides(
 ) {
     let mut awaited = HashSet::new();
     for it in found.iter_mut().filter(|it| is_remote(it)) {
-        let request = &it.request;
-        let distant_at = now + drive(it.nearby[0].distance_m);
-        let soonest = rides
-            .iter()
-            .filter(|ride| !awaited.contains(&ride.driver) && suits(request, ride.driver))
-            .filter_map(|ride| Some((arrival(ride, request, now)?, ride.driver)))
+        let soonest = sooner_rides(it, rides, now)
+            .filter(|(_, driver)| !awaited.contains(driver) && suits(&it.request, *driver))
             .min();
-        if let Some((at, driver)) = soonest
-            && at + MARGIN < distant_at
-        {
+        if let Some((_, driver)) = soonest {
             awaited.insert(driver);
             it.nearby.clear();
         }
     }
+}
+
+/// The busy drivers who would arrive well before the nearest candidate, and when.
+fn sooner_rides(
+    found: &RequestCandidates,
+    rides: &[Ride],
+    now: Timestamp,
+) -> impl Iterator<Item = (Timestamp, DriverId)> {
+    let before = now + drive(found.nearby[0].distance_m) - GAIN_MIN;
+    rides
+        .iter()
+        // Most rides end too late, which shows without a distance.
+        .filter(move |ride| ride.free_at < before)
+        .filter_map(move |ride| Some((arrival(ride, &found.request, now)?, ride.driver)))
+        .filter(move |(at, _)| *at < before)
 }
 
 fn arrival(ride: &Ride, request: &Request, now: Timestamp) -> Option<Timestamp> {
@@ -79,5 +98,6 @@ fn arrival(ride: &Ride, request: &Request, now: Timestamp) -> Option<Timestamp> 
 }
 
 fn drive(distance_m: f64) -> TimeDelta {
-    TimeDelta::seconds((distance_m / SPEED_M_S) as i64)
+    let town_m = distance_m.min(TOWN_M);
+    TimeDelta::seconds((town_m / TOWN_M_S + (distance_m - town_m) / COUNTRY_M_S) as i64)
 }

@@ -16,9 +16,16 @@ impl Window<'_> {
         input: &WindowInput,
         found: &mut [RequestCandidates],
     ) {
+        if !found.iter().any(reach::is_remote) {
+            return;
+        }
+        let rides = self
+            .state
+            .with_trips(|trips| trips.rides())
+            .unwrap_or_default();
         let remote: Vec<_> = found
             .iter()
-            .filter(|it| reach::is_remote(it))
+            .filter(|it| reach::could_wait(it, &rides, self.now))
             .map(|it| &it.request)
             .filter(|request| self.rules.policies.for_request(request).name() != Nearest::NAME)
             .take(BATCH_MAX)
@@ -45,10 +52,6 @@ impl Window<'_> {
             .flat_map(|(request, cars)| cars.into_iter().map(|car| (request.trip, car.driver)))
             .filter(|(_, driver)| !input.promised.contains_key(driver))
             .collect();
-        let rides = self
-            .state
-            .with_trips(|trips| trips.rides())
-            .unwrap_or_default();
         reach::wait_for_rides(found, &rides, self.now, |request, driver| {
             suitable.contains(&(request.trip, driver))
         });

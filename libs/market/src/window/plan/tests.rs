@@ -475,13 +475,20 @@ fn distant_cars_count_only_among_the_three_nearest() {
 
 #[test]
 fn one_remote_request_waits_for_a_ride_that_ends_there_in_time() {
-    for (free_at_s, suits, waiting) in [
-        (120, true, 1),
-        (120, false, 0),
-        (400, true, 0),
-        (-200, true, 0),
+    for (distance_m, free_at_s, suits, waiting) in [
+        (20_000.0, 120, true, 1),
+        (20_000.0, 120, false, 0),
+        (20_000.0, 400, true, 0),
+        (20_000.0, -200, true, 0),
+        (1_500.0, 120, true, 1),
+        (1_500.0, 200, true, 0),
+        (1_000.0, 10, true, 0),
     ] {
-        let mut found = [1, 2].map(|trip| found(trip, 37.7, vec![near(2_000, 37.8)]));
+        let free = PickupCandidate {
+            distance_m,
+            ..near(1, 37.8)
+        };
+        let mut found = [1, 2].map(|trip| found(trip, 37.7, vec![free]));
         let ride = Ride {
             driver: driver(7),
             end: Some(found[0].request.pickup),
@@ -492,7 +499,7 @@ fn one_remote_request_waits_for_a_ride_that_ends_there_in_time() {
         assert_eq!(
             found.iter().filter(|it| it.nearby.is_empty()).count(),
             waiting,
-            "{free_at_s}"
+            "{distance_m} m, {free_at_s} s"
         );
     }
 }
