@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use futures::FutureExt as _;
 use hexcab_bus::{Failure, Handler, Incoming, topic};
 use hexcab_proto::trip::v1::{Trip, TripEvent, trip_event::Event};
 use hexcab_types::{DriverId, TripId};
@@ -92,7 +93,9 @@ impl TripEvents {
             .attention
             .observe(driver, event, gateway.clock.now())
         {
-            pause::announce(gateway, driver, trip, event.version);
+            let pause = pause::begin(gateway.driver_context.clone(), driver, trip, event.version);
+            // The next events must not wait for its calls.
+            gateway.tasks.spawn("pause", pause.map(Ok));
         }
     }
 

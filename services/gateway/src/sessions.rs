@@ -9,7 +9,7 @@
 //! - [`pings`]: the queue of pings for location; [`profiles`], [`shifts`]: whether a driver may go
 //!   online; [`driver_trips`]: what a driver is doing, for positions that do not say so;
 //!   `per_driver`: the map in which they keep what a position needs
-//! - `attention`: pauses a driver who is away from the phone
+//! - `attention`: pauses a driver who is away from the phone; `offline`: takes a refused one off the map
 //! - [`positions`], [`arrival`]: where the car is and when it arrives, for the rider
 //! - [`tracks`]: what the car's positions say about fees and prices
 //! - [`rider_names`]: whom a driver asks for at the pickup
@@ -22,6 +22,7 @@ pub mod driver;
 pub mod driver_trips;
 pub mod heartbeat;
 pub mod message_feed;
+mod offline;
 mod per_driver;
 pub mod pings;
 pub mod positions;

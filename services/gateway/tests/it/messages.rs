@@ -9,6 +9,7 @@ use hexcab_proto::{
         Acknowledge, Listen, open_session_request::Message as Up,
         open_session_response::Message as Down,
     },
+    location::v1::{DriverStatus, GetDriverPositionResponse},
     notification::v1::{
         self as pb, Message, MessageKind, device_service_server::DeviceService,
         notification_service_server::NotificationService,
@@ -23,7 +24,7 @@ use tonic::{Request, Response, Streaming, codegen::BoxStream};
 
 use crate::{
     grpc::App,
-    harness::{Harness, driver, evening, id, offered, rider, then, usd},
+    harness::{Harness, PICKUP, driver, evening, id, offered, rider, then, usd},
     peers::{FakeServer, GrpcResult},
 };
 
@@ -387,9 +388,21 @@ async fn only_reports_about_undelivered_text_messages_are_passed_on() {
 }
 
 #[tokio::test]
-async fn a_driver_who_is_paused_is_notified_without_a_session() {
+async fn a_paused_driver_is_taken_offline_and_notified_without_a_session() {
     let harness = Harness::open().await;
     let driver = driver();
+    let position = GetDriverPositionResponse {
+        city: "sf".to_owned(),
+        position: Some(PICKUP),
+        record_time: Some(to_timestamp(evening())),
+        status: DriverStatus::Available.into(),
+        ..GetDriverPositionResponse::default()
+    };
+    harness
+        .peers
+        .positions
+        .lock()
+        .insert(driver.clone(), position);
     let accepted = Trip {
         update_time: Some(to_timestamp(evening())),
         stall_time: Some(to_timestamp(evening() + Duration::from_secs(900))),
@@ -415,4 +428,6 @@ async fn a_driver_who_is_paused_is_notified_without_a_session() {
         .await;
     let call = eventually(async || harness.peers.calls("report_paused_driver").pop()).await;
     assert!(call.body.contains(&driver), "{call:?}");
+    let ping = harness.peers.pings.lock().pop().unwrap();
+    assert_eq!(ping.status(), DriverStatus::Offline);
 }

@@ -11,9 +11,8 @@ use std::{sync::Arc, time::Duration};
 
 use hexcab_chassis::Tasks;
 use hexcab_proto::{
-    convert::{point, timestamp},
     identity::v1::{ReportVehicleUseRequest, ReportVehicleUseResponse, VehicleUse},
-    location::v1::{DriverStatus, GetDriverPositionResponse, Ping, ReportPingsRequest},
+    location::v1::DriverStatus,
 };
 use hexcab_types::DriverId;
 use parking_lot::Mutex;
@@ -24,7 +23,7 @@ use crate::{
     api::problem::Problem,
     call,
     peers::Peers,
-    sessions::{per_driver::PerDriver, registry::DriverSessions},
+    sessions::{offline::set_offline, per_driver::PerDriver, registry::DriverSessions},
     views::message::DriverMessage,
 };
 
@@ -220,7 +219,7 @@ impl Vehicles {
             };
             self.refuse(driver, &refusal);
             // After a failure, the position gets too old for dispatch, or the next report repeats it.
-            if let Err(problem) = self.set_offline(driver).await {
+            if let Err(problem) = set_offline(&self.peers, driver).await {
                 tracing::debug!(%driver, error = problem.detail, "a driver without a vehicle is not offline yet");
             }
         }
@@ -240,36 +239,6 @@ impl Vehicles {
             }
         }
     }
-
-    /// Without this, riders and dispatch would see the vehicle twice until the position is too old.
-    async fn set_offline(&self, driver: DriverId) -> Result<(), Problem> {
-        let last = self.peers.driver_position(driver).await?;
-        let Some(ping) = offline_ping(driver, &last) else {
-            return Ok(());
-        };
-        let request = ReportPingsRequest {
-            city: last.city,
-            pings: vec![ping],
-            feature_sets: Vec::new(),
-        };
-        call!(self.peers.location, report_pings(request)).await?;
-        Ok(())
-    }
-}
-
-/// The last position of an available driver again, as offline.
-fn offline_ping(driver: DriverId, last: &GetDriverPositionResponse) -> Option<Ping> {
-    let place = point(last.position, "position").ok()?;
-    let recorded_at = timestamp(last.record_time, "record_time").ok()?;
-    (last.status() == DriverStatus::Available).then(|| Ping {
-        driver: driver.name(),
-        lat_e7: place.lat_e7(),
-        lon_e7: place.lon_e7(),
-        // Location ignores a position that is not newer than the last one.
-        record_time_ms: recorded_at.timestamp_millis() + i64::from(last.age_ms.max(1)),
-        status: DriverStatus::Offline.into(),
-        ..Ping::default()
-    })
 }
 
 fn refusal(plate: &str, is_on_trip: bool) -> Problem {
