@@ -29,6 +29,8 @@ const CANCELLATIONS_MIN: f64 = 10.0;
 const SHORT_WAIT_S: f64 = 120.0;
 /// A scarce car is sent only if the rider stays with this probability.
 const CHANCE_MIN: f64 = 0.6;
+/// A rider who has outwaited all but this share of the others is not like them.
+const OUTLIER_SHARE: f64 = 0.1;
 /// With this many free cars in reach, one of them can be risked whatever the demand.
 const PLENTY_OF_CARS: usize = 10;
 /// A rider who is still there this shortly before the search ends gets any car.
@@ -97,6 +99,7 @@ impl Patience {
         let later = self
             .survival
             .get((waited_s / INTERVAL_S) as usize..)
+            .filter(|later| later.first().is_some_and(|share| *share >= OUTLIER_SHARE))
             .unwrap_or_default();
         later
             .iter()
@@ -143,6 +146,13 @@ mod tests {
                 .longest_drive_s(0.0..480.0, PLENTY_OF_CARS)
                 .is_infinite()
         );
+    }
+
+    #[test]
+    fn a_rider_who_has_outwaited_nearly_all_others_gets_any_car() {
+        let patience = Patience::learn(&[Wait::GaveUp(130.0); 35], BUSY);
+        assert!(patience.longest_drive_s(0.0..1_800.0, 2).is_finite());
+        assert!(patience.longest_drive_s(240.0..1_800.0, 2).is_infinite());
     }
 
     #[test]

@@ -78,7 +78,7 @@ fn outcome(made: &Decision) -> String {
                 eta(best)
             ),
             None => format!(
-                "Trip {} got no driver: no free driver with a suitable vehicle was close enough.",
+                "Trip {} got no driver: no free driver with a suitable vehicle was close enough to arrive in time, or a busy one will be sooner.",
                 made.trip
             ),
         };

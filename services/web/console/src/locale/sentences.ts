@@ -6,8 +6,10 @@ import { isGerman } from './language';
 const GERMAN = {
   'This trip got no driver: the best one, {0} ({1} away), was worth more for another trip.': 'Der beste Fahrer, {0} ({1} entfernt), war für eine andere Fahrt wertvoller.',
   'the best one, {0} ({1} away), was worth more for another trip.': 'Der beste Fahrer, {0} ({1} entfernt), war für eine andere Fahrt wertvoller.',
-  'This trip got no driver: no free driver with a suitable vehicle was close enough.': 'Kein freier Fahrer mit passendem Fahrzeug war nahe genug.',
-  'no free driver with a suitable vehicle was close enough.': 'Kein freier Fahrer mit passendem Fahrzeug war nahe genug.',
+  'This trip got no driver: no free driver with a suitable vehicle was close enough to arrive in time, or a busy one will be sooner.':
+    'Kein freier Fahrer mit passendem Fahrzeug war nahe genug, um rechtzeitig zu kommen, oder ein besetzter Wagen ist früher da.',
+  'no free driver with a suitable vehicle was close enough to arrive in time, or a busy one will be sooner.':
+    'Kein freier Fahrer mit passendem Fahrzeug war nahe genug, um rechtzeitig zu kommen, oder ein besetzter Wagen ist früher da.',
   'This trip was offered to driver {0} ({1} away).': 'Diese Fahrt wurde {0} angeboten ({1} entfernt).',
   'This trip went from driver {0} ({1} away) to driver {2} ({3} away); the swap saved {4} in all.': 'Diese Fahrt ging von {0} ({1} entfernt) an {2} ({3} entfernt); der Tausch sparte insgesamt {4}.',
   'This trip went from driver {0} ({1}) to driver {2} ({3} away); the swap saved {4} in all.': 'Diese Fahrt ging von {0} ({1}) an {2} ({3} entfernt); der Tausch sparte insgesamt {4}.',
