@@ -82,8 +82,10 @@ impl TripHandler {
             return Ok(());
         };
         let stored = match trip.state() {
+            // A rider who waits for a special vehicle says nothing about the usual ones.
             State::Requested | State::Offered | State::EnRoute
-                if matches!(event.event, Some(Event::Requested(_) | Event::Activated(_))) =>
+                if trip.needs.is_empty()
+                    && matches!(event.event, Some(Event::Requested(_) | Event::Activated(_))) =>
             {
                 let request = RequestedTrip::read(event).map_err(invalid_event)?;
                 // The search for a pre-booking begins before its rider waits.

@@ -88,6 +88,29 @@ async fn only_riders_who_really_wait_raise_the_price() {
 }
 
 #[tokio::test]
+async fn a_rider_who_needs_a_special_vehicle_does_not_count_as_waiting() {
+    let service = TestService::start().await;
+    let mut event = trip_requested(Uuid::from_u128(6).into(), service.clock.now());
+    let trip = event.after.as_mut().unwrap();
+    trip.set_state(State::Requested);
+    trip.needs = vec!["wheelchair".to_owned()];
+    service
+        .publish(
+            topic::TRIP,
+            "hexcab.trip.v1.TripEvent",
+            event.encode_to_vec(),
+        )
+        .await;
+    set_trips(&service, State::Requested).await;
+    let pg = service.db.connect().await;
+    let stored: Vec<Uuid> = sqlx::query_scalar("SELECT trip_id FROM waiting_trips ORDER BY 1")
+        .fetch_all(pg.pool())
+        .await
+        .unwrap();
+    assert_eq!(stored, [1, 2, 3, 4, 5].map(Uuid::from_u128));
+}
+
+#[tokio::test]
 async fn a_quote_says_what_surge_adds_and_a_booking_cannot_avoid_it() {
     let mut service = TestService::start().await;
     rush(&mut service).await;
