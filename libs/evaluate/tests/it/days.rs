@@ -74,9 +74,9 @@ fn a_cab_has_no_rides_outside_its_shift() {
 fn with_exchanges_a_nearer_cab_that_becomes_free_takes_over() {
     let mut town = Town::default();
     // A cab drives to the rider from twelve blocks away. Two minutes later another cab ends its
-    // ride next to the pickup.
-    town.cab(28, 0, HOUR, (0, 6)).cab(28, 0, HOUR, (12, 7));
-    town.ride(28, 60, (12, 7), (12, 7), 200)
+    // ride next to the pickup, much earlier than expected.
+    town.cab(28, 0, HOUR, (0, 6)).cab(28, 0, HOUR, (0, 0));
+    town.ride(28, 60, (0, 0), (12, 7), 200)
         .ride(28, 120, (12, 6), (0, 0), 600);
     let report = run(&town, &["batched", "swaps"]);
     let [batched, swaps] = &report.lines[..] else {
@@ -102,22 +102,25 @@ fn with_exchanges_a_nearer_cab_that_becomes_free_takes_over() {
 }
 
 #[test]
-fn only_chained_assigns_a_driver_whose_ride_ends_soon() {
-    let mut town = Town::default();
-    town.cab(28, 0, HOUR, (8, 8)).cab(28, 0, HOUR, (0, 12));
-    // The first ride is expected to take four blocks and a minute. The next rider requests a trip
-    // at its destination, half a minute before it ends. The other cab is eight blocks away.
-    town.ride(28, 60, (8, 8), (8, 12), 160)
-        .ride(28, 190, (8, 12), (8, 8), 160);
-    let report = run(&town, &["batched", "chained"]);
-    let [batched, chained] = &report.lines[..] else {
-        panic!()
-    };
-    assert!(
-        about(batched.figures.wait_mean_s * 2.0, 8 * BLOCK_S),
-        "{batched:?}"
-    );
-    assert!(about(chained.figures.wait_mean_s * 2.0, 30), "{chained:?}");
+fn batched_waits_for_a_ride_only_if_free_cabs_are_far_and_chained_always() {
+    for (blocks, batched_wait_s) in [(8, 30), (4, 4 * BLOCK_S)] {
+        let mut town = Town::default();
+        town.cab(28, 0, HOUR, (8, 8))
+            .cab(28, 0, HOUR, (8 - blocks, 12));
+        // The first ride is expected to take four blocks and a minute. The next rider requests a
+        // trip at its destination, half a minute before it ends.
+        town.ride(28, 60, (8, 8), (8, 12), 160)
+            .ride(28, 190, (8, 12), (8, 8), 160);
+        let report = run(&town, &["batched", "chained"]);
+        let [batched, chained] = &report.lines[..] else {
+            panic!()
+        };
+        assert!(
+            about(batched.figures.wait_mean_s * 2.0, batched_wait_s),
+            "{batched:?}"
+        );
+        assert!(about(chained.figures.wait_mean_s * 2.0, 30), "{chained:?}");
+    }
 }
 
 /// A town with three equal days. Riders request trips at one end of the town and go to the other,
