@@ -36,8 +36,10 @@ pub async fn is_shared_among_gateways_and_simulators() {
     let report = scratch.path().join("report.json");
     let rules = scratch.path().join("rules");
     write_city_with_short_rides(&rules);
-    let evening = Command::new("sh")
+    // Like every city of the tests, it needs a session of its own for its share of the CPU.
+    let evening = Command::new("setsid")
         .args([
+            "sh",
             "-c",
             &format!("ulimit -n {OPEN_FILES} && exec \"$@\""),
             "sh",
@@ -53,6 +55,7 @@ pub async fn is_shared_among_gateways_and_simulators() {
         .arg(&folder)
         .arg("--report")
         .arg(&report)
+        .env("HEXCAB_EXIT_WITH_PARENT", std::process::id().to_string())
         .env_remove("HEXCAB_DATA")
         .kill_on_drop(true)
         .output()
