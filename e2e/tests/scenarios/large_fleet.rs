@@ -46,6 +46,8 @@ pub async fn is_shared_among_gateways_and_simulators() {
         ])
         .arg(binary("hexcab"))
         .args(["city", "--stack=embedded", "--no-fsync", "--as-evaluated"])
+        // On a busy machine, riders would give up in the queue behind the drivers' sign-ins.
+        .arg("--no-accounts")
         // On a faster clock, the positions alone overload a busy machine before anyone can order.
         .args(["--for=2m", "--speed=15", &format!("--drivers={DRIVERS}")])
         .args(embedded_settings().iter().map(|it| format!("--set={it}")))
