@@ -31,7 +31,7 @@ pub(crate) async fn begin(
     if let Err(problem) = set_offline(&context.peers, driver).await {
         tracing::debug!(%driver, %problem, "a paused driver is online until their position is too old");
     }
-    let request_id = request_ids::part(RequestId::from(trip.uuid()), &format!("pause/{version}"));
+    let request_id = request_ids::part(RequestId::from(trip.uuid()), format!("pause/{version}"));
     if let Err(problem) = notify(&context.peers, driver, request_id).await {
         tracing::warn!(%driver, %problem, "cannot notify a paused driver; their app shows it when it opens");
     }
