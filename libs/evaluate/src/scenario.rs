@@ -100,6 +100,19 @@ impl RoadNetwork {
         best
     }
 
+    /// The time of [`Self::drive`], which is faster to find without the distance.
+    pub(crate) fn drive_ms(&self, from: &StreetPoint, to: &StreetPoint) -> Option<u32> {
+        let through_junctions = from.leave.iter().flatten().flat_map(|start| {
+            to.enter.iter().flatten().filter_map(move |end| {
+                let ms = self.labels.ms(start.node, end.node);
+                (ms != NO_ROUTE).then(|| ms + start.ms + end.ms)
+            })
+        });
+        through_junctions
+            .chain(from.along_street(to).map(|(ms, _)| ms))
+            .min()
+    }
+
     /// A table for driving times between one place and many junctions.
     pub fn one_to_many(&self) -> OneToMany<'_> {
         OneToMany::new(&self.labels)

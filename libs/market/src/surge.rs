@@ -73,7 +73,11 @@ pub struct Snapshot {
 
 impl Snapshot {
     pub fn multiplier(&self, cell: Cell) -> BasisPoints {
-        find(&self.cells, cell).map_or(BasisPoints::ONE, |at| self.cells[at].shown)
+        let found = self.cells.binary_search_by_key(&cell, |surge| surge.cell);
+        found
+            .ok()
+            .and_then(|at| self.cells.get(at))
+            .map_or(BasisPoints::ONE, |surge| surge.shown)
     }
 
     /// Returns whether the snapshot is recent enough to be used.
@@ -150,14 +154,6 @@ fn approach(
     }
     cells.retain(|surge| surge.demand > 0 || !surge.is_at_rest());
     cells
-}
-
-/// The index of a cell among cells in ascending order.
-fn find(cells: &[CellSurge], cell: Cell) -> Option<usize> {
-    // Cells of one resolution have the order of their numbers, which compare several times faster.
-    cells
-        .binary_search_by_key(&cell.to_u64(), |surge| surge.cell.to_u64())
-        .ok()
 }
 
 impl CellSurge {

@@ -84,7 +84,7 @@ impl CellRoads for CachedRoads<'_> {
                     .entry(cell)
                     .or_insert_with(|| self.network.graph.street_point(cell.center()))
             });
-            Some(self.network.drive(&from?, &to?)?.0)
+            self.network.drive_ms(&from?, &to?)
         });
         drive_ms.map(|ms| f64::from(ms) * self.traffic_factor / 1_000.0)
     }

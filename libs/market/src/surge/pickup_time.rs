@@ -10,17 +10,20 @@
 
 mod free_cars;
 
-use std::{cmp::Reverse, collections::BinaryHeap, sync::Arc};
+use std::{
+    cmp::Reverse,
+    collections::{BinaryHeap, HashMap},
+    sync::Arc,
+};
 
 use chrono::TimeDelta;
+use foldhash::fast::FixedState;
 use hexcab_cities::SurgeRules;
 use hexcab_road::{HourOfWeek, RoadTimes, graph::SNAP_RADIUS_M};
 use hexcab_types::{BasisPoints, Cell, Point};
 
 use self::free_cars::FreeCars;
-use super::{
-    CellSurge, Counts, ONE_BP, SMOOTH_ONE, SMOOTH_PER_BP, Target, Targets, approach, find,
-};
+use super::{CellSurge, Counts, ONE_BP, SMOOTH_ONE, SMOOTH_PER_BP, Target, Targets, approach};
 
 /// A rider counts as waiting this long after their order, unless a car [`comes_in_time`].
 pub const WAITING_AFTER: TimeDelta = TimeDelta::seconds(120);
@@ -168,10 +171,19 @@ fn riders_within_reach(waiting: &Counts, roads: &mut dyn CellRoads) -> Vec<(Cell
 }
 
 /// Lowers each multiplier that is too far above a neighbour's. As in Dijkstra's algorithm, the
-/// lowest cell is final, so each cell is visited once. `cells` are in ascending order.
+/// lowest cell is final, so each cell is visited once.
 fn flatten(rules: &SurgeRules, cells: &mut [CellSurge], roads: &mut dyn CellRoads) {
     let slope_bp = (NEIGHBOUR_DIFFERENCE_MAX_BP / rules.step.0).max(1) * rules.step.0;
     let lowest_peak_bp = BasisPoints::ONE.0 + slope_bp;
+    if cells.iter().all(|surge| surge.shown.0 <= lowest_peak_bp) {
+        return;
+    }
+    let indices: HashMap<u64, usize, FixedState> = cells
+        .iter()
+        .enumerate()
+        .map(|(at, surge)| (surge.cell.to_u64(), at))
+        .collect();
+    let find = |cell: &Cell| indices.get(&cell.to_u64()).copied();
     let mut limits = BinaryHeap::new();
     for (at, surge) in cells.iter().enumerate() {
         if surge.shown.0 <= lowest_peak_bp {
@@ -180,7 +192,7 @@ fn flatten(rules: &SurgeRules, cells: &mut [CellSurge], roads: &mut dyn CellRoad
         let limit_bp = roads
             .streets_within(surge.cell, 1)
             .iter()
-            .map(|near| find(cells, *near).map_or(BasisPoints::ONE, |near| cells[near].shown))
+            .map(|near| find(near).map_or(BasisPoints::ONE, |near| cells[near].shown))
             .min()
             .map(|lowest| lowest.0 + slope_bp);
         if let Some(limit_bp) = limit_bp.filter(|bp| *bp < surge.shown.0) {
@@ -197,7 +209,7 @@ fn flatten(rules: &SurgeRules, cells: &mut [CellSurge], roads: &mut dyn CellRoad
             roads
                 .streets_within(cells[at].cell, 1)
                 .iter()
-                .filter_map(|near| find(cells, *near))
+                .filter_map(find)
                 .filter(|near| cells[*near].shown.0 > next_bp)
                 .map(|near| Reverse((next_bp, near))),
         );
