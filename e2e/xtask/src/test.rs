@@ -20,7 +20,7 @@ use std::{
     path::PathBuf,
     process::{Command, Stdio},
     sync::{
-        OnceLock,
+        Mutex,
         atomic::{AtomicBool, Ordering::Relaxed},
     },
     time::{Duration, Instant},
@@ -94,7 +94,7 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
         logs,
         limit,
         admission: Admission::new(processors + 1),
-        group_ended: OnceLock::new(),
+        embedded_turn: Mutex::default(),
         postgres,
         arguments: &filters.arguments,
         skipped: Skipped::default(),
@@ -104,7 +104,10 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
     let began = Instant::now();
     terminal::step(format_args!("running {count} test binaries"));
     let failed = parallel::failures(&jobs, processors + WAITING_BINARIES, |job| {
-        runner.run_in_turn(job)
+        runner
+            .run(job)
+            .inspect_err(terminal::error)
+            .unwrap_or(false)
     });
     let seconds = began.elapsed().as_secs();
 
@@ -153,8 +156,8 @@ struct Runner<'a> {
     logs: PathBuf,
     limit: Duration,
     admission: Admission,
-    /// Each group of scenarios keeps a processor busy, so `own` waits for the end of another one.
-    group_ended: OnceLock<()>,
+    /// The two groups on the embedded stack take turns. Each of them keeps a processor busy.
+    embedded_turn: Mutex<()>,
     postgres: Option<Postgres>,
     arguments: &'a [&'a str],
     skipped: Skipped,
@@ -162,20 +165,10 @@ struct Runner<'a> {
 }
 
 impl Runner<'_> {
-    /// Returns whether the binary has passed.
-    fn run_in_turn(&self, job: &Job) -> bool {
-        if job.group.as_deref() == Some("own") && variable(STACK).is_none() {
-            self.group_ended.wait();
-        }
-        let has_passed = self.run(job).inspect_err(terminal::error).unwrap_or(false);
-        if job.group.is_some() {
-            self.group_ended.get_or_init(|| ());
-        }
-        has_passed
-    }
-
-    /// Runs one binary and prints its output.
+    /// Runs one binary and prints its output. Returns whether it has passed.
     fn run(&self, job: &Job) -> anyhow::Result<bool> {
+        let is_embedded = matches!(job.group.as_deref(), Some("embedded" | "own"));
+        let _turn = is_embedded.then(|| self.embedded_turn.lock());
         let _permit = match job.group {
             Some(_) => self.admission.enter(),
             None => self.admission.wait(),
