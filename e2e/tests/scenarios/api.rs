@@ -88,6 +88,8 @@ fn fixture(path: &str) -> Fixture {
             "CreateObjection" | "CancelTrip" | "ForceEndTrip" | "AssignTrip" | "CreateFollowLink",
         ) => Fixture::After(REQUESTED),
         (_, "AcceptOffer" | "DeclineOffer") => Fixture::After(OFFERED),
+        (_, "CorrectPickup" | "EditCallerTrip") => Fixture::After(REQUESTED),
+        (_, "QuoteDestination") => Fixture::After(ACCEPTED),
         (_, "ReleaseTrip" | "ReassignTrip") => Fixture::After(ACCEPTED),
         // The trip in the example of DeclineOffer has no driver.
         (_, "ArriveTrip") => Fixture::After(ACCEPTED),

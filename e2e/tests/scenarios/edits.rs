@@ -7,7 +7,7 @@ use hexcab_proto::payment::v1::IntentState;
 use serde_json::{Value, json};
 
 use crate::{
-    DROPOFF, PICKUP,
+    DROPOFF, PICKUP, accepted_trip,
     customers::{Office, id},
     sign_in::Phone,
     start_code, wait_for_payment,
@@ -21,7 +21,7 @@ pub async fn add_hotel(office: &Office<'_>) -> String {
     id(&office.post("customers", hotel).await).to_owned()
 }
 
-async fn book(office: &Office<'_>, mut order: Value) -> Value {
+pub async fn book(office: &Office<'_>, mut order: Value) -> Value {
     let ride = json!({
         "city": "sf", "pickup": PICKUP.json(), "dropoff": DROPOFF.json(),
         "phone": order["phone"], "billing": order["billing"], "pickup_at": order["pickup_at"],
@@ -176,5 +176,96 @@ pub async fn keep_an_agreed_price_which_the_audit_log_records(city: Arc<City>) {
     assert_eq!(edited["fare"], price);
     office
         .post(&format!("trips/{trip}/end"), json!({"note": "not needed"}))
+        .await;
+}
+
+pub async fn change_the_way_to_pay_and_the_pickup_with_the_car_at_the_door(city: Arc<City>) {
+    let office = Office::new(&city).await;
+    let ride = accepted_trip(&city).await;
+    let trip = ride.trip.as_str();
+    let rider = &ride.rider;
+    wait_for_payment(&city, trip, IntentState::Held).await;
+    ride.driver.arrive(trip, PICKUP).await.ok();
+    let before = rider.trip(trip).await.ok();
+
+    let in_cash = edit(&office, trip, None, json!({"payment_method": "cash"})).await;
+    assert_eq!(
+        (&in_cash["state"], &in_cash["driver"]),
+        (&before["state"], &before["driver"])
+    );
+    let path = format!("/v1/trips/{trip}/pickup");
+    let correct = async |metres| {
+        city.api
+            .post(
+                &rider.token,
+                &path,
+                &json!({"pickup": PICKUP.north(metres).json()}),
+            )
+            .await
+    };
+    correct(2_000.0).await.expect_error(409, "PICKUP_FIXED");
+    let moved = correct(60.0).await.ok();
+    assert_eq!(
+        (&moved["fare"], &moved["driver"]),
+        (&before["fare"], &before["driver"])
+    );
+
+    ride.driver.start(trip, &start_code(&before)).await.ok();
+    ride.driver.complete(trip, DROPOFF).await.ok();
+    wait_for_payment(&city, trip, IntentState::CashCollected).await;
+    ride.driver.go_offline(&city).await;
+}
+
+pub async fn are_closed_to_a_key_that_has_only_its_own_orders(city: Arc<City>) {
+    let office = Office::new(&city).await;
+    let created = office
+        .post(
+            "keys",
+            json!({"title": "hotel", "scopes": ["orders:read", "orders:write"]}),
+        )
+        .await;
+    let mut hotel = Office::new(&city).await;
+    hotel.token = created["secret"].as_str().unwrap().to_owned();
+    let order = || json!({"phone": Phone::new("rider").number, "pickup_at": city.clock().now() + chrono::TimeDelta::days(2)});
+    let own = book(&hotel, order()).await;
+    let other = book(&office, order()).await;
+    assert_eq!(own["payment_method"], "CASH");
+
+    let listed = hotel.get("trips").await;
+    assert_eq!(
+        listed["trips"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(id)
+            .collect::<Vec<_>>(),
+        [id(&own)]
+    );
+    let post = async |trip: &Value, action, body: Value| {
+        city.api
+            .post(
+                &hotel.token,
+                &format!("/v1/operator/trips/{}/{action}", id(trip)),
+                &body,
+            )
+            .await
+    };
+    let note = || json!({"note": "not needed"});
+    city.api
+        .get(&hotel.token, &format!("/v1/operator/trips/{}", id(&other)))
+        .await
+        .expect_error(404, "TRIP_NOT_FOUND");
+    post(&other, "end", note())
+        .await
+        .expect_error(404, "TRIP_NOT_FOUND");
+    post(&own, "edit/quote", json!({}))
+        .await
+        .expect_error(403, "SCOPE_MISSING");
+    post(&own, "settle", note())
+        .await
+        .expect_error(403, "SCOPE_MISSING");
+    post(&own, "end", note()).await.ok();
+    office
+        .post(&format!("trips/{}/end", id(&other)), note())
         .await;
 }

@@ -47,6 +47,7 @@ mod readme;
 mod replicas;
 mod restarts;
 mod ride;
+mod settlements;
 mod sign_in;
 mod stores;
 mod stories;
@@ -190,6 +191,10 @@ fn in_the_shared_city() -> Vec<Scenario> {
         Pickup Services Embedded customers::get_an_invoice_and_pay_it_by_transfer,
         Pickup Services Embedded payments::that_an_owner_enters_are_posted_once,
         Pickup Services Embedded edits::keep_the_trip_and_its_driver_and_change_who_pays,
+        Pickup Services Embedded edits::change_the_way_to_pay_and_the_pickup_with_the_car_at_the_door,
+        Pickup Services Embedded settlements::turn_unpaid_cash_into_a_debt_that_the_office_can_correct,
+        Pickup Services Embedded settlements::record_a_ride_whose_trip_was_ended,
+        Pickup Services Embedded edits::are_closed_to_a_key_that_has_only_its_own_orders,
         Pickup Services Embedded edits::use_a_voucher_once_and_give_it_back,
         Pickup Services Embedded edits::keep_an_agreed_price_which_the_audit_log_records,
         Pickup Services Embedded edits::of_several_bookings_are_made_once_and_a_refusal_stops_no_other,

@@ -136,14 +136,15 @@ fn approach(
 ) -> Vec<CellSurge> {
     let mut cells = before.to_vec();
     cells.extend(targets.0.keys().copied().map(CellSurge::at_rest));
-    // The sort is stable, so a cell keeps its previous values.
-    cells.sort_by_key(|surge| surge.cell);
-    cells.dedup_by_key(|surge| surge.cell);
+    // The sort is stable, so a cell keeps its previous values. Cells of one resolution have the
+    // order of their indices, which are faster to compare.
+    cells.sort_by_key(|surge| surge.cell.to_u64());
+    cells.dedup_by_key(|surge| surge.cell.to_u64());
     let remaining = remaining_share(rules.half_life_s, elapsed_s);
     let mut targets = targets.0.iter().peekable();
     for surge in &mut cells {
         let target = targets
-            .next_if(|(cell, _)| **cell == surge.cell)
+            .next_if(|(cell, _)| cell.to_u64() == surge.cell.to_u64())
             .map_or(&Target::REST, |(_, target)| target);
         let goal = target.bp * SMOOTH_PER_BP;
         // The division rounds towards the target, so the target is reached.

@@ -147,6 +147,7 @@ impl Cell {
     }
 
     /// The 64-bit index, for protobuf or a database column.
+    #[inline]
     pub fn to_u64(self) -> u64 {
         u64::from(self.0)
     }

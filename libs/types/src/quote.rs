@@ -85,6 +85,12 @@ pub struct QuoteClaims {
     /// immediate pickup, or without a route.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub approach_s: Option<i32>,
+    /// The quote of the trip whose change this one prices. `None` for a new order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub former: Option<QuoteId>,
+    /// Whether the change sets, alters or ends an agreed price, which only the office may do.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub changes_agreed_price: bool,
 }
 
 /// What a price depends on besides the two ends of the ride.

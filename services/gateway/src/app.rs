@@ -264,6 +264,7 @@ fn connect(
         limits: limits.clone(),
     });
     let driver_context = Arc::new(DriverContext {
+        stops: Default::default(),
         drivers: drivers.clone(),
         snapshots: snapshots.clone(),
         messages: messages.clone(),

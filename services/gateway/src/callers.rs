@@ -15,6 +15,7 @@ pub mod auth;
 pub mod browser;
 pub mod fleet_access;
 pub mod limits;
+pub(crate) mod own_orders;
 pub mod position_keys;
 pub mod quote_token;
 pub mod request_ids;

@@ -137,6 +137,7 @@ impl Handler for TripEvents {
         })?;
         let known = self.gateway.trip_cache.observe(id, trip);
         self.gateway.track_saver.observe(trip);
+        self.gateway.driver_context.stops.observe(trip);
         self.gateway.watches.notify(id, trip);
         if is_street_ride_before_start(trip) {
             return Ok(());
@@ -183,6 +184,13 @@ impl Handler for TripEvents {
         self.missed.notify_one();
         self.gateway.live.reload();
         self.gateway.track_saver.reload();
+        let context = self.gateway.driver_context.clone();
+        self.gateway.tasks.spawn("stops", async move {
+  if let Err(problem) = context.stops.reload(&context.peers).await {
+   tracing::info!(%problem, "cannot read the rides in progress; their stops are followed from their next event");
+  }
+  Ok(())
+ });
         self.gateway.watches.reload();
         Ok(())
     }

@@ -13,7 +13,7 @@ pub mod cell_cities;
 pub(crate) mod console;
 pub(crate) mod fleet;
 pub(crate) mod money;
-mod notifications;
+pub(crate) mod notifications;
 pub mod reference;
 pub(crate) mod ride;
 pub mod web;
@@ -52,6 +52,7 @@ pub fn groups() -> Vec<reference::Group> {
         ("Operators", console::operator::routes()),
         ("Trip search", console::trip_search::routes()),
         ("Pickups", booking::pickup::routes()),
+        ("Settlements", console::settlement::routes()),
         ("Trip details", console::trip_details::routes()),
         ("Callers", booking::phone_callers::routes()),
         ("People search", console::directory::routes()),

@@ -11,6 +11,7 @@ pub mod people;
 pub mod phone_rider;
 pub mod quote_request;
 pub mod series;
+pub mod settlement;
 pub mod sign_out;
 pub mod sos;
 pub mod suitable;

@@ -25,6 +25,9 @@ use crate::domain::{
     webhook_event::WebhookEvent,
 };
 
+/// Why a driver loses a trip that another one has already driven.
+const DRIVEN: &str = "DRIVEN";
+
 /// What must be recorded for an event of a trip or its payment.
 #[derive(Debug, Clone, PartialEq)]
 pub struct TripNews {
@@ -57,7 +60,13 @@ impl TripNews {
     pub fn changes_trip(&self) -> bool {
         self.webhook_event.is_some_and(|event| {
             self.ends_offer
-                || ![WebhookEvent::DestinationChanged, WebhookEvent::Edited].contains(&event)
+                || ![
+                    WebhookEvent::DestinationChanged,
+                    WebhookEvent::Edited,
+                    WebhookEvent::StopReached,
+                    WebhookEvent::StopLeft,
+                ]
+                .contains(&event)
         })
     }
 
@@ -142,6 +151,8 @@ fn webhook_event(event: &Event) -> WebhookEvent {
         Event::Moved(_) => WebhookEvent::Moved,
         Event::Edited(_) => WebhookEvent::Edited,
         Event::Overdue(_) => WebhookEvent::Overdue,
+        Event::StopReached(_) => WebhookEvent::StopReached,
+        Event::StopLeft(_) => WebhookEvent::StopLeft,
         Event::OfferMade(_) => WebhookEvent::OfferMade,
         Event::OfferAccepted(_) => WebhookEvent::OfferAccepted,
         Event::OfferDeclined(_) => WebhookEvent::OfferDeclined,
@@ -170,6 +181,8 @@ fn ends_offer(event: &Event) -> bool {
         | Event::Overdue(_)
         | Event::Cancelled(_) => true,
         Event::Edited(edited) => !edited.former_driver.is_empty(),
+        Event::Started(started) => started.former_state() == trip::State::Offered,
+        Event::Completed(completed) => completed.former_state() == trip::State::Offered,
         Event::Requested(_)
         | Event::Scheduled(_)
         | Event::Activated(_)
@@ -186,8 +199,8 @@ fn ends_offer(event: &Event) -> bool {
         | Event::Exchanged(_)
         | Event::Released(_)
         | Event::DriverArrived(_)
-        | Event::Started(_)
-        | Event::Completed(_)
+        | Event::StopReached(_)
+        | Event::StopLeft(_)
         | Event::Expired(_) => false,
     }
 }
@@ -206,6 +219,8 @@ fn messages(event: &Event, after: &Trip, at: Timestamp) -> Result<Vec<NewMessage
         Event::PromiseConfirmed(_) | Event::HandedOver(_) => Vec::new(),
         // An operator has told the rider which car comes.
         Event::DriverKept(_) => Vec::new(),
+        // Both are in the car.
+        Event::StopReached(_) | Event::StopLeft(_) => Vec::new(),
         // An operator gets an alert, and calls the rider.
         Event::PaymentUnconfirmed(_) | Event::PaymentMethodChanged(_) => Vec::new(),
         Event::DestinationChanged(changed) => of_new_destination(changed, after, rider)?,
@@ -236,18 +251,18 @@ fn messages(event: &Event, after: &Trip, at: Timestamp) -> Result<Vec<NewMessage
         }
         Event::OfferAccepted(_) => to_rider(Kind::DriverFound),
         Event::DriverArrived(_) => to_rider(Kind::DriverArrived),
-        Event::Started(_) => to_rider(Kind::RideStarted),
+        Event::Started(started) => {
+            let mut messages = edits::to_former_driver(
+                &started.former_driver,
+                started.former_state(),
+                DRIVEN,
+                after,
+            )?;
+            messages.push(NewMessage::new(rider, Kind::RideStarted));
+            messages
+        }
         Event::Expired(_) => to_rider(Kind::NoDriverFound),
-        Event::Completed(_) => vec![
-            NewMessage {
-                amount: amount(after.charge.clone())?,
-                ..NewMessage::new(rider, Kind::RideCompleted)
-            },
-            NewMessage {
-                amount: amount(after.driver_due.clone())?,
-                ..NewMessage::new(driver(&after.driver, "after.driver")?, Kind::RideCompleted)
-            },
-        ],
+        Event::Completed(completed) => of_completed(completed, after, rider)?,
         Event::Released(released) => {
             let reason = released.reason();
             let mut messages = to_rider(Kind::DriverLost);
@@ -289,6 +304,28 @@ fn messages(event: &Event, after: &Trip, at: Timestamp) -> Result<Vec<NewMessage
         }
         Event::Cancelled(cancelled) => of_cancelled(cancelled, after, rider)?,
     })
+}
+
+fn of_completed(
+    completed: &trip::TripCompleted,
+    after: &Trip,
+    rider: User,
+) -> Result<Vec<NewMessage>, FieldError> {
+    let mut messages = edits::to_former_driver(
+        &completed.former_driver,
+        completed.former_state(),
+        DRIVEN,
+        after,
+    )?;
+    messages.push(NewMessage {
+        amount: amount(after.charge.clone())?,
+        ..NewMessage::new(rider, Kind::RideCompleted)
+    });
+    messages.push(NewMessage {
+        amount: amount(after.driver_due.clone())?,
+        ..NewMessage::new(driver(&after.driver, "after.driver")?, Kind::RideCompleted)
+    });
+    Ok(messages)
 }
 
 /// The new fare, for everybody but the one who changed the destination.

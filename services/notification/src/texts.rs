@@ -8,12 +8,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{anyhow, ensure};
+use chrono_tz::Tz;
 use hexcab_cities::{
-    BUILT_IN, City, PerCity,
+    BUILT_IN, City, PerCity, TzExt as _,
     messages::{MessageFile, message_files},
 };
 use hexcab_sender::template::{check, placeholders};
-use hexcab_types::CityId;
+use hexcab_types::{CityId, Timestamp};
 use toml::de::{DeTable, DeValue};
 
 use crate::domain::text::{TextSlot, is_extra, slots};
@@ -44,6 +45,8 @@ pub struct CityTexts {
     languages: Languages,
     /// The language of users who have chosen none.
     default: String,
+    /// `None` for the built-in texts.
+    time_zone: Option<Tz>,
 }
 
 #[derive(Debug, Clone)]
@@ -72,6 +75,7 @@ impl Texts {
             built_in: CityTexts {
                 languages,
                 default: configured.unwrap_or(ENGLISH).to_owned(),
+                time_zone: None,
             },
         })
     }
@@ -94,6 +98,7 @@ impl Texts {
         Ok(CityTexts {
             languages,
             default: default.to_owned(),
+            time_zone: Some(city.time_zone),
         })
     }
 
@@ -122,6 +127,16 @@ impl Texts {
             .collect()
     }
 
+    /// A time by a city's clocks, in a form that every language reads alike.
+    pub(crate) fn local_time(&self, city: &str, at: Timestamp) -> Option<String> {
+        let calendar = self.cities.get(city)?.time_zone?.calendar();
+        Some(
+            at.with_timezone(&calendar)
+                .format("%Y-%m-%d %H:%M")
+                .to_string(),
+        )
+    }
+
     /// The texts of a city in a language. A city without this language has them in the default one,
     /// and a city that is not configured has the built-in ones.
     pub fn language(&self, city: &str, language: &str) -> &Language {
@@ -130,7 +145,9 @@ impl Texts {
             let mut known = self.cities.values();
             known.next().filter(|_| known.next().is_none())
         });
-        let CityTexts { languages, default } = of_city.unwrap_or(&self.built_in);
+        let CityTexts {
+            languages, default, ..
+        } = of_city.unwrap_or(&self.built_in);
         let found = [language, default.as_str()]
             .into_iter()
             .find_map(|name| languages.get(name))

@@ -173,11 +173,14 @@ impl ReceiptIssuer {
             let receipt = &refund.receipt;
             let number = refund.referred_number.clone();
             let issuer = company(&city);
-            let document = if refund.is_returned {
+            let mut document = if refund.is_returned {
                 receipt.debit_note(number, issuer, refund.amount, refund.tax)?
             } else {
                 receipt.credit_note(number, issuer, refund.amount, refund.tax)?
             };
+            if self.store.is_for_correction(due.id).await? {
+                document.label_as_adjustment();
+            }
             return Ok(NewReceipt {
                 id: due.id,
                 prefix: city.company().receipt_prefix,
@@ -188,7 +191,16 @@ impl ReceiptIssuer {
             });
         }
         let ending = due.intent.ending.context("the trip has no charge")?;
-        let ride = self.rides.ride(due.intent.trip, ending.is_driven()).await?;
+        let mut ride = self.rides.ride(due.intent.trip, ending.is_driven()).await?;
+        // The office can enter another driver than the one who had a trip when it was cancelled.
+        if let Some(route) = &mut ride.route {
+            route.driver.take_if(|shown| {
+                ending
+                    .charge
+                    .driver
+                    .is_some_and(|pay| pay.driver != shown.id)
+            });
+        }
         let city = self.city(&ride.city)?;
         Ok(NewReceipt {
             id: due.id,

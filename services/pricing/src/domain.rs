@@ -9,6 +9,7 @@
 //! This module does not use SQL, Kafka, protobuf or the clock. Callers pass the time and new ids as
 //! arguments.
 
+pub(crate) mod change;
 pub mod quote;
 pub mod way;
 

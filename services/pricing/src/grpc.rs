@@ -17,8 +17,9 @@ use tonic::{Request, Response, Status};
 use crate::{
     city_state::CityState,
     domain::{
+        change::{AgreedPrice, Change},
         fare::Line,
-        quote::{Driven, QuoteRequest, Refusal},
+        quote::{Driven, Refusal},
     },
     events::surging_cells,
     quote_service::{QuoteError, QuoteService, SignedQuote},
@@ -28,7 +29,7 @@ use crate::{
 
 mod requests;
 
-use requests::{new_destination, not_negative, quote_request};
+use requests::{new_destination, not_negative, quote_request, stops};
 
 /// The first request for a route reads the map, which takes seconds. A call that fails or waits so
 /// long would look like overload, and prices would be refused.
@@ -46,27 +47,50 @@ impl PricingApi {
         Self { quote_service }
     }
 
-    async fn read_request(&self, sent: pb::CreateQuoteRequest) -> Result<QuoteRequest, Status> {
-        let earlier = optional_name(&sent.earlier_quote, "earlier_quote")?;
-        let mut request = quote_request(sent)?;
-        if let Some(price) = request.price_terms.agreed_price {
-            let currency = self
-                .city_state(request.city.as_str())?
-                .rules()
-                .city
-                .currency;
-            if price.currency != currency {
-                return Err(FieldError::new(
-                    "agreed_price",
-                    format!("must be in {}", currency.code()),
-                )
-                .into());
+    async fn quote(&self, sent: pb::CreateQuoteRequest) -> Result<SignedQuote, Status> {
+        let service = &self.quote_service;
+        let agreed_price = self.agreed_price(&sent)?;
+        if !sent.replaces.is_empty() {
+            let new = new_destination(&sent)?;
+            let mut change = Change {
+                agreed_price,
+                ..service.destination_change(&new).await?
+            };
+            if let Some(passed) = sent.passed_stop_count {
+                change.ride.journey.stops = stops(&sent)?;
+                change.passed_stops =
+                    Some(not_negative(passed, "passed_stop_count")?.unsigned_abs() as usize);
             }
-        } else if let Some(earlier) = earlier {
-            request.price_terms.agreed_price =
-                self.quote_service.kept_price(earlier, &request).await?;
+            return Ok(service.quote_change(new.replaces, change).await?);
         }
-        Ok(request)
+        let Some(former) = optional_name(&sent.earlier_quote, "earlier_quote")? else {
+            return Ok(service.quote(quote_request(sent)?).await?);
+        };
+        let change = Change {
+            keeps_time: sent.keeps_pickup_time,
+            ride: quote_request(sent)?,
+            agreed_price,
+            car: None,
+            passed_stops: None,
+        };
+        Ok(service.quote_change(former, change).await?)
+    }
+
+    fn agreed_price(&self, sent: &pb::CreateQuoteRequest) -> Result<AgreedPrice, Status> {
+        let Some(price) = requests::agreed_price(sent)? else {
+            return Ok(if sent.ends_agreed_price {
+                AgreedPrice::Ended
+            } else {
+                AgreedPrice::AsBefore
+            });
+        };
+        let currency = self.city_state(&sent.city)?.rules().city.currency;
+        if price.currency != currency {
+            return Err(
+                FieldError::new("agreed_price", format!("must be in {}", currency.code())).into(),
+            );
+        }
+        Ok(AgreedPrice::Set(price))
     }
 
     fn city_state(&self, city: &str) -> Result<&CityState, Status> {
@@ -99,16 +123,7 @@ impl PricingService for PricingApi {
         &self,
         request: Request<pb::CreateQuoteRequest>,
     ) -> Result<Response<pb::CreateQuoteResponse>, Status> {
-        let request = request.into_inner();
-        let signed = if request.replaces.is_empty() {
-            self.quote_service
-                .quote(self.read_request(request).await?)
-                .await?
-        } else {
-            self.quote_service
-                .quote_again(new_destination(&request)?)
-                .await?
-        };
+        let signed = self.quote(request.into_inner()).await?;
         Ok(Response::new(pb::CreateQuoteResponse {
             quote: Some(self.quote_message(signed)),
         }))
@@ -274,6 +289,7 @@ impl From<SignedQuote> for pb::Quote {
         });
         Self {
             name: quote.id.name(),
+            is_price_agreed: quote.request.price_terms.agreed_price.is_some(),
             rider: quote.request.rider.name(),
             city: quote.request.city.to_string(),
             product: quote.request.product.to_string(),

@@ -3,10 +3,13 @@
 //! Invariant: a quote is stored before it is returned. So every token that a client sends back
 //! belongs to a stored quote.
 
+mod change;
+
 use hexcab_chassis::{
     Clock,
     token::{Signer, TokenError},
 };
+use hexcab_cities::City;
 use hexcab_pg::PgError;
 use hexcab_road::RoadTimes;
 use hexcab_types::{
@@ -16,12 +19,10 @@ use hexcab_types::{
 use uuid::Uuid;
 
 use crate::{
-    city_state::{Cities, CityRules, CityState},
+    city_state::{Cities, CityState},
     domain::{
         fare::Fare,
-        quote::{
-            Driven, NewDestination, Quote, QuoteInputs, QuoteRequest, Refusal, is_beyond_surge,
-        },
+        quote::{Driven, Quote, QuoteInputs, QuoteRequest, Refusal, is_beyond_surge},
         surge_cell,
         way::Way,
     },
@@ -81,23 +82,19 @@ impl QuoteService {
         self.sign(stored.answer(&request)?)
     }
 
-    /// The agreed price of an earlier quote, if the request is for the same rider and places.
-    pub(crate) async fn kept_price(
-        &self,
-        earlier: QuoteId,
-        request: &QuoteRequest,
-    ) -> Result<Option<Money>, QuoteError> {
-        let earlier = self.store.quote(earlier).await?.map(|quote| quote.request);
-        Ok(earlier
-            .filter(|earlier| {
-                earlier.rider == request.rider && earlier.places().eq(request.places())
-            })
-            .and_then(|earlier| earlier.price_terms.agreed_price))
-    }
-
     /// Computes and stores a quote. If the request already has one, returns that instead.
     async fn store_quote(&self, request: &QuoteRequest) -> Result<Quote, QuoteError> {
         let city_state = self.city_state(request)?;
+        let (quote, is_ahead) = self.price_now(city_state, request).await?;
+        Ok(self.store.insert_quote(&quote, !is_ahead).await?)
+    }
+
+    /// Prices a ride by the present tariffs and surge. Also returns whether it is booked ahead.
+    async fn price_now(
+        &self,
+        city_state: &CityState,
+        request: &QuoteRequest,
+    ) -> Result<(Quote, bool), QuoteError> {
         let rules = city_state.rules();
         let now = self.clock.now();
         let (pickup_at, is_ahead) = request.begins(&rules.city, now)?;
@@ -108,42 +105,15 @@ impl QuoteService {
             city_state.surge(surge_cell(request.pickup), now)
         };
         let pricing = Pricing {
-            rules: &rules,
+            city: &rules.city,
             fare_version: rules.fare_version(&self.store, now).await?,
             roads: city_state.roads.as_ref(),
             surge,
+            tariff_time: pickup_at,
             now,
         };
-        let quote = pricing.quote(request.clone(), pickup_at, Vec::new())?;
-        Ok(self.store.insert_quote(&quote, !is_ahead).await?)
-    }
-
-    /// Returns the quote for the whole ride of a trip with another destination. It has the tariffs
-    /// and the surge of the trip's order, and is no demand, because the rider has a car.
-    ///
-    /// # Errors
-    /// Returns an error when the request is refused or the database is not available.
-    pub async fn quote_again(&self, change: NewDestination) -> Result<SignedQuote, QuoteError> {
-        let former = self.stored(change.replaces).await?;
-        let request = self.at_meeting_points(former.request_for(&change)?);
-        if let Some(known) = self.store.quote_by_request(request.id).await? {
-            return self.sign(known.answer(&request)?);
-        }
-        let city_state = self.city_state(&request)?;
-        let rules = city_state.rules();
-        let now = self.clock.now();
-        let pricing = Pricing {
-            rules: &rules,
-            fare_version: rules.fare_version(&self.store, now).await?,
-            roads: city_state.roads.as_ref(),
-            surge: (former.surge, former.snapshot),
-            now,
-        };
-        // A position can be far from the street, and there is no route from there.
-        let vias = former.vias_with(change.via.map(|via| city_state.roads.kerb(via)));
-        let quote = pricing.quote(request.clone(), former.tariff_time, vias)?;
-        let stored = self.store.insert_quote(&quote, false).await?;
-        self.sign(stored.answer(&request)?)
+        let way = pricing.way(request, &[], None)?;
+        Ok((pricing.quote(request.clone(), way, Vec::new())?, is_ahead))
     }
 
     /// Moves a place of the ride that no car can reach to the nearest street. The trip then has
@@ -165,9 +135,9 @@ impl QuoteService {
         request.dropoff = reachable(request.dropoff);
         if request.replaces.is_none() {
             request.pickup = reachable(pickup);
-            for stop in &mut request.journey.stops {
-                stop.point = reachable(stop.point);
-            }
+        }
+        for stop in &mut request.journey.stops {
+            stop.point = reachable(stop.point);
         }
         request
     }
@@ -282,11 +252,19 @@ impl QuoteService {
     /// Signs a quote. EdDSA is deterministic, so the same quote always gets the same token, as long
     /// as the city's driving times and its rules about debts and taxed fees stay the same.
     fn sign(&self, quote: Quote) -> Result<SignedQuote, QuoteError> {
+        self.sign_change(quote, None)
+    }
+
+    fn sign_change(&self, quote: Quote, former: Option<&Quote>) -> Result<SignedQuote, QuoteError> {
+        let agreed_price = quote.request.price_terms.agreed_price;
         let city_state = self.cities.get(quote.request.city.as_str());
         let claims = QuoteClaims {
             debts_first: city_state.is_some_and(|state| state.rules().city.trip.debts_first),
             taxed_fees: city_state.map(|state| state.rules().city.company().taxed_fees),
             approach_s: city_state.and_then(|state| approach_s(state, &quote.request)),
+            former: former.map(|former| former.id),
+            changes_agreed_price: former
+                .is_some_and(|former| former.request.price_terms.agreed_price != agreed_price),
             ..quote.claims()
         };
         let token = self.signer.sign(QUOTE_TOKEN_TYPE, &claims)?;
@@ -315,39 +293,56 @@ fn approach_s(state: &CityState, request: &QuoteRequest) -> Option<i32> {
 
 /// What a price depends on, besides the request.
 struct Pricing<'a> {
-    rules: &'a CityRules,
+    city: &'a City,
     fare_version: i32,
     roads: &'a dyn RoadTimes,
     surge: (BasisPoints, Option<SnapshotId>),
+    tariff_time: Timestamp,
     now: Timestamp,
 }
 
 impl Pricing<'_> {
+    fn way(
+        &self,
+        request: &QuoteRequest,
+        vias: &[Point],
+        passed_stops: Option<usize>,
+    ) -> Result<Way, Refusal> {
+        // A place that the city does not serve has no route either, and this error says more.
+        request.check(self.city)?;
+        // A ride that is booked ahead has the traffic and the closures of its pickup time.
+        let hour = self.city.hour_of_week(self.tariff_time);
+        let open = self.roads.at(self.tariff_time.max(self.now));
+        let roads = open.as_deref().unwrap_or(self.roads);
+        Way::past_stops(request, vias, passed_stops, |from, to| {
+            roads.leg(from, to, hour)
+        })
+        .ok_or(Refusal::NoRoute)
+    }
+
     fn quote(
         &self,
         request: QuoteRequest,
-        pickup_at: Timestamp,
+        way: Way,
         vias: Vec<Point>,
     ) -> Result<Quote, QuoteError> {
-        let city = &self.rules.city;
-        let product = request.check(city)?;
-        // A ride that is booked ahead has the traffic and the closures of its pickup time.
-        let hour = city.hour_of_week(pickup_at);
-        let open = self.roads.at(pickup_at.max(self.now));
-        let roads = open.as_deref().unwrap_or(self.roads);
-        let way = Way::new(&request, &vias, |from, to| roads.leg(from, to, hour));
+        let product = request.product_in(self.city)?;
         let inputs = QuoteInputs {
             id: Uuid::now_v7().into(),
-            way: way.ok_or(Refusal::NoRoute)?,
+            way,
             vias,
-            pickup_at,
+            pickup_at: self.tariff_time,
             surge: self.surge,
             fare_version: self.fare_version,
             now: self.now,
             traceparent: hexcab_telemetry::current_traceparent(),
         };
-        Ok(Quote::on_map(city, product, request, inputs, |point| {
-            roads.is_unmapped(point)
-        })?)
+        Ok(Quote::on_map(
+            self.city,
+            product,
+            request,
+            inputs,
+            |point| self.roads.is_unmapped(point),
+        )?)
     }
 }

@@ -10,12 +10,15 @@
 //! - `offer`, `ride`, `waiting`, `destination`, `unfinished` and `cancellation` have one rule each.
 //!   `settlement`, [`meter`] and `tax` compute what a ride costs, and `evidence` what the
 //!   driver's positions change about it.
-//! - `edit` applies an operator's correction of the order.
+//! - `edit` applies an operator's correction of the order, and `unrecorded` records a ride whose
+//!   steps did not arrive in time. `stops` follows the car from stop to stop. [`course`] is what
+//!   these rules remember.
 //! - [`booked`] has the rules of trips that are booked ahead.
 //! - [`reassignment`] gives a trip to another driver or fleet.
 //! - [`records`] has the rules for links, objections, the search and erasure.
 
 pub mod command;
+pub mod course;
 pub mod deadline;
 pub mod decide;
 pub mod event;
@@ -37,7 +40,9 @@ pub(crate) mod reassignment;
 pub(crate) mod records;
 mod ride;
 mod settlement;
+mod stops;
 mod unfinished;
+mod unrecorded;
 mod waiting;
 
 // Released paths.
@@ -55,13 +60,14 @@ use hexcab_types::{BasisPoints, CityId, Money, ProductId, Timestamp};
 
 pub use command::{
     Assignment, Canceller, Command, CurrentDriver, Deadline, Edit, EnteredExtra, NewDestination,
-    NewOffer, NewPromise, NewTime, OfferRef, RiderReason, Settlement, Takeover,
+    NewOffer, NewPromise, NewTime, OfferRef, RiderReason, Settle, Settlement, Takeover,
 };
+pub use course::Course;
 pub use deadline::{deadline, due_command};
 pub use decide::decide;
 pub use event::{
     Actor, Edited, EditedPart, Event, Exchanged, FormerDriver, Intervention, Moved, PromiseEnd,
-    Redirected, ReleasedBy,
+    Redirected, ReleasedBy, Settled,
 };
 pub use evidence::{Evidence, Finding};
 pub use order::directions::{Passenger, Place, Places};

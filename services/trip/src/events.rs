@@ -92,7 +92,7 @@ async fn move_driver(trips: &TripStore, event: &Incoming) -> Result<(), Failure>
 /// The command that follows from an event of payment, if any.
 fn command_for(payment: &PaymentEvent) -> Result<Option<(TripId, Command)>, Failure> {
     match &payment.event {
-        Some(Happened::HoldDeclined(declined)) => {
+        Some(Happened::HoldDeclined(declined)) if !declined.is_obsolete => {
             let trip =
                 name(&payment.trip, "trip").map_err(|error| Failure::Poison(error.to_string()))?;
             let command = if declined.is_unconfirmed {
@@ -104,6 +104,8 @@ fn command_for(payment: &PaymentEvent) -> Result<Option<(TripId, Command)>, Fail
         }
         Some(
             Happened::HoldPlaced(_)
+            | Happened::HoldDeclined(_)
+            | Happened::TripCorrected(_)
             | Happened::ConfirmationRequired(_)
             | Happened::HoldRaised(_)
             | Happened::RaiseDeclined(_)

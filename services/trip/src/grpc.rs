@@ -162,8 +162,10 @@ impl TripService for TripApi {
         &self,
         request: Request<proto::ListTripsRequest>,
     ) -> Result<Response<proto::ListTripsResponse>, Status> {
-        let filter = parse::list_trips(request.into_inner())?;
-        let (trips, next) = self.trips.list(&filter).await?;
+        let request = request.into_inner();
+        let booked_by = hexcab_proto::convert::optional_name(&request.booked_by, "booked_by")?;
+        let filter = parse::list_trips(request)?;
+        let (trips, next) = self.trips.list_booked_by(&filter, booked_by).await?;
         Ok(Response::new(proto::ListTripsResponse {
             trips: trips.iter().map(proto::Trip::from).collect(),
             next_page_token: next.map(|next| next.to_string()).unwrap_or_default(),
@@ -340,9 +342,12 @@ impl TripService for TripApi {
             .position
             .map(|at| point(Some(at), "position"))
             .transpose()?;
-        let command = Command::Complete {
-            driver: name(&request.driver, "driver")?,
-            settlement: parse::driver_settlement(&request)?,
+        let driver = name(&request.driver, "driver")?;
+        let settlement = parse::driver_settlement(&request)?;
+        let command = if request.is_unpaid {
+            Command::CompleteUnpaid { driver, settlement }
+        } else {
+            Command::Complete { driver, settlement }
         };
         let command = wire::evidence::with_evidence(command, request.evidence)?;
         let command = wire::evidence::with_tap(command, request.tap_time)?;
@@ -446,6 +451,32 @@ impl TripService for TripApi {
         Ok(Response::new(proto::AssignTripResponse {
             trip: answer(&answered)?,
         }))
+    }
+
+    async fn settle_trip(
+        &self,
+        request: Request<proto::SettleTripRequest>,
+    ) -> Result<Response<proto::SettleTripResponse>, Status> {
+        execute!(
+            self,
+            request,
+            "SettleTrip",
+            SettleTripResponse,
+            parse::settle(&request)?
+        )
+    }
+
+    async fn report_stop(
+        &self,
+        request: Request<proto::ReportStopRequest>,
+    ) -> Result<Response<proto::ReportStopResponse>, Status> {
+        execute!(
+            self,
+            request,
+            "ReportStop",
+            ReportStopResponse,
+            parse::stop_report(&request)?
+        )
     }
 
     async fn force_complete_trip(

@@ -41,7 +41,17 @@ impl From<&Trip> for proto::Trip {
             passenger: order.passenger.as_ref().map(details::passenger),
             pickup_place: order.places.pickup.as_ref().map(details::place),
             dropoff_place: order.places.dropoff.as_ref().map(details::place),
-            stops: details::stops(order),
+            stops: details::stops(trip),
+            paid_waiting_time: trip.paid_waiting_from().map(to_timestamp),
+            waiting_per_minute: order
+                .waiting
+                .map(|terms| terms.per_minute)
+                .filter(|price| price.minor > 0 && order.meter.is_none())
+                .map(Money::into),
+            unpaid: trip
+                .course
+                .unpaid_minor
+                .map(|minor| Money::new(minor, order.fare.currency).into()),
             has_no_destination: order.journey.has_no_destination,
             passenger_count: order.journey.passenger_count.into(),
             luggage_count: order.journey.luggage_count.into(),
@@ -246,11 +256,37 @@ fn event_body(event: &Event) -> proto::trip_event::Event {
             operator: withdrawn_by.map(OperatorId::name).unwrap_or_default(),
         }),
         Event::Arrived { .. } => Proto::DriverArrived(proto::DriverArrived {}),
-        Event::Started { forced_by, .. } => {
+        Event::Started {
+            forced_by,
+            former_state,
+            arrival,
+            ..
+        } => {
             let (operator, note) = intervention(forced_by.as_ref());
-            Proto::Started(proto::TripStarted { operator, note })
+            let (former_state, former_driver) =
+                edit::former(former_state.as_deref(), arrival.acceptance.driver);
+            Proto::Started(proto::TripStarted {
+                operator,
+                note,
+                former_driver,
+                former_state,
+            })
         }
-        Event::Completed { .. } => Proto::Completed(proto::TripCompleted {}),
+        Event::Completed { settled, ride, .. } => {
+            let before = settled.as_ref().map(|settled| &settled.former_state);
+            let (former_state, former_driver) =
+                edit::former(before, ride.arrival.acceptance.driver);
+            Proto::Completed(proto::TripCompleted {
+                former_driver,
+                former_state,
+            })
+        }
+        Event::StopReached { index } => Proto::StopReached(proto::StopReached {
+            index: *index as i32,
+        }),
+        Event::StopLeft { index, .. } => Proto::StopLeft(proto::StopLeft {
+            index: *index as i32,
+        }),
         Event::Cancelled {
             progress,
             offered_driver,

@@ -48,4 +48,11 @@ export async function bookOnAccount(page, check) {
   await page.getByLabel('Reason').fill('they stay');
   await page.getByLabel('Reason').press('Enter');
   await page.getByText('The trip is cancelled').waitFor();
+  await page.getByRole('button', { name: 'Settle the trip…' }).click();
+  await page.getByLabel('Fare').fill('999');
+  await page.getByLabel('Reason').fill('a typing error');
+  await page.getByLabel('Reason').press('Enter');
+  await page.getByLabel('The fare is right').waitFor();
+  await check('a settlement');
+  await page.keyboard.press('Escape');
 }

@@ -27,15 +27,15 @@ pub(super) struct Surge<'a> {
 
 type Cache<K, V> = HashMap<K, V, FixedState>;
 
-/// A day asks for the same few drives millions of times.
+/// A day asks for the same few drives millions of times. The keys are the cells' indices.
 struct CachedRoads<'a> {
     network: &'a RoadNetwork,
     traffic_factor: f64,
     streets: Cache<Cell, bool>,
-    centres: Cache<Cell, Point>,
+    centres: Cache<u64, Point>,
     kerbs: Cache<Cell, Option<StreetPoint>>,
-    streets_within: Cache<(Cell, u32), Arc<[Cell]>>,
-    drives_ms: Cache<(Cell, Cell), Option<u32>>,
+    streets_within: Cache<(u64, u32), Arc<[Cell]>>,
+    drives_ms: Cache<(u64, u64), Option<u32>>,
 }
 
 impl<'a> Surge<'a> {
@@ -68,6 +68,18 @@ impl<'a> Surge<'a> {
     }
 }
 
+impl CachedRoads<'_> {
+    fn route_ms(&mut self, from: Cell, to: Cell) -> Option<u32> {
+        let [from, to] = [from, to].map(|cell| {
+            *self
+                .kerbs
+                .entry(cell)
+                .or_insert_with(|| self.network.graph.street_point(cell.center()))
+        });
+        self.network.drive_ms(&from?, &to?)
+    }
+}
+
 impl CellRoads for CachedRoads<'_> {
     fn has_street(&mut self, cell: Cell) -> bool {
         *self
@@ -77,28 +89,29 @@ impl CellRoads for CachedRoads<'_> {
     }
 
     fn drive_s(&mut self, from: Cell, to: Cell) -> Option<f64> {
-        let drive_ms = self.drives_ms.entry((from, to)).or_insert_with(|| {
-            let [from, to] = [from, to].map(|cell| {
-                *self
-                    .kerbs
-                    .entry(cell)
-                    .or_insert_with(|| self.network.graph.street_point(cell.center()))
-            });
-            self.network.drive_ms(&from?, &to?)
+        let key = (from.to_u64(), to.to_u64());
+        let drive_ms = self.drives_ms.get(&key).copied().unwrap_or_else(|| {
+            let drive_ms = self.route_ms(from, to);
+            self.drives_ms.insert(key, drive_ms);
+            drive_ms
         });
         drive_ms.map(|ms| f64::from(ms) * self.traffic_factor / 1_000.0)
     }
 
     fn centre(&mut self, cell: Cell) -> Point {
-        *self.centres.entry(cell).or_insert_with(|| cell.center())
+        *self
+            .centres
+            .entry(cell.to_u64())
+            .or_insert_with(|| cell.center())
     }
 
     fn streets_within(&mut self, cell: Cell, steps: u32) -> Arc<[Cell]> {
-        if let Some(known) = self.streets_within.get(&(cell, steps)) {
+        if let Some(known) = self.streets_within.get(&(cell.to_u64(), steps)) {
             return known.clone();
         }
         let cells = pickup_time::street_cells(self, cell, steps);
-        self.streets_within.insert((cell, steps), cells.clone());
+        self.streets_within
+            .insert((cell.to_u64(), steps), cells.clone());
         cells
     }
 }

@@ -163,9 +163,9 @@ fn riders_within_reach(waiting: &Counts, roads: &mut dyn CellRoads) -> Vec<(Cell
         riders.extend(reached.iter().map(|&near| (near, count)));
     }
     // A stable sort only merges the sorted runs.
-    riders.sort_by_key(|(cell, _)| *cell);
+    riders.sort_by_key(|(cell, _)| cell.to_u64());
     riders
-        .chunk_by(|(a, _), (b, _)| a == b)
+        .chunk_by(|(a, _), (b, _)| a.to_u64() == b.to_u64())
         .map(|run| (run[0].0, run.iter().map(|(_, count)| count).sum()))
         .collect()
 }

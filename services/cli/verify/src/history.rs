@@ -13,6 +13,7 @@ use std::collections::HashSet;
 use anyhow::Context as _;
 use chrono::TimeDelta;
 use futures::TryStreamExt as _;
+use hexcab_proto::trip::v1::{TripCompleted, TripStarted};
 use hexcab_proto::{
     convert,
     trip::v1::{TripEvent, TripExchanged, trip_event::Event},
@@ -131,7 +132,18 @@ impl HistoryChecks {
             }
             Event::Exchanged(by) => self.exchange(message, by),
             Event::Cancelled(_) => self.open = None,
-            Event::PaymentUnconfirmed(_) | Event::PaymentMethodChanged(_) => {}
+            Event::PaymentUnconfirmed(_)
+            | Event::PaymentMethodChanged(_)
+            | Event::StopReached(_)
+            | Event::StopLeft(_) => {}
+            // The ride was recorded afterwards, whoever had the trip or its offer.
+            Event::Started(TripStarted { former_state, .. })
+            | Event::Completed(TripCompleted { former_state, .. })
+                if *former_state != 0 =>
+            {
+                self.open = None;
+                self.accepted = message.after.as_ref().map(|after| after.driver.clone());
+            }
             Event::Edited(edited) => self.lose_driver(message, &edited.former_driver),
             Event::Overdue(overdue) => self.lose_driver(message, &overdue.former_driver),
             Event::Moved(moved)

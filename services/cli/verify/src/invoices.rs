@@ -115,9 +115,10 @@ const CHECKS: &[SqlCheck] = &[
               FROM (SELECT * FROM account_rides WHERE charge_minor > 0) r
               FULL JOIN (SELECT * FROM intents WHERE state = 'BILLED'
                          UNION ALL
-                         SELECT intents.* FROM intents JOIN account_rides a USING (trip) WHERE a.moved_at IS NOT NULL) i USING (trip)
+                         SELECT intents.* FROM intents JOIN account_rides a USING (trip) WHERE a.moved_at IS NOT NULL AND intents.charge_minor > 0) i USING (trip)
               WHERE (r.currency, r.charge_minor, r.tax_minor, r.extras_minor)
-                    IS DISTINCT FROM (i.currency, i.charge_minor, i.tax_minor, i.extras_minor)",
+                    IS DISTINCT FROM (i.currency, i.charge_minor, i.tax_minor, i.extras_minor)
+                AND (to_jsonb(i) @> '{\"is_corrected\": true}') IS NOT TRUE",
     },
     SqlCheck {
         name: "invoiced rides",

@@ -319,6 +319,8 @@ fn notified_of_order(event: &TripEvent, what: &Event, after: &Trip) -> Vec<(Stri
         | Event::OfferDeclined(_)
         | Event::PromiseConfirmed(_)
         | Event::DriverKept(_)
+        | Event::StopReached(_)
+        | Event::StopLeft(_)
         | Event::PaymentUnconfirmed(_)
         | Event::PaymentMethodChanged(_)
         | Event::HandedOver(_) => Vec::new(),
@@ -370,12 +372,20 @@ fn notified_of_order(event: &TripEvent, what: &Event, after: &Trip) -> Vec<(Stri
         Event::OfferMade(made) => vec![(made.driver.clone(), "OFFER_MADE")],
         Event::OfferAccepted(_) => vec![rider("DRIVER_FOUND")],
         Event::DriverArrived(_) => vec![rider("DRIVER_ARRIVED")],
-        Event::Started(_) => vec![rider("RIDE_STARTED")],
+        Event::Started(started) => [
+            former_driver(&started.former_driver, started.former_state()),
+            vec![rider("RIDE_STARTED")],
+        ]
+        .concat(),
         Event::Expired(_) => vec![rider("NO_DRIVER_FOUND")],
-        Event::Completed(_) => vec![
-            rider("RIDE_COMPLETED"),
-            (after.driver.clone(), "RIDE_COMPLETED"),
-        ],
+        Event::Completed(completed) => {
+            let mut all = former_driver(&completed.former_driver, completed.former_state());
+            all.extend([
+                rider("RIDE_COMPLETED"),
+                (after.driver.clone(), "RIDE_COMPLETED"),
+            ]);
+            all
+        }
         Event::Released(released) => {
             let mut all = vec![rider("DRIVER_LOST")];
             if released.reason() != ReleaseReason::Driver {

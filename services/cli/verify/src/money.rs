@@ -106,12 +106,15 @@ fn wrong_trips(records: &TripBatch) -> Vec<Finding> {
     let by_trip: HashMap<Uuid, &Intent> = records
         .intents
         .iter()
+        .filter(|intent| !intent.is_superseded)
         .map(|intent| (intent.trip, intent))
         .collect();
     let wrong = records.trips.iter().filter_map(|trip| {
         let detail = match (by_trip.get(&trip.id), trip.costs()) {
             // The amount is held when the search for a driver starts, not when the ride is booked.
             (None, _) if trip.state == "SCHEDULED" => None,
+            // The office has charged a trip that had ended for free, so it differs from its intent.
+            (Some(intent), _) if intent.is_corrected && trip.charge_minor == Some(0) => None,
             // A trip keeps its intent if it is moved to a later time during the search.
             (Some(_), _) if trip.state == "SCHEDULED" && !trip.was_moved => {
                 Some("has an intent although the ride is only scheduled".to_owned())
@@ -198,7 +201,10 @@ fn compare_money(trip: &Trip, intent: &Intent) -> Option<String> {
         ("TERMINAL_COLLECTED", charge) => driven && charge > 0 && method == "TERMINAL",
         ("BILLED", charge) => charge > 0 && owed == 0 && method == "ACCOUNT",
         ("OWED", charge) => {
-            !driven && owed == charge && charge > 0 && matches!(method, "CASH" | "TERMINAL")
+            (!driven || trip.unpaid_minor == charge)
+                && owed == charge
+                && charge > 0
+                && matches!(method, "CASH" | "TERMINAL")
         }
         _ => false,
     };
@@ -221,6 +227,9 @@ fn wrong_holds(records: &TripBatch) -> Vec<Finding> {
         let state = &intent.state;
         let detail = match states.get(&trip) {
             None => format!("is {state} for trip {trip}, which does not exist"),
+            Some(_) if intent.is_superseded => {
+                format!("is {state} although trip {trip} is paid in another way")
+            }
             Some(of_trip) if !is_open(of_trip) => {
                 format!("is {state} although trip {trip} is {of_trip}")
             }

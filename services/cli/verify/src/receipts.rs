@@ -53,7 +53,8 @@ const CHECKS: &[SqlCheck] = &[
                                                               WHEN coalesce(d.is_debit_note, r.is_debit_note) THEN 'debit note' ELSE 'credit note' END,
                             r.id, coalesce(d.amount_minor::text, 'none'),
                             coalesce(r.document #>> '{total,minor}', 'none that was issued: ' || r.last_error, 'none that was issued')) AS detail
-              FROM due d FULL JOIN receipts r ON r.intent = d.intent AND r.refund IS NOT DISTINCT FROM d.refund
+              FROM due d FULL JOIN (SELECT * FROM receipts WHERE refund IS NULL OR refund IN (SELECT id FROM refunds)) r
+                  ON r.intent = d.intent AND r.refund IS NOT DISTINCT FROM d.refund
                                             AND r.is_debit_note = d.is_debit_note
               WHERE d.amount_minor IS DISTINCT FROM (r.document #>> '{total,minor}')::bigint
                 AND (r.id IS NULL OR r.issued_at IS NOT NULL OR r.settled_at <= current_setting('hexcab.settled_by')::timestamptz)",

@@ -190,8 +190,9 @@ pub const MONEY: &[SqlCheck] = &[
                                                            WHEN 'TIP DONE' THEN 'TipCharged' ELSE 'TipDeclined' END, count(*)
                   FROM extras WHERE state IN ('DONE', 'REFUSED') GROUP BY 1, 2
                   UNION ALL
-                  SELECT intent, CASE state WHEN 'DONE' THEN 'Refunded' ELSE 'RefundFailed' END, count(*)
+                  SELECT intent, CASE WHEN state = 'DONE' OR returned_at IS NOT NULL THEN 'Refunded' ELSE 'RefundFailed' END, count(*)
                   FROM refunds WHERE state IN ('DONE', 'REFUSED') GROUP BY 1, 2
+                  UNION ALL SELECT intent, 'RefundReturned', count(*) FROM refunds WHERE returned_at IS NOT NULL GROUP BY 1
                   UNION ALL SELECT intent, 'ChargebackOpened', count(*) FROM disputes GROUP BY 1
                   UNION ALL SELECT intent, 'ChargebackClosed', count(*) FROM disputes WHERE state <> 'OPEN' GROUP BY 1),
               told AS (
@@ -254,7 +255,8 @@ pub const MONEY: &[SqlCheck] = &[
                  OR (x.rests IS NOT NULL AND x.rests[1] IS DISTINCT FROM i.charge_minor - i.captured_minor)
                  OR (x.rests IS NULL AND i.captured_minor > 0 AND i.captured_minor < i.charge_minor)
               UNION ALL
-              SELECT trip::text, 'has several intents: ' || string_agg(id::text, ', ' ORDER BY id) FROM intents GROUP BY trip HAVING count(*) > 1",
+              SELECT trip::text, 'has several intents: ' || string_agg(id::text, ', ' ORDER BY id) FROM intents
+              WHERE charge_minor IS DISTINCT FROM 0 GROUP BY trip HAVING count(*) > 1",
     },
     SqlCheck {
         name: "payouts",

@@ -90,6 +90,37 @@ impl Scopes {
     }
 }
 
+/// The scopes of an API key that sees only the trips that it has booked, and what each grants.
+pub(crate) const ORDER_SCOPES: [(&str, Scope); 2] = [
+    ("orders:read", Scope::TripsRead),
+    ("orders:write", Scope::TripsWrite),
+];
+
+impl Scopes {
+    const OWN_ORDERS: u32 = 1 << 31;
+
+    /// Unknown names grant nothing, so a gateway of an earlier release refuses a limited key.
+    pub(crate) fn of_key(names: &[String]) -> Self {
+        let limited: Self = ORDER_SCOPES
+            .into_iter()
+            .filter(|(name, _)| names.iter().any(|it| it == name))
+            .map(|(_, scope)| scope)
+            .collect();
+        if limited == Self::default() {
+            names.iter().filter_map(|name| Scope::parse(name)).collect()
+        } else {
+            Self(limited.0 | Self::OWN_ORDERS)
+        }
+    }
+}
+
+impl Login {
+    pub(crate) fn has_only_own_orders(&self) -> bool {
+        self.scopes
+            .is_some_and(|scopes| scopes.0 & Scopes::OWN_ORDERS != 0)
+    }
+}
+
 impl FromIterator<Scope> for Scopes {
     fn from_iter<T: IntoIterator<Item = Scope>>(scopes: T) -> Self {
         Self(

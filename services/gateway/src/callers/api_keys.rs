@@ -18,7 +18,7 @@ use sha2::{Digest as _, Sha256};
 use tokio::time::Instant;
 
 use super::{
-    access::{Scope, Scopes},
+    access::Scopes,
     auth::{Login, User},
     limits::RateLimits,
 };
@@ -114,10 +114,10 @@ async fn find(peers: &Peers, secret: &str) -> Result<KnownKey, Problem> {
 /// Reads a key. A scope that only a newer gateway knows allows nothing here.
 fn read(key: &ApiKey, fleet: Option<FleetId>) -> Option<KnownKey> {
     let id = ApiKeyId::from_name(&key.name).ok()?;
-    let scopes = key.scopes.iter().filter_map(|name| Scope::parse(name));
+
     Some(KnownKey {
         id: id.uuid().into(),
-        scopes: scopes.collect(),
+        scopes: Scopes::of_key(&key.scopes),
         fleet,
     })
 }

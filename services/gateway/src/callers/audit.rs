@@ -81,7 +81,11 @@ impl ActionDetails {
         self.0.lock().object = name.into();
     }
 
-    /// Stores why the operator does it, in their words.
+    pub(crate) fn set_agreed_price(&self, price: hexcab_types::Money) {
+self.set_note(&format!("agreed price: {price}"));
+}
+
+/// Stores why the operator does it, in their words.
     pub fn set_note(&self, note: &str) {
         note.clone_into(&mut self.0.lock().note);
     }

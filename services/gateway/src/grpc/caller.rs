@@ -7,13 +7,20 @@ use tonic::{Request, Status};
 
 use super::{
     call::{PublicApi, Reply},
-    requests::order,
+    requests::{self, change, order},
     responses::IntoProto as _,
     watch,
 };
 use crate::{
-    rest::{input::Body, note::OperatorNote, output::Created},
-    routes::{booking::phone_bookings, console::operator},
+    rest::{
+        input::{Body, Query},
+        note::OperatorNote,
+        output::Created,
+    },
+    routes::{
+        booking::{edits, phone_bookings, pickup},
+        console::operator::{self, TripsQuery},
+    },
 };
 
 #[tonic::async_trait]
@@ -28,6 +35,7 @@ impl CallerService for PublicApi {
             let Created(quote) = phone_bookings::audited_quote(
                 call.state(),
                 call.operator()?,
+                call.argument()?,
                 fleet,
                 call.key()?,
                 call.argument()?,
@@ -52,6 +60,7 @@ impl CallerService for PublicApi {
             let Created(view) = phone_bookings::book(
                 call.state(),
                 call.operator()?,
+                call.argument()?,
                 fleet,
                 call.required_key()?,
                 audit,
@@ -60,6 +69,122 @@ impl CallerService for PublicApi {
             .await?;
             let (trip, office) = view.into_proto();
             Ok(proto::CreateCallerTripResponse {
+                trip: Some(trip),
+                office: Some(office),
+            })
+        })
+        .await
+    }
+
+    async fn get_caller_trip(
+        &self,
+        request: Request<proto::GetCallerTripRequest>,
+    ) -> Reply<proto::GetCallerTripResponse> {
+        self.serve(request, |mut call, _| async move {
+            let Json(shown) = operator::show(
+                call.state(),
+                call.operator()?,
+                call.argument()?,
+                call.trip()?,
+            )
+            .await?;
+            let view = shown.trip;
+            let (trip, office) = view.into_proto();
+            Ok(proto::GetCallerTripResponse {
+                trip: Some(trip),
+                office: Some(office),
+            })
+        })
+        .await
+    }
+
+    async fn list_caller_trips(
+        &self,
+        request: Request<proto::ListCallerTripsRequest>,
+    ) -> Reply<proto::ListCallerTripsResponse> {
+        self.serve(request, |mut call, sent| async move {
+            let query =
+                TripsQuery::of_own_orders(Some(requests::states(sent.states)?), sent.page_token);
+            let Json(page) = operator::list(
+                call.state(),
+                call.operator()?,
+                call.argument()?,
+                call.argument()?,
+                Query(query),
+            )
+            .await?;
+            Ok(proto::ListCallerTripsResponse {
+                trips: page
+                    .trips
+                    .into_iter()
+                    .map(|view| view.into_proto().0)
+                    .collect(),
+                next_page_token: page.next_page_token.unwrap_or_default(),
+            })
+        })
+        .await
+    }
+
+    async fn report_caller_ready(
+        &self,
+        request: Request<proto::ReportCallerReadyRequest>,
+    ) -> Reply<proto::ReportCallerReadyResponse> {
+        self.serve(request, |mut call, _| async move {
+            let Json(view) = pickup::ready(
+                call.state(),
+                call.operator()?,
+                call.argument()?,
+                call.trip()?,
+                call.key()?,
+            )
+            .await?;
+            let (trip, office) = view.into_proto();
+            Ok(proto::ReportCallerReadyResponse {
+                trip: Some(trip),
+                office: Some(office),
+            })
+        })
+        .await
+    }
+
+    async fn quote_caller_edit(
+        &self,
+        request: Request<proto::QuoteCallerEditRequest>,
+    ) -> Reply<proto::QuoteCallerEditResponse> {
+        self.serve(request, |mut call, sent| async move {
+            let body = Body(change::edit_quote(sent)?);
+            let Created(quote) = edits::quote(
+                call.state(),
+                call.operator()?,
+                call.trip()?,
+                call.key()?,
+                call.argument()?,
+                body,
+            )
+            .await?;
+            Ok(proto::QuoteCallerEditResponse {
+                quote: Some(quote.into_proto()),
+            })
+        })
+        .await
+    }
+
+    async fn edit_caller_trip(
+        &self,
+        request: Request<proto::EditCallerTripRequest>,
+    ) -> Reply<proto::EditCallerTripResponse> {
+        self.serve(request, |mut call, sent| async move {
+            let body = Body(change::edit(sent)?);
+            let Json(view) = edits::edit_booking(
+                call.state(),
+                call.operator()?,
+                call.trip()?,
+                call.key()?,
+                body,
+            )
+            .await?;
+            let (trip, office) = view.into_proto();
+            Ok(proto::EditCallerTripResponse {
                 trip: Some(trip),
                 office: Some(office),
             })

@@ -19,6 +19,7 @@ use super::{
     },
     responses::{IntoProto as _, session::offer_to_proto},
 };
+use crate::sessions::driver::tapped::Remarks;
 use crate::{
     api::{problem::Problem, text::Label},
     rest::input::{Body, Driver},
@@ -137,7 +138,12 @@ impl DriverTripService for PublicApi {
                 .map(|at| convert::point(Some(at), "position"))
                 .transpose()?;
             let step = completion(position, sent.metered, sent.extras, sent.paid_with)?;
-            let trip = execute_tapped(call, step, Some(sent.record_time_ms)).await?;
+            let remarks = Remarks {
+                recorded_ms: Some(sent.record_time_ms),
+                is_unpaid: sent.is_unpaid,
+                is_amount_confirmed: sent.is_amount_confirmed,
+            };
+            let trip = execute_with(call, step, remarks).await?;
             Ok(proto::CompleteTripResponse { trip })
         })
         .await
@@ -171,15 +177,28 @@ async fn execute(call: Call, step: Step) -> Result<Option<proto::Trip>, Problem>
 }
 
 async fn execute_tapped(
-    mut call: Call,
+    call: Call,
     step: Step,
     recorded_ms: Option<i64>,
 ) -> Result<Option<proto::Trip>, Problem> {
+    execute_with(
+        call,
+        step,
+        Remarks {
+            recorded_ms,
+            ..Remarks::default()
+        },
+    )
+    .await
+}
+
+async fn execute_with(
+    mut call: Call,
+    step: Step,
+    remarks: Remarks,
+) -> Result<Option<proto::Trip>, Problem> {
     let request: StepRequest = call.argument()?;
-    let Json(trip) = request
-        .tapped(recorded_ms)
-        .execute(&call.gateway, step)
-        .await?;
+    let Json(trip) = request.with(remarks).execute(&call.gateway, step).await?;
     Ok(Some(trip.into_proto()))
 }
 

@@ -1,5 +1,6 @@
 //! Converts requests to the arguments of handlers, with the checks that JSON gets when it is parsed.
 
+pub(super) mod change;
 pub(super) mod order;
 pub(super) mod profile;
 pub(super) mod session;
@@ -10,6 +11,7 @@ use hexcab_proto::{
     common::v1::LatLng,
     convert::{self, EnumText},
     gateway::v1 as proto,
+    trip::v1::State,
 };
 
 use crate::{api::problem::Problem, views::PointView};
@@ -57,6 +59,11 @@ envelopes! {
     CreateCallerTripRequest(request_id, quote_token)
     CancelCallerTripRequest(request_id, name)
     WatchCallerTripRequest(name)
+    GetCallerTripRequest(name)
+    ListCallerTripsRequest()
+    ReportCallerReadyRequest(request_id, name)
+    QuoteCallerEditRequest(request_id, name)
+    EditCallerTripRequest(request_id, name)
     ListCitiesRequest()
     SearchPlacesRequest()
     FindNearestPlaceRequest()
@@ -88,6 +95,13 @@ envelopes! {
     GetRatingRequest(trip)
     AddCardRequest(request_id)
     ListCardsRequest()
+    CorrectPickupRequest(request_id, name)
+    QuoteDestinationRequest(request_id, name)
+    SetDestinationRequest(request_id, name)
+    ReportReadyRequest(request_id, name)
+    ListDebtsRequest()
+    PayDebtRequest(request_id)
+    AddDeviceRequest(request_id)
     SendCodeRequest(request_id)
     SignInRequest(request_id)
     RefreshSessionRequest()
@@ -164,4 +178,15 @@ pub(super) fn choice<T: EnumText>(number: i32, field: &str) -> Result<Option<T>,
     let value = T::try_from(number)
         .map_err(|_| Problem::field(field, format!("has the unknown value {number}")))?;
     Ok((number != 0).then_some(value))
+}
+
+/// The states of trips as a query names them.
+pub(super) fn states(sent: Vec<i32>) -> Result<String, Problem> {
+    let mut states = Vec::new();
+    for number in sent {
+        let state: State = choice(number, "states")?
+            .ok_or_else(|| Problem::field("states", "must not contain STATE_UNSPECIFIED"))?;
+        states.push(state.text());
+    }
+    Ok(states.join(","))
 }

@@ -108,6 +108,8 @@ impl IntoProto for StopView {
             point: Some(lat_lng(self.lat, self.lon)),
             wait_s: self.wait_s,
             place: self.place.into_proto(),
+            arrive_time: None,
+            leave_time: None,
         }
     }
 }

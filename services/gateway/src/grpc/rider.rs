@@ -5,15 +5,15 @@ use std::num::NonZeroU32;
 use axum::Json;
 use futures::{StreamExt as _, TryStreamExt as _, stream::BoxStream};
 use hexcab_proto::{
-    convert::{self, EnumText as _},
+    convert,
     gateway::v1::{self as proto, rider_app_service_server::RiderAppService},
-    trip::v1::{CancelReason, State},
+    trip::v1::CancelReason,
 };
 use tonic::{Request, Status};
 
 use super::{
     call::{PublicApi, Reply},
-    requests::{choice, order},
+    requests::{self, change, order, required_text},
     responses::IntoProto as _,
     watch,
 };
@@ -24,12 +24,14 @@ use crate::{
         output::Created,
     },
     routes::{
+        booking::pickup,
         money::{
-            cards::{self, NewCard},
+            cards::{self, DebtPayment, NewCard},
             payments::{self, TipRequest},
             receipts,
         },
         ride::{
+            destination,
             ratings::{self, RatingBody},
             rider::{self, CancelRequest, RiderReason, TripsQuery},
         },
@@ -110,6 +112,78 @@ impl RiderAppService for PublicApi {
                 driver_position: update.driver_position,
             });
             Ok(responses.boxed())
+        })
+        .await
+    }
+
+    async fn correct_pickup(
+        &self,
+        request: Request<proto::CorrectPickupRequest>,
+    ) -> Reply<proto::CorrectPickupResponse> {
+        self.serve(request, |mut call, sent| async move {
+            let body = Body(change::pickup(sent)?);
+            let Json(trip) =
+                pickup::correct(call.state(), call.rider()?, call.trip()?, call.key()?, body)
+                    .await?;
+            Ok(proto::CorrectPickupResponse {
+                trip: Some(trip.into_proto()),
+            })
+        })
+        .await
+    }
+
+    async fn quote_destination(
+        &self,
+        request: Request<proto::QuoteDestinationRequest>,
+    ) -> Reply<proto::QuoteDestinationResponse> {
+        self.serve(request, |mut call, sent| async move {
+            let body = Body(change::destination_quote(sent)?);
+            let Created(quote) = destination::quote_own(
+                call.state(),
+                call.caller()?,
+                call.trip()?,
+                call.key()?,
+                body,
+            )
+            .await?;
+            Ok(proto::QuoteDestinationResponse {
+                quote: Some(quote.into_proto()),
+            })
+        })
+        .await
+    }
+
+    async fn set_destination(
+        &self,
+        request: Request<proto::SetDestinationRequest>,
+    ) -> Reply<proto::SetDestinationResponse> {
+        self.serve(request, |mut call, sent| async move {
+            let body = Body(change::destination(sent)?);
+            let Json(trip) = destination::change_own(
+                call.state(),
+                call.caller()?,
+                call.trip()?,
+                call.key()?,
+                body,
+            )
+            .await?;
+            Ok(proto::SetDestinationResponse {
+                trip: Some(trip.into_proto()),
+            })
+        })
+        .await
+    }
+
+    async fn report_ready(
+        &self,
+        request: Request<proto::ReportReadyRequest>,
+    ) -> Reply<proto::ReportReadyResponse> {
+        self.serve(request, |mut call, _| async move {
+            let Json(trip) =
+                pickup::ready_own(call.state(), call.rider()?, call.trip()?, call.key()?).await?;
+            Ok(proto::ReportReadyResponse {
+                trip: Some(trip.into_proto()),
+            })
         })
         .await
     }
@@ -208,6 +282,37 @@ impl RiderAppService for PublicApi {
         .await
     }
 
+    async fn list_debts(
+        &self,
+        request: Request<proto::ListDebtsRequest>,
+    ) -> Reply<proto::ListDebtsResponse> {
+        self.serve(request, |mut call, _| async move {
+            let Json(owed) = cards::debts(call.state(), call.rider()?).await?;
+            Ok(proto::ListDebtsResponse {
+                debts: owed.debts.into_proto(),
+            })
+        })
+        .await
+    }
+
+    async fn pay_debt(
+        &self,
+        request: Request<proto::PayDebtRequest>,
+    ) -> Reply<proto::PayDebtResponse> {
+        self.serve(request, |mut call, sent| async move {
+            let body = Body(DebtPayment {
+                currency: required_text(sent.currency_code, "currency_code")?,
+                return_url: sent.return_url.into(),
+            });
+            let Created(page) = cards::pay(call.state(), call.rider()?, call.key()?, body).await?;
+            Ok(proto::PayDebtResponse {
+                url: page.url,
+                amount: page.amount.into_proto(),
+            })
+        })
+        .await
+    }
+
     async fn add_card(
         &self,
         request: Request<proto::AddCardRequest>,
@@ -237,16 +342,10 @@ impl RiderAppService for PublicApi {
 }
 
 fn trips_query(sent: proto::ListTripsRequest) -> Result<TripsQuery, Problem> {
-    let mut states = Vec::new();
-    for number in sent.states {
-        let state: State = choice(number, "states")?
-            .ok_or_else(|| Problem::field("states", "must not contain STATE_UNSPECIFIED"))?;
-        states.push(state.text());
-    }
     let page_size = u32::try_from(sent.page_size)
         .map_err(|_| Problem::field("page_size", "must not be negative"))?;
     Ok(TripsQuery {
-        state: Some(states.join(",")),
+        state: Some(requests::states(sent.states)?),
         page_size: NonZeroU32::new(page_size),
         page_token: sent.page_token,
     })

@@ -3,8 +3,11 @@
 use axum::Json;
 use hexcab_proto::{
     convert,
-    gateway::v1::{self as proto, sign_in_service_server::SignInService},
+    gateway::v1::{
+        self as proto, add_device_request::Address as Sent, sign_in_service_server::SignInService,
+    },
     identity::v1::Role,
+    notification::v1::add_device_request::Address,
 };
 use hexcab_types::{DriverId, RiderId, SessionId};
 use tonic::Request;
@@ -15,11 +18,15 @@ use super::{
     responses::{IntoProto as _, name},
 };
 use crate::{
-    rest::{input::Body, signed_in::Client},
+    rest::{
+        input::{Body, LoggedIn},
+        signed_in::Client,
+    },
     routes::accounts::{
         current_session,
         sign_in::{self, CodeBody, RefreshBody, SignInBody},
     },
+    routes::notifications::messages,
 };
 
 #[tonic::async_trait]
@@ -84,6 +91,27 @@ impl SignInService for PublicApi {
                 sign_in::refresh(call.state(), Body(RefreshBody { refresh_token })).await?;
             Ok(proto::RefreshSessionResponse {
                 tokens: Some(tokens.into_proto()),
+            })
+        })
+        .await
+    }
+
+    async fn add_device(
+        &self,
+        request: Request<proto::AddDeviceRequest>,
+    ) -> Reply<proto::AddDeviceResponse> {
+        self.serve(request, |mut call, sent| async move {
+            let address = match convert::required(sent.address, "address")? {
+                Sent::WebPush(subscription) => Address::WebPush(subscription),
+                Sent::FcmToken(token) => Address::FcmToken(token),
+                Sent::ApnsToken(token) => Address::ApnsToken(token),
+            };
+            let LoggedIn(login) = call.argument()?;
+let key = call.key()?;
+            let device =
+                messages::register(&call.gateway, &login, key, sent.title.into(), address).await?;
+            Ok(proto::AddDeviceResponse {
+                device: name("devices", Some(device.id)),
             })
         })
         .await

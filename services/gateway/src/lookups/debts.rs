@@ -11,7 +11,7 @@ use crate::{api::problem::Problem, call, gateway::Gateway, views::MoneyView};
 #[derive(Serialize, JsonSchema)]
 pub struct Debts {
     /// The debts, one for each currency. Empty if the rider owes nothing.
-    debts: Vec<MoneyView>,
+    pub(crate) debts: Vec<MoneyView>,
 }
 
 pub async fn debts_of(gateway: &Gateway, rider: RiderId) -> Result<Json<Debts>, Problem> {

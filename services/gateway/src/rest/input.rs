@@ -130,6 +130,7 @@ impl FromRequestParts<Arc<Gateway>> for OfFleet {
     }
 }
 
+impl Describe for http::Version {}
 impl Describe for OfFleet {}
 impl Describe for AcceptsGzip {}
 impl Describe for LoggedIn {}

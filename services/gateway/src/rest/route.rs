@@ -47,6 +47,7 @@ use http::{Extensions, Method, StatusCode};
 
 pub use self::upload::Upload;
 use super::input::{HasQuote, Quoted};
+use crate::callers::{auth::User, own_orders};
 use crate::{
     api::{
         operation::{HasOperation, Operation},
@@ -224,6 +225,7 @@ impl Route {
 
     pub(crate) fn gate(&self) -> Gate {
         Gate {
+            path: self.path,
             access: self.access,
             fleets: self.fleets,
             needs_session: self.needs_session,
@@ -249,6 +251,7 @@ impl Route {
 /// Who may call a route, and its RPC.
 #[derive(Clone, Copy)]
 pub(crate) struct Gate {
+    path: &'static str,
     access: Access,
     fleets: Option<FleetRule>,
     needs_session: bool,
@@ -265,6 +268,18 @@ impl Gate {
         let Some(login) = login.as_ref().ok().filter(|_| self.access.needs_token()) else {
             return Ok(());
         };
+        if let User::Operator(key) = login.user
+            && login.has_only_own_orders()
+        {
+            Box::pin(own_orders::check(
+                &gateway.peers,
+                key,
+                self.path,
+                self.access,
+                request,
+            ))
+            .await?;
+        }
         if let Some(fleet) = &login.fleet {
             Box::pin(fleet_access::check(
                 &gateway.peers,

@@ -13,6 +13,7 @@ pub mod pending;
 pub mod quality;
 pub mod replay;
 pub mod server_problems;
+pub mod settlement;
 pub mod today;
 pub mod trip_details;
 pub mod trip_search;

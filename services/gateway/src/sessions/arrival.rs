@@ -193,6 +193,8 @@ mod tests {
             point: Some(north(4_000.0).into()),
             wait_s: 600,
             place: None,
+            arrive_time: None,
+            leave_time: None,
         };
         let there_and_back = Trip {
             stops: vec![pharmacy],

@@ -15,6 +15,7 @@ pub mod command;
 pub mod driven;
 pub mod message;
 pub(crate) mod pause;
+pub(crate) mod plausible;
 pub mod suggestion;
 pub(crate) mod swap;
 pub(crate) mod tapped;
@@ -84,9 +85,25 @@ pub struct DriverContext {
     pub cities: ShownCities,
     pub clock: Clock,
     pub(crate) faked: FakedPositions,
+    pub(crate) stops: super::tracks::stops::StopWatch,
     pub(crate) swaps: swap::SwapOffers,
     /// Maximum number of commands in progress per session.
     pub commands_max: usize,
+}
+
+impl DriverContext {
+    /// What other services must learn from an admitted position. Most positions need nothing.
+    pub(crate) fn report(
+        &self,
+        driver: DriverId,
+        city: &str,
+        ping: &hexcab_proto::location::v1::Ping,
+    ) -> Option<BoxFuture<'_, ()>> {
+        let faked = self.faked.report(&self.peers, driver, city, ping);
+        faked
+            .map(|report| report.boxed())
+            .or_else(|| Some(self.stops.report(&self.peers, driver, ping)?.boxed()))
+    }
 }
 
 pub struct DriverSession {
@@ -165,7 +182,7 @@ impl DriverSession {
             let Some(Received {
                 input,
                 request_id,
-                recorded_ms,
+                remarks,
             }) = message
             else {
                 is_open = false;
@@ -186,7 +203,7 @@ impl DriverSession {
                     }
                 }
                 DriverInput::Command(command) => match self.admit(commands.len()) {
-                    Ok(()) => commands.push(self.execute(request_id, command, recorded_ms).boxed()),
+                    Ok(()) => commands.push(self.execute(request_id, command, remarks).boxed()),
                     Err(problem) => self.send_result(request_id, Err(problem)),
                 },
                 DriverInput::SuggestionReply(answer) => match self.admit(commands.len()) {
@@ -224,12 +241,9 @@ impl DriverSession {
                 let now = self.context.clock.now();
                 self.context.positions.record_ping(driver, &ping, now);
                 let city = self.ping_queue.city();
-                let report = self
-                    .context
-                    .faked
-                    .report(&self.context.peers, driver, city, &ping);
+                let report = self.context.report(driver, city, &ping);
                 self.ping_queue.push(driver, ping, features);
-                report.map(|report| report.boxed())
+                report
             }
             Err(problem) => {
                 self.send(DriverMessage::Error(problem.into()));
@@ -281,7 +295,7 @@ impl DriverSession {
         User::Driver(self.guard.user())
     }
 
-    async fn execute(&self, request_id: String, mut command: Command, recorded_ms: Option<i64>) {
+    async fn execute(&self, request_id: String, mut command: Command, remarks: tapped::Remarks) {
         let DriverContext {
             peers, trip_cache, ..
         } = &*self.context;
@@ -292,8 +306,7 @@ impl DriverSession {
         command.request = request_ids::scoped_request_id(self.user(), command.request);
         let outcome = match self.context.load.begin(Priority::Ride) {
             Ok(_permit) => {
-                let executed =
-                    tapped::execute(&self.context, self.guard.user(), command, recorded_ms);
+                let executed = tapped::execute(&self.context, self.guard.user(), command, remarks);
                 Priority::Ride
                     .scope(executed)
                     .instrument(span.clone())

@@ -3,6 +3,7 @@
 //!
 //! - [`pickup`]: whether the driver came and waited; [`ride`]: what was driven with the rider
 //! - `tap`: when the driver took a step; `redirect`: where the car is when its destination changes
+//! - `stops`: when the car reaches and leaves a stop
 //! - [`saver`]: stores the positions of metered rides, so that no restart loses them
 //! - [`faked`]: tells operators about faked positions; `review`: about a fare to check
 //!
@@ -14,6 +15,7 @@ pub(crate) mod redirect;
 pub(crate) mod review;
 pub mod ride;
 pub mod saver;
+pub(crate) mod stops;
 pub(crate) mod tap;
 
 use std::time::Duration;

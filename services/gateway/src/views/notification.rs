@@ -34,6 +34,9 @@ pub struct MessageView {
     /// rider's car has changed; the ready sentence of a line, such as `HERE`; otherwise null.
     #[schemars(example = &"NO_SHOW")]
     pub reason: Option<String>,
+    /// Of RIDE_EDITED: all that has changed, such as PICKUP and PAYMENT.
+    #[schemars(example = ["PICKUP"])]
+    pub edited_parts: Vec<String>,
     /// What the rider pays or the driver gets, when a trip has ended. The new fare, when it has
     /// another destination.
     pub amount: Option<MoneyView>,
@@ -59,6 +62,7 @@ impl From<&Message> for MessageView {
             trip: optional_resource_id(&message.trip),
             epoch: Some(message.epoch).filter(|epoch| *epoch != 0),
             reason: non_empty(message.reason.clone()),
+            edited_parts: message.edited_parts.clone(),
             amount: message.amount.clone().map(Into::into),
             text: non_empty(message.text.clone()),
             fleet_name: non_empty(message.fleet_title.clone()),

@@ -150,6 +150,22 @@ pub struct TripView {
     /// From when the driver may report that the rider did not come. It is set once the driver is at
     /// the pickup.
     pub no_show_at: Option<Timestamp>,
+    /// While the driver waits at the pickup or at a stop: from when that costs `waiting_per_minute`.
+    pub paid_waiting_at: Option<Timestamp>,
+    /// The price of waiting beyond the free time. It is absent if waiting costs nothing, or if a
+    /// meter counts it.
+    pub waiting_per_minute: Option<MoneyView>,
+    /// How many of the stops the car has reached.
+    #[schemars(example = 0)]
+    pub reached_stops: u32,
+    /// Whether the car is at the last of these.
+    pub is_at_stop: bool,
+    /// A taximeter amount below this one needs a confirmation.
+    pub metered_min: Option<MoneyView>,
+    /// A taximeter amount above this one needs a confirmation.
+    pub metered_max: Option<MoneyView>,
+    /// The part of `charge` that the passenger did not pay in the car.
+    pub unpaid: Option<MoneyView>,
     /// The id of the ride's trace.
     #[schemars(example = &"0af7651916cd43dd8448eb211c80319c")]
     pub trace_id: Option<String>,
@@ -274,6 +290,27 @@ pub struct OpenOfferView {
     pub pickup_distance_m: i32,
 }
 
+/// The amounts that need no confirmation. From half of the estimate to twice of it, in minor units. The estimate of an order without a
+/// destination is the shortest ride, so any higher amount fits.
+pub(crate) fn plausible_minor(trip: &Trip) -> std::ops::RangeInclusive<i64> {
+    let estimate = trip.fare.as_ref().map_or(0, |fare| fare.amount_minor);
+    let most = if trip.has_no_destination {
+        i64::MAX
+    } else {
+        estimate.saturating_mul(2)
+    };
+    estimate / 2..=most
+}
+
+fn metered_bound(trip: &Trip, amount_minor: i64) -> Option<MoneyView> {
+    trip.meter
+        .as_ref()
+        .filter(|meter| !meter.is_by_way && amount_minor < i64::MAX)?;
+    let mut bound = trip.fare.clone()?;
+    bound.amount_minor = amount_minor;
+    Some(bound.into())
+}
+
 impl TripView {
     pub fn for_rider(trip: &Trip) -> Self {
         Self {
@@ -356,6 +393,21 @@ impl TripView {
             ended_at: instant(trip.end_time),
             request_expires_at: instant(trip.request_expire_time),
             no_show_at: instant(trip.no_show_time),
+            paid_waiting_at: instant(trip.paid_waiting_time),
+            waiting_per_minute: trip.waiting_per_minute.clone().map(Into::into),
+            reached_stops: trip
+                .stops
+                .iter()
+                .map(|stop| u32::from(stop.arrive_time.is_some()))
+                .sum(),
+            is_at_stop: trip.end_time.is_none()
+                && trip
+                    .stops
+                    .iter()
+                    .any(|stop| stop.arrive_time.is_some() && stop.leave_time.is_none()),
+            metered_min: metered_bound(trip, *plausible_minor(trip).start()),
+            metered_max: metered_bound(trip, *plausible_minor(trip).end()),
+            unpaid: trip.unpaid.clone().map(Into::into),
             trace_id: hexcab_telemetry::trace_id(&trip.traceparent).map(str::to_owned),
         }
     }

@@ -7,9 +7,10 @@
 pub mod bookings;
 mod call_price;
 pub mod change;
+pub mod change_quote;
 pub mod edit;
-pub mod edit_quote;
 pub mod edit_request;
+pub mod pickup;
 pub mod replace;
 
 use hexcab_cities::TripRules;

@@ -91,8 +91,13 @@ pub async fn create_quote(
 pub(crate) enum PriceBasis {
     Tariff,
     Agreed(Money),
-    /// The name of the quote of a booking that is changed. Pricing keeps its agreed price.
-    AsBefore(String),
+    /// The change of a trip that has this quote.
+    Former {
+        quote: String,
+        keeps_time: bool,
+        /// `Some(None)` ends an agreed price.
+        agreed_price: Option<Option<Money>>,
+    },
 }
 
 pub(crate) async fn create_quote_at(
@@ -151,7 +156,16 @@ pub(crate) async fn create_quote_at(
     match basis {
         PriceBasis::Tariff => {}
         PriceBasis::Agreed(price) => request.agreed_price = Some(price),
-        PriceBasis::AsBefore(quote) => request.earlier_quote = quote,
+        PriceBasis::Former {
+            quote,
+            keeps_time,
+            agreed_price,
+        } => {
+            request.earlier_quote = quote;
+            request.keeps_pickup_time = keeps_time;
+            request.ends_agreed_price = agreed_price == Some(None);
+            request.agreed_price = agreed_price.flatten();
+        }
     }
     let product = request.product.clone();
     let is_suitable_online = async {
@@ -177,7 +191,7 @@ pub(crate) async fn create_quote_at(
     })
 }
 
-fn stops(stops: &[QuotedStop]) -> Result<Vec<Stop>, Problem> {
+pub(crate) fn stops(stops: &[QuotedStop]) -> Result<Vec<Stop>, Problem> {
     stops
         .iter()
         .enumerate()

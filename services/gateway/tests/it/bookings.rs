@@ -317,6 +317,8 @@ async fn a_trip_is_moved_with_its_stops_and_counts_until_a_driver_has_accepted_i
         point: before.pickup,
         wait_s: 300,
         place: None,
+        arrive_time: None,
+        leave_time: None,
     };
     let searching = Trip {
         state: State::Offered.into(),

@@ -74,6 +74,7 @@ impl PaymentMethodService for FakeServer {
         let owes = request.debts_first && !self.0.debtless.lock().contains(&request.rider);
         Ok(Response::new(payment::CheckTripPaymentResponse {
             debts: if owes { vec![usd(250)] } else { Vec::new() },
+            releases_holds: Default::default(),
         }))
     }
 

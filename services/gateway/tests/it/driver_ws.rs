@@ -130,7 +130,7 @@ async fn repeated_and_late_events_give_one_message_per_version_in_order() {
     let there = then(&taken, State::Arrived, &name);
     let riding = then(&there, State::InProgress, &name);
     let done = then(&riding, State::Completed, &name);
-    let any = || Event::Completed(TripCompleted {});
+    let any = || Event::Completed(TripCompleted::default());
     for (trip, event) in [
         (&offer, made(&name)),
         (&offer, made(&name)),

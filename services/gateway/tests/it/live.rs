@@ -111,7 +111,7 @@ async fn operators_see_drivers_trips_and_surge_and_then_each_change() {
 
     let done = then(&taken, State::Completed, &car);
     harness
-        .publish_as(&done, Event::Completed(TripCompleted {}))
+        .publish_as(&done, Event::Completed(TripCompleted::default()))
         .await;
     for map in [&mut map, &mut other] {
         assert_eq!(receive(map, "ended_trips").await, json!([id(&taken.name)]));

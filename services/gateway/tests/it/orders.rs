@@ -43,6 +43,8 @@ fn for_patient(trip: Trip) -> Trip {
             point: Some(PICKUP),
             wait_s: 60,
             place: place("Pharmacy"),
+            arrive_time: None,
+            leave_time: None,
         }],
         ..trip
     }

@@ -54,7 +54,7 @@ async fn a_rider_is_notified_only_of_their_own_trips() {
     let mut app = harness.user(&mine.rider).ws("/v1/rider/ws").await;
     for trip in [&others, &mine] {
         harness
-            .publish_as(trip, Event::Completed(TripCompleted {}))
+            .publish_as(trip, Event::Completed(TripCompleted::default()))
             .await;
     }
     assert_eq!(app.receive().await["trip"]["id"], id(&mine.name));
@@ -69,7 +69,7 @@ async fn all_sessions_of_a_rider_are_notified() {
     let me = harness.user(&mine.rider);
     let mut apps = [me.ws("/v1/rider/ws").await, me.ws("/v1/rider/ws").await];
     harness
-        .publish_as(&mine, Event::Completed(TripCompleted {}))
+        .publish_as(&mine, Event::Completed(TripCompleted::default()))
         .await;
     for app in &mut apps {
         assert_eq!(app.receive().await["trip"]["id"], id(&mine.name));
@@ -126,7 +126,7 @@ async fn a_rider_gets_the_drivers_position_until_the_trip_ends() {
     // After the end of the trip, the gateway no longer asks for the position.
     let done = then(&taken, State::Completed, &driver);
     harness
-        .publish_as(&done, Event::Completed(TripCompleted {}))
+        .publish_as(&done, Event::Completed(TripCompleted::default()))
         .await;
     while app.receive().await["trip"]["state"] != "COMPLETED" {}
     let asked = harness.peers.calls("get_driver_positions").len();

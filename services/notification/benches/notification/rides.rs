@@ -113,7 +113,11 @@ impl Ride {
             self.event(3, "OfferAccepted", Event::OfferAccepted(accepted)),
             self.arrival(),
             self.event(5, "TripStarted", Event::Started(TripStarted::default())),
-            self.event(6, "TripCompleted", Event::Completed(TripCompleted {})),
+            self.event(
+                6,
+                "TripCompleted",
+                Event::Completed(TripCompleted::default()),
+            ),
         ]
     }
 }

@@ -29,6 +29,9 @@ pub fn alert(event: &TripEvent) -> Option<NewAlert> {
         {
             (AlertKind::FeeWaived, Measured::default())
         }
+        (Event::Completed(_), _) if trip.unpaid.is_some() && trip.completion.is_none() => {
+            (AlertKind::FareUnpaid, Measured::default())
+        }
         (Event::Completed(_), Some(evidence)) => ride_review(evidence, trip.trip_distance_m)?,
         _ => return None,
     };

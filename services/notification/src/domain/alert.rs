@@ -35,6 +35,10 @@ text_enum! {
         BookingAtRisk = "BOOKING_AT_RISK",
         /// The car stands on its way to the pickup, and keeps the trip.
         DriverStanding = "DRIVER_STANDING",
+        /// The driver reports that the passenger has left without paying.
+        FareUnpaid = "FARE_UNPAID",
+        /// The amount of a taximeter is far from the estimate, and is not confirmed.
+        FareImplausible = "FARE_IMPLAUSIBLE",
     }
 }
 
@@ -56,6 +60,8 @@ impl AlertKind {
             Self::StepConflict => "alert.step_conflict",
             Self::BookingAtRisk => "alert.booking_at_risk",
             Self::DriverStanding => "alert.driver_standing",
+            Self::FareUnpaid => "alert.fare_unpaid",
+            Self::FareImplausible => "alert.fare_implausible",
         }
     }
 }

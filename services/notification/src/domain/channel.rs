@@ -55,6 +55,7 @@ impl Channel {
                 | Kind::PaymentRefused
                 | Kind::Refunded
                 | Kind::RefundReturned
+                | Kind::FareCorrected
                 | Kind::RidePromised
                 | Kind::PromiseEnded
                 | Kind::DepartureCheck
@@ -94,6 +95,7 @@ impl Channel {
             | Kind::ConfirmationRequired
             | Kind::Refunded
             | Kind::RefundReturned
+            | Kind::FareCorrected
             | Kind::ReceiptIssued
             | Kind::DepartureCheck
             | Kind::DriverPaused

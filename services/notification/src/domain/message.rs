@@ -66,11 +66,17 @@ text_enum! {
         DepartureCheck = "DEPARTURE_CHECK",
         /// To the driver: they get no offers until they go online again.
         DriverPaused = "DRIVER_PAUSED",
+        /// To the rider: a trip that has ended has another charge, or another unpaid part.
+        FareCorrected = "FARE_CORRECTED",
     }
 }
 
 /// The reason of a message about an exchange of drivers.
 pub const EXCHANGED: &str = "EXCHANGED";
+/// The reason of a message about an edit lists its parts with this separator.
+pub(crate) const PART_SEPARATOR: &str = ",";
+/// The last part of such a reason, if the passenger has another phone number.
+pub(crate) const NEW_PHONE: &str = "PHONE";
 /// The reason of the cancellation of a trip that waited for a call.
 const NOT_CALLED: &str = "NOT_CALLED";
 
@@ -97,6 +103,7 @@ impl Kind {
             | Self::ConfirmationRequired
             | Self::Refunded
             | Self::RefundReturned
+            | Self::FareCorrected
             | Self::PickupReminder
             | Self::RidePromised
             | Self::PromiseEnded
@@ -146,6 +153,7 @@ impl Kind {
             | Self::PaymentRefused
             | Self::Refunded
             | Self::RefundReturned
+            | Self::FareCorrected
             | Self::ReceiptIssued => false,
         }
     }
@@ -185,7 +193,7 @@ impl NewMessage {
     pub fn is_silent(&self) -> bool {
         matches!(
             (self.reason, self.user),
-            (NOT_CALLED | "INVOICE", _) | ("NOTE", User::Rider(_))
+            (NOT_CALLED | "INVOICE", _) | ("NOTE" | "NOTE,INVOICE", User::Rider(_))
         )
     }
 }

@@ -79,6 +79,7 @@ const RIDER_VALUES: &[&str] = &[
     "destination",
     "minutes",
     "price",
+    "time",
     "text",
 ];
 const DRIVER_VALUES: &[&str] = &[LINK, "text"];

@@ -48,5 +48,8 @@ text_enum! {
         Edited = "trip.edited",
         /// The pickup time has passed during an outage, and the trip waits for an operator.
         Overdue = "trip.overdue",
+        /// The car is at a stop.
+        StopReached = "trip.stop_reached",
+        StopLeft = "trip.stop_left",
     }
 }

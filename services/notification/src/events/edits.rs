@@ -1,5 +1,10 @@
 //! The messages about a trip that an operator has edited, or that is overdue.
 
+use std::{
+    collections::BTreeSet,
+    sync::{Mutex, PoisonError},
+};
+
 use hexcab_proto::{
     convert::{FieldError, optional_name},
     trip::v1::{EditedPart, State, Trip, TripEdited, TripOverdue},
@@ -7,7 +12,7 @@ use hexcab_proto::{
 
 use super::{amount, bookings::question, driver};
 use crate::domain::{
-    message::{Kind, NewMessage},
+    message::{Kind, NEW_PHONE, NewMessage, PART_SEPARATOR},
     user::User,
 };
 
@@ -26,7 +31,7 @@ pub fn of_edited(
         return Ok(messages);
     };
     let to_rider = NewMessage {
-        reason: part.as_str_name().trim_start_matches("EDITED_PART_"),
+        reason: reason(edited),
         amount: amount(after.fare.clone())?,
         ..NewMessage::new(rider, Kind::RideEdited)
     };
@@ -46,6 +51,25 @@ pub fn of_edited(
     Ok(messages)
 }
 
+/// Lists the parts. A reason is a static text, and there are only about a thousand such lists.
+fn reason(edited: &TripEdited) -> &'static str {
+    static REASONS: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
+
+    let parts: BTreeSet<EditedPart> = edited.parts().collect();
+    let names: Vec<&str> = parts
+        .iter()
+        .map(|part| part.as_str_name().trim_start_matches("EDITED_PART_"))
+        .chain(edited.has_new_phone.then_some(NEW_PHONE))
+        .collect();
+    let reason = names.join(PART_SEPARATOR);
+    let mut reasons = REASONS.lock().unwrap_or_else(PoisonError::into_inner);
+    reasons.get(reason.as_str()).copied().unwrap_or_else(|| {
+        let reason = &*reason.leak();
+        reasons.insert(reason);
+        reason
+    })
+}
+
 /// The rider may have had their ride hours ago, so they get no message.
 pub fn of_overdue(overdue: &TripOverdue, after: &Trip) -> Result<Vec<NewMessage>, FieldError> {
     to_former_driver(
@@ -56,7 +80,7 @@ pub fn of_overdue(overdue: &TripOverdue, after: &Trip) -> Result<Vec<NewMessage>
     )
 }
 
-fn to_former_driver(
+pub(super) fn to_former_driver(
     name: &str,
     former_state: State,
     reason: &'static str,

@@ -38,6 +38,7 @@ pub fn read(
         at: timestamp(event.occur_time, "occur_time")?,
         messages: vec![NewMessage {
             amount: message.amount,
+            reason: message.reason,
             expires_at: message.expires_at,
             ..NewMessage::new(rider, message.kind)
         }],
@@ -68,6 +69,7 @@ pub fn trip_event(event: &PaymentEvent) -> Result<Option<EventId>, FieldError> {
 
 struct PaymentMessage {
     kind: Kind,
+    reason: &'static str,
     amount: Option<Money>,
     expires_at: Option<Timestamp>,
     city: String,
@@ -78,6 +80,7 @@ impl PaymentMessage {
     const fn new(kind: Kind, amount: Option<Money>) -> Self {
         Self {
             kind,
+            reason: "",
             amount,
             expires_at: None,
             city: String::new(),
@@ -114,6 +117,18 @@ fn message(
         Event::RefundReturned(returned) => {
             let amount = money(returned.amount.clone(), "refund_returned.amount")?;
             Some(PaymentMessage::new(Kind::RefundReturned, Some(amount)))
+        }
+        Event::TripCorrected(corrected) => {
+            let charge = money(corrected.charge.clone(), "trip_corrected.charge")?;
+            let is_owed = corrected
+                .owed
+                .as_ref()
+                .is_some_and(|owed| owed.amount_minor > 0);
+            Some(PaymentMessage {
+                city: corrected.city.clone(),
+                reason: if is_owed { "OWED" } else { "" },
+                ..PaymentMessage::new(Kind::FareCorrected, Some(charge))
+            })
         }
         Event::ReceiptIssued(issued) => {
             let total = money(issued.total.clone(), "receipt_issued.total")?;

@@ -153,7 +153,7 @@ fn people_are_notified_about_what_others_did() {
             &["rider: DRIVER_ARRIVED  0"],
         ),
         (
-            Event::Completed(TripCompleted {}),
+            Event::Completed(TripCompleted::default()),
             trip(Some(2)),
             &[
                 "rider: RIDE_COMPLETED  1500",
@@ -221,7 +221,7 @@ fn webhooks_get_no_secret_of_the_ride() {
         state: State::Completed.into(),
         ..trip(Some(2))
     };
-    let news = read(Event::Completed(TripCompleted {}), after);
+    let news = read(Event::Completed(TripCompleted::default()), after);
     assert_eq!(news.body["type"], "trip.completed");
     assert_eq!(news.body["timestamp"], "1970-01-01T00:00:00Z");
     assert_eq!(news.body["data"]["charge"]["amount_minor"], 1_500);

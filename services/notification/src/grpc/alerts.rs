@@ -188,10 +188,18 @@ impl AlertApi {
             id: parsed::<Uuid>(&request.request_id, "request_id")?.into(),
             kind: kind(request.kind)?
                 .filter(|kind| {
-                    [AlertKind::StepConflict, AlertKind::DistanceEstimated].contains(kind)
+                    [
+                        AlertKind::StepConflict,
+                        AlertKind::DistanceEstimated,
+                        AlertKind::FareImplausible,
+                    ]
+                    .contains(kind)
                 })
                 .ok_or_else(|| {
-                    FieldError::new("kind", "must be STEP_CONFLICT or DISTANCE_ESTIMATED")
+                    FieldError::new(
+                        "kind",
+                        "must be STEP_CONFLICT, DISTANCE_ESTIMATED or FARE_IMPLAUSIBLE",
+                    )
                 })?,
             city: request.city,
             trip: Some(name(&request.trip, "trip")?),

@@ -13,6 +13,7 @@ use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming, codegen::BoxStream};
 
+use crate::domain::message::{NEW_PHONE, PART_SEPARATOR};
 use crate::{
     alerts::not_reached::NotReached,
     domain::{
@@ -180,7 +181,19 @@ pub fn message_to_proto(message: Message) -> pb::Message {
             .map(TripId::name)
             .unwrap_or_default(),
         epoch: message.offer_number,
-        reason: message.reason,
+        // The reason of an edit is its most important part.
+        reason: message
+            .reason
+            .split(PART_SEPARATOR)
+            .next()
+            .unwrap_or_default()
+            .to_owned(),
+        edited_parts: message
+            .reason
+            .split(PART_SEPARATOR)
+            .filter(|part| message.kind == Some(Kind::RideEdited) && *part != NEW_PHONE)
+            .map(str::to_owned)
+            .collect(),
         text: message.text,
         fleet_title: message.fleet_title,
         amount: message.amount.map(Into::into),

@@ -70,7 +70,7 @@ async fn messages_about_a_payment_follow_the_end_of_the_ride_in_their_order() {
     service.wait_for(&ride.rider, 2).await;
     wait_for_early(&service, 2).await;
     service
-        .publish_as(end, &after, Event::Completed(TripCompleted {}))
+        .publish_as(end, &after, Event::Completed(TripCompleted::default()))
         .await;
     // The end of the ride is recorded now, so this one does not wait.
     service.wait_for(&ride.rider, 5).await;

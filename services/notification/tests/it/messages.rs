@@ -55,7 +55,7 @@ async fn a_ride_is_in_both_logs_in_order() {
     for event in [
         Event::DriverArrived(DriverArrived {}),
         Event::Started(TripStarted::default()),
-        Event::Completed(TripCompleted {}),
+        Event::Completed(TripCompleted::default()),
     ] {
         service.publish(&ride.accepted(), event).await;
     }

@@ -99,7 +99,7 @@ async fn an_event_is_repeated_until_it_is_accepted_and_can_be_replayed() {
     let ride = Ride::new();
     let arrived = Event::DriverArrived(DriverArrived {});
     service.publish(&ride.accepted(), arrived).await;
-    let completed = || Event::Completed(TripCompleted {});
+    let completed = || Event::Completed(TripCompleted::default());
     service.publish(&ride.accepted(), completed()).await;
     let first = service.receiver.request(1).await;
     assert_eq!(
@@ -177,7 +177,7 @@ async fn an_event_without_an_answer_delays_no_other_event_of_its_webhook() {
         service.receiver.answer(NEVER, None, Value::Null);
     }
     for _ in 0..6 {
-        let completed = Event::Completed(TripCompleted {});
+        let completed = Event::Completed(TripCompleted::default());
         service.publish(&Ride::new().accepted(), completed).await;
     }
     service.receiver.request(6).await;
@@ -209,7 +209,7 @@ async fn invalid_webhooks_are_refused_and_an_ended_one_gets_nothing() {
     let local = new_webhook("https://localhost:1/hook");
     let webhook = create(&service, local).await.unwrap().webhook.unwrap().name;
     let ride = Ride::new();
-    let completed = || Event::Completed(TripCompleted {});
+    let completed = || Event::Completed(TripCompleted::default());
     service.publish(&ride.accepted(), completed()).await;
     let failed = eventually(async || {
         let delivery = deliveries(&service, &webhook).await.pop()?;
@@ -289,7 +289,7 @@ async fn a_replaced_secret_signs_for_one_more_day() {
     assert_ne!(new, old);
     assert_eq!(replace().await, new);
 
-    let completed = || Event::Completed(TripCompleted {});
+    let completed = || Event::Completed(TripCompleted::default());
     service.publish(&Ride::new().accepted(), completed()).await;
     let first = service.receiver.request(1).await;
     assert!(is_signed(&first, &new) && is_signed(&first, &old));
@@ -312,7 +312,7 @@ async fn a_replica_whose_clock_is_ahead_schedules_by_the_clock_of_the_database()
     service.restart_ahead(Duration::from_secs(86_400)).await;
 
     service.receiver.answer(429, Some(3_600), Value::Null);
-    let completed = Event::Completed(TripCompleted {});
+    let completed = Event::Completed(TripCompleted::default());
     service.publish(&Ride::new().accepted(), completed).await;
     service.receiver.request(1).await;
     let pg = service.db.connect().await;

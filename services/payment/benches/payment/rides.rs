@@ -74,7 +74,7 @@ impl Ride {
             2 => Event::OfferAccepted(OfferAccepted::default()),
             3 => Event::DriverArrived(DriverArrived {}),
             4 => Event::Started(TripStarted::default()),
-            _ => Event::Completed(TripCompleted {}),
+            _ => Event::Completed(TripCompleted::default()),
         };
         let payload = TripEvent {
             trip: self.state.name.clone(),

@@ -14,6 +14,7 @@ use crate::{
 
 mod amount;
 pub mod csv;
+mod direction;
 #[cfg(test)]
 mod tests;
 
@@ -60,6 +61,16 @@ pub struct Upload {
     pub skipped: Vec<String>,
 }
 
+/// The rows of an upload that gave no booking.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct OtherRows {
+    /// Debits whose amount is in a column of its own.
+    pub debits: usize,
+    /// The rest, each with its place and the reason.
+    pub skipped: Vec<String>,
+}
+
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
     #[error(transparent)]
@@ -87,13 +98,29 @@ pub enum ReadError {
 /// # Errors
 /// If the file, or each file of an archive, cannot be read.
 pub fn read(file: &[u8], layouts: &[csv::Layout]) -> Result<Upload, ReadError> {
+    read_all_rows(file, layouts).map(|(upload, _)| upload)
+}
+
+/// Like [`read`], with the rows that gave no booking.
+///
+/// # Errors
+/// If the file, or each file of an archive, cannot be read.
+pub fn read_all_rows(
+    file: &[u8],
+    layouts: &[csv::Layout],
+) -> Result<(Upload, OtherRows), ReadError> {
     if is_archive(file) {
         return read_archive(file, layouts);
     }
-    Ok(Upload {
-        statements: vec![read_statement(file, layouts)?],
-        skipped: Vec::new(),
-    })
+    let mut others = OtherRows::default();
+    let statements = vec![read_statement(file, layouts, &mut others)?];
+    Ok((
+        Upload {
+            statements,
+            skipped: Vec::new(),
+        },
+        others,
+    ))
 }
 
 /// Whether the file is to be read as CSV.
@@ -121,17 +148,21 @@ fn other_format(file: &[u8]) -> Option<&'static str> {
     Some(format)
 }
 
-fn read_statement(file: &[u8], layouts: &[csv::Layout]) -> Result<Vec<Booking>, ReadError> {
+fn read_statement(
+    file: &[u8],
+    layouts: &[csv::Layout],
+    others: &mut OtherRows,
+) -> Result<Vec<Booking>, ReadError> {
     if file.len() > FILE_BYTES_MAX || is_camt(file) {
-        return Ok(camt::bookings(file)?);
+        return Ok(camt::bookings(file, &mut others.skipped)?);
     }
     match other_format(file) {
         Some(format) => Err(ReadError::OtherFormat(format)),
-        None => csv::read(file, layouts),
+        None => csv::read(file, layouts, others),
     }
 }
 
-fn read_archive(file: &[u8], layouts: &[csv::Layout]) -> Result<Upload, ReadError> {
+fn read_archive(file: &[u8], layouts: &[csv::Layout]) -> Result<(Upload, OtherRows), ReadError> {
     let mut archive = ZipArchive::new(Cursor::new(file)).map_err(|_| ReadError::Archive)?;
     if archive.index_for_name("[Content_Types].xml").is_some() {
         return Err(ReadError::OtherFormat("an Excel workbook"));
@@ -140,6 +171,7 @@ fn read_archive(file: &[u8], layouts: &[csv::Layout]) -> Result<Upload, ReadErro
         return Err(ReadError::LargeArchive);
     }
     let mut upload = Upload::default();
+    let mut others = OtherRows::default();
     let mut unpacked_bytes = 0;
     for index in 0..archive.len() {
         let member = archive.by_index(index).map_err(|_| ReadError::Archive)?;
@@ -158,8 +190,15 @@ fn read_archive(file: &[u8], layouts: &[csv::Layout]) -> Result<Upload, ReadErro
         if unpacked_bytes > UNPACKED_BYTES_MAX {
             return Err(ReadError::LargeArchive);
         }
-        match read_statement(&content, layouts) {
-            Ok(bookings) => upload.statements.push(bookings),
+        let mut rows = OtherRows::default();
+        match read_statement(&content, layouts, &mut rows) {
+            Ok(bookings) => {
+                upload.statements.push(bookings);
+                others.debits += rows.debits;
+                others
+                    .skipped
+                    .extend(rows.skipped.iter().map(|row| format!("{name}, {row}")));
+            }
             Err(error) => upload.skipped.push(format!("{name}: {error}")),
         }
     }
@@ -167,5 +206,5 @@ fn read_archive(file: &[u8], layouts: &[csv::Layout]) -> Result<Upload, ReadErro
         upload.skipped.truncate(3);
         return Err(ReadError::NoStatement(upload.skipped));
     }
-    Ok(upload)
+    Ok((upload, others))
 }

@@ -131,7 +131,7 @@ fn letters_and_digits(text: &str) -> Vec<(usize, char)> {
 /// # Errors
 /// If the file is too large or of another format, or a booked entry cannot be read.
 pub fn read(file: &[u8]) -> Result<Vec<Entry>, ReadError> {
-    let bookings = bookings(file)?;
+    let bookings = bookings(file, &mut Vec::new())?;
     Ok(bookings
         .iter()
         .flat_map(bank::Booking::payments)
@@ -140,7 +140,10 @@ pub fn read(file: &[u8]) -> Result<Vec<Entry>, ReadError> {
 }
 
 /// Like [`read`], but the transactions of a batch stay together.
-pub(crate) fn bookings(file: &[u8]) -> Result<Vec<bank::Booking>, ReadError> {
+pub(crate) fn bookings(
+    file: &[u8],
+    skipped: &mut Vec<String>,
+) -> Result<Vec<bank::Booking>, ReadError> {
     if file.len() > FILE_BYTES_MAX {
         return Err(ReadError::TooLarge);
     }
@@ -174,11 +177,27 @@ pub(crate) fn bookings(file: &[u8]) -> Result<Vec<bank::Booking>, ReadError> {
                 let booking = Booking::new(element, &account, created_on)
                     .map_err(|element| ReadError::InvalidEntry { number, element })?;
                 bookings.push(booking.read(message, &mut keys));
+            } else {
+                skipped.push(format!("entry {number}: the bank has not booked it"));
             }
         }
     }
     let mut seen = HashSet::new();
-    let mut is_new = |entry: &Entry| entry.amount.minor > 0 && seen.insert(entry.key.clone());
+    let mut is_new = |entry: &Entry| {
+        let is_new = entry.amount.minor > 0 && seen.insert(entry.key.clone());
+        if !is_new {
+            let reason = if entry.amount.minor > 0 {
+                "the file has its reference twice"
+            } else {
+                "it has no amount"
+            };
+            skipped.push(format!(
+                "the entry of {} on {}: {reason}",
+                entry.amount, entry.booked_on
+            ));
+        }
+        is_new
+    };
     bookings.retain_mut(|booking| {
         let is_batch = !booking.parts.is_empty();
         booking.parts.retain(&mut is_new);

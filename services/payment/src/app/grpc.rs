@@ -8,6 +8,7 @@ pub use crate::{
     receipts::grpc as receipts,
 };
 
+use crate::intents::grpc::corrections::correct_trip;
 use hexcab_proto::payment::v1::{
     self as proto, ConfirmPayoutBatchRequest, ConfirmPayoutBatchResponse, CreatePayoutBatchRequest,
     CreatePayoutBatchResponse, GetDriverStatementRequest, GetDriverStatementResponse,
@@ -19,6 +20,7 @@ use hexcab_proto::payment::v1::{
     SetPayoutAccountRequest, SetPayoutAccountResponse, TipTripRequest, TipTripResponse,
     payment_service_server::PaymentService,
 };
+use hexcab_proto::payment::v1::{CorrectTripRequest, CorrectTripResponse};
 use tonic::{Request, Response, Status};
 
 use crate::{
@@ -90,6 +92,13 @@ impl PaymentService for Payments {
         request: Request<RefundTripRequest>,
     ) -> Result<Response<RefundTripResponse>, Status> {
         refund_trip(&self.intents(), request).await
+    }
+
+    async fn correct_trip(
+        &self,
+        request: Request<CorrectTripRequest>,
+    ) -> Result<Response<CorrectTripResponse>, Status> {
+        correct_trip(&self.intents(), request).await
     }
 
     async fn tip_trip(

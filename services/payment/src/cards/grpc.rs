@@ -92,6 +92,7 @@ impl PaymentMethodService for RiderPayments {
         };
         Ok(Response::new(CheckTripPaymentResponse {
             debts: debts.into_iter().map(Money::into).collect(),
+            releases_holds: true,
         }))
     }
 

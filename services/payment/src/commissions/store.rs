@@ -93,7 +93,8 @@ impl CommissionStore {
         let rows: Vec<Row> = sqlx::query_as(
             "SELECT DISTINCT t.id, t.reference, t.at, t.debit::text, t.credit::text, t.amount_minor, t.currency::text,
                     coalesce(i.charge_minor - i.extras_minor - i.rounding_minor, 0) AS charge_minor
-             FROM ledger.entries e JOIN ledger.transfers t ON t.id = e.transfer LEFT JOIN intents i ON i.trip = t.reference
+             FROM ledger.entries e JOIN ledger.transfers t ON t.id = e.transfer
+                  LEFT JOIN intents i ON i.trip = t.reference AND NOT i.is_superseded
              WHERE e.account = ANY ($1) AND e.posted_minor > 0 AND e.at >= $2 AND e.at < $3 AND t.code = $4
              ORDER BY t.at, t.id LIMIT $5",
         )

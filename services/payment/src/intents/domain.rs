@@ -9,7 +9,7 @@
 //! - [`settlement`]: the steps that follow from a trip event
 //! - [`answer`]: the state of an additional charge or a refund at the processor; [`purpose`]: what
 //!   a payment is for
-//! - [`refund`], [`tip`], [`dispute`]: one rule each
+//! - [`refund`], [`tip`], [`dispute`], `correction`: one rule each
 //!
 //! The domain uses Stripe's words where Stripe has one. Rows, ledger facts, crash points and events
 //! have other words for some of the same things, and keep them because they are stored or released:
@@ -44,6 +44,7 @@ use std::fmt;
 use hexcab_types::{ChargeId, DriverId, EventId, IntentId, Money, RiderId, Timestamp, TripId};
 
 pub mod answer;
+pub(crate) mod correction;
 pub mod decide;
 pub mod dispute;
 pub mod plan;
@@ -286,7 +287,7 @@ impl State {
 pub struct Intent {
     /// Created when the service receives the trip's first event.
     pub id: IntentId,
-    /// The trip; it has exactly one intent.
+    /// The trip. Its earlier intents, if it has any, ended without a charge.
     pub trip: TripId,
     pub rider: RiderId,
     /// How the rider pays. A trip that is paid in the car can end with the other method for that.

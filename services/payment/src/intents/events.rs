@@ -33,6 +33,8 @@ pub enum TripUpdate {
     Exchanged(Option<Compensation>),
     /// An operator has corrected the order, which can change its price and its payer.
     Edited(Box<EditedTrip>),
+    /// The ride is completed, and the passenger has not paid all of it in the car.
+    Unpaid(Box<UnpaidTrip>),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,7 +43,17 @@ pub struct EditedTrip {
     pub(crate) version: i64,
     /// The hold of a scheduled trip is placed when its search begins.
     pub(crate) is_scheduled: bool,
+    /// Whether the edit names another method, card or payer.
+    pub(crate) has_other_payment: bool,
     pub(crate) account_ride: Option<Box<AccountRide>>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct UnpaidTrip {
+    pub(crate) notice: TripNotice,
+    pub(crate) commissions: Vec<Commission>,
+    pub(crate) city: String,
+    pub(crate) collected: Money,
 }
 
 /// Decodes a trip event. Returns `None` if the event does not matter for payments. `has_taxed_fees`
@@ -73,6 +85,10 @@ fn edited(
     has_taxed_fees: impl Fn(&str) -> bool,
 ) -> Result<Option<TripUpdate>, FieldError> {
     let edited = EditedTrip {
+        has_other_payment: matches!(
+            &event.event,
+            Some(trip_event::Event::Edited(edit)) if edit.parts().any(|part| part == trip::EditedPart::Payment)
+        ),
         version: event.version,
         is_scheduled: event.after.as_ref().map(trip::Trip::state) == Some(trip::State::Scheduled),
         account_ride: read_account_ride(&event)?,
@@ -88,6 +104,10 @@ fn payment(
 ) -> Result<Option<TripUpdate>, FieldError> {
     let commissions = event.after.as_ref().map(|after| after.commissions.clone());
     let account_ride = read_account_ride(&event);
+    let unpaid = event
+        .after
+        .as_ref()
+        .and_then(|after| Some((after.unpaid.clone()?, after.city.clone())));
     let Some(notice) = notice(event, id, has_taxed_fees)? else {
         return Ok(None);
     };
@@ -104,11 +124,27 @@ fn payment(
                 .ok_or_else(|| FieldError::new("commissions.rate_bp", "must be 0 to 10000"))?,
         })
     });
-    Ok(Some(TripUpdate::Payment(
+    let commissions = owed.collect::<Result<_, _>>()?;
+    let (Some((unpaid, city)), TripProgress::Ended(ending)) = (unpaid, notice.progress) else {
+        return Ok(Some(TripUpdate::Payment(
+            notice,
+            commissions,
+            account_ride?,
+        )));
+    };
+    let collected = ending
+        .charge
+        .amount
+        .minus(convert::money(Some(unpaid), "after.unpaid")?)
+        .ok()
+        .filter(|collected| collected.minor >= 0)
+        .ok_or_else(|| FieldError::new("after.unpaid", "must be a part of the charge"))?;
+    Ok(Some(TripUpdate::Unpaid(Box::new(UnpaidTrip {
         notice,
-        owed.collect::<Result<_, _>>()?,
-        account_ride?,
-    )))
+        commissions,
+        city,
+        collected,
+    }))))
 }
 
 fn compensation(trip: &str, by: &trip::TripExchanged) -> Result<Option<Compensation>, FieldError> {
@@ -193,7 +229,7 @@ fn phase(event: trip_event::Event) -> Option<TripPhase> {
     use trip_event::Event as E;
     match event {
         E::Requested(_) | E::Activated(_) => Some(TripPhase::Begun),
-        E::Started(_) => Some(TripPhase::Waited),
+        E::Started(_) | E::StopLeft(_) => Some(TripPhase::Waited),
         E::DestinationChanged(_) | E::Edited(_) => Some(TripPhase::Requoted),
         E::Completed(_) => Some(TripPhase::Ended { is_completed: true }),
         E::Cancelled(_) | E::Expired(_) => Some(TripPhase::Ended {
@@ -209,6 +245,7 @@ fn phase(event: trip_event::Event) -> Option<TripPhase> {
         | E::Moved(_)
         | E::Overdue(_)
         | E::DriverKept(_)
+        | E::StopReached(_)
         | E::PaymentUnconfirmed(_)
         | E::PaymentMethodChanged(_)
         | E::OfferMade(_)
@@ -221,7 +258,7 @@ fn phase(event: trip_event::Event) -> Option<TripPhase> {
     }
 }
 
-fn method(after: &trip::Trip) -> Result<Method, FieldError> {
+pub(super) fn method(after: &trip::Trip) -> Result<Method, FieldError> {
     match after.payment_method() {
         trip::PaymentMethod::Card => Ok(Method::Card),
         trip::PaymentMethod::Cash => Ok(Method::Cash),

@@ -13,6 +13,7 @@ use tonic::{Request, Response, Status};
 use super::store::{IntentStore, IntentWithDetails};
 use crate::{cards::hooks::card_of, wire::status};
 
+pub(crate) mod corrections;
 pub(crate) mod parse;
 pub(crate) mod view;
 
@@ -22,15 +23,15 @@ pub async fn get_intent(
 ) -> Result<Response<GetIntentResponse>, Status> {
     let name = request.into_inner().trip;
     let trip = convert::name(&name, "trip")?;
-    let IntentWithDetails { intent, details } = store
-        .intent_with_details(trip)
+    let (IntentWithDetails { intent, details }, corrections) = store
+        .intent_with_corrections(trip)
         .await?
         .ok_or_else(|| status::intent_not_found(&name))?;
     let card = card_of(store.database(), intent.id).await?;
     Ok(Response::new(GetIntentResponse {
         intent: Some(proto::Intent {
             card: card.map(Into::into),
-            ..view::whole(intent, &details)
+            ..corrections::intent_view(intent, &details, &corrections)
         }),
     }))
 }
@@ -64,6 +65,9 @@ pub async fn refund_trip(
     request: Request<RefundTripRequest>,
 ) -> Result<Response<RefundTripResponse>, Status> {
     let (key, trip, terms) = parse::refund_trip(request.into_inner())?;
+    if terms.clawback {
+        corrections::ensure_same_driver(store, trip).await?;
+    }
     let refunds = store.refund(&key, trip, &terms).await?;
     Ok(Response::new(RefundTripResponse {
         refunds: refunds.iter().map(view::refund).collect(),

@@ -18,6 +18,8 @@
 //!
 //! This module does no I/O.
 
+pub(crate) mod correction;
+
 use hexcab_ledger::{Account, Action, Movement, Transfer, TransferId, TransferPurpose};
 use hexcab_types::{DriverId, Money, MoneyError, Timestamp};
 use uuid::Uuid;

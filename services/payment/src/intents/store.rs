@@ -26,6 +26,7 @@ pub use work::LeasedStep;
 pub(crate) mod adopted_refunds;
 pub(crate) mod charges_and_refunds;
 mod confirmations;
+pub(crate) mod corrections;
 pub(crate) mod disputes;
 pub(crate) mod due;
 pub(crate) mod intents;

@@ -217,7 +217,8 @@ impl InvoiceService for Invoices {
         let request = request.into_inner();
         let id = parsed(&request.request_id, "request_id")?;
         let operator = name(&request.operator, "operator")?;
-        let upload = bank::transfers(request.content, self.store.bank_layouts().await?).await?;
+        let (upload, mut others) =
+            bank::transfers(request.content, self.store.bank_layouts().await?).await?;
         let mut new: Vec<BankEntry> = Vec::new();
         for bookings in &upload.statements {
             let mut imported = self
@@ -227,8 +228,14 @@ impl InvoiceService for Invoices {
             imported.retain(|entry| new.iter().all(|known| known.id != entry.id));
             new.extend(imported);
         }
+        let count = |count: usize| i32::try_from(count).unwrap_or(i32::MAX);
+        let skipped_count = count(others.skipped.len());
+        others.skipped.truncate(bank::SKIPPED_ROWS_MAX);
         Ok(Response::new(proto::ImportBankStatementResponse {
-            known_count: i32::try_from(bank::count(&upload) - new.len()).unwrap_or(i32::MAX),
+            known_count: count(bank::count(&upload) - new.len()),
+            outgoing_count: count(others.debits),
+            skipped_count,
+            skipped_rows: others.skipped,
             entries: new.into_iter().map(Into::into).collect(),
             skipped_files: upload.skipped,
         }))

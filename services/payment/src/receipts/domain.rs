@@ -264,6 +264,17 @@ impl Document {
         self.correction(Label::RefundReturned, number, issuer, returned, tax)
     }
 
+    /// Makes the note of a refund that of a corrected fare.
+    pub(super) fn label_as_adjustment(&mut self) {
+        for line in self
+            .lines
+            .iter_mut()
+            .filter(|line| !QuotedFare::is_tax(line))
+        {
+            Label::Adjustment.as_str().clone_into(&mut line.label);
+        }
+    }
+
     fn correction(
         &self,
         label: Label,

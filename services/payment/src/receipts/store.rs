@@ -123,17 +123,19 @@ impl ReceiptStore {
                  WHERE r.issued_at IS NULL AND r.due_at <= now()
                    AND (r.refund IS NULL OR EXISTS (SELECT FROM receipts o WHERE o.intent = r.intent AND o.refund IS NULL
                                                                              AND o.issued_at IS NOT NULL))
-                   AND (NOT r.is_debit_note OR EXISTS (SELECT FROM receipts o WHERE o.refund = r.refund AND NOT o.is_debit_note
-                                                                                AND o.issued_at IS NOT NULL))
+                   AND (NOT r.is_debit_note OR NOT EXISTS (SELECT FROM receipts o WHERE o.refund = r.refund AND NOT o.is_debit_note
+                                                                                AND o.issued_at IS NULL))
                  ORDER BY r.due_at LIMIT $1 FOR UPDATE SKIP LOCKED),
              claimed AS (
                  UPDATE receipts r SET attempts = attempts + 1, due_at = now() + $2 * interval '1 millisecond'
                  FROM due WHERE r.id = due.id RETURNING r.id, r.intent, r.refund, r.is_debit_note, r.attempts)
-             SELECT c.id, c.intent, c.attempts, f.amount_minor AS refunded_minor, f.tax_minor AS refunded_tax_minor,
+             SELECT c.id, c.intent, c.attempts, coalesce(f.amount_minor, abs(k.charge_minor - k.former_charge_minor)) AS refunded_minor,
+                    coalesce(f.tax_minor, (k.tax_minor - k.former_tax_minor) * CASE WHEN c.is_debit_note THEN 1 ELSE -1 END) AS refunded_tax_minor,
                     c.is_debit_note, coalesce(n.prefix, o.prefix) AS prefix, coalesce(n.year, o.year) AS year,
                     coalesce(n.number, o.number) AS number, o.document
              FROM claimed c
              LEFT JOIN refunds f ON f.id = c.refund
+             LEFT JOIN corrections k ON k.id = c.refund
              LEFT JOIN receipts o ON c.refund IS NOT NULL AND o.intent = c.intent AND o.refund IS NULL
              LEFT JOIN receipts n ON c.is_debit_note AND n.refund = c.refund AND NOT n.is_debit_note",
         )
@@ -154,6 +156,15 @@ impl ReceiptStore {
             }
         }
         Ok(due)
+    }
+
+    /// Whether this credit note or debit note is for a correction, and not for a refund.
+    pub(super) async fn is_for_correction(&self, id: ReceiptId) -> Result<bool, StoreError> {
+        let sql = "SELECT EXISTS (SELECT FROM receipts r JOIN corrections c ON c.id = r.refund WHERE r.id = $1)";
+        Ok(sqlx::query_scalar(sql)
+            .bind(id.uuid())
+            .fetch_one(self.db.pg.pool())
+            .await?)
     }
 
     /// Gives each receipt the next number of its series, and publishes it. Those that already have

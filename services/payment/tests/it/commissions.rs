@@ -35,7 +35,7 @@ fn handed_over(completed: trip::Trip) -> Incoming {
         ],
         ..completed
     };
-    let event = trip::trip_event::Event::Completed(trip::TripCompleted {});
+    let event = trip::trip_event::Event::Completed(trip::TripCompleted::default());
     incoming(after, event)
 }
 

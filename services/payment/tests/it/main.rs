@@ -11,6 +11,7 @@ mod cash;
 mod changed_prices;
 mod commissions;
 mod confirmations;
+mod corrections;
 mod crashes;
 mod credit;
 mod debt_refunds;

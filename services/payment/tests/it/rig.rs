@@ -131,7 +131,7 @@ impl Ride {
         };
         incoming(
             after,
-            trip::trip_event::Event::Completed(trip::TripCompleted {}),
+            trip::trip_event::Event::Completed(trip::TripCompleted::default()),
         )
     }
 
@@ -139,7 +139,7 @@ impl Ride {
     pub fn completed_with_toll(&self, toll: i64, rounding: i64) -> Incoming {
         incoming(
             self.with_toll(toll, rounding),
-            trip::trip_event::Event::Completed(trip::TripCompleted {}),
+            trip::trip_event::Event::Completed(trip::TripCompleted::default()),
         )
     }
 

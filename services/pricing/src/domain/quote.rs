@@ -216,7 +216,7 @@ impl QuoteRequest {
     }
 
     /// The time that the car waits at all stops, seconds.
-    fn waiting_s(&self) -> i32 {
+    pub(crate) fn waiting_s(&self) -> i32 {
         self.journey.stops.iter().map(|stop| stop.wait_s).sum()
     }
 
@@ -486,6 +486,8 @@ impl Quote {
             taxed_fees: None,
             is_price_agreed: self.request.price_terms.agreed_price.is_some(),
             approach_s: None,
+            former: None,
+            changes_agreed_price: false,
         }
     }
 

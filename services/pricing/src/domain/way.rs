@@ -27,12 +27,26 @@ impl Way {
         vias: &[Point],
         leg: impl Fn(Point, Point) -> Option<Leg>,
     ) -> Option<Self> {
+        Self::past_stops(request, vias, None, leg)
+    }
+
+    /// Like [`Self::new`]. If `passed_stops` is known, the newest position follows these stops.
+    pub(crate) fn past_stops(
+        request: &QuoteRequest,
+        vias: &[Point],
+        passed_stops: Option<usize>,
+        leg: impl Fn(Point, Point) -> Option<Leg>,
+    ) -> Option<Self> {
         let points: Vec<Point> = request.places().collect();
         let direct = drive(&points, &leg)?;
-        let whole = if vias.is_empty() {
-            direct
-        } else {
-            drive(&with_vias(points, vias), &leg)?
+        let whole = match (vias.split_last(), passed_stops) {
+            (None, _) => direct,
+            (Some(_), None) => drive(&with_vias(points, vias), &leg)?,
+            (Some((car, earlier)), Some(passed)) => {
+                let (behind, ahead) = points.split_at((passed + 1).min(points.len() - 1));
+                let driven = with_vias([behind, &[*car]].concat(), earlier);
+                drive(&[&driven, ahead].concat(), &leg)?
+            }
         };
         Some(Self {
             leg: whole,
@@ -45,8 +59,7 @@ fn drive(points: &[Point], leg: impl Fn(Point, Point) -> Option<Leg>) -> Option<
     parts(points).map(|(from, to)| leg(from, to)).sum()
 }
 
-/// Nobody reports which stops are behind the car. So each position is put where it makes the way
-/// least longer, after the position before it.
+/// Puts each position where it makes the way least longer, after the position before it.
 fn with_vias(mut points: Vec<Point>, vias: &[Point]) -> Vec<Point> {
     let mut last = 0;
     for &via in vias {

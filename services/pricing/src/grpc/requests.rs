@@ -67,7 +67,7 @@ pub fn new_destination(request: &pb::CreateQuoteRequest) -> Result<NewDestinatio
     })
 }
 
-fn agreed_price(request: &pb::CreateQuoteRequest) -> Result<Option<Money>, FieldError> {
+pub fn agreed_price(request: &pb::CreateQuoteRequest) -> Result<Option<Money>, FieldError> {
     /// It keeps all sums within 64 bits.
     const MAX_MINOR: i64 = 10_000_000_000;
     if request.agreed_price.is_none() {
@@ -111,20 +111,24 @@ fn journey(request: &pb::CreateQuoteRequest) -> Result<Journey, FieldError> {
         let problem = "need a destination; name the last stop as the dropoff";
         return Err(FieldError::new("stops", problem));
     }
+    // A number that does not fit is above the seats of every product, so it is refused later.
+    let count = |count: i32| u8::try_from(count).unwrap_or(u8::MAX);
+    Ok(Journey {
+        has_no_destination: request.has_no_destination,
+        stops: stops(request)?,
+        passenger_count: count(not_negative(request.passenger_count, "passenger_count")?),
+        luggage_count: count(up_to(request.luggage_count, LUGGAGE_MAX, "luggage_count")?),
+    })
+}
+
+pub fn stops(request: &pb::CreateQuoteRequest) -> Result<Vec<Stop>, FieldError> {
     if request.stops.len() > STOPS_MAX {
         return Err(FieldError::new(
             "stops",
             format!("must be at most {STOPS_MAX}"),
         ));
     }
-    // A number that does not fit is above the seats of every product, so it is refused later.
-    let count = |count: i32| u8::try_from(count).unwrap_or(u8::MAX);
-    Ok(Journey {
-        has_no_destination: request.has_no_destination,
-        stops: request.stops.iter().map(stop).collect::<Result<_, _>>()?,
-        passenger_count: count(not_negative(request.passenger_count, "passenger_count")?),
-        luggage_count: count(up_to(request.luggage_count, LUGGAGE_MAX, "luggage_count")?),
-    })
+    request.stops.iter().map(stop).collect()
 }
 
 fn stop(stop: &pb::Stop) -> Result<Stop, FieldError> {

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use hexcab_cities::City;
 use hexcab_pg::PgError;
 use hexcab_types::{BasisPoints, CityId, ProductId, Timestamp};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{Store, invalid_row};
@@ -57,6 +58,26 @@ impl Store {
             .await
     }
 
+    /// The city with the fares and tariffs of an earlier version. `None` if that cannot be read.
+    pub(crate) async fn with_fares_of(
+        &self,
+        city: &City,
+        version: i32,
+    ) -> Result<Option<City>, PgError> {
+        let stored: Option<(Value, Option<Value>)> = sqlx::query_as(
+            "SELECT fares, tariffs FROM fare_policies WHERE city = $1 AND version = $2",
+        )
+        .bind(city.id.as_str())
+        .bind(version)
+        .fetch_optional(self.pg.pool())
+        .await?;
+        Ok(stored.and_then(|(fares, tariffs)| {
+  restore(city.clone(), &fares, &tariffs.unwrap_or_default())
+   .inspect_err(|error| tracing::warn!(%error, version, "cannot read earlier fares; a change gets the present ones"))
+   .ok()
+ }))
+    }
+
     /// The tax rate of a product in a version of the city's fare policies. `None` if the version
     /// has no such product.
     pub async fn tax_rate(
@@ -103,4 +124,22 @@ fn tariffs(city: &City) -> serde_json::Result<Option<Value>> {
         "zones": city.zones,
         "holidays": city.holidays,
     })))
+}
+
+/// The opposite of what [`Store::fare_version`] stores. A product that is newer keeps its fare.
+fn restore(mut city: City, fares: &Value, tariffs: &Value) -> serde_json::Result<City> {
+    for product in &mut city.products {
+        let Some(fare) = fares.get(product.id.as_str()) else {
+            continue;
+        };
+        product.fare = Deserialize::deserialize(fare)?;
+        (product.changes, product.meter) =
+            Option::deserialize(&tariffs["changes"][product.id.as_str()])?.unwrap_or_default();
+    }
+    city.tariffs = Option::deserialize(&tariffs["tariffs"])?.unwrap_or_default();
+    if !tariffs.is_null() {
+        city.zones = Deserialize::deserialize(&tariffs["zones"])?;
+        city.holidays = Deserialize::deserialize(&tariffs["holidays"])?;
+    }
+    Ok(city)
 }

@@ -17,6 +17,9 @@ use crate::domain::{
     surge_cell,
 };
 
+/// How many quotes of a trip a change is compared with.
+const HISTORY_MAX: i32 = 50;
+
 /// The columns of a quote. `SELECT *` would fail in open sessions after a migration has added a
 /// column.
 macro_rules! columns {
@@ -88,6 +91,42 @@ impl Store {
         fetch(self.pg.pool(), "request_id", request.uuid()).await
     }
 
+    /// This quote, and those from which it was changed, the newest first.
+    pub(crate) async fn quote_history(&self, id: QuoteId) -> Result<Vec<Quote>, PgError> {
+        let rows: Vec<Row> = sqlx::query_as(concat!(
+            "WITH RECURSIVE history (quote_id, age) AS (
+                 SELECT $1::uuid, 1
+                 UNION ALL
+                 SELECT former, age + 1 FROM history JOIN changed_quotes USING (quote_id) WHERE age < $2)
+             SELECT ", columns!(), " FROM history JOIN quotes USING (quote_id) ORDER BY age"))
+ .bind(id.uuid())
+ .bind(HISTORY_MAX)
+ .fetch_all(self.pg.pool())
+ .await?;
+        rows.into_iter().map(Row::quote).collect()
+    }
+
+    /// Like [`Self::insert_quote`], for the change of a trip that has the quote `former`.
+    pub(crate) async fn insert_changed_quote(
+        &self,
+        quote: &Quote,
+        former: QuoteId,
+    ) -> Result<Quote, PgError> {
+        self.pg
+            .idempotent("pricing.keep_changed_quote", |mut tx| async move {
+                if !insert(&mut tx, quote).await? {
+                    return known_quote(&mut tx, quote).await;
+                }
+                sqlx::query("INSERT INTO changed_quotes VALUES ($1, $2)")
+                    .bind(quote.id.uuid())
+                    .bind(former.uuid())
+                    .execute(&mut *tx)
+                    .await?;
+                Ok(quote.clone())
+            })
+            .await
+    }
+
     /// Reads a page of a rider's quotes, the newest first, and returns the token of the next page.
     pub async fn quotes_of_rider(
         &self,
@@ -144,10 +183,7 @@ impl Store {
                 // that reads can conflict with writes to nearby rows and must run again. That would
                 // be frequent when many riders ask for quotes at once.
                 if !insert(&mut tx, quote).await? {
-                    let known = fetch(&mut *tx, "request_id", quote.request.id.uuid()).await?;
-                    return known.ok_or_else(|| {
-                        invalid_row("the id of the new quote belongs to another request")
-                    });
+                    return known_quote(&mut tx, quote).await;
                 }
                 let record = DemandRecord {
                     kind: "quote",
@@ -164,6 +200,11 @@ impl Store {
             })
             .await
     }
+}
+
+async fn known_quote(connection: &mut PgConnection, new: &Quote) -> Result<Quote, PgError> {
+    let known = fetch(connection, "request_id", new.request.id.uuid()).await?;
+    known.ok_or_else(|| invalid_row("the id of the new quote belongs to another request"))
 }
 
 async fn fetch(

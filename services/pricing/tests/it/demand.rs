@@ -79,7 +79,7 @@ async fn other_trip_events_are_not_counted_as_demand() {
     let db = TestDb::create("pricing").await;
     let handler = handler(&db).await;
     let completed = TripEvent {
-        event: Some(Event::Completed(TripCompleted {})),
+        event: Some(Event::Completed(TripCompleted::default())),
         ..trip_requested(trip(7), now())
     };
     handler.handle(&incoming(1, &completed)).await.unwrap();

@@ -3,6 +3,7 @@
 
 #![expect(clippy::unwrap_used, reason = "all of this is a test")]
 
+mod changes;
 mod demand;
 mod guards;
 mod invalid_requests;

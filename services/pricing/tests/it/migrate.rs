@@ -29,7 +29,7 @@ const FIRST_RELEASE: &str = "ALTER TABLE quotes DROP needs, DROP pickup_at, DROP
     DROP meter_limit_minor, DROP waiting_paid_after_s, DROP waiting_minute_minor, \
     DROP has_no_destination, DROP meter_is_by_way, DROP stop_lats_e7, DROP stop_lons_e7, DROP stop_waits_s, DROP passenger_count, \
     DROP luggage_count, DROP replaces, DROP via_lats_e7, DROP via_lons_e7, DROP tariff_time, DROP customer, DROP price_terms; \
-    DROP FUNCTION delete_unbooked_quotes CASCADE; DROP TABLE unbooked_quotes, surge_turn, waiting_trips; \
+    DROP FUNCTION delete_unbooked_quotes CASCADE; DROP TABLE changed_quotes, unbooked_quotes, surge_turn, waiting_trips; \
     ALTER TABLE fare_policies DROP tariffs; DELETE FROM _sqlx_migrations WHERE version > 2";
 
 #[tokio::test(flavor = "multi_thread")]

@@ -222,7 +222,10 @@ async fn another_destination_keeps_the_order_and_adds_the_way_so_far() {
     assert!(set.meter.is_none() && !set.has_no_destination);
     assert_eq!(claims(&service, &set).replaces.unwrap().name(), open.name);
 
-    let request = instead_of(&set, DROPOFF, Some(MISSION));
+    let same = quote_twice(&mut service, instead_of(&set, DROPOFF, Some(MISSION))).await;
+assert_eq!(price(&same), price(&set));
+let next_door = LatLng { lat_e7: DROPOFF.lat_e7 + 5_000, ..DROPOFF };
+let request = instead_of(&set, next_door, Some(MISSION));
     let turned = quote_twice(&mut service, request.clone()).await;
     assert!(turned.trip_distance_m > set.trip_distance_m + 1_000);
     let moved_on = CreateQuoteRequest {
@@ -231,7 +234,7 @@ async fn another_destination_keeps_the_order_and_adds_the_way_so_far() {
     };
     assert_eq!(service.quote(moved_on).await.unwrap(), turned);
     let again = service
-        .quote(instead_of(&turned, DROPOFF, None))
+        .quote(instead_of(&turned, next_door, None))
         .await
         .unwrap();
     assert_eq!(price(&again), price(&turned));

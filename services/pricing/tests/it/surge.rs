@@ -34,7 +34,7 @@ use crate::test_service::{SUPPLY_FRESH, TestService, pickup_cell, quote_request,
 const INTERVAL: Duration = Duration::from_secs(15);
 
 /// The rules as a city has them that names no surge rule.
-fn demand_ratio_rules() -> String {
+pub fn demand_ratio_rules() -> String {
     include_str!("../../../../infra/cities/sf/city.toml").replace("rule = \"pickup_time\"", "")
 }
 
@@ -72,7 +72,7 @@ async fn current_surge(service: &mut TestService) -> GetSurgeResponse {
 
 /// Creates demand in each interval, with only one available driver, until the multiplier rises.
 /// Returns the multiplier and the number of quotes.
-async fn raise_demand(service: &mut TestService) -> (i32, i32) {
+pub async fn raise_demand(service: &mut TestService) -> (i32, i32) {
     let state = tokio::sync::Mutex::new((service, 0));
     eventually(async || {
         let (service, quotes_created) = &mut *state.lock().await;

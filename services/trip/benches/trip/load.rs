@@ -169,6 +169,7 @@ pub async fn run_trip(
             metered_tax_bp: None,
             evidence: None,
             tap_time: None,
+            is_unpaid: false,
         }
     );
     Ok(())

@@ -75,6 +75,8 @@ fn request(stack: &Stack) -> anyhow::Result<CreateTripRequest> {
         taxed_fees: None,
         is_price_agreed: false,
         approach_s: None,
+        former: None,
+        changes_agreed_price: false,
     };
     Ok(CreateTripRequest {
         request_id: Uuid::new_v4().to_string(),

@@ -7,8 +7,8 @@ use crate::{
     plan::ExchangePlan,
     row::{Row, quote_for_another_pickup},
     service::domain::{
-        Canceller, Command, Edit, NewOffer, OfferRef, RiderReason, Settlement, State, Trip,
-        deadline,
+        Canceller, Command, Edit, Intervention, NewOffer, OfferRef, RiderReason, Settle,
+        Settlement, State, Trip, deadline,
     },
 };
 
@@ -73,6 +73,11 @@ pub enum Message {
         trip: usize,
         version: i64,
         moves_pickup: bool,
+    },
+    /// The operator records that the trip was driven, by this driver or by the one that it has or had.
+    Settle {
+        trip: usize,
+        driver: Option<u8>,
     },
     /// The sweeper has read that this deadline has passed.
     Deadline {
@@ -141,6 +146,7 @@ impl Message {
             | Self::Cancel { trip }
             | Self::Reassign { trip }
             | Self::Edit { trip, .. }
+            | Self::Settle { trip, .. }
             | Self::Deadline { trip, .. } => trip,
         }
     }
@@ -165,13 +171,16 @@ impl Message {
             | Self::Complete { driver, .. } => Some(Sender::Driver(driver)),
             Self::Cancel { trip } => Some(Sender::Rider(trip)),
             Self::Deadline { .. } => Some(Sender::Sweeper),
-            Self::Reassign { .. } | Self::Edit { .. } => None,
+            Self::Reassign { .. } | Self::Edit { .. } | Self::Settle { .. } => None,
         }
     }
 
     /// Whether the message can be sent in any state.
     pub const fn is_spontaneous(self) -> bool {
-        matches!(self, Self::Cancel { .. } | Self::Reassign { .. })
+        matches!(
+            self,
+            Self::Cancel { .. } | Self::Reassign { .. } | Self::Settle { .. }
+        )
     }
 
     /// The command to the trip, with the correct start code and position.
@@ -239,6 +248,16 @@ impl Message {
                 note: Some(Some(String::from("ring twice"))),
                 ..Edit::new(OperatorId::from(Uuid::from_u128(0xf000)), version)
             })),
+            Self::Settle { driver, .. } => {
+                let by = Intervention {
+                    operator: OperatorId::from(Uuid::from_u128(0xf000)),
+                    note: String::from("why"),
+                };
+                Command::Settle(Box::new(Settle {
+                    driver: driver.map(id_of),
+                    ..Settle::new(by)
+                }))
+            }
             Self::Deadline { command, .. } => command.command(),
         }
     }

@@ -31,6 +31,8 @@ enum OfferEnd {
     Reassigned,
     Exchanged,
     Edited,
+    /// An edit took the trip from the driver who had accepted it.
+    Unassigned,
 }
 
 /// An offer or an accepted trip of a driver. `ticks_left` is -1 after the deadline.
@@ -76,7 +78,11 @@ impl Monitor {
     /// Whether this driver declined or lost the trip.
     fn is_barred(&self, driver: DriverId) -> bool {
         self.offers.iter().any(|(asked, ended)| {
-            *asked == driver && !matches!(ended, Some(OfferEnd::TimedOut | OfferEnd::Edited))
+            *asked == driver
+                && !matches!(
+                    ended,
+                    Some(OfferEnd::TimedOut | OfferEnd::Edited | OfferEnd::Unassigned)
+                )
         })
     }
 
@@ -92,10 +98,33 @@ impl Monitor {
         }
     }
 
-    /// Checks that a driver who is about to change the trip has it or its open offer.
-    pub fn check_driver(&mut self, driver: DriverId) {
+    /// Checks that a driver who is about to change the trip has it or its open offer, or starts a ride
+    /// that nobody else has.
+    pub fn check_driver(&mut self, driver: DriverId, command: &Command) {
         let asked = self.open.or(self.engaged);
-        self.expect(I5, asked.is_some_and(|asked| asked.driver == driver));
+        let starts_late = matches!(command, Command::Start { .. }) && self.engaged.is_none();
+        self.expect(
+            I5,
+            if starts_late {
+                self.was_taken_from(driver)
+            } else {
+                asked.is_some_and(|asked| asked.driver == driver)
+            },
+        );
+    }
+
+    /// Whether this driver lost the accepted trip without their doing, and has not refused it since.
+    fn was_taken_from(&self, driver: DriverId) -> bool {
+        let mut ends = self
+            .offers
+            .iter()
+            .rev()
+            .filter(|(asked, _)| *asked == driver)
+            .filter_map(|(_, end)| *end);
+        matches!(
+            ends.find(|end| !matches!(end, OfferEnd::TimedOut | OfferEnd::Edited)),
+            Some(OfferEnd::PickupTimeout | OfferEnd::Unassigned)
+        )
     }
 
     /// Checks an event, the command that caused it and the new version.
@@ -175,12 +204,30 @@ impl Monitor {
                 self.expect(I5, self.progress == DriverProgress::OnTheWay);
                 self.advance(DriverProgress::AtPickup);
             }
-            Event::Started { .. } => {
+            Event::Started { arrival, .. } => {
                 self.expect(I5, self.progress != DriverProgress::InRide);
+                if self.engaged.is_none() {
+                    self.open = None;
+                    self.engaged = Some(Engagement {
+                        driver: arrival.acceptance.driver,
+                        offer_number: arrival.acceptance.offer_number,
+                        ticks_left: STATE_TICKS,
+                    });
+                }
                 self.advance(DriverProgress::InRide);
             }
             Event::Completed { .. } => {
-                self.expect(I5, self.progress == DriverProgress::InRide);
+                let was_driven = if let Command::Settle(settle) = command {
+                    settle.driver.is_some()
+                        || self.engaged.is_some()
+                        || self
+                            .offers
+                            .iter()
+                            .any(|(driver, _)| self.was_taken_from(*driver))
+                } else {
+                    self.progress == DriverProgress::InRide
+                };
+                self.expect(I5, was_driven);
                 self.expect(I5, *command != Command::CloseRide || self.is_late());
                 self.end_trip(Refusal::TripCompleted);
             }
@@ -204,6 +251,8 @@ impl Monitor {
             | Event::Moved(_)
             | Event::Called { .. }
             | Event::DriverKept { .. }
+            | Event::StopReached { .. }
+            | Event::StopLeft { .. }
             | Event::DestinationChanged(_)
             | Event::PaymentUnconfirmed
             | Event::PaymentMethodChanged { .. }
@@ -221,10 +270,15 @@ impl Monitor {
         let ended = self.open.or(self.engaged).filter(|_| edit.quote.is_some());
         self.expect(I5, edited.former_driver() == ended.map(|it| it.driver));
         if let Some(it) = ended {
+            let end = if self.open.is_some() {
+                OfferEnd::Edited
+            } else {
+                OfferEnd::Unassigned
+            };
             self.open = None;
             self.engaged = None;
             self.progress = DriverProgress::OnTheWay;
-            self.end_offer(ended, it.driver, it.offer_number, OfferEnd::Edited);
+            self.end_offer(ended, it.driver, it.offer_number, end);
         }
     }
 
@@ -301,7 +355,7 @@ impl Monitor {
                     OfferEnd::PickupTimeout => Refusal::TripStalled,
                     OfferEnd::Reassigned => Refusal::TripReassigned,
                     OfferEnd::Exchanged => Refusal::TripExchanged,
-                    OfferEnd::Edited => Refusal::NoOpenOffer,
+                    OfferEnd::Edited | OfferEnd::Unassigned => Refusal::NoOpenOffer,
                 })
             }
         }

@@ -36,7 +36,7 @@ pub struct Bounds {
     pub crashes: bool,
     /// Whether messages can arrive after the state that they refer to has changed.
     pub late: bool,
-    /// Whether an operator can reassign the trip.
+    /// Whether an operator can reassign and settle the trip.
     pub operator: bool,
     /// Whether an operator can send one edit.
     pub edit: bool,
@@ -116,7 +116,7 @@ impl Protocol {
         match answer {
             Ok((event, after)) => {
                 if let Some(Sender::Driver(driver)) = message.sender() {
-                    snapshot.monitors[trip].check_driver(id_of(driver));
+                    snapshot.monitors[trip].check_driver(id_of(driver), &command);
                 }
                 self.apply_change(snapshot, trip, (&command, &event), after);
             }
@@ -243,6 +243,9 @@ impl Model for Protocol {
         for trip in trips {
             if self.bounds.operator {
                 snapshot.messages.insert(Message::Reassign { trip });
+                for driver in [None, Some(0)] {
+                    snapshot.messages.insert(Message::Settle { trip, driver });
+                }
             }
             snapshot.add_messages(self.bounds, trip, None);
         }
@@ -400,6 +403,7 @@ impl Snapshot {
             | Message::Cancel { .. }
             | Message::Reassign { .. }
             | Message::Edit { .. }
+            | Message::Settle { .. }
             | Message::Deadline { .. } => true,
         };
         in_order && (message.trip() == 0 || self.rows[0].0.version > 1)
@@ -420,6 +424,7 @@ impl Snapshot {
             | Message::Cancel { .. }
             | Message::Reassign { .. }
             | Message::Edit { .. }
+            | Message::Settle { .. }
             | Message::Deadline { .. } => None,
         })
     }

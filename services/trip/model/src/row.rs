@@ -282,6 +282,7 @@ pub struct Digest {
     state: &'static str,
     offer_number: i32,
     excluded: Vec<(DriverId, i32, u8)>,
+    unassigned: Option<DriverId>,
     search: Ticks,
     offer: Option<(DriverId, i32, Ticks)>,
     driver: Option<(DriverId, i32, DriverTicks)>,
@@ -330,6 +331,7 @@ impl Row {
             state: trip.state.name(),
             offer_number: 0,
             excluded: Vec::new(),
+            unassigned: None,
             search: PASSED,
             offer: None,
             driver: None,
@@ -365,6 +367,7 @@ impl Row {
         Digest {
             offer_number: trip.offer_number,
             excluded: trip.excluded.iter().map(excluded).collect(),
+            unassigned: trip.course.unassigned_driver,
             search: ticks_until(trip.request_expires_at),
             offer,
             driver: progress
@@ -421,6 +424,8 @@ fn new_trip(number: u128) -> NewTrip {
             taxed_fees: None,
             is_price_agreed: false,
             approach_s: None,
+            former: None,
+            changes_agreed_price: false,
         },
         pickup_time: None,
         waits_for_call: false,

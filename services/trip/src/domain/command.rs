@@ -149,6 +149,24 @@ pub enum Command {
         command: Box<Command>,
         at: Timestamp,
     },
+    /// The driver completes a ride whose passenger has not paid in the car.
+    CompleteUnpaid {
+        driver: DriverId,
+        settlement: Settlement,
+    },
+    /// An operator records that the trip was driven, in any open state.
+    Settle(Box<Settle>),
+    /// The driver's positions show the car at this stop, counted from 0.
+    ReachStop {
+        driver: DriverId,
+        index: usize,
+    },
+    /// They show it elsewhere again.
+    LeaveStop {
+        driver: DriverId,
+        index: usize,
+        last_seen: Timestamp,
+    },
 }
 
 impl Command {
@@ -169,6 +187,8 @@ impl Command {
             && let Actor::Rider(rider) = new.by
         {
             Some(rider)
+        } else if let Self::Edit(edit) = self {
+            edit.rider
         } else {
             None
         }
@@ -214,6 +234,10 @@ impl Command {
             Self::Replace { .. } => "replace",
             Self::ReleaseAbsent { .. } => "release absent",
             Self::NoteOverdue => "note overdue",
+            Self::CompleteUnpaid { .. } => "complete unpaid",
+            Self::Settle(_) => "settle",
+            Self::ReachStop { .. } => "reach stop",
+            Self::LeaveStop { .. } => "leave stop",
             Self::WithEvidence { command, .. } | Self::Tapped { command, .. } => command.name(),
         }
     }
@@ -340,6 +364,10 @@ pub struct Edit {
     pub payment_method: Option<PaymentMethod>,
     pub card: Option<CardId>,
     pub billing: Option<Billing>,
+    /// Whether payment can release a hold. Otherwise a card that has one stays.
+    pub releases_hold: bool,
+    /// The rider who corrects their pickup. `operator` is then nil.
+    pub(crate) rider: Option<RiderId>,
     /// The store sets it if the corrected ride overlaps another one of the promised driver.
     pub(crate) ends_promise: bool,
     /// The store sets it from the rider's second trip on, so that they get one message for a series.
@@ -363,8 +391,38 @@ impl Edit {
             payment_method: None,
             card: None,
             billing: None,
+            releases_hold: false,
+            rider: None,
             ends_promise: false,
             is_further_trip: false,
+        }
+    }
+}
+
+/// What an operator knows of a ride. What is `None` is as the trip has it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Settle {
+    pub by: Intervention,
+    pub driver: Option<DriverId>,
+    /// With tax and waiting, and without extras.
+    pub fare: Option<Money>,
+    pub extras: Vec<EnteredExtra>,
+    /// What the passenger paid in the car.
+    pub collected: Option<Money>,
+    pub paid_with: Option<PaymentMethod>,
+}
+
+impl Settle {
+    /// The ride took place as it was ordered.
+    pub const fn new(by: Intervention) -> Self {
+        Self {
+            by,
+            driver: None,
+            fare: None,
+            extras: Vec::new(),
+            collected: None,
+            paid_with: None,
         }
     }
 }

@@ -15,12 +15,12 @@ use hexcab_cities::absence;
 use hexcab_types::Timestamp;
 
 use super::{
-    Arrival, Booking, Command, Event, Refusal, Ride, Rules, State, Trip,
+    Arrival, Booking, Canceller, Command, Event, Refusal, Ride, Rules, State, Trip,
     booked::{booking, call, new_time, overdue, schedule, unconfirmed},
     cancellation, destination, edit, evidence, offer,
     order::search,
     reassignment::{assignment, exchange, handover, release},
-    ride, tap, unfinished, waiting,
+    ride, stops, tap, unfinished, unrecorded, waiting,
 };
 
 /// Decides what the command does to the trip at this time.
@@ -35,10 +35,11 @@ pub fn decide(
 ) -> Result<Event, Refusal> {
     use Command::{
         Accept, Activate, Arrive, Assign, Call, Cancel, ChangeDestination, CloseRide, Complete,
-        ConfirmPromise, Decline, Edit, EndPromise, Exchange, ExpireOffer, ExpireRequest,
-        ForceComplete, ForceEnd, ForceStart, GiveUpCall, HandOver, KeepDriver, Move, NoShow,
-        NoteOverdue, NoteUnconfirmedHold, Offer, OrderAgain, PayInCar, PickupTimeout, Promise,
-        Reassign, Release, ReleaseAbsent, Remind, Replace, Start, Tapped, WithEvidence, Withdraw,
+        CompleteUnpaid, ConfirmPromise, Decline, Edit, EndPromise, Exchange, ExpireOffer,
+        ExpireRequest, ForceComplete, ForceEnd, ForceStart, GiveUpCall, HandOver, KeepDriver,
+        LeaveStop, Move, NoShow, NoteOverdue, NoteUnconfirmedHold, Offer, OrderAgain, PayInCar,
+        PickupTimeout, Promise, ReachStop, Reassign, Release, ReleaseAbsent, Remind, Replace,
+        Settle, Start, Tapped, WithEvidence, Withdraw,
     };
     use State::{
         Arrived, Cancelled, Completed, EnRoute, Expired, InProgress, Offered, Requested, Scheduled,
@@ -62,6 +63,22 @@ pub fn decide(
             let event = decide(trip, command, rules, now)?;
             evidence::weigh(trip, event, *evidence, rules, now)
         }
+
+        (
+            Requested | Offered(_),
+            Start {
+                driver,
+                code: Some(code),
+            },
+        ) if trip.was_taken_from(*driver) => unrecorded::start(trip, *driver, code, rules, now),
+        (
+            Scheduled(_) | Requested | Offered(_) | EnRoute(_) | Arrived(_) | InProgress(_),
+            Settle(entered),
+        ) => unrecorded::settle(trip, entered, rules, now),
+        (
+            Scheduled(_) | Requested | Offered(_) | EnRoute(_) | Arrived(_) | InProgress(_),
+            Cancel(Canceller::PaymentDeclined) | NoteUnconfirmedHold,
+        ) if unconfirmed::has_edited_payment(trip) => unconfirmed::decline_edited_card(trip),
 
         (Scheduled(booked), Activate) => schedule::activate(trip, booked, rules, now),
         (Scheduled(booked), Remind) => booking::remind(trip, booked, now),
@@ -110,6 +127,7 @@ pub fn decide(
             Arrive { driver, .. }
             | Start { driver, .. }
             | Complete { driver, .. }
+            | CompleteUnpaid { driver, .. }
             | NoShow { driver }
             | Release { driver },
         ) => Err(release::refusal_without_trip(trip, *driver)),
@@ -126,6 +144,7 @@ pub fn decide(
             Arrive { driver, .. }
             | Start { driver, .. }
             | Complete { driver, .. }
+            | CompleteUnpaid { driver, .. }
             | NoShow { driver }
             | Release { driver },
         ) => Err(offer::refusal_before_acceptance(trip, open, *driver)),
@@ -187,12 +206,9 @@ pub fn decide(
             *driver,
             Refusal::NotArrived,
         )),
-        (EnRoute(acceptance), Complete { driver, .. }) => Err(ride::refusal_for(
-            trip,
-            acceptance,
-            *driver,
-            Refusal::NotStarted,
-        )),
+        (EnRoute(acceptance), Complete { driver, .. } | CompleteUnpaid { driver, .. }) => Err(
+            ride::refusal_for(trip, acceptance, *driver, Refusal::NotStarted),
+        ),
         (EnRoute(acceptance), Release { driver }) => {
             release::give_back(trip, acceptance, *driver, rules, now)
         }
@@ -226,12 +242,9 @@ pub fn decide(
             release::check_driver(trip, &arrival.acceptance, *driver)?;
             waiting::no_show(trip, arrival, rules, now)
         }
-        (Arrived(arrival), Complete { driver, .. }) => Err(ride::refusal_for(
-            trip,
-            &arrival.acceptance,
-            *driver,
-            Refusal::NotStarted,
-        )),
+        (Arrived(arrival), Complete { driver, .. } | CompleteUnpaid { driver, .. }) => Err(
+            ride::refusal_for(trip, &arrival.acceptance, *driver, Refusal::NotStarted),
+        ),
         (Arrived(arrival), Release { driver }) => {
             release::give_back(trip, &arrival.acceptance, *driver, rules, now)
         }
@@ -263,6 +276,24 @@ pub fn decide(
                 settlement,
             },
         ) => unfinished::by_operator(trip, ride, *operator, note, settlement, rules),
+        (InProgress(ride), CompleteUnpaid { driver, settlement }) => {
+            ride::complete_unpaid(trip, ride, *driver, settlement, rules)
+        }
+        (InProgress(ride), ReachStop { driver, index }) => {
+            stops::reach(trip, ride, *driver, *index)
+        }
+        (
+            InProgress(ride),
+            LeaveStop {
+                driver,
+                index,
+                last_seen,
+            },
+        ) => stops::leave(trip, ride, *driver, *index, now.min(*last_seen), rules),
+        (
+            Scheduled(_) | Requested | Offered(_) | EnRoute(_) | Arrived(_),
+            ReachStop { .. } | LeaveStop { .. },
+        ) => Err(Refusal::NotStarted),
         (InProgress(ride), OrderAgain) => unfinished::by_next_order(trip, ride, rules, now),
         (InProgress(ride), CloseRide) => unfinished::by_deadline(trip, ride, rules, now),
         (
@@ -369,6 +400,10 @@ pub fn decide(
             | Edit(_)
             | Replace { .. }
             | NoteOverdue
+            | CompleteUnpaid { .. }
+            | Settle(_)
+            | ReachStop { .. }
+            | LeaveStop { .. }
             | ForceEnd { .. },
         ) => Err(refusal_after_end(&trip.state)),
     }

@@ -24,6 +24,15 @@ pub fn change(
     let before = &trip.order;
     let quote = &new.quote;
     check_quote(before, quote, now)?;
+    // The car has reached a stop since the price was asked for, and the quote leaves it out.
+    let reached = trip.course.stop_visits.len();
+    if !quote
+        .journey
+        .stops
+        .starts_with(before.journey.stops.get(..reached).unwrap_or_default())
+    {
+        return Err(Refusal::TripChanged);
+    }
     let order = Order {
         quote: quote.quote,
         dropoff: quote.dropoff,

@@ -9,8 +9,8 @@ mod order;
 use hexcab_types::Timestamp;
 
 use super::{
-    Acceptance, Arrival, Booking, Edit, Edited, EditedPart, Event, Order, Refusal, Rules, State,
-    Trip,
+    Acceptance, Arrival, Booking, Edit, Edited, EditedPart, Event, Order, PaymentMethod, Refusal,
+    Rules, State, Trip,
     booked::{new_time, schedule},
     waiting,
 };
@@ -40,10 +40,16 @@ pub fn apply(trip: &Trip, edit: &Edit, rules: &Rules, now: Timestamp) -> Result<
     };
     Ok(Event::Edited(Box::new(Edited {
         operator: edit.operator,
+        is_by_rider: edit.rider.is_some(),
+        has_new_phone: phone(&order) != phone(&trip.order),
         former_state: trip.state.clone(),
         former_fare: trip.order.fare,
         is_further_trip: edit.is_further_trip,
-        held_since: if searches_anew {
+        held_since: if parts.contains(&EditedPart::Payment) {
+            // Payment releases the hold. It places the next one when the trip is searching.
+            (order.payment_method == PaymentMethod::Card && !matches!(state, State::Scheduled(_)))
+                .then_some(now)
+        } else if searches_anew {
             new_time::held_since(trip)
         } else {
             trip.held_since
@@ -53,6 +59,13 @@ pub fn apply(trip: &Trip, edit: &Edit, rules: &Rules, now: Timestamp) -> Result<
         state,
         request_expires_at,
     })))
+}
+
+fn phone(order: &Order) -> &str {
+    order
+        .passenger
+        .as_ref()
+        .map_or("", |passenger| &passenger.phone)
 }
 
 struct Correction<'a> {
@@ -78,6 +91,13 @@ impl Correction<'_> {
             }
             State::Arrived(arrival) if self.keeps_driver(self.rules.pickup_geofence_m) => {
                 State::Arrived(self.arrival(arrival))
+            }
+            State::Arrived(arrival) if self.keeps_driver(SAME_PICKUP_M) => {
+                State::EnRoute(Acceptance {
+                    state_deadline: self.after.not_before_pickup_time(self.now)
+                        + self.rules.pickup_timeout_min,
+                    ..arrival.acceptance.clone()
+                })
             }
             State::Requested | State::Offered(_) | State::EnRoute(_) | State::Arrived(_) => {
                 State::Requested

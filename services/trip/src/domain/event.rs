@@ -115,6 +115,8 @@ pub enum Event {
         /// The operator who started the ride without the code, if one did.
         forced_by: Option<Intervention>,
         evidence: Option<Evidence>,
+        /// Set if the driver had lost the trip.
+        former_state: Option<Box<State>>,
     },
     /// The ride reached its destination.
     Completed {
@@ -131,6 +133,9 @@ pub enum Event {
         /// The operator who completed the ride instead of the driver, if one did.
         completion: Option<Completion>,
         evidence: Option<Evidence>,
+        /// The part of the charge that the passenger did not pay in the car.
+        unpaid: Option<Money>,
+        settled: Option<Box<Settled>>,
     },
     Cancelled {
         /// Who cancelled the trip and why, and the fee.
@@ -172,6 +177,23 @@ pub enum Event {
         /// See [`super::Trip::held_since`].
         held_since: Option<Timestamp>,
     },
+    StopReached {
+        index: usize,
+    },
+    StopLeft {
+        index: usize,
+        left_at: Timestamp,
+        /// Its waiting fee includes this stop.
+        ride: Ride,
+    },
+}
+
+/// What an operator has changed to complete a trip.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Settled {
+    pub order: Order,
+    pub former_state: State,
 }
 
 /// What an operator did, and why.
@@ -248,6 +270,10 @@ impl Event {
                 | Self::DestinationChanged(_)
                 | Self::PaymentMethodChanged { .. }
                 | Self::Completed {
+                    settled: Some(_),
+                    ..
+                }
+                | Self::Completed {
                     paid_otherwise: Some(_),
                     ..
                 }
@@ -284,6 +310,8 @@ impl Event {
             Self::Exchanged(_) => "TripExchanged",
             Self::Edited(_) => "TripEdited",
             Self::Overdue { .. } => "TripOverdue",
+            Self::StopReached { .. } => "StopReached",
+            Self::StopLeft { .. } => "StopLeft",
             Self::Expired => "TripExpired",
             Self::PaymentUnconfirmed => "PaymentUnconfirmed",
             Self::PaymentMethodChanged { .. } => "PaymentMethodChanged",
@@ -325,7 +353,10 @@ pub struct Moved {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Edited {
+    /// Nil if the rider has corrected their pickup.
     pub operator: OperatorId,
+    pub(crate) is_by_rider: bool,
+    pub(crate) has_new_phone: bool,
     pub parts: Vec<EditedPart>,
     pub former_state: State,
     pub former_fare: Money,

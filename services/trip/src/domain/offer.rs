@@ -117,7 +117,10 @@ pub fn refusal_after_acceptance(
     }
     if answer.driver == acceptance.driver {
         Refusal::OfferTaken
-    } else {
+} else if trip.was_taken_from(acceptance.driver) {
+// A late start has no offer of its own.
+Refusal::OfferSuperseded
+} else {
         Refusal::NotYourOffer
     }
 }

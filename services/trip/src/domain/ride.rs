@@ -82,7 +82,7 @@ pub fn start(
     started(trip, arrival, None, rules, now)
 }
 
-fn check_code(trip: &Trip, code: Option<&StartCode>) -> Result<(), Refusal> {
+pub(super) fn check_code(trip: &Trip, code: Option<&StartCode>) -> Result<(), Refusal> {
     if trip.wrong_codes >= WRONG_CODES_MAX {
         return Err(Refusal::StartCodeLocked);
     }
@@ -114,6 +114,7 @@ pub fn started(
             ..arrival.clone()
         },
         forced_by: forced_by.cloned(),
+        former_state: None,
         evidence: waiting::forgone_fee(trip, arrival, rules, now).map(|fee| Evidence {
             waived: Some(fee),
             ..Evidence::default()
@@ -134,6 +135,25 @@ pub fn complete(
     meter::check_entry(trip, entered.metered)?;
     settlement::check_confirmed(trip, entered)?;
     settlement::completed(trip, ride, None, entered, rules)
+}
+
+/// Completes a ride whose passenger has left without paying in the car.
+pub(super) fn complete_unpaid(
+    trip: &Trip,
+    ride: &Ride,
+    driver: DriverId,
+    entered: &Settlement,
+    rules: &Rules,
+) -> Result<Event, Refusal> {
+    let entered = Settlement {
+        paid_with: Some(trip.order.payment_method),
+        ..entered.clone()
+    };
+    let mut event = complete(trip, ride, driver, &entered, rules)?;
+    if let Event::Completed { charge, unpaid, .. } = &mut event {
+        *unpaid = (charge.minor > 0).then_some(*charge);
+    }
+    Ok(event)
 }
 
 /// Returns this refusal to the trip's own driver. Other drivers only learn that the trip is not

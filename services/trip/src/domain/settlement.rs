@@ -67,6 +67,8 @@ pub fn completed(
         meter_tax: settlement.metered.and(settlement.metered_tax),
         completion,
         evidence: None,
+        unpaid: None,
+        settled: None,
     })
 }
 

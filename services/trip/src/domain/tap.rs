@@ -23,7 +23,8 @@ pub(super) fn decision_time(
 
 fn step_time(trip: &Trip, tap: Timestamp, now: Timestamp) -> Timestamp {
     let previous = match trip.state.progress() {
-        Progress::Searching => now,
+        // Only a start is possible, by a driver who has lost the trip meanwhile.
+        Progress::Searching => trip.created_at,
         Progress::Accepted(acceptance) => acceptance.at,
         Progress::Arrived(arrival) => arrival.at,
         Progress::Started(ride) => ride.at,
@@ -39,9 +40,9 @@ impl Trip {
             return self.apply(event, now);
         };
         let at = step_time(&self, *at, now);
-        Self {
-            updated_at: now,
-            ..self.apply(event, at)
-        }
+        let mut after = self.apply(event, at);
+        after.updated_at = now;
+        after.course.announced_at = after.course.announced_at.map(|_| now);
+        after
     }
 }

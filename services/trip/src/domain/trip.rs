@@ -10,8 +10,8 @@ use hexcab_types::{
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Acceptance, Additions, Arrival, Booking, Event, Evidence, Exclusion, ExclusionReason, Ride,
-    State,
+    Acceptance, Additions, Arrival, Booking, Course, EditedPart, Event, Evidence, Exclusion,
+    ExclusionReason, Ride, State, course::StopVisit,
 };
 
 // Released paths.
@@ -45,6 +45,7 @@ pub struct Trip {
     pub evidence: Option<Evidence>,
     /// Whether the trip is to be paid by card, but has no hold, because the rider did not confirm it.
     pub is_payment_unconfirmed: bool,
+    pub course: Course,
     /// When the trip was requested or booked, by the city's clock.
     pub created_at: Timestamp,
     /// When the last event happened, by the city's clock.
@@ -69,6 +70,7 @@ impl Trip {
             held_since: None,
             evidence: None,
             is_payment_unconfirmed: false,
+            course: Course::default(),
             created_at: at,
             updated_at: at,
         }
@@ -112,6 +114,8 @@ impl Trip {
                 State::Scheduled(moved.booking.clone())
             }
             Event::Edited(edited) => {
+                self.course.note_edit(&self.order, edited, at);
+                self.is_payment_unconfirmed &= !edited.parts.contains(&EditedPart::Payment);
                 self.order = edited.order.clone();
                 self.held_since = edited.held_since;
                 self.request_expires_at = edited.request_expires_at;
@@ -194,16 +198,37 @@ impl Trip {
             Event::Arrived {
                 acceptance,
                 no_show_from,
-            } => State::Arrived(Arrival {
-                acceptance: acceptance.clone(),
-                at,
-                no_show_from: *no_show_from,
-            }),
+            } => {
+                self.course.announced_at = Some(at);
+                State::Arrived(Arrival {
+                    acceptance: acceptance.clone(),
+                    at,
+                    no_show_from: *no_show_from,
+                })
+            }
+            Event::StopReached { .. } => {
+                self.course.stop_visits.push(StopVisit {
+                    reached_at: at,
+                    left_at: None,
+                });
+                self.state
+            }
+            Event::StopLeft {
+                index,
+                left_at,
+                ride,
+            } => {
+                if let Some(visit) = self.course.stop_visits.get_mut(*index) {
+                    visit.left_at = Some(*left_at);
+                }
+                State::InProgress(ride.clone())
+            }
             Event::Started {
                 arrival,
                 waiting_fee,
                 forced_by,
                 evidence,
+                former_state: _,
             } => {
                 self.evidence = *evidence;
                 State::InProgress(Ride {
@@ -222,7 +247,13 @@ impl Trip {
                 meter_tax,
                 completion,
                 evidence,
+                unpaid,
+                settled,
             } => {
+                if let Some(settled) = settled {
+                    self.order = settled.order.clone();
+                }
+                self.course.unpaid_minor = unpaid.map(|amount| amount.minor);
                 self.evidence = evidence.or(self.evidence);
                 self.order.payment_method = paid_otherwise.unwrap_or(self.order.payment_method);
                 if let Some(rate) = meter_tax {
@@ -271,9 +302,13 @@ impl Trip {
                 self.held_since = self.held_since.or(Some(at));
                 self.order.payment_method = *method;
                 self.order.card = None;
+                self.course.card_edit = None;
                 self.state
             }
         };
+        self.course
+            .announced_at
+            .take_if(|_| !matches!(self.state, State::Arrived(_)));
         self
     }
 

@@ -7,7 +7,7 @@
 //! product, for example at an airport; the quote says so.
 
 use chrono::TimeDelta;
-use hexcab_types::{Money, Timestamp};
+use hexcab_types::{Money, Timestamp, WaitingTerms};
 
 use super::{Acceptance, Arrival, Event, Order, Refusal, Rules, Trip, cancellation};
 
@@ -103,11 +103,14 @@ fn fee_since(
 ) -> Result<Money, Refusal> {
     let waited = now - trip.order.not_before_pickup_time(since);
     let terms = trip.order.waiting_terms(rules);
-    let charged = waited - TimeDelta::seconds(terms.free_s.into());
-    let charged_s = charged.num_seconds().max(0);
+    price(terms, waited - TimeDelta::seconds(terms.free_s.into()))
+}
+
+/// The price of waiting for so long beyond the free time.
+pub(super) fn price(terms: WaitingTerms, charged: TimeDelta) -> Result<Money, Refusal> {
     terms
         .per_minute
-        .per(charged_s, MINUTE_S)
+        .per(charged.num_seconds().max(0), MINUTE_S)
         .and_then(Money::payable)
         .map_err(|_| Refusal::AmountOutOfRange)
 }

@@ -16,6 +16,7 @@ use tonic::Status;
 use uuid::Uuid;
 
 pub use self::details::{driver_settlement, settlement};
+pub(crate) use self::details::{settle, stop_report};
 pub use self::edit::edits;
 use crate::{
     domain::{

@@ -12,7 +12,7 @@ use hexcab_bus::{Incoming, inbox, outbox};
 use hexcab_chassis::{Clock, crash};
 use hexcab_pg::Pg;
 use hexcab_telemetry::annotate;
-use hexcab_types::{DriverId, PageToken, RequestKey, Timestamp, TripId};
+use hexcab_types::{DriverId, OperatorId, PageToken, RequestKey, Timestamp, TripId};
 use sqlx::PgConnection;
 
 use super::{
@@ -346,7 +346,15 @@ impl TripStore {
         &self,
         filter: &TripFilter,
     ) -> Result<(Vec<Trip>, Option<PageToken>), ExecuteError> {
-        list::list(self.pg.pool(), filter).await
+        self.list_booked_by(filter, None).await
+    }
+
+    pub(crate) async fn list_booked_by(
+        &self,
+        filter: &TripFilter,
+        operator: Option<OperatorId>,
+    ) -> Result<(Vec<Trip>, Option<PageToken>), ExecuteError> {
+        list::list(self.pg.pool(), filter, operator).await
     }
 
     /// Reads the encoded events of a trip, in order.

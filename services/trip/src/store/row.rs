@@ -11,7 +11,7 @@ use uuid::Uuid;
 
 use super::ExecuteError;
 use crate::domain::{
-    Acceptance, Additions, Arrival, Booking, Cancellation, CancelledBy, Completion, Event,
+    Acceptance, Additions, Arrival, Booking, Cancellation, CancelledBy, Completion, Course, Event,
     Evidence, Exclusion, ExclusionReason, Extra, Offer, Order, Passenger, PaymentMethod, Places,
     Progress, Promise, Ride, StartCode, State, Trip, reassignment::handover::Commission,
 };
@@ -128,6 +128,7 @@ trip_columns! {
         commissions: Option<Json<Vec<Commission>>>,
         evidence: Option<Json<Evidence>>,
         payment_unconfirmed: bool,
+        course: Option<Json<Course>>,
     }
 }
 
@@ -163,8 +164,9 @@ impl TripRow {
             excluded: self.state.excluded()?,
             request_expires_at: self.state.request_expires_at,
             held_since: self.state.held_since,
-            evidence: self.state.evidence.map(|json| json.0),
+            evidence: self.state.evidence.as_ref().map(|json| json.0),
             is_payment_unconfirmed: self.state.payment_unconfirmed,
+            course: or_default(self.state.course.as_ref()),
             created_at: self.order.created_at,
             updated_at: self.state.updated_at,
         })
@@ -349,6 +351,7 @@ impl StateColumns {
             commissions: unless_default(&after.commissions),
             evidence: after.evidence.map(Json),
             payment_unconfirmed: after.is_payment_unconfirmed,
+            course: unless_default(&after.course),
         }
     }
 

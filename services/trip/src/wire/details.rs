@@ -1,6 +1,6 @@
 //! Converts who rides, the places, the stops and the extras of a trip to protos.
 
-use hexcab_proto::trip::v1 as proto;
+use hexcab_proto::{convert::to_timestamp, trip::v1 as proto};
 use hexcab_types::Money;
 
 use crate::domain::{Extra, Order, Passenger, Place, Trip};
@@ -21,7 +21,9 @@ pub fn place(place: &Place) -> proto::Place {
     }
 }
 
-pub fn stops(order: &Order) -> Vec<proto::Stop> {
+pub fn stops(trip: &Trip) -> Vec<proto::Stop> {
+    let order = &trip.order;
+    let visit = |index: usize| trip.course.stop_visits.get(index);
     order
         .journey
         .stops
@@ -31,6 +33,10 @@ pub fn stops(order: &Order) -> Vec<proto::Stop> {
             point: Some(stop.point.into()),
             wait_s: stop.wait_s,
             place: order.places.stop(index).map(place),
+            arrive_time: visit(index).map(|visit| to_timestamp(visit.reached_at)),
+            leave_time: visit(index)
+                .and_then(|visit| visit.left_at)
+                .map(to_timestamp),
         })
         .collect()
 }

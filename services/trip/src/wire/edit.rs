@@ -2,18 +2,36 @@
 
 use hexcab_proto::trip::v1 as proto;
 
+use hexcab_types::DriverId;
+
 use super::{name_or_empty, state};
 use crate::domain::{Edited, EditedPart, State};
 
 pub fn edited(edited: &Edited) -> proto::TripEdited {
     proto::TripEdited {
-        operator: edited.operator.name(),
+        operator: if edited.is_by_rider {
+            String::new()
+        } else {
+            edited.operator.name()
+        },
+        has_new_phone: edited.has_new_phone,
         parts: edited.parts.iter().map(|it| part(*it).into()).collect(),
         former_state: state(&edited.former_state).into(),
         former_driver: name_or_empty(edited.former_driver()),
         former_fare: Some(edited.former_fare.into()),
         is_further_trip: edited.is_further_trip,
     }
+}
+
+/// The state before a ride was recorded for this driver, and the other driver who expected it.
+pub(super) fn former(before: Option<&State>, driver: DriverId) -> (i32, String) {
+    let other = before
+        .and_then(State::expected_driver)
+        .filter(|other| *other != driver);
+    (
+        before.map_or(0, |before| state(before).into()),
+        name_or_empty(other),
+    )
 }
 
 pub fn overdue(former_state: &State) -> proto::TripOverdue {

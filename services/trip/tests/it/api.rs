@@ -238,6 +238,7 @@ async fn repeated_requests_do_not_change_a_ride() {
         metered_tax_bp: None,
         evidence: None,
         tap_time: None,
+        is_unpaid: false,
     };
     let done = twice!(service, complete_trip, complete, Completed);
     assert_eq!(done.charge, done.fare);

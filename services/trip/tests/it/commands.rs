@@ -4,7 +4,7 @@
 use chrono::TimeDelta;
 use hexcab_trip::domain::{
     Actor, Canceller, Command, Finding, NewOffer, NewPromise, OfferRef, PaymentMethod, PromiseEnd,
-    RiderReason, StartCode, Trip, decide, handover::Acceptor,
+    RiderReason, Settlement, StartCode, Trip, decide, handover::Acceptor,
 };
 use hexcab_types::{BasisPoints, DriverId, RiderId, id::FleetId};
 use uuid::Uuid;
@@ -115,6 +115,16 @@ commands! {
         ["NOT_YOUR_TRIP",    "NOT_YOUR_TRIP",   "OFFER_NOT_ACCEPTED", "NOT_STARTED",   "NOT_STARTED",       "TripCompleted"];
     ForceComplete { .. }, |_| force_complete(),
         ["NO_DRIVER",        "NO_DRIVER",       "NO_DRIVER",          "NOT_STARTED",   "NOT_STARTED",       "TripCompleted"];
+    CompleteUnpaid { .. }, |it| Command::CompleteUnpaid { driver: it.driver, settlement: Settlement::default() },
+        ["NOT_YOUR_TRIP",    "NOT_YOUR_TRIP",   "OFFER_NOT_ACCEPTED", "NOT_STARTED",   "NOT_STARTED",       "NOT_PAID_IN_CAR"];
+    Settle(settle) if settle.driver.is_none(), |_| Command::Settle(Box::new(settlement(None))),
+        ["NO_DRIVER",        "NO_DRIVER",       "NO_DRIVER",          "TripCompleted", "TripCompleted",     "TripCompleted"];
+    Settle(_), |it| Command::Settle(Box::new(settlement(Some(it.driver)))),
+        ["TripCompleted",    "TripCompleted",   "TripCompleted",      "TripCompleted", "TripCompleted",     "TripCompleted"];
+    ReachStop { .. }, |it| Command::ReachStop { driver: it.driver, index: 0 },
+        ["NOT_STARTED",      "NOT_STARTED",     "NOT_STARTED",        "NOT_STARTED",   "NOT_STARTED",       "TRIP_CHANGED"];
+    LeaveStop { .. }, |it| Command::LeaveStop { driver: it.driver, index: 0, last_seen: start() },
+        ["NOT_STARTED",      "NOT_STARTED",     "NOT_STARTED",        "NOT_STARTED",   "NOT_STARTED",       "TRIP_CHANGED"];
     OrderAgain, |_| Command::OrderAgain,
         ["NO_DRIVER",        "NO_DRIVER",       "NO_DRIVER",          "NOT_STARTED",   "NOT_STARTED",       "RIDER_BUSY"];
     CloseRide, |_| Command::CloseRide,

@@ -397,6 +397,8 @@ fn operations_of_the_sweeper(events: &[TripEvent]) -> Vec<Operation> {
             | Event::Overdue(_)
             | Event::DestinationChanged(_)
             | Event::DriverKept(_)
+            | Event::StopReached(_)
+            | Event::StopLeft(_)
             | Event::PaymentUnconfirmed(_)
             | Event::PaymentMethodChanged(_)
             | Event::Activated(_) => return None,

@@ -167,15 +167,10 @@ fn a_driver_keeps_the_trip_unless_it_needs_another_car_place_or_hour() {
             after.state.name()
         })
     };
-    let next_corner = |trip: &Trip| {
-        requoted(trip, |quote| {
-            quote.pickup = Point::from_degrees(37.7775, -122.4194).unwrap()
-        })
-    };
     let van = |trip: &Trip| requoted(trip, |quote| quote.product = ProductId::new("xl").unwrap());
     assert_eq!(
         states_after(next_corner),
-        ["REQUESTED", "EN_ROUTE", "REQUESTED"]
+        ["REQUESTED", "EN_ROUTE", "EN_ROUTE"]
     );
     assert_eq!(states_after(far_pickup), ["REQUESTED"; 3]);
     assert_eq!(states_after(van), ["REQUESTED"; 3]);

@@ -40,6 +40,7 @@ fn declined(trip: TripId) -> PaymentEvent {
         Payment::HoldDeclined(HoldDeclined {
             code: "card_declined".into(),
             is_unconfirmed: false,
+            is_obsolete: false,
         }),
     )
 }
@@ -179,6 +180,7 @@ async fn events_are_published_in_order_and_a_declined_hold_is_consumed() {
         Payment::HoldDeclined(HoldDeclined {
             code: "card_declined".into(),
             is_unconfirmed: false,
+            is_obsolete: false,
         }),
     );
     let outgoing = Outgoing {

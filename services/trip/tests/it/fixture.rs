@@ -7,7 +7,7 @@ use chrono::TimeDelta;
 use hexcab_trip::domain::{
     Actor, Assignment, Command, CurrentDriver, Event, Evidence, Exchange, ExchangeLeg,
     ExchangeRules, ExtraRule, Finding, Intervention, NewDestination, NewOffer, NewTime, NewTrip,
-    OfferRef, PaymentMethod, Places, Refusal, Rules, Settlement, StartCode, StartCodeRule,
+    OfferRef, PaymentMethod, Places, Refusal, Rules, Settle, Settlement, StartCode, StartCodeRule,
     Takeover, Trip, TripLimit, TripLimits, decide, request,
 };
 use hexcab_types::{
@@ -161,6 +161,8 @@ pub fn quote(rider: RiderId) -> QuoteClaims {
         taxed_fees: None,
         is_price_agreed: false,
         approach_s: None,
+        former: None,
+        changes_agreed_price: false,
     }
 }
 
@@ -379,6 +381,24 @@ pub fn force_complete() -> Command {
         note: "the phone is dead, they have arrived".to_owned(),
         settlement: Settlement::default(),
     }
+}
+
+pub fn settlement(driver: Option<DriverId>) -> Settle {
+    let mut settle = Settle::new(Intervention {
+        operator: operator(),
+        note: "driven without a network".to_owned(),
+    });
+    settle.driver = driver;
+    settle
+}
+
+/// A trip with one stop, at which one minute of waiting is ordered.
+pub fn with_stop(mut new: NewTrip) -> NewTrip {
+    new.quote.journey.stops = vec![hexcab_types::Stop {
+        point: Point::from_degrees(37.78, -122.41).unwrap(),
+        wait_s: 60,
+    }];
+    new
 }
 
 pub fn force_end() -> Command {

@@ -76,7 +76,7 @@ fn test_runner(cases: u32) -> TestRunner {
     };
     TestRunner::new_with_rng(
         config,
-        TestRng::from_seed(RngAlgorithm::ChaCha, &[SEED; 32]),
+        TestRng::from_seed(RngAlgorithm::ChaCha, &[std::env::var("XSEED").map_or(SEED, |it| it.parse().unwrap()); 32]),
     )
 }
 

@@ -191,6 +191,7 @@ pub async fn send(
         Command::Complete { driver, .. } => call!(
             complete_trip,
             CompleteTripRequest {
+                is_unpaid: false,
                 evidence: None,
                 driver: driver.name(),
                 position: None,

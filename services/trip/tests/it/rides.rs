@@ -396,7 +396,7 @@ fn a_driver_who_does_not_start_the_ride_in_time_loses_the_trip() {
     let open = apply_command(trip, &pickup_timeout(1), late);
     assert_eq!(open.state, State::Requested);
     assert!(open.is_barred(driver(1)));
-    let result = decide(&open, &start_ride(driver(1)), &rules(), late);
+    let result = decide(&open, &arrive(driver(1)), &rules(), late);
     assert_eq!(event_or_reason(&result), "TRIP_STALLED");
     let left = apply_command(open, &cancel(rider(1)), late);
     assert_eq!(left.charge(), Some(usd(0)));

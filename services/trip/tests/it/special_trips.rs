@@ -261,6 +261,7 @@ async fn a_late_rider_pays_for_the_waiting() {
         metered_tax_bp: None,
         evidence: None,
         tap_time: None,
+        is_unpaid: false,
     };
     let done = twice!(service, complete_trip, complete, Completed);
     assert_eq!(done.charge, Some(usd(1840 + 450).into()));

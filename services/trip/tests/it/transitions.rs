@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use chrono::TimeDelta;
-use hexcab_trip::domain::{State, Trip, decide, request};
+use hexcab_trip::domain::{Command, ExclusionReason, State, Trip, decide, request};
 
 use crate::{
     commands::{COMMANDS, CommandData},
@@ -45,6 +45,7 @@ pub fn all() -> Vec<Transition> {
         booking(rider(1), 3600),
         new_trip(rider(1)),
         waiting_for_call(rider(1), 3600),
+        with_stop(new_trip(rider(1))),
     ] {
         let (trip, event) = request(new, &rules(), start()).unwrap();
         transitions.push(Transition::new("", event.kind(), "", trip.state.name()));
@@ -53,8 +54,11 @@ pub fn all() -> Vec<Transition> {
     let mut explored = 0;
     while let Some(trip) = reached.get(explored).cloned() {
         explored += 1;
-        for row in COMMANDS {
-            let command = (row.command)(CommandData::new(&trip));
+        // A driver who has lost the trip can still start it.
+        let commands = COMMANDS
+            .iter()
+            .map(|row| (row.command)(CommandData::new(&trip)));
+        for command in commands.chain([start_ride(driver(1)), start_ride(driver(2)), offer_to(driver(3)), Command::Edit(Box::new(next_corner(&trip)))]) {
             for at in [trip.updated_at, trip.updated_at + TimeDelta::days(1)] {
                 let Ok(event) = decide(&trip, &command, &rules(), at) else {
                     continue;
@@ -76,7 +80,7 @@ pub fn all() -> Vec<Transition> {
 }
 
 /// The state, and the properties of a trip that allow other commands.
-fn kind(trip: &Trip) -> (&'static str, [bool; 4]) {
+fn kind(trip: &Trip) -> (&'static str, [bool; 7]) {
     let is_promised = matches!(&trip.state, State::Scheduled(booking) if booking.promise.is_some());
     let is_booked = trip.order.activates_at.is_some();
     let properties = [
@@ -84,6 +88,21 @@ fn kind(trip: &Trip) -> (&'static str, [bool; 4]) {
         is_booked,
         trip.order.waits_for_call,
         trip.is_payment_unconfirmed,
+        trip.order.journey.stops.is_empty(),
+        decide(
+            trip,
+            &Command::LeaveStop {
+                driver: driver(1),
+                index: 0,
+                last_seen: start(),
+            },
+            &rules(),
+            trip.updated_at,
+        )
+        .is_ok(),
+        trip.excluded
+            .iter()
+            .any(|it| it.reason == ExclusionReason::PickupTimeout),
     ];
     (trip.state.name(), properties)
 }

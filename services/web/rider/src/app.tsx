@@ -30,6 +30,7 @@ const TripPage = lazyPage(async () => (await import('./trip/trip-page')).TripPag
 const TripsPage = lazyPage(async () => (await import('./trip/trips-page')).TripsPage);
 const NewDestination = lazyPage(async () => (await import('./trip/destination')).NewDestination);
 const Several = lazyPage(async () => (await import('./order/several')).Several);
+const CorrectPickup = lazyPage(async () => (await import('./trip/pickup')).CorrectPickup);
 
 /** The pages on which the rider chooses places and orders. */
 const PLANNING = new Set(['/search', '/map', '/order', '/several', '/destination']);
@@ -100,6 +101,7 @@ function Page({ city: shown }: { city: City }) {
   const isPlanning = (isAnother || changing.value) && PLANNING.has(path.value) && path.value !== '/destination';
   const current = isPlanning ? undefined : shownTrip.value;
   if (current && hasEnded(current)) return <EndedTrip key={current.id} city={shown} trip={current} />;
+  if (current?.pickup && current.state !== 'IN_PROGRESS' && path.value === '/pickup') return <CorrectPickup city={shown} trip={current} pickup={current.pickup} />;
   if (current) return <CurrentTrip key={current.id} city={shown} trip={current} />;
   if (path.value === '/search') return <Search city={shown} />;
   if (path.value === '/map') return <ChooseOnMap city={shown} />;

@@ -1,4 +1,4 @@
-//! The tasks of accountants: refunds, disputes, invoices and bank files.
+//! The tasks of accountants: refunds, corrections, disputes, invoices and bank files.
 
 use futures::future::join;
 use hexcab_stack::sign_in::Role;
@@ -16,7 +16,7 @@ const INVOICE_PERIODS: [&str; 2] = ["MONTHLY", "BY_RIDE"];
 const CREDIT_LIMIT_MINOR: i64 = 100_000;
 
 const CUSTOMERS: &str = "SELECT customer_id AS id FROM customers ORDER BY random()";
-const PAID_RIDE: &str = "SELECT trip AS id, rider, currency FROM intents
+const PAID_RIDE: &str = "SELECT trip AS id, rider, currency, captured_minor - refunded_minor AS paid_minor FROM intents
     WHERE state IN ('CAPTURED', 'PARTLY_REFUNDED') AND captured_minor - refunded_minor > 500 ORDER BY random() LIMIT 1";
 const TO_INVOICE: &str = "SELECT customer AS id FROM account_rides WHERE invoice IS NULL AND charge_minor > 0 ORDER BY ended_at LIMIT 1";
 
@@ -25,6 +25,7 @@ impl Office {
         tokio::join!(
             repeat(async || self.add_customer().await),
             repeat(async || self.refund().await),
+            repeat(async || self.correct_fare().await),
             repeat(async || self.decide_dispute().await),
             repeat(async || self.issue_invoice().await),
             repeat(async || self.import_payment_and_return().await),
@@ -56,6 +57,26 @@ impl Office {
         self.patient
             .post("refund", &path("trips", &ride, "refund"), refund)
             .await
+    }
+
+    /// Both enter the same lower fare, and the difference is refunded once.
+    async fn correct_fare(&self) -> Option<Value> {
+        let ride = self.find("payment", PAID_RIDE).await?;
+        let fare = amount(
+            ride["paid_minor"].as_i64()? - SMALL_MINOR,
+            &ride["currency"],
+        );
+        let correction = json!({ "fare": fare, "is_amount_confirmed": true, "note": "chaos" });
+        self.both(async |operator| {
+            operator
+                .post(
+                    "correct a fare",
+                    &path("trips", &ride, "settle"),
+                    correction.clone(),
+                )
+                .await
+        })
+        .await
     }
 
     /// Nobody repeats the decision.

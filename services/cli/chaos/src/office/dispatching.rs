@@ -14,6 +14,8 @@ const ABOUT_TO_START: &str = "SELECT id, version FROM trips WHERE state IN ('EN_
 const CALLER_WITH_DRIVER: &str = "SELECT id FROM trips WHERE state = 'EN_ROUTE' AND booked_by IS NOT NULL ORDER BY created_at DESC LIMIT 1";
 const CALLERS_AT_THE_CAR: &str =
     "SELECT id FROM trips WHERE state = 'ARRIVED' AND booked_by IS NOT NULL";
+const HELD_ON_CARD: &str = "SELECT id, version FROM trips WHERE state = 'EN_ROUTE' AND payment_method = 'CARD' ORDER BY random() LIMIT 1";
+const CALLER_ON_BOARD: &str = "SELECT id FROM trips WHERE state = 'IN_PROGRESS' AND booked_by IS NOT NULL ORDER BY random() LIMIT 1";
 const PARTNER: &str = "chaos_partner";
 
 impl Office {
@@ -28,6 +30,8 @@ impl Office {
             repeat(async || self.replace(&ride().await?).await),
             repeat(async || self.reassign().await),
             repeat(async || self.edit_note().await),
+            repeat(async || self.edit_payment().await),
+            repeat(async || self.settle().await),
             repeat(async || self.start_rides().await),
         );
     }
@@ -113,6 +117,25 @@ impl Office {
                 .await
         })
         .await
+    }
+
+    async fn edit_payment(&self) -> Option<Value> {
+        let trip = self.find("trip", HELD_ON_CARD).await?;
+        let edit = json!({ "version": trip["version"], "payment_method": "CASH" });
+        self.hasty
+            .post("change to cash", &path("trips", &trip, "edit"), edit)
+            .await
+    }
+
+    /// The second operator, and sometimes both, find the ride completed, and correct it.
+    async fn settle(&self) -> Option<Value> {
+        let settle = path(
+            "trips",
+            &self.find("trip", CALLER_ON_BOARD).await?,
+            "settle",
+        );
+        self.both(async |operator| operator.post("settle", &settle, note()).await)
+            .await
     }
 
     async fn replace(&self, ride: &Value) -> Option<Value> {

@@ -141,7 +141,7 @@ fn violated(events: Vec<TripEvent>) -> Vec<&'static str> {
 #[test]
 fn every_violation_in_a_trip_is_found() {
     let requested = || at(1, 0, Event::Requested(TripRequested {}));
-    let completed = || at(30, 0, Event::Completed(TripCompleted {}));
+    let completed = || at(30, 0, Event::Completed(TripCompleted::default()));
     type Case = (&'static str, Vec<TripEvent>, &'static [&'static str]);
     let table: Vec<Case> = vec![
         (

@@ -18,7 +18,7 @@ use super::{KINDS, Log, Message, difference};
 use crate::{CheckResult, Finding, across::KEPT_FROM};
 
 /// The events of payments that a rider gets a message about, and its kind.
-pub const NOTIFIED: [(&str, &str); 8] = [
+pub const NOTIFIED: [(&str, &str); 9] = [
     ("hexcab.payment.v1.HoldDeclined", "PAYMENT_REFUSED"),
     ("hexcab.payment.v1.CaptureFailed", "PAYMENT_REFUSED"),
     ("hexcab.payment.v1.RestDeclined", "PAYMENT_REFUSED"),
@@ -30,6 +30,7 @@ pub const NOTIFIED: [(&str, &str); 8] = [
     ("hexcab.payment.v1.Refunded", "REFUNDED"),
     ("hexcab.payment.v1.RefundReturned", "REFUND_RETURNED"),
     ("hexcab.payment.v1.ReceiptIssued", "RECEIPT_ISSUED"),
+    ("hexcab.payment.v1.TripCorrected", "FARE_CORRECTED"),
 ];
 
 /// A message, and the event of the trip that its payment follows.

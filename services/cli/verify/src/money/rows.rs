@@ -30,6 +30,8 @@ pub struct Trip {
     pub was_moved: bool,
     /// Whether the trip is open, and goes on although its hold was not confirmed.
     pub was_unconfirmed: bool,
+    /// What the passenger did not pay in the car.
+    pub unpaid_minor: i64,
 }
 
 impl Trip {
@@ -81,6 +83,8 @@ pub struct Intent {
     pub tax_minor: Option<i64>,
     pub extras_minor: i64,
     pub rounding_minor: i64,
+    pub is_superseded: bool,
+    pub is_corrected: bool,
 }
 
 impl Intent {
@@ -169,10 +173,13 @@ pub struct ProcessorDispute {
 /// How many trips are in memory at once.
 const BATCH_TRIPS: i64 = if cfg!(test) { 1 } else { 20_000 };
 
+// The data of an earlier release can be verified before it has the newer columns.
 macro_rules! intents {
     () => {
         "SELECT id, trip, rider, method, state, currency, held_minor, captured_minor, rest_minor, owed_minor,
-                        processor_id, charge_minor, driver, driver_due_minor, tax_minor, extras_minor, rounding_minor FROM intents"
+                        processor_id, charge_minor, driver, driver_due_minor, tax_minor, extras_minor, rounding_minor,
+                        to_jsonb(intents) @> '{\"is_superseded\": true}' AS is_superseded,
+                        to_jsonb(intents) @> '{\"is_corrected\": true}' AS is_corrected FROM intents"
     };
 }
 
@@ -191,7 +198,8 @@ impl TripBatch {
         const TRIPS: &str = "SELECT id, rider, state, driver, currency, payment_method, fare_minor, coalesce(metered_tax_minor, tax_minor) AS tax_minor,
                  waiting_fee_minor, charge_minor, driver_due_minor, extras_minor, rounding_minor,
                  state = 'SCHEDULED' AND EXISTS (SELECT FROM trip_events e WHERE e.trip = t.id AND e.kind IN ('TripMoved', 'TripEdited', 'TripOverdue')) AS was_moved,
-                 ended_at IS NULL AND EXISTS (SELECT FROM trip_events e WHERE e.trip = t.id AND e.kind = 'PaymentUnconfirmed') AS was_unconfirmed
+                 ended_at IS NULL AND EXISTS (SELECT FROM trip_events e WHERE e.trip = t.id AND e.kind IN ('PaymentUnconfirmed', 'PaymentMethodChanged')) AS was_unconfirmed,
+                 coalesce((to_jsonb(t) #>> '{course,unpaid_minor}')::bigint, 0) AS unpaid_minor
                  FROM trips t WHERE id BETWEEN $1 AND $2";
         let next: Option<Uuid> = sqlx::query_scalar(NEXT)
             .bind(first)

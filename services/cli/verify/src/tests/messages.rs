@@ -43,7 +43,7 @@ async fn notified_ride(databases: &mut Databases) {
         Event::OfferAccepted(OfferAccepted::default()),
         Event::DriverArrived(DriverArrived {}),
         Event::Started(TripStarted::default()),
-        Event::Completed(TripCompleted {}),
+        Event::Completed(TripCompleted::default()),
     ]) {
         let id = event_id(version);
         let kind = format!("hexcab.trip.v1.{version}");

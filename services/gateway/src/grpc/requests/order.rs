@@ -107,7 +107,7 @@ pub(crate) fn caller_trip(sent: proto::CreateCallerTripRequest) -> Result<PhoneO
     })
 }
 
-fn stop(sent: proto::QuotedStop, field: &str) -> Result<QuotedStop, Problem> {
+pub(super) fn stop(sent: proto::QuotedStop, field: &str) -> Result<QuotedStop, Problem> {
     let at = point(sent.point, &format!("{field}.point"))?;
     Ok(QuotedStop {
         lat: at.lat,
@@ -116,7 +116,7 @@ fn stop(sent: proto::QuotedStop, field: &str) -> Result<QuotedStop, Problem> {
     })
 }
 
-fn place(sent: Place, field: &str) -> Result<Option<PlaceBody>, Problem> {
+pub(super) fn place(sent: Place, field: &str) -> Result<Option<PlaceBody>, Problem> {
     let line = |sent, name: &str| optional_text(sent, &format!("{field}.{name}"));
     let place = PlaceBody {
         name: line(sent.name, "name")?,
@@ -127,7 +127,7 @@ fn place(sent: Place, field: &str) -> Result<Option<PlaceBody>, Problem> {
     Ok((place != PlaceBody::default()).then_some(place))
 }
 
-fn passenger(sent: Passenger) -> Result<PassengerBody, Problem> {
+pub(super) fn passenger(sent: Passenger) -> Result<PassengerBody, Problem> {
     Ok(PassengerBody {
         name: text(sent.name, "passenger.name")?,
         phone: optional_text(sent.phone, "passenger.phone")?,
@@ -148,18 +148,20 @@ fn billing(sent: proto::Payer) -> Result<BillingBody, Problem> {
     })
 }
 
-fn count(sent: u32, field: &str) -> Result<Option<u8>, Problem> {
+pub(super) fn count(sent: u32, field: &str) -> Result<Option<u8>, Problem> {
     let count = u8::try_from(sent).map_err(|_| Problem::field(field, "is too large"))?;
     Ok((count > 0).then_some(count))
 }
 
-fn pickup_time(sent: Option<prost_types::Timestamp>) -> Result<Option<Timestamp>, Problem> {
+pub(super) fn pickup_time(
+    sent: Option<prost_types::Timestamp>,
+) -> Result<Option<Timestamp>, Problem> {
     Ok(sent
         .map(|at| convert::timestamp(Some(at), "pickup_time"))
         .transpose()?)
 }
 
-fn optional_name<T: Named>(sent: &str, field: &str) -> Result<Option<T>, Problem> {
+pub(super) fn optional_name<T: Named>(sent: &str, field: &str) -> Result<Option<T>, Problem> {
     Ok((!sent.is_empty())
         .then(|| convert::name(sent, field))
         .transpose()?)

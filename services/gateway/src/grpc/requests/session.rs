@@ -21,16 +21,21 @@ use crate::{
         command::{Command, Completion, Step},
         message::{DriverInput, PingMessage, Received, invalid},
         suggestion::SuggestionReply,
+        tapped::Remarks,
     },
     views::PointView,
 };
 
 pub(crate) fn parse(request: OpenSessionRequest) -> Received {
-    let mut recorded_ms = None;
+    let mut remarks = Remarks::default();
     let request_id = match &request.message {
         Some(Up::Answer(answer)) => answer.request_id.clone(),
         Some(Up::Action(action)) => {
-            recorded_ms = Some(action.record_time_ms);
+            remarks = Remarks {
+                recorded_ms: Some(action.record_time_ms),
+                is_unpaid: action.is_unpaid,
+                is_amount_confirmed: action.is_amount_confirmed,
+            };
             action.request_id.clone()
         }
         Some(Up::SuggestionAnswer(answer)) => answer.request_id.clone(),
@@ -41,7 +46,7 @@ pub(crate) fn parse(request: OpenSessionRequest) -> Received {
     };
     let mut received = Received::from(parse_input(request));
     received.set_request_id(request_id);
-    received.recorded_ms = recorded_ms;
+    received.remarks = remarks;
     received
 }
 

@@ -138,6 +138,7 @@ fn notification_to_proto(message: MessageView) -> Message {
             .unwrap_or_default(),
         epoch: message.epoch.unwrap_or_default(),
         reason: message.reason.unwrap_or_default(),
+        edited_parts: message.edited_parts,
         text: message.text.unwrap_or_default(),
         fleet_title: message.fleet_name.unwrap_or_default(),
         amount: message.amount.into_proto(),

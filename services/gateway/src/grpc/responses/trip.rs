@@ -72,6 +72,13 @@ impl IntoProto for TripView {
             end_time: self.ended_at.into_proto(),
             request_expire_time: self.request_expires_at.into_proto(),
             no_show_time: self.no_show_at.into_proto(),
+            paid_waiting_time: self.paid_waiting_at.into_proto(),
+            waiting_per_minute: self.waiting_per_minute.into_proto(),
+            reached_stops: self.reached_stops,
+            is_at_stop: self.is_at_stop,
+            metered_min: self.metered_min.into_proto(),
+            metered_max: self.metered_max.into_proto(),
+            unpaid: self.unpaid.into_proto(),
             trace_id: self.trace_id.unwrap_or_default(),
         }
     }

@@ -15,7 +15,7 @@ use crate::{
     },
     call,
     callers::{
-        access::{Access, Scope},
+        access::{Access, ORDER_SCOPES, Scope},
         audit::ActionDetails,
         fleet_access,
     },
@@ -82,7 +82,7 @@ pub struct NewKeyBody {
     /// What the key is for, at most 60 characters.
     #[schemars(example = &"accounting")]
     title: FreeText,
-    /// What it may do.
+    /// What it may do. With `orders:read` and `orders:write` it sees only the trips that it has booked.
     scopes: Vec<ScopeName>,
     /// The partner fleet to which the key is limited. Without it, the key is for all fleets.
     #[serde(default)]
@@ -93,17 +93,28 @@ pub struct NewKeyBody {
 /// The name of a scope, such as `trips:read`.
 #[derive(Deserialize)]
 #[serde(try_from = "String")]
-struct ScopeName(Scope);
+struct ScopeName(String);
+
+impl ScopeName {
+    fn all() -> Vec<&'static str> {
+        let limited = ORDER_SCOPES.map(|(name, _)| name);
+        Scope::ALL
+            .map(Scope::as_str)
+            .into_iter()
+            .chain(limited)
+            .collect()
+    }
+}
 
 impl TryFrom<String> for ScopeName {
     type Error = String;
 
     fn try_from(name: String) -> Result<Self, String> {
-        let names = || Scope::ALL.map(Scope::as_str).join(", ");
-        let scope = Scope::parse(&name.to_lowercase());
-        scope
-            .map(Self)
-            .ok_or_else(|| format!("{name:?} is not one of {}", names()))
+        let names = Self::all();
+        let known = names.iter().find(|known| known.eq_ignore_ascii_case(&name));
+        known
+            .map(|known| Self((*known).to_owned()))
+            .ok_or_else(|| format!("{name:?} is not one of {}", names.join(", ")))
     }
 }
 
@@ -117,7 +128,7 @@ impl JsonSchema for ScopeName {
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        json_schema!({"type": "string", "enum": Scope::ALL.map(Scope::as_str)})
+        json_schema!({"type": "string", "enum": Self::all()})
     }
 }
 
@@ -129,7 +140,17 @@ pub async fn create(
     details: ActionDetails,
     Body(body): Body<NewKeyBody>,
 ) -> Result<Created<NewApiKeyView>, Problem> {
-    let scopes = body.scopes.into_iter().map(|scope| scope.0.as_str());
+    let scopes = body.scopes.iter().map(|scope| scope.0.as_str());
+    let limited = scopes
+        .clone()
+        .filter(|name| name.starts_with("orders:"))
+        .count();
+    if limited > 0 && limited < scopes.len() {
+        return Err(Problem::field(
+            "scopes",
+            "cannot mix orders:read or orders:write with other scopes; create two keys",
+        ));
+    }
     let request = CreateApiKeyRequest {
         request_id: key.or_generate().to_string(),
         created_by: operator.name(),

@@ -1,6 +1,7 @@
 //! The routes with which the office corrects a booking, or the rides of a series.
 
 use axum::{Json, extract::State};
+use hexcab_proto::convert;
 use hexcab_types::TripId;
 use http::StatusCode;
 use schemars::JsonSchema;
@@ -9,8 +10,10 @@ use uuid::Uuid;
 
 use crate::{
     api::problem::Problem,
-    callers::access::{Access, Scope},
-    peers::required_trip,
+    callers::{
+        access::{Access, Scope},
+        audit::ActionDetails,
+    },
     rest::{
         Shared,
         errors::NO_IDENTITY,
@@ -22,8 +25,9 @@ use crate::{
     workflows::{
         on_account,
         order::{
-            edit::edit,
-            edit_quote::quote_edit,
+            change::{ChangedBy, change_trip, change_trips},
+            change_quote::quote_change,
+            edit::read_edit,
             edit_request::{EditBody, RideChanges},
             replace::NOT_EDITABLE,
         },
@@ -68,21 +72,25 @@ pub fn routes() -> Vec<Route> {
 }
 
 /// `POST /v1/operator/trips/{id}/edit/quote`
-async fn quote(
+pub async fn quote(
     State(gateway): Shared,
     Operator(_): Operator,
     Trip(id): Trip,
     key: IdempotencyKey,
+    details: ActionDetails,
     Body(changes): Body<RideChanges>,
 ) -> Result<Created<QuoteView>, Problem> {
     let trip = gateway.peers.get_trip(id).await?;
+    if let Ok(price) = convert::money(changes.agreed_price.clone().flatten().map(Into::into), "") {
+        details.set_agreed_price(price);
+    }
     Ok(Created(
-        quote_edit(&gateway, &trip, key.or_generate(), changes).await?,
+        quote_change(&gateway, &trip, key.or_generate(), changes).await?,
     ))
 }
 
 /// `POST /v1/operator/trips/{id}/edit`
-async fn edit_booking(
+pub async fn edit_booking(
     State(gateway): Shared,
     Operator(operator): Operator,
     Trip(id): Trip,
@@ -90,10 +98,16 @@ async fn edit_booking(
     Body(body): Body<EditBody>,
 ) -> Result<Json<OperatorTripView>, Problem> {
     let trip = gateway.peers.get_trip(id).await?;
-    let mut edited = edit(&gateway, operator, key.or_generate(), vec![(trip, body)]).await?;
-    Ok(Json(OperatorTripView::with_phone(&required_trip(
-        edited.pop(),
-    )?)))
+    let change = read_edit(&gateway, &trip, body).await?;
+    let edited = change_trip(
+        &gateway,
+        trip,
+        ChangedBy::Office(operator),
+        key.or_generate(),
+        change,
+    )
+    .await?;
+    Ok(Json(OperatorTripView::with_phone(&edited)))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -143,9 +157,16 @@ async fn edit_series(
                 format!("has the trip {}, which is not in this series", ride.id),
             ));
         }
-        edits.push((trip, ride.edit));
+        let change = read_edit(&gateway, &trip, ride.edit).await?;
+        edits.push((trip, change));
     }
-    let trips = edit(&gateway, operator, key.or_generate(), edits).await?;
+    let trips = change_trips(
+        &gateway,
+        edits,
+        ChangedBy::Office(operator),
+        key.or_generate(),
+    )
+    .await?;
     Ok(Json(EditedSeries {
         trips: trips.iter().map(OperatorTripView::from).collect(),
     }))

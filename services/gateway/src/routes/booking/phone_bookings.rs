@@ -12,7 +12,7 @@ use hexcab_proto::{
     payment::v1::ListCardsRequest,
     trip::v1::{CreateTripRequest, PaymentMethod},
 };
-use hexcab_types::{CardId, Money, RiderId, Timestamp, TripId, id::FleetId};
+use hexcab_types::{CardId, RiderId, Timestamp, TripId, id::FleetId};
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -31,13 +31,14 @@ use crate::{
         access::{Access, Scope},
         audit::ActionDetails,
         fleet_access::{self, FleetRule},
+        own_orders,
         quote_token::QuoteToken,
     },
     gateway::Gateway,
     rest::{
         Shared,
         errors::NO_IDENTITY,
-        input::{Body, HasQuote, IdempotencyKey, OfFleet, Operator, Quoted, RequiredKey},
+        input::{Body, HasQuote, IdempotencyKey, LoggedIn, OfFleet, Operator, Quoted, RequiredKey},
         output::Created,
         route::{Route, post},
     },
@@ -71,7 +72,7 @@ pub fn routes() -> Vec<Route> {
                 "The trip belongs to the rider with this phone number, whose account is created if there is none. They can sign \
                  in with the number and see the trip. With `pickup_at` the trip is pre-booked; send it with the quote, too. What a \
                  partner fleet books for a rider who has never requested one of its rides in the app is paid in the car, and not with \
-                 their card. A caller can have several trips at the same time. Only the host fleet can book with `billing`.",
+                 their card. So is an order of a key with `orders:write`. A caller can have several trips at the same time. Only the host fleet can book with `billing`.",
             )
             .calls(&[
                 "RiderService/FindRider",
@@ -141,22 +142,22 @@ pub struct PhoneQuote {
 pub(crate) async fn audited_quote(
     state: Shared,
     operator: Operator,
+    LoggedIn(login): LoggedIn,
     fleet: OfFleet,
     key: IdempotencyKey,
     details: ActionDetails,
     body: Body<PhoneQuote>,
 ) -> Result<Created<QuoteView>, Problem> {
+    if login.has_only_own_orders() && body.0.agreed_price.is_some() {
+        return Err(own_orders::refusal("agree a price"));
+    }
     let agreed = convert::money(body.0.agreed_price.clone().map(Into::into), "").ok();
     let Created(quote) = quote(state, operator, fleet, key, body).await?;
     if let Some(price) = agreed {
         details.set_object(format!("quotes/{}", quote.id));
-        note_agreed_price(&details, price);
+        details.set_agreed_price(price);
     }
     Ok(Created(quote))
-}
-
-fn note_agreed_price(details: &ActionDetails, price: Money) {
-    details.set_note(&format!("agreed price: {price}"));
 }
 
 /// The price of a ride for a caller.
@@ -273,6 +274,7 @@ impl HasQuote for PhoneOrder {
 pub async fn book(
     State(gateway): Shared,
     Operator(operator): Operator,
+    LoggedIn(login): LoggedIn,
     OfFleet(fleet): OfFleet,
     key: RequiredKey,
     details: ActionDetails,
@@ -281,7 +283,10 @@ pub async fn book(
     let request_id = key.id()?.to_string();
     let quote = &quote;
     if quote.claims().is_price_agreed {
-        note_agreed_price(&details, quote.claims().price);
+        details.set_agreed_price(quote.claims().price);
+    }
+    if login.has_only_own_orders() && body.replaces.is_some() {
+        return Err(own_orders::refusal("replace a trip"));
     }
     let replaced = match body.replaces {
         None => None,
@@ -328,10 +333,14 @@ pub async fn book(
     let mut card = body.card;
 
     let pickup_at = body.pickup_at.or(quote.claims().pickup_at);
-    if let Some(fleet) = &fleet
-        && method == PaymentMethod::Card
-        && is_card_of_stranger(&gateway, fleet, rider, pickup_at).await?
-    {
+    let may_not_charge = method == PaymentMethod::Card
+        && match &fleet {
+            // Otherwise a phone number would be enough to charge somebody's card.
+            _ if login.has_only_own_orders() => true,
+            Some(fleet) => is_card_of_stranger(&gateway, fleet, rider, pickup_at).await?,
+            None => false,
+        };
+    if may_not_charge {
         method = payment_in_car(cities, quote).unwrap_or(PaymentMethod::Cash);
         card = None;
     }

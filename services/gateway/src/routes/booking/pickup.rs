@@ -1,5 +1,5 @@
-//! The routes for what is said on the phone around a pickup: the passenger is ready, which car
-//! comes, and that the ride may begin without the code.
+//! The routes for what is said on the phone around a pickup: the passenger is ready or stands elsewhere,
+//! which car comes, and that the ride may begin without the code.
 
 use axum::{Json, extract::State};
 use hexcab_proto::trip::v1::{ForceStartTripRequest, KeepDriverRequest};
@@ -10,7 +10,10 @@ use serde::Deserialize;
 use uuid::Uuid;
 
 use crate::{
-    api::problem::Problem,
+    api::{
+        order::{PlaceBody, chosen_place},
+        problem::Problem,
+    },
     call,
     callers::{
         access::{Access, Scope},
@@ -23,10 +26,17 @@ use crate::{
         note::OperatorNote,
         route::{Route, post},
     },
-    views::trip::{OperatorTripView, TripView},
+    views::{
+        PointView,
+        trip::{OperatorTripView, TripView},
+    },
     workflows::{
         on_account::DESTINATION_REQUIRED,
-        order::change::{CALL_TOO_LATE, Change, ChangedBy, change_trip},
+        order::{
+            change::{CALL_TOO_LATE, Change, ChangedBy, change_trip},
+            pickup::{PICKUP_FIXED, correct_pickup},
+            replace::NOT_EDITABLE,
+        },
     },
 };
 
@@ -46,6 +56,10 @@ pub fn routes() -> Vec<Route> {
             .details(READY)
             .calls(READY_CALLS)
             .fails(&[CALL_TOO_LATE, DESTINATION_REQUIRED]),
+        post("/v1/trips/{id}/pickup", Access::Rider, correct, "Correct the pickup of your trip")
+            .details("By at most 250 m and three times, until the ride starts. The price and the driver stay.")
+            .calls(&["TripService/GetTrip", "TripService/ListTripEvents", "PricingService/CreateQuote", "BookingService/EditTrips"])
+            .fails(&[PICKUP_FIXED, NOT_EDITABLE]),
         post("/v1/operator/trips/{id}/ready", WRITE, ready, "Begin a booked trip, because the passenger is ready")
             .for_fleets(FleetRule::OwnTrip)
             .details(READY)
@@ -76,6 +90,44 @@ pub async fn ready_own(
     let by = ChangedBy::Rider(rider);
     let trip = change_trip(&gateway, booked, by, key.or_generate(), Change::Ready).await?;
     Ok(Json(TripView::for_rider(&trip)))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CorrectedPickup {
+    /// Where the rider is.
+    pub(crate) pickup: PointView,
+    /// What was chosen for the pickup.
+    #[serde(default)]
+    pub(crate) pickup_place: Option<PlaceBody>,
+}
+
+/// `POST /v1/trips/{id}/pickup`
+pub async fn correct(
+    State(gateway): Shared,
+    Rider(rider): Rider,
+    Trip(id): Trip,
+    key: IdempotencyKey,
+    Body(body): Body<CorrectedPickup>,
+) -> Result<Json<TripView>, Problem> {
+    let trip = gateway.peers.get_trip(id).await?;
+    if trip.rider != rider.name() {
+        return Err(Problem::no_such_trip());
+    }
+    let trip = correct_pickup(
+        &gateway,
+        trip,
+        rider,
+        key.or_generate(),
+        body.pickup,
+        chosen_place(body.pickup_place),
+    )
+    .await?;
+    gateway.profiles.load_driver_of(&trip).await;
+    Ok(Json(TripView {
+        driver_profile: gateway.profiles.seen_driver(&trip),
+        ..TripView::for_rider(&trip)
+    }))
 }
 
 /// `POST /v1/operator/trips/{id}/ready`

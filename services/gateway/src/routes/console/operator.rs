@@ -13,6 +13,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use crate::callers::request_ids;
 use crate::{
     api::{
         problem::Problem,
@@ -42,6 +43,7 @@ use crate::{
         trip::OperatorTripView,
     },
 };
+use hexcab_proto::trip::v1::SettleTripRequest;
 
 pub fn routes() -> Vec<Route> {
     const READ: Access = Access::Operator(Scope::TripsRead);
@@ -65,7 +67,7 @@ pub fn routes() -> Vec<Route> {
         post("/v1/operator/trips/{id}/complete", WRITE, complete, "Complete a ride in place of its driver")
             .for_fleets(FleetRule::OwnTrip)
             .details("The rider pays the fare. Use this when the driver's phone has failed.")
-            .calls(&["TripService/GetTrip", "PricingService/GetDrivenPrice", "TripService/ForceCompleteTrip"]),
+            .calls(&["TripService/GetTrip", "PricingService/GetDrivenPrice", "TripService/ForceCompleteTrip", "TripService/SettleTrip"]),
         post("/v1/operator/trips/{id}/reassign", WRITE, reassign, "Take a trip from its driver")
             .for_fleets(FleetRule::OwnTrip)
             .details("This is possible until the ride starts. The search for another driver begins immediately.")
@@ -94,20 +96,39 @@ pub struct TripsQuery {
     #[serde(default)]
     #[schemars(with = "Option<Uuid>")]
     driver: Option<DriverId>,
+    /// Only the trips that the caller has booked. A key with `orders:read` gets no others.
+    #[serde(default)]
+    own_orders: bool,
     /// `next_page_token` of the previous page.
     #[serde(default)]
     page_token: String,
 }
 
+impl TripsQuery {
+    /// `state` has names of states, separated by commas.
+    pub(crate) fn of_own_orders(state: Option<String>, page_token: String) -> Self {
+        Self {
+            city: Label::default(),
+            state,
+            rider: None,
+            driver: None,
+            own_orders: true,
+            page_token,
+        }
+    }
+}
+
 /// `GET /v1/operator/trips`
 pub async fn list(
     State(gateway): Shared,
-    Operator(_): Operator,
+    Operator(operator): Operator,
     LoggedIn(caller): LoggedIn,
     OfFleet(fleet): OfFleet,
     Query(query): Query<TripsQuery>,
 ) -> Result<Json<Page<OperatorTripView>>, Problem> {
+    let booked_by = (query.own_orders || caller.has_only_own_orders()).then(|| operator.name());
     let request = ListTripsRequest {
+        booked_by: booked_by.clone().unwrap_or_default(),
         city: query.city.into(),
         rider: query.rider.map(RiderId::name).unwrap_or_default(),
         driver: query.driver.map(DriverId::name).unwrap_or_default(),
@@ -121,6 +142,8 @@ pub async fn list(
     let mut trips: Vec<OperatorTripView> = page
         .trips
         .iter()
+        // The trip service of 0.1.5 does not know this filter.
+        .filter(|trip| booked_by.as_ref().is_none_or(|own| trip.booked_by == *own))
         .map(|trip| OperatorTripView::for_caller(trip, &caller))
         .collect();
     add_rider_names(&gateway.peers, &caller, &mut trips).await;
@@ -133,7 +156,7 @@ pub async fn list(
 #[derive(Serialize, JsonSchema)]
 pub struct TripAndEvents {
     /// The trip.
-    trip: OperatorTripView,
+    pub(crate) trip: OperatorTripView,
     /// Its events, the oldest first.
     events: Vec<EventView>,
 }
@@ -233,8 +256,23 @@ pub async fn complete(
         extras: extras(body.toll, body.costs),
         evidence,
     };
-    let response = call!(gateway.peers.trip, force_complete_trip(request)).await?;
-    Ok(Json(OperatorTripView::from(&required_trip(response.trip)?)))
+    let trip = match call!(gateway.peers.trip, force_complete_trip(request.clone())).await {
+        // The driver may have lost the trip in a dead spot.
+        Err(problem) if problem.reason == "NO_DRIVER" => {
+            let request = SettleTripRequest {
+                name: request.name,
+                request_id: request_ids::part(request_id, "settle").to_string(),
+                operator: request.operator,
+                note: request.note,
+                fare: request.metered,
+                extras: request.extras,
+                ..SettleTripRequest::default()
+            };
+            call!(gateway.peers.trip, settle_trip(request)).await?.trip
+        }
+        completed => completed?.trip,
+    };
+    Ok(Json(OperatorTripView::from(&required_trip(trip)?)))
 }
 
 /// `POST /v1/operator/trips/{id}/reassign`: takes a trip from its driver before the ride starts,

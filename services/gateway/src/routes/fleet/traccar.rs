@@ -159,12 +159,7 @@ async fn store(
     gateway.profiles.get(driver).await;
     let features = gateway.profiles.admit_ping(driver, &key.city, &mut ping)?;
     gateway.positions.record_ping(driver, &ping, now);
-    if let Some(report) =
-        gateway
-            .driver_context
-            .faked
-            .report(&gateway.peers, driver, &key.city, &ping)
-    {
+    if let Some(report) = gateway.driver_context.report(driver, &key.city, &ping) {
         report.await;
     }
     let feature_sets = number_features(std::iter::once((&mut ping, &features)));

@@ -140,6 +140,7 @@ async fn shifts(
 async fn file(
     State(gateway): Shared,
     Operator(_): Operator,
+    version: http::Version,
     Query(query): Query<BooksFileQuery>,
 ) -> Result<Download, Problem> {
     let request = StreamBooksRequest {
@@ -147,5 +148,10 @@ async fn file(
         file: query.file.into(),
         language: query.language.map(String::from).unwrap_or_default(),
     };
-    gateway.peers.books.call(request, Download::begin).await
+    let books = &gateway.peers.books;
+    // HTTP/1.0 has no chunks, so a stream that breaks off would look complete.
+    if version <= http::Version::HTTP_10 {
+        return books.call(request, Download::whole).await;
+    }
+    books.call(request, Download::begin).await
 }

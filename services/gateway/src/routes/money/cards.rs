@@ -135,11 +135,11 @@ pub async fn debts(State(gateway): Shared, Rider(rider): Rider) -> Result<Json<D
 pub struct DebtPayment {
     /// The currency of the debt, as an ISO 4217 code.
     #[schemars(example = &"USD")]
-    currency: Label,
+    pub(crate) currency: Label,
     /// Where the rider continues after the page: an address with https or http, such as a link into
     /// the app.
     #[schemars(example = &"https://rides.example/debts")]
-    return_url: FreeText,
+    pub(crate) return_url: FreeText,
 }
 
 /// `POST /v1/debts/pay`

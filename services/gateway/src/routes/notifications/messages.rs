@@ -12,6 +12,8 @@ use crate::{
     api::{problem::Problem, text::FreeText},
     call,
     callers::access::Access,
+    callers::auth::Login,
+    gateway::Gateway,
     rest::{
         Shared,
         errors::NO_NOTIFICATION,
@@ -214,6 +216,19 @@ pub async fn add_device(
     key: IdempotencyKey,
     Body(mut body): Body<DeviceBody>,
 ) -> Result<Created<DeviceView>, Problem> {
+    let address = body.address()?;
+    register(&gateway, &login, key, body.title, address)
+        .await
+        .map(Created)
+}
+
+pub(crate) async fn register(
+    gateway: &Gateway,
+    login: &Login,
+    key: IdempotencyKey,
+    title: FreeText,
+    address: Address,
+) -> Result<DeviceView, Problem> {
     let request = AddDeviceRequest {
         request_id: key.or_generate().to_string(),
         user: login.user.to_string(),
@@ -221,13 +236,13 @@ pub async fn add_device(
             .session
             .map(|session| session.id.name())
             .unwrap_or_default(),
-        address: Some(body.address()?),
-        title: body.title.into(),
+        address: Some(address),
+        title: title.into(),
     };
     let devices = &gateway.peers.notification()?.devices;
     let response = call!(devices, add_device(request)).await?;
     let device = response.device.ok_or_else(Problem::internal)?;
-    Ok(Created(device.into()))
+    Ok(device.into())
 }
 
 /// `DELETE /v1/devices/{id}`

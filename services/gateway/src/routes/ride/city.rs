@@ -15,7 +15,7 @@ use crate::{
     api::{problem::Problem, text::Label},
     call,
     callers::{
-        access::{Access, Objects},
+        access::{Access, Objects, Scope},
         fleet_access::FleetRule,
     },
     gateway::Gateway,
@@ -34,16 +34,22 @@ use crate::{
 
 pub fn routes() -> Vec<Route> {
     const ALL: Access = Access::Users(Objects::Any);
+    const WITH_KEYS: Access = Access::UsersAndKeys(Scope::TripsRead);
     vec![
-        get("/v1/cities", ALL, cities, "List the cities")
+        get("/v1/cities", WITH_KEYS, cities, "List the cities")
             .for_fleets(FleetRule::Shared)
             .details(
                 "With their area. Apps show it as long as they do not know where the user is.",
             ),
-        get("/v1/nearby", ALL, nearby, "Find free drivers near a point")
-            .details("At most 20 drivers, without their identity.")
-            .calls(&["LocationService/FindNearby"])
-            .fails(&[(http::StatusCode::BAD_REQUEST, "CITY_UNKNOWN")]),
+        get(
+            "/v1/nearby",
+            WITH_KEYS,
+            nearby,
+            "Find free drivers near a point",
+        )
+        .details("At most 20 drivers, without their identity.")
+        .calls(&["LocationService/FindNearby"])
+        .fails(&[(http::StatusCode::BAD_REQUEST, "CITY_UNKNOWN")]),
         get("/v1/surge", ALL, surge, "List the cells with surge")
             .for_fleets(FleetRule::Shared)
             .calls(&["PricingService/GetSurge"]),

@@ -5,7 +5,6 @@ use axum::{Json, extract::State};
 use hexcab_proto::{
     convert::EnumText as _,
     notification::v1::AlertKind,
-    pricing::v1::CreateQuoteRequest,
     trip::v1::{State as TripState, Trip as TripProto},
 };
 use hexcab_types::{QuoteClaims, RequestId, TripId};
@@ -18,7 +17,6 @@ use crate::{
         order::{PlaceBody, chosen_place},
         problem::Problem,
     },
-    call,
     callers::{
         access::{Access, Scope},
         auth::User,
@@ -38,12 +36,15 @@ use crate::{
     },
     views::{
         MoneyView, PointView,
-        quote::QuoteView,
+        quote::{QuoteView, QuotedStop},
         trip::{OperatorTripView, TripView},
     },
     workflows::{
         on_account::{addresses, change::CHANGE_NEEDS_OPERATOR},
-        order::change::{Change, ChangedBy, change_trip},
+        order::{
+            change::{Change, ChangedBy, change_trip, check_agreed_price},
+            change_quote::quote_destination,
+        },
     },
 };
 
@@ -56,9 +57,10 @@ pub fn routes() -> Vec<Route> {
     const OWN: Access = Access::RiderOrDriver;
     const WRITE: Access = Access::Operator(Scope::TripsWrite);
     const QUOTE: &str = "The price is that of the whole ride, by the tariffs and the surge of the order. During the ride it \
-                         includes the way to where the car is.";
+                         includes the way to where the car is, and the stops that it has reached. Only the office can change an agreed price.";
     const QUOTE_CALLS: &[&str] = &["TripService/GetTrip", "PricingService/CreateQuote"];
     const NOT_DRIVEN: &[(StatusCode, &str)] = &[
+        CHANGE_NEEDS_OPERATOR,
         (StatusCode::CONFLICT, NO_DRIVER),
         (StatusCode::CONFLICT, "TRIP_COMPLETED"),
         (StatusCode::CONFLICT, "TRIP_CANCELLED"),
@@ -108,7 +110,11 @@ pub fn routes() -> Vec<Route> {
 #[serde(deny_unknown_fields)]
 pub struct DestinationQuoteRequest {
     /// Where the ride ends.
-    dropoff: PointView,
+    pub(crate) dropoff: PointView,
+    /// The stops that are still to come, in order. Without them, those of the trip stay, unless the
+    /// ride ends where the car is.
+    #[serde(default)]
+    pub(crate) stops: Option<Vec<QuotedStop>>,
 }
 
 /// `POST /v1/trips/{id}/destination/quote`
@@ -120,48 +126,55 @@ pub async fn quote_own(
     Body(body): Body<DestinationQuoteRequest>,
 ) -> Result<Created<QuoteView>, Problem> {
     let trip = own_trip(&gateway, user, id).await?;
-    create_quote(&gateway, trip, key.or_generate(), body.dropoff).await
+    create_quote(&gateway, trip, changed_by(user)?, key.or_generate(), body).await
 }
 
 /// `POST /v1/operator/trips/{id}/destination/quote`
 pub async fn quote(
     State(gateway): Shared,
-    Operator(_): Operator,
+    Operator(operator): Operator,
+    OfFleet(fleet): OfFleet,
     Trip(id): Trip,
     key: IdempotencyKey,
     Body(body): Body<DestinationQuoteRequest>,
 ) -> Result<Created<QuoteView>, Problem> {
     let trip = gateway.peers.get_trip(id).await?;
-    create_quote(&gateway, trip, key.or_generate(), body.dropoff).await
+    create_quote(
+        &gateway,
+        trip,
+        ChangedBy::operator(operator, fleet.as_ref()),
+        key.or_generate(),
+        body,
+    )
+    .await
 }
 
 async fn create_quote(
     gateway: &Gateway,
     trip: TripProto,
+    by: ChangedBy,
     key: RequestId,
-    dropoff: PointView,
+    body: DestinationQuoteRequest,
 ) -> Result<Created<QuoteView>, Problem> {
-    let dropoff = dropoff.point("dropoff")?;
+    let dropoff = body.dropoff.point("dropoff")?;
     check_not_ended(&trip)?;
     if !is_driven(trip.state()) {
         let detail = "the trip has no driver yet; cancel it and order the other ride";
         return Err(Problem::new(StatusCode::CONFLICT, NO_DRIVER, detail));
     }
-    let ride = RideSoFar::read(&gateway.peers, &trip, gateway.clock.now()).await;
-    let request = CreateQuoteRequest {
-        request_id: key.to_string(),
-        rider: trip.rider,
-        city: trip.city,
-        pickup: trip.pickup,
-        dropoff: Some(dropoff.into()),
-        replaces: trip.quote,
-        via: ride.map(|ride| ride.car.into()),
-        ..CreateQuoteRequest::default()
-    };
-    let response = call!(gateway.peers.pricing, create_quote(request)).await?;
-    Ok(Created(
-        response.quote.ok_or_else(Problem::internal)?.into(),
-    ))
+    let view = quote_destination(gateway, &trip, key, dropoff, body.stops.as_deref()).await?;
+    // Nobody is shown a price that they cannot choose.
+    let quote = gateway.quote_verifier.verify(&view.token).await?;
+    check_agreed_price(&gateway.peers, &trip, by, Some(&quote)).await?;
+    Ok(Created(view))
+}
+
+fn changed_by(user: User) -> Result<ChangedBy, Problem> {
+    match user {
+        User::Rider(rider) => Ok(ChangedBy::Rider(rider)),
+        User::Driver(driver) => Ok(ChangedBy::Driver(driver)),
+        User::Operator(_) => Err(Problem::no_such_trip()),
+    }
 }
 
 /// Nobody knows how far a silent car has come, so only the driver or the office can lower its price.
@@ -185,10 +198,10 @@ fn check_rider_may_change(
 pub struct DestinationRequest {
     /// The `token` of the quote for the new destination.
     #[schemars(example = &"eyJ0eXAiOiJxdW90ZStqd3QiLCJhbGciOiJFZERTQSJ9.…")]
-    quote_token: String,
+    pub(crate) quote_token: String,
     /// What was chosen for the destination.
     #[serde(default)]
-    dropoff_place: Option<PlaceBody>,
+    pub(crate) dropoff_place: Option<PlaceBody>,
 }
 
 /// `POST /v1/trips/{id}/destination`
@@ -201,11 +214,7 @@ pub async fn change_own(
 ) -> Result<Json<TripView>, Problem> {
     let before = own_trip(&gateway, user, id).await?;
     let is_rider = matches!(user, User::Rider(_));
-    let by = match user {
-        User::Rider(rider) => ChangedBy::Rider(rider),
-        User::Driver(driver) => ChangedBy::Driver(driver),
-        User::Operator(_) => return Err(Problem::no_such_trip()),
-    };
+    let by = changed_by(user)?;
     let trip = change_destination(&gateway, before, by, key, body).await?;
     Ok(Json(if is_rider {
         TripView::for_rider(&trip)
@@ -240,9 +249,11 @@ async fn change_destination(
     let quote = gateway.quote_verifier.verify(&token).await?;
     let claims = quote.claims();
     let mut needs_review = false;
-    // A retry has nothing to check, and a meter decides the price at the end.
+    // A retry has nothing to check, a meter decides the price at the end, and an agreed one does not
+    // depend on the way.
     if claims.quote.name() != trip.quote
         && claims.meter.is_none()
+        && !claims.is_price_agreed
         && let Some(ride) = RideSoFar::read(&gateway.peers, &trip, gateway.clock.now()).await
     {
         if matches!(by, ChangedBy::Rider(_)) {

@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::positions::{PingsResponse, pings};
 pub(crate) use self::positions::{RejectedPing, report_pings};
+use crate::sessions::driver::tapped::Remarks;
 use crate::{
     api::{
         operation::{Describe, Operation},
@@ -37,7 +38,7 @@ use crate::{
         driver::{
             DriverSession,
             command::{Command, Completion, Step},
-            message::{DriverInput, PaidWith, Received, TapTime, invalid, round_to_u32},
+            message::{DriverInput, Received, TapTime, invalid, round_to_u32},
             tapped,
         },
         ws::{self, Frame},
@@ -50,6 +51,7 @@ use crate::{
         trip::TripView,
     },
 };
+use hexcab_proto::trip::v1::PaymentMethod;
 
 pub fn routes() -> Vec<Route> {
     const DRIVER: Access = Access::Driver;
@@ -129,7 +131,11 @@ pub struct CompleteRequest {
     /// How the passenger has paid in the car, whichever of the two was ordered. It is required if
     /// the trip's method is TERMINAL, and not allowed if it is CARD.
     #[serde(default)]
-    paid_with: Option<PaidWith>,
+    paid_with: Option<Paid>,
+    /// With `false`, an amount outside of the trip's `metered_min` and `metered_max` is refused.
+    /// Without this field, it is accepted, and the office gets an alert.
+    #[serde(default)]
+    is_amount_confirmed: Option<bool>,
     /// When the driver tapped: milliseconds since 1970, by the same clock as the phone's positions.
     /// Without it, the step counts from its arrival.
     #[serde(default)]
@@ -162,7 +168,29 @@ pub struct StepRequest {
     driver: Driver,
     trip: Trip,
     key: IdempotencyKey,
-    recorded_ms: Option<i64>,
+    remarks: Remarks,
+}
+
+/// How the passenger has paid in the car. With UNPAID, the charge becomes the rider's debt.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+enum Paid {
+    #[serde(alias = "cash")]
+    Cash,
+    #[serde(alias = "terminal")]
+    Terminal,
+    #[serde(alias = "unpaid")]
+    Unpaid,
+}
+
+impl Paid {
+    const fn method(self) -> PaymentMethod {
+        match self {
+            Self::Cash => PaymentMethod::Cash,
+            Self::Terminal => PaymentMethod::Terminal,
+            Self::Unpaid => PaymentMethod::Unspecified,
+        }
+    }
 }
 
 impl axum::extract::FromRequestParts<Arc<Gateway>> for StepRequest {
@@ -178,7 +206,7 @@ impl axum::extract::FromRequestParts<Arc<Gateway>> for StepRequest {
             driver,
             trip,
             key,
-            recorded_ms: None,
+            remarks: Remarks::default(),
         })
     }
 }
@@ -192,10 +220,14 @@ impl Describe for StepRequest {
 
 impl StepRequest {
     pub(crate) fn tapped(self, at: Option<impl Into<i64>>) -> Self {
-        Self {
+        self.with(Remarks {
             recorded_ms: at.map(Into::into),
-            ..self
-        }
+            ..Remarks::default()
+        })
+    }
+
+    pub(crate) fn with(self, remarks: Remarks) -> Self {
+        Self { remarks, ..self }
     }
 
     pub(crate) async fn execute(self, gateway: &Gateway, step: Step) -> StepResponse {
@@ -208,7 +240,7 @@ impl StepRequest {
             &gateway.driver_context,
             self.driver.0,
             command,
-            self.recorded_ms,
+            self.remarks,
         )
         .await?;
         Ok(Json(gateway.push.rider_names.view_for_driver(&trip).await))
@@ -273,9 +305,16 @@ pub async fn complete(
         position: body.position.map(|at| at.point("position")).transpose()?,
         metered: body.metered.map(Into::into),
         extras: extras(body.toll, body.costs),
-        paid_with: PaidWith::method(body.paid_with),
+        paid_with: body
+            .paid_with
+            .map_or(PaymentMethod::Unspecified, Paid::method),
     };
-    by.tapped(body.recorded_at_ms)
+    let remarks = Remarks {
+        recorded_ms: body.recorded_at_ms.map(Into::into),
+        is_unpaid: body.paid_with == Some(Paid::Unpaid),
+        is_amount_confirmed: body.is_amount_confirmed,
+    };
+    by.with(remarks)
         .execute(&gateway, Step::Complete(completion))
         .await
 }

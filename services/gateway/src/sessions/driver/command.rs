@@ -3,6 +3,7 @@
 use hexcab_proto::{
     common::v1::Money,
     convert,
+    notification::v1::AlertKind,
     trip::v1::{
         AcceptOfferRequest, ArriveTripRequest, CompleteTripRequest, DeclineOfferRequest, Extra,
         ListTripEventsRequest, PaymentMethod, ReleaseTripRequest, ReportNoShowRequest,
@@ -12,14 +13,14 @@ use hexcab_proto::{
 use hexcab_types::{DriverId, Point, RequestId, Timestamp, TripId};
 use http::StatusCode;
 
-use super::{DriverContext, driven, swap};
+use super::{DriverContext, driven, plausible, swap, tapped::Remarks};
 use crate::{
     api::problem::Problem,
     call,
     peers::{Peers, required_trip},
     sessions::tracks::{
         pickup::{self, Occasion},
-        ride,
+        review, ride,
     },
     sessions::trip_cache::{TripCache, current_driver},
     views::console::operator::named_driver,
@@ -103,7 +104,7 @@ pub async fn execute(
     driver: DriverId,
     command: Command,
 ) -> Result<Trip, Problem> {
-    execute_at(context, driver, command, None).await
+    execute_at(context, driver, command, None, Remarks::default()).await
 }
 
 pub(super) async fn execute_at(
@@ -111,13 +112,14 @@ pub(super) async fn execute_at(
     driver: DriverId,
     command: Command,
     tapped_at: Option<Timestamp>,
+    remarks: Remarks,
 ) -> Result<Trip, Problem> {
     context.profiles.attention.note_command(driver);
     if let Some(offered) = context.swaps.answered_by(driver, &command) {
         return swap::answer(context, driver, command, offered).await;
     }
     let trip = command.trip;
-    let response = send(context, driver, command, tapped_at).await;
+    let response = send(context, driver, command, tapped_at, remarks).await;
     // These errors would tell a stranger that the trip exists, and what state it has.
     if let Err(problem) = &response
         && matches!(problem.status, StatusCode::FORBIDDEN | StatusCode::CONFLICT)
@@ -154,6 +156,7 @@ async fn send(
     driver: DriverId,
     command: Command,
     tapped_at: Option<Timestamp>,
+    remarks: Remarks,
 ) -> Result<Trip, Problem> {
     let tap_time = tapped_at.map(convert::to_timestamp);
     let at = tapped_at.unwrap_or_else(|| context.clock.now());
@@ -217,8 +220,22 @@ async fn send(
                 paid_with: completion.paid_with.into(),
                 evidence: None,
                 tap_time,
+                is_unpaid: remarks.is_unpaid,
             };
-            complete(context, command.trip, command.request, request, at).await?
+            let trip = context.peers.get_trip(command.trip).await?;
+            let is_doubtful = check_amount(&trip, &request, remarks)?;
+            let completed =
+                complete(context, command.trip, &trip, command.request, request, at).await?;
+            if is_doubtful {
+                review::request(
+                    &context.peers,
+                    AlertKind::FareImplausible,
+                    &trip,
+                    trip.driver.clone(),
+                )
+                .await;
+            }
+            completed
         }
         Step::Release => {
             let request = ReleaseTripRequest {
@@ -241,35 +258,58 @@ async fn send(
     required_trip(trip)
 }
 
+/// Refuses an implausible taximeter amount if the app can ask for a confirmation. Otherwise returns
+/// that the office has to check it.
+fn check_amount(
+    trip: &Trip,
+    request: &CompleteTripRequest,
+    remarks: Remarks,
+) -> Result<bool, Problem> {
+    let has_taximeter = trip.meter.as_ref().is_some_and(|meter| !meter.is_by_way);
+    let is_riding = trip.state() == State::InProgress && trip.driver == request.driver;
+    let is_implausible = has_taximeter
+        && is_riding
+        && request
+            .metered
+            .as_ref()
+            .is_some_and(|amount| plausible::is_implausible(trip, amount));
+    match remarks.is_amount_confirmed {
+        Some(false) if is_implausible => Err(plausible::needs_confirmation()),
+        Some(_) => Ok(false),
+        None => Ok(is_implausible),
+    }
+}
+
 /// Completes a ride. If the driven way decides its price, an amount that does not fit the way is
 /// replaced and not refused: apps that do not know `is_by_way` ask their driver for one.
 async fn complete(
     context: &DriverContext,
     id: TripId,
+    trip: &Trip,
     key: RequestId,
     mut request: CompleteTripRequest,
     at: Timestamp,
 ) -> Result<Option<Trip>, Problem> {
     let peers = &*context.peers;
-    let trip = peers.get_trip(id).await?;
-    let is_by_way = driven::is_by_way(&trip);
-    let mut by_way = driven::charged(&trip).filter(|_| is_by_way);
+
+    let is_by_way = driven::is_by_way(trip);
+    let mut by_way = driven::charged(trip).filter(|_| is_by_way);
     let is_riding = trip.state() == State::InProgress && trip.driver == request.driver;
     if is_riding {
         let position = convert::point(request.position, "position").ok();
-        request.evidence = Some(ride::measure(peers, &trip, position, at).await);
+        request.evidence = Some(ride::measure(peers, trip, position, at).await);
     }
     if let Some(evidence) = request
         .evidence
         .as_ref()
-        .filter(|_| ride::is_metered_by_track(&trip))
+        .filter(|_| ride::is_metered_by_track(trip))
     {
-        let driven = driven::price_for(peers, &trip, evidence, at).await;
+        let driven = driven::price_for(peers, trip, evidence, at).await;
         // The tax can depend on the distance. A ride with a taximeter ends also without pricing.
         request.metered_tax_bp = driven.as_ref().ok().map(|driven| driven.tax_bp);
         if is_by_way {
             let shown = request.metered.clone();
-            by_way = Some(driven::shown_or_driven(peers, &trip, shown, driven?).await?);
+            by_way = Some(driven::shown_or_driven(peers, trip, shown, driven?).await?);
         }
     }
     let Some(amount) = by_way else {

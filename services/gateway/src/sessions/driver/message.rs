@@ -12,6 +12,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 use uuid::Uuid;
 
+use super::tapped::Remarks;
 use super::{
     command::{Command, Completion, Step},
     suggestion::SuggestionReply,
@@ -51,7 +52,7 @@ pub(crate) struct Received {
     pub(crate) input: DriverInput,
     pub(crate) request_id: String,
     /// When the driver tapped a step, by the phone's clock.
-    pub(crate) recorded_ms: Option<i64>,
+    pub(crate) remarks: Remarks,
 }
 
 impl Received {
@@ -60,16 +61,25 @@ impl Received {
         struct Written {
             request_id: String,
             recorded_at_ms: Option<TapTime>,
+            #[serde(default)]
+            is_unpaid: bool,
+            is_amount_confirmed: Option<bool>,
         }
         let mut received = Self::from(parse(text));
         if !matches!(received.input, DriverInput::Ping(_))
             && let Ok(Written {
                 request_id,
                 recorded_at_ms,
+                is_unpaid,
+                is_amount_confirmed,
             }) = serde_json::from_str(text)
         {
             received.set_request_id(request_id);
-            received.recorded_ms = recorded_at_ms.map(Into::into);
+            received.remarks = Remarks {
+                recorded_ms: recorded_at_ms.map(Into::into),
+                is_unpaid,
+                is_amount_confirmed,
+            };
         }
         received
     }
@@ -96,7 +106,7 @@ impl From<DriverInput> for Received {
         Self {
             input,
             request_id,
-            recorded_ms: None,
+            remarks: Remarks::default(),
         }
     }
 }
@@ -327,6 +337,13 @@ pub enum MessageJson {
         /// How the passenger has paid in the car. Required if the trip's method is TERMINAL.
         #[serde(default)]
         paid_with: Option<PaidWith>,
+        /// The passenger has left without paying in the car. The charge becomes the rider's debt.
+        #[serde(default)]
+        is_unpaid: bool,
+        /// With `false`, an amount outside of the trip's `metered_min` and `metered_max` is refused.
+        /// Without this field, it is accepted, and the office gets an alert.
+        #[serde(default)]
+        is_amount_confirmed: Option<bool>,
         /// When the driver tapped: milliseconds since 1970, by the same clock as the phone's positions.
         /// Without it, the step counts from its arrival.
         #[serde(default)]

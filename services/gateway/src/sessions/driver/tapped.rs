@@ -12,6 +12,7 @@ use uuid::Uuid;
 use super::{
     DriverContext,
     command::{self, Command, Step},
+    plausible::AMOUNT_IMPLAUSIBLE,
 };
 use crate::{
     api::problem::Problem,
@@ -24,15 +25,25 @@ use crate::{
 /// The trip is already past such a step, so nothing is lost.
 const OVERTAKEN: [&str; 2] = ["ALREADY_ARRIVED", "TRIP_STARTED"];
 
-/// `recorded_ms` is the time of the tap by the phone's clock. Without one, the step counts from now.
+/// What a driver says about a step, besides the step itself.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Remarks {
+    /// The time of the tap by the phone's clock. Without one, the step counts from now.
+    pub(crate) recorded_ms: Option<i64>,
+    /// The passenger has left without paying.
+    pub(crate) is_unpaid: bool,
+    /// `None` from an app that cannot ask for a confirmation.
+    pub(crate) is_amount_confirmed: Option<bool>,
+}
+
 pub(crate) async fn execute(
     context: &DriverContext,
     driver: DriverId,
     command: Command,
-    recorded_ms: Option<i64>,
+    remarks: Remarks,
 ) -> Result<Trip, Problem> {
-    let Some(recorded_ms) = recorded_ms.filter(|ms| *ms > 0) else {
-        return command::execute(context, driver, command).await;
+    let Some(recorded_ms) = remarks.recorded_ms.filter(|ms| *ms > 0) else {
+        return command::execute_at(context, driver, command, None, remarks).await;
     };
     let peers = &*context.peers;
     let before = peers.get_trip(command.trip).await?;
@@ -49,7 +60,8 @@ pub(crate) async fn execute(
     let is_completion = matches!(command.step, Step::Complete(_));
     // The driver may have collected the fare of a change that they never saw.
     let unseen_since = instant(before.accept_time).filter(|_| is_completion);
-    let result = command::execute_at(context, driver, command, tap.map(|tap| tap.at)).await;
+    let result =
+        command::execute_at(context, driver, command, tap.map(|tap| tap.at), remarks).await;
     let Some(tap) = tap.filter(|tap| tap.is_delayed) else {
         return result;
     };
@@ -104,7 +116,9 @@ async fn report_unpaid_ride(peers: &Peers, trip: &Trip, driver: &str) -> Result<
 fn is_lost(problem: &Problem, has_trip: bool) -> bool {
     let is_refusal = matches!(problem.status, StatusCode::FORBIDDEN | StatusCode::CONFLICT)
         || (has_trip && problem.status == StatusCode::BAD_REQUEST);
-    is_refusal && !OVERTAKEN.contains(&problem.reason.as_str())
+    is_refusal
+        && !OVERTAKEN.contains(&problem.reason.as_str())
+        && problem.reason != AMOUNT_IMPLAUSIBLE.1
 }
 
 /// An app without a network may have shown the fare without this fee.

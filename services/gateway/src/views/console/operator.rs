@@ -1,5 +1,6 @@
 //! The views that only operators get, in addition to trips: events, decisions and status.
 
+use hexcab_proto::trip::v1::{TripCompleted, TripStarted};
 use hexcab_proto::{
     convert::EnumText as _,
     dispatch::v1::{ConsideredDriver, DecisionMade, GetCityStatusResponse},
@@ -107,6 +108,8 @@ fn parts(event: Option<&Event>) -> (&'static str, Option<&str>, Option<i32>) {
         Some(Event::DriverArrived(_)) => ("DriverArrived", None, None),
         Some(Event::Started(_)) => ("TripStarted", None, None),
         Some(Event::DestinationChanged(_)) => ("DestinationChanged", None, None),
+        Some(Event::StopReached(_)) => ("StopReached", None, None),
+        Some(Event::StopLeft(_)) => ("StopLeft", None, None),
         Some(Event::DriverKept(_)) => ("DriverKept", None, None),
         Some(Event::PaymentUnconfirmed(_)) => ("PaymentUnconfirmed", None, None),
         Some(Event::PaymentMethodChanged(_)) => ("PaymentMethodChanged", None, None),
@@ -124,6 +127,13 @@ fn parts(event: Option<&Event>) -> (&'static str, Option<&str>, Option<i32>) {
 pub fn named_driver(event: &TripEvent) -> Option<&str> {
     if let Some(Event::Moved(moved)) = &event.event {
         return non_empty(moved.offered_driver.as_str());
+    }
+    if let Some(
+        Event::Started(TripStarted { former_driver, .. })
+        | Event::Completed(TripCompleted { former_driver, .. }),
+    ) = &event.event
+    {
+        return non_empty(former_driver.as_str());
     }
     if let Some(
         Event::Edited(TripEdited { former_state, .. })

@@ -1,5 +1,6 @@
 //! Finds the orderer whose limits apply to the change of a trip on account, and checks the changed
-//! ride like an order of theirs.
+//! ride like an order of theirs. If its payer stays, the ride already counts against their limits:
+//! only an increase is reserved, and a voucher is not used again.
 
 use hexcab_proto::{common::v1::Billing, identity::v1::Orderer, trip::v1::Trip};
 use hexcab_types::RiderId;
@@ -7,8 +8,8 @@ use http::StatusCode;
 
 use super::{
     AccountOrder,
-    check::{check_order, check_rules},
-    credit::Reservation,
+    check::check_rules,
+    credit::{self, Reservation},
     find_payer, member,
     ordered_ride::OrderedRide,
 };
@@ -25,6 +26,11 @@ pub struct ChangedOrder {
 }
 
 impl ChangedOrder {
+    /// An edit or a replacement, whose account the office names.
+    pub const fn by_office(order: AccountOrder, ride: OrderedRide) -> Self {
+        Self { order, ride }
+    }
+
     /// A move by the rider, who must be a member.
     ///
     /// # Errors
@@ -98,14 +104,34 @@ impl ChangedOrder {
         Self { order, ride }
     }
 
-    /// Checks the change, and reserves the increase of the price.
+    /// Checks the change of this trip, and reserves what it adds. Returns who pays afterwards.
     ///
     /// # Errors
     /// The rule or limit that it breaks, or the error of a service.
-    pub async fn check(self, gateway: &Gateway, request_id: &str) -> Result<Reservation, Problem> {
-        let mut checked = check_order(gateway, &self.order, request_id, &[self.ride]).await?;
-        checked.rides.pop().transpose()?;
-        Ok(checked.reservation)
+    pub async fn check(
+        mut self,
+        gateway: &Gateway,
+        request_id: &str,
+        trip: &Trip,
+    ) -> Result<(Billing, Reservation), Problem> {
+        let limits = check_rules(gateway, &self.order, &self.ride).await?;
+        let mut billing = limits.billing.clone().ok_or_else(Problem::internal)?;
+        let kept = trip
+            .billing
+            .as_ref()
+            .filter(|it| it.customer == billing.customer && it.voucher == billing.voucher);
+        if let Some(before) = kept {
+            billing.desk.clone_from(&before.desk);
+            self.ride.former_price_minor = trip.fare.as_ref().map(|fare| fare.amount_minor);
+        } else if self.ride.quote == trip.quote {
+            return Err(Problem::field(
+                "quote_token",
+                "is required for another payer",
+            ));
+        }
+        let reservation =
+            credit::reserve(&gateway.peers, request_id, &limits, &[&self.ride]).await?;
+        Ok((billing, reservation))
     }
 
     /// Checks only the rules, for a price that is shown before the change. It reserves nothing.

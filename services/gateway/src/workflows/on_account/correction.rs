@@ -1,22 +1,13 @@
-//! Checks a trip on account that the office edits or replaces. If its payer stays, the ride already
-//! counts against their limits: only an increase is reserved, and a voucher is not used again.
+//! Finds the account of a trip that the office edits or replaces.
 
 use hexcab_proto::{
-    common::v1::Billing,
     identity::v1::{Orderer, Payer},
     trip::v1::Trip,
 };
 
-use super::{
-    AccountOrder, OrderedBy,
-    check::check_rules,
-    credit::{self, Reservation},
-    find_payer,
-    ordered_ride::OrderedRide,
-};
+use super::{AccountOrder, OrderedBy, find_payer, ordered_ride::OrderedRide};
 use crate::{
     api::{billing::BillingBody, problem::Problem},
-    gateway::Gateway,
     peers::Peers,
 };
 
@@ -72,34 +63,4 @@ impl OrderedRide {
             ..self
         }
     }
-}
-
-/// Checks the corrected ride against the customer's rules, and reserves what it adds.
-///
-/// # Errors
-/// The rule or limit that it breaks, or the error of a service.
-pub async fn check_correction(
-    gateway: &Gateway,
-    order: &AccountOrder,
-    request_id: &str,
-    trip: &Trip,
-    mut ride: OrderedRide,
-) -> Result<(Billing, Reservation), Problem> {
-    let limits = check_rules(gateway, order, &ride).await?;
-    let mut billing = limits.billing.clone().ok_or_else(Problem::internal)?;
-    let kept = trip
-        .billing
-        .as_ref()
-        .filter(|it| it.customer == billing.customer && it.voucher == billing.voucher);
-    if let Some(before) = kept {
-        billing.desk.clone_from(&before.desk);
-        ride.former_price_minor = trip.fare.as_ref().map(|fare| fare.amount_minor);
-    } else if ride.quote == trip.quote {
-        return Err(Problem::field(
-            "quote_token",
-            "is required for another payer",
-        ));
-    }
-    let reservation = credit::reserve(&gateway.peers, request_id, &limits, &[&ride]).await?;
-    Ok((billing, reservation))
 }

@@ -1,28 +1,40 @@
-//! Changes an order: its time, its destination, or its start because the passenger is ready.
+//! Checks and saves every change of a trip: an edit, another time, another destination, or its start
+//! because the passenger is ready. The routes only turn their requests into a [`Change`].
 //!
-//! The changed ride passes the same check as a new one. Only the office of the host fleet may
-//! override it. A command names the quote that the trip had at the check, so the trip service
-//! refuses it if another change came in between.
+//! The changed ride passes the same check as a new one, and only the office changes an agreed
+//! price. A command names the quote or the version that was checked, so the trip service refuses it
+//! if another change came in between. Credit that a crash leaves reserved expires by itself.
 
-use hexcab_proto::trip::v1::{
-    CallTripRequest, ChangeDestinationRequest, MoveTripRequest, Place, State, Trip, booking_change,
+use hexcab_proto::{
+    payment::v1::CheckTripPaymentRequest,
+    pricing::v1::GetQuoteRequest,
+    trip::v1::{
+        CallTripRequest, ChangeDestinationRequest, EditTripsRequest, MoveTripRequest,
+        PaymentMethod, Place, State, Trip, TripEdit, booking_change,
+    },
 };
 use hexcab_types::{DriverId, OperatorId, RequestId, RiderId, Timestamp, id::FleetId};
+use http::StatusCode;
 
 pub use super::call_price::CALL_TOO_LATE;
-use super::{bookings::CheckedChange, call_price};
+use super::{bookings::CheckedChange, call_price, replace::too_late_as_not_editable};
 use crate::{
-    api::problem::Problem,
+    api::{billing::BillingBody, problem::Problem},
     call,
     callers::quote_token::VerifiedQuote,
     gateway::Gateway,
     peers::{Peers, required_trip},
     views::instant,
-    workflows::on_account::{
-        change::ChangedOrder,
-        check::check_rider,
-        credit::{self, Reservation},
-        ordered_ride::OrderedRide,
+    workflows::{
+        on_account::{
+            AccountOrder,
+            change::{CHANGE_NEEDS_OPERATOR, ChangedOrder},
+            check::check_rider,
+            credit::{self, Reservation},
+            ordered_ride::OrderedRide,
+        },
+        phone_rider::for_operator,
+        trip_payment,
     },
 };
 
@@ -33,6 +45,15 @@ pub enum Change {
     Destination(VerifiedQuote, Option<Place>),
     /// The present time becomes the pickup time.
     Ready,
+    Edit(Box<Edit>),
+}
+
+#[derive(Debug)]
+pub struct Edit {
+    pub(super) sent: TripEdit,
+    pub(super) quote: Option<VerifiedQuote>,
+    /// Another payer, cost centre or fields.
+    pub(super) billing: Option<BillingBody>,
 }
 
 /// Who changes a trip. The route has checked that they may see it.
@@ -64,9 +85,10 @@ impl ChangedBy {
 }
 
 impl Change {
-    const fn quote(&self) -> Option<&VerifiedQuote> {
+    fn quote(&self) -> Option<&VerifiedQuote> {
         match self {
             Self::Time(quote) | Self::Destination(quote, _) => Some(quote),
+            Self::Edit(edit) => edit.quote.as_ref(),
             Self::Ready => None,
         }
     }
@@ -74,18 +96,23 @@ impl Change {
     /// Whether the trip looks as it does after this change. The trip service then returns the first
     /// result to a retry and refuses any other request, so there is nothing to check.
     fn is_done(&self, trip: &Trip) -> bool {
-        match self.quote() {
-            Some(quote) => quote.claims().quote.name() == trip.quote,
-            None => trip.state() != State::Scheduled,
+        match self {
+            Self::Time(quote) | Self::Destination(quote, _) => {
+                quote.claims().quote.name() == trip.quote
+            }
+            Self::Ready => trip.state() != State::Scheduled,
+            Self::Edit(edit) => edit.sent.version != trip.version,
         }
     }
 
     /// The pickup time after the change.
     fn pickup_at(&self, trip: &Trip) -> Option<Timestamp> {
-        match self {
-            Self::Time(quote) => quote.claims().pickup_at,
-            Self::Destination(..) => instant(trip.pickup_time.or(trip.create_time)),
-            Self::Ready => None,
+        match (self, self.quote()) {
+            (Self::Time(_) | Self::Edit(_), Some(quote)) => quote.claims().pickup_at,
+            (Self::Ready, _) => None,
+            (Self::Time(_) | Self::Edit(_) | Self::Destination(..), _) => {
+                instant(trip.pickup_time.or(trip.create_time))
+            }
         }
     }
 }
@@ -101,12 +128,37 @@ pub async fn change_trip(
     request_id: RequestId,
     change: Change,
 ) -> Result<Trip, Problem> {
+    required_trip(
+        change_trips(gateway, vec![(trip, change)], by, request_id)
+            .await?
+            .pop(),
+    )
+}
+
+/// Like [`change_trip`]. Several changes must be edits, which change all of their trips or none.
+///
+/// # Errors
+/// Those of [`change_trip`].
+pub async fn change_trips(
+    gateway: &Gateway,
+    mut changes: Vec<(Trip, Change)>,
+    by: ChangedBy,
+    request_id: RequestId,
+) -> Result<Vec<Trip>, Problem> {
     let request_id = request_id.to_string();
-    let reservation = check_as(gateway, &trip, by, &request_id, &change).await?;
-    let changed = send(&gateway.peers, trip, by, request_id, change).await;
-    // Without an answer the trip may have changed, so the increase stays reserved.
+    let mut reservations = Vec::new();
+    let changed = async {
+        for (trip, change) in &mut changes {
+            reservations.push(check(gateway, trip, by, &request_id, change).await?);
+        }
+        send(&gateway.peers, changes, by, request_id).await
+    }
+    .await;
+    // Without an answer the trips may have changed, so the increases stay reserved.
     if changed.as_ref().is_err_and(credit::has_no_trip) {
-        reservation.release(&gateway.peers).await;
+        for reservation in reservations {
+            reservation.release(&gateway.peers).await;
+        }
     }
     changed
 }
@@ -124,12 +176,12 @@ pub async fn check_move(
 ) -> Result<CheckedChange, Problem> {
     let request = move_request(&trip, by, request_id.to_string(), &quote);
     Ok(CheckedChange {
-        reservation: check_as(
+        reservation: check(
             gateway,
             &trip,
             by,
             &request.request_id,
-            &Change::Time(quote),
+            &mut Change::Time(quote),
         )
         .await?,
         change: booking_change::Change::Move(request),
@@ -152,74 +204,157 @@ fn move_request(
     }
 }
 
-async fn check_as(
+/// Also completes an edit with what the other services have answered.
+async fn check(
     gateway: &Gateway,
     trip: &Trip,
     by: ChangedBy,
     request_id: &str,
-    change: &Change,
+    change: &mut Change,
 ) -> Result<Reservation, Problem> {
-    Ok(match by {
-        ChangedBy::Office(_) => Reservation::default(),
-        ChangedBy::Rider(_) => {
-            let reservation = check(gateway, trip, request_id, change).await?;
-            // This change keeps the price, so it has reserved nothing.
-            if matches!(change, Change::Ready) && !change.is_done(trip) {
-                call_price::check(&gateway.peers, trip, gateway.clock.now()).await?;
+    if change.is_done(trip) {
+        return Ok(Reservation::default());
+    }
+    check_agreed_price(&gateway.peers, trip, by, change.quote()).await?;
+    if let Change::Edit(edit) = change {
+        edit.sent.releases_hold = check_payment(gateway, trip, &edit.sent).await?;
+    }
+    let mut reservation = Reservation::default();
+    let checked = async {
+        if let Some(order) = changed_order(gateway, trip, by, change).await? {
+            let (billing, reserved) = order.check(gateway, request_id, trip).await?;
+            reservation = reserved;
+            if let Change::Edit(edit) = change {
+                edit.sent.billing = edit.billing.is_some().then_some(billing);
             }
-            reservation
         }
-        ChangedBy::Driver(_) | ChangedBy::PartnerFleet(_) => {
-            let checked = check(gateway, trip, request_id, change).await;
-            checked.map_err(without_customer)?
-        }
-    })
+        Ok(())
+    }
+    .await;
+    match by {
+        ChangedBy::Rider(_) | ChangedBy::Office(_) => checked?,
+        ChangedBy::Driver(_) | ChangedBy::PartnerFleet(_) => checked.map_err(without_customer)?,
+    }
+    // This change keeps the price, so it has reserved nothing.
+    if matches!((by, change), (ChangedBy::Rider(_), Change::Ready)) {
+        call_price::check(&gateway.peers, trip, gateway.clock.now()).await?;
+    }
+    Ok(reservation)
 }
 
 /// Checks the customer's rules for a rider's change whose price is only shown.
 ///
 /// # Errors
 /// The rule that the changed order would break, or the error of a service.
-pub async fn preview(gateway: &Gateway, trip: &Trip, change: &Change) -> Result<(), Problem> {
-    match changed_order(gateway, trip, change).await? {
+pub async fn preview(
+    gateway: &Gateway,
+    trip: &Trip,
+    rider: RiderId,
+    change: &Change,
+) -> Result<(), Problem> {
+    match changed_order(gateway, trip, ChangedBy::Rider(rider), change).await? {
         Some(order) => order.preview(gateway).await,
         None => Ok(()),
     }
 }
 
-async fn check(
-    gateway: &Gateway,
+/// # Errors
+/// 409 CHANGE_NEEDS_OPERATOR if somebody else than the office would change an agreed price.
+pub async fn check_agreed_price(
+    peers: &Peers,
     trip: &Trip,
-    request_id: &str,
-    change: &Change,
-) -> Result<Reservation, Problem> {
-    match changed_order(gateway, trip, change).await? {
-        Some(order) => order.check(gateway, request_id).await,
-        None => Ok(Reservation::default()),
+    by: ChangedBy,
+    quote: Option<&VerifiedQuote>,
+) -> Result<(), Problem> {
+    let Some(claims) = quote
+        .map(VerifiedQuote::claims)
+        .filter(|_| !matches!(by, ChangedBy::Office(_)))
+    else {
+        return Ok(());
+    };
+    let changes_it = match claims.former.or(claims.replaces) {
+        Some(_) => claims.changes_agreed_price,
+        // A move can name the quote of a new order, which knows nothing of the trip.
+        None => has_agreed_price(peers, trip).await?,
+    };
+    if !changes_it {
+        return Ok(());
+    }
+    let (status, reason) = CHANGE_NEEDS_OPERATOR;
+    Err(Problem::new(
+        status,
+        reason,
+        "the price of this ride was agreed with the office, so only the office can change it; call it",
+    ))
+}
+
+async fn has_agreed_price(peers: &Peers, trip: &Trip) -> Result<bool, Problem> {
+    let request = GetQuoteRequest {
+        name: trip.quote.clone(),
+    };
+    match call!(peers.pricing, get_quote(request)).await {
+        Ok(response) => Ok(response.quote.is_some_and(|quote| quote.is_price_agreed)),
+        Err(problem) if problem.status == StatusCode::NOT_FOUND => Ok(false),
+        Err(problem) => Err(problem),
     }
 }
 
-/// The order after the change; none if the rider pays, or if the change is done.
+/// Checks the card that an edit names. Returns whether payment can release the trip's hold.
+async fn check_payment(gateway: &Gateway, trip: &Trip, edit: &TripEdit) -> Result<bool, Problem> {
+    if edit.payment_method() == PaymentMethod::Card {
+        trip_payment::check_card(gateway, &trip.rider, &edit.card)
+            .await
+            .map_err(for_operator)?;
+    }
+    Ok(edit.payment_method() != PaymentMethod::Unspecified
+        && releases_holds(&gateway.peers, trip).await)
+}
+
+/// A payment service that does not answer may be one of 0.1.5, which would capture the hold anyway.
+pub async fn releases_holds(peers: &Peers, trip: &Trip) -> bool {
+    let request = CheckTripPaymentRequest {
+        rider: trip.rider.clone(),
+        ..CheckTripPaymentRequest::default()
+    };
+    call!(peers.cards, check_trip_payment(request))
+        .await
+        .is_ok_and(|checked| checked.releases_holds)
+}
+
+/// The order on account after the change, if it has to be checked. The office can override the
+/// customer's rules for a new time or destination, but an edit passes them like its orders.
 async fn changed_order(
     gateway: &Gateway,
     trip: &Trip,
+    by: ChangedBy,
     change: &Change,
 ) -> Result<Option<ChangedOrder>, Problem> {
-    let Some(billing) = trip.billing.as_ref().filter(|_| !change.is_done(trip)) else {
-        return Ok(None);
-    };
-    if let Some(quote) = change.quote() {
-        check_rider(quote, &trip.rider)?;
-    }
-    let pickup_at = change
-        .pickup_at(trip)
-        .unwrap_or_else(|| gateway.clock.now());
-    let ride = OrderedRide::changed(trip, change.quote(), pickup_at);
     let peers = &gateway.peers;
-    let order = match change {
-        Change::Time(_) => ChangedOrder::moved(peers, trip, billing, ride).await?,
-        Change::Destination(..) | Change::Ready => {
-            ChangedOrder::as_ordered(peers, trip, billing, ride).await?
+    let ride = || {
+        if let Some(quote) = change.quote() {
+            check_rider(quote, &trip.rider)?;
+        }
+        let pickup_at = change
+            .pickup_at(trip)
+            .unwrap_or_else(|| gateway.clock.now());
+        Ok::<_, Problem>(OrderedRide::changed(trip, change.quote(), pickup_at))
+    };
+    let order = match (by, change, &trip.billing) {
+        (ChangedBy::Office(_), Change::Edit(edit), _) if edit.billing.is_some() => {
+            let order = AccountOrder::edited(peers, trip, edit.billing.clone()).await?;
+            ChangedOrder::by_office(order, ride()?.with_new_billing())
+        }
+        (ChangedBy::Office(_), Change::Edit(edit), Some(_))
+            if edit.quote.is_some() && edit.sent.payment_method() == PaymentMethod::Unspecified =>
+        {
+            ChangedOrder::by_office(AccountOrder::edited(peers, trip, None).await?, ride()?)
+        }
+        (ChangedBy::Office(_), ..) | (_, _, None) => return Ok(None),
+        (_, Change::Time(_), Some(billing)) => {
+            ChangedOrder::moved(peers, trip, billing, ride()?).await?
+        }
+        (_, Change::Destination(..) | Change::Ready | Change::Edit(_), Some(billing)) => {
+            ChangedOrder::as_ordered(peers, trip, billing, ride()?).await?
         }
     };
     Ok(Some(order))
@@ -239,36 +374,55 @@ fn without_customer(problem: Problem) -> Problem {
 
 async fn send(
     peers: &Peers,
-    trip: Trip,
+    changes: Vec<(Trip, Change)>,
     by: ChangedBy,
     request_id: String,
-    change: Change,
-) -> Result<Trip, Problem> {
-    let changed = match change {
-        Change::Time(quote) => {
-            let request = move_request(&trip, by, request_id, &quote);
-            call!(peers.bookings, move_trip(request)).await?.trip
-        }
-        // The new quote names the one that it replaces.
-        Change::Destination(quote, dropoff_place) => {
-            let request = ChangeDestinationRequest {
-                name: trip.name,
-                request_id,
-                by: by.name(),
-                quote_token: quote.token().to_owned(),
-                dropoff_place,
-            };
-            call!(peers.trip, change_destination(request)).await?.trip
-        }
-        Change::Ready => {
-            let request = CallTripRequest {
-                name: trip.name,
-                request_id,
-                by: by.name(),
-                checked_quote: trip.quote,
-            };
-            call!(peers.bookings, call_trip(request)).await?.trip
-        }
+) -> Result<Vec<Trip>, Problem> {
+    let mut edits = Vec::new();
+    for (trip, change) in changes {
+        let changed = match change {
+            Change::Time(quote) => {
+                let request = move_request(&trip, by, request_id, &quote);
+                call!(peers.bookings, move_trip(request)).await?.trip
+            }
+            // The new quote names the one that it replaces.
+            Change::Destination(quote, dropoff_place) => {
+                let request = ChangeDestinationRequest {
+                    name: trip.name,
+                    request_id,
+                    by: by.name(),
+                    quote_token: quote.token().to_owned(),
+                    dropoff_place,
+                };
+                call!(peers.trip, change_destination(request)).await?.trip
+            }
+            Change::Edit(edit) => {
+                edits.push(edit.sent);
+                continue;
+            }
+            Change::Ready => {
+                let request = CallTripRequest {
+                    name: trip.name,
+                    request_id,
+                    by: by.name(),
+                    checked_quote: trip.quote,
+                };
+                call!(peers.bookings, call_trip(request)).await?.trip
+            }
+        };
+        return Ok(vec![required_trip(changed)?]);
+    }
+    let mut request = EditTripsRequest {
+        request_id,
+        edits,
+        ..EditTripsRequest::default()
     };
-    required_trip(changed)
+    match by {
+        ChangedBy::Rider(rider) => request.rider = rider.name(),
+        ChangedBy::Driver(_) | ChangedBy::Office(_) | ChangedBy::PartnerFleet(_) => {
+            request.operator = by.name()
+        }
+    }
+    let edited = call!(peers.bookings, edit_trips(request)).await;
+    Ok(edited.map_err(too_late_as_not_editable)?.trips)
 }

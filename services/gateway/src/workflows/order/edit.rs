@@ -1,72 +1,44 @@
-//! Checks an operator's edits with identity and payment, and sends them as one command.
-//!
-//! Invariant: each edit names the version that was checked, so the trip service refuses it if
-//! anything came in between. Credit that a crash leaves reserved expires by itself.
+//! Turns the body of an operator's edit into a [`Change`].
 
-use hexcab_proto::trip::v1::{EditTripsRequest, Passenger, PaymentMethod, Trip, TripEdit};
-use hexcab_types::{CardId, OperatorId, RequestId};
+use hexcab_proto::trip::v1::{Passenger, PaymentMethod, Trip, TripEdit};
+use hexcab_types::CardId;
 
-use super::{edit_request::EditBody, replace::too_late_as_not_editable};
+use super::{
+    change::{Change, Edit},
+    edit_request::EditBody,
+};
 use crate::{
-    api::{billing::BillingBody, problem::Problem},
-    call,
+    api::problem::Problem,
     gateway::Gateway,
-    views::instant,
-    workflows::{
-        on_account::{
-            self, AccountOrder,
-            check::check_rider,
-            correction::check_correction,
-            credit::{self, Reservation},
-            ordered_ride::OrderedRide,
-        },
-        phone_rider::for_operator,
-        trip_payment,
-    },
+    workflows::on_account::{self, addresses},
 };
 
-/// Returns the trips after their edits.
-///
 /// # Errors
-/// The first refusal, after which no trip has changed, or the error of a service.
-pub async fn edit(
-    gateway: &Gateway,
-    operator: OperatorId,
-    request_id: RequestId,
-    edits: Vec<(Trip, EditBody)>,
-) -> Result<Vec<Trip>, Problem> {
-    let mut request = EditTripsRequest {
-        request_id: request_id.to_string(),
-        operator: operator.name(),
-        edits: Vec::new(),
+/// 400 for an invalid field or quote.
+pub async fn read_edit(gateway: &Gateway, trip: &Trip, body: EditBody) -> Result<Change, Problem> {
+    let billing = body.billing.clone();
+    let mut sent = trip_edit(gateway, trip, body)?;
+    let quote = if sent.quote_token.is_empty() {
+        None
+    } else {
+        Some(gateway.quote_verifier.verify(&sent.quote_token).await?)
     };
-    let mut reservations = Vec::new();
-    let edited = async {
-        for (trip, body) in edits {
-            let billing = body.billing.clone();
-            let mut edit = trip_edit(gateway, &trip, body)?;
-            if billing.is_some() || has_new_price_on_account(&trip, &edit) {
-                let quote = gateway.quote_verifier.verify(&edit.quote_token).await.ok();
-                let claims = quote.as_ref().map(|quote| quote.claims());
-                on_account::addresses::add_to_edit(gateway, &mut edit, &trip, claims).await;
-            }
-            // With an older version, this is a retry or will be refused. Neither needs a check.
-            if edit.version == trip.version {
-                reservations
-                    .push(check(gateway, &request.request_id, &trip, &mut edit, billing).await?);
-            }
-            request.edits.push(edit);
-        }
-        call!(gateway.peers.bookings, edit_trips(request)).await
+    let stays_on_account =
+        trip.billing.is_some() && sent.payment_method() == PaymentMethod::Unspecified;
+    if billing.is_some() || (stays_on_account && quote.is_some()) {
+        addresses::add_to_edit(
+            gateway,
+            &mut sent,
+            trip,
+            quote.as_ref().map(|quote| quote.claims()),
+        )
+        .await;
     }
-    .await;
-    // Without an answer the trips may have changed, so the increases stay reserved.
-    if edited.as_ref().is_err_and(credit::has_no_trip) {
-        for reservation in reservations {
-            reservation.release(&gateway.peers).await;
-        }
-    }
-    Ok(edited.map_err(too_late_as_not_editable)?.trips)
+    Ok(Change::Edit(Box::new(Edit {
+        sent,
+        quote,
+        billing,
+    })))
 }
 
 fn trip_edit(gateway: &Gateway, trip: &Trip, body: EditBody) -> Result<TripEdit, Problem> {
@@ -105,60 +77,6 @@ fn trip_edit(gateway: &Gateway, trip: &Trip, body: EditBody) -> Result<TripEdit,
         payment_method: method.into(),
         card: body.card.map(CardId::name).unwrap_or_default(),
         billing: None,
+        releases_hold: false,
     })
-}
-
-/// Checks that the corrected ride will be paid, and sets the edit's `billing` if that changes.
-async fn check(
-    gateway: &Gateway,
-    request_id: &str,
-    trip: &Trip,
-    edit: &mut TripEdit,
-    billing: Option<BillingBody>,
-) -> Result<Reservation, Problem> {
-    if edit.payment_method() == PaymentMethod::Card {
-        trip_payment::check_card(gateway, &trip.rider, &edit.card)
-            .await
-            .map_err(for_operator)?;
-    }
-    let has_new_billing = billing.is_some();
-    if !(has_new_billing || has_new_price_on_account(trip, edit)) {
-        return Ok(Reservation::default());
-    }
-    let mut ride = edited_ride(gateway, trip, &edit.quote_token).await?;
-    if has_new_billing {
-        ride = ride.with_new_billing();
-    }
-    let order = AccountOrder::edited(&gateway.peers, trip, billing).await?;
-    let (billing, reservation) = check_correction(gateway, &order, request_id, trip, ride).await?;
-    edit.billing = has_new_billing.then_some(billing);
-    Ok(reservation)
-}
-
-fn has_new_price_on_account(trip: &Trip, edit: &TripEdit) -> bool {
-    trip.billing.is_some()
-        && edit.payment_method() == PaymentMethod::Unspecified
-        && !edit.quote_token.is_empty()
-}
-
-async fn edited_ride(
-    gateway: &Gateway,
-    trip: &Trip,
-    quote_token: &str,
-) -> Result<OrderedRide, Problem> {
-    let now = gateway.clock.now();
-    if quote_token.is_empty() {
-        let pickup_at = instant(trip.pickup_time.or(trip.create_time)).unwrap_or(now);
-        return Ok(OrderedRide::changed(trip, None, pickup_at));
-    }
-    let quote = gateway
-        .quote_verifier
-        .verify(&quote_token.to_owned())
-        .await?;
-    check_rider(&quote, &trip.rider)?;
-    Ok(OrderedRide::changed(
-        trip,
-        Some(&quote),
-        quote.claims().pickup_at.unwrap_or(now),
-    ))
 }

@@ -12,11 +12,11 @@ use crate::{
         order::{PassengerBody, PlaceBody},
         text::{EnumName, FreeText, Label, optional_enum_value},
     },
-    views::{PointView, quote::QuotedStop},
+    views::{PointView, money::AmountParam, quote::QuotedStop},
 };
 
 /// The changes that affect the price. What is left out stays as the trip has it.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RideChanges {
     /// The product.
@@ -52,6 +52,11 @@ pub struct RideChanges {
     #[serde(default, deserialize_with = "present")]
     #[schemars(with = "Option<BillingBody>")]
     pub billing: Option<Option<BillingBody>>,
+    /// The whole price, with tax, instead of the tariff; `null` ends an agreed price. Without it, an
+    /// agreed price stays unless a place moves by more than 500 m.
+    #[serde(default, deserialize_with = "present")]
+    #[schemars(with = "Option<AmountParam>")]
+    pub agreed_price: Option<Option<AmountParam>>,
 }
 
 /// The changes to a booking. What is left out stays as it is.
@@ -88,7 +93,7 @@ pub struct EditBody {
     /// The words for all stops, in their order.
     #[serde(default)]
     pub stop_places: Vec<Option<PlaceBody>>,
-    /// How the ride is paid. A card cannot be changed once it has its hold.
+    /// How the ride is paid. A hold is released. If a new card is declined, the ride goes on.
     #[serde(default, deserialize_with = "optional_enum_value")]
     #[schemars(with = "Option<EnumName<PaymentMethod>>")]
     pub payment_method: Option<PaymentMethod>,

@@ -1,6 +1,8 @@
 //! Books a trip instead of another one. The trip service does both in one transaction.
 
-use hexcab_proto::trip::v1::{CreateTripRequest, ReplaceTripRequest, State, Trip};
+use hexcab_proto::trip::v1::{
+    CreateTripRequest, ListTripEventsRequest, ReplaceTripRequest, State, Trip,
+};
 use hexcab_types::TripId;
 use http::StatusCode;
 
@@ -13,7 +15,7 @@ use crate::{
     views::instant,
     workflows::on_account::{
         AccountOrder,
-        correction::check_correction,
+        change::ChangedOrder,
         credit::{self, Reservation},
         ordered_ride::OrderedRide,
     },
@@ -33,8 +35,13 @@ pub async fn earlier_result(
     if let Some(cancellation) = &old.cancellation
         && let Ok(id) = TripId::from_name(&cancellation.replaced_by)
     {
-        let new = gateway.peers.get_trip(id).await?;
-        if new.quote == quote.claims().quote.name() {
+        // The new trip can have been edited since, so its first event has the first answer.
+        let request = ListTripEventsRequest { name: id.name() };
+        let events = call!(gateway.peers.trip, list_trip_events(request))
+            .await?
+            .events;
+        let created = events.into_iter().next().and_then(|event| event.after);
+        if let Some(new) = created.filter(|new| new.quote == quote.claims().quote.name()) {
             return Ok(Some(new));
         }
         return Err(Problem {
@@ -69,8 +76,9 @@ pub async fn replace(
             .or(quote.claims().pickup_at)
             .unwrap_or_else(|| gateway.clock.now());
         let ride = OrderedRide::new(quote, pickup_at, new.passenger.is_some());
-        let (billing, reserved) =
-            check_correction(gateway, order, &new.request_id, old, ride).await?;
+        let (billing, reserved) = ChangedOrder::by_office(order.clone(), ride)
+            .check(gateway, &new.request_id, old)
+            .await?;
         new.billing = Some(billing);
         reservation = reserved;
     }

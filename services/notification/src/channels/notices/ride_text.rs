@@ -9,7 +9,7 @@ use hexcab_proto::{
 use crate::{
     domain::{
         channel::Channel,
-        message::{EXCHANGED, Kind},
+        message::{EXCHANGED, Kind, PART_SEPARATOR},
         text::{self, CAR_CHANGED, FOR_PASSENGER},
     },
     store::notices::Notice,
@@ -23,6 +23,8 @@ pub struct RideFacts {
     pub driver: Driver,
     /// The link to follow the car.
     pub link: String,
+    /// By the city's clocks.
+    pub pickup_time: String,
 }
 
 pub fn for_rider(notice: &Notice, facts: &RideFacts, language: &Language) -> String {
@@ -42,7 +44,8 @@ pub fn for_rider(notice: &Notice, facts: &RideFacts, language: &Language) -> Str
         ("destination", &*place(trip.dropoff_place.as_ref())),
         ("minutes", &*minutes(notice.pickup_eta_s)),
         ("price", &*price(trip)),
-        ("text", line(notice, language)),
+        ("text", &*line(notice, language)),
+        ("time", &*facts.pickup_time),
     ];
     let template = if notice.kind == Kind::DriverFound && notice.reason == EXCHANGED {
         language.text(CAR_CHANGED)
@@ -60,14 +63,19 @@ pub fn for_rider(notice: &Notice, facts: &RideFacts, language: &Language) -> Str
 
 /// What the other side wrote, with a ready sentence in the reader's language, or what an edit has
 /// changed. It is empty in other messages.
-pub fn line<'a>(notice: &'a Notice, language: &'a Language) -> &'a str {
-    let table = if notice.kind == Kind::RideEdited {
-        "edited"
-    } else {
-        "sentence"
-    };
-    let sentence = language.find(&format!("{table}.{}", notice.reason));
-    sentence.unwrap_or(&notice.text)
+pub fn line(notice: &Notice, language: &Language) -> String {
+    if notice.kind != Kind::RideEdited {
+        return language
+            .find(&format!("sentence.{}", notice.reason))
+            .unwrap_or(&notice.text)
+            .to_owned();
+    }
+    let parts: Vec<&str> = notice
+        .reason
+        .split(PART_SEPARATOR)
+        .filter_map(|part| language.find(&format!("edited.{part}")))
+        .collect();
+    parts.join(", ")
 }
 
 /// The note of a place is for the driver.
@@ -168,6 +176,7 @@ mod tests {
                 ..Driver::default()
             },
             link: String::new(),
+            pickup_time: String::new(),
         }
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use hexcab_proto::{
+    convert::timestamp,
     identity::v1::{Driver, GetContactRequest, GetDriverRequest},
     trip::v1::{CreateFollowLinkRequest, CreateOfferLinkRequest, GetTripRequest, Trip},
 };
@@ -21,7 +22,13 @@ use super::{
     ride_text::{self, RideFacts},
 };
 use crate::{
-    domain::{channel::Channel, message::Kind, phone::is_landline, text, user::User},
+    domain::{
+        channel::Channel,
+        message::{Kind, NEW_PHONE},
+        phone::is_landline,
+        text,
+        user::User,
+    },
     peers::{IdentityPeers, Links, Trips},
     store::notices::Notice,
     texts::{Language, Texts},
@@ -120,6 +127,17 @@ impl SmsTransport {
         {
             return Err(NotComposed::Unwanted);
         }
+        // The car, the code and the link went to the former number.
+        if notice.kind == Kind::RideEdited
+            && notice.reason.ends_with(NEW_PHONE)
+            && !trip.driver.is_empty()
+        {
+            let found = Notice {
+                kind: Kind::DriverFound,
+                ..notice.clone()
+            };
+            return Ok((phone, self.for_rider(&found, Some(trip)).await));
+        }
         Ok((phone, self.for_rider(notice, Some(trip)).await))
     }
 
@@ -138,7 +156,20 @@ impl SmsTransport {
             &notice.city
         };
         let language = self.texts.language(city, &notice.preferences.language);
-        ride_text::for_rider(notice, &RideFacts { trip, driver, link }, language)
+        let pickup_time = timestamp(trip.pickup_time, "pickup_time")
+            .ok()
+            .and_then(|at| self.texts.local_time(city, at))
+            .unwrap_or_default();
+        ride_text::for_rider(
+            notice,
+            &RideFacts {
+                trip,
+                driver,
+                link,
+                pickup_time,
+            },
+            language,
+        )
     }
 
     /// The link to the bank or to follow the trip, if the message has one, and the trip that comes
@@ -197,7 +228,7 @@ impl SmsTransport {
         let template = language.text(&format!("driver_sms.{}", notice.kind.as_str()));
         let values = [
             ("link", &*link),
-            ("text", ride_text::line(notice, language)),
+            ("text", &*ride_text::line(notice, language)),
         ];
         Ok(text::message(template, &values))
     }

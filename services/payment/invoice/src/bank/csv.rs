@@ -6,7 +6,7 @@ use hexcab_types::{Currency, Money};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::{Booking, ReadError, amount};
+use super::{Booking, OtherRows, ReadError, amount, direction::Marks};
 use crate::{
     camt::{Direction, Entry, Keys, limited},
     text::joined,
@@ -77,9 +77,17 @@ const TEXT: &[&str] = &[
 ];
 const CURRENCY: &[&str] = &["currency", "währung", "waehrung"];
 
-/// The values of a column that gives the direction of amounts without a sign.
-const CREDIT_MARKS: [&str; 8] = ["h", "haben", "c", "cr", "crdt", "credit", "bij", "in"];
-const DEBIT_MARKS: [&str; 8] = ["s", "soll", "d", "dr", "dbit", "debit", "af", "out"];
+/// The names of a column that has only the amounts of debits.
+const DEBIT: &[&str] = &[
+    "debit",
+    "debit amount",
+    "paid out",
+    "money out",
+    "withdrawals",
+    "soll",
+    "belastung",
+    "débit",
+];
 /// The status of a row that is not booked.
 const NOT_BOOKED: [&str; 5] = [
     "pending",
@@ -286,7 +294,11 @@ fn remembered<'a>(file: &[u8], layouts: &'a [Layout]) -> Result<Option<&'a Layou
     Ok(layouts.iter().find(fits))
 }
 
-pub(super) fn read(file: &[u8], layouts: &[Layout]) -> Result<Vec<Booking>, ReadError> {
+pub(super) fn read(
+    file: &[u8],
+    layouts: &[Layout],
+    others: &mut OtherRows,
+) -> Result<Vec<Booking>, ReadError> {
     let layout = remembered(file, layouts)?.ok_or(ReadError::UnknownColumns)?;
     let mut rows = open(file, Some(layout))?;
     let columns = Columns::find(&rows, layout, open(file, Some(layout))?)?;
@@ -294,17 +306,26 @@ pub(super) fn read(file: &[u8], layouts: &[Layout]) -> Result<Vec<Booking>, Read
     let mut keys = Keys::default();
     let mut bookings = Vec::new();
     while let Some(row) = rows.next_row()? {
-        bookings.extend(
-            columns
-                .entry(&row, layout, &mut keys)?
-                .map(|total| Booking {
-                    source: source.clone(),
-                    total,
-                    parts: Vec::new(),
-                }),
-        );
+        match columns.entry(&row, layout, &mut keys)? {
+            Line::Entry(total) => bookings.push(Booking {
+                source: source.clone(),
+                total,
+                parts: Vec::new(),
+            }),
+            Line::Debit => others.debits += 1,
+            Line::Skipped(reason) => others
+                .skipped
+                .push(format!("line {}: {reason}", row.line())),
+        }
     }
     Ok(bookings)
+}
+
+enum Line {
+    Entry(Entry),
+    /// Its amount is in a column of its own.
+    Debit,
+    Skipped(String),
 }
 
 struct Columns {
@@ -313,7 +334,8 @@ struct Columns {
     payer: Option<Column>,
     texts: Vec<Column>,
     currency: Option<Column>,
-    direction: Option<Column>,
+    debit: Option<Column>,
+    direction: Option<Marks>,
     others: Vec<Column>,
 }
 
@@ -333,28 +355,54 @@ impl Columns {
                 .transpose()?,
             texts: layout.texts.iter().map(column).collect::<Result<_, _>>()?,
             currency: rows.find(CURRENCY)?,
+            debit: None,
             direction: None,
             others: rows.unused_columns(),
         };
-        // Without its direction, a debit would count as money that has arrived. The column is found
-        // by its values, because many banks give it no name.
-        let mut directions = rows.columns();
+        columns.debit = rows.find(DEBIT).ok().flatten();
+        let mut marks: Vec<Marks> = rows.columns().into_iter().map(Marks::new).collect();
         while let Some(row) = again.next_row()? {
-            if columns.has_movement(&row) {
-                directions.retain(|column| marked_direction(row.text(column)).is_some());
+            if columns.without_movement(&row).is_none() {
+                let minor =
+                    layout.currency.parse().ok().and_then(|currency| {
+                        amount::minor_units(row.text(&columns.amount), currency)
+                    });
+                for marks in &mut marks {
+                    marks.add(&row, minor.is_some_and(|minor| minor < 0));
+                }
             }
         }
-        columns.direction = directions.into_iter().next();
+        columns.direction = Marks::best(marks);
         Ok(columns)
     }
 
     /// Lines with sums have no date, and those of debits can have their amount in another column.
-    fn has_movement(&self, row: &Row<'_>) -> bool {
-        let is_pending = |column| NOT_BOOKED.contains(&row.text(column).to_lowercase().as_str());
-        row.text(&self.date)
+    fn without_movement(&self, row: &Row<'_>) -> Option<Line> {
+        let mut cells = self.others.iter().map(|column| row.text(column));
+        let reason = if !row
+            .text(&self.date)
             .contains(|it: char| it.is_ascii_digit())
-            && row.known(&self.amount).is_some()
-            && !self.others.iter().any(is_pending)
+        {
+            "it has no date".to_owned()
+        } else if let Some(status) =
+            cells.find(|text| NOT_BOOKED.contains(&text.to_lowercase().as_str()))
+        {
+            format!("its status is {status:?}")
+        } else if row.known(&self.amount).is_some() && row.intact(&self.amount).is_ok() {
+            return None;
+        } else if self.has_debit(row) {
+            return Some(Line::Debit);
+        } else {
+            format!("its amount is {:?}", row.text(&self.amount))
+        };
+        Some(Line::Skipped(reason))
+    }
+
+    fn has_debit(&self, row: &Row<'_>) -> bool {
+        self.debit.as_ref().is_some_and(|column| {
+            row.text(column)
+                .contains(|it: char| ('1'..='9').contains(&it))
+        })
     }
 
     fn entry(
@@ -362,9 +410,9 @@ impl Columns {
         row: &Row<'_>,
         layout: &Layout,
         keys: &mut Keys,
-    ) -> Result<Option<Entry>, hexcab_table::ReadError> {
-        if !self.has_movement(row) {
-            return Ok(None);
+    ) -> Result<Line, hexcab_table::ReadError> {
+        if let Some(line) = self.without_movement(row) {
+            return Ok(line);
         }
         let code = self.currency.as_ref().and_then(|column| row.known(column));
         let currency: Currency = code.unwrap_or(&layout.currency).parse().map_err(|_| {
@@ -386,11 +434,24 @@ impl Columns {
                 "a date; check the column and the order of day and month",
             )
         })?;
-        let marked = self
-            .direction
-            .as_ref()
-            .and_then(|column| marked_direction(row.text(column)));
-        let is_debit = minor < 0 || marked == Some(Direction::Debit);
+        if minor == 0 {
+            return Ok(if self.has_debit(row) {
+                Line::Debit
+            } else {
+                Line::Skipped("its amount is 0".to_owned())
+            });
+        }
+        let direction = match &self.direction {
+            _ if minor < 0 => Some(Direction::Debit),
+            Some(marks) => marks.of_positive(row),
+            None => Some(Direction::Credit),
+        };
+        let Some(direction) = direction else {
+            return Ok(Line::Skipped(
+                "it is marked neither as a debit nor as a credit".to_owned(),
+            ));
+        };
+        let is_debit = direction == Direction::Debit;
         let counterparty = joined(self.payer.iter().map(|column| row.text(column)), " ");
         let remittance = joined(self.texts.iter().map(|column| row.text(column)), " ");
         let is_reversal = is_debit
@@ -401,30 +462,15 @@ impl Columns {
         let identity = format!(
             "csv\n{booked_on}\n{is_debit} {minor} {currency}\n{counterparty}\n{remittance}"
         );
-        Ok((minor != 0).then(|| Entry {
+        Ok(Line::Entry(Entry {
             key: keys.next(&identity),
             account: String::new(),
             booked_on,
             amount: Money::new(minor.abs(), currency),
-            direction: if is_debit {
-                Direction::Debit
-            } else {
-                Direction::Credit
-            },
+            direction,
             is_reversal,
             counterparty: limited(&counterparty),
             remittance: limited(&remittance),
         }))
-    }
-}
-
-fn marked_direction(text: &str) -> Option<Direction> {
-    let mark = text.to_lowercase();
-    if CREDIT_MARKS.contains(&mark.as_str()) {
-        Some(Direction::Credit)
-    } else {
-        DEBIT_MARKS
-            .contains(&mark.as_str())
-            .then_some(Direction::Debit)
     }
 }

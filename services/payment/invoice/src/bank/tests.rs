@@ -122,3 +122,51 @@ fn an_export_without_a_header_is_refused_so_that_its_first_row_is_not_lost() {
         "{error}"
     );
 }
+
+#[test]
+fn each_row_is_a_booking_a_debit_or_skipped_with_a_reason() {
+    let all_rows = |file: &str| {
+        let layout = csv::Layout {
+            currency: "EUR".to_owned(),
+            ..csv::describe(file.as_bytes(), &[]).unwrap().layout
+        };
+        let (upload, others) = read_all_rows(file.as_bytes(), &[layout]).unwrap();
+        assert_eq!(
+            upload.statements[0].len() + others.debits + others.skipped.len(),
+            file.lines().count() - 1
+        );
+        (rows(file), others.debits, others.skipped)
+    };
+    let (read, _, skipped) = all_rows(
+        "Date,Name,Description,Amount,Debit/Credit\n2027-04-12,Fuel,Diesel,61.00,Debit\n\
+        2027-04-12,Hotel,Rides,15.00,Credit\n2027-04-12,,Balance,900.00,\n2027-04-12,School,Rides,#DIV/0!,Credit\n,,Sum,76.00,",
+    );
+    assert_eq!(
+        read,
+        [
+            "2027-04-12 -6100 Fuel|Diesel",
+            "2027-04-12 +1500 Hotel|Rides"
+        ]
+    );
+    assert_eq!(
+        skipped,
+        [
+            "line 4: it is marked neither as a debit nor as a credit",
+            "line 5: its amount is \"#DIV/0!\"",
+            "line 6: it has no date"
+        ]
+    );
+
+    let (read, debits, skipped) = all_rows(
+        "Date,Description,Paid in,Paid out\n2027-04-12,Rides,15.00,\n2027-04-12,Diesel,,61.00",
+    );
+    assert_eq!((read.len(), debits, skipped.len()), (1, 1, 0));
+
+    let (read, ..) = all_rows(
+        "Kind,Date,Description,Amount\nDEBIT,2027-04-12,Diesel,-61.00\nDSLIP,2027-04-12,Deposit,15.00",
+    );
+    assert_eq!(
+        read,
+        ["2027-04-12 -6100 |Diesel", "2027-04-12 +1500 |Deposit"]
+    );
+}

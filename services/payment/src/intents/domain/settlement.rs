@@ -185,6 +185,19 @@ pub(crate) fn steps_of_other_method(
     Ok(Some(required_steps(None, notice)?).filter(|steps| steps.open.is_some()))
 }
 
+/// Whether the trip does not need this intent's hold any more. A hold belongs to one card, so
+/// another way to pay needs another intent.
+pub(crate) fn is_superseded(intent: &Intent, notice: &TripNotice, has_other_payment: bool) -> bool {
+    // A first event that arrives late has an outdated method. A declined intent has no hold, and
+    // can itself record a payment in the car.
+    let is_paid_otherwise = notice.method != Method::Card
+        && notice.progress != TripProgress::Begun
+        && !matches!(intent.state, State::Declined { .. });
+    intent.method == Method::Card
+        && intent.ending.is_none()
+        && (has_other_payment || is_paid_otherwise)
+}
+
 impl TripNotice {
     /// Lets the hold of a trip by card cover a waiting fee of up to `reserve_minor`. Many accounts
     /// at a processor cannot increase a hold, and a second payment costs a second fee.

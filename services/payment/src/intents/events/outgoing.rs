@@ -5,11 +5,12 @@ use hexcab_proto::{
     convert,
     payment::v1::{self as proto, payment_event::Event as Body},
 };
-use hexcab_types::{Money, Timestamp};
+use hexcab_types::{DriverId, Money, Timestamp};
 
 use crate::{
     intents::domain::{
         AdditionalCharge, AdditionalChargeKind, Charge, DriverPay, Intent, Method, Refund,
+        correction::Correction,
         decide::Event,
         dispute::{Dispute, DisputeState},
     },
@@ -45,6 +46,51 @@ pub fn of_intent(after: &Intent, event: &Event, now: Timestamp) -> Option<Outgoi
     Some(outgoing(&message, name, key, subject, now))
 }
 
+pub(crate) fn correction_name(correction: &Correction) -> String {
+    format!("corrections/{}", correction.id)
+}
+
+pub(crate) fn of_correction(
+    intent: &Intent,
+    correction: &Correction,
+    city: &str,
+    owed_minor: i64,
+) -> Outgoing {
+    let Correction {
+        former,
+        settled,
+        created_at,
+        ..
+    } = correction;
+    let money = |minor| some(Money::new(minor, intent.amount.currency));
+    let name = |driver: Option<DriverId>| driver.map(DriverId::name).unwrap_or_default();
+    let corrected = proto::TripCorrected {
+        charge: money(settled.charge - correction.refunded_minor),
+        owed: money(owed_minor),
+        driver: name(settled.driver),
+        driver_pay: money(settled.due),
+        former_driver: name(former.driver.filter(|_| former.driver != settled.driver)),
+        city: city.to_owned(),
+    };
+    let message = proto::PaymentEvent {
+        intent: intent.id.name(),
+        trip: intent.trip.name(),
+        rider: intent.rider.name(),
+        version: 1,
+        occur_time: Some(convert::to_timestamp(*created_at)),
+        payout: String::new(),
+        trip_event: event_id(intent.trip_event),
+        event: Some(Body::TripCorrected(corrected)),
+    };
+    outgoing(
+        &message,
+        "TripCorrected",
+        intent.trip.to_string(),
+        correction_name(correction),
+        *created_at,
+    )
+}
+
 fn body(after: &Intent, event: &Event) -> Option<(&'static str, Body)> {
     let charge = after.ending.as_ref().map(|ending| &ending.charge);
     let (driver, driver_pay) = pay(charge, after.amount);
@@ -57,6 +103,7 @@ fn body(after: &Intent, event: &Event) -> Option<(&'static str, Body)> {
             let declined = proto::HoldDeclined {
                 code: code.clone(),
                 is_unconfirmed: UNCONFIRMED_CODES.contains(&code.as_str()),
+                is_obsolete: charge.is_some_and(|charge| charge.amount.minor == 0),
             };
             ("HoldDeclined", Body::HoldDeclined(declined))
         }

@@ -69,6 +69,7 @@ impl From<Intent> for proto::Intent {
             charges: Vec::new(),
             refunds: Vec::new(),
             disputes: Vec::new(),
+            corrections: Vec::new(),
             confirmation: None,
             card: None,
         }

@@ -199,7 +199,7 @@ fn decline_code(state: &State) -> Option<&str> {
 }
 
 pub async fn by_trip(conn: &mut PgConnection, trip: TripId) -> Result<Option<Intent>, StoreError> {
-    let sql = format!("SELECT {COLUMNS} FROM intents WHERE trip = $1");
+    let sql = format!("SELECT {COLUMNS} FROM intents WHERE trip = $1 AND NOT is_superseded");
     let row: Option<Row> = sqlx::query_as(sqlx::AssertSqlSafe(sql))
         .bind(trip.uuid())
         .fetch_optional(conn)
@@ -211,7 +211,7 @@ pub async fn by_trips(
     conn: &mut PgConnection,
     trips: impl Iterator<Item = TripId>,
 ) -> Result<Vec<Intent>, StoreError> {
-    let sql = format!("SELECT {COLUMNS} FROM intents WHERE trip = ANY($1)");
+    let sql = format!("SELECT {COLUMNS} FROM intents WHERE trip = ANY($1) AND NOT is_superseded");
     let rows: Vec<Row> = sqlx::query_as(sqlx::AssertSqlSafe(sql))
         .bind(trips.map(TripId::uuid).collect::<Vec<_>>())
         .fetch_all(conn)
@@ -224,7 +224,8 @@ pub async fn lock_by_trip(
     conn: &mut PgConnection,
     trip: TripId,
 ) -> Result<Option<Intent>, StoreError> {
-    let sql = format!("SELECT {COLUMNS} FROM intents WHERE trip = $1 FOR UPDATE");
+    let sql =
+        format!("SELECT {COLUMNS} FROM intents WHERE trip = $1 AND NOT is_superseded FOR UPDATE");
     let row: Option<Row> = sqlx::query_as(sqlx::AssertSqlSafe(sql))
         .bind(trip.uuid())
         .fetch_optional(conn)
@@ -399,6 +400,15 @@ pub async fn save_ending(
     )
     .execute(conn)
     .await?;
+    Ok(())
+}
+
+/// Makes room for another intent of the same trip. This one must have ended without a charge.
+pub(super) async fn supersede(conn: &mut PgConnection, intent: IntentId) -> Result<(), StoreError> {
+    sqlx::query("UPDATE intents SET is_superseded = true WHERE id = $1")
+        .bind(intent.uuid())
+        .execute(conn)
+        .await?;
     Ok(())
 }
 

@@ -2,11 +2,13 @@
 
 use hexcab_types::{Page, PageToken, RiderId, TripId};
 
+use super::corrections;
 use super::{
     IntentStore,
     charges_and_refunds::{self, IntentDetails},
     intents,
 };
+use crate::intents::domain::correction::Correction;
 use crate::{database::StoreError, intents::domain::Intent};
 
 /// The payment of a trip with its charges, refunds and disputes.
@@ -17,18 +19,35 @@ pub struct IntentWithDetails {
     pub details: IntentDetails,
 }
 
+/// Without one snapshot, a refund could be shown as done beside the sums from before it.
+const SNAPSHOT: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY";
+
 impl IntentStore {
     /// Returns the intent of a trip with its charges, refunds and disputes.
     pub async fn intent_with_details(
         &self,
         trip: TripId,
     ) -> Result<Option<IntentWithDetails>, StoreError> {
-        let conn = &mut *self.db.pg.pool().acquire().await?;
+        Ok(self
+            .intent_with_corrections(trip)
+            .await?
+            .map(|(intent, _)| intent))
+    }
+
+    pub(crate) async fn intent_with_corrections(
+        &self,
+        trip: TripId,
+    ) -> Result<Option<(IntentWithDetails, Vec<Correction>)>, StoreError> {
+        let conn = &mut *self.db.pg.pool().begin_with(SNAPSHOT).await?;
         let Some(intent) = intents::by_trip(conn, trip).await? else {
             return Ok(None);
         };
         let details = charges_and_refunds::fetch(conn, &intent).await?;
-        Ok(Some(IntentWithDetails { intent, details }))
+        let corrections = match intent.ending {
+            Some(_) => corrections::fetch(conn, intent.id).await?,
+            None => Vec::new(),
+        };
+        Ok(Some((IntentWithDetails { intent, details }, corrections)))
     }
 
     /// Lists a page of intents, newest first, and returns the token of the next page. An empty
@@ -48,7 +67,7 @@ impl IntentStore {
         states: &[&str],
         page: Page,
     ) -> Result<(Vec<IntentWithDetails>, Option<PageToken>), StoreError> {
-        let conn = &mut *self.db.pg.pool().acquire().await?;
+        let conn = &mut *self.db.pg.pool().begin_with(SNAPSHOT).await?;
         let (intents, next) = intents::list(conn, Some(rider), states, page).await?;
         let mut details = charges_and_refunds::fetch_all(conn, &intents).await?;
         let with_details = |intent: Intent| IntentWithDetails {

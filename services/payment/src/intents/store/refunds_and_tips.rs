@@ -63,10 +63,7 @@ impl IntentStore {
                     .map(|(part, id)| new_refund(id.into(), part, terms, now))
                     .collect();
                 for refund in &refunds {
-                    charges_and_refunds::insert_refund(&mut tx, intent.id, refund).await?;
-                    submit(&mut tx, &journal::refund(&intent, refund, now)).await?;
-                    let step = Step::Refund(refund.clone());
-                    work::add(&mut tx, intent.id, &step, traceparent).await?;
+                    begin_refund(&mut tx, &intent, refund, traceparent).await?;
                 }
                 let ids: Vec<Uuid> = refunds.iter().map(|refund| refund.id.uuid()).collect();
                 requests::store_created(&mut tx, key, &ids).await?;
@@ -149,6 +146,18 @@ impl<'a> From<&'a IntentDetails> for PaymentHistory<'a> {
             disputes: &details.disputes,
         }
     }
+}
+
+pub(super) async fn begin_refund(
+    conn: &mut PgConnection,
+    intent: &Intent,
+    refund: &Refund,
+    traceparent: Option<&str>,
+) -> Result<(), StoreError> {
+    charges_and_refunds::insert_refund(conn, intent.id, refund).await?;
+    submit(conn, &journal::refund(intent, refund, refund.created_at)).await?;
+    work::add(conn, intent.id, &Step::Refund(refund.clone()), traceparent).await?;
+    Ok(())
 }
 
 async fn begin_tip(

@@ -11,18 +11,18 @@ use hexcab_types::{IntentId, Money, Timestamp, TripId};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{IntentStore, intents, steps::apply_event, work};
+use super::{IntentStore, corrections, intents, steps::apply_event, work};
 use crate::{
     commissions::hooks::{Commission, commission_transfers},
     database::{StoreError, submit},
     intents::{
         crash,
         domain::{
-            HoldStep, Intent, Method, State, Step,
-            decide::decide,
-            settlement::{self, TripNotice, TripProgress},
+            Charge, Ending, HoldStep, Intent, Method, State, Step,
+            decide::{Command, decide},
+            settlement::{self, EndingKind, SettlementSteps, TripNotice, TripProgress},
         },
-        events::TripUpdate,
+        events::{TripUpdate, UnpaidTrip},
         journal,
     },
     on_account::hooks::{AccountRide, remove_account_ride, write_account_ride},
@@ -66,6 +66,9 @@ impl IntentStore {
                             let notice =
                                 &notice.with_waiting_reserve(self.db.rules.waiting_reserve_minor);
                             let before = known.remove(&notice.trip);
+                            let before =
+                                release_unused_hold(&mut tx, before, notice, false, trace, now)
+                                    .await?;
                             let (after, steps) = self
                                 .apply_notice(&mut tx, before, notice, commissions, trace, now)
                                 .await?;
@@ -85,14 +88,35 @@ impl IntentStore {
                                         .await?
                                 }
                             }
+                            let before = known.remove(&notice.trip);
+                            let mut intent = release_unused_hold(
+                                &mut tx,
+                                before,
+                                notice,
+                                edited.has_other_payment,
+                                trace,
+                                now,
+                            )
+                            .await?;
                             if !edited.is_scheduled {
-                                let before = known.remove(&notice.trip);
                                 let (after, steps) = self
-                                    .apply_notice(&mut tx, before, notice, &[], trace, now)
+                                    .apply_notice(&mut tx, intent, notice, &[], trace, now)
                                     .await?;
-                                known.extend(after.map(|intent| (notice.trip, intent)));
+                                intent = after;
                                 begun.extend(steps);
                             }
+                            known.extend(intent.map(|intent| (notice.trip, intent)));
+                        }
+                        TripUpdate::Unpaid(unpaid) => {
+                            let notice = &unpaid.notice;
+                            let before = known.remove(&notice.trip);
+                            let before =
+                                release_unused_hold(&mut tx, before, notice, false, trace, now)
+                                    .await?;
+                            let after = self
+                                .apply_unpaid(&mut tx, before, unpaid, trace, now)
+                                .await?;
+                            known.extend(after.map(|intent| (notice.trip, intent)));
                         }
                         TripUpdate::Booked(ride) => {
                             write_account_ride(&mut tx, ride, None).await?;
@@ -114,7 +138,7 @@ impl IntentStore {
 
     /// Stores what a trip event requires: the intent, its pending transfers and its steps. Returns
     /// the intent after that, and the steps.
-    async fn apply_notice(
+    pub(super) async fn apply_notice(
         &self,
         conn: &mut PgConnection,
         known: Option<Intent>,
@@ -123,8 +147,48 @@ impl IntentStore {
         traceparent: Option<&str>,
         now: Timestamp,
     ) -> Result<(Option<Intent>, Vec<HoldStep>), StoreError> {
-        let mut required = settlement::required_steps(known.as_ref(), notice)?;
-        if let Some(intent) = &known
+        let required = self.required_steps(known.as_ref(), notice)?;
+        apply_steps(conn, known, notice, required, commissions, traceparent, now).await
+    }
+
+    /// Like [`Self::apply_notice`]. What was not collected becomes the rider's debt.
+    async fn apply_unpaid(
+        &self,
+        conn: &mut PgConnection,
+        known: Option<Intent>,
+        unpaid: &UnpaidTrip,
+        traceparent: Option<&str>,
+        now: Timestamp,
+    ) -> Result<Option<Intent>, StoreError> {
+        let UnpaidTrip {
+            notice,
+            commissions,
+            city,
+            collected,
+        } = unpaid;
+        let mut required = self.required_steps(known.as_ref(), notice)?;
+        let is_collected = required.command == Some(Command::CollectInCar);
+        if is_collected && collected.minor == 0 {
+            required.command = Some(Command::Owe);
+        }
+        let (intent, _) =
+            apply_steps(conn, known, notice, required, commissions, traceparent, now).await?;
+        if let Some(intent) = intent
+            .as_ref()
+            .filter(|_| is_collected && collected.minor > 0)
+        {
+            corrections::record_part_payment(conn, intent, *collected, city, now).await?;
+        }
+        Ok(intent)
+    }
+
+    fn required_steps(
+        &self,
+        known: Option<&Intent>,
+        notice: &TripNotice,
+    ) -> Result<SettlementSteps, StoreError> {
+        let mut required = settlement::required_steps(known, notice)?;
+        if let Some(intent) = known
             && let Some(steps) = settlement::steps_of_other_method(intent, notice)?
         {
             required = steps;
@@ -135,45 +199,83 @@ impl IntentStore {
                 .steps
                 .retain(|step| !matches!(step, HoldStep::IncrementAuthorization { .. }));
         }
-        warn_about_second_ending(known.as_ref(), notice);
-        let mut intent = match (known, required.open) {
-            (known, Some(amount)) => open(conn, known.as_ref(), notice, amount, now).await?,
-            (Some(intent), None) => intent,
-            (None, None) => return Ok((None, Vec::new())),
-        };
-        if let Some(ending) = required.ending {
-            if let Some(method) = required.other_method {
-                intent.method = method;
-                intent.state = State::AwaitsPaymentInCar;
-            }
-            intents::save_ending(conn, &intent, &ending, notice.event).await?;
-            let price = ending.charge.price();
-            let owed = commission_transfers(notice.trip, price, commissions, now)?;
-            for group in owed.chunks(GROUP_MAX) {
-                submit(conn, group).await?;
-            }
-            intent.ending = Some(ending);
-            intent.trip_event = Some(notice.event);
-        }
-        for step in &required.steps {
-            let added = work::add(conn, intent.id, &Step::Hold(*step), traceparent).await?;
-            // An intent has one increase. If it exists already, its amount and its pending transfer
-            // stay.
-            if let HoldStep::IncrementAuthorization { to } = step
-                && added
-            {
-                intent.increment = to.minus(intent.amount)?;
-                intents::save_increment(conn, intent.id, intent.increment, notice.event).await?;
-                intent.trip_event = Some(notice.event);
-                submit(conn, &journal::increment_authorization(&intent, now)).await?;
-            }
-        }
-        if let Some(command) = required.command {
-            let event = decide(&intent, command)?;
-            intent = apply_event(conn, intent, &event, now).await?;
-        }
-        Ok((Some(intent), required.steps))
+        warn_about_second_ending(known, notice);
+        Ok(required)
     }
+}
+
+/// Releases the hold of a trip that is now paid in another way. Returns the intent if it stays.
+async fn release_unused_hold(
+    conn: &mut PgConnection,
+    known: Option<Intent>,
+    notice: &TripNotice,
+    has_other_payment: bool,
+    traceparent: Option<&str>,
+    now: Timestamp,
+) -> Result<Option<Intent>, StoreError> {
+    let Some(intent) = known
+        .as_ref()
+        .filter(|intent| settlement::is_superseded(intent, notice, has_other_payment))
+    else {
+        return Ok(known);
+    };
+    let ending = Ending {
+        charge: Charge::new(Money::zero(intent.amount.currency)),
+        kind: EndingKind::Cancelled,
+        at: now,
+    };
+    intents::save_ending(conn, intent, &ending, notice.event).await?;
+    intents::supersede(conn, intent.id).await?;
+    work::add(conn, intent.id, &Step::Hold(HoldStep::Void), traceparent).await?;
+    Ok(None)
+}
+
+async fn apply_steps(
+    conn: &mut PgConnection,
+    known: Option<Intent>,
+    notice: &TripNotice,
+    required: SettlementSteps,
+    commissions: &[Commission],
+    traceparent: Option<&str>,
+    now: Timestamp,
+) -> Result<(Option<Intent>, Vec<HoldStep>), StoreError> {
+    let mut intent = match (known, required.open) {
+        (known, Some(amount)) => open(conn, known.as_ref(), notice, amount, now).await?,
+        (Some(intent), None) => intent,
+        (None, None) => return Ok((None, Vec::new())),
+    };
+    if let Some(ending) = required.ending {
+        if let Some(method) = required.other_method {
+            intent.method = method;
+            intent.state = State::AwaitsPaymentInCar;
+        }
+        intents::save_ending(conn, &intent, &ending, notice.event).await?;
+        let price = ending.charge.price();
+        let owed = commission_transfers(notice.trip, price, commissions, now)?;
+        for group in owed.chunks(GROUP_MAX) {
+            submit(conn, group).await?;
+        }
+        intent.ending = Some(ending);
+        intent.trip_event = Some(notice.event);
+    }
+    for step in &required.steps {
+        let added = work::add(conn, intent.id, &Step::Hold(*step), traceparent).await?;
+        // An intent has one increase. If it exists already, its amount and its pending transfer
+        // stay.
+        if let HoldStep::IncrementAuthorization { to } = step
+            && added
+        {
+            intent.increment = to.minus(intent.amount)?;
+            intents::save_increment(conn, intent.id, intent.increment, notice.event).await?;
+            intent.trip_event = Some(notice.event);
+            submit(conn, &journal::increment_authorization(&intent, now)).await?;
+        }
+    }
+    if let Some(command) = required.command {
+        let event = decide(&intent, command)?;
+        intent = apply_event(conn, intent, &event, now).await?;
+    }
+    Ok((Some(intent), required.steps))
 }
 
 /// Records the events in the inbox, and returns the ids of those that it did not have yet.
@@ -202,6 +304,7 @@ async fn known_intents(
     let trips = updates.iter().filter_map(|(_, update)| match update {
         TripUpdate::Payment(notice, ..) => Some(notice.trip),
         TripUpdate::Edited(edited) => Some(edited.notice.trip),
+        TripUpdate::Unpaid(unpaid) => Some(unpaid.notice.trip),
         TripUpdate::Booked(_) | TripUpdate::Exchanged(_) => None,
     });
     let known = intents::by_trips(conn, trips).await?;

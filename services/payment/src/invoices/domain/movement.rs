@@ -15,6 +15,10 @@ use hexcab_types::id::BankEntryId;
 /// Two texts are alike if this share of one is in the other. Exports cut texts and add their own.
 const ALIKE_PERCENT: usize = 60;
 
+/// Shorter words of a name, such as LLC, tell nothing about the payer.
+const NAME_MIN: usize = 4;
+/// A shorter number may be a year.
+const REFERENCE_MIN: usize = 5;
 /// How banks describe the total of a batch.
 const BATCH_WORDS: [&str; 6] = [
     "BATCH",
@@ -105,7 +109,8 @@ fn fit(texts: &Texts, source: &str, stored: &StoredMovement) -> Option<usize> {
         return Some(100 + likeness(texts, &stored.texts).unwrap_or_default());
     }
     if let Some(likeness) = likeness(texts, &stored.texts) {
-        return (likeness >= ALIKE_PERCENT).then_some(likeness);
+        let is_same = likeness >= ALIKE_PERCENT && !texts.is_another_than(&stored.texts);
+        return is_same.then_some(likeness);
     }
     // An export can describe a batch in any words, and shares no reference with other files.
     let is_csv = |source: &str| source.starts_with("csv");
@@ -130,6 +135,38 @@ impl Texts {
     /// Whether each has a reference that the other lacks, such as another end-to-end id.
     fn contradicts(&self, other: &Self) -> bool {
         self.has_reference_beyond(other) && other.has_reference_beyond(self)
+    }
+
+    /// Whether two alike texts are of different payments. An export cuts references and adds its own, so
+    /// only two of the same form contradict each other. Banks spell a name in several ways.
+    fn is_another_than(&self, other: &Self) -> bool {
+        let (shared, own) = self.references(other);
+        let (_, theirs) = other.references(self);
+        let has_other_reference = own
+            .iter()
+            .any(|own| theirs.iter().any(|their| form(own) == form(their)));
+        let names = |a: &Self, b: &Self| {
+            let whole = squeezed(&format!("{}{}", b.payer, b.remittance));
+            a.payer
+                .split_whitespace()
+                .map(squeezed)
+                .all(|word| word.len() < NAME_MIN)
+                || a.payer
+                    .split_whitespace()
+                    .map(squeezed)
+                    .any(|word| word.len() >= NAME_MIN && whole.contains(&word))
+        };
+        let has_other_payer = !names(self, other) && !names(other, self);
+        has_other_reference || has_other_payer && shared.iter().all(|it| it.len() < REFERENCE_MIN)
+    }
+
+    /// The words with a digit that the other text has too, and those that it lacks.
+    fn references(&self, other: &Self) -> (Vec<String>, Vec<String>) {
+        let whole = squeezed(&other.remittance);
+        let words = self.remittance.split_whitespace().map(squeezed);
+        words
+            .filter(|word| word.contains(|it: char| it.is_ascii_digit()))
+            .partition(|word| whole.contains(word))
     }
 
     fn has_reference_beyond(&self, other: &Self) -> bool {
@@ -175,6 +212,11 @@ fn share(part: &Texts, whole: &Texts) -> Option<usize> {
     (length(&found) * 100).checked_div(length(&found) + length(&missing))
 }
 
+/// The letters of a reference.
+fn form(reference: &str) -> String {
+    reference.replace(|it: char| it.is_ascii_digit(), "")
+}
+
 /// Banks break lines inside of words, and drop punctuation.
 fn squeezed(text: &str) -> String {
     text.chars()
@@ -209,6 +251,27 @@ mod tests {
             "Invoice SF-INV-2026-000002"
         )));
         assert_eq!(likeness(&camt, &Texts::default()), None);
+    }
+
+    #[test]
+    fn the_same_words_with_another_invoice_or_from_another_payer_are_another_payment() {
+        let hotel = texts(
+            "Linden Hotel",
+            "Taxi rides in February, invoice INV-2027-000041",
+        );
+        assert!(hotel.is_another_than(&texts(
+            "",
+            "Taxi rides in February, invoice INV-2027-000057"
+        )));
+        assert!(
+            texts("Bay School", "Taxi rides in February 2027")
+                .is_another_than(&texts("Linden Hotel", "Taxi rides in February 2027"))
+        );
+        assert!(!hotel.is_another_than(&texts(
+            "LINDEN HOT",
+            "EREF+9917 Taxi rides in February, invoice INV-2027-0"
+        )));
+        assert!(!hotel.is_another_than(&texts("LH Group", "Taxi rides INV-2027-000041")));
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use hexcab_chassis::status;
 use hexcab_invoice::{
-    bank::{self, Upload, csv::Layout},
+    bank::{self, OtherRows, Upload, csv::Layout},
     camt::Direction,
 };
 use hexcab_proto::{convert::FieldError, payment::v1 as proto};
@@ -13,6 +13,8 @@ use crate::wire::status::DOMAIN;
 
 /// The most transfers in an upload. Each needs a transaction within the call's deadline.
 const TRANSFERS_MAX: usize = 1_000;
+/// The most reasons in a response.
+pub const SKIPPED_ROWS_MAX: usize = 1_000;
 
 fn invalid(error: impl ToString) -> Status {
     status::error(
@@ -23,9 +25,11 @@ fn invalid(error: impl ToString) -> Status {
     )
 }
 
-/// The credits of a file, and the debits that take one back.
-pub async fn transfers(file: Vec<u8>, layouts: Vec<Layout>) -> Result<Upload, Status> {
-    let mut upload = blocking(move || bank::read(&file, &layouts).map_err(invalid)).await?;
+/// The credits of a file and the debits that take one back, and its other rows.
+pub async fn transfers(file: Vec<u8>, layouts: Vec<Layout>) -> Result<(Upload, OtherRows), Status> {
+    let (mut upload, mut others) =
+        blocking(move || bank::read_all_rows(&file, &layouts).map_err(invalid)).await?;
+    let payments = count(&upload);
     for bookings in &mut upload.statements {
         bookings.retain_mut(|booking| {
             if booking.total.direction == Direction::Credit || booking.total.is_reversal {
@@ -36,12 +40,13 @@ pub async fn transfers(file: Vec<u8>, layouts: Vec<Layout>) -> Result<Upload, St
         });
     }
     let count = count(&upload);
+    others.debits += payments - count;
     if count > TRANSFERS_MAX {
         return Err(invalid(format!(
             "the statement has {count} incoming transfers, and at most {TRANSFERS_MAX} are read; export a shorter period"
         )));
     }
-    Ok(upload)
+    Ok((upload, others))
 }
 
 pub fn count(upload: &Upload) -> usize {

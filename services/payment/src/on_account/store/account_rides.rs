@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use hexcab_pg::{leased::millis, named};
-use hexcab_types::{RiderId, TripId, id::VoucherId};
+use hexcab_types::{DriverId, Money, RiderId, TripId, id::VoucherId};
 use sqlx::{PgConnection, types::Json};
 use uuid::Uuid;
 
@@ -87,6 +87,38 @@ pub async fn save(
         .bind(ride.quote.uuid())
         .execute(conn)
         .await?;
+    Ok(())
+}
+
+/// Whether the ride is on an invoice, or was moved to an account. Then only a credit note corrects it.
+pub(crate) async fn is_final(conn: &mut PgConnection, trip: TripId) -> Result<bool, StoreError> {
+    let sql = "SELECT EXISTS (SELECT FROM account_rides WHERE trip = $1 AND (invoice IS NOT NULL OR moved_at IS NOT NULL))";
+    Ok(sqlx::query_scalar(sql)
+        .bind(trip.uuid())
+        .fetch_one(conn)
+        .await?)
+}
+
+/// The database allows this only with the values of a correction.
+pub(crate) async fn correct(
+    conn: &mut PgConnection,
+    trip: TripId,
+    charge: Money,
+    tax: Money,
+    driver: Option<DriverId>,
+) -> Result<(), StoreError> {
+    sqlx::query(
+        "UPDATE account_rides
+         SET ended_as = CASE WHEN charge_minor = 0 THEN 'DRIVEN' ELSE ended_as END, charge_minor = $2, tax_minor = $3, driver = $4,
+             charged_at = clock_timestamp()
+         WHERE trip = $1",
+    )
+    .bind(trip.uuid())
+    .bind(charge.minor)
+    .bind(tax.minor)
+    .bind(driver.map(DriverId::uuid))
+    .execute(conn)
+    .await?;
     Ok(())
 }
 

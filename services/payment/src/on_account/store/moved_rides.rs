@@ -16,7 +16,7 @@ use crate::{
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum MoveRefusal {
     #[error(
-        "only a ride that was paid in cash or at the terminal can be moved, once it has its receipt"
+        "only a ride that was paid in cash or at the terminal can be moved, once it has its receipt and unless it was corrected"
     )]
     NotPaidInCar,
     #[error("the ride is already on an account; correct its invoice with a credit note")]
@@ -97,6 +97,7 @@ async fn insert(
              SELECT i.*, coalesce(r.route #>> '{driver,plate}', '') AS plate, (r.document ->> 'tax_rate')::integer AS receipt_tax_bp
              FROM intents i JOIN receipts r ON r.intent = i.id AND r.refund IS NULL AND r.issued_at IS NOT NULL
              WHERE i.trip = $trip AND i.state IN ('CASH_COLLECTED', 'TERMINAL_COLLECTED') AND i.charge_minor > 0
+               AND NOT i.is_corrected
          ), added AS (
              INSERT INTO account_rides (
                  trip, customer, rider, city, product, currency, version, estimate_minor, cost_centre, fields, passenger_name, pickup,

@@ -174,6 +174,8 @@ mod tests {
                 point: Some(north(5)),
                 wait_s: 60,
                 place: chosen("Pharmacy"),
+                arrive_time: None,
+                leave_time: None,
             }],
             passenger: Some(trip::Passenger {
                 name: "Ada Berger".to_owned(),

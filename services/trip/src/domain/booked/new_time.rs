@@ -34,6 +34,7 @@ pub fn move_to(
     if quote.quote == order.quote {
         return Err(Refusal::QuoteUsed);
     }
+    order.ensure_quote_is(quote.former)?;
     if now > quote.expires_at {
         return Err(Refusal::QuoteExpired);
     }

@@ -36,3 +36,19 @@ pub fn pay_in_car(
     rules.check_payment_method(method)?;
     Ok(Event::PaymentMethodChanged { method, operator })
 }
+
+/// Whether a declined hold belongs to a card that an edit has chosen, or has given up.
+pub(crate) fn has_edited_payment(trip: &Trip) -> bool {
+    trip.course.card_edit.is_some() || trip.order.payment_method != PaymentMethod::Card
+}
+
+/// The ride stays as it was. One that was to be paid in the car is paid there again.
+pub(crate) fn decline_edited_card(trip: &Trip) -> Result<Event, Refusal> {
+    let edit = trip.course.card_edit.ok_or(Refusal::PaymentMethodFixed)?;
+    Ok(edit.in_car.map_or(Event::PaymentUnconfirmed, |method| {
+        Event::PaymentMethodChanged {
+            method: method.into(),
+            operator: edit.operator,
+        }
+    }))
+}

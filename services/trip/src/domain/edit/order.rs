@@ -47,6 +47,7 @@ fn requoted(order: &Order, quote: &QuoteClaims, now: Timestamp) -> Result<Order,
     if quote.quote == order.quote {
         return Err(Refusal::QuoteUsed);
     }
+    order.ensure_quote_is(quote.former)?;
     if now > quote.expires_at {
         return Err(Refusal::QuoteExpired);
     }
@@ -141,9 +142,8 @@ fn set_payment(order: &mut Order, trip: &Trip, edit: &Edit, rules: &Rules) -> Re
     }
     if (order.payment_method, order.card) != (before.payment_method, before.card) {
         rules.check_payment_method(order.payment_method)?;
-        // A trip has one payment at the processor, which cannot move to another card or payer.
         let stays_in_car = before.payment_method.is_in_car() && order.payment_method.is_in_car();
-        if new_time::held_since(trip).is_some() && !stays_in_car {
+        if new_time::held_since(trip).is_some() && !stays_in_car && !edit.releases_hold {
             return Err(Refusal::PaymentMethodFixed);
         }
     }

@@ -7,6 +7,7 @@ use hexcab_proto::{
 };
 use hexcab_types::{BasisPoints, Stop};
 
+use crate::domain::{Command, Intervention, Settle};
 use crate::domain::{EnteredExtra, Passenger, PaymentMethod, Place, Places, Settlement};
 
 /// The maximum length of a passenger's name, in characters.
@@ -94,6 +95,41 @@ pub fn settlement(
 }
 
 /// Parses what a driver enters at the end of a ride.
+pub(crate) fn settle(request: &proto::SettleTripRequest) -> Result<Command, FieldError> {
+    let amount = |given: &Option<Money>, field| match given {
+        Some(amount) if amount.amount_minor < 0 => {
+            Err(FieldError::new(field, "must not be negative"))
+        }
+        Some(_) => convert::money(given.clone(), field).map(Some),
+        None => Ok(None),
+    };
+    Ok(Command::Settle(Box::new(Settle {
+        by: Intervention {
+            operator: convert::name(&request.operator, "operator")?,
+            note: super::note(&request.note)?,
+        },
+        driver: convert::optional_name(&request.driver, "driver")?,
+        fare: amount(&request.fare, "fare")?,
+        extras: entered_extras(&request.extras)?,
+        collected: amount(&request.collected, "collected")?,
+        paid_with: paid_in_car(request.paid_with, "paid_with")?,
+    })))
+}
+
+pub(crate) fn stop_report(request: &proto::ReportStopRequest) -> Result<Command, FieldError> {
+    let driver = convert::name(&request.driver, "driver")?;
+    let index = usize::try_from(request.index)
+        .map_err(|_| FieldError::new("index", "must not be negative"))?;
+    Ok(match request.leave_time {
+        None => Command::ReachStop { driver, index },
+        Some(_) => Command::LeaveStop {
+            driver,
+            index,
+            last_seen: convert::timestamp(request.leave_time, "leave_time")?,
+        },
+    })
+}
+
 pub fn driver_settlement(request: &proto::CompleteTripRequest) -> Result<Settlement, FieldError> {
     Ok(Settlement {
         metered_tax: request.metered_tax_bp.map(tax_rate).transpose()?,

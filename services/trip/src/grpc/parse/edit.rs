@@ -10,6 +10,7 @@ use hexcab_proto::{
 };
 use hexcab_types::{OperatorId, RequestKey, TripId};
 use tonic::Status;
+use uuid::Uuid;
 
 use super::{details, driver_note, payment_method, quote};
 use crate::domain::{Edit, PaymentMethod};
@@ -18,7 +19,11 @@ pub fn edits(
     mut request: proto::EditTripsRequest,
     quotes: &Verifier,
 ) -> Result<(RequestKey, Vec<(TripId, Edit)>), Status> {
-    let operator = name(&request.operator, "operator")?;
+    let rider = optional_name(&request.rider, "rider")?;
+    let operator = match rider {
+        Some(_) => OperatorId::from(Uuid::nil()),
+        None => name(&request.operator, "operator")?,
+    };
     let mut trips = HashSet::new();
     let mut edits = Vec::new();
     for given in &mut request.edits {
@@ -26,9 +31,16 @@ pub fn edits(
         if !trips.insert(trip) {
             return Err(FieldError::new("edits", "names a trip twice").into());
         }
-        edits.push((trip, edit(given, operator, quotes)?));
+        edits.push((
+            trip,
+            Edit {
+                rider,
+                ..edit(given, operator, quotes)?
+            },
+        ));
         // Identity may refuse the payer by the time of a retry, which must still get its result.
         given.billing = None;
+        given.releases_hold = false;
     }
     let key = request_key("EditTrips", &request.request_id, &request)?;
     Ok((key, edits))
@@ -40,6 +52,7 @@ fn edit(given: &proto::TripEdit, operator: OperatorId, quotes: &Verifier) -> Res
     }
     let mut edit = Edit::new(operator, given.version);
     edit.is_for_now = given.is_for_now;
+    edit.releases_hold = given.releases_hold;
     edit.waits_for_call = given.waits_for_call;
     edit.note = given.note.as_deref().map(driver_note).transpose()?;
     if !given.quote_token.is_empty() {

@@ -7,6 +7,7 @@ use hexcab_types::{RequestKey, Timestamp, TripId};
 use sqlx::PgConnection;
 
 use super::bookings::rides_of;
+use crate::store::records::links::end_tracking_link;
 use crate::{
     domain::{Command, Edit, Event, Trip, booked::booking},
     store::{
@@ -71,6 +72,9 @@ impl TripStore {
             let after = trip.apply(&event, now);
             let change = self.change(&after, &event, written.is_empty().then_some(key));
             let location = save::update(conn, &change).await?;
+            if matches!(&event, Event::Edited(edited) if edited.has_new_phone) {
+                end_tracking_link(&mut *conn, *id).await?;
+            }
             written.push((Arc::new(after), location));
         }
         Ok(written)

@@ -1,10 +1,12 @@
 //! Creates a trip and cancels the one that it replaces, in one SERIALIZABLE transaction.
 
+use std::sync::Arc;
+
 use hexcab_types::{OperatorId, RequestKey, TripId};
 use sqlx::PgConnection;
 
 use crate::{
-    domain::{Command, NewTrip, Refusal},
+    domain::{Command, NewTrip, Refusal, Trip},
     store::{
         CommandResult, ExecuteError, fetch,
         postgres::{NewTripDecision, TransactionResult, TripStore},
@@ -14,7 +16,8 @@ use crate::{
 };
 
 impl TripStore {
-    /// Returns the new trip, which takes over the series and the tracking link.
+    /// Returns the new trip. It takes over the series, the tracking link, the fleet, and the note,
+    /// passenger and places that it does not name itself.
     ///
     /// # Errors
     /// See [`ExecuteError`]. A refusal of either half is stored under the key, and changes nothing.
@@ -48,7 +51,7 @@ impl TripStore {
             .ok_or(ExecuteError::NoSuchTrip)?;
         let new = NewTrip {
             series: new.series.or(old.order.series),
-            ..new.clone()
+            ..carried_over(&old, new)
         };
         let (trip, created) = match self.claim_and_decide(conn, key, &new, &counted).await? {
             NewTripDecision::Create(trip, event) => (trip, event),
@@ -57,6 +60,13 @@ impl TripStore {
         if old.order.rider != new.rider {
             return self.record_refusal(conn, key, Refusal::NotYourTrip).await;
         }
+        if let Err(refusal) = old.order.ensure_quote_is(new.quote.former) {
+            return Err(refusal.into());
+        }
+        let trip = Arc::new(Trip {
+            commissions: old.commissions.clone(),
+            ..Trip::clone(&trip)
+        });
         let command = Command::Replace {
             operator,
             replacement: trip.id,
@@ -75,4 +85,29 @@ impl TripStore {
             .await?;
         Ok(Ok((CommandResult::Executed(trip), Some(location))))
     }
+}
+
+fn carried_over(old: &Trip, new: &NewTrip) -> NewTrip {
+    let order = &old.order;
+    let mut new = new.clone();
+    new.note = new.note.or_else(|| order.note.clone());
+    new.passenger = new.passenger.or_else(|| order.passenger.clone());
+    if new.quote.pickup == order.pickup {
+        new.places.pickup = new.places.pickup.or_else(|| order.places.pickup.clone());
+    }
+    if new.quote.dropoff == order.dropoff {
+        new.places.dropoff = new.places.dropoff.or_else(|| order.places.dropoff.clone());
+    }
+    if new.quote.journey.stops == order.journey.stops && new.places.stops.is_empty() {
+        new.places.stops.clone_from(&order.places.stops);
+    }
+    // A fleet is a need of the quote.
+    for need in old
+        .needs()
+        .iter()
+        .filter(|need| !order.needs.iter().any(|own| own == *need))
+    {
+        new.quote.needs.insert(need.clone());
+    }
+    new
 }

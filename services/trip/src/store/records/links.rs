@@ -97,10 +97,7 @@ impl TripStore {
 
     /// Deletes the link to follow a trip. The next one has another key.
     pub async fn end_follow_link(&self, trip: TripId) -> Result<(), ExecuteError> {
-        sqlx::query("DELETE FROM links WHERE trip = $1 AND offer_number = 0")
-            .bind(trip.uuid())
-            .execute(self.pg.pool())
-            .await?;
+        end_tracking_link(self.pg.pool(), trip).await?;
         Ok(())
     }
 
@@ -142,4 +139,15 @@ impl TripStore {
         self.text_offers.set_drivers(drivers.collect());
         Ok(())
     }
+}
+
+pub(crate) async fn end_tracking_link(
+    executor: impl sqlx::PgExecutor<'_>,
+    trip: TripId,
+) -> Result<(), ExecuteError> {
+    sqlx::query("DELETE FROM links WHERE trip = $1 AND offer_number = 0")
+        .bind(trip.uuid())
+        .execute(executor)
+        .await?;
+    Ok(())
 }

@@ -173,7 +173,7 @@ async fn the_order_trigger_watches_every_column_of_the_order() {
          exchange_until changes_hands arrived_at no_show_from started_at waiting_fee_minor ended_at charge_minor driver_due_minor cancelled_by \
          cancel_operator cancel_note updated_at due_at engaged_driver promised_driver promised_at promise_confirmed reminded \
          metered_minor metered_tax_minor fleet commissions keeps_driver started_by extras extras_minor rounding_minor \
-         held_since evidence payment_unconfirmed replaced_by"
+         held_since evidence payment_unconfirmed replaced_by course"
     );
 }
 

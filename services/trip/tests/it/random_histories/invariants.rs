@@ -149,7 +149,23 @@ impl EventChecker {
                     .insert(acceptance.offer_number, (acceptance.driver, at));
                 self.accepted = Some((acceptance.driver, acceptance.offer_number));
             }
+            Event::Started {
+                arrival,
+                former_state: Some(_),
+                ..
+            } => {
+                let by = &arrival.acceptance;
+                assert_eq!(
+                    self.accepted.replace((by.driver, by.offer_number)),
+                    None,
+                    "I4"
+                );
+                assert!(self.offers.values().any(|(asked, _)| *asked == by.driver));
+                self.open = None;
+            }
             Event::Arrived { .. }
+            | Event::StopReached { .. }
+            | Event::StopLeft { .. }
             | Event::Started { .. }
             | Event::DriverKept { .. }
             | Event::DestinationChanged(_) => assert!(self.accepted.is_some()),

@@ -34,15 +34,14 @@ interface PaymentProps {
   caller: Caller | undefined;
   /** The payment method of an edited booking. It is the first option, and has no value. */
   kept?: string | undefined;
-  change?: (payment: string) => void;
 }
 
 /** Until the city is loaded there is no option, and the gateway chooses the first way to pay in the car. */
-export function PaymentField({ served, caller, kept, change }: PaymentProps): JSX.Element {
+export function PaymentField({ served, caller, kept }: PaymentProps): JSX.Element {
   return (
     <label>
       {t('Payment', 'Zahlung')}
-      <select name="payment" onChange={(event) => change?.(event.currentTarget.value)}>
+      <select name="payment">
         {kept && <option value="">{t(`${words(kept)}, as booked`, `${words(kept)}, wie bestellt`)}</option>}
         {served?.cash && kept !== 'CASH' && <option value="CASH">{words('CASH')}</option>}
         {served?.terminal && kept !== 'TERMINAL' && <option value="TERMINAL">{words('TERMINAL')}</option>}

@@ -28,6 +28,8 @@ export const EVENTS: Record<string, [text: string, kind: 'good' | 'bad' | 'new' 
   OfferExpired: [t('Offer timed out', 'Annahmefrist abgelaufen'), 'bad'],
   DriverArrived: [t('Driver arrived', 'Fahrer ist am Abholort'), 'plain'],
   TripStarted: [t('Ride started', 'Fahrt hat begonnen'), 'plain'],
+  StopReached: [t('Stop reached', 'Halt erreicht'), 'plain'],
+  StopLeft: [t('Stop left', 'Halt verlassen'), 'plain'],
   DriverKept: [t('Driver locked', 'Wagen festgelegt'), 'plain'],
   DestinationChanged: [t('New destination', 'Neues Ziel'), 'plain'],
   PaymentUnconfirmed: [t('Card payment not confirmed', 'Kartenzahlung nicht bestätigt'), 'bad'],

@@ -23,7 +23,8 @@ export function Payment({ trip, zone }: { trip: Schemas['OperatorTripView']; zon
     return () => stop.abort();
   }, [trip]);
   const rows: [string, Money | null | undefined][] = [
-    [t('Charge', 'Betrag'), trip.charge],
+    // A correction changes only the payment.
+    [t('Charge', 'Betrag'), payment?.charge ?? trip.charge],
     [t('Held on the card', 'Auf der Karte reserviert'), trip.payment_method === 'CARD' ? payment?.held : undefined],
     [t('Captured', 'Abgebucht'), payment?.captured],
     [t('Refunded', 'Erstattet'), payment?.refunded],

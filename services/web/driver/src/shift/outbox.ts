@@ -102,7 +102,10 @@ export class Outbox {
     if (!step) return;
     const refusal = await this.send(step);
     const awaited = this.awaited.peek()?.key === step.key ? this.awaited.peek() : undefined;
-    this.replace(step, refusal && !awaited ? [{ ...step, refusal: { reason: refusal.reason, detail: refusal.message } }] : []);
+    // After a long dead spot the trip may be gone, but the start with the right code can still count.
+    const hasStart = step.type === 'arrive' && this.steps.peek().some(({ type, trip }) => type === 'start' && trip === step.trip);
+    const isKept = refusal && !awaited && !(hasStart && refusal.reason.includes('TRIP'));
+    this.replace(step, isKept ? [{ ...step, refusal: { reason: refusal.reason, detail: refusal.message } }] : []);
     awaited?.finish(refusal);
     await this.sendSteps();
   }

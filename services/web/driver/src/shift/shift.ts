@@ -316,7 +316,7 @@ export class Shift {
     } else if (current?.id === trip.id) {
       this.confirmed.value = undefined;
       if (trip.id !== this.givenBack) this.ended.value = trip;
-      if (trip.state === 'COMPLETED' && trip.payment_method === 'CASH') this.toCollect.value = trip;
+      if (trip.state === 'COMPLETED' && trip.payment_method === 'CASH' && !trip.unpaid) this.toCollect.value = trip;
     }
   }
 

@@ -31,6 +31,9 @@ const t = texts(
     paid: 'Paid by card in the car',
     cash: (sum: string) => `Cash instead: ${sum}`,
     back: 'Back',
+    unpaid: 'The passenger has not paid',
+    unpaidQuestion: 'End the ride as unpaid? The rider then owes the fare, and the office is told.',
+    implausible: (sum: string) => `${sum} is far from the estimate. Does the meter show this amount?`,
   },
   {
     shown: (currency) => `Betrag auf dem Taxameter (${currency})`,
@@ -48,6 +51,9 @@ const t = texts(
     paid: 'Mit Karte im Wagen bezahlt',
     cash: (sum) => `Doch bar: ${sum}`,
     back: 'Zurück',
+    unpaid: 'Der Fahrgast hat nicht bezahlt',
+    unpaidQuestion: 'Die Fahrt als unbezahlt beenden? Der Fahrgast schuldet dann den Preis, und die Zentrale erfährt es.',
+    implausible: (sum) => `${sum} weicht stark von der Schätzung ab. Zeigt das Taxameter diesen Betrag?`,
   },
 );
 
@@ -55,7 +61,7 @@ const t = texts(
 const AT_DESTINATION_M = 400;
 
 type PaidWith = 'CASH' | 'TERMINAL';
-type Question = { kind: 'far'; metres: number; byCard: boolean } | { kind: 'card'; fare: number };
+type Question = { kind: 'far'; metres: number; byCard: boolean } | { kind: 'implausible'; byCard: boolean } | { kind: 'card'; fare: number } | { kind: 'unpaid' };
 
 /** A city that names no costs has the toll, with an English name. */
 export const costName = (name: string) => (name === 'Toll' ? t().toll : name);
@@ -75,15 +81,17 @@ export function Complete({ shift, trip, look, beside }: { shift: Shift; trip: Tr
   const costs = city.extras.map((extra) => ({ extra, minor: minorOf(costTexts[extra.id]?.trim() || '0', currency) }));
   const wrong = costs.find(({ extra, minor }) => minor === undefined || minor > extra.max.amount_minor)?.extra;
   const added = costs.reduce((sum, cost) => sum + (cost.minor ?? 0), trip.waiting_fee?.amount_minor ?? 0);
+  const isImplausible = !!metered && (metered < (trip.metered_min?.amount_minor ?? 0) || metered > (trip.metered_max?.amount_minor ?? Infinity));
   const isBlocked = isBusy || !!wrong || (hasTaximeter && !metered);
 
-  const complete = async (fare: number | undefined, paidWith?: PaidWith) => {
+  const complete = async (fare: number | undefined, paidWith?: PaidWith | 'UNPAID') => {
     const at = position.peek();
     await shift.outbox.add('complete', trip.id, {
       ...(at && { position: { lat: at.lat, lon: at.lon } }),
       metered: trip.meter && fare !== undefined ? money(fare) : null,
       costs: costs.flatMap(({ extra, minor }) => (minor ? [{ kind: extra.id, amount: money(minor) }] : [])),
       paid_with: paidWith ?? null,
+      ...(isImplausible && paidWith !== 'UNPAID' && { is_amount_confirmed: true }),
     });
   };
   const finish = (byCard: boolean) => {
@@ -98,6 +106,7 @@ export function Complete({ shift, trip, look, beside }: { shift: Shift; trip: Tr
     // With a meter, the passenger pays only for the way up to here.
     const metres = !trip.meter && position.value && trip.dropoff ? metresBetween(position.value, trip.dropoff) : 0;
     if (metres > AT_DESTINATION_M) setQuestion({ kind: 'far', metres, byCard });
+    else if (isImplausible) setQuestion({ kind: 'implausible', byCard });
     else finish(byCard);
   };
   const close = () => setQuestion(undefined);
@@ -152,9 +161,26 @@ export function Complete({ shift, trip, look, beside }: { shift: Shift; trip: Tr
             {t().byCard}
           </button>
         )}
+        {(trip.payment_method === 'CASH' || trip.payment_method === 'TERMINAL') && (
+          <button type="button" class="quiet" disabled={isBlocked} onClick={() => setQuestion({ kind: 'unpaid' })}>
+            {t().unpaid}
+          </button>
+        )}
       </form>
       {question?.kind === 'far' && (
         <Confirm question={t().completeHere(kilometres(question.metres))} answer={t().complete} yes={() => finish(question.byCard)} no={close} />
+      )}
+      {question?.kind === 'implausible' && <Confirm question={t().implausible(amount(money(metered ?? 0)))} answer={t().complete} yes={() => finish(question.byCard)} no={close} />}
+      {question?.kind === 'unpaid' && (
+        <Confirm
+          question={t().unpaidQuestion}
+          answer={t().complete}
+          yes={() => {
+            close();
+            run(() => complete(metered, 'UNPAID'));
+          }}
+          no={close}
+        />
       )}
       {question?.kind === 'card' && (
         <CardPayment

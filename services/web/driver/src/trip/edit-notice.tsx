@@ -1,25 +1,25 @@
-/** Tells the driver what the office has changed about their trip, until they tap it. */
+/** Tells the driver what has changed about their trip, until they tap it. */
 import type { JSX } from 'preact';
 import { texts } from '../../../shared/src/locale/texts';
 import type { Shift } from '../shift/shift';
 
 const t = texts(
   {
-    notice: (part: string) => `The office has changed the ${part}. Tap to acknowledge.`,
+    notice: (part: string) => `Changed: ${part}. Tap to acknowledge.`,
   },
   {
-    notice: (part: string) => `Die Zentrale hat ${part} geändert. Tippen Sie hier, wenn Sie es gesehen haben.`,
+    notice: (part: string) => `Geändert: ${part}. Tippen Sie hier, wenn Sie es gesehen haben.`,
   },
 );
 
 const parts: () => Record<string, string> = texts(
   { TIME: 'pickup time', PICKUP: 'pickup', DESTINATION: 'destination', VEHICLE: 'requirements', PAYMENT: 'payment', PRICE: 'price', PASSENGER: 'passengers', NOTE: 'note' },
-  { TIME: 'die Abholzeit', PICKUP: 'den Abholort', DESTINATION: 'das Ziel', VEHICLE: 'die Merkmale', PAYMENT: 'die Zahlung', PRICE: 'den Preis', PASSENGER: 'die Fahrgäste', NOTE: 'die Notiz' },
+  { TIME: 'Abholzeit', PICKUP: 'Abholort', DESTINATION: 'Ziel', VEHICLE: 'Merkmale', PAYMENT: 'Zahlung', PRICE: 'Preis', PASSENGER: 'Fahrgäste', NOTE: 'Notiz' },
 );
 
 export function EditNotice({ shift, trip }: { shift: Shift; trip: string }): JSX.Element | null {
   const message = shift.edited.value;
-  const part = parts()[message?.reason ?? ''];
+  const part = (message?.reason ?? '').split(',').flatMap((name) => parts()[name] ?? []).join(', ');
   if (message?.trip !== trip || !part) return null;
   return (
     <div role="alert">

@@ -12,6 +12,7 @@ const t = texts(
     earned: 'You earned',
     collect: (sum: string) => `Collect ${sum} in cash`,
     card: 'The rider has paid by card.',
+    unpaid: (sum: string) => `The rider owes ${sum}. The office knows.`,
     account: 'This ride is on account. Collect nothing.',
     terminal: (sum: string) => `${sum} paid by card in the car`,
     including: (costs: string) => `Including ${costs}.`,
@@ -35,6 +36,7 @@ const t = texts(
     earned: 'Sie haben verdient',
     collect: (sum) => `Kassieren Sie ${sum} bar`,
     card: 'Der Fahrgast hat mit Karte bezahlt.',
+    unpaid: (sum) => `Der Fahrgast schuldet ${sum}. Die Zentrale weiß Bescheid.`,
     account: 'Diese Fahrt geht auf Rechnung. Kassieren Sie nichts.',
     terminal: (sum) => `${sum} mit Karte im Wagen bezahlt`,
     including: (costs) => `Einschließlich ${costs}.`,
@@ -87,7 +89,7 @@ export function Ended({ shift, trip }: { shift: Shift; trip: Trip }) {
       {evidence?.finding === 'ESTIMATED' && <p class="hint">{t().estimated(minutes(evidence.missing_s))}</p>}
       {evidence?.finding === 'ENDED_FAR' && <p class="hint">{t().endedFar}</p>}
       {!isCompleted && !cancellation && <p>{t().takenText}</p>}
-      {isSent && isCompleted && isPaidInCar(trip) && <Receipt trip={trip.id} />}
+      {isSent && isCompleted && isPaidInCar(trip) && !trip.unpaid && <Receipt trip={trip.id} />}
       {isSent && isCompleted && !trip.is_street_ride && <Conversation trip={trip.id} me="driver" name={trip.passenger_name} />}
       {isSent && (isCompleted || cancellation) && <ObjectionTo trip={trip.id} />}
       {hasMet && <Block trip={trip.id} me="driver" />}
@@ -102,6 +104,7 @@ export function Ended({ shift, trip }: { shift: Shift; trip: Trip }) {
 
 function Payment({ trip }: { trip: Trip }) {
   if (!trip.charge && isPaidInCar(trip)) return <p>{t().unpriced}</p>;
+  if (trip.unpaid) return <p>{t().unpaid(amount(trip.unpaid))}</p>;
   const sum = amount(trip.charge);
   const costs = trip.extras.map((extra) => `${costName(extra.label)} ${amount(extra.amount)}`).join(', ');
   const details = [costs && t().including(costs), !!trip.rounding?.amount_minor && t().rounded].filter(Boolean).join(' ');

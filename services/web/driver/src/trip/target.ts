@@ -1,4 +1,4 @@
-/** Where the driver goes next. Only this phone knows which stops are done, so it stores that. */
+/** Where the driver goes next. The server sees a stop as left once the car has moved on; the driver's tap comes earlier, and is stored here. */
 import { signal } from '@preact/signals';
 import { remember, remembered } from '../../../shared/src/account/account';
 import type { ChosenPlace } from '../../../shared/src/places/chosen-place';
@@ -6,7 +6,7 @@ import type { Place } from '../../../shared/src/gateway/cities';
 import type { Trip } from '../shift/shift';
 
 const KEY = 'stops';
-const done = signal(remembered<{ trip: string; count: number }>(KEY));
+const done = signal(remembered<{ trip: string; count: number; quoted?: number }>(KEY));
 
 export interface Target {
   /** None for an open order. */
@@ -15,11 +15,12 @@ export interface Target {
 }
 
 export function stopsLeft(trip: Trip): Trip['stops'] {
-  return trip.stops.slice(done.value?.trip === trip.id ? done.value.count : 0);
+  const tapped = done.value?.trip === trip.id && (done.value.quoted ?? trip.stops.length) === trip.stops.length ? done.value.count : 0;
+  return trip.stops.slice(Math.max(tapped, trip.reached_stops - (trip.is_at_stop ? 1 : 0)));
 }
 
 export function leaveStop(trip: Trip): void {
-  done.value = { trip: trip.id, count: trip.stops.length - stopsLeft(trip).length + 1 };
+  done.value = { trip: trip.id, count: trip.stops.length - stopsLeft(trip).length + 1, quoted: trip.stops.length };
   remember(KEY, done.value);
 }
 

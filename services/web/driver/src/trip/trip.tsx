@@ -7,6 +7,7 @@ import { amount, minutes, when } from '../../../shared/src/locale/local';
 import { MeetingPoint } from '../../../shared/src/places/meeting-point';
 import { useRoute, walkM } from '../../../shared/src/places/route';
 import { texts } from '../../../shared/src/locale/texts';
+import { PaidWaiting } from '../../../shared/src/trip/paid-waiting';
 import { inCash } from './bill';
 import { Complete } from './complete';
 import { Confirm } from '../parts/confirm';
@@ -128,6 +129,7 @@ export function TripPanel({ shift, trip }: { shift: Shift; trip: Trip }) {
         {!isRiding && <Counts order={trip} />}
         <Needs city={city} ids={trip.needs} />
       </div>
+      <PaidWaiting trip={trip} zone={city.time_zone} />
       <Note text={[target.chosen?.note, trip.note_to_driver].filter(Boolean).join('\n')} />
       <MeetingPoint city={city} end={isRiding ? 'dropoff' : 'pickup'} place={target.at} stop={kerb} />
       {trip.state === 'ARRIVED' ? (

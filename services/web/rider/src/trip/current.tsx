@@ -7,6 +7,7 @@ import { lazy } from '../../../shared/src/page/lazy';
 import { minutes, when } from '../../../shared/src/locale/local';
 import { MeetingPoint } from '../../../shared/src/places/meeting-point';
 import { Screen } from '../../../shared/src/page/screen';
+import { PaidWaiting } from '../../../shared/src/trip/paid-waiting';
 import { SosButton } from '../../../shared/src/trip/sos';
 import { CancelDialog } from './cancel-dialog';
 import { Icon } from '../parts/icon';
@@ -67,6 +68,11 @@ export function CurrentTrip({ city, trip }: { city: City; trip: Trip }) {
       <div class="buttons">
         {!isSearching(trip) && <ShareRide trip={trip.id} />}
         {trip.driver && <button onClick={() => search({ changes: trip.id })}>{dropoff ? t().changeDestination : t().setDestination}</button>}
+        {!isRiding && (
+          <a class="button" href="/ride/pickup">
+            {t().correctPickup}
+          </a>
+        )}
         <button onClick={() => search({ isAnother: true })}>{t().anotherCab}</button>
       </div>
       {!isRiding && (
@@ -141,6 +147,7 @@ function Driven({ city, trip, eta, confirm }: { city: City; trip: Trip; eta: num
       </h1>
       {confirm && <ConfirmPayment city={city} confirm={confirm} />}
       {trip.state === 'ARRIVED' && trip.no_show_at && <p class="hint">{t().waitsUntil(when(trip.no_show_at, city.time_zone))}</p>}
+      <PaidWaiting trip={trip} zone={city.time_zone} />
       <DriverCard trip={trip} />
       {trip.needs_code && trip.start_code && !isRiding && (
         <div class="code-row">

@@ -24,6 +24,7 @@ const t = texts(
     before: (price: string) => ` Previously: ${price}.`,
     use: 'Confirm destination',
     keep: 'Keep the destination',
+    skip: 'Leave out the remaining stops',
   },
   {
     title: 'Neues Ziel',
@@ -31,6 +32,7 @@ const t = texts(
     before: (price) => ` Bisher: ${price}.`,
     use: 'Ziel übernehmen',
     keep: 'Ziel behalten',
+    skip: 'Die übrigen Halte auslassen',
   },
 );
 
@@ -44,14 +46,17 @@ export function NewDestination({ city, trip, to }: { city: City; trip: Trip; to:
   const [problem, setProblem] = useState<string>();
   const [round, setRound] = useState(0);
   const [isBusy, setBusy] = useState(false);
+  const [skipsStops, setSkipsStops] = useState(false);
+  const stopsAhead = trip.stops.slice(trip.reached_stops);
+  const stops = skipsStops ? [] : stopsAhead;
   const { id } = trip;
   const { lat, lon } = to;
   useEffect(() => {
     const stop = new AbortController();
     setQuote(undefined);
-    post('/v1/trips/{id}/destination/quote', { dropoff: { lat, lon } }, { id, signal: stop.signal }).then(setQuote, (error: unknown) => !stop.signal.aborted && setProblem(problemText(error)));
+    post('/v1/trips/{id}/destination/quote', { dropoff: { lat, lon }, ...(skipsStops && { stops: [] }) }, { id, signal: stop.signal }).then(setQuote, (error: unknown) => !stop.signal.aborted && setProblem(problemText(error)));
     return () => stop.abort();
-  }, [id, lat, lon, round]);
+  }, [id, lat, lon, skipsStops, round]);
   const agree = async () => {
     setBusy(true);
     setProblem(undefined);
@@ -69,9 +74,9 @@ export function NewDestination({ city, trip, to }: { city: City; trip: Trip; to:
     setProblem(undefined);
     setRound(round + 1);
   };
-  const { line, show } = useRoute(city.id, trip.pickup, to, trip.stops);
+  const { line, show } = useRoute(city.id, trip.pickup, to, stops);
   return (
-    <Screen label={t().title} map={{ city, marks: [...stopMarks(trip.stops), { id: 'to', at: to, look: 'dropoff' }], line, show }}>
+    <Screen label={t().title} map={{ city, marks: [...stopMarks(stops), { id: 'to', at: to, look: 'dropoff' }], line, show }}>
       <Notices />
       <h1 class="chosen">
         {to.name}
@@ -81,6 +86,11 @@ export function NewDestination({ city, trip, to }: { city: City; trip: Trip; to:
         {quote && <p class="total">{priceText(quote.price, { isOpen: false, isEstimate: quote.is_estimate })}</p>}
         {quote && <p class="hint">{t().whole + (trip.dropoff ? t().before(fareOf(trip)) : '')}</p>}
       </div>
+      {stopsAhead.length > 0 && (
+        <label class="choice">
+          <input type="checkbox" checked={skipsStops} onChange={(event) => setSkipsStops(event.currentTarget.checked)} /> {t().skip}
+        </label>
+      )}
       {quote && <PriceLines city={city} quote={quote} />}
       {quote ? problem && <p role="alert">{problem}</p> : <Problem text={problem} again={again} />}
       <button class="main" disabled={!quote || isBusy} onClick={() => void agree()}>

@@ -13,8 +13,8 @@ export function useTripMap(city: City, trip: Trip, car: Car | null | undefined):
   const { pickup, stops, dropoff } = trip;
   const isRiding = trip.state === 'IN_PROGRESS';
   const ride = useRoute(city.id, pickup, dropoff, stops);
-  // Only the driver's phone knows which stops lie ahead, so the car shortens the way through all of them.
-  const followsRide = isRiding && (!car || stops.length > 0);
+  const stopsAhead = stops.slice(trip.reached_stops);
+  const followsRide = isRiding && (!car || stopsAhead.length > 0);
   const isDriving = trip.state === 'EN_ROUTE' || (isRiding && !followsRide);
   const ahead = useRouteAhead(city.id, isDriving ? car : undefined, isRiding ? dropoff : pickup);
   const rest = useMemo(() => (followsRide ? ((car && lineAhead(ride.line, car)) ?? ride.line) : undefined), [followsRide, car, ride.line]);

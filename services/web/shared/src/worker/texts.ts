@@ -16,6 +16,7 @@ export const notificationTexts: Record<Language, Texts> = {
     PAYMENT_REFUSED: ['Your card was declined', 'Open the app to pay the outstanding balance.'],
     CONFIRMATION_REQUIRED: ['Please confirm your payment', 'Your bank asks for it. The link is in the app.'],
     REFUNDED: ['You have been refunded', 'Open the app for details.'],
+    FARE_CORRECTED: ['The fare of your ride was corrected', 'Open the app for the amount and the receipt.'],
     REFUND_RETURNED: ['Your bank returned a refund', 'You have not received the money. We will refund it another way.'],
     // A notification does not say whether the office or a partner fleet wrote.
     OPERATOR_MESSAGE: ['New message', 'Open the app to read it.'],
@@ -28,7 +29,7 @@ export const notificationTexts: Record<Language, Texts> = {
     PICKUP_REMINDER: ['A scheduled ride is coming up', 'Open the app for details. Drivers confirm it there.'],
     RIDE_PROMISED: ['Driver assigned to a scheduled ride', 'Open the app for details.'],
     PROMISE_ENDED: ['A scheduled ride is being reassigned', 'Open the app for details.'],
-    RIDE_EDITED: ['The office has changed your ride', 'Open the app for details.'],
+    RIDE_EDITED: ['Your ride was changed', 'Open the app for details.'],
     RIDE_MOVED: ['A ride has been rescheduled', 'Open the app for details. Drivers confirm it there.'],
   },
   de: {
@@ -44,6 +45,7 @@ export const notificationTexts: Record<Language, Texts> = {
     PAYMENT_REFUSED: ['Ihre Karte wurde abgelehnt', 'In der App können Sie den offenen Betrag bezahlen.'],
     CONFIRMATION_REQUIRED: ['Bitte bestätigen Sie Ihre Zahlung', 'Ihre Bank verlangt es. Der Link steht in der App.'],
     REFUNDED: ['Sie haben Geld zurückbekommen', 'Einzelheiten stehen in der App.'],
+    FARE_CORRECTED: ['Der Preis Ihrer Fahrt wurde berichtigt', 'Betrag und Beleg stehen in der App.'],
     REFUND_RETURNED: ['Ihre Bank hat eine Erstattung zurückgeschickt', 'Sie haben das Geld nicht bekommen. Wir erstatten es auf einem anderen Weg.'],
     OPERATOR_MESSAGE: ['Neue Nachricht', 'Sie steht in der App.'],
     OFFER_MADE: ['Neuer Auftrag', 'Öffnen Sie die App, um ihn anzunehmen.'],
@@ -55,7 +57,7 @@ export const notificationTexts: Record<Language, Texts> = {
     PICKUP_REMINDER: ['Eine Vorbestellung steht bevor', 'Einzelheiten stehen in der App. Fahrer bestätigen sie dort.'],
     RIDE_PROMISED: ['Eine Vorbestellung hat ihren Fahrer', 'Einzelheiten stehen in der App.'],
     PROMISE_ENDED: ['Eine Vorbestellung bekommt einen anderen Fahrer', 'Einzelheiten stehen in der App.'],
-    RIDE_EDITED: ['Die Zentrale hat Ihre Fahrt geändert', 'Einzelheiten stehen in der App.'],
+    RIDE_EDITED: ['Ihre Fahrt wurde geändert', 'Einzelheiten stehen in der App.'],
     RIDE_MOVED: ['Eine Vorbestellung wurde verschoben', 'Einzelheiten stehen in der App. Fahrer bestätigen sie dort.'],
   },
 };

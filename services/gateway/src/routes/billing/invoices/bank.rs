@@ -74,6 +74,12 @@ struct ImportedStatement {
     known: i32,
     /// The files of an archive that were not read, each with the reason.
     skipped_files: Vec<String>,
+    /// How many debits take no transfer back.
+    outgoing: i32,
+    /// How many other rows there are. With `entries`, `known` and `outgoing`, these are all rows.
+    skipped: i32,
+    /// The first 1,000 of them, each with its place and the reason.
+    skipped_rows: Vec<String>,
 }
 
 /// `POST /v1/operator/bank-statements`
@@ -93,6 +99,9 @@ async fn import(
         entries: imported.entries.into_iter().map(Into::into).collect(),
         known: imported.known_count,
         skipped_files: imported.skipped_files,
+        outgoing: imported.outgoing_count,
+        skipped: imported.skipped_count,
+        skipped_rows: imported.skipped_rows,
     }))
 }
 

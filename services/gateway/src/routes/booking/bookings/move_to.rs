@@ -9,12 +9,7 @@ use std::collections::HashMap;
 use axum::{Json, extract::State};
 use chrono::{NaiveDate, NaiveTime, TimeDelta};
 use hexcab_cities::City;
-use hexcab_proto::{
-    convert::to_timestamp,
-    identity::v1::{Customer, GetCustomerRequest},
-    pricing::v1::{CreateQuoteRequest, Quote, Stop},
-    trip::v1::Trip as TripProto,
-};
+use hexcab_proto::trip::v1::Trip as TripProto;
 use hexcab_types::{RequestId, RiderId, Timestamp, TripId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -23,7 +18,6 @@ use uuid::Uuid;
 use super::change::{ChangedBookings, change_all, for_each_trip, movable};
 use crate::{
     api::{problem::Problem, text::Label},
-    call,
     callers::request_ids,
     gateway::Gateway,
     lookups::city::shown_city,
@@ -32,11 +26,17 @@ use crate::{
         input::{Body, IdempotencyKey, OfFleet, Operator, RequiredKey, Rider},
     },
     views::{
-        MoneyView, instant, resource_id,
+        MoneyView, instant,
+        quote::QuoteView,
+        resource_id,
         trip::{OperatorTripView, TripView},
     },
     workflows::{
-        order::change::{Change, ChangedBy, check_move, preview},
+        order::{
+            change::{Change, ChangedBy, check_move, preview},
+            change_quote::quote_change,
+            edit_request::RideChanges,
+        },
         series::plan::local_time,
     },
 };
@@ -117,15 +117,15 @@ async fn price_all(
         let trip = movable(gateway, id, owner).await?;
         let pickup_at = new_time(gateway, &trip, body.date, time)?;
         let quote = quote(gateway, &trip, request_ids::part(key, id), pickup_at).await?;
-        if owner.is_some() {
+        if let Some(rider) = owner {
             let change = time_change(gateway, quote.token.clone()).await?;
-            preview(gateway, &trip, &change).await?;
+            preview(gateway, &trip, rider, &change).await?;
         }
         Ok(MovePrice {
             trip: resource_id(&trip.name),
             pickup_at,
             fare_before: trip.fare.map(Into::into),
-            fare: quote.price.map(Into::into),
+            fare: quote.price,
             quote_token: quote.token,
         })
     })
@@ -249,47 +249,12 @@ async fn quote(
     trip: &TripProto,
     request_id: RequestId,
     pickup_at: Timestamp,
-) -> Result<Quote, Problem> {
-    let customer = customer(gateway, trip).await?.unwrap_or_default();
-    let stops = trip.stops.iter().map(|stop| Stop {
-        point: stop.point,
-        wait_s: stop.wait_s,
-    });
-    let request = CreateQuoteRequest {
-        request_id: request_id.to_string(),
-        rider: trip.rider.clone(),
-        city: trip.city.clone(),
-        product: trip.product.clone(),
-        pickup: trip.pickup,
-        dropoff: trip.dropoff.filter(|_| !trip.has_no_destination),
-        has_no_destination: trip.has_no_destination,
-        stops: stops.collect(),
-        passenger_count: trip.passenger_count,
-        luggage_count: trip.luggage_count,
-        needs: trip.needs.clone(),
-        pickup_time: Some(to_timestamp(pickup_at)),
-        customer: customer.name,
-        price_terms: customer.price_terms,
-        earlier_quote: trip.quote.clone(),
-        ..CreateQuoteRequest::default()
+) -> Result<QuoteView, Problem> {
+    let changes = RideChanges {
+        pickup_at: Some(Some(pickup_at)),
+        ..RideChanges::default()
     };
-    let pricing = &gateway.peers.pricing;
-    call!(pricing, create_quote(request))
-        .await?
-        .quote
-        .ok_or_else(Problem::internal)
-}
-
-/// The customer who pays for a trip on account.
-async fn customer(gateway: &Gateway, trip: &TripProto) -> Result<Option<Customer>, Problem> {
-    let Some(billing) = &trip.billing else {
-        return Ok(None);
-    };
-    let request = GetCustomerRequest {
-        name: billing.customer.clone(),
-    };
-    let customers = &gateway.peers.identity()?.customers;
-    Ok(call!(customers, get_customer(request)).await?.customer)
+    quote_change(gateway, trip, request_id, changes).await
 }
 
 #[cfg(test)]

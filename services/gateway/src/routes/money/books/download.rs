@@ -42,7 +42,7 @@ impl Download {
         }))
     }
 
-    async fn whole(
+    pub(super) async fn whole(
         mut books: BooksServiceClient<Channel>,
         request: StreamBooksRequest,
     ) -> Result<tonic::Response<Self>, Status> {

@@ -127,12 +127,7 @@ pub(crate) async fn report_pings(
         }
     }
     for (ping, _) in &pings {
-        if let Some(report) =
-            gateway
-                .driver_context
-                .faked
-                .report(&gateway.peers, driver, &city, ping)
-        {
+        if let Some(report) = gateway.driver_context.report(driver, &city, ping) {
             report.await;
         }
     }

@@ -20,7 +20,7 @@ function differences<Fields extends object>(before: Fields, after: Fields): Part
   return Object.fromEntries(Object.entries(after).filter(([name, value]) => !isSame(value, before[name as keyof Fields]))) as Partial<Fields>;
 }
 
-export const hasOtherPayer = ({ trip }: Booking, account: Account): boolean => account.choice !== (trip.billing?.customer ?? '');
+const hasOtherPayer = ({ trip }: Booking, account: Account): boolean => account.choice !== (trip.billing?.customer ?? '');
 
 function pricedFields(ride: Ride, when: When, zone: string): RideChanges {
   return { dropoff: null, stops: [], needs: [], passengers: 0, luggage: 0, pickup_at: null, ...routeFields(ride), ...timeFields(when, zone) };

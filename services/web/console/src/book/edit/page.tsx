@@ -2,7 +2,6 @@
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { ApiError, post } from '../../../../shared/src/gateway/api';
-import { persistently } from '../../../../shared/src/gateway/persistent';
 import { money } from '../../../../shared/src/locale/format';
 import { useServedCity } from '../../city/served';
 import type { LiveCity } from '../../live/feed';
@@ -13,6 +12,7 @@ import { say } from '../../parts/notice';
 import { useLoaded } from '../../parts/data/load';
 import { Waiting } from '../../parts/layout';
 import { AccountFields, useAccount } from '../account';
+import { agreedFields, AgreedPriceField } from '../agreed-price';
 import { NoteField, PaymentField, ProductField } from '../fields';
 import { Folds } from '../folds';
 import { useMapChoice } from '../map-choice';
@@ -20,11 +20,11 @@ import { NeedsField } from '../needs';
 import { PlaceField } from '../place-field';
 import { NO_DESTINATION, usualPlaces, type Place } from '../places';
 import { Price, usePrice } from '../price';
-import { destinationOf, missingPlace, orderFields, type Ride } from '../ride';
+import { destinationOf, missingPlace, type Ride } from '../ride';
 import { Way } from '../way';
 import { WhenFields } from '../when';
 import { loadBooking, type Booking } from './booking';
-import { editOf, hasOtherPayer, rideChanges, type RideChanges } from './changes';
+import { editOf, rideChanges, type RideChanges } from './changes';
 import { saveEdit, saveSeriesEdit } from './save';
 
 export function EditBooking({ city, id }: { city: LiveCity; id: string }): JSX.Element {
@@ -52,36 +52,30 @@ function EditForm({ live, booking }: { live: LiveCity; booking: Booking }): JSX.
   const button = useRef<HTMLButtonElement>(null);
   const [ride, setRide] = useState(booking.ride);
   const [when, setWhen] = useState(booking.when);
-  const [payment, setPayment] = useState('');
-  const [isHeld, setHeld] = useState(trip.payment_method === 'CARD' && trip.state !== 'SCHEDULED');
+  const [agreedText, setAgreedText] = useState('');
   const [problem, setProblem] = useState<string>();
   const [isBusy, setBusy] = useState(false);
   const change = (part: Partial<Ride>): void => setRide((before) => ({ ...before, ...part }));
   const { end, setEnd, chooseOnMap } = useMapChoice(city, ride, change);
   const account = useAccount(city.id, trip.billing?.customer ?? '', caller);
   const usual = usualPlaces(caller, city);
-  const changes = rideChanges(booking, { ride, when, account }, city.time_zone);
-  // A hold cannot move to another payer, so a new trip replaces this one.
-  const isReplaced = isHeld && !!caller && (payment !== '' || hasOtherPayer(booking, account));
-  const needsQuote = isReplaced || !changes || Object.keys(changes).length > 0;
+  const ofRide = rideChanges(booking, { ride, when, account }, city.time_zone);
+  const agreed = agreedFields(agreedText, city.currency);
+  const changes = ofRide && agreed && { ...ofRide, ...agreed };
+  const needsQuote = !changes || Object.keys(changes).length > 0;
   const price = usePrice(live, needsQuote ? changes : undefined, (body) => post('/v1/operator/trips/{id}/edit/quote', body, { id: trip.id }));
 
   const save = async (priced: RideChanges, form: FormData): Promise<void> => {
     const edit = { ...editOf(booking, { ride, when, account }, priced, form), quote_token: price.quote?.token ?? null };
-    let { id } = trip;
-    if (isReplaced) {
-      const order = { ...orderFields(ride, form), ...account.orderFields(form), waits_for_call: when.kind === 'later' && when.waitsForCall };
-      ({ id } = await persistently(() => post('/v1/operator/trips', { ...order, phone: caller.phone, quote_token: edit.quote_token ?? '', replaces: trip.id })));
-    } else if (form.has('series')) await saveSeriesEdit(trip, edit, priced, city.time_zone);
+    if (form.has('series')) await saveSeriesEdit(trip, edit, priced, city.time_zone);
     else await saveEdit(trip, edit);
-    open(`/console/trips/${id}`);
+    open(`/console/trips/${trip.id}`);
     say(t('Booking updated.', 'Die Bestellung ist geändert.'));
   };
   const failed = (error: unknown): void => {
     const reason = error instanceof ApiError ? error.reason : '';
     setProblem(reason === 'TRIP_CHANGED' ? t('Somebody else has changed this booking. Reload the page to see how.', 'Jemand anderes hat diese Bestellung geändert. Laden Sie die Seite neu.') : problemText(error));
     if (reason.includes('QUOTE')) price.renew();
-    if (reason === 'PAYMENT_METHOD_FIXED') setHeld(true);
     setBusy(false);
   };
   const submit = (event: SubmitEvent): void => {
@@ -102,19 +96,19 @@ function EditForm({ live, booking }: { live: LiveCity; booking: Booking }): JSX.
         <WhenFields city={live} when={when} change={setWhen} booked={booking.when} />
         <div class="pair">
           <ProductField city={city} served={served} product={ride.product} change={(product) => change({ product })} />
-          {!account.choice && <PaymentField served={served} caller={caller} kept={trip.billing ? undefined : trip.payment_method} change={setPayment} />}
+          {!account.choice && <PaymentField served={served} caller={caller} kept={trip.billing ? undefined : trip.payment_method} />}
         </div>
         <AccountFields account={account} caller={caller} before={trip.billing ? { fields: trip.billing.fields, ...(trip.billing.cost_centre && { cost_centre: trip.billing.cost_centre }) } : undefined} />
         <NeedsField needs={served?.needs ?? []} wanted={ride.needs} change={(needs) => change({ needs })} />
         <NoteField note={trip.note_to_driver} />
-        {trip.series && when.kind === 'later' && !isReplaced && (
+        {ride.dropoff !== NO_DESTINATION && <AgreedPriceField text={agreedText} currency={city.currency} change={setAgreedText} />}
+        {trip.series && when.kind === 'later' && (
           <label class="choice">
             <input type="checkbox" name="series" /> {t('Also change the later rides of the series from this pickup', 'Auch die späteren Fahrten des Dauerauftrags ab diesem Abholort ändern')}
           </label>
         )}
         {needsQuote && <Price price={price} />}
         {trip.dropoff && <p class="hint">{needsQuote ? t(`Price before this change: ${money(trip.fare)}`, `Preis vor dieser Änderung: ${money(trip.fare)}`) : t(`The price stays ${money(trip.fare)}.`, `Der Preis bleibt ${money(trip.fare)}.`)}</p>}
-        {isReplaced && <p class="hint">{t('The card already has a hold. Saving releases it and books a new trip, with a new search for a driver.', 'Auf der Karte ist schon ein Betrag reserviert. Beim Speichern wird er freigegeben und eine neue Fahrt bestellt, für die ein Fahrer gesucht wird.')}</p>}
         {problem && <p role="alert">{problem}</p>}
         <button class="main" ref={button} disabled={isBusy}>
           {t('Save changes', 'Änderungen speichern')}

@@ -20,7 +20,7 @@ const FILE_MAX_BYTES = 3_000_000;
 async function importAll(files: readonly File[]): Promise<string> {
   const entries: Schemas['BankEntryView'][] = [];
   const problems: string[] = [];
-  let known = 0;
+  let [known, outgoing, skipped] = [0, 0, 0];
   for (const file of files) {
     try {
       if (file.size > FILE_MAX_BYTES) throw new Error(t('The file is larger than 3 MB. Export a shorter period.', 'Die Datei hat mehr als 3 MB. Exportieren Sie einen kürzeren Zeitraum.'));
@@ -28,14 +28,17 @@ async function importAll(files: readonly File[]): Promise<string> {
       const imported = await upload('/v1/operator/bank-statements', file);
       entries.push(...imported.entries);
       known += imported.known;
-      problems.push(...imported.skipped_files);
+      outgoing += imported.outgoing;
+      skipped += imported.skipped;
+      problems.push(...imported.skipped_files, ...imported.skipped_rows.map((row) => `${file.name}, ${row}`));
     } catch (error) {
       problems.push(`${file.name}: ${problemText(error)}`);
     }
   }
   const waiting = entries.filter(isUnassigned).length;
   const assigned = entries.length - waiting;
-  const summary = t(`Transfers: ${assigned} assigned, ${waiting} to assign, ${known} already imported.`, `Überweisungen: ${assigned} zugeordnet, ${waiting} zuzuordnen, ${known} schon importiert.`);
+  const others = outgoing + skipped > 0 ? t(` Other rows: ${outgoing} outgoing, ${skipped} skipped.`, ` Andere Zeilen: ${outgoing} ausgehend, ${skipped} übersprungen.`) : '';
+  const summary = t(`Transfers: ${assigned} assigned, ${waiting} to assign, ${known} already imported.`, `Überweisungen: ${assigned} zugeordnet, ${waiting} zuzuordnen, ${known} schon importiert.`) + others;
   if (problems.length > 0) throw new Error(`${summary} ${t('Not imported:', 'Nicht importiert:')} ${problems.join(' · ')}`);
   return summary;
 }

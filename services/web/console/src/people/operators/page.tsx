@@ -12,6 +12,7 @@ import { addressWith, Nothing, Part, Skeleton, Split, Waiting } from '../../part
 import { useLoaded } from '../../parts/data/load';
 import { say } from '../../parts/notice';
 import { Row } from '../../parts/row';
+import { ApiKeys } from './api-keys';
 import './operators.css';
 
 type Operator = Schemas['OperatorView'];
@@ -81,6 +82,7 @@ export function OperatorsPage({ city }: PageProps) {
           </div>
         </Split>
       )}
+      {operators && <ApiKeys />}
       {dialog?.kind === 'invite' && <Invite isFirst={operators?.length === 0} passOn={setLink} close={close} />}
       {dialog?.kind === 'role' && <ChangeRole operator={dialog.operator} changed={reload} close={close} />}
       {dialog?.kind === 'link' && <NewLink operator={dialog.operator} passOn={setLink} close={close} />}

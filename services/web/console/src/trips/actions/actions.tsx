@@ -1,4 +1,4 @@
-/** What an operator can do with a trip: give it to a driver, change, start, complete, cancel or refund it, and send messages. */
+/** What an operator can do with a trip: give it to a driver, change, start, complete, settle, cancel or refund it, and send messages. */
 import { useState } from 'preact/hooks';
 import { post, type Schemas } from '../../../../shared/src/gateway/api';
 import { ChangeBookings } from '../../bookings/change';
@@ -15,6 +15,7 @@ import { ChangeDestination } from './destination';
 import { PAY_IN_CAR, PayInCar } from './pay-in-car';
 import { callTrip, canBeCalled, READY } from './ready';
 import { Refund } from './refund';
+import { Settle, SETTLE } from './settle';
 import './actions.css';
 
 /** A trip of the list, of the live map, or of the trip's page. */
@@ -58,7 +59,7 @@ const WITH_REASON = {
   },
 } as const satisfies Record<string, { path: string; states: readonly State[]; title: string; effect: string; done: string }>;
 
-type Chosen = keyof typeof WITH_REASON | 'ready' | 'assign' | 'handover' | 'move' | 'destination' | 'complete' | 'payInCar' | 'refund' | 'driver' | 'rider';
+type Chosen = keyof typeof WITH_REASON | 'ready' | 'assign' | 'handover' | 'move' | 'destination' | 'complete' | 'payInCar' | 'settle' | 'refund' | 'driver' | 'rider';
 
 export function Actions({ trip, city, changed }: { trip: ActionTrip; city: LiveCity; changed: () => void }) {
   const [chosen, setChosen] = useState<Chosen>();
@@ -80,6 +81,7 @@ export function Actions({ trip, city, changed }: { trip: ActionTrip; city: LiveC
     ['payInCar', PAY_IN_CAR, dispatches && isOpen && !!trip.is_payment_unconfirmed],
     ['destination', destination, dispatches && isOpen && !!driver],
     ['complete', COMPLETE, dispatches && state === 'IN_PROGRESS'],
+    ['settle', SETTLE, isOfHouse() && dispatches && (state !== 'COMPLETED' || may('payments:write'))],
     ['refund', t('Refund', 'Erstatten'), isOfHouse() && may('payments:write') && trip.payment_method === 'CARD' && (state === 'COMPLETED' || state === 'CANCELLED')],
     ['driver', t('Message the driver', 'Nachricht an den Fahrer'), dispatches && isOpen && !!driver],
     ['rider', t('Message the rider', 'Nachricht an den Fahrgast'), dispatches && !!rider && !trip.is_street_ride],
@@ -114,6 +116,7 @@ export function Actions({ trip, city, changed }: { trip: ActionTrip; city: LiveC
       {chosen === 'assign' && <Assign trip={trip.id} driver={driver} city={city} changed={changed} close={close} />}
       {chosen === 'handover' && <HandOver trip={trip.id} changed={changed} close={close} />}
       {chosen === 'payInCar' && <PayInCar trip={trip.id} city={city.city.id} changed={changed} close={close} />}
+      {chosen === 'settle' && <Settle trip={trip.id} city={city.city.id} changed={changed} close={close} />}
       {chosen === 'refund' && <Refund trip={trip.id} changed={changed} close={close} />}
       {chosen === 'driver' && driver && <SendMessage to="driver" id={driver} trip={trip.id} close={close} />}
       {chosen === 'rider' && rider && <SendMessage to="rider" id={rider} trip={trip.id} close={close} />}

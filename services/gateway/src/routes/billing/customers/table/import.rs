@@ -150,10 +150,19 @@ fn find_columns(rows: &Rows) -> Result<Vec<Found>, ReadError> {
     Ok(found)
 }
 
+/// A spreadsheet can have no-break spaces.
+fn comparable(title: &str) -> String {
+    title
+        .split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ")
+        .to_lowercase()
+}
+
 fn require_first(change: Change, lines: &mut HashMap<String, u64>) -> Result<Change, LineProblem> {
     let customer = &change.customer;
     let identity = match customer.number {
-        0 => format!("{} {}", customer.city, customer.title.to_lowercase()),
+        0 => format!("{} {}", customer.city, comparable(&customer.title)),
         number => number.to_string(),
     };
     let Some(first) = lines.insert(identity, change.line) else {
@@ -180,9 +189,9 @@ fn apply(
         ..Customer::default()
     };
     let new = fill(row, columns, blank)?;
-    let title = new.title.to_lowercase();
+    let title = comparable(&new.title);
     let mut same = known.iter().filter(|customer| match new.number {
-        0 => customer.city == new.city && customer.title.to_lowercase() == title,
+        0 => customer.city == new.city && comparable(&customer.title) == title,
         number => customer.number == number,
     });
     let Some(stored) = same.next() else {

@@ -1,0 +1,100 @@
+//! Reads the requests that change a trip.
+
+use hexcab_proto::{
+    common::v1::LatLng,
+    gateway::v1 as proto,
+    trip::v1::{Passenger, Place},
+};
+
+use super::{
+    choice, each, optional_text,
+    order::{amount, count, optional_name, passenger, pickup_time, place, stop},
+    point, required_text,
+};
+use crate::{
+    api::{order::PlaceBody, problem::Problem},
+    routes::{
+        booking::pickup::CorrectedPickup,
+        ride::destination::{DestinationQuoteRequest, DestinationRequest},
+    },
+    views::quote::QuotedStop,
+    workflows::order::edit_request::{EditBody, RideChanges},
+};
+
+pub(crate) fn pickup(sent: proto::CorrectPickupRequest) -> Result<CorrectedPickup, Problem> {
+    Ok(CorrectedPickup {
+        pickup: point(sent.pickup, "pickup")?,
+        pickup_place: place(sent.pickup_place.unwrap_or_default(), "pickup_place")?,
+    })
+}
+
+pub(crate) fn destination_quote(
+    sent: proto::QuoteDestinationRequest,
+) -> Result<DestinationQuoteRequest, Problem> {
+    Ok(DestinationQuoteRequest {
+        dropoff: point(sent.dropoff, "dropoff")?,
+        stops: stops(sent.stops)?,
+    })
+}
+
+pub(crate) fn destination(
+    sent: proto::SetDestinationRequest,
+) -> Result<DestinationRequest, Problem> {
+    Ok(DestinationRequest {
+        quote_token: required_text(sent.quote_token, "quote_token")?,
+        dropoff_place: place(sent.dropoff_place.unwrap_or_default(), "dropoff_place")?,
+    })
+}
+
+pub(crate) fn edit_quote(sent: proto::QuoteCallerEditRequest) -> Result<RideChanges, Problem> {
+    let moved = |at: Option<LatLng>, field| at.map(|at| point(Some(at), field)).transpose();
+    let luggage = sent
+        .luggage_count
+        .map(|pieces| count(pieces, "luggage_count"))
+        .transpose()?;
+    Ok(RideChanges {
+        product: optional_text(sent.product, "product")?,
+        pickup: moved(sent.pickup, "pickup")?,
+        dropoff: moved(sent.dropoff, "dropoff")?.map(Some),
+        stops: stops(sent.stops)?,
+        passengers: count(sent.passenger_count, "passenger_count")?,
+        luggage: luggage.map(Option::unwrap_or_default),
+        pickup_at: pickup_time(sent.pickup_time)?.map(Some),
+        agreed_price: sent
+            .agreed_price
+            .map(|price| amount(price, "agreed_price"))
+            .transpose()?
+            .map(Some),
+        ..RideChanges::default()
+    })
+}
+
+pub(crate) fn edit(sent: proto::EditCallerTripRequest) -> Result<EditBody, Problem> {
+    let words = |sent: Option<Place>, field| -> Result<Option<PlaceBody>, Problem> {
+        sent.map(|sent| Ok(place(sent, field)?.unwrap_or_default()))
+            .transpose()
+    };
+    let rides = |sent: Passenger| {
+        (sent != Passenger::default())
+            .then(|| passenger(sent))
+            .transpose()
+    };
+    Ok(EditBody {
+        version: sent.version,
+        quote_token: optional_text(sent.quote_token, "quote_token")?,
+        is_for_now: false,
+        waits_for_call: sent.waits_for_call,
+        note: sent.note.map(Into::into),
+        passenger: sent.passenger.map(rides).transpose()?,
+        pickup_place: words(sent.pickup_place, "pickup_place")?,
+        dropoff_place: words(sent.dropoff_place, "dropoff_place")?,
+        stop_places: each(sent.stop_places, "stop_places", place)?,
+        payment_method: choice(sent.payment_method, "payment_method")?,
+        card: optional_name(&sent.card, "card")?,
+        billing: None,
+    })
+}
+
+fn stops(sent: Option<proto::NextStops>) -> Result<Option<Vec<QuotedStop>>, Problem> {
+    sent.map(|next| each(next.stops, "stops", stop)).transpose()
+}
