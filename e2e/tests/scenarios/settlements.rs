@@ -9,6 +9,8 @@ use serde_json::{Value, json};
 use crate::{
     DROPOFF, PICKUP, accepted_trip,
     customers::{Office, id},
+    edits::{add_hotel, book},
+    sign_in::Phone,
     start_code, wait_for_payment,
 };
 
@@ -54,6 +56,8 @@ pub async fn turn_unpaid_cash_into_a_debt_that_the_office_can_correct(city: Arc<
         .ok();
     assert_eq!(ended["unpaid"], ended["charge"]);
     wait_for_text(&rider, "/v1/debts", &ended["charge"].to_string()).await;
+    let receipt = format!("/v1/trips/{trip}/receipt");
+    wait_for_text(&rider, &receipt, &format!(r#""owed":{}"#, ended["charge"])).await;
 
     let path = format!("/v1/operator/trips/{trip}/settle");
     let mut paid =
@@ -65,12 +69,8 @@ pub async fn turn_unpaid_cash_into_a_debt_that_the_office_can_correct(city: Arc<
     paid["is_amount_confirmed"] = true.into();
     city.api.post(&office.token, &path, &paid).await.ok();
     wait_for_text(&rider, "/v1/debts", r#""debts":[]"#).await;
-    wait_for_text(
-        &rider,
-        &format!("/v1/trips/{trip}/receipt"),
-        &usd(99_900).to_string(),
-    )
-    .await;
+    let difference = usd(99_900 - ended["charge"]["amount_minor"].as_i64().unwrap());
+    wait_for_text(&rider, &receipt, &difference.to_string()).await;
     wait_for_text(&rider, "/v1/messages", "FARE_CORRECTED").await;
     let log = office.get(&format!("audit?object=trips/{trip}")).await;
     assert!(log.to_string().contains("came back and paid"), "{log}");
@@ -98,5 +98,28 @@ pub async fn record_a_ride_whose_trip_was_ended(city: Arc<City>) {
         &ended["fare"].to_string(),
     )
     .await;
+
+    let hotel = add_hotel(&office).await;
+    let pickup_at = city.clock().now() + chrono::TimeDelta::days(2);
+    let booked = book(&office, json!({"phone": Phone::new("rider").number, "billing": {"customer": hotel}, "pickup_at": pickup_at})).await;
+    let on_account = id(&booked);
+    office
+        .post(
+            &format!("trips/{on_account}/end"),
+            json!({"note": "a mistake"}),
+        )
+        .await;
+    wait_for_payment(&city, on_account, IntentState::Voided).await;
+    office
+        .post(
+            &format!("trips/{on_account}/settle"),
+            json!({"driver": ended["driver"], "note": "it was driven"}),
+        )
+        .await;
+    let invoice = office
+        .post(&format!("customers/{hotel}/invoices"), json!({}))
+        .await;
+    assert_eq!(invoice["total"], booked["fare"], "{invoice}");
+    assert_ne!(invoice["tax"], usd(0), "{invoice}");
     ride.driver.go_offline(&city).await;
 }

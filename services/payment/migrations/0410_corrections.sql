@@ -63,7 +63,7 @@ BEGIN
         SELECT FROM intents i JOIN corrections c ON c.intent = i.id
         WHERE i.trip = NEW.trip AND (c.charge_minor, c.tax_minor) = (NEW.charge_minor, NEW.tax_minor))
     THEN
-        may_change := may_change || '{ended_as,charge_minor,tax_minor,driver,charged_at}'::text[];
+        may_change := may_change || '{ended_as,distance_m,tax_bp,charge_minor,tax_minor,driver,charged_at}'::text[];
     END IF;
     $$)) AS changes (name, present, added) LOOP
         SELECT pg_get_functiondef(oid) INTO STRICT definition FROM pg_proc

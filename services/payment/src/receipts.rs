@@ -202,11 +202,17 @@ impl ReceiptIssuer {
             });
         }
         let city = self.city(&ride.city)?;
+        let mut document = document(due, &ride, &city)?;
+        if due.intent.method.is_in_car()
+            && let Some(minor) = self.store.unpaid_minor(due.intent.id).await?
+        {
+            document.owed = Money::new(minor, document.total.currency);
+        }
         Ok(NewReceipt {
             id: due.id,
             prefix: city.company().receipt_prefix,
             time_zone: city.time_zone,
-            document: document(due, &ride, &city)?,
+            document,
             route: ride.route,
             page_key,
         })

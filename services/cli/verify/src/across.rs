@@ -46,6 +46,8 @@ struct EventFlow {
     to: ServiceDatabase,
     /// Selects the ids of the events that have an effect in the consuming service.
     published: &'static str,
+    /// Selects the ids of further events, of which the outbox does not show whether they have one.
+    optional: Option<&'static str>,
     /// Selects the ids of the events that it has processed. Another condition can be appended.
     processed: &'static str,
     /// Selects the smallest id that an event can have that this service must process. It does not
@@ -98,11 +100,14 @@ static EVENT_FLOWS: [EventFlow; 5] = [
         published: "SELECT event_id FROM outbox, substr(kind, length('hexcab.trip.v1.') + 1) AS event
                WHERE topic = 'hexcab.trip.v1' AND CASE
                    WHEN event = 'TripStarted' THEN (SELECT waiting_fee_minor > 0 FROM trips WHERE id = right(subject, 36)::uuid LIMIT 1)
+                       -- The fee can be that of a stop.
+                       AND subject NOT IN (SELECT subject FROM outbox WHERE kind = 'hexcab.trip.v1.StopLeft')
                    -- An edit can have changed the payer since. Only the event of a trip on account names a customer.
                    WHEN event IN ('TripScheduled', 'TripMoved') THEN position('\\x0a2e'::bytea || 'customers/'::bytea IN payload) > 0
                    ELSE event IN ('TripEdited', 'TripRequested', 'TripActivated', 'TripExchanged', 'DestinationChanged', 'TripCompleted',
                                   'TripCancelled', 'TripExpired') END",
         processed: "SELECT event_id FROM inbox WHERE consumer = 'payment'",
+        optional: Some("SELECT event_id FROM outbox WHERE kind IN ('hexcab.trip.v1.TripStarted', 'hexcab.trip.v1.StopLeft')"),
         since: ALWAYS,
     },
     EventFlow {
@@ -113,6 +118,7 @@ static EVENT_FLOWS: [EventFlow; 5] = [
         published: "SELECT event_id FROM outbox WHERE kind IN ('hexcab.trip.v1.TripRequested', 'hexcab.trip.v1.TripActivated')",
         processed: "SELECT event_id FROM inbox WHERE consumer = 'pricing'
                 AND kind IN ('hexcab.trip.v1.TripRequested', 'hexcab.trip.v1.TripActivated')",
+        optional: None,
         since: ALWAYS,
     },
     EventFlow {
@@ -122,6 +128,7 @@ static EVENT_FLOWS: [EventFlow; 5] = [
         to: ServiceDatabase::Notification,
         published: "SELECT event_id FROM outbox WHERE topic = 'hexcab.trip.v1'",
         processed: "SELECT event_id FROM inbox WHERE consumer = 'notification' AND kind LIKE 'hexcab.trip.v1.%'",
+        optional: None,
         since: "SELECT bus_id_at(installed_on) FROM _sqlx_migrations WHERE version = 1",
     },
     EventFlow {
@@ -132,10 +139,11 @@ static EVENT_FLOWS: [EventFlow; 5] = [
         published: "SELECT event_id FROM outbox
                WHERE kind IN ('hexcab.payment.v1.HoldDeclined', 'hexcab.payment.v1.CaptureFailed', 'hexcab.payment.v1.RestDeclined',
                               'hexcab.payment.v1.TipDeclined', 'hexcab.payment.v1.ConfirmationRequired', 'hexcab.payment.v1.Refunded',
-                              'hexcab.payment.v1.ReceiptIssued')",
+                              'hexcab.payment.v1.RefundReturned', 'hexcab.payment.v1.ReceiptIssued', 'hexcab.payment.v1.TripCorrected')",
         // Notification records a request for an invoice's e-mail only if it has a mail server.
         processed: "SELECT event_id FROM inbox WHERE consumer = 'notification' AND kind LIKE 'hexcab.payment.v1.%'
                 AND kind <> 'hexcab.payment.v1.InvoiceMailRequested'",
+        optional: None,
         since: "SELECT bus_id_at(installed_on) FROM _sqlx_migrations WHERE version = 3",
     },
     EventFlow {
@@ -143,8 +151,10 @@ static EVENT_FLOWS: [EventFlow; 5] = [
         rule: "trip has processed every declined hold exactly once",
         from: ServiceDatabase::Payment,
         to: ServiceDatabase::Trip,
-        published: "SELECT event_id FROM outbox WHERE kind = 'hexcab.payment.v1.HoldDeclined'",
+        // These bytes are `is_obsolete`.
+        published: "SELECT event_id FROM outbox WHERE kind = 'hexcab.payment.v1.HoldDeclined' AND position('\\x1801'::bytea IN payload) = 0",
         processed: "SELECT event_id FROM inbox WHERE consumer = 'trip' AND kind = 'hexcab.payment.v1.HoldDeclined'",
+        optional: Some("SELECT event_id FROM outbox WHERE kind = 'hexcab.payment.v1.HoldDeclined'"),
         since: ALWAYS,
     },
 ];
@@ -211,7 +221,7 @@ impl FlowEvents {
             .await
             .context(flow.name)?;
         let from = flow.from.get(databases)?;
-        let published: HashSet<Uuid> = sqlx::query_scalar::<_, Uuid>(flow.published)
+        let mut published: HashSet<Uuid> = sqlx::query_scalar::<_, Uuid>(flow.published)
             .fetch(&mut *from)
             .try_collect()
             .await
@@ -221,6 +231,13 @@ impl FlowEvents {
             .filter(|id| **id >= since)
             .copied()
             .collect();
+        if let Some(optional) = flow.optional {
+            let ids: Vec<Uuid> = sqlx::query_scalar(optional)
+                .fetch_all(&mut *from)
+                .await
+                .context(flow.name)?;
+            published.extend(ids.into_iter().filter(|id| processed.contains(id)));
+        }
         let missing = sqlx::query_as(WRITTEN)
             .bind(missing)
             .bind(by)

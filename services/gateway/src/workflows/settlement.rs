@@ -5,7 +5,7 @@ use hexcab_proto::{
     common::v1::Money,
     identity::v1::GetDriverRequest,
     payment::v1::{self as payment, CorrectTripRequest},
-    trip::v1::{PaymentMethod, SettleTripRequest, Trip},
+    trip::v1::{ListTripsRequest, PaymentMethod, SettleTripRequest, Trip},
 };
 use hexcab_types::TripId;
 use http::StatusCode;
@@ -84,16 +84,17 @@ fn is_positive(amount: Option<&Money>) -> bool {
 
 /// A mistyped id would be paid for the ride.
 async fn check_driver(peers: &Peers, trip: &Trip, driver: &str) -> Result<(), Problem> {
-    let is_known = driver.is_empty()
-        || trip.driver == driver
-        || trip.excluded_drivers.iter().any(|had| had == driver);
-    if let Some(identity) = peers.identity().ok().filter(|_| !is_known) {
-        let request = GetDriverRequest {
-            name: driver.to_owned(),
-        };
-        call!(identity.drivers, get_driver(request)).await?;
-    }
-    Ok(())
+    if driver.is_empty() || trip.driver == driver {
+return Ok(());
+}
+// In a test city, drivers need no account.
+let request = ListTripsRequest { driver: driver.to_owned(), page_size: 1, ..ListTripsRequest::default() };
+let has_driven = !peers.list_trips(request).await?.trips.is_empty() || trip.excluded_drivers.iter().any(|had| had == driver);
+if let Some(identity) = peers.identity().ok().filter(|_| !has_driven) {
+let request = GetDriverRequest { name: driver.to_owned() };
+call!(identity.drivers, get_driver(request)).await?;
+}
+Ok(())
 }
 
 /// A ride by card that was paid in the car must not be paid twice.

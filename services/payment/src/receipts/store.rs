@@ -158,6 +158,16 @@ impl ReceiptStore {
         Ok(due)
     }
 
+    /// What was not paid of a ride in the car, unless its charge was corrected, too.
+    pub(super) async fn unpaid_minor(&self, intent: IntentId) -> Result<Option<i64>, StoreError> {
+        let sql = "SELECT charge_minor - cash_minor - terminal_minor FROM corrections
+                   WHERE intent = $1 AND number = 1 AND charge_minor = former_charge_minor";
+        Ok(sqlx::query_scalar(sql)
+            .bind(intent.uuid())
+            .fetch_optional(self.db.pg.pool())
+            .await?)
+    }
+
     /// Whether this credit note or debit note is for a correction, and not for a refund.
     pub(super) async fn is_for_correction(&self, id: ReceiptId) -> Result<bool, StoreError> {
         let sql = "SELECT EXISTS (SELECT FROM receipts r JOIN corrections c ON c.id = r.refund WHERE r.id = $1)";

@@ -54,7 +54,17 @@ impl QuoteService {
             quote.request.rider == change.ride.rider && quote.request.city == change.ride.city
         });
         let stored = match self.store.quote_by_request(change.ride.id).await? {
-            Some(known) => known,
+            Some(known) => {
+                // The trip can have this quote by now, and the token must be that of the first request.
+                history = self
+                    .store
+                    .quote_history(known.id)
+                    .await?
+                    .into_iter()
+                    .skip(1)
+                    .collect();
+                known
+            }
             None => {
                 let quote = self.price_change(&history, &change).await?;
                 self.store.insert_changed_quote(&quote, former).await?

@@ -1,7 +1,7 @@
 //! What has happened in the course of a trip, and matters for a later command. Most trips have none
 //! of it when they end.
 
-use hexcab_types::{DriverId, OperatorId, Timestamp};
+use hexcab_types::{CardId, DriverId, OperatorId, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::{Edited, EditedPart, Order, PaymentMethod, State};
@@ -37,6 +37,14 @@ pub(crate) struct CardEdit {
     pub(crate) operator: OperatorId,
     /// How the ride was to be paid before, if that was in the car.
     pub(crate) in_car: Option<InCar>,
+    /// The card whose hold the edit has released.
+    pub(crate) held_card: Option<HeldCard>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct HeldCard {
+    /// `None` is the rider's default card.
+    pub(crate) card: Option<CardId>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -70,10 +78,18 @@ impl Course {
                 PaymentMethod::Card => self.card_edit.and_then(|edit| edit.in_car),
                 PaymentMethod::Account => None,
             };
+            let had_hold = before.payment_method == PaymentMethod::Card
+                && !matches!(edited.former_state, State::Scheduled(_));
+            let goes_back = self
+                .card_edit
+                .and_then(|edit| edit.held_card)
+                .is_some_and(|held| held.card == edited.order.card);
+            let held_card = (had_hold && !goes_back).then_some(HeldCard { card: before.card });
             self.card_edit =
                 (edited.order.payment_method == PaymentMethod::Card).then_some(CardEdit {
                     operator: edited.operator,
                     in_car,
+                    held_card,
                 });
         }
     }

@@ -53,6 +53,18 @@ pub fn decide(
         return Err(Refusal::NotYourTrip);
     }
     match (&trip.state, command) {
+        (Requested | Offered(_), Tapped { command, at })
+            if let Some((driver, code)) =
+                unrecorded::start_from_dead_spot(trip, command, *at, now) =>
+        {
+            unrecorded::start(
+                trip,
+                driver,
+                code,
+                rules,
+                tap::decision_time(trip, command, *at, now),
+            )
+        }
         (_, Tapped { command, at }) => decide(
             trip,
             command,
@@ -78,7 +90,9 @@ pub fn decide(
         (
             Scheduled(_) | Requested | Offered(_) | EnRoute(_) | Arrived(_) | InProgress(_),
             Cancel(Canceller::PaymentDeclined) | NoteUnconfirmedHold,
-        ) if unconfirmed::has_edited_payment(trip) => unconfirmed::decline_edited_card(trip),
+        ) if unconfirmed::has_edited_payment(trip) => {
+            unconfirmed::decline_edited_card(trip, rules, now)
+        }
 
         (Scheduled(booked), Activate) => schedule::activate(trip, booked, rules, now),
         (Scheduled(booked), Remind) => booking::remind(trip, booked, now),

@@ -117,10 +117,10 @@ pub fn refusal_after_acceptance(
     }
     if answer.driver == acceptance.driver {
         Refusal::OfferTaken
-} else if trip.was_taken_from(acceptance.driver) {
-// A late start has no offer of its own.
-Refusal::OfferSuperseded
-} else {
+    } else if trip.is_barred(acceptance.driver) || trip.was_taken_from(acceptance.driver) {
+        // A late start has no offer of its own.
+        Refusal::OfferSuperseded
+    } else {
         Refusal::NotYourOffer
     }
 }

@@ -4,13 +4,16 @@
 //! The rider's code proves the ride, so with it a driver who lost the trip without their doing gets
 //! it back, unless another one has accepted it. An operator can settle any open trip.
 
+use chrono::TimeDelta;
 use hexcab_types::{DriverId, Money, MoneyError, Timestamp};
 
 use super::{
-    Acceptance, Arrival, Completion, Event, ExclusionReason, Order, PaymentMethod, Refusal, Ride,
-    Rules, Settle, Settled, Settlement, StartCode, Trip, ride, settlement, tax::tax_in_fee,
-    unfinished,
+    Acceptance, Arrival, Command, Completion, Event, ExclusionReason, Order, PaymentMethod,
+    Refusal, Ride, Rules, Settle, Settled, Settlement, StartCode, Trip, ride, settlement,
+    tax::tax_in_fee, unfinished,
 };
+
+const DELAYED_AFTER: TimeDelta = TimeDelta::seconds(20);
 
 impl Trip {
     /// Whether this driver had accepted the trip, and lost it at a deadline or by an edit.
@@ -34,6 +37,31 @@ impl Trip {
             .chain(self.course.unassigned_driver)
             .find(|driver| self.was_taken_from(*driver))
     }
+}
+
+/// The start of a driver whom the office has taken off the trip. It counts only if it was delayed,
+/// because a driver with a network knows that the trip is no longer theirs.
+pub(super) fn start_from_dead_spot<'a>(
+    trip: &Trip,
+    command: &'a Command,
+    tap: Timestamp,
+    now: Timestamp,
+) -> Option<(DriverId, &'a StartCode)> {
+    if let Command::WithEvidence { command, .. } = command {
+        return start_from_dead_spot(trip, command, tap, now);
+    }
+    let Command::Start {
+        driver,
+        code: Some(code),
+    } = command
+    else {
+        return None;
+    };
+    let is_reassigned = trip
+        .excluded
+        .iter()
+        .any(|ended| ended.driver == *driver && ended.reason == ExclusionReason::Reassigned);
+    (is_reassigned && now - tap > DELAYED_AFTER).then_some((*driver, code))
 }
 
 pub(super) fn start(

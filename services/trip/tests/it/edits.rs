@@ -332,3 +332,31 @@ async fn either_the_ride_starts_or_its_trip_is_replaced() {
         );
     }
 }
+
+#[tokio::test]
+async fn a_declined_card_gives_the_ride_back_to_its_former_way_to_pay() {
+    use hexcab_trip::domain::{
+        Canceller,
+        PaymentMethod::{Card, Cash},
+    };
+    let card = |n| Some(hexcab_types::CardId::from(uuid::Uuid::from_u128(n)));
+    let store = Store::new().await;
+    let mut trip = store.en_route(1).await;
+    for (method, card) in [(Cash, None), (Card, card(1)), (Card, card(2))] {
+        let mut edit = Edit::new(operator(), trip.version);
+        (edit.payment_method, edit.card, edit.releases_hold) = (Some(method), card, true);
+        trip = store
+            .execute(trip.id, Command::Edit(Box::new(edit)))
+            .await
+            .unwrap();
+    }
+    for expected in [(Card, card(1)), (Cash, None)] {
+        store
+            .execute(trip.id, Command::Cancel(Canceller::PaymentDeclined))
+            .await
+            .unwrap();
+        let after = store.trips.get(trip.id).await.unwrap();
+        assert_eq!((after.order.payment_method, after.order.card), expected);
+        assert_eq!(after.state, trip.state);
+    }
+}

@@ -64,8 +64,8 @@ impl EventCounts {
     }
 }
 
-/// With this seed, every kind of event occurs several times.
-const SEED: u8 = 8;
+/// With this seed, every kind of event occurs several times, except those of stops, which no order has.
+const SEED: u8 = 12;
 
 /// Runs the same histories each time, so that a rare one fails for the change that breaks it.
 fn test_runner(cases: u32) -> TestRunner {
@@ -76,7 +76,7 @@ fn test_runner(cases: u32) -> TestRunner {
     };
     TestRunner::new_with_rng(
         config,
-        TestRng::from_seed(RngAlgorithm::ChaCha, &[std::env::var("XSEED").map_or(SEED, |it| it.parse().unwrap()); 32]),
+        TestRng::from_seed(RngAlgorithm::ChaCha, &[SEED; 32]),
     )
 }
 

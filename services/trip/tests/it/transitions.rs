@@ -91,8 +91,7 @@ fn kind(trip: &Trip) -> (&'static str, [bool; 7]) {
         trip.order.journey.stops.is_empty(),
         decide(
             trip,
-            &Command::LeaveStop {
-                driver: driver(1),
+            &Command::LeaveStop { driver: trip.driver().unwrap_or(driver(1)),
                 index: 0,
                 last_seen: start(),
             },

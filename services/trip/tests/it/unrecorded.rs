@@ -91,3 +91,18 @@ async fn the_office_settles_a_lost_ride_with_its_fare_and_what_was_collected() {
         Some(usd(300).into())
     );
 }
+
+#[tokio::test]
+async fn after_a_reassignment_only_a_start_from_a_dead_spot_counts() {
+    for (age_s, expected) in [(0, "TRIP_REASSIGNED"), (120, "IN_PROGRESS")] {
+        let store = Store::new().await;
+        let id = store.en_route(1).await.id;
+        store.execute(id, reassign()).await.unwrap();
+        store.advance(600);
+        let tapped = Command::Tapped {
+            command: Box::new(start_ride(driver(1))),
+            at: start() + chrono::TimeDelta::seconds(600 - age_s),
+        };
+        assert_eq!(state_or_reason(&store.execute(id, tapped).await), expected);
+    }
+}

@@ -288,6 +288,11 @@ pub async fn book(
     if login.has_only_own_orders() && body.replaces.is_some() {
         return Err(own_orders::refusal("replace a trip"));
     }
+    if login.has_only_own_orders()
+        && (body.card.is_some() || body.payment_method == Some(PaymentMethod::Card))
+    {
+        return Err(own_orders::refusal("charge a card"));
+    }
     let replaced = match body.replaces {
         None => None,
         Some(_) if fleet.is_some() => {

@@ -97,7 +97,7 @@ pub async fn ready_own(
 pub struct CorrectedPickup {
     /// Where the rider is.
     pub(crate) pickup: PointView,
-    /// What was chosen for the pickup.
+    /// What was chosen for the pickup. Without it, the former words stay; `{}` removes them.
     #[serde(default)]
     pub(crate) pickup_place: Option<PlaceBody>,
 }
@@ -114,15 +114,11 @@ pub async fn correct(
     if trip.rider != rider.name() {
         return Err(Problem::no_such_trip());
     }
-    let trip = correct_pickup(
-        &gateway,
-        trip,
-        rider,
-        key.or_generate(),
-        body.pickup,
-        chosen_place(body.pickup_place),
-    )
-    .await?;
+    let place = body.pickup_place.map_or_else(
+        || trip.pickup_place.clone(),
+        |place| chosen_place(Some(place)),
+    );
+    let trip = correct_pickup(&gateway, trip, rider, key.or_generate(), body.pickup, place).await?;
     gateway.profiles.load_driver_of(&trip).await;
     Ok(Json(TripView {
         driver_profile: gateway.profiles.seen_driver(&trip),

@@ -14,6 +14,7 @@ use crate::{
         text::{FreeText, non_empty},
     },
     callers::access::{Access, Scope},
+    callers::audit::ActionDetails,
     rest::{
         Shared,
         input::{Body, LoggedIn, Operator, RequiredKey, Trip},
@@ -42,7 +43,7 @@ pub fn routes() -> Vec<Route> {
                  rider's debt, and what a card has paid too much is refunded. That needs `payments:write` if the trip had a charge.",
             )
             .calls(&[
-                "TripService/GetTrip",
+                "TripService/GetTrip", "TripService/ListTrips",
                 "DriverService/GetDriver",
                 "PaymentMethodService/CheckTripPayment",
                 "TripService/SettleTrip",
@@ -128,6 +129,7 @@ async fn settle(
     LoggedIn(login): LoggedIn,
     Trip(id): Trip,
     key: RequiredKey,
+    details: ActionDetails,
     Body(body): Body<SettlementBody>,
 ) -> Result<Json<SettledTrip>, Problem> {
     let request = SettleTripRequest {
@@ -141,6 +143,7 @@ async fn settle(
         collected: body.collected.map(Into::into),
         paid_with: PaidWith::method(body.paid_with).into(),
     };
+    details.set_note(&request.note);
     let trip = gateway.peers.get_trip(id).await?;
     if !body.is_amount_confirmed
         && request

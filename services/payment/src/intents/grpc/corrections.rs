@@ -4,6 +4,7 @@ use hexcab_chassis::status;
 use hexcab_proto::{
     convert::{self, FieldError},
     payment::v1::{self as proto, CorrectTripRequest, CorrectTripResponse, PaymentMethod},
+    trip::v1::TripEvent,
 };
 use hexcab_types::{Currency, DriverId, Money, OperatorId, TripId};
 use tonic::{Code, Request, Response, Status};
@@ -23,7 +24,7 @@ use crate::{
             corrections::{CorrectionError, CorrectionRequest},
         },
     },
-    on_account::hooks::read_customer,
+    on_account::hooks::{read_account_ride, read_customer},
     wire::{
         fields::{WireMoney, or_zero, some, text},
         status::DOMAIN,
@@ -88,8 +89,13 @@ fn parse(request: CorrectTripRequest) -> Result<CorrectionRequest, FieldError> {
     let driver = entered
         .driver
         .or(convert::optional_name(&trip.driver, "trip.driver")?);
+    let event = TripEvent {
+        after: Some(trip.clone()),
+        ..TripEvent::default()
+    };
     Ok(CorrectionRequest {
         key,
+        account_ride: read_account_ride(&event)?,
         ordered: TripNotice {
             trip: convert::name(&trip.name, "trip.name")?,
             rider: convert::name(&trip.rider, "trip.rider")?,
@@ -172,7 +178,15 @@ pub(super) fn intent_view(
         refunds: &details.refunds,
         corrections,
     };
-    view.charge = some(Money::new(history.before_refunds().charge, currency));
+    // What was paid both by card and in the car, and went back to the card, is no second charge.
+    let paid_twice_minor: i64 = corrections
+        .iter()
+        .map(|it| (it.settled.charge - it.former.charge).clamp(0, it.refunded_minor))
+        .sum();
+    view.charge = some(Money::new(
+        history.before_refunds().charge - paid_twice_minor,
+        currency,
+    ));
     if intent.state.is_terminal() {
         view.owed = some(Money::new(
             history.unpaid_minor(&history.settled()).max(0),

@@ -4,7 +4,7 @@
 mod rows;
 
 use hexcab_bus::outbox;
-use hexcab_types::{Money, OperatorId, RequestKey, Timestamp, id::CustomerId};
+use hexcab_types::{Money, OperatorId, RequestKey, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
@@ -25,7 +25,7 @@ use crate::{
         events::outgoing,
         journal,
     },
-    on_account::hooks::{correct_account_ride, is_account_ride_final},
+    on_account::hooks::{AccountRide, correct_account_ride, is_account_ride_final},
     refusal::RequestRefusal,
 };
 
@@ -35,6 +35,7 @@ pub(crate) struct CorrectionRequest {
     /// The trip as it was ordered.
     pub(crate) ordered: TripNotice,
     pub(crate) city: String,
+    pub(crate) account_ride: Option<Box<AccountRide>>,
     /// The quoted fare and its shares, with the driver who is entered or recorded.
     pub(crate) quoted: Charge,
     pub(crate) entered: Entered,
@@ -180,7 +181,7 @@ impl IntentStore {
             conn,
             &intent,
             &correction,
-            ordered.customer,
+            request.account_ride.as_deref(),
             &request.city,
             owed_minor,
         )
@@ -238,7 +239,8 @@ async fn correct_charge(
             // The correction itself changes the driver's share.
             clawback: false,
             earlier: EarlierRefunds::Added,
-            reason: request.note.clone(),
+            // The rider sees the reason of a refund, and must not see the note.
+            reason: "corrected fare".to_owned(),
             operator: request.operator,
         };
         let parts = refund::parts(intent, (&details).into(), &terms).map_err(refused)?;
@@ -274,15 +276,15 @@ async fn correct_charge(
             now,
         )
     };
-    let customer = request
-        .ordered
-        .customer
+    let account_ride = request
+        .account_ride
+        .as_deref()
         .filter(|_| intent.method == Method::Account);
     save(
         conn,
         intent,
         &correction,
-        customer,
+        account_ride,
         &request.city,
         unpaid_minor.max(0),
     )
@@ -349,18 +351,19 @@ async fn save(
     conn: &mut PgConnection,
     intent: &Intent,
     correction: &Correction,
-    customer: Option<CustomerId>,
+    account_ride: Option<&AccountRide>,
     city: &str,
     owed_minor: i64,
 ) -> Result<(), StoreError> {
     let at = correction.created_at;
     rows::insert(conn, intent.id, correction).await?;
-    if customer.is_some() {
+    let customer = account_ride.map(|ride| ride.customer);
+    if let Some(ride) = account_ride {
         let settled = &correction.settled;
         let money = |minor| Money::new(minor, intent.amount.currency);
         correct_account_ride(
             conn,
-            intent.trip,
+            ride,
             money(settled.charge),
             money(settled.tax),
             settled.driver,

@@ -99,24 +99,36 @@ pub(crate) async fn is_final(conn: &mut PgConnection, trip: TripId) -> Result<bo
         .await?)
 }
 
-/// The database allows this only with the values of a correction.
+/// The database allows this only with the values of a correction. A ride that was free has lost its
+/// places and fields, and gets them back.
 pub(crate) async fn correct(
     conn: &mut PgConnection,
-    trip: TripId,
+    ride: &AccountRide,
     charge: Money,
     tax: Money,
     driver: Option<DriverId>,
 ) -> Result<(), StoreError> {
-    sqlx::query(
+    named!(
+        query,
         "UPDATE account_rides
-         SET ended_as = CASE WHEN charge_minor = 0 THEN 'DRIVEN' ELSE ended_as END, charge_minor = $2, tax_minor = $3, driver = $4,
-             charged_at = clock_timestamp()
-         WHERE trip = $1",
+         SET ended_as = CASE WHEN charge_minor = 0 THEN 'DRIVEN' ELSE ended_as END,
+             distance_m = CASE WHEN charge_minor = 0 THEN $distance_m ELSE distance_m END,
+             tax_bp = CASE WHEN tax_minor = 0 AND $tax_minor > 0::bigint THEN $tax_bp ELSE tax_bp END,
+             charge_minor = $charge_minor, tax_minor = $tax_minor, driver = $driver, charged_at = clock_timestamp(),
+             fields = $fields, passenger_name = $passenger_name, pickup = $pickup, stops = $stops, dropoff = $dropoff
+         WHERE trip = $trip",
+        trip = ride.trip.uuid(),
+        distance_m = ride.distance_m,
+        tax_bp = i64::from(ride.tax_rate.0),
+        charge_minor = charge.minor,
+        tax_minor = tax.minor,
+        driver = driver.map(DriverId::uuid),
+        fields = Json(&ride.fields),
+        passenger_name = &ride.passenger_name,
+        pickup = &ride.pickup,
+        stops = &ride.stops,
+        dropoff = &ride.dropoff,
     )
-    .bind(trip.uuid())
-    .bind(charge.minor)
-    .bind(tax.minor)
-    .bind(driver.map(DriverId::uuid))
     .execute(conn)
     .await?;
     Ok(())

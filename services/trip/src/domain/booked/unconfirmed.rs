@@ -7,7 +7,7 @@
 use hexcab_types::{OperatorId, Timestamp};
 
 use crate::domain::{
-    Canceller, Command, Event, PaymentMethod, Refusal, Rules, Trip, decide::decide,
+    Canceller, Command, Edit, Event, PaymentMethod, Refusal, Rules, State, Trip, decide::decide,
 };
 
 pub fn note(trip: &Trip, rules: &Rules, now: Timestamp) -> Result<Event, Refusal> {
@@ -42,9 +42,24 @@ pub(crate) fn has_edited_payment(trip: &Trip) -> bool {
     trip.course.card_edit.is_some() || trip.order.payment_method != PaymentMethod::Card
 }
 
-/// The ride stays as it was. One that was to be paid in the car is paid there again.
-pub(crate) fn decline_edited_card(trip: &Trip) -> Result<Event, Refusal> {
+/// The ride stays as it was: it goes back to its former card, or is paid in the car again.
+pub(crate) fn decline_edited_card(
+    trip: &Trip,
+    rules: &Rules,
+    now: Timestamp,
+) -> Result<Event, Refusal> {
     let edit = trip.course.card_edit.ok_or(Refusal::PaymentMethodFixed)?;
+    if let Some(held) = edit.held_card
+        && !matches!(trip.state, State::InProgress(_))
+    {
+        let back = Edit {
+            payment_method: Some(PaymentMethod::Card),
+            card: held.card,
+            releases_hold: true,
+            ..Edit::new(edit.operator, trip.version)
+        };
+        return decide(trip, &Command::Edit(Box::new(back)), rules, now);
+    }
     Ok(edit.in_car.map_or(Event::PaymentUnconfirmed, |method| {
         Event::PaymentMethodChanged {
             method: method.into(),

@@ -16,8 +16,7 @@ use crate::{
 };
 
 impl TripStore {
-    /// Returns the new trip. It takes over the series, the tracking link, the fleet, and the note,
-    /// passenger and places that it does not name itself.
+    /// Returns the new trip. It takes over the series, the tracking link and the fleet.
     ///
     /// # Errors
     /// See [`ExecuteError`]. A refusal of either half is stored under the key, and changes nothing.
@@ -90,17 +89,6 @@ impl TripStore {
 fn carried_over(old: &Trip, new: &NewTrip) -> NewTrip {
     let order = &old.order;
     let mut new = new.clone();
-    new.note = new.note.or_else(|| order.note.clone());
-    new.passenger = new.passenger.or_else(|| order.passenger.clone());
-    if new.quote.pickup == order.pickup {
-        new.places.pickup = new.places.pickup.or_else(|| order.places.pickup.clone());
-    }
-    if new.quote.dropoff == order.dropoff {
-        new.places.dropoff = new.places.dropoff.or_else(|| order.places.dropoff.clone());
-    }
-    if new.quote.journey.stops == order.journey.stops && new.places.stops.is_empty() {
-        new.places.stops.clone_from(&order.places.stops);
-    }
     // A fleet is a need of the quote.
     for need in old
         .needs()

@@ -32,7 +32,7 @@ const t = texts(
 /** The limit of the gateway. */
 const CORRECTION_MAX_M = 250;
 
-export function CorrectPickup({ city, trip: { id }, pickup }: { city: City; trip: Trip; pickup: Place }): JSX.Element {
+export function CorrectPickup({ city, trip: { id, pickup_place: chosen }, pickup }: { city: City; trip: Trip; pickup: Place }): JSX.Element {
   const [show] = useState([pickup]);
   const [at, setAt] = useState(pickup);
   const [problem, setProblem] = useState<string>();
@@ -41,7 +41,7 @@ export function CorrectPickup({ city, trip: { id }, pickup }: { city: City; trip
   const save = async (): Promise<void> => {
     setBusy(true);
     try {
-      apply(await persistently(() => post('/v1/trips/{id}/pickup', { pickup: { lat: at.lat, lon: at.lon } }, { id })));
+      apply(await persistently(() => post('/v1/trips/{id}/pickup', { pickup: { lat: at.lat, lon: at.lon }, pickup_place: { note: chosen?.note ?? null } }, { id })));
       open('/ride/');
     } catch (error) {
       setProblem(error instanceof ApiError && error.reason === 'PICKUP_FIXED' ? t().fixed : problemText(error));
