@@ -82,10 +82,10 @@ impl ActionDetails {
     }
 
     pub(crate) fn set_agreed_price(&self, price: hexcab_types::Money) {
-self.set_note(&format!("agreed price: {price}"));
-}
+        self.set_note(&format!("agreed price: {price}"));
+    }
 
-/// Stores why the operator does it, in their words.
+    /// Stores why the operator does it, in their words.
     pub fn set_note(&self, note: &str) {
         note.clone_into(&mut self.0.lock().note);
     }

@@ -107,7 +107,7 @@ impl SignInService for PublicApi {
                 Sent::ApnsToken(token) => Address::ApnsToken(token),
             };
             let LoggedIn(login) = call.argument()?;
-let key = call.key()?;
+            let key = call.key()?;
             let device =
                 messages::register(&call.gateway, &login, key, sent.title.into(), address).await?;
             Ok(proto::AddDeviceResponse {

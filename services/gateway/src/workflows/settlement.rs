@@ -85,16 +85,23 @@ fn is_positive(amount: Option<&Money>) -> bool {
 /// A mistyped id would be paid for the ride.
 async fn check_driver(peers: &Peers, trip: &Trip, driver: &str) -> Result<(), Problem> {
     if driver.is_empty() || trip.driver == driver {
-return Ok(());
-}
-// In a test city, drivers need no account.
-let request = ListTripsRequest { driver: driver.to_owned(), page_size: 1, ..ListTripsRequest::default() };
-let has_driven = !peers.list_trips(request).await?.trips.is_empty() || trip.excluded_drivers.iter().any(|had| had == driver);
-if let Some(identity) = peers.identity().ok().filter(|_| !has_driven) {
-let request = GetDriverRequest { name: driver.to_owned() };
-call!(identity.drivers, get_driver(request)).await?;
-}
-Ok(())
+        return Ok(());
+    }
+    // In a test city, drivers need no account.
+    let request = ListTripsRequest {
+        driver: driver.to_owned(),
+        page_size: 1,
+        ..ListTripsRequest::default()
+    };
+    let has_driven = !peers.list_trips(request).await?.trips.is_empty()
+        || trip.excluded_drivers.iter().any(|had| had == driver);
+    if let Some(identity) = peers.identity().ok().filter(|_| !has_driven) {
+        let request = GetDriverRequest {
+            name: driver.to_owned(),
+        };
+        call!(identity.drivers, get_driver(request)).await?;
+    }
+    Ok(())
 }
 
 /// A ride by card that was paid in the car must not be paid twice.

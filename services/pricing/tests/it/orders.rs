@@ -223,9 +223,12 @@ async fn another_destination_keeps_the_order_and_adds_the_way_so_far() {
     assert_eq!(claims(&service, &set).replaces.unwrap().name(), open.name);
 
     let same = quote_twice(&mut service, instead_of(&set, DROPOFF, Some(MISSION))).await;
-assert_eq!(price(&same), price(&set));
-let next_door = LatLng { lat_e7: DROPOFF.lat_e7 + 5_000, ..DROPOFF };
-let request = instead_of(&set, next_door, Some(MISSION));
+    assert_eq!(price(&same), price(&set));
+    let next_door = LatLng {
+        lat_e7: DROPOFF.lat_e7 + 5_000,
+        ..DROPOFF
+    };
+    let request = instead_of(&set, next_door, Some(MISSION));
     let turned = quote_twice(&mut service, request.clone()).await;
     assert!(turned.trip_distance_m > set.trip_distance_m + 1_000);
     let moved_on = CreateQuoteRequest {

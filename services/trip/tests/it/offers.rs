@@ -112,9 +112,12 @@ fn commands_of_a_driver_who_lost_the_trip_are_refused_with_the_reason() {
         let taken = apply_command(offered.clone(), &accept(driver(2), 2), late);
         for trip in [&searched, &offered, &taken] {
             // A start with the code is in `unrecorded`.
-for request in [
-arrive(driver(1)),
-Command::Start { driver: driver(1), code: None },
+            for request in [
+                arrive(driver(1)),
+                Command::Start {
+                    driver: driver(1),
+                    code: None,
+                },
                 complete_ride(driver(1)),
                 no_show(driver(1)),
                 Command::Release { driver: driver(1) },

@@ -58,7 +58,12 @@ pub fn all() -> Vec<Transition> {
         let commands = COMMANDS
             .iter()
             .map(|row| (row.command)(CommandData::new(&trip)));
-        for command in commands.chain([start_ride(driver(1)), start_ride(driver(2)), offer_to(driver(3)), Command::Edit(Box::new(next_corner(&trip)))]) {
+        for command in commands.chain([
+            start_ride(driver(1)),
+            start_ride(driver(2)),
+            offer_to(driver(3)),
+            Command::Edit(Box::new(next_corner(&trip))),
+        ]) {
             for at in [trip.updated_at, trip.updated_at + TimeDelta::days(1)] {
                 let Ok(event) = decide(&trip, &command, &rules(), at) else {
                     continue;
@@ -91,7 +96,8 @@ fn kind(trip: &Trip) -> (&'static str, [bool; 7]) {
         trip.order.journey.stops.is_empty(),
         decide(
             trip,
-            &Command::LeaveStop { driver: trip.driver().unwrap_or(driver(1)),
+            &Command::LeaveStop {
+                driver: trip.driver().unwrap_or(driver(1)),
                 index: 0,
                 last_seen: start(),
             },

@@ -348,7 +348,6 @@ fn only_the_module_that_checks_orders_sends_them_to_the_trip_service() {
             "workflows/order.rs",
             "workflows/order/bookings.rs",
             "workflows/order/change.rs",
-            
             "workflows/order/replace.rs"
         ],
         "use `create_trip`, `book_trips` or `change_trip` of `workflows::order`, which check the customer's limits"

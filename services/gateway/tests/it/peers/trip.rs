@@ -163,8 +163,16 @@ impl TripService for FakeServer {
         request: Request<trip::ListTripsRequest>,
     ) -> GrpcResult<trip::ListTripsResponse> {
         // The gateway reads these by itself, at any time after its start.
-let is_reload = request.get_ref().states == [i32::from(trip::State::InProgress)] && request.get_ref().page_size == 1_000;
-let request = self.0.record(if is_reload { "list_rides" } else { "list_trips" }, request)?;
+        let is_reload = request.get_ref().states == [i32::from(trip::State::InProgress)]
+            && request.get_ref().page_size == 1_000;
+        let request = self.0.record(
+            if is_reload {
+                "list_rides"
+            } else {
+                "list_trips"
+            },
+            request,
+        )?;
         let trips = self.0.trips.lock();
         let of_driver = |trip: &trip::Trip| {
             trip.driver == request.driver

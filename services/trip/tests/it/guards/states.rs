@@ -75,7 +75,8 @@ async fn an_offered_trip_cannot_go_directly_to_in_progress() {
     assert_guarded_by(
         &store,
         ON_UPDATE,
-        "trips_driver_is_who_accepted", &change_trip(trip, 3, "TripStarted", &skipped),
+        "trips_driver_is_who_accepted",
+        &change_trip(trip, 3, "TripStarted", &skipped),
     )
     .await;
 }

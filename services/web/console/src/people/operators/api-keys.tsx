@@ -41,7 +41,7 @@ export function ApiKeys(): JSX.Element {
         </div>
       )}
       {!keys && <Waiting problem={problem} reload={reload} lines={1} />}
-      <ul class="things">
+      <ul class="things api-keys">
         {keys?.map((key) => (
           <li key={key.id}>
             <b translate={false}>{key.title}</b>
