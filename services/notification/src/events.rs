@@ -84,7 +84,7 @@ impl TripNews {
             .ok_or_else(|| FieldError::new("after", "is required"))?;
         let at = timestamp(event.occur_time, "occur_time")?;
         let webhook_event = webhook_event(what);
-        let mut messages = messages(what, after, at)?;
+        let mut messages = messages(what, &event.displaced_driver, after, at)?;
         if after.is_street_ride {
             // The rider has no account, and the driver began the ride themselves.
             messages.retain(|message| {
@@ -209,7 +209,12 @@ fn driver(of: &str, field: &str) -> Result<User, FieldError> {
     name::<DriverId>(of, field).map(User::Driver)
 }
 
-fn messages(event: &Event, after: &Trip, at: Timestamp) -> Result<Vec<NewMessage>, FieldError> {
+fn messages(
+    event: &Event,
+    displaced: &str,
+    after: &Trip,
+    at: Timestamp,
+) -> Result<Vec<NewMessage>, FieldError> {
     let rider = User::Rider(name::<RiderId>(&after.rider, "after.rider")?);
     let to_rider = |kind| vec![NewMessage::new(rider, kind)];
     Ok(match event {
@@ -252,17 +257,13 @@ fn messages(event: &Event, after: &Trip, at: Timestamp) -> Result<Vec<NewMessage
         Event::OfferAccepted(_) => to_rider(Kind::DriverFound),
         Event::DriverArrived(_) => to_rider(Kind::DriverArrived),
         Event::Started(started) => {
-            let mut messages = edits::to_former_driver(
-                &started.former_driver,
-                started.former_state(),
-                DRIVEN,
-                after,
-            )?;
+            let mut messages =
+                edits::to_former_driver(displaced, started.former_state(), DRIVEN, after)?;
             messages.push(NewMessage::new(rider, Kind::RideStarted));
             messages
         }
         Event::Expired(_) => to_rider(Kind::NoDriverFound),
-        Event::Completed(completed) => of_completed(completed, after, rider)?,
+        Event::Completed(completed) => of_completed(*completed, displaced, after, rider)?,
         Event::Released(released) => {
             let reason = released.reason();
             let mut messages = to_rider(Kind::DriverLost);
@@ -307,16 +308,12 @@ fn messages(event: &Event, after: &Trip, at: Timestamp) -> Result<Vec<NewMessage
 }
 
 fn of_completed(
-    completed: &trip::TripCompleted,
+    completed: trip::TripCompleted,
+    displaced: &str,
     after: &Trip,
     rider: User,
 ) -> Result<Vec<NewMessage>, FieldError> {
-    let mut messages = edits::to_former_driver(
-        &completed.former_driver,
-        completed.former_state(),
-        DRIVEN,
-        after,
-    )?;
+    let mut messages = edits::to_former_driver(displaced, completed.former_state(), DRIVEN, after)?;
     messages.push(NewMessage {
         amount: amount(after.charge.clone())?,
         ..NewMessage::new(rider, Kind::RideCompleted)

@@ -140,8 +140,29 @@ pub fn event(after: &Trip, event: &Event) -> proto::TripEvent {
         version: after.version,
         occur_time: Some(to_timestamp(after.updated_at)),
         after: Some(after.into()),
+        displaced_driver: displaced_driver(event),
         event: Some(event_body(event)),
     }
+}
+
+fn displaced_driver(event: &Event) -> String {
+    if let Event::Started {
+        former_state,
+        arrival,
+        ..
+    } = event
+    {
+        return edit::former(former_state.as_deref(), arrival.acceptance.driver).1;
+    }
+    if let Event::Completed {
+        settled: Some(settled),
+        ride,
+        ..
+    } = event
+    {
+        return edit::former(Some(&settled.former_state), ride.arrival.acceptance.driver).1;
+    }
+    String::new()
 }
 
 /// Decodes a stored event and returns the trip after it.
@@ -263,23 +284,18 @@ fn event_body(event: &Event) -> proto::trip_event::Event {
             ..
         } => {
             let (operator, note) = intervention(forced_by.as_ref());
-            let (former_state, former_driver) =
+            let (former_state, _) =
                 edit::former(former_state.as_deref(), arrival.acceptance.driver);
             Proto::Started(proto::TripStarted {
                 operator,
                 note,
-                former_driver,
                 former_state,
             })
         }
         Event::Completed { settled, ride, .. } => {
             let before = settled.as_ref().map(|settled| &settled.former_state);
-            let (former_state, former_driver) =
-                edit::former(before, ride.arrival.acceptance.driver);
-            Proto::Completed(proto::TripCompleted {
-                former_driver,
-                former_state,
-            })
+            let (former_state, _) = edit::former(before, ride.arrival.acceptance.driver);
+            Proto::Completed(proto::TripCompleted { former_state })
         }
         Event::StopReached { index } => Proto::StopReached(proto::StopReached {
             index: *index as i32,

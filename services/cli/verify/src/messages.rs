@@ -373,13 +373,13 @@ fn notified_of_order(event: &TripEvent, what: &Event, after: &Trip) -> Vec<(Stri
         Event::OfferAccepted(_) => vec![rider("DRIVER_FOUND")],
         Event::DriverArrived(_) => vec![rider("DRIVER_ARRIVED")],
         Event::Started(started) => [
-            former_driver(&started.former_driver, started.former_state()),
+            former_driver(&event.displaced_driver, started.former_state()),
             vec![rider("RIDE_STARTED")],
         ]
         .concat(),
         Event::Expired(_) => vec![rider("NO_DRIVER_FOUND")],
         Event::Completed(completed) => {
-            let mut all = former_driver(&completed.former_driver, completed.former_state());
+            let mut all = former_driver(&event.displaced_driver, completed.former_state());
             all.extend([
                 rider("RIDE_COMPLETED"),
                 (after.driver.clone(), "RIDE_COMPLETED"),

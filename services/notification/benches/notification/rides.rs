@@ -72,6 +72,7 @@ impl Ride {
             ..self.trip.clone()
         };
         let payload = TripEvent {
+            displaced_driver: String::new(),
             trip: after.name.clone(),
             version,
             occur_time: Some(to_timestamp(self.now)),

@@ -51,6 +51,7 @@ fn passenger() -> trip::Passenger {
 
 fn read(event: Event, after: Trip) -> TripNews {
     let event = TripEvent {
+        displaced_driver: String::new(),
         trip: after.name.clone(),
         version: 1,
         occur_time: Some(to_timestamp(Timestamp::UNIX_EPOCH)),

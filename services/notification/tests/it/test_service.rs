@@ -134,6 +134,7 @@ impl TestService {
 
     pub async fn publish_as(&self, id: EventId, after: &Trip, event: Event) {
         let event = TripEvent {
+            displaced_driver: String::new(),
             trip: after.name.clone(),
             version: after.version,
             occur_time: Some(to_timestamp(self.clock.now())),

@@ -77,6 +77,7 @@ impl Ride {
             _ => Event::Completed(TripCompleted::default()),
         };
         let payload = TripEvent {
+            displaced_driver: String::new(),
             trip: self.state.name.clone(),
             version: number as i64 + 1,
             occur_time: Some(to_timestamp(self.now)),

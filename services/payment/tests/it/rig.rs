@@ -235,6 +235,7 @@ impl Ride {
 pub fn incoming(after: trip::Trip, event: trip::trip_event::Event) -> Incoming {
     let now = Clock::system().now();
     let body = trip::TripEvent {
+        displaced_driver: String::new(),
         trip: after.name.clone(),
         version: 1,
         occur_time: Some(convert::to_timestamp(now)),

@@ -233,6 +233,7 @@ pub fn quote_request() -> CreateQuoteRequest {
 /// The event that the trip service publishes when a rider requests a trip.
 pub fn trip_requested(trip: TripId, at: Timestamp) -> TripEvent {
     TripEvent {
+        displaced_driver: String::new(),
         trip: trip.name(),
         version: 1,
         occur_time: Some(to_timestamp(at)),

@@ -1,6 +1,5 @@
 //! The views that only operators get, in addition to trips: events, decisions and status.
 
-use hexcab_proto::trip::v1::{TripCompleted, TripStarted};
 use hexcab_proto::{
     convert::EnumText as _,
     dispatch::v1::{ConsideredDriver, DecisionMade, GetCityStatusResponse},
@@ -128,12 +127,8 @@ pub fn named_driver(event: &TripEvent) -> Option<&str> {
     if let Some(Event::Moved(moved)) = &event.event {
         return non_empty(moved.offered_driver.as_str());
     }
-    if let Some(
-        Event::Started(TripStarted { former_driver, .. })
-        | Event::Completed(TripCompleted { former_driver, .. }),
-    ) = &event.event
-    {
-        return non_empty(former_driver.as_str());
+    if let Some(Event::Started(_) | Event::Completed(_)) = &event.event {
+        return non_empty(event.displaced_driver.as_str());
     }
     if let Some(
         Event::Edited(TripEdited { former_state, .. })

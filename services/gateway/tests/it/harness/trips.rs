@@ -61,6 +61,7 @@ pub fn then(before: &Trip, state: State, driver: &str) -> Trip {
 
 pub fn event(after: &Trip, event: Event) -> TripEvent {
     TripEvent {
+        displaced_driver: String::new(),
         trip: after.name.clone(),
         version: after.version,
         occur_time: None,

@@ -386,6 +386,7 @@ pub fn samples() -> Vec<(TripEvent, Vec<(String, &'static str)>)> {
     }
     let event = |(event, after, expected): (Event, Trip, _)| {
         let event = TripEvent {
+            displaced_driver: String::new(),
             trip: after.name.clone(),
             version: 1,
             occur_time: Some(to_timestamp(Timestamp::UNIX_EPOCH)),

@@ -49,13 +49,13 @@ pub(crate) fn corrected(
     ];
     let driver = settled.driver.map(Account::Driver);
     if settled.driver == former.driver {
-        lines.push((driver.clone(), DriverShare, settled.due - former.due));
+        lines.push((driver, DriverShare, settled.due - former.due));
         lines.push((driver, CashCollected, former.cash - settled.cash));
     } else {
         let former_driver = former.driver.map(Account::Driver);
-        lines.push((former_driver.clone(), DriverShare, -former.due));
+        lines.push((former_driver, DriverShare, -former.due));
         lines.push((former_driver, CashCollected, former.cash));
-        lines.push((driver.clone(), DriverShare, settled.due));
+        lines.push((driver, DriverShare, settled.due));
         lines.push((driver, CashCollected, -settled.cash));
     }
 
