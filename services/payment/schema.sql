@@ -261,6 +261,12 @@ CREATE FUNCTION public.account_rides_are_final() RETURNS trigger
 DECLARE
     may_change text[] := '{fields,passenger_name,rider_name,pickup,stops,dropoff,is_erased,plate,plate_until,invoice}';
 BEGIN
+    IF OLD.invoice IS NULL AND OLD.ended_at IS NOT NULL AND NEW.invoice IS NULL AND EXISTS (
+        SELECT FROM intents i JOIN corrections c ON c.intent = i.id
+        WHERE i.trip = NEW.trip AND (c.charge_minor, c.tax_minor) = (NEW.charge_minor, NEW.tax_minor))
+    THEN
+        may_change := may_change || '{ended_as,distance_m,tax_bp,charge_minor,tax_minor,driver,charged_at}'::text[];
+    END IF;
     IF (NEW.trip, NEW.customer, NEW.voucher, NEW.currency) IS DISTINCT FROM (OLD.trip, OLD.customer, OLD.voucher, OLD.currency)
         OR (OLD.ended_at IS NOT NULL AND to_jsonb(NEW) - may_change <> to_jsonb(OLD) - may_change)
     THEN
@@ -329,7 +335,9 @@ CREATE TABLE public.intents (
     trip_event uuid,
     rider_absent boolean DEFAULT false NOT NULL,
     extras_minor bigint DEFAULT 0 NOT NULL,
-    rounding_minor bigint DEFAULT 0 NOT NULL
+    rounding_minor bigint DEFAULT 0 NOT NULL,
+    is_superseded boolean DEFAULT false NOT NULL,
+    is_corrected boolean DEFAULT false NOT NULL
 );
 
 CREATE TABLE public.receipts (
@@ -808,6 +816,16 @@ CREATE FUNCTION public.intent_story(of uuid) RETURNS TABLE(account text, posted 
             (r.state = 'DONE', 'platform:tax', -r.tax_minor, 0),
             (r.state = 'DONE', 'platform:revenue', r.driver_minor + r.tax_minor - r.amount_minor, 0)
         ) line WHERE r.intent = of
+        UNION ALL SELECT line.* FROM corrections c CROSS JOIN LATERAL (VALUES
+            (i.state <> 'BILLED', who_pays, c.former_charge_minor - c.charge_minor, 0),
+            (true, who_pays, c.cash_minor + c.terminal_minor - c.former_cash_minor - c.former_terminal_minor, 0),
+            (true, 'drivers/' || c.former_driver, c.former_cash_minor - c.former_due_minor, 0),
+            (true, 'drivers/' || c.driver, c.due_minor - c.cash_minor, 0),
+            (true, 'terminal', c.former_terminal_minor - c.terminal_minor, 0),
+            (true, 'platform:tax', c.tax_minor - c.former_tax_minor, 0),
+            (true, 'platform:revenue',
+                c.charge_minor - c.due_minor - c.tax_minor - c.former_charge_minor + c.former_due_minor + c.former_tax_minor, 0)
+        ) line WHERE c.intent = of
         -- chargebacks
         UNION ALL SELECT line.* FROM disputes d CROSS JOIN LATERAL (VALUES
             (d.state <> 'WON', 'processor', d.amount_minor, 0),
@@ -1754,6 +1772,29 @@ CREATE TABLE public.confirmations (
     expires_at timestamp with time zone NOT NULL
 );
 
+CREATE TABLE public.corrections (
+    id uuid NOT NULL,
+    intent uuid NOT NULL,
+    number integer NOT NULL,
+    former_charge_minor bigint NOT NULL,
+    former_tax_minor bigint NOT NULL,
+    former_driver uuid,
+    former_due_minor bigint NOT NULL,
+    former_cash_minor bigint NOT NULL,
+    former_terminal_minor bigint NOT NULL,
+    charge_minor bigint NOT NULL,
+    tax_minor bigint NOT NULL,
+    driver uuid,
+    due_minor bigint NOT NULL,
+    cash_minor bigint NOT NULL,
+    terminal_minor bigint NOT NULL,
+    refunded_minor bigint NOT NULL,
+    operator uuid,
+    note text NOT NULL,
+    created_at timestamp with time zone NOT NULL,
+    CONSTRAINT correction_is_sound CHECK (((LEAST(cash_minor, terminal_minor, refunded_minor) >= 0) AND (((cash_minor + terminal_minor) + refunded_minor) <= charge_minor) AND ((driver IS NOT NULL) OR ((due_minor = 0) AND (cash_minor = 0)))))
+);
+
 CREATE TABLE public.credit_reservations (
     quote uuid NOT NULL,
     request uuid,
@@ -2317,6 +2358,12 @@ ALTER TABLE ONLY public.cards
 ALTER TABLE ONLY public.checkout_sessions
     ADD CONSTRAINT checkout_sessions_pkey PRIMARY KEY (id);
 
+ALTER TABLE ONLY public.corrections
+    ADD CONSTRAINT corrections_are_in_order UNIQUE (intent, number);
+
+ALTER TABLE ONLY public.corrections
+    ADD CONSTRAINT corrections_pkey PRIMARY KEY (id);
+
 ALTER TABLE ONLY public.credited_rides
     ADD CONSTRAINT credited_rides_pkey PRIMARY KEY (credit_note, trip);
 
@@ -2391,9 +2438,6 @@ ALTER TABLE ONLY public.extras
 
 ALTER TABLE ONLY public.intents
     ADD CONSTRAINT one_intent_per_processor_payment UNIQUE (processor_id);
-
-ALTER TABLE ONLY public.intents
-    ADD CONSTRAINT one_intent_per_trip UNIQUE (trip);
 
 ALTER TABLE ONLY public.invoices
     ADD CONSTRAINT one_invoice_per_number UNIQUE (prefix, year, number);
@@ -2482,6 +2526,9 @@ END) NOT VALID;
 
 ALTER TABLE ONLY public.summed_sales
     ADD CONSTRAINT summed_sales_pkey PRIMARY KEY (summed_since);
+
+ALTER TABLE public.intents
+    ADD CONSTRAINT superseded_intent_is_free CHECK (((NOT is_superseded) OR (NOT (charge_minor IS DISTINCT FROM 0)))) NOT VALID;
 
 ALTER TABLE ONLY public.webhook_events
     ADD CONSTRAINT webhook_event_heard_once PRIMARY KEY (id);
@@ -2577,6 +2624,12 @@ CREATE INDEX moved_account_rides ON public.account_rides USING btree (moved_at) 
 CREATE UNIQUE INDEX one_credit_note_per_refund ON public.receipts USING btree (refund, is_debit_note) WHERE (refund IS NOT NULL);
 
 CREATE UNIQUE INDEX one_default_card_per_rider ON public.cards USING btree (rider) WHERE is_default;
+
+CREATE UNIQUE INDEX one_intent_per_trip ON public.intents USING btree (trip, (
+CASE
+    WHEN is_superseded THEN id
+    ELSE NULL::uuid
+END)) NULLS NOT DISTINCT;
 
 CREATE UNIQUE INDEX one_open_debt_page ON public.checkout_sessions USING btree (rider, currency) WHERE ((amount_minor IS NOT NULL) AND (ended_at IS NULL));
 
@@ -2677,6 +2730,10 @@ CREATE TRIGGER account_rides_note_counted BEFORE UPDATE ON public.account_rides 
 CREATE CONSTRAINT TRIGGER answer_is_kept AFTER INSERT OR UPDATE ON public.work DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((new.ordinal > 3) AND (new.finished_at IS NOT NULL))) EXECUTE FUNCTION public.answer_is_kept();
 
 CREATE TRIGGER charges_get_receipts AFTER UPDATE ON public.intents FOR EACH ROW WHEN ((new.gets_receipt AND public.charge_is_settled(new.*) AND (NOT public.charge_is_settled(old.*)))) EXECUTE FUNCTION public.charges_get_receipts();
+
+CREATE CONSTRAINT TRIGGER corrections_agree AFTER INSERT ON public.corrections DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION public.parts_agree();
+
+CREATE TRIGGER corrections_are_final BEFORE DELETE OR UPDATE OR TRUNCATE ON public.corrections FOR EACH STATEMENT EXECUTE FUNCTION public.are_kept('corrections_final');
 
 CREATE TRIGGER credited_rides_are_final BEFORE DELETE OR UPDATE OR TRUNCATE ON public.credited_rides FOR EACH STATEMENT EXECUTE FUNCTION public.are_kept('credited_rides_final');
 
@@ -2811,6 +2868,9 @@ ALTER TABLE ONLY public.checkout_sessions
 ALTER TABLE ONLY public.confirmations
     ADD CONSTRAINT confirmations_intent_fkey FOREIGN KEY (intent) REFERENCES public.intents(id);
 
+ALTER TABLE ONLY public.corrections
+    ADD CONSTRAINT corrections_intent_fkey FOREIGN KEY (intent) REFERENCES public.intents(id);
+
 ALTER TABLE ONLY public.credited_rides
     ADD CONSTRAINT credited_rides_credit_note_fkey FOREIGN KEY (credit_note) REFERENCES public.invoices(id);
 
@@ -2864,9 +2924,6 @@ ALTER TABLE ONLY public.payout_lines
 
 ALTER TABLE ONLY public.receipts
     ADD CONSTRAINT receipts_intent_fkey FOREIGN KEY (intent) REFERENCES public.intents(id);
-
-ALTER TABLE ONLY public.receipts
-    ADD CONSTRAINT receipts_refund_fkey FOREIGN KEY (refund) REFERENCES public.refunds(id);
 
 ALTER TABLE ONLY public.refunds
     ADD CONSTRAINT refunds_intent_fkey FOREIGN KEY (intent) REFERENCES public.intents(id);

@@ -55,6 +55,11 @@ CREATE TABLE public._hexcab_bus_migrations (
     execution_time bigint NOT NULL
 );
 
+CREATE TABLE public.changed_quotes (
+    quote_id uuid NOT NULL,
+    former uuid NOT NULL
+);
+
 CREATE TABLE public.demand (
     kind text NOT NULL,
     subject_id uuid NOT NULL,
@@ -164,6 +169,9 @@ CREATE TABLE public.waiting_trips (
 ALTER TABLE ONLY public._hexcab_bus_migrations
     ADD CONSTRAINT _hexcab_bus_migrations_pkey PRIMARY KEY (version);
 
+ALTER TABLE ONLY public.changed_quotes
+    ADD CONSTRAINT changed_quotes_pkey PRIMARY KEY (quote_id);
+
 ALTER TABLE ONLY public.demand
     ADD CONSTRAINT demand_once PRIMARY KEY (kind, subject_id);
 
@@ -212,6 +220,9 @@ CREATE TRIGGER fare_policies_never_change BEFORE DELETE OR UPDATE ON public.fare
 CREATE TRIGGER quotes_delete_unbooked AFTER DELETE ON public.quotes FOR EACH ROW EXECUTE FUNCTION public.delete_unbooked_quotes();
 
 CREATE TRIGGER quotes_never_change BEFORE UPDATE ON public.quotes FOR EACH ROW EXECUTE FUNCTION public.refuse_change();
+
+ALTER TABLE ONLY public.changed_quotes
+    ADD CONSTRAINT changed_quotes_quote_id_fkey FOREIGN KEY (quote_id) REFERENCES public.quotes(quote_id) ON DELETE CASCADE;
 
 ALTER TABLE ONLY public.quotes
     ADD CONSTRAINT quotes_fare_known FOREIGN KEY (city, fare_version) REFERENCES public.fare_policies(city, version);

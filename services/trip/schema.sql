@@ -229,7 +229,7 @@ BEGIN
         OLD.pickup_time := NEW.pickup_time;
         OLD.activates_at := NEW.activates_at;
         OLD.waits_for_call := false;
-    ELSIF NEW.last_event = 'PaymentMethodChanged' AND OLD.payment_unconfirmed AND NEW.payment_method IN ('CASH', 'TERMINAL') THEN
+    ELSIF NEW.last_event = 'PaymentMethodChanged' AND (OLD.payment_unconfirmed OR OLD.course ? 'card_edit') AND NEW.payment_method IN ('CASH', 'TERMINAL') THEN
         -- The card has no hold, so the rider cannot pay twice.
         OLD.payment_method := NEW.payment_method;
         OLD.card := NULL;
@@ -260,6 +260,18 @@ BEGIN
     ELSIF NEW.last_event = 'TripCompleted' THEN
         -- The tax rate can depend on the driven distance.
         OLD.meter_tax_bp := NEW.meter_tax_bp;
+        -- An operator enters the fare, and how the ride was paid.
+        IF NEW.cancel_operator IS NOT NULL THEN
+            OLD.fare_minor := NEW.fare_minor;
+            OLD.driver_pay_minor := NEW.driver_pay_minor;
+            OLD.tax_minor := NEW.tax_minor;
+            OLD.waits_for_call := false;
+            OLD.activates_at := NEW.activates_at;
+            IF NEW.payment_method IN ('CASH', 'TERMINAL') THEN
+                OLD.payment_method := NEW.payment_method;
+                OLD.card := NULL;
+            END IF;
+        END IF;
         -- The day of the ride can have another rate than the quote.
         IF NEW.tax_bp IS DISTINCT FROM OLD.tax_bp AND NEW.tax_minor <= NEW.fare_minor THEN
             OLD.tax_minor := NEW.tax_minor; OLD.tax_bp := NEW.tax_bp;
@@ -393,6 +405,10 @@ BEGIN
        -- These events can take the trip from its driver or move their deadline, but never give it to another one.
        AND NOT (NEW.last_event IN ('TripEdited', 'TripOverdue')
                 AND (NEW.driver IS NULL OR (NEW.driver, NEW.accepted_epoch, NEW.accepted_at) = (OLD.driver, OLD.accepted_epoch, OLD.accepted_at)))
+       -- An operator says who has driven. The start code gives the trip back to a driver who has lost it.
+       AND NOT (NEW.last_event = 'TripCompleted' AND NEW.cancel_operator IS NOT NULL)
+       AND NOT (NEW.last_event = 'TripStarted' AND OLD.driver IS NULL
+                AND (NEW.driver = ANY (OLD.excluded_drivers) OR OLD.course @> jsonb_build_object('unassigned_driver', NEW.driver)) IS TRUE)
        AND NEW.last_event NOT IN ('OfferAccepted', 'TripReleased', 'TripExchanged') THEN
         PERFORM refuse('trips_driver_is_who_accepted', 'the driver changed without an acceptance');
     END IF;
@@ -408,7 +424,8 @@ BEGIN
         END IF;
     END IF;
     -- What waiting costs is settled at the start.
-    IF NEW.waiting_fee_minor IS DISTINCT FROM OLD.waiting_fee_minor AND NEW.last_event <> 'TripStarted' THEN
+    IF NEW.waiting_fee_minor IS DISTINCT FROM OLD.waiting_fee_minor AND NEW.last_event NOT IN ('TripStarted', 'StopLeft')
+       AND NOT (NEW.last_event = 'TripCompleted' AND NEW.cancel_operator IS NOT NULL) THEN
         PERFORM refuse('trips_waiting_fee_of_the_start', 'the waiting fee changed after the start');
     END IF;
     RETURN NEW;
@@ -677,7 +694,8 @@ CREATE TABLE public.trips (
     taxed_fees boolean,
     evidence jsonb,
     payment_unconfirmed boolean DEFAULT false NOT NULL,
-    replaced_by uuid
+    replaced_by uuid,
+    course jsonb
 )
 WITH (fillfactor='80');
 
@@ -721,7 +739,7 @@ BEGIN
             ELSE true END
         ) THEN 'trips_charge_follows_the_end'
         WHEN NOT (
-            t.driver IS NULL OR NOT barred
+            t.driver IS NULL OR NOT barred OR (t.started_at = t.accepted_at) IS TRUE OR t.cancel_operator IS NOT NULL
         ) THEN 'trips_driver_is_not_excluded'
         WHEN NOT (
             num_nulls(t.driver, t.accepted_epoch, t.accepted_at, t.stalls_at, t.exchange_until) IN (0, 5)
@@ -1087,6 +1105,8 @@ CREATE INDEX trips_ended ON public.trips USING btree (city, ended_at DESC, id DE
 CREATE INDEX trips_ended_by_short_id ON public.trips USING btree ("right"((id)::text, 6)) WHERE (ended_at IS NOT NULL);
 
 CREATE INDEX trips_newest ON public.trips USING btree (created_at DESC, id DESC);
+
+CREATE INDEX trips_of_booker ON public.trips USING btree (booked_by, created_at DESC, id DESC) WHERE (booked_by IS NOT NULL);
 
 CREATE INDEX trips_of_series ON public.trips USING btree (series, pickup_time, id) WHERE (series IS NOT NULL);
 
