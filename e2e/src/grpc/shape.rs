@@ -32,6 +32,7 @@ const JSON_NAMES: &[(&str, &str)] = &[
     ("no_show_time", "no_show_at"),
     ("note", "note_to_driver"),
     ("origin", "from"),
+    ("paid_waiting_time", "paid_waiting_at"),
     ("passenger_count", "passengers"),
     ("pickup_time", "pickup_at"),
     ("record_time_ms", "recorded_at_ms"),

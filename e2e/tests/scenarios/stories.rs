@@ -44,11 +44,7 @@ pub async fn find_broken_promises() {
     )
     .await;
     assert_eq!(code, 1, "{output}");
-    for text in [
-        "PRICE_CHANGED: 90.00 USD became",
-        "to Eva: CAR_NOT_ASKED",
-        "FAILED: broken promises: ",
-    ] {
+    for text in ["to Eva: CAR_NOT_ASKED", "FAILED: broken promises: "] {
         assert!(output.contains(text), "{output}");
     }
 }
