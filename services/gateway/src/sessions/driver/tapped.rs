@@ -73,6 +73,12 @@ pub(crate) async fn execute(
                 || has_waiting_to_collect(trip)
                 || was_changed(peers, trip, unseen_since.unwrap_or(tap.at)).await
         }
+        // An edit excludes nobody, so the driver from whom it took the trip is answered like a stranger.
+        Err(problem) if problem.status == StatusCode::NOT_FOUND => {
+            has_accepted(peers, &before, &driver.name())
+                .await
+                .unwrap_or(false)
+        }
         Err(problem) => is_lost(problem, before.driver == driver.name()),
     };
     if is_conflict {
@@ -92,15 +98,7 @@ async fn report_unpaid_ride(peers: &Peers, trip: &Trip, driver: &str) -> Result<
     if trip.driver == driver && trip.state() != State::Cancelled {
         return Ok(());
     }
-    let request = ListTripEventsRequest {
-        name: trip.name.clone(),
-    };
-    let history = call!(peers.trip, list_trip_events(request)).await?.events;
-    if history
-        .iter()
-        .flat_map(|event| &event.after)
-        .any(|earlier| earlier.driver == driver)
-    {
+    if has_accepted(peers, trip, driver).await? {
         let request = ReportRefusedCompletionRequest {
             request_id: Uuid::now_v7().to_string(),
             trip: trip.name.clone(),
@@ -110,6 +108,17 @@ async fn report_unpaid_ride(peers: &Peers, trip: &Trip, driver: &str) -> Result<
         call!(alerts, report_refused_completion(request)).await?;
     }
     Ok(())
+}
+
+async fn has_accepted(peers: &Peers, trip: &Trip, driver: &str) -> Result<bool, Problem> {
+    let request = ListTripEventsRequest {
+        name: trip.name.clone(),
+    };
+    let history = call!(peers.trip, list_trip_events(request)).await?.events;
+    Ok(history
+        .iter()
+        .flat_map(|event| &event.after)
+        .any(|earlier| earlier.driver == driver))
 }
 
 /// Whether a retry cannot deliver the step. Strangers get other statuses, and so raise no alert.
