@@ -145,7 +145,7 @@ impl QuoteService {
             tariff_time: terms.tariff_time,
             now,
         };
-        // A position can be far from the street, and there is no route from there.
+        // Snapped to the street, because a route cannot begin elsewhere.
         let vias = present.vias_with(change.car.map(|car| city_state.roads.kerb(car)));
         let way = if vias.is_empty() && terms.request.places().eq(ride.places()) {
             ride.check(&city)?;

@@ -58,7 +58,7 @@ impl Store {
             .await
     }
 
-    /// The city with the fares and tariffs of an earlier version. `None` if that cannot be read.
+    /// The city with the fares and tariffs of this fare version. `None` if that cannot be read.
     pub(crate) async fn with_fares_of(
         &self,
         city: &City,
