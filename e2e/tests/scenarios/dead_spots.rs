@@ -94,15 +94,37 @@ struct Car {
     charge_minor: i64,
 }
 
-/// Orders a ride without a destination, which this driver accepts. Returns the rider's view of it.
-async fn order(city: &City, token: &str, driver: &str) -> Value {
-    let api = &city.api;
-    let (rider, _) = api.sign_in("rider").await;
-    let (operator, _) = api.sign_in("operator").await;
+/// A rider's token, and their quote for a ride without a destination.
+struct Quoted {
+    rider: String,
+    quote: Value,
+}
+
+/// One quote for each car. Their prices compare only at the same surge, which changes with time and
+/// with each order.
+async fn quotes_at_one_surge(city: &City) -> Vec<Quoted> {
     let journey = json!({"city": "sf", "pickup": PICKUP.json(), "dropoff": null});
-    let quote = api.post(&rider, "/v1/quotes", &journey).await.ok();
-    let order = json!({"quote_token": quote["token"], "payment_method": "CASH"});
-    let trip = api.post(&rider, "/v1/trips", &order).await.ok();
+    let quote = async |_| {
+        let (rider, _) = city.api.sign_in("rider").await;
+        let quote = city.api.post(&rider, "/v1/quotes", &journey).await.ok();
+        Quoted { rider, quote }
+    };
+    eventually("all quotes have the same surge", || async {
+        let all = join_all((0..SEEDS).map(&quote)).await;
+        let surge = all[0].quote["surge_bp"].as_i64()?;
+        all.iter()
+            .all(|it| it.quote["surge_bp"] == surge)
+            .then_some(all)
+    })
+    .await
+}
+
+/// Orders the ride, which this driver accepts. Returns the rider's view of it.
+async fn order(city: &City, quoted: &Quoted, token: &str, driver: &str) -> Value {
+    let api = &city.api;
+    let (operator, _) = api.sign_in("operator").await;
+    let order = json!({"quote_token": quoted.quote["token"], "payment_method": "CASH"});
+    let trip = api.post(&quoted.rider, "/v1/trips", &order).await.ok();
     let id = trip["id"].as_str().unwrap();
     let path = format!("/v1/operator/trips/{id}/assign");
     api.post(
@@ -121,7 +143,9 @@ async fn order(city: &City, token: &str, driver: &str) -> Value {
 }
 
 impl Car {
-    async fn new(city: &City, seed: u64, is_ordered: bool) -> Self {
+    /// Without a quote, the ride is a street hail.
+    async fn new(city: &City, seed: u64, quoted: Option<&Quoted>) -> Self {
+        let is_ordered = quoted.is_some();
         let (token, id) = city.api.sign_in("driver").await;
         let clock_error = TimeDelta::seconds([0, 0, -240, 3_600][seed as usize % 4]);
         // The least delayed of these tells the error of the clock.
@@ -133,8 +157,8 @@ impl Car {
             )
             .await;
         }
-        let trip = if is_ordered {
-            order(city, &token, &id).await
+        let trip = if let Some(quoted) = quoted {
+            order(city, quoted, &token, &id).await
         } else {
             let hailed = json!({"city": "sf", "position": PICKUP.json()});
             city.api
@@ -216,10 +240,10 @@ async fn wait_for_alert(city: &City, trip: &str, kinds: &[&str], what: &str) {
     .await;
 }
 
-async fn check_prices(city: &City, is_ordered: bool) {
+async fn check_prices(city: &City, quotes: &[Quoted]) {
     let mut cars = Vec::new();
     for seed in 0..SEEDS {
-        cars.push(Car::new(city, seed, is_ordered).await);
+        cars.push(Car::new(city, seed, quotes.get(seed as usize)).await);
     }
     let begun = city.clock().now();
     for second in (0..=DELIVERED_S - APPROACH_S).step_by(TICK_S) {
@@ -255,11 +279,11 @@ async fn check_prices(city: &City, is_ordered: bool) {
 }
 
 pub async fn change_no_price_of_a_street_hail_without_an_alert(city: Arc<City>) {
-    check_prices(&city, false).await;
+    check_prices(&city, &[]).await;
 }
 
 pub async fn change_no_price_of_an_order_without_an_alert(city: Arc<City>) {
-    check_prices(&city, true).await;
+    check_prices(&city, &quotes_at_one_surge(&city).await).await;
 }
 
 pub async fn raise_their_alert_after_an_outage_of_notification(city: Arc<City>) {
@@ -277,7 +301,7 @@ pub async fn raise_their_alert_after_an_outage_of_notification(city: Arc<City>) 
 }
 
 pub async fn that_may_be_a_slow_clock_raise_an_alert(city: Arc<City>) {
-    let mut car = Car::new(&city, 2, false).await;
+    let mut car = Car::new(&city, 2, None).await;
     assert!(car.clock_error < TimeDelta::zero());
     city.advance_clock_to(car.started_at + TimeDelta::seconds(RIDE_S))
         .await;

@@ -49,6 +49,7 @@ mod restarts;
 mod ride;
 mod settlements;
 mod sign_in;
+mod stops;
 mod stores;
 mod stories;
 mod suggestions;
@@ -185,6 +186,7 @@ fn in_the_shared_city() -> Vec<Scenario> {
         City Launcher Embedded evening::has_series_promises_links_and_an_sos,
         Pickup Metrics Local exchanges::give_a_trip_to_a_nearer_driver,
         City Services Local payments::include_the_waiting_fee,
+        City Services Embedded stops::charge_the_waiting_that_they_have_announced,
         Pickup Services Local payments::in_cash_leave_the_driver_in_debt,
         Pickup Services Local payments::are_followed_by_tips_refunds_and_payouts,
         Pickup Services Local cards::of_riders_pay_for_their_rides,

@@ -13,5 +13,5 @@ mod server;
 
 pub use options::Options;
 pub use processor::{ProcessorTime, Speed, used, used_with_children};
-pub use report::{machine, median, write};
+pub use report::{machine, median, ratio_spread, write};
 pub use server::{STOP_TIMEOUT, Server};

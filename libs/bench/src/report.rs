@@ -15,6 +15,13 @@ pub fn median<T>(rounds: &[T], of: impl Fn(&T) -> f64) -> f64 {
     values[values.len() / 2]
 }
 
+/// A sentence with the lowest and the highest ratio to pgbench in these rounds.
+pub fn ratio_spread<T>(rounds: &[T], ratio: impl Fn(&T) -> f64) -> String {
+    let lowest = rounds.iter().map(&ratio).fold(f64::INFINITY, f64::min);
+    let highest = rounds.iter().map(&ratio).fold(0.0, f64::max);
+    format!("The rounds' ratios range from {lowest:.2} to {highest:.2}.")
+}
+
 /// Describes the machine, the server with this database, and the build.
 ///
 /// # Errors
@@ -68,5 +75,6 @@ mod tests {
         assert_eq!(written, page.replace("old", "new"));
         assert!(replaced(page, "b", "new").is_err());
         assert_eq!(median(&[3.0, 1.0, 2.0], |value| *value), 2.0);
+        assert!(ratio_spread(&[3.0, 1.0, 2.0], |value| *value).contains("1.00 to 3.00"));
     }
 }

@@ -131,10 +131,11 @@ fn report(kind: &str, columns: usize, rows: &Rows) -> i64 {
         })
         .collect();
     times_ms.sort_by(f64::total_cmp);
+    let best = times_ms[0];
     let median = times_ms[RUNS / 2];
     let worst = times_ms[RUNS - 1];
     println!(
-        "{kind} {columns} x {columns} x {CANDIDATES}: median {median:.1} ms, worst {worst:.1} ms, {assigned} assigned"
+        "{kind} {columns} x {columns} x {CANDIDATES}: median {median:.1} ms, best {best:.1} ms, worst {worst:.1} ms, {assigned} assigned"
     );
     cost
 }

@@ -45,6 +45,7 @@ pub mod quote;
 pub mod rating;
 pub mod suggestion;
 pub mod table;
+pub(crate) mod taximeter;
 pub mod trip;
 pub mod work;
 

@@ -77,8 +77,8 @@ pub struct FarePolicy {
     pub free_cancellation_s: u32,
     /// The time that the driver waits at the pickup without a charge, in seconds.
     pub waiting_free_s: u32,
-    /// The price per minute of waiting after that, including tax. Waiting at stops is charged from
-    /// the first minute.
+    /// The price per minute of waiting after that, including tax. Waiting that is ordered for a stop
+    /// is charged from the first minute.
     pub waiting_per_minute_minor: i64,
     /// The driver's share of the fare, without booking fee and tax.
     #[serde(deserialize_with = "percent::required")]

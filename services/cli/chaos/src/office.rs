@@ -2,6 +2,7 @@
 //!
 //! - [`operator`]: one person at the console
 //! - [`dispatching`], [`accounting`]: their tasks, most of which two of them do at the same moment
+//! - [`driving`]: steps of the callers' drivers that reach the office
 //! - [`closing`]: ends the open rides, and looks for work that was left half done
 //!
 //! Invariant: all changes go through the gateway's public API. The databases are only read.
@@ -9,11 +10,12 @@
 mod accounting;
 mod closing;
 mod dispatching;
+mod driving;
 mod operator;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use futures::future::join;
+use futures::future::{join, join3};
 use hexcab_stack::folder::CityFile;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -58,7 +60,12 @@ impl Office {
 
     /// Works until the future is dropped. A task that a fault prevents is left out.
     pub async fn work(&self) {
-        join(Box::pin(self.dispatch()), Box::pin(self.keep_books())).await;
+        join3(
+            Box::pin(self.dispatch()),
+            Box::pin(self.drive()),
+            Box::pin(self.keep_books()),
+        )
+        .await;
     }
 
     /// Both operators do this at the same moment. Returns the result of one who succeeds.

@@ -22,6 +22,7 @@ use super::{
     instant, optional_resource_id,
     place::{OrderView, PassengerView, destination},
     resource_id,
+    taximeter::{metered_bound, plausible_minor},
 };
 use crate::{
     api::text::{EnumName, non_empty},
@@ -288,27 +289,6 @@ pub struct OpenOfferView {
     /// Straight-line distance to the pickup, metres.
     #[schemars(example = 900)]
     pub pickup_distance_m: i32,
-}
-
-/// The amounts that need no confirmation. From half of the estimate to twice of it, in minor units. The estimate of an order without a
-/// destination is the shortest ride, so any higher amount fits.
-pub(crate) fn plausible_minor(trip: &Trip) -> std::ops::RangeInclusive<i64> {
-    let estimate = trip.fare.as_ref().map_or(0, |fare| fare.amount_minor);
-    let most = if trip.has_no_destination {
-        i64::MAX
-    } else {
-        estimate.saturating_mul(2)
-    };
-    estimate / 2..=most
-}
-
-fn metered_bound(trip: &Trip, amount_minor: i64) -> Option<MoneyView> {
-    trip.meter
-        .as_ref()
-        .filter(|meter| !meter.is_by_way && amount_minor < i64::MAX)?;
-    let mut bound = trip.fare.clone()?;
-    bound.amount_minor = amount_minor;
-    Some(bound.into())
 }
 
 impl TripView {

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use hdrhistogram::Histogram;
-use hexcab_bench::{Speed, machine, median};
+use hexcab_bench::{Speed, machine, median, ratio_spread};
 
 use super::{CLIENTS, CONNECTIONS, gateway::Calls, load::SignedIn, stack::Stack};
 
@@ -46,6 +46,9 @@ pub async fn table(stack: &Stack, rounds: &[Figures]) -> anyhow::Result<String> 
             us(0.99, figure)
         )
     };
+    let spread = ratio_spread(rounds, |round| {
+        round.signed_in.speed.used.postgres / round.written.used.postgres
+    });
     let row = |name, figure: fn(&Figures) -> Speed, latencies: String| {
         format!(
             "| {name} | {:.0} µs | {:.2} | {:.0} µs | {:.0} |{latencies}\n",
@@ -57,7 +60,7 @@ pub async fn table(stack: &Stack, rounds: &[Figures]) -> anyhow::Result<String> 
         )
     };
     Ok(format!(
-        "{CLIENTS} people at the same time, {CONNECTIONS} connections of pgbench, medians of {} rounds, {machine}.\n\n\
+        "{CLIENTS} people at the same time, {CONNECTIONS} connections of pgbench, medians of {} rounds, {machine}. {spread}\n\n\
          | CPU time of a sign-in | Postgres | ratio | service and clients | sign-ins/s | p50 | p99 |\n|---|---:|---:|---:|---:|---:|---:|\n\
          {}{}\n| a call through the gateway | p50 | p99 |\n|---|---:|---:|\n{}{}{}",
         rounds.len(),

@@ -96,7 +96,7 @@ impl Report {
         self.rounds.push((size, figures));
     }
 
-    fn median(&self, size: usize, of: impl Fn(&Figures) -> Option<f64>) -> Option<f64> {
+    fn sorted(&self, size: usize, of: impl Fn(&Figures) -> Option<f64>) -> Vec<f64> {
         let mut values: Vec<f64> = self
             .rounds
             .iter()
@@ -104,6 +104,11 @@ impl Report {
             .filter_map(|(_, round)| of(round))
             .collect();
         values.sort_by(f64::total_cmp);
+        values
+    }
+
+    fn median(&self, size: usize, of: impl Fn(&Figures) -> Option<f64>) -> Option<f64> {
+        let values = self.sorted(size, of);
         values.get(values.len() / 2).copied()
     }
 
@@ -119,12 +124,17 @@ impl Report {
         for (name, of) in RATES {
             self.row(&mut table, name, |size| self.median(size, of).map(rate));
         }
-        table.push_str("\nRatios in the same rounds:\n\n");
+        table.push_str("\nRatios in the same rounds, with the lowest and the highest:\n\n");
         self.head(&mut table);
         for (name, of) in RATIOS {
             self.row(&mut table, name, |size| {
                 let ratio = self.median(size, of)?;
-                Some(format!("{ratio:.2}"))
+                let all = self.sorted(size, of);
+                Some(format!(
+                    "{ratio:.2} ({:.2} to {:.2})",
+                    all.first()?,
+                    all.last()?
+                ))
             });
         }
         self.row(&mut table, "memory per driver, bytes", |size| {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use hexcab_bench::{Speed, machine, median};
+use hexcab_bench::{Speed, machine, median, ratio_spread};
 
 use super::{
     offers::Offered,
@@ -33,6 +33,9 @@ impl fmt::Display for Figures {
 /// Formats the results, with a description of the machine.
 pub async fn table(stack: &Stack, rounds: &[Figures], memory: &Memory) -> anyhow::Result<String> {
     let machine = machine(&stack.notification_url()).await?;
+    let spread = ratio_spread(rounds, |round| {
+        round.recorded.used.postgres / round.written.used.postgres
+    });
     let row = |name, of: fn(&Figures) -> Speed| {
         format!(
             "| {name} | {:.0} µs | {:.2} | {:.0} µs | {:.0} |\n",
@@ -50,7 +53,7 @@ pub async fn table(stack: &Stack, rounds: &[Figures], memory: &Memory) -> anyhow
     };
     let session = |memory_mb: f64| (memory_mb - memory.idle) * 1e3 / SESSIONS as f64;
     Ok(format!(
-        "{CONNECTIONS} connections of pgbench, medians of {} rounds, {machine}.\n\n\
+        "{CONNECTIONS} connections of pgbench, medians of {} rounds, {machine}. {spread}\n\n\
          | CPU time of an event | Postgres | ratio | service, broker and publisher | events/s |\n|---|---:|---:|---:|---:|\n\
          {}{}\n\
          | an offer reaches the push service after | p50 | p99 | longest |\n|---|---:|---:|---:|\n\

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use hexcab_bench::{Speed, machine, median};
+use hexcab_bench::{Speed, machine, median, ratio_spread};
 
 use super::{load::WorkedOff, pgbench::CONNECTIONS, stack::Stack};
 
@@ -27,6 +27,9 @@ impl fmt::Display for Figures {
 /// Formats the results, with a description of the machine.
 pub async fn table(stack: &Stack, rounds: &[Figures]) -> anyhow::Result<String> {
     let machine = machine(&stack.payment_url()).await?;
+    let spread = ratio_spread(rounds, |round| {
+        round.worked_off.rides.used.postgres / round.written.used.postgres
+    });
     let row = |name, of: fn(&Figures) -> Speed| {
         format!(
             "| {name} | {:.1} ms | {:.2} | {:.1} ms | {:.0} |\n",
@@ -38,7 +41,7 @@ pub async fn table(stack: &Stack, rounds: &[Figures]) -> anyhow::Result<String> 
         )
     };
     Ok(format!(
-        "{CONNECTIONS} connections of pgbench, medians of {} rounds, {machine}.\n\n\
+        "{CONNECTIONS} connections of pgbench, medians of {} rounds, {machine}. {spread}\n\n\
          | CPU time of a ride | Postgres | ratio | service, processor, broker and publisher | rides/s |\n|---|---:|---:|---:|---:|\n\
          {}{}\n\
          | worked off after an outage | per second |\n|---|---:|\n\

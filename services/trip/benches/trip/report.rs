@@ -2,7 +2,7 @@
 
 use std::{fmt::Write as _, time::Duration};
 
-use hexcab_bench::{machine, median, used, used_with_children};
+use hexcab_bench::{machine, median, ratio_spread, used, used_with_children};
 
 use super::{CLIENTS, load::ServiceResult, pgbench::PgbenchResult, stack::Stack};
 
@@ -79,8 +79,10 @@ impl Report {
         let mut table = String::new();
         writeln!(
             table,
-            "{CLIENTS} clients, medians of {} rounds, {machine}.\n",
+            "{CLIENTS} clients, medians of {} rounds, {machine}. {}\n",
             self.rounds.len(),
+            ratio_spread(&self.rounds, |round| round.service.per_second
+                / round.one.per_second),
         )?;
         writeln!(
             table,

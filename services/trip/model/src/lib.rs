@@ -195,6 +195,8 @@ fn the_invariants_hold_for_every_order_of_messages_and_crashes() {
             ("start", "TripStarted"),
             ("start", "TRIP_CANCELLED"),
             ("complete", "TripCompleted"),
+            ("complete unpaid", "TripCompleted"),
+            ("complete unpaid", "TRIP_COMPLETED"),
             ("close ride", "TripCompleted"),
             ("report no-show", "TripCancelled"),
             ("report no-show", "TRIP_STARTED"),

@@ -61,6 +61,7 @@ pub enum Message {
     Complete {
         trip: usize,
         driver: u8,
+        is_paid: bool,
     },
     Cancel {
         trip: usize,
@@ -227,7 +228,19 @@ impl Message {
             Self::Release { driver, .. } => Command::Release {
                 driver: id_of(driver),
             },
-            Self::Complete { driver, .. } => Command::Complete {
+            Self::Complete {
+                driver,
+                is_paid: true,
+                ..
+            } => Command::Complete {
+                driver: id_of(driver),
+                settlement: Settlement::default(),
+            },
+            Self::Complete {
+                driver,
+                is_paid: false,
+                ..
+            } => Command::CompleteUnpaid {
                 driver: id_of(driver),
                 settlement: Settlement::default(),
             },
@@ -308,7 +321,13 @@ pub fn possible_messages(trip: usize, row: &Trip, drivers: u8) -> Vec<Message> {
         }
         State::InProgress(ride) => {
             let driver = number_of(ride.arrival.acceptance.driver);
-            vec![Message::Complete { trip, driver }]
+            [true, false]
+                .map(|is_paid| Message::Complete {
+                    trip,
+                    driver,
+                    is_paid,
+                })
+                .into()
         }
         State::Scheduled(_)
         | State::Completed { .. }

@@ -216,7 +216,7 @@ impl Monitor {
                 }
                 self.advance(DriverProgress::InRide);
             }
-            Event::Completed { .. } => {
+            Event::Completed { unpaid, .. } => {
                 let was_driven = if let Command::Settle(settle) = command {
                     settle.driver.is_some()
                         || self.engaged.is_some()
@@ -228,6 +228,10 @@ impl Monitor {
                     self.progress == DriverProgress::InRide
                 };
                 self.expect(I5, was_driven);
+                self.expect(
+                    I3,
+                    unpaid.is_some() == matches!(command, Command::CompleteUnpaid { .. }),
+                );
                 self.expect(I5, *command != Command::CloseRide || self.is_late());
                 self.end_trip(Refusal::TripCompleted);
             }

@@ -15,7 +15,7 @@ const CALLER_WITH_DRIVER: &str = "SELECT id FROM trips WHERE state = 'EN_ROUTE' 
 const CALLERS_AT_THE_CAR: &str =
     "SELECT id FROM trips WHERE state = 'ARRIVED' AND booked_by IS NOT NULL";
 const HELD_ON_CARD: &str = "SELECT id, version FROM trips WHERE state = 'EN_ROUTE' AND payment_method = 'CARD' ORDER BY random() LIMIT 1";
-const CALLER_ON_BOARD: &str = "SELECT id FROM trips WHERE state = 'IN_PROGRESS' AND booked_by IS NOT NULL ORDER BY random() LIMIT 1";
+const CALLER_ON_BOARD: &str = "SELECT id FROM trips WHERE state = 'IN_PROGRESS' AND booked_by IS NOT NULL ORDER BY payment_method = 'CASH', random() LIMIT 1";
 const PARTNER: &str = "chaos_partner";
 
 impl Office {
@@ -24,6 +24,7 @@ impl Office {
         tokio::join!(
             repeat(async || self.order_on_account(&ride().await?).await),
             repeat(async || self.order_with_voucher(&ride().await?).await),
+            repeat(async || self.order_in_cash(&ride().await?).await),
             repeat(async || self.edit_price(&ride().await?).await),
             repeat(async || self.change_series(&ride().await?).await),
             repeat(async || self.hand_over(&ride().await?).await),
@@ -53,6 +54,20 @@ impl Office {
             order(operator, "order on account", ride, &call, None).await
         })
         .await
+    }
+
+    async fn order_in_cash(&self, ride: &Value) -> Option<Value> {
+        let phone = phone();
+        let wanted = json!({ "phone": phone, "city": ride["city"], "pickup": ride["pickup"], "dropoff": ride["dropoff"] });
+        let quote = self
+            .patient
+            .post("quote", "operator/quotes", wanted)
+            .await?;
+        let order =
+            json!({ "phone": phone, "quote_token": quote["token"], "payment_method": "CASH" });
+        self.patient
+            .post("order in cash", "operator/trips", order)
+            .await
     }
 
     /// Two callers try to use its one ride.

@@ -3,7 +3,7 @@
 use hexcab_proto::{common::v1::Money, trip::v1::Trip};
 use http::StatusCode;
 
-use crate::{api::problem::Problem, views::trip::plausible_minor};
+use crate::{api::problem::Problem, views::taximeter::plausible_minor};
 
 pub(crate) const AMOUNT_IMPLAUSIBLE: (StatusCode, &str) =
     (StatusCode::CONFLICT, "AMOUNT_IMPLAUSIBLE");

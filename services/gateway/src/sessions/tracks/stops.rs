@@ -39,13 +39,15 @@ struct NextStop {
 impl NextStop {
     fn new(trip: &Trip) -> Option<Self> {
         let since = instant(trip.start_time).filter(|_| trip.state() == State::InProgress)?;
-        let (index, stop) = (0..)
-            .zip(&trip.stops)
-            .find(|(_, stop)| stop.leave_time.is_none())?;
+        let index = trip
+            .stops
+            .iter()
+            .position(|stop| stop.leave_time.is_none())?;
+        let stop = &trip.stops[index];
         Some(Self {
             trip: trip.name.clone(),
             version: trip.version,
-            index,
+            index: i32::try_from(index).ok()?,
             point: convert::point(stop.point, "").ok()?,
             reached_at: instant(stop.arrive_time),
             since,

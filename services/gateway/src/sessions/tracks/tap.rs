@@ -47,9 +47,9 @@ pub(crate) async fn date(
         Step::Complete(completion) => completion.position,
         Step::Accept { .. } | Step::Decline { .. } | Step::Release | Step::NoShow => return None,
     };
-    let previous =
-        // A driver who has lost the trip meanwhile can still start it with the code.
- instant(trip.start_time.or(trip.arrive_time).or(trip.accept_time).or(trip.create_time)).unwrap_or(now);
+    // A driver who has lost the trip meanwhile can still start it with the code.
+    let last_step = trip.start_time.or(trip.arrive_time).or(trip.accept_time);
+    let previous = instant(last_step.or(trip.create_time)).unwrap_or(now);
     let listed = list_positions(peers, driver, previous).await;
     let claimed_ms = phone_ms.saturating_add(i64::from(listed.clock_lag_s) * 1_000);
     let now_ms = now.timestamp_millis();

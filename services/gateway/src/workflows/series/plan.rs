@@ -134,7 +134,7 @@ mod tests {
             .unwrap()
             .iter()
             .map(|ride| {
-                let at = ride.pickup_at.with_timezone(&city.time_zone);
+                let at = ride.pickup_at.with_timezone(&city.calendar());
                 format!(
                     "{}{}",
                     at.format("%m-%d %H:%M"),
