@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hexcab_e2e::{City, Driver, eventually};
+use hexcab_e2e::{City, Driver, Rider, eventually, new_key};
 use hexcab_proto::payment::v1::IntentState;
 use serde_json::{Value, json};
 
@@ -74,6 +74,40 @@ pub async fn keep_the_trip_and_its_driver_and_change_who_pays(city: Arc<City>) {
         .await;
     wait_for_payment(&city, trip, IntentState::Billed).await;
     driver.go_offline(&city).await;
+}
+
+pub async fn leave_a_retried_move_its_first_result(city: Arc<City>) {
+    let office = Office::new(&city).await;
+    let rider = Rider::new(&city.api).await;
+    let pickup_at = city.clock().now() + chrono::TimeDelta::days(2);
+    let ride = json!({"city": "sf", "pickup": PICKUP.json(), "dropoff": DROPOFF.json(), "pickup_at": pickup_at});
+    let quote = city.api.post(&rider.token, "/v1/quotes", &ride).await.ok();
+    let order = json!({"quote_token": quote["token"], "payment_method": "CASH"});
+    let booked = city.api.post(&rider.token, "/v1/trips", &order).await.ok();
+    let trip = id(&booked);
+    let mut to = json!({"trips": [trip], "time": "09:30"});
+    let prices = city
+        .api
+        .post(&rider.token, "/v1/bookings/move/prices", &to)
+        .await
+        .ok();
+    to["quote_tokens"] = json!([prices["trips"][0]["quote_token"]]);
+    let send = async |key: &str| {
+        city.api
+            .post_with_key(&rider.token, "/v1/bookings/move", key, &to)
+            .await
+            .ok()
+    };
+    let key = new_key();
+    assert_eq!(send(&key).await["trips"][0]["id"], trip);
+
+    // Only the office can move a ride that this customer pays for.
+    let billing = json!({"billing": {"customer": add_hotel(&office).await}});
+    let billed = edit(&office, trip, Some(billing.clone()), billing).await;
+    assert_eq!(send(&key).await["trips"][0]["id"], trip);
+    assert_eq!(send(&new_key()).await["trips"], json!([]));
+    assert_eq!(rider.trip(trip).await.ok()["version"], billed["version"]);
+    rider.cancel(trip).await.ok();
 }
 
 pub async fn use_a_voucher_once_and_give_it_back(city: Arc<City>) {

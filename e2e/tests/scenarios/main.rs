@@ -197,6 +197,7 @@ fn in_the_shared_city() -> Vec<Scenario> {
         Pickup Services Embedded settlements::turn_unpaid_cash_into_a_debt_that_the_office_can_correct,
         Pickup Services Embedded settlements::record_a_ride_whose_trip_was_ended,
         Pickup Services Embedded edits::are_closed_to_a_key_that_has_only_its_own_orders,
+        Nothing Services Embedded edits::leave_a_retried_move_its_first_result,
         Pickup Services Embedded edits::use_a_voucher_once_and_give_it_back,
         Pickup Services Embedded edits::keep_an_agreed_price_which_the_audit_log_records,
         Pickup Services Embedded edits::of_several_bookings_are_made_once_and_a_refusal_stops_no_other,

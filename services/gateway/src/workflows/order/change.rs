@@ -9,8 +9,8 @@ use hexcab_proto::{
     payment::v1::CheckTripPaymentRequest,
     pricing::v1::GetQuoteRequest,
     trip::v1::{
-        CallTripRequest, ChangeDestinationRequest, EditTripsRequest, MoveTripRequest,
-        PaymentMethod, Place, State, Trip, TripEdit, booking_change,
+        CallTripRequest, ChangeDestinationRequest, EditTripsRequest, ListTripEventsRequest,
+        MoveTripRequest, PaymentMethod, Place, State, Trip, TripEdit, booking_change,
     },
 };
 use hexcab_types::{DriverId, OperatorId, RequestId, RiderId, Timestamp, id::FleetId};
@@ -169,22 +169,16 @@ pub async fn change_trips(
 /// Those of [`change_trip`].
 pub async fn check_move(
     gateway: &Gateway,
-    trip: Trip,
+    mut trip: Trip,
     by: ChangedBy,
     request_id: RequestId,
     quote: VerifiedQuote,
 ) -> Result<CheckedChange, Problem> {
-    let request = move_request(&trip, by, request_id.to_string(), &quote);
+    let request_id = request_id.to_string();
+    let mut change = Change::Time(quote.clone());
     Ok(CheckedChange {
-        reservation: check(
-            gateway,
-            &trip,
-            by,
-            &request.request_id,
-            &mut Change::Time(quote),
-        )
-        .await?,
-        change: booking_change::Change::Move(request),
+        reservation: check(gateway, &mut trip, by, &request_id, &mut change).await?,
+        change: booking_change::Change::Move(move_request(&trip, by, request_id, &quote)),
     })
 }
 
@@ -204,8 +198,44 @@ fn move_request(
     }
 }
 
-/// Also completes an edit with what the other services have answered.
+/// A retry gets its first result, even if a later change has made the rules refuse it. It is then
+/// sent for the quote that it gave the trip, so the trip service refuses anything but a retry.
 async fn check(
+    gateway: &Gateway,
+    trip: &mut Trip,
+    by: ChangedBy,
+    request_id: &str,
+    change: &mut Change,
+) -> Result<Reservation, Problem> {
+    let checked = check_rules(gateway, trip, by, request_id, change).await;
+    if checked.is_err()
+        && let Change::Time(quote) | Change::Destination(quote, _) = change
+        && had_quote(&gateway.peers, trip, quote).await
+    {
+        trip.quote = quote.claims().quote.name();
+        return Ok(Reservation::default());
+    }
+    checked
+}
+
+async fn had_quote(peers: &Peers, trip: &Trip, quote: &VerifiedQuote) -> bool {
+    let request = ListTripEventsRequest {
+        name: trip.name.clone(),
+    };
+    let name = quote.claims().quote.name();
+    call!(peers.trip, list_trip_events(request))
+        .await
+        .is_ok_and(|history| {
+            history
+                .events
+                .iter()
+                .flat_map(|event| &event.after)
+                .any(|earlier| earlier.quote == name)
+        })
+}
+
+/// Also completes an edit with what the other services have answered.
+async fn check_rules(
     gateway: &Gateway,
     trip: &Trip,
     by: ChangedBy,
