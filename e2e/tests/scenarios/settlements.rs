@@ -73,7 +73,11 @@ pub async fn turn_unpaid_cash_into_a_debt_that_the_office_can_correct(city: Arc<
     wait_for_text(&rider, &receipt, &difference.to_string()).await;
     wait_for_text(&rider, "/v1/messages", "FARE_CORRECTED").await;
     let log = office.get(&format!("audit?object=trips/{trip}")).await;
-    assert!(log.to_string().contains("came back and paid"), "{log}");
+    assert!(
+        log.to_string()
+            .contains("fare: 999.00 USD; collected: 999.00 USD; came back and paid"),
+        "{log}"
+    );
     driver.go_offline(&city).await;
 }
 

@@ -227,7 +227,8 @@ fn messages(
         // Both are in the car.
         Event::StopReached(_) | Event::StopLeft(_) => Vec::new(),
         // An operator gets an alert, and calls the rider.
-        Event::PaymentUnconfirmed(_) | Event::PaymentMethodChanged(_) => Vec::new(),
+        Event::PaymentUnconfirmed(_) => Vec::new(),
+        Event::PaymentMethodChanged(_) => edits::of_payment_in_car(after)?,
         Event::DestinationChanged(changed) => of_new_destination(changed, after, rider)?,
         Event::Edited(edited) => edits::of_edited(edited, after, rider)?,
         Event::Overdue(overdue) => edits::of_overdue(overdue, after)?,

@@ -32,6 +32,8 @@ mod ride;
 
 pub const PATH: &str = "/receipts/{key}";
 
+/// The label of the line with which the office changes a price.
+const ADJUSTMENT: &str = "adjustment";
 const STYLE: &str = include_str!("receipt_page/style.css");
 
 /// The page's `Content-Security-Policy`. It allows only the page's own style, and the gateway's
@@ -116,6 +118,9 @@ fn receipt_content(receipt: &Receipt, addresses: &Addresses, locale: &Locale) ->
     if !receipt.receipt_number.is_empty() {
         let number = escaped(&receipt.receipt_number);
         let refers_to = match receipt.kind() {
+            _ if is_for_settlement(receipt) => {
+                &format!("{}: {}", locale.line(ADJUSTMENT), texts.receipt)
+            }
             ReceiptKind::DebitNote => &texts.reversal_of,
             ReceiptKind::CreditNote | ReceiptKind::Receipt | ReceiptKind::Unspecified => {
                 &texts.refund_of
@@ -140,6 +145,21 @@ fn receipt_content(receipt: &Receipt, addresses: &Addresses, locale: &Locale) ->
     content += &later(receipt, locale, zone);
     content += &footer(&company, addresses, locale);
     content
+}
+
+/// Whether a credit note or debit note corrects the fare. No money moves with such a note.
+fn is_for_settlement(receipt: &Receipt) -> bool {
+    !receipt.receipt_number.is_empty() && receipt.lines.iter().any(|line| line.label == ADJUSTMENT)
+}
+
+/// The notes of a settlement can change a debt, or follow money that was paid in the car.
+fn has_only_refunds(receipt: &Receipt) -> bool {
+    receipt.payment_method() == PaymentMethod::Card
+        && minor(receipt.owed.as_ref()) == 0
+        && receipt
+            .credit_notes
+            .iter()
+            .all(|note| minor(note.total.as_ref()) < 0)
 }
 
 fn title<'a>(receipt: &Receipt, texts: &'a Texts) -> &'a str {
@@ -205,7 +225,7 @@ fn amounts(receipt: &Receipt, locale: &Locale) -> String {
             &texts.paid_by_card
         }
     };
-    if paid.amount_minor != 0 {
+    if paid.amount_minor != 0 && !is_for_settlement(receipt) {
         row(" class=\"note\"", method, &locale.amount(Some(&paid)));
     }
     if owed != 0 {
@@ -271,7 +291,7 @@ fn tax_name(receipt: &Receipt, locale: &Locale) -> String {
     format!("{name} <small>{rate} % {of_base}</small>")
 }
 
-/// What happened after the receipt was issued: a tip, and refunds.
+/// What happened after the receipt was issued: a tip, refunds and corrections.
 fn later(receipt: &Receipt, locale: &Locale, zone: chrono_tz::Tz) -> String {
     let texts = &locale.texts;
     let mut notes = String::new();
@@ -292,9 +312,11 @@ fn later(receipt: &Receipt, locale: &Locale, zone: chrono_tz::Tz) -> String {
     for note in &receipt.credit_notes {
         let total = minor(note.total.as_ref());
         let name = if total > 0 {
-            &texts.returned_by_bank
-        } else {
+            &texts.debit_note
+        } else if has_only_refunds(receipt) {
             &texts.refunded
+        } else {
+            &texts.credit_note
         };
         let refunded = Money {
             amount_minor: total.abs(),

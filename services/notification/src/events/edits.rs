@@ -51,6 +51,18 @@ pub fn of_edited(
     Ok(messages)
 }
 
+/// The card has failed, so the driver must collect the fare. The rider has heard that from payment.
+pub(super) fn of_payment_in_car(after: &Trip) -> Result<Vec<NewMessage>, FieldError> {
+    let Some(driver) = optional_name(&after.driver, "after.driver")? else {
+        return Ok(Vec::new());
+    };
+    Ok(vec![NewMessage {
+        reason: "PAYMENT",
+        amount: amount(after.fare.clone())?,
+        ..NewMessage::new(User::Driver(driver), Kind::RideEdited)
+    }])
+}
+
 /// Lists the parts. A reason is a static text, and there are only about a thousand such lists.
 fn reason(edited: &TripEdited) -> &'static str {
     static REASONS: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());

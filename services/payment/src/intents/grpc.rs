@@ -27,7 +27,10 @@ pub async fn get_intent(
         .intent_with_corrections(trip)
         .await?
         .ok_or_else(|| status::intent_not_found(&name))?;
-    let card = card_of(store.database(), intent.id).await?;
+    // A ride goes back to cash if the card that an edit has chosen is declined.
+    let card = card_of(store.database(), intent.id)
+        .await?
+        .filter(|_| !intent.method.is_in_car());
     Ok(Response::new(GetIntentResponse {
         intent: Some(proto::Intent {
             card: card.map(Into::into),

@@ -384,3 +384,38 @@ fn the_policy_allows_only_the_style_of_the_page() {
         assert!(!page.contains(forbidden), "{forbidden}");
     }
 }
+
+#[test]
+fn the_notes_of_a_settlement_claim_no_movement_of_money() {
+    let page = |receipt: &Receipt| render(receipt, &Addresses::default(), &built_in("en"));
+    let debit_note = page(&Receipt {
+        kind: ReceiptKind::DebitNote.into(),
+        receipt_number: "SF-2008-000001".to_owned(),
+        lines: vec![ReceiptLine {
+            label: ADJUSTMENT.to_owned(),
+            amount: usd(400),
+            extra_kind: String::new(),
+        }],
+        total: usd(400),
+        credit_notes: Vec::new(),
+        ..receipt()
+    });
+    assert!(
+        debit_note.contains("Adjustment: Receipt SF-2008-000001"),
+        "{debit_note}"
+    );
+    assert!(!debit_note.contains("your bank"), "{debit_note}");
+
+    let raised_and_lowered = page(&Receipt {
+        credit_notes: [400, -400]
+            .map(|minor| CreditNote {
+                total: usd(minor),
+                ..CreditNote::default()
+            })
+            .into(),
+        ..receipt()
+    });
+    for text in ["Debit note: 4.00 USD", "Credit note: 4.00 USD"] {
+        assert!(raised_and_lowered.contains(text), "{raised_and_lowered}");
+    }
+}

@@ -1,7 +1,7 @@
 //! The route with which the office settles a trip.
 
 use axum::{Json, extract::State};
-use hexcab_proto::{payment::v1::Correction, trip::v1::SettleTripRequest};
+use hexcab_proto::{convert, payment::v1::Correction, trip::v1::SettleTripRequest};
 use hexcab_types::DriverId;
 use http::StatusCode;
 use schemars::JsonSchema;
@@ -143,7 +143,7 @@ async fn settle(
         collected: body.collected.map(Into::into),
         paid_with: PaidWith::method(body.paid_with).into(),
     };
-    details.set_note(&request.note);
+    details.set_note(&audit_note(&request));
     let trip = gateway.peers.get_trip(id).await?;
     if !body.is_amount_confirmed
         && request
@@ -158,4 +158,21 @@ async fn settle(
         trip: OperatorTripView::from(&trip),
         correction: correction.map(Into::into),
     }))
+}
+
+/// The entries come first, because the audit log cuts a long note.
+fn audit_note(request: &SettleTripRequest) -> String {
+    let amounts = [("fare", &request.fare), ("collected", &request.collected)];
+    amounts
+        .into_iter()
+        .filter_map(|(name, amount)| {
+            Some(format!(
+                "{name}: {}",
+                convert::money(amount.clone(), name).ok()?
+            ))
+        })
+        .chain(non_empty(request.driver.clone()))
+        .chain([request.note.clone()])
+        .collect::<Vec<_>>()
+        .join("; ")
 }

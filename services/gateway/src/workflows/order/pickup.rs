@@ -32,6 +32,10 @@ pub async fn correct_pickup(
     pickup: PointView,
     place: Option<Place>,
 ) -> Result<Trip, Problem> {
+    let is_same_point = convert::point(trip.pickup, "").ok() == Some(pickup.point("pickup")?);
+    if is_same_point && place == trip.pickup_place {
+        return Ok(trip);
+    }
     let request = ListTripEventsRequest {
         name: trip.name.clone(),
     };

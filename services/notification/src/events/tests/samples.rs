@@ -245,7 +245,7 @@ pub fn samples() -> Vec<(TripEvent, Vec<(String, &'static str)>)> {
     all.push((
         Event::PaymentMethodChanged(Default::default()),
         trip(true),
-        vec![],
+        vec![to(&driver, "RIDE_EDITED")],
     ));
     let new_pickup = TripEdited {
         parts: vec![EditedPart::Pickup.into()],
