@@ -5,13 +5,15 @@
 //! - [`context`] reads and writes trace contexts as text.
 //! - [`metrics`] has counters, gauges and histograms; [`process`] measures the process itself.
 //! - `export` sends everything in batches over OTLP.
-//! - [`log`] formats log lines: text on a terminal, JSON with trace ids elsewhere.
+//! - [`log`] formats log lines: text on a terminal, JSON with trace ids elsewhere. `repeats` counts
+//!   repeated warnings instead of writing each.
 
 pub mod context;
 mod export;
 mod log;
 pub mod metrics;
 pub mod process;
+mod repeats;
 
 use std::time::Duration;
 
@@ -24,7 +26,7 @@ use opentelemetry_sdk::{
 use serde::{Deserialize, Serialize};
 use tracing_subscriber::{
     EnvFilter, Layer as _,
-    filter::{LevelFilter, Targets},
+    filter::{FilterExt as _, LevelFilter, Targets},
     layer::SubscriberExt as _,
     util::SubscriberInitExt as _,
 };
@@ -33,6 +35,7 @@ pub use context::{
     add_link, annotate, current_traceparent, record_failure, set_parent, trace_id, traceparent_of,
 };
 pub use log::{LogFormat, with_causes};
+use repeats::Repeats;
 
 /// Filter directives for the libraries that export log lines. Their own lines go only to stderr.
 const EXPORTER_TARGETS: [&str; 5] = [
@@ -80,6 +83,7 @@ pub struct Telemetry {
     provider: SdkTracerProvider,
     meters: Option<SdkMeterProvider>,
     lines: Option<SdkLoggerProvider>,
+    repeats: Repeats,
     export_timeout: Duration,
 }
 
@@ -128,6 +132,8 @@ pub fn init(service: &'static str, config: &TelemetryConfig) -> anyhow::Result<T
         ["h2", "hyper", "tower", "tonic", "opentelemetry", "sqlx"]
             .map(|library| (library, LevelFilter::OFF)),
     );
+    let max_level = filter.max_level_hint();
+    let repeats = Repeats::new(max_level);
     tracing_subscriber::registry()
         .with(
             tracing_opentelemetry::layer()
@@ -138,17 +144,23 @@ pub fn init(service: &'static str, config: &TelemetryConfig) -> anyhow::Result<T
                 .with_tracked_inactivity(false)
                 .with_filter(spans),
         )
-        .with(log::layer(config.log_format).with_filter(filter.clone()))
+        .with(log::layer(config.log_format).with_filter(filter.clone().and(repeats.clone())))
         .with(lines.as_ref().map(|lines| {
             // Exporting the exporter's own log lines would create more of them.
             let filter = EXPORTER_TARGETS.iter().fold(filter, |filter, line| {
                 filter.add_directive(line.parse().expect("a constant, valid directive"))
             });
-            OpenTelemetryTracingBridge::new(lines).with_filter(filter)
+            OpenTelemetryTracingBridge::new(lines).with_filter(filter.and(Repeats::new(max_level)))
         }))
         .try_init()
         .context("cannot install telemetry")?;
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "it lasts as long as the process, and cannot fail"
+    )]
+    tokio::spawn(repeats.clone().summarize_forever());
     Ok(Telemetry {
+        repeats,
         provider,
         meters,
         lines,
@@ -163,8 +175,10 @@ impl Telemetry {
             provider,
             meters,
             lines,
+            repeats,
             export_timeout: timeout,
         } = self;
+        repeats.summarize();
         // The SDK blocks its thread until the last export has finished.
         let flushed = tokio::task::spawn_blocking(move || {
             if let Some(meters) = meters {

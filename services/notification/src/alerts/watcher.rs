@@ -125,7 +125,7 @@ impl RideWatcher {
                     None => return Ok(()),
                     Some(Ok(())) => {}
                     Some(Err(error)) => {
-                        tracing::info!(city, %error, "cannot watch the rides of a city now; retrying");
+                        tracing::warn!(city, %error, "cannot watch the rides of a city now; retrying");
                     }
                 }
             }
