@@ -37,7 +37,8 @@ pub struct BusConfig {
     pub ssl_certificate_location: String,
     /// PEM file with the private key of that certificate.
     pub ssl_key_location: String,
-    /// Milliseconds without a heartbeat after which Kafka reassigns a consumer's partitions.
+    /// Milliseconds without a heartbeat after which Kafka reassigns a consumer's partitions. After
+    /// the same silence, another replica takes over the relay of the outbox.
     pub session_timeout_ms: u32,
     /// Milliseconds that a broker may wait for more records before it answers a fetch. The default
     /// is short because the embedded broker always waits for the full time.
@@ -53,7 +54,7 @@ pub struct BusConfig {
     pub backoff_ms: u64,
     /// Longest pause of a partition, milliseconds.
     pub backoff_max_ms: u64,
-    /// Milliseconds after which a consumer ends with an error and is restarted, if it makes no
+    /// Milliseconds after which a consumer starts over with a new client, if it makes no
     /// progress or cannot join its group although a broker is available. Must be longer than any
     /// handler and any rebalance takes.
     pub stands_still_ms: u32,
@@ -215,7 +216,7 @@ impl BusConfig {
         Ok(())
     }
 
-    /// Time without progress after which a consumer ends. Unlimited if nothing is measured, because
+    /// Time without progress after which a consumer starts over. Unlimited if nothing is measured, because
     /// progress is then unknown.
     pub(crate) fn stall_timeout(&self) -> Duration {
         match self.measure_ms {

@@ -17,8 +17,8 @@
 //!   does not go away by waiting.
 //!
 //! When a broker comes back without its data, the consumer reads the new log from its beginning
-//! (`origins`). A consumer that makes no progress although a broker is available ends with an
-//! error (`watchdog`). After an upgrade, it first handles the events whose kind the older version
+//! (`origins`). A consumer that makes no progress although a broker is available gets a new
+//! client (`watchdog`, `outage`). After an upgrade, it first handles the events whose kind the older version
 //! did not know (`catch_up`).
 
 mod batch;
@@ -31,6 +31,7 @@ mod handling;
 mod kinds;
 mod lag;
 mod origins;
+mod outage;
 mod paused;
 mod positions;
 mod refused;
@@ -40,7 +41,7 @@ mod watchdog;
 
 use std::{sync::Arc, time::Duration};
 
-use anyhow::{Context as _, anyhow};
+use anyhow::Context as _;
 use async_trait::async_trait;
 use futures::{
     FutureExt as _,
@@ -111,6 +112,9 @@ pub trait Handler: Send + Sync {
 
     /// Called when these partitions are taken from this process.
     async fn revoked(&self, _partitions: &[(String, i32)]) {}
+
+    /// Called repeatedly while no broker answers: for a tail, every four seconds.
+    fn interrupted(&self) {}
 }
 
 /// Consumes a set of topics.
@@ -244,8 +248,10 @@ impl Consumer {
         let result = tokio::select! {
             result = self.consume(&client, changed, &watchdog, shutdown) => result,
             () = watchdog.stalled(stall_timeout) => {
-                Err(anyhow!("the consumer {} made no progress for {stall_timeout:?}", self.name))
+                tracing::warn!(consumer = self.name, ?stall_timeout, "the consumer has made no progress; replacing its client");
+                self.give_up_partitions(&client).await
             }
+            never = self.watch_for_outage(&client, &watchdog) => match never {},
             () = disconnection::detect(&self.config, &self.topics, &client, disconnection::CHECK_INTERVAL) => {
                 tracing::warn!(consumer = self.name, "the Kafka client has not reconnected, although a broker answers; replacing it");
                 self.give_up_partitions(&client).await

@@ -1,6 +1,7 @@
 //! Publishes the outbox to Kafka in commit order, at least once.
 //!
-//! - One relay runs per database. An advisory lock ensures it.
+//! - One relay runs per database. An advisory lock ensures it. One that hangs loses the lock to
+//!   another replica. If it continues, it repeats at most one batch, and cannot move the cursor.
 //! - A row is read only when no open transaction can still commit a row before it. Otherwise the
 //!   cursor could pass such a transaction's rows. Transactions in other databases and migrations
 //!   write no rows here, so they delay nothing, however long they take.
@@ -209,10 +210,13 @@ impl Relay {
             }
             polling::end_standby(&mut connection).await?;
         }
-        tracing::info!(
-            database = self.pg.database(),
-            "this process publishes the outbox"
-        );
+        // Each retry during an outage of Kafka would say it again.
+        if *pause == BACKOFF.0 {
+            tracing::info!(
+                database = self.pg.database(),
+                "this process publishes the outbox"
+            );
+        }
         force_index_scans(&mut connection).await?;
         if cursor::rebase(&mut connection).await? {
             tracing::warn!(
@@ -250,6 +254,9 @@ impl Relay {
                 self.maintain().await;
                 maintain_at = Instant::now() + MAINTENANCE_INTERVAL;
             }
+            polling
+                .look_for_standby(connection, self.config.session_timeout_ms)
+                .await?;
             let finds_owners = Instant::now() >= find_owners_at;
             polling.begin_read();
             let events = self
@@ -273,7 +280,6 @@ impl Relay {
             if finds_owners {
                 find_owners_at = Instant::now() + OWNERS_INTERVAL;
             }
-            polling.look_for_standby(connection).await?;
             let mut next_read = pin!(shutdown.run_until_cancelled(polling.wait()));
             tokio::select! {
                 _ = &mut next_read => {}

@@ -123,6 +123,19 @@ impl Connections {
 /// caller gets UNAVAILABLE instead of DEADLINE_EXCEEDED.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 
+/// The silence after which a connection with calls gets a ping, and the time for its answer.
+///
+/// A replica whose machine has vanished closes no connection, and a call that times out does not
+/// replace one. Both times follow the limit of the calls: a server that takes longer for a ping
+/// fails them anyway, so a busy one loses nothing. Streams have no limit, and get the longest.
+fn keepalive(call_timeout: Option<Duration>) -> (Duration, Duration) {
+    let limit = call_timeout.unwrap_or(Duration::MAX);
+    (
+        limit.clamp(Duration::from_secs(1), Duration::from_secs(30)),
+        limit.clamp(Duration::from_secs(3), Duration::from_secs(10)),
+    )
+}
+
 /// Creates a channel to `endpoint`, such as `http://127.0.0.1:50051`. Must be called inside a Tokio
 /// runtime.
 ///
@@ -182,11 +195,13 @@ where
 {
     connector.enforce_http(false);
     connector.set_nodelay(true);
+    let timeout = (config.timeout_ms > 0).then(|| Duration::from_millis(config.timeout_ms));
+    let (ping_after, ping_timeout) = keepalive(timeout);
     let endpoint = Endpoint::new(endpoint.to_owned())
         .with_context(|| format!("invalid endpoint {endpoint:?} of a service"))?
         .connect_timeout(CONNECT_TIMEOUT)
-        .http2_keep_alive_interval(Duration::from_secs(30))
-        .keep_alive_timeout(Duration::from_secs(10));
+        .http2_keep_alive_interval(ping_after)
+        .keep_alive_timeout(ping_timeout);
     let all = std::iter::repeat_n(connector, connections.max(1))
         .map(|connector| endpoint.connect_with_connector_lazy(connector))
         .collect();
@@ -194,7 +209,6 @@ where
         Some(token) if !token.is_empty() => Some(Arc::new(Authorization::new(token)?)),
         Some(_) | None => None,
     };
-    let timeout = (config.timeout_ms > 0).then(|| Duration::from_millis(config.timeout_ms));
     Ok(Channel {
         connections: Arc::new(Connections {
             address: endpoint.uri().clone(),
@@ -446,6 +460,36 @@ mod tests {
             client.check(HealthCheckRequest::default()).await.unwrap();
         }
         assert_eq!(accepted.load(Ordering::Relaxed), 3);
+    }
+
+    #[tokio::test]
+    async fn a_silent_connection_is_replaced() {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let endpoint = format!("http://{}", listener.local_addr().unwrap());
+        let config = ClientConfig::default().with_timeout(Duration::from_millis(500));
+        let channel = channel(&endpoint, &config).unwrap();
+        let calls = async {
+            loop {
+                check_error(channel.clone()).await;
+            }
+        };
+        let two_connections = async {
+            let _silent = listener.accept().await.unwrap();
+            listener.accept().await.unwrap();
+        };
+        tokio::select! {
+            () = calls => {}
+            () = hexcab_testkit::within_timeout(two_connections) => {}
+        }
+    }
+
+    #[test]
+    fn a_silent_replica_is_given_up_after_five_seconds_unless_calls_may_take_longer() {
+        let noticed_s = [Some(500), Some(2_000), Some(300_000), None].map(|timeout_ms| {
+            let (ping_after, ping_timeout) = keepalive(timeout_ms.map(Duration::from_millis));
+            (ping_after + ping_timeout).as_secs()
+        });
+        assert_eq!(noticed_s, [4, 5, 40, 40]);
     }
 
     fn is_unavailable(status: &Status) {

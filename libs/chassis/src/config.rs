@@ -218,7 +218,7 @@ async fn ask_grpc(listen: String) -> anyhow::Result<()> {
     let mut client = tonic_health::pb::health_client::HealthClient::new(channel);
     let answer = client
         .check(tonic_health::pb::HealthCheckRequest {
-            service: String::new(),
+            service: crate::DEPENDENCIES_HEALTH.to_owned(),
         })
         .await?
         .into_inner();

@@ -36,7 +36,7 @@ pub mod token;
 
 pub use clock::{Clock, ClockConfig, ManualClock, pace::PaceSetter};
 pub use priority::Priority;
-pub use readiness::{Component, Readiness};
+pub use readiness::{Component, DEPENDENCIES_HEALTH, Readiness};
 pub use schedule::{Periodic, Schedule};
 pub use secret::Secret;
 pub use server::{BoundServer, GrpcServer, ServerConfig, accept, listen};

@@ -3,6 +3,7 @@
 
 mod acceptor;
 mod callers;
+mod connection;
 mod lazy;
 mod middleware;
 mod tls;
@@ -10,7 +11,14 @@ mod tls;
 pub use acceptor::accept;
 pub(crate) use middleware::code_name;
 
-use std::{collections::BTreeMap, net::SocketAddr, path::PathBuf, time::Duration};
+use std::{
+    collections::BTreeMap,
+    future::pending,
+    net::{IpAddr, SocketAddr},
+    path::PathBuf,
+    sync::Arc,
+    time::Duration,
+};
 
 use anyhow::Context as _;
 use futures::{FutureExt as _, Stream, StreamExt as _, future::BoxFuture};
@@ -28,8 +36,8 @@ use tonic_health::ServingStatus;
 use tonic_reflection::pb::{v1, v1alpha};
 use tower::Service;
 
-use self::lazy::LazyService;
-use crate::{Readiness, Secret};
+use self::{connection::ConnectionLimits, lazy::LazyService, tls::Tls};
+use crate::{DEPENDENCIES_HEALTH, Readiness, Secret, readiness::Availability};
 
 /// Interval of HTTP/2 keepalive pings.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(30);
@@ -67,11 +75,15 @@ pub struct ServerConfig {
     /// The hashes of the other services' credentials, and of the operator's token. Set
     /// `caller_hashes_file` to the file `caller-hashes` of the keys.
     pub caller_hashes: Option<String>,
-    /// The server's certificate chain in PEM, usually as `tls_certificate_file`. With it, all calls
-    /// but health checks and reflection need TLS.
+    /// The server's certificate chain in PEM. With it, all calls but health checks and reflection
+    /// need TLS.
     pub tls_certificate: Option<String>,
-    /// The certificate's private key in PEM, usually as `tls_key_file`.
+    /// A file with that chain instead. New connections get a renewed certificate within ten seconds.
+    pub tls_certificate_file: Option<PathBuf>,
+    /// The certificate's private key in PEM.
     pub tls_key: Option<Secret>,
+    /// A file with that key instead.
+    pub tls_key_file: Option<PathBuf>,
     /// Whether other processes of the same user may listen on the same port. During an upgrade the
     /// new process does so before the old one stops. The kernel distributes new connections between
     /// them.
@@ -91,10 +103,18 @@ impl Default for ServerConfig {
             service_token: None,
             caller_hashes: None,
             tls_certificate: None,
+            tls_certificate_file: None,
             tls_key: None,
+            tls_key_file: None,
             share_port: false,
             ready_file: None,
         }
+    }
+}
+
+impl ServerConfig {
+    const fn has_tls(&self) -> bool {
+        self.tls_certificate.is_some() || self.tls_certificate_file.is_some()
     }
 }
 
@@ -108,6 +128,7 @@ pub struct GrpcServer {
     self_admitting: BTreeMap<&'static str, Duration>,
     extra_health: Vec<(&'static str, Readiness)>,
     descriptors: &'static [u8],
+    limits: ConnectionLimits,
 }
 
 impl GrpcServer {
@@ -122,13 +143,14 @@ impl GrpcServer {
         Self {
             service,
             config: config.clone(),
+            extra_health: vec![(DEPENDENCIES_HEALTH, readiness.clone())],
             readiness,
             routes: RoutesBuilder::default(),
             names: Vec::new(),
             quiet: Vec::new(),
             self_admitting: BTreeMap::new(),
-            extra_health: Vec::new(),
             descriptors,
+            limits: ConnectionLimits::default(),
         }
     }
 
@@ -171,6 +193,20 @@ impl GrpcServer {
     /// failure becomes visible while the server stays ready.
     pub fn extra_health(mut self, name: &'static str, readiness: Readiness) -> Self {
         self.extra_health.push((name, readiness));
+        self
+    }
+
+    /// For a public port. A client has `greeting` to begin HTTP/2. Its connection is closed unless
+    /// `admit` returns a permit for its address, which is dropped with the connection.
+    pub fn limit_connections<P: Send + 'static>(
+        mut self,
+        greeting: Duration,
+        admit: impl Fn(IpAddr) -> Option<P> + Send + Sync + 'static,
+    ) -> Self {
+        self.limits = ConnectionLimits {
+            greeting,
+            admit: Arc::new(move |address| Some(Box::new(admit(address)?))),
+        };
         self
     }
 
@@ -231,7 +267,8 @@ impl GrpcServer {
             names,
             readiness: self.readiness,
             extra_health: self.extra_health,
-            tls_transport: tls::transport(&transport, &self.config)?.map(Box::new),
+            tls: Tls::open(&self.config).await?.map(Arc::new),
+            limits: self.limits,
             transport: Box::new(transport),
             ready_file: self.config.ready_file,
         })
@@ -265,7 +302,8 @@ pub struct BoundServer {
     readiness: Readiness,
     extra_health: Vec<(&'static str, Readiness)>,
     transport: Box<Server>,
-    tls_transport: Option<Box<Server>>,
+    tls: Option<Arc<Tls>>,
+    limits: ConnectionLimits,
     ready_file: Option<PathBuf>,
 }
 
@@ -282,35 +320,41 @@ impl BoundServer {
     pub(crate) async fn serve(self, stop: CancellationToken) -> anyhow::Result<()> {
         let incoming = accept_until(self.listener, stop.clone());
         let announced = write_ready_file(self.ready_file, self.readiness.clone(), stop.clone());
-        let own = std::iter::once((self.names, self.readiness));
+        let own = std::iter::once((
+            self.names,
+            self.readiness,
+            Readiness::is_serving as IsHealthy,
+        ));
         let extra_health = self
             .extra_health
             .into_iter()
-            .map(|(name, of)| (vec![name], of));
-        let reporting = own
-            .chain(extra_health)
-            .map(|(names, of)| report_health(self.reporter.clone(), names, of, stop.clone()));
+            .map(|(name, of)| (vec![name], of, Readiness::is_ready as IsHealthy));
+        let reporting = own.chain(extra_health).map(|(names, of, is_healthy)| {
+            report_health(self.reporter.clone(), names, of, is_healthy, stop.clone())
+        });
         let reporting = futures::future::join_all(reporting);
-        let serve = |transport: Box<Server>, connections: tls::Connections| {
-            let router = transport
+        let router = || {
+            let transport = Server::clone(&self.transport);
+            transport
                 .layer(self.middleware.clone())
-                .add_routes(self.routes.clone());
-            // The server shuts down when the stream of connections ends.
-            router
-                .serve_with_incoming_shutdown(connections, std::future::pending())
+                .add_routes(self.routes.clone())
+        };
+        // A server shuts down when its stream of connections ends.
+        let serve_clear = |connections: tls::Connections<TcpStream>| {
+            router()
+                .serve_with_incoming_shutdown(self.limits.apply(connections), pending())
                 .boxed()
         };
-        let serving = async {
-            let Some(tls_transport) = self.tls_transport else {
-                return serve(self.transport, incoming.boxed()).await;
-            };
-            let (sorting, clear, encrypted) = tls::sort(incoming.boxed());
-            let ((), clear, encrypted) = tokio::join!(
-                sorting,
-                serve(self.transport, clear),
-                serve(tls_transport, encrypted)
-            );
-            clear.and(encrypted)
+        let serving = match self.tls {
+            None => serve_clear(incoming.boxed()),
+            Some(tls) => {
+                let (sorting, clear, encrypted) = tls.sort(incoming.boxed());
+                let encrypted =
+                    router().serve_with_incoming_shutdown(self.limits.apply(encrypted), pending());
+                futures::future::join3(sorting, serve_clear(clear), encrypted)
+                    .map(|((), clear, encrypted)| clear.and(encrypted))
+                    .boxed()
+            }
         };
         let (_, (), served) = tokio::join!(reporting, announced, serving);
         served.context("the gRPC server failed")
@@ -357,25 +401,28 @@ fn accept_until(
 async fn write_ready_file(file: Option<PathBuf>, readiness: Readiness, stop: CancellationToken) {
     let Some(file) = file else { return };
     let mut changes = readiness.changes();
-    let is_ready = changes.wait_for(|parts| parts.values().all(|ready| *ready));
+    let is_ready = changes.wait_for(|parts| parts.values().all(|it| *it == Availability::Up));
     let was_ready = stop.run_until_cancelled(is_ready).await.is_some();
     if was_ready && let Err(error) = tokio::fs::write(&file, std::process::id().to_string()).await {
         tracing::error!(file = %file.display(), %error, "cannot write the ready file; the launcher will keep waiting");
     }
 }
 
+type IsHealthy = fn(&Readiness) -> bool;
+
 /// Reports the readiness in the health service until `stop`.
 async fn report_health(
     reporter: tonic_health::server::HealthReporter,
     names: Vec<&'static str>,
     readiness: Readiness,
+    is_healthy: IsHealthy,
     stop: CancellationToken,
 ) {
     let mut changes = readiness.changes();
     loop {
         // Before the state is read, so that a change in between ends the wait below.
         changes.mark_unchanged();
-        let status = if readiness.is_ready() {
+        let status = if is_healthy(&readiness) {
             ServingStatus::Serving
         } else {
             ServingStatus::NotServing

@@ -7,7 +7,7 @@
 //!
 //! Therefore [`crate::Pg::watch`] has two connections of its own. It sends a regular request on the
 //! first. If one of them gets no response although the server accepts new connections, the process
-//! ends, like one whose consumer makes no progress (ADR 16). Its successor opens new connections.
+//! ends. Its successor opens new connections.
 //!
 //! A machine that returns within half a minute rejects the next request, because it does not know
 //! the connection. But a caller who only waits for a response sends nothing, and learns nothing. So

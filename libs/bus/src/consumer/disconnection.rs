@@ -42,7 +42,7 @@ async fn is_left_behind(config: &BusConfig, topic: Option<String>, client: Clien
     checked.await.unwrap_or(false)
 }
 
-fn reaches_broker<C: ConsumerContext>(client: &impl Consumer<C>, topic: Option<&str>) -> bool {
+pub fn reaches_broker<C: ConsumerContext>(client: &impl Consumer<C>, topic: Option<&str>) -> bool {
     client
         .fetch_metadata(topic, BROKER_TIMEOUT)
         .is_ok_and(|metadata| !metadata.brokers().is_empty())

@@ -1,10 +1,11 @@
 //! Detects a consumer that makes no progress. The Kafka client reports statistics at an interval
 //! while it is polled, and a group member soon joins its group and fetches its partitions.
 //!
-//! A consumer that stalls although a broker is available ends with an error, and the process
-//! restarts it. Without this check, a client that was lost in a rebalance or a handler that never
-//! returns would leave a service that looks healthy and does nothing. An unavailable broker and a
-//! handler that reports that it is waiting do not count as a stall.
+//! A consumer that stalls although a broker is available starts over with a new client. Without
+//! this check, a client that was lost in a rebalance or a handler that never returns would leave a
+//! service that looks healthy and does nothing. The process goes on, because the cause can be one
+//! that all replicas share, such as a database that hangs. An unavailable broker and a handler that
+//! reports that it is waiting do not count as a stall.
 
 use std::{sync::Arc, time::Duration};
 
@@ -34,6 +35,11 @@ impl Watchdog {
     /// Records a sign of progress.
     pub fn reset(&self) {
         *self.last.lock() = Instant::now();
+    }
+
+    /// No broker answers, and the next check follows after this time.
+    pub fn excuse(&self, interval: Duration) {
+        *self.last.lock() = Instant::now() + interval;
     }
 
     /// The client reported its statistics, which shows that it is polled.

@@ -59,12 +59,22 @@ impl Polling {
         self.expected.remove(|id| events.contains(id));
     }
 
-    /// Finds out whether another replica exists, unless that was done a moment ago.
-    pub async fn look_for_standby(&mut self, connection: &mut PgConnection) -> sqlx::Result<()> {
-        if Instant::now() >= self.check_standby_at {
-            self.has_standby = has_standby(connection).await?;
-            self.check_standby_at = Instant::now() + STANDBY_CHECK_INTERVAL;
+    /// Finds out whether another replica exists, unless that was done a moment ago. If one does,
+    /// this relay loses its lock after a silence of `silence_max_ms`.
+    pub async fn look_for_standby(
+        &mut self,
+        connection: &mut PgConnection,
+        silence_max_ms: u32,
+    ) -> sqlx::Result<()> {
+        if Instant::now() < self.check_standby_at {
+            return Ok(());
         }
+        let has_standby = has_standby(connection).await?;
+        if has_standby != self.has_standby {
+            limit_silence(connection, if has_standby { silence_max_ms } else { 0 }).await?;
+        }
+        self.has_standby = has_standby;
+        self.check_standby_at = Instant::now() + STANDBY_CHECK_INTERVAL;
         Ok(())
     }
 
@@ -111,6 +121,18 @@ pub async fn end_standby(connection: &mut PgConnection) -> sqlx::Result<()> {
     Ok(())
 }
 
+/// Postgres then ends the session of a process that hangs or has vanished, which frees its lock. A
+/// working relay reads at least once a second. 0 is no limit. Postgres 13 lacks the setting.
+async fn limit_silence(connection: &mut PgConnection, silence_max_ms: u32) -> sqlx::Result<()> {
+    sqlx::query(
+        "SELECT set_config(name, $1, false) FROM pg_settings WHERE name = 'idle_session_timeout'",
+    )
+    .bind(silence_max_ms.to_string())
+    .execute(connection)
+    .await?;
+    Ok(())
+}
+
 async fn has_standby(connection: &mut PgConnection) -> sqlx::Result<bool> {
     sqlx::query_scalar("SELECT NOT pg_try_advisory_xact_lock($1)")
         .bind(STANDBY_LOCK)
@@ -120,10 +142,10 @@ async fn has_standby(connection: &mut PgConnection) -> sqlx::Result<bool> {
 
 #[cfg(test)]
 mod tests {
-    use hexcab_testkit::TestDb;
+    use hexcab_testkit::{TestDb, within_timeout};
     use tokio::time::sleep;
 
-    use super::*;
+    use super::{super::try_lock, *};
 
     const SHORTEST: Duration = Duration::from_millis(20);
 
@@ -195,5 +217,30 @@ mod tests {
         assert!(has_standby(&mut active).await.unwrap());
         end_standby(&mut standby).await.unwrap();
         assert!(!has_standby(&mut active).await.unwrap());
+    }
+
+    #[tokio::test]
+    async fn a_silent_relay_loses_its_lock_only_to_another_replica() {
+        let db = TestDb::create("silent_relay").await;
+        let pg = db.connect().await;
+        let mut active = pg.session().await.unwrap();
+        let mut standby = pg.session().await.unwrap();
+        assert!(try_lock(&mut active).await.unwrap());
+        polling().0.look_for_standby(&mut active, 1).await.unwrap();
+        sleep(SHORTEST).await;
+        assert!(!try_lock(&mut standby).await.unwrap());
+
+        begin_standby(&mut standby).await.unwrap();
+        polling()
+            .0
+            .look_for_standby(&mut active, 1_000)
+            .await
+            .unwrap();
+        within_timeout(async {
+            while !try_lock(&mut standby).await.unwrap() {
+                sleep(SHORTEST).await;
+            }
+        })
+        .await;
     }
 }

@@ -76,7 +76,7 @@ impl MiddlewareLayer {
                 config.caller_hashes.as_deref(),
                 config.service_token.as_ref(),
             )?,
-            requires_tls: config.tls_certificate.is_some(),
+            requires_tls: config.has_tls(),
             load: LoadLimit::new(
                 "grpc",
                 config.max_concurrent_calls,

@@ -65,11 +65,17 @@ async fn check_grpc(url: &str) -> Option<String> {
         Ok(channel) => channel,
         Err(_) => return Some("does not listen yet".to_owned()),
     };
-    let response = HealthClient::new(channel)
-        .check(HealthCheckRequest {
-            service: String::new(),
-        })
-        .await;
+    let check = async |service: &str| {
+        let service = service.to_owned();
+        HealthClient::new(channel.clone())
+            .check(HealthCheckRequest { service })
+            .await
+    };
+    let response = match check(hexcab_chassis::DEPENDENCIES_HEALTH).await {
+        // Up to 0.1.5, the empty name says the same.
+        Err(status) if status.code() == tonic::Code::NotFound => check("").await,
+        response => response,
+    };
     match response.map(|response| response.into_inner().status()) {
         Ok(ServingStatus::Serving) => None,
         Ok(ServingStatus::NotServing | ServingStatus::Unknown | ServingStatus::ServiceUnknown) => {
