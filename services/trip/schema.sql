@@ -253,6 +253,7 @@ BEGIN
         END IF;
     ELSIF NEW.last_event = 'TripOverdue' THEN
         OLD.waits_for_call := true;
+        OLD.pickup_time := coalesce(OLD.pickup_time, OLD.created_at);
         OLD.activates_at := NEW.activates_at;
     ELSIF NEW.last_event = 'TripCancelled' AND NEW.tax_bp IS DISTINCT FROM OLD.tax_bp
             AND NEW.tax_minor <= NEW.fare_minor THEN
@@ -401,7 +402,7 @@ BEGIN
     -- The driver stays the one who accepted. Their deadline changes with the state and not otherwise.
     IF ((NEW.driver, NEW.accepted_epoch, NEW.accepted_at, NEW.exchange_until) IS DISTINCT FROM
         (OLD.driver, OLD.accepted_epoch, OLD.accepted_at, OLD.exchange_until)
-        OR (NEW.stalls_at IS DISTINCT FROM OLD.stalls_at AND NEW.last_event NOT IN ('DriverArrived', 'TripStarted', 'DestinationChanged')))
+        OR (NEW.stalls_at IS DISTINCT FROM OLD.stalls_at AND NEW.last_event NOT IN ('DriverArrived', 'TripStarted', 'DestinationChanged', 'TripDoubted')))
        -- These events can take the trip from its driver or move their deadline, but never give it to another one.
        AND NOT (NEW.last_event IN ('TripEdited', 'TripOverdue')
                 AND (NEW.driver IS NULL OR (NEW.driver, NEW.accepted_epoch, NEW.accepted_at) = (OLD.driver, OLD.accepted_epoch, OLD.accepted_at)))
@@ -719,7 +720,7 @@ BEGIN
             AND (t.state = 'CANCELLED' OR (t.arrived_at IS NOT NULL) = (t.state IN ('ARRIVED', 'IN_PROGRESS', 'COMPLETED')))
         ) THEN 'trips_arrived_once_there'
         WHEN NOT (
-            t.cancelled_by IN ('RIDER_CHANGED_MIND', 'RIDER_WAITED_TOO_LONG', 'PAYMENT_DECLINED', 'RIDER_BUSY', 'NOT_CALLED', 'NO_SHOW', 'OPERATOR')
+            t.cancelled_by IN ('RIDER_CHANGED_MIND', 'RIDER_WAITED_TOO_LONG', 'PAYMENT_DECLINED', 'RIDER_BUSY', 'NOT_CALLED', 'UNCONFIRMED', 'NO_SHOW', 'OPERATOR')
         ) THEN 'trips_cancelled_by_is_known'
         WHEN NOT (
             (t.state = 'CANCELLED') = (t.cancelled_by IS NOT NULL)
@@ -890,6 +891,10 @@ CREATE TABLE public.requests (
     CONSTRAINT requests_one_answer CHECK ((((trip IS NULL) OR (refusal IS NULL)) AND ((trip IS NULL) = (version IS NULL))))
 );
 
+CREATE TABLE public.restored_trips (
+    trip uuid NOT NULL
+);
+
 CREATE TABLE public.rider_locks (
     rider uuid NOT NULL
 );
@@ -1013,6 +1018,9 @@ ALTER TABLE ONLY public.queues_saved
 
 ALTER TABLE ONLY public.requests
     ADD CONSTRAINT requests_pkey PRIMARY KEY (request_id);
+
+ALTER TABLE ONLY public.restored_trips
+    ADD CONSTRAINT restored_trips_pkey PRIMARY KEY (trip);
 
 ALTER TABLE ONLY public.rider_locks
     ADD CONSTRAINT rider_locks_pkey PRIMARY KEY (rider);

@@ -164,14 +164,15 @@ pub struct HttpConfig {
     /// Maximum number of concurrent requests of one user. More are rejected with 429 RATE_LIMITED.
     /// Long polls and watches count apart, and a user may have eight times as many.
     pub max_per_user: usize,
-    /// Maximum number of connections from one address. More are rejected with 429 RATE_LIMITED. 0
+    /// Maximum number of connections from one address to each port. More are rejected with 429 RATE_LIMITED. 0
     /// means no limit.
     pub connections_per_address: usize,
     /// Number of proxies in front of this gateway that append their caller's address to
     /// `X-Forwarded-For`. With one or more, limits per address use the address in that header, and
     /// `connections_per_address` does not apply.
     pub proxies: usize,
-    /// Timeout for the head of a request, from its first byte to its last, milliseconds.
+    /// Timeout for the head of a request, from its first byte to its last, and for the greeting of a
+    /// gRPC client, milliseconds.
     pub head_ms: u64,
     /// Timeout for the body of a request, milliseconds.
     pub body_ms: u64,
@@ -304,7 +305,8 @@ pub struct SessionConfig {
     pub commands_max: usize,
     /// Maximum size of a message from an app, bytes.
     pub message_max_bytes: usize,
-    /// Interval between WebSocket pings, milliseconds.
+    /// Interval between WebSocket pings, and between the heartbeats of a quiet gRPC session,
+    /// milliseconds.
     pub keepalive_ms: u64,
     /// Time after which a session without any message or pong is closed, milliseconds.
     pub idle_ms: u64,

@@ -194,4 +194,10 @@ impl Handler for TripEvents {
         self.gateway.watches.reload();
         Ok(())
     }
+
+    /// Trips change without Kafka, too, so streams follow them by reading.
+    fn interrupted(&self) {
+        self.missed.notify_one();
+        self.gateway.watches.reload();
+    }
 }

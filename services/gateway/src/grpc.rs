@@ -42,6 +42,11 @@ pub(crate) fn add_services(
     let config = &gateway.config;
     let api = Arc::new(PublicApi::new(admission)?);
     let time_limit = Duration::from_millis(config.http.body_ms + config.http.deadline_ms);
+    let connections = crate::server::graceful_shutdown::connection_limit(&config.http);
+    let server = server
+        .limit_connections(Duration::from_millis(config.http.head_ms), move |address| {
+            connections.acquire(crate::callers::limits::network(address))
+        });
     let mut server = server.add(
         DriverAppServiceServer::new(DriverApp(gateway.clone()))
             .max_decoding_message_size(config.session.message_max_bytes),

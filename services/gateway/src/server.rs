@@ -95,14 +95,15 @@ async fn healthz() -> Response {
 
 async fn readyz(State(gateway): Shared) -> Response {
     let missing = gateway.readiness.missing();
-    let status = if missing.is_empty() {
+    let is_serving = gateway.readiness.is_serving();
+    let status = if is_serving {
         StatusCode::OK
     } else {
         StatusCode::SERVICE_UNAVAILABLE
     };
     (
         status,
-        Json(json!({"ready": missing.is_empty(), "missing": missing})),
+        Json(json!({"ready": is_serving, "missing": missing})),
     )
         .into_response()
 }

@@ -65,6 +65,7 @@ impl TripNews {
                     WebhookEvent::Edited,
                     WebhookEvent::StopReached,
                     WebhookEvent::StopLeft,
+                    WebhookEvent::Doubted,
                 ]
                 .contains(&event)
         })
@@ -151,6 +152,7 @@ fn webhook_event(event: &Event) -> WebhookEvent {
         Event::Moved(_) => WebhookEvent::Moved,
         Event::Edited(_) => WebhookEvent::Edited,
         Event::Overdue(_) => WebhookEvent::Overdue,
+        Event::Doubted(_) => WebhookEvent::Doubted,
         Event::StopReached(_) => WebhookEvent::StopReached,
         Event::StopLeft(_) => WebhookEvent::StopLeft,
         Event::OfferMade(_) => WebhookEvent::OfferMade,
@@ -201,6 +203,7 @@ fn ends_offer(event: &Event) -> bool {
         | Event::DriverArrived(_)
         | Event::StopReached(_)
         | Event::StopLeft(_)
+        | Event::Doubted(_)
         | Event::Expired(_) => false,
     }
 }
@@ -227,7 +230,7 @@ fn messages(
         // Both are in the car.
         Event::StopReached(_) | Event::StopLeft(_) => Vec::new(),
         // An operator gets an alert, and calls the rider.
-        Event::PaymentUnconfirmed(_) => Vec::new(),
+        Event::PaymentUnconfirmed(_) | Event::Doubted(_) => Vec::new(),
         Event::PaymentMethodChanged(_) => edits::of_payment_in_car(after)?,
         Event::DestinationChanged(changed) => of_new_destination(changed, after, rider)?,
         Event::Edited(edited) => edits::of_edited(edited, after, rider)?,

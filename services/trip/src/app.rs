@@ -87,6 +87,16 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
 
     let trips = TripStore::new(pg.clone(), clock.clone(), rules, events::encode)
         .with_cache_size(config.trips_remembered);
+    let doubted = trips
+        .doubt_restored_trips()
+        .await
+        .context("cannot put the trips of a restored backup in doubt")?;
+    if doubted > 0 {
+        tracing::warn!(
+            trips = doubted,
+            "the open trips of a restored backup are in doubt"
+        );
+    }
     let readiness = Readiness::new();
     let server = GrpcServer::new(
         "trip",

@@ -12,7 +12,7 @@
 //!   driver's positions change about it.
 //! - `edit` applies an operator's correction of the order, and `unrecorded` records a ride whose
 //!   steps did not arrive in time. `stops` follows the car from stop to stop. [`course`] is what
-//!   these rules remember.
+//!   these rules remember. `doubt` restrains them for a trip that comes from a backup.
 //! - [`booked`] has the rules of trips that are booked ahead.
 //! - [`reassignment`] gives a trip to another driver or fleet.
 //! - [`records`] has the rules for links, objections, the search and erasure.
@@ -32,6 +32,7 @@ pub mod trip;
 pub(crate) mod booked;
 mod cancellation;
 mod destination;
+mod doubt;
 mod edit;
 mod evidence;
 mod offer;

@@ -38,6 +38,7 @@ mod overdue_ride;
 mod queries;
 mod records;
 mod requests;
+mod restored;
 mod row;
 mod save;
 mod single_statement;

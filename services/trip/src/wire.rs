@@ -98,6 +98,7 @@ impl From<&Trip> for proto::Trip {
             fleet: fleet_name(trip.fleet.as_ref()),
             evidence: trip.evidence.map(Into::into),
             is_payment_unconfirmed: trip.is_payment_unconfirmed,
+            is_in_doubt: trip.is_in_doubt(),
             commissions: trip.commissions.iter().map(commission).collect(),
             waiting_fee: ride.map(|ride| ride.waiting_fee.into()),
             driver_due: trip.driver_due().map(Money::into),
@@ -214,6 +215,9 @@ fn event_body(event: &Event) -> proto::trip_event::Event {
         }),
         Event::Edited(edited) => Proto::Edited(edit::edited(edited)),
         Event::Overdue { former_state, .. } => Proto::Overdue(edit::overdue(former_state)),
+        Event::Doubted { may_be_driven, .. } => Proto::Doubted(proto::TripDoubted {
+            may_be_driven: *may_be_driven,
+        }),
         Event::DestinationChanged(changed) => {
             Proto::DestinationChanged(proto::DestinationChanged {
                 by: match changed.by {
@@ -503,6 +507,7 @@ fn cancellation(state: &State) -> Option<proto::Cancellation> {
         CancelledBy::PaymentDeclined => (By::System, Reason::PaymentDeclined),
         CancelledBy::RiderBusy => (By::System, Reason::RiderBusy),
         CancelledBy::NotCalled => (By::System, Reason::NotCalled),
+        CancelledBy::Unconfirmed => (By::System, Reason::Unconfirmed),
         CancelledBy::NoShow => (By::Driver, Reason::NoShow),
         CancelledBy::Operator { .. } | CancelledBy::Replaced { .. } => {
             (By::Operator, Reason::Operator)

@@ -134,6 +134,7 @@ impl HistoryChecks {
             Event::Cancelled(_) => self.open = None,
             Event::PaymentUnconfirmed(_)
             | Event::PaymentMethodChanged(_)
+            | Event::Doubted(_)
             | Event::StopReached(_)
             | Event::StopLeft(_) => {}
             // The ride was recorded afterwards, whoever had the trip or its offer.

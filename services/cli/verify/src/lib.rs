@@ -38,7 +38,9 @@ use anyhow::Context as _;
 use serde::Serialize;
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection, Row as _, postgres::PgConnectOptions};
 
-pub use self::round::{run_checks, run_checks_until_settled, run_checks_with_progress};
+pub use self::round::{
+    run_checks, run_checks_at_rest, run_checks_until_settled, run_checks_with_progress,
+};
 
 /// The largest number of violations that a check lists.
 pub const MAX_FINDINGS: usize = 20;

@@ -321,6 +321,7 @@ fn notified_of_order(event: &TripEvent, what: &Event, after: &Trip) -> Vec<(Stri
         | Event::DriverKept(_)
         | Event::StopReached(_)
         | Event::StopLeft(_)
+        | Event::Doubted(_)
         | Event::PaymentUnconfirmed(_)
         | Event::PaymentMethodChanged(_)
         | Event::HandedOver(_) => Vec::new(),

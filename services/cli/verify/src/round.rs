@@ -49,6 +49,17 @@ impl Step {
         steps
     }
 
+    const fn holds_at_rest(self) -> bool {
+        match self {
+            Self::OfTrip(_)
+            | Self::OfPayment(_)
+            | Self::History
+            | Self::Receipts
+            | Self::Credit => true,
+            Self::Deadlines | Self::Invoices | Self::Money | Self::Events | Self::Messages => false,
+        }
+    }
+
     async fn run(self, databases: &mut Databases, at: Times) -> anyhow::Result<Vec<CheckResult>> {
         match self {
             Self::OfTrip(check) => Ok(vec![check.run(&mut databases.trip).await?]),
@@ -80,6 +91,21 @@ pub async fn run_checks(
     let mut results = Vec::new();
     for step in Step::all() {
         results.push(step.run(databases, Times { now, slack_s, by }).await?);
+    }
+    Ok(sorted(results))
+}
+
+/// Runs the checks that hold at every moment, for the copy of a city whose services do not run. The
+/// others compare services between which an event can have been on its way, or need a clock.
+pub async fn run_checks_at_rest(databases: &mut Databases) -> anyhow::Result<Vec<CheckResult>> {
+    let never = Times {
+        now: Timestamp::UNIX_EPOCH,
+        slack_s: 0.0,
+        by: Timestamp::UNIX_EPOCH,
+    };
+    let mut results = Vec::new();
+    for step in Step::all().into_iter().filter(|step| step.holds_at_rest()) {
+        results.push(step.run(databases, never).await?);
     }
     Ok(sorted(results))
 }

@@ -165,6 +165,15 @@ pub fn forwarded_address(headers: &HeaderMap, proxies: usize) -> Option<IpAddr> 
     let addresses: Vec<&[u8]> = lines
         .flat_map(|line| line.as_bytes().split(|byte| *byte == b','))
         .collect();
+    if proxies == 0 && !addresses.is_empty() {
+        static IGNORED: Once = Once::new();
+        IGNORED.call_once(|| {
+            tracing::warn!(
+                "X-Forwarded-For is ignored. If a proxy has sent it, all its clients share their limits, such as that of \
+                 sign-in codes; set http.proxies"
+            );
+        });
+    }
     // Counted from the end: each proxy appends, and the client controls what stands before.
     let outermost = addresses.len().checked_sub(proxies)?;
     let text = addresses.get(outermost)?;

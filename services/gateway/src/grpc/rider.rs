@@ -360,7 +360,8 @@ fn rider_reason(sent: CancelReason) -> Result<RiderReason, Problem> {
         | CancelReason::Operator
         | CancelReason::NoShow
         | CancelReason::RiderBusy
-        | CancelReason::NotCalled => Err(Problem::field(
+        | CancelReason::NotCalled
+        | CancelReason::Unconfirmed => Err(Problem::field(
             "reason",
             "must be CANCEL_REASON_CHANGED_MIND or CANCEL_REASON_WAITED_TOO_LONG",
         )),

@@ -3,7 +3,7 @@
 //!
 //! The stream ends with OK when the app closes it. Otherwise its status has a reason code.
 
-use std::{net::IpAddr, sync::Arc};
+use std::{net::IpAddr, sync::Arc, time::Duration};
 
 use futures::{Stream, StreamExt as _, stream};
 use hexcab_proto::gateway::v1::{
@@ -22,10 +22,10 @@ use crate::{
     },
     gateway::Gateway,
     sessions::{
-        driver::{DriverSession, message::Received},
+        driver::{DriverSession, PING_INTERVAL_S, message::Received},
         registry::{CloseReason, CloseSignal},
     },
-    views::message::DriverMessage,
+    views::message::{DriverMessage, PingIntervalView},
 };
 
 /// Who may call each RPC that has no REST route.
@@ -67,7 +67,14 @@ impl DriverAppService for DriverApp {
             Ok(())
         });
         Ok(Response::new(
-            outgoing_messages(messages, close_signal).boxed(),
+            Outgoing {
+                messages,
+                close_signal,
+                keepalive: self.0.config.session.keepalive(),
+                ping_interval_s: PING_INTERVAL_S,
+            }
+            .into_stream()
+            .boxed(),
         ))
     }
 }
@@ -141,25 +148,76 @@ fn incoming_messages(
 }
 
 /// The messages to the app, followed by an error status unless the app closed the session.
-fn outgoing_messages(
+struct Outgoing {
     messages: mpsc::Receiver<Box<DriverMessage>>,
     close_signal: CloseSignal,
-) -> impl Stream<Item = Result<OpenSessionResponse, Status>> {
-    stream::unfold(Some((messages, close_signal)), |state| async move {
-        let (mut messages, close_signal) = state?;
-        let reason = tokio::select! {
+    keepalive: Duration,
+    /// What the app was last told.
+    ping_interval_s: u32,
+}
+
+impl Outgoing {
+    fn into_stream(self) -> impl Stream<Item = Result<OpenSessionResponse, Status>> {
+        stream::unfold(Some(self), |outgoing| async move {
+            let mut outgoing = outgoing?;
+            match outgoing.next().await {
+                Ok(message) => Some((Ok(message_to_proto(message?)), Some(outgoing))),
+                Err(problem) => Some((Err(problem.grpc()), None)),
+            }
+        })
+    }
+
+    async fn next(&mut self) -> Result<Option<DriverMessage>, Problem> {
+        let message = tokio::select! {
             biased;
-            reason = close_signal.closed() => reason,
-            message = messages.recv() => return Some((Ok(message_to_proto(*message?)), Some((messages, close_signal)))),
+            reason = self.close_signal.closed() => match reason.problem() {
+                Some(problem) => return Err(problem),
+                None => self.messages.recv().await,
+            },
+            message = self.messages.recv() => message,
+            // A proxy resets a stream on which the server is silent. HTTP/2's pings do not help:
+            // only a silent client gets them, and a driver sends positions.
+            () = tokio::time::sleep(self.keepalive) => {
+                let interval_s = self.ping_interval_s;
+                return Ok(Some(DriverMessage::PingInterval(PingIntervalView { interval_s })));
+            }
         };
-        match reason.problem() {
-            Some(problem) => Some((Err(problem.grpc()), None)),
-            None => messages.recv().await.map(|message| {
-                (
-                    Ok(message_to_proto(*message)),
-                    Some((messages, close_signal)),
-                )
-            }),
+        if let Some(DriverMessage::PingInterval(told)) = message.as_deref() {
+            self.ping_interval_s = told.interval_s;
         }
-    })
+        Ok(message.map(|message| *message))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hexcab_types::DriverId;
+    use tokio::time::Instant;
+
+    use super::*;
+    use crate::{config::SessionConfig, sessions::registry::DriverSessions};
+
+    #[tokio::test(start_paused = true)]
+    async fn a_quiet_session_repeats_the_last_interval_of_positions() {
+        let config = SessionConfig::default();
+        let began = Instant::now();
+        let sessions = Arc::new(DriverSessions::new(&config));
+        let driver = DriverId::from(uuid::Uuid::from_u128(1));
+        let connected = sessions.connect(driver, began + Duration::from_secs(600));
+        let mut outgoing = Outgoing {
+            messages: connected.messages,
+            close_signal: connected.guard.close_signal(),
+            keepalive: config.keepalive(),
+            ping_interval_s: PING_INTERVAL_S,
+        };
+        let busy = DriverMessage::PingInterval(PingIntervalView { interval_s: 8 });
+        connected.guard.session().send(busy);
+        for at_s in [0, 20, 40] {
+            let sent = outgoing.next().await;
+            assert!(
+                matches!(sent, Ok(Some(DriverMessage::PingInterval(told))) if told.interval_s == 8)
+            );
+            assert_eq!(began.elapsed().as_secs(), at_s);
+        }
+    }
 }

@@ -237,7 +237,7 @@ impl Peers {
         futures::future::join_all(
             self.channels
                 .iter()
-                .map(async |(name, channel)| (*name, serving(channel.clone(), "").await)),
+                .map(async |(name, channel)| (*name, healthy(channel.clone()).await)),
         )
         .await
     }
@@ -263,6 +263,14 @@ pub fn required_trip(trip: Option<Trip>) -> Result<Trip, Problem> {
         tracing::error!("a response of the trip service contains no trip");
         Problem::internal()
     })
+}
+
+async fn healthy(channel: Channel) -> Result<(), String> {
+    match serving(channel.clone(), hexcab_chassis::DEPENDENCIES_HEALTH).await {
+        // Up to 0.1.5, the empty name says the same.
+        Err(code) if code == "NotFound" => serving(channel, "").await,
+        answer => answer,
+    }
 }
 
 async fn serving(channel: Channel, service: &str) -> Result<(), String> {

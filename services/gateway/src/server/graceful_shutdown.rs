@@ -63,19 +63,13 @@ pub async fn serve(
 ) -> anyhow::Result<()> {
     let closing = CancellationToken::new();
     let closed = CancellationToken::new();
-    let max = match config.connections_per_address {
-        0 => usize::MAX,
-        // Behind a proxy, the connections of all clients come from its address.
-        _ if config.proxies > 0 => usize::MAX,
-        max => max,
-    };
     let acceptor = Acceptor {
         listener,
         timeouts: Timeouts {
             head: Duration::from_millis(config.head_ms),
             idle: Duration::from_millis(config.idle_ms),
         },
-        connections: ConcurrencyLimit::new(max),
+        connections: connection_limit(config),
         closing: closing.clone(),
         closed: closed.clone(),
     };
@@ -86,7 +80,7 @@ pub async fn serve(
     ));
     let draining = async {
         shutdown.cancelled().await;
-        open.set(false);
+        open.withdraw();
         is_draining.0.store(true, Ordering::Relaxed);
         drain.await;
         closing.cancel();
@@ -96,6 +90,16 @@ pub async fn serve(
     let serving = axum::serve(acceptor, service).with_graceful_shutdown(closed.cancelled_owned());
     let (served, ()) = tokio::join!(serving.into_future(), draining);
     served.context("the HTTP server failed")
+}
+
+/// The limit of connections per address, for one port.
+pub(crate) fn connection_limit(config: &HttpConfig) -> Arc<ConcurrencyLimit<IpAddr>> {
+    ConcurrencyLimit::new(match config.connections_per_address {
+        0 => usize::MAX,
+        // Behind a proxy, the connections of all clients come from its address.
+        _ if config.proxies > 0 => usize::MAX,
+        max => max,
+    })
 }
 
 #[derive(Debug, Clone)]

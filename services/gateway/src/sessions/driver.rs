@@ -1,8 +1,9 @@
 //! A driver's session, over a WebSocket or gRPC.
 //!
 //! Pings are forwarded to location, if the driver may go online ([`super::profiles`],
-//! [`super::shifts`]). Commands run concurrently, and each gets a result with its request id. An
-//! invalid message gets an error, and the session continues.
+//! [`super::shifts`]). The steps of trips run in their order, each after location has the
+//! positions before it, and each gets a result with its request id. An invalid message gets an
+//! error, and the session continues.
 //!
 //! - [`command`]: the steps of a trip, also used by REST; [`driven`]: the price of the driven way
 //! - `tapped`: steps that state when the driver took them; `swap`: offers to take over a trip
@@ -28,12 +29,17 @@ use std::sync::{
 };
 
 use futures::{
-    FutureExt as _, Stream, StreamExt as _, future::BoxFuture, stream::FuturesUnordered,
+    FutureExt as _, Stream, StreamExt as _,
+    future::{BoxFuture, OptionFuture},
+    stream::FuturesUnordered,
 };
 use hexcab_chassis::{Clock, Priority, load::LoadLimit};
 use hexcab_types::DriverId;
 use http::StatusCode;
-use tokio::{sync::mpsc, time::Instant};
+use tokio::{
+    sync::{mpsc, oneshot},
+    time::Instant,
+};
 use tracing::Instrument as _;
 
 use super::{
@@ -67,7 +73,7 @@ use suggestion::SuggestionReply;
 
 /// How often apps send positions, and how often while the platform has too much work. Positions
 /// must not become older than `dispatch.max_position_age_s`.
-const PING_INTERVAL_S: u32 = 4;
+pub(crate) const PING_INTERVAL_S: u32 = 4;
 const BUSY_PING_INTERVAL_S: u32 = 8;
 
 /// What the sessions of all drivers share.
@@ -171,6 +177,8 @@ impl DriverSession {
             suggestion::send_current(&self.context.peers, self.guard.user(), self.guard.session());
         commands.push(shown.boxed());
         let mut is_open = true;
+        // Closes when the last step that has arrived is done.
+        let mut last_step = oneshot::channel::<()>().1;
         // Only kept alive: dropping it ends the messages of the log.
         let mut _listening = None;
         // Commands that have arrived are completed, also after the app has left.
@@ -203,7 +211,20 @@ impl DriverSession {
                     }
                 }
                 DriverInput::Command(command) => match self.admit(commands.len()) {
-                    Ok(()) => commands.push(self.execute(request_id, command, remarks).boxed()),
+                    Ok(()) => {
+                        let (running, done) = oneshot::channel();
+                        let previous = std::mem::replace(&mut last_step, done);
+                        let positions = command
+                            .step
+                            .uses_track()
+                            .then(|| self.ping_queue.delivered());
+                        let step = self.execute(request_id, command, remarks);
+                        commands.push(Box::pin(async move {
+                            let _ = tokio::join!(previous, OptionFuture::from(positions));
+                            step.await;
+                            drop(running);
+                        }));
+                    }
                     Err(problem) => self.send_result(request_id, Err(problem)),
                 },
                 DriverInput::SuggestionReply(answer) => match self.admit(commands.len()) {

@@ -24,7 +24,7 @@ use hexcab_proto::location::v1::{
 use hexcab_types::DriverId;
 use parking_lot::Mutex;
 use tokio::{
-    sync::{Notify, Semaphore, mpsc},
+    sync::{Notify, Semaphore, mpsc, watch},
     time::{Instant, timeout},
 };
 use tokio_stream::wrappers::ReceiverStream;
@@ -95,6 +95,13 @@ pub fn number_features<'a>(
     sets
 }
 
+/// Whose pings a batch has.
+struct Senders {
+    drivers: Vec<DriverId>,
+    /// The number of pings of the queue, up to the last one of this batch.
+    pings_so_far: u64,
+}
+
 /// The pings of one city that wait to be sent to location.
 #[derive(Debug)]
 pub struct PingQueue {
@@ -102,7 +109,10 @@ pub struct PingQueue {
     config: PingConfig,
     waiting: Mutex<VecDeque<WaitingPing>>,
     filled: Notify,
+    /// How many pings were pushed. It changes only while `waiting` is locked.
     taken: AtomicU64,
+    /// How many of the first pings location has confirmed, or is not expected to.
+    settled: watch::Sender<u64>,
     dropped: AtomicU64,
 }
 
@@ -114,6 +124,7 @@ impl PingQueue {
             waiting: Mutex::default(),
             filled: Notify::new(),
             taken: AtomicU64::new(0),
+            settled: watch::Sender::new(0),
             dropped: AtomicU64::new(0),
         }
     }
@@ -124,10 +135,11 @@ impl PingQueue {
 
     /// Adds a ping. A full queue drops its oldest one. Every `span_one_in`-th ping gets a span.
     pub fn push(&self, driver: DriverId, ping: Ping, features: Arc<[String]>) {
-        let number = self.taken.fetch_add(1, Ordering::Relaxed);
+        let number = self.taken.load(Ordering::Relaxed);
         let _sampled = (self.config.span_one_in > 0 && number.is_multiple_of(self.config.span_one_in))
             .then(|| tracing::info_span!(parent: None, "gateway.ping", hexcab.driver = %driver, hexcab.city = self.city).entered());
         let mut waiting = self.waiting.lock();
+        self.taken.fetch_add(1, Ordering::Relaxed);
         if waiting.len() >= self.config.queue_max.max(1) {
             waiting.pop_front();
             self.dropped.fetch_add(1, Ordering::Relaxed);
@@ -141,9 +153,26 @@ impl PingQueue {
         self.filled.notify_one();
     }
 
+    /// Returns when location has the pings that were pushed before this call, also by a driver's
+    /// former session. Rides go on without location, so it also returns when the stream fails, or
+    /// after the time for an answer.
+    pub(crate) fn delivered(&self) -> impl Future<Output = ()> + Send + use<> {
+        let pushed = self.taken.load(Ordering::Relaxed);
+        let mut settled = self.settled.subscribe();
+        let limit = Duration::from_millis(self.config.answer_ms);
+        async move {
+            let _ = timeout(limit, settled.wait_for(|settled| *settled >= pushed)).await;
+        }
+    }
+
+    fn settle(&self, pings: u64) {
+        self.settled
+            .send_modify(|settled| *settled = pings.max(*settled));
+    }
+
     /// Waits for a ping, collects more for the linger time, and returns the batch with the oldest
     /// first. If the future is dropped, the pings stay in the queue.
-    async fn next_batch(&self) -> (Vec<DriverId>, StreamPingsRequest) {
+    async fn next_batch(&self) -> (Senders, StreamPingsRequest) {
         let batch_max = self.config.batch_max.clamp(1, BATCH_LIMIT);
         // `Notify` keeps a signal of a ping that an earlier batch has already taken, so the queue
         // can be empty after the wait.
@@ -156,6 +185,7 @@ impl PingQueue {
         let mut waiting = self.waiting.lock();
         let size = waiting.len().min(batch_max);
         let mut batch: Vec<WaitingPing> = waiting.drain(..size).collect();
+        let pings_so_far = self.taken.load(Ordering::Relaxed) - waiting.len() as u64;
         drop(waiting);
         let features = batch.iter_mut().map(|it| (&mut it.ping, &it.features));
         let feature_sets = number_features(features);
@@ -165,7 +195,13 @@ impl PingQueue {
             pings,
             feature_sets,
         };
-        (drivers, request)
+        (
+            Senders {
+                drivers,
+                pings_so_far,
+            },
+            request,
+        )
     }
 
     /// Sends pings to location until shutdown. `refused` is called for every ping that location
@@ -192,6 +228,7 @@ impl PingQueue {
                 }
                 Some(Err(broken)) => broken,
             };
+            self.settle(self.taken.load(Ordering::Relaxed));
             tracing::warn!(
                 city = self.city,
                 error = format!("{broken:#}"),
@@ -220,7 +257,7 @@ struct Stream<'a, F> {
     queue: &'a PingQueue,
     refused: &'a F,
     /// The batches without an answer: when each was sent, and the drivers of its pings.
-    unanswered: Mutex<VecDeque<(Instant, Vec<DriverId>)>>,
+    unanswered: Mutex<VecDeque<(Instant, Senders)>>,
 }
 
 impl<F: Fn(DriverId, RejectedPing)> Stream<'_, F> {
@@ -260,12 +297,12 @@ impl<F: Fn(DriverId, RejectedPing)> Stream<'_, F> {
                 // The answer returns the permit. While location is slow, pings stay in the queue,
                 // which can drop the oldest ones.
                 let permit = capacity.acquire().await?;
-                let Ok((drivers, batch)) = timeout(left, self.queue.next_batch()).await else {
+                let Ok((senders, batch)) = timeout(left, self.queue.next_batch()).await else {
                     break;
                 };
                 permit.forget();
                 // Before the batch is sent, so that its answer always finds it.
-                self.unanswered.lock().push_back((Instant::now(), drivers));
+                self.unanswered.lock().push_back((Instant::now(), senders));
                 batches.send(batch).await?;
             }
             // All permits are back when the last batch is answered.
@@ -289,12 +326,13 @@ impl<F: Fn(DriverId, RejectedPing)> Stream<'_, F> {
 
     /// Reports the rejected pings of the oldest unanswered batch.
     fn handle_answer(&self, answer: StreamPingsResponse) {
-        let Some((_, drivers)) = self.unanswered.lock().pop_front() else {
+        let Some((_, senders)) = self.unanswered.lock().pop_front() else {
             return;
         };
+        self.queue.settle(senders.pings_so_far);
         for rejected in answer.rejected {
             let index = usize::try_from(rejected.index).unwrap_or(usize::MAX);
-            if let Some(driver) = drivers.get(index) {
+            if let Some(driver) = senders.drivers.get(index) {
                 (self.refused)(*driver, rejected);
             }
         }
@@ -384,5 +422,20 @@ mod tests {
         push(&queue, 0..1);
         let (batch, ()) = tokio::join!(next(&queue), async { push(&queue, 1..3) });
         assert_eq!(batch, [0, 1, 2]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_step_waits_for_the_earlier_pings_only() {
+        let queue = queue(100);
+        push(&queue, 0..5);
+        let mut delivered = Box::pin(queue.delivered());
+        push(&queue, 5..9);
+        for is_delivered in [false, true] {
+            queue.settle(queue.next_batch().await.0.pings_so_far);
+            assert_eq!(futures::poll!(&mut delivered).is_ready(), is_delivered);
+        }
+        let began = Instant::now();
+        queue.delivered().await;
+        assert_eq!(began.elapsed().as_millis(), queue.config.answer_ms.into());
     }
 }

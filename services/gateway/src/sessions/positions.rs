@@ -204,6 +204,8 @@ struct CarPosition {
     view: DriverPositionView,
     /// Whether the heading is meaningful.
     is_moving: bool,
+    /// Whether the driver's app says that it has no trip.
+    is_free: bool,
 }
 
 impl CarPosition {
@@ -211,6 +213,10 @@ impl CarPosition {
         Some(Self {
             view: DriverPositionView::from_response(response)?,
             is_moving: response.moving,
+            is_free: matches!(
+                response.status(),
+                DriverStatus::Available | DriverStatus::Offline
+            ),
         })
     }
 
@@ -219,6 +225,7 @@ impl CarPosition {
         Self {
             view,
             is_moving: false,
+            is_free: false,
         }
     }
 }
@@ -301,6 +308,10 @@ impl PositionFeed {
                 if let Some(at) = positions.get(&followed.driver)
                     && trips.is_due(*trip, &at.view)
                 {
+                    // The event of the end can be late, and the driver's way is private from then on.
+                    if at.is_free && self.has_left(*trip, followed.driver).await {
+                        continue;
+                    }
                     let at = self.with_arrival(at.clone(), followed.next_stop.as_ref());
                     audience.send(*trip, followed.rider, &at);
                     // The arrival time takes a while to calculate.
@@ -308,6 +319,11 @@ impl PositionFeed {
                 }
             }
         }
+    }
+
+    async fn has_left(&self, trip: TripId, driver: DriverId) -> bool {
+        let read = self.peers.get_trip(trip).await;
+        read.is_ok_and(|trip| !is_driven(trip.state()) || trip.driver != driver.name())
     }
 
     /// The position of a rider's driver, with the time until the next stop.

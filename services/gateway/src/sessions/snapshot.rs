@@ -120,7 +120,10 @@ impl Snapshots {
         for (rider, session) in self.push.riders.all() {
             is_complete &= is_sent(self.send_to_rider(rider, &session).await);
         }
-        for (driver, session) in self.push.drivers.all() {
+        // Most drivers are free, and those with a trip must not wait for them.
+        let mut drivers = self.push.drivers.all();
+        drivers.sort_by_cached_key(|(_, session)| session.open_trips().is_empty());
+        for (driver, session) in drivers {
             is_complete &= is_sent(self.send_to_driver(driver, &session).await);
         }
         is_complete

@@ -134,6 +134,8 @@ pub struct TripView {
     /// Whether the ride is booked, and its rider has not confirmed the payment for their bank in time.
     /// An operator can then have it paid in the car.
     pub is_payment_unconfirmed: bool,
+    /// Whether the trip comes from a backup, and nobody has confirmed it since. Until then it costs no fee.
+    pub is_in_doubt: bool,
     /// When the trip was requested.
     pub created_at: Option<Timestamp>,
     /// When the trip last changed.
@@ -351,6 +353,7 @@ impl TripView {
             }),
             evidence: trip.evidence.as_ref().map(Into::into),
             is_payment_unconfirmed: trip.is_payment_unconfirmed,
+            is_in_doubt: trip.is_in_doubt,
             waiting_fee: trip.waiting_fee.clone().map(Into::into),
             extras: trip.extras.iter().map(Into::into).collect(),
             rounding: trip.rounding.clone().map(Into::into),

@@ -1,9 +1,9 @@
 //! Finds the trip events about which an operator should decide: a fee that was waived, a price that
-//! the track does not fully support, and a booked ride that is overdue or has no hold.
+//! the track does not fully support, a booked ride that is overdue or has no hold, and a trip in doubt.
 
 use hexcab_proto::{
     convert::{name, timestamp},
-    trip::v1::{TrackEvidence, TrackFinding, TripEvent, trip_event::Event},
+    trip::v1::{State, TrackEvidence, TrackFinding, TripEvent, trip_event::Event},
 };
 use uuid::Uuid;
 
@@ -19,6 +19,16 @@ pub fn alert(event: &TripEvent) -> Option<NewAlert> {
     let trip = event.after.as_ref()?;
     let (kind, measured) = match (event.event.as_ref()?, &trip.evidence) {
         (Event::PaymentUnconfirmed(_), _) => (AlertKind::PaymentUnconfirmed, Measured::default()),
+        (Event::Doubted(doubted), _) if doubted.may_be_driven => {
+            (AlertKind::TripInDoubt, Measured::default())
+        }
+        // One alert is enough, unless the trip loses the driver on whom the office has counted.
+        (Event::Overdue(overdue), _)
+            if trip.is_in_doubt
+                && !matches!(overdue.former_state(), State::EnRoute | State::Arrived) =>
+        {
+            (AlertKind::TripInDoubt, Measured::default())
+        }
         (Event::Overdue(_), _) => (AlertKind::BookingOverdue, Measured::default()),
         (Event::Cancelled(_), Some(evidence)) if evidence.waived.is_some() => {
             (AlertKind::FeeWaived, Measured::default())

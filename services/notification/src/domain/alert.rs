@@ -39,6 +39,8 @@ text_enum! {
         FareUnpaid = "FARE_UNPAID",
         /// The amount of a taximeter is far from the estimate, and is not confirmed.
         FareImplausible = "FARE_IMPLAUSIBLE",
+        /// The trip was open in a restored backup, and may have been driven since.
+        TripInDoubt = "TRIP_IN_DOUBT",
     }
 }
 
@@ -62,6 +64,7 @@ impl AlertKind {
             Self::DriverStanding => "alert.driver_standing",
             Self::FareUnpaid => "alert.fare_unpaid",
             Self::FareImplausible => "alert.fare_implausible",
+            Self::TripInDoubt => "alert.trip_in_doubt",
         }
     }
 }

@@ -79,6 +79,8 @@ pub(crate) const PART_SEPARATOR: &str = ",";
 pub(crate) const NEW_PHONE: &str = "PHONE";
 /// The reason of the cancellation of a trip that waited for a call.
 const NOT_CALLED: &str = "NOT_CALLED";
+/// That of a trip that stayed in doubt after a restore.
+const UNCONFIRMED: &str = "UNCONFIRMED";
 
 /// For how long after the event a device is notified about a message that has no expiry of its own.
 /// Later, the trip has changed again.
@@ -188,12 +190,12 @@ impl NewMessage {
     }
 
     /// Whether the message is only in the log. A trip for which nobody called ends 12 hours after
-    /// its estimate, which is usually at night, and nobody waits for its car. A note is for
-    /// the driver, and the fields of an invoice concern neither side.
+    /// its estimate, which is usually at night, and nobody waits for its car. So does one in
+    /// doubt. A note is for the driver, and the fields of an invoice concern neither side.
     pub fn is_silent(&self) -> bool {
         matches!(
             (self.reason, self.user),
-            (NOT_CALLED | "INVOICE", _) | ("NOTE" | "NOTE,INVOICE", User::Rider(_))
+            (NOT_CALLED | UNCONFIRMED | "INVOICE", _) | ("NOTE" | "NOTE,INVOICE", User::Rider(_))
         )
     }
 }

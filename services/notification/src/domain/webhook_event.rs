@@ -51,5 +51,7 @@ text_enum! {
         /// The car is at a stop.
         StopReached = "trip.stop_reached",
         StopLeft = "trip.stop_left",
+        /// The trip comes from a backup, and can have ended since.
+        Doubted = "trip.doubted",
     }
 }

@@ -244,6 +244,7 @@ fn phase(event: trip_event::Event) -> Option<TripPhase> {
         | E::HandedOver(_)
         | E::Moved(_)
         | E::Overdue(_)
+        | E::Doubted(_)
         | E::DriverKept(_)
         | E::StopReached(_)
         | E::PaymentUnconfirmed(_)
@@ -344,7 +345,8 @@ fn cancellation_kind(after: &trip::Trip) -> EndingKind {
             | trip::CancelReason::PaymentDeclined
             | trip::CancelReason::Operator
             | trip::CancelReason::RiderBusy
-            | trip::CancelReason::NotCalled,
+            | trip::CancelReason::NotCalled
+            | trip::CancelReason::Unconfirmed,
         )
         | None => EndingKind::Cancelled,
     }

@@ -257,6 +257,7 @@ impl Monitor {
             | Event::DriverKept { .. }
             | Event::StopReached { .. }
             | Event::StopLeft { .. }
+            | Event::Doubted { .. }
             | Event::DestinationChanged(_)
             | Event::PaymentUnconfirmed
             | Event::PaymentMethodChanged { .. }

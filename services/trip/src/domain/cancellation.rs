@@ -113,7 +113,7 @@ fn with_fee(trip: &Trip, by: CancelledBy, fee: Money, rules: &Rules) -> Result<E
     ))
 }
 
-fn without_fee(trip: &Trip, by: CancelledBy) -> Event {
+pub(super) fn without_fee(trip: &Trip, by: CancelledBy) -> Event {
     cancelled(
         trip,
         Cancellation {

@@ -140,6 +140,8 @@ pub enum Command {
     },
     /// The pickup time of a booked trip has passed while no deadline was executed.
     NoteOverdue,
+    /// The trip was open in a backup that has been restored.
+    NoteRestore,
     /// The driver who accepted this offer has not set out, and does not answer.
     ReleaseAbsent {
         offer_number: i32,
@@ -234,6 +236,7 @@ impl Command {
             Self::Replace { .. } => "replace",
             Self::ReleaseAbsent { .. } => "release absent",
             Self::NoteOverdue => "note overdue",
+            Self::NoteRestore => "note restore",
             Self::CompleteUnpaid { .. } => "complete unpaid",
             Self::Settle(_) => "settle",
             Self::ReachStop { .. } => "reach stop",

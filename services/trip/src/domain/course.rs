@@ -4,7 +4,7 @@
 use hexcab_types::{CardId, DriverId, OperatorId, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::{Edited, EditedPart, Order, PaymentMethod, State};
+use super::{Edited, EditedPart, Order, PaymentMethod, State, doubt::Doubt};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -23,6 +23,8 @@ pub struct Course {
     /// What the passenger did not pay in the car.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) unpaid_minor: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) doubt: Option<Doubt>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

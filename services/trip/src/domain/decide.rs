@@ -3,7 +3,7 @@
 //!
 //! Each accepted command gives exactly one event. A finished trip never changes (I3). If two
 //! commands compete, the refusal of the losing one names what happened instead (I5). Only its
-//! completion or an operator ends a ride with the rider in the car.
+//! completion or an operator ends a ride with the rider in the car, unless it is in doubt.
 //!
 //! The caller passes the time and saves the event. This module sees one trip only: the database
 //! checks whether a rider or driver has another one (I1).
@@ -17,7 +17,7 @@ use hexcab_types::Timestamp;
 use super::{
     Arrival, Booking, Canceller, Command, Event, Refusal, Ride, Rules, State, Trip,
     booked::{booking, call, new_time, overdue, schedule, unconfirmed},
-    cancellation, destination, edit, evidence, offer,
+    cancellation, destination, doubt, edit, evidence, offer,
     order::search,
     reassignment::{assignment, exchange, handover, release},
     ride, stops, tap, unfinished, unrecorded, waiting,
@@ -33,13 +33,23 @@ pub fn decide(
     rules: &Rules,
     now: Timestamp,
 ) -> Result<Event, Refusal> {
+    let event = decide_by_state(trip, command, rules, now)?;
+    Ok(doubt::restrain(trip, command, event, now))
+}
+
+fn decide_by_state(
+    trip: &Trip,
+    command: &Command,
+    rules: &Rules,
+    now: Timestamp,
+) -> Result<Event, Refusal> {
     use Command::{
         Accept, Activate, Arrive, Assign, Call, Cancel, ChangeDestination, CloseRide, Complete,
         CompleteUnpaid, ConfirmPromise, Decline, Edit, EndPromise, Exchange, ExpireOffer,
         ExpireRequest, ForceComplete, ForceEnd, ForceStart, GiveUpCall, HandOver, KeepDriver,
-        LeaveStop, Move, NoShow, NoteOverdue, NoteUnconfirmedHold, Offer, OrderAgain, PayInCar,
-        PickupTimeout, Promise, ReachStop, Reassign, Release, ReleaseAbsent, Remind, Replace,
-        Settle, Start, Tapped, WithEvidence, Withdraw,
+        LeaveStop, Move, NoShow, NoteOverdue, NoteRestore, NoteUnconfirmedHold, Offer, OrderAgain,
+        PayInCar, PickupTimeout, Promise, ReachStop, Reassign, Release, ReleaseAbsent, Remind,
+        Replace, Settle, Start, Tapped, WithEvidence, Withdraw,
     };
     use State::{
         Arrived, Cancelled, Completed, EnRoute, Expired, InProgress, Offered, Requested, Scheduled,
@@ -372,6 +382,10 @@ pub fn decide(
         ) => unconfirmed::note(trip, rules, now),
         (
             Scheduled(_) | Requested | Offered(_) | EnRoute(_) | Arrived(_) | InProgress(_),
+            NoteRestore,
+        ) => Ok(doubt::note(trip, rules, now)),
+        (
+            Scheduled(_) | Requested | Offered(_) | EnRoute(_) | Arrived(_) | InProgress(_),
             PayInCar { operator, method },
         ) => unconfirmed::pay_in_car(trip, *operator, *method, rules),
 
@@ -414,6 +428,7 @@ pub fn decide(
             | Edit(_)
             | Replace { .. }
             | NoteOverdue
+            | NoteRestore
             | CompleteUnpaid { .. }
             | Settle(_)
             | ReachStop { .. }

@@ -169,7 +169,12 @@ pub enum Event {
     },
     /// An operator corrected the order.
     Edited(Box<Edited>),
-    /// The booked trip is long overdue, and waits for an operator's call.
+    /// The trip comes from a backup, and can have ended since.
+    Doubted {
+        state: Box<State>,
+        may_be_driven: bool,
+    },
+    /// The trip is long overdue or may have been driven, and waits for a call.
     Overdue {
         former_state: Box<State>,
         /// The last instant of the call.
@@ -310,6 +315,7 @@ impl Event {
             Self::Exchanged(_) => "TripExchanged",
             Self::Edited(_) => "TripEdited",
             Self::Overdue { .. } => "TripOverdue",
+            Self::Doubted { .. } => "TripDoubted",
             Self::StopReached { .. } => "StopReached",
             Self::StopLeft { .. } => "StopLeft",
             Self::Expired => "TripExpired",

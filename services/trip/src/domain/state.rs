@@ -148,6 +148,8 @@ pub enum CancelledBy {
         operator: OperatorId,
         replacement: TripId,
     },
+    /// The trip was in doubt after a restore, and nobody has confirmed it.
+    Unconfirmed,
 }
 
 impl CancelledBy {
@@ -165,6 +167,7 @@ impl CancelledBy {
             | Self::PaymentDeclined
             | Self::RiderBusy
             | Self::NotCalled
+            | Self::Unconfirmed
             | Self::NoShow => None,
         }
     }
@@ -185,6 +188,7 @@ impl CancelledBy {
             Self::PaymentDeclined => "PAYMENT_DECLINED",
             Self::RiderBusy => "RIDER_BUSY",
             Self::NotCalled => "NOT_CALLED",
+            Self::Unconfirmed => "UNCONFIRMED",
             Self::NoShow => "NO_SHOW",
             Self::Operator { .. } | Self::Replaced { .. } => "OPERATOR",
         }

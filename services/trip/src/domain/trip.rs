@@ -11,7 +11,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Acceptance, Additions, Arrival, Booking, Course, EditedPart, Event, Evidence, Exclusion,
-    ExclusionReason, Ride, State, course::StopVisit,
+    ExclusionReason, Ride, State,
+    course::StopVisit,
+    doubt::{self, Doubt},
 };
 
 // Released paths.
@@ -81,6 +83,7 @@ impl Trip {
         self.version += 1;
         self.updated_at = at;
         self.wrong_codes = 0;
+        self.course.doubt.take_if(|_| doubt::confirms(event));
         self.state = match event {
             Event::Requested { request_expires_at } | Event::Activated { request_expires_at } => {
                 self.request_expires_at = *request_expires_at;
@@ -126,6 +129,7 @@ impl Trip {
                 held_since,
                 ..
             } => {
+                self.order.pickup_time.get_or_insert(self.created_at);
                 self.order.waits_for_call = true;
                 self.order.activates_at = Some(*call_until);
                 self.held_since = *held_since;
@@ -133,6 +137,17 @@ impl Trip {
                     is_reminded: true,
                     promise: None,
                 })
+            }
+            Event::Doubted {
+                state,
+                may_be_driven,
+            } => {
+                self.course.doubt = Some(if *may_be_driven {
+                    Doubt::MayBeDriven
+                } else {
+                    Doubt::MayBeCancelled
+                });
+                State::clone(state)
             }
             Event::HandedOver {
                 handover,

@@ -51,7 +51,13 @@ fn expected_duration(order: &Order) -> TimeDelta {
 /// When a ride that started at this time is certainly over: it has taken twice as long as expected.
 fn certain_end(trip: &Trip, started_at: Timestamp) -> Timestamp {
     let expected = expected_duration(&trip.order);
-    (started_at + expected).max(trip.updated_at) + expected.max(DELAY_MIN)
+    // A restore changes the trip, but does not show that the ride still ran.
+    let running_at = if trip.is_in_doubt() {
+        started_at
+    } else {
+        trip.updated_at
+    };
+    (started_at + expected).max(running_at) + expected.max(DELAY_MIN)
 }
 
 /// An operator reports that the ride reached its destination, and can say what the taximeter

@@ -220,6 +220,7 @@ pub fn canceller(request: &proto::CancelTripRequest) -> Result<Canceller, FieldE
             | CancelReason::Operator
             | CancelReason::NoShow
             | CancelReason::NotCalled
+            | CancelReason::Unconfirmed
             | CancelReason::RiderBusy,
         ) => {
             return Err(FieldError::new("reason", "is not allowed for a rider"));
@@ -231,6 +232,7 @@ pub fn canceller(request: &proto::CancelTripRequest) -> Result<Canceller, FieldE
             | CancelReason::Operator
             | CancelReason::NoShow
             | CancelReason::NotCalled
+            | CancelReason::Unconfirmed
             | CancelReason::RiderBusy,
         ) => {
             return Err(FieldError::new("reason", "is not allowed for a service"));

@@ -464,6 +464,7 @@ impl StateColumns {
             "PAYMENT_DECLINED" => CancelledBy::PaymentDeclined,
             "RIDER_BUSY" => CancelledBy::RiderBusy,
             "NOT_CALLED" => CancelledBy::NotCalled,
+            "UNCONFIRMED" => CancelledBy::Unconfirmed,
             "NO_SHOW" => CancelledBy::NoShow,
             "OPERATOR" if self.replaced_by.is_some() => CancelledBy::Replaced {
                 operator: OperatorId::from(self.cancel_operator?),

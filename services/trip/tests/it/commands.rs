@@ -165,6 +165,8 @@ commands! {
         ["TripCancelled",    "TripCancelled",   "TripCancelled",      "TripCancelled", "TripCancelled",     "TRIP_STARTED"];
     NoteOverdue, |_| Command::NoteOverdue,
         ["NOT_STALLED",      "NOT_STALLED",     "NOT_STALLED",        "NOT_STALLED",   "NOT_STALLED",       "TRIP_STARTED"];
+    NoteRestore, |_| Command::NoteRestore,
+        ["TripDoubted",      "TripDoubted",     "TripDoubted",        "TripDoubted",   "TripDoubted",       "TripDoubted"];
     Tapped { .. }, |it| Command::Tapped { at: start(), command: Box::new(Command::Arrive { driver: it.driver, position: it.trip.order.pickup, accuracy_m: 0 }) },
         ["NOT_YOUR_TRIP",    "NOT_YOUR_TRIP",   "OFFER_NOT_ACCEPTED", "DriverArrived", "ALREADY_ARRIVED",   "TRIP_STARTED"];
     WithEvidence { .. }, |it| with_finding(cancel(it.rider), Finding::DidNotApproach),

@@ -399,6 +399,7 @@ fn operations_of_the_sweeper(events: &[TripEvent]) -> Vec<Operation> {
             | Event::DriverKept(_)
             | Event::StopReached(_)
             | Event::StopLeft(_)
+            | Event::Doubted(_)
             | Event::PaymentUnconfirmed(_)
             | Event::PaymentMethodChanged(_)
             | Event::Activated(_) => return None,

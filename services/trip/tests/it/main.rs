@@ -74,6 +74,7 @@ mod random_histories;
 mod ratings;
 mod replicas;
 mod report;
+mod restored;
 mod rides;
 mod settlements;
 mod single_statement;

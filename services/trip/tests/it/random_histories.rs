@@ -115,9 +115,9 @@ fn no_history_breaks_an_invariant() {
     println!("{counts:#?}");
     // Random commands hardly ever confirm a promise in time.
     counts.remove("PromiseConfirmed ");
-    // There are 25 other kinds of events. Releases have three causes and cancellations six. An
+    // There are 26 other kinds of events. Releases have three causes and cancellations seven. An
     // exchange takes a trip from a driver or from nobody.
-    assert_eq!(counts.len(), 22 + 3 + 6 + 2, "{counts:?}");
+    assert_eq!(counts.len(), 23 + 3 + 7 + 2, "{counts:?}");
 }
 
 proptest! {

@@ -85,7 +85,7 @@ pub fn all() -> Vec<Transition> {
 }
 
 /// The state, and the properties of a trip that allow other commands.
-fn kind(trip: &Trip) -> (&'static str, [bool; 7]) {
+fn kind(trip: &Trip) -> (&'static str, [bool; 8]) {
     let is_promised = matches!(&trip.state, State::Scheduled(booking) if booking.promise.is_some());
     let is_booked = trip.order.activates_at.is_some();
     let properties = [
@@ -93,6 +93,7 @@ fn kind(trip: &Trip) -> (&'static str, [bool; 7]) {
         is_booked,
         trip.order.waits_for_call,
         trip.is_payment_unconfirmed,
+        trip.is_in_doubt(),
         trip.order.journey.stops.is_empty(),
         decide(
             trip,

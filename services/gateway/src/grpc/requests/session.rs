@@ -154,7 +154,8 @@ pub(crate) fn parse_ping(ping: DriverPing) -> Result<PingMessage, Problem> {
         lon: at.lon,
         recorded_at_ms: ping.record_time_ms,
         status,
-        heading_deg: known(ping.heading_deg),
+        // A field that is left out arrives as 0, so north is 360.
+        heading_deg: known(ping.heading_deg).filter(|_| ping.heading_deg != 0),
         speed_cm_s: known(ping.speed_cm_s),
         accuracy_m: known(ping.accuracy_m),
         product,

@@ -64,6 +64,7 @@ impl IntoProto for TripView {
             cancellation: self.cancellation.into_proto(),
             evidence: self.evidence.into_proto(),
             is_payment_unconfirmed: self.is_payment_unconfirmed,
+            is_in_doubt: self.is_in_doubt,
             create_time: self.created_at.into_proto(),
             update_time: self.updated_at.into_proto(),
             accept_time: self.accepted_at.into_proto(),

@@ -33,6 +33,8 @@ pub fn routes() -> Vec<Route> {
 pub struct ServerProblems {
     /// The oldest first.
     problems: Vec<ServerProblem>,
+    /// When a backup was last restored for practice, and found to be whole.
+    restore_checked_at: Option<Timestamp>,
 }
 
 /// A problem that lasts.

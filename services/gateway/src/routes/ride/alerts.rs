@@ -119,6 +119,7 @@ pub struct AlertView {
     /// STEP_CONFLICT: a driver's step has arrived late, and does not fit the trip or its track.
     /// BOOKING_AT_RISK: a pre-booking has no driver after its departure time, or its car will be late.
     /// DRIVER_STANDING: the car stands on its way to the pickup, and keeps the trip.
+    /// TRIP_IN_DOUBT: the trip was open in a restored backup, and may have been driven since.
     /// FARE_UNPAID: the passenger has left without paying.
     /// FARE_IMPLAUSIBLE: a taximeter's amount is far from the estimate, and is not confirmed.
     /// PAYMENT_UNCONFIRMED: the rider of a booked ride has not confirmed its payment for their

@@ -81,6 +81,14 @@ pub struct Completion {
 }
 
 impl Step {
+    /// Whether the car's positions can decide its time or its price.
+    pub(super) const fn uses_track(&self) -> bool {
+        match self {
+            Self::Arrive { .. } | Self::Start { .. } | Self::Complete(_) | Self::NoShow => true,
+            Self::Accept { .. } | Self::Decline { .. } | Self::Release => false,
+        }
+    }
+
     pub fn span_name(&self) -> &'static str {
         match self {
             Self::Accept { .. } => "gateway.accept",

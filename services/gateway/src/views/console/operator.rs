@@ -109,6 +109,7 @@ fn parts(event: Option<&Event>) -> (&'static str, Option<&str>, Option<i32>) {
         Some(Event::DestinationChanged(_)) => ("DestinationChanged", None, None),
         Some(Event::StopReached(_)) => ("StopReached", None, None),
         Some(Event::StopLeft(_)) => ("StopLeft", None, None),
+        Some(Event::Doubted(_)) => ("TripDoubted", None, None),
         Some(Event::DriverKept(_)) => ("DriverKept", None, None),
         Some(Event::PaymentUnconfirmed(_)) => ("PaymentUnconfirmed", None, None),
         Some(Event::PaymentMethodChanged(_)) => ("PaymentMethodChanged", None, None),

@@ -237,6 +237,7 @@ pub fn samples() -> Vec<(TripEvent, Vec<(String, &'static str)>)> {
         all.push((Event::DestinationChanged(changed), trip(true), expected));
     }
     all.push((Event::DriverKept(Default::default()), trip(true), vec![]));
+    all.push((Event::Doubted(Default::default()), trip(true), vec![]));
     all.push((
         Event::PaymentUnconfirmed(Default::default()),
         trip(true),

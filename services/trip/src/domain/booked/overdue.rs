@@ -26,14 +26,18 @@ pub fn is_overdue(trip: &Trip, now: Timestamp) -> bool {
 }
 
 pub fn note(trip: &Trip, now: Timestamp) -> Result<Event, Refusal> {
-    if !is_overdue(trip, now) {
+    if !is_overdue(trip, now) && !trip.seeks_second_car() {
         return Err(Refusal::NotStalled);
     }
-    Ok(Event::Overdue {
+    Ok(wait_for_call(trip, now))
+}
+
+pub(crate) fn wait_for_call(trip: &Trip, now: Timestamp) -> Event {
+    Event::Overdue {
         former_state: Box::new(trip.state.clone()),
         call_until: now + CALL_WINDOW,
         held_since: new_time::held_since(trip),
-    })
+    }
 }
 
 /// Whether the driver set out so late that the rider could not be expected to wait for them.

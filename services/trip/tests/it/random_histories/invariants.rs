@@ -68,6 +68,7 @@ impl EventChecker {
                 self.promised = false;
             }
             Event::HandedOver { .. } => assert!(!self.promised),
+            Event::Doubted { .. } => assert!(after.is_in_doubt()),
             Event::PaymentUnconfirmed => assert!(after.is_payment_unconfirmed),
             Event::PaymentMethodChanged { .. } => assert!(after.order.payment_method.is_in_car()),
             Event::Activated { .. } => {

@@ -29,6 +29,7 @@ export const EVENTS: Record<string, [text: string, kind: 'good' | 'bad' | 'new' 
   DriverArrived: [t('Driver arrived', 'Fahrer ist am Abholort'), 'plain'],
   TripStarted: [t('Ride started', 'Fahrt hat begonnen'), 'plain'],
   StopReached: [t('Stop reached', 'Halt erreicht'), 'plain'],
+  TripDoubted: [t('In doubt after a restore', 'Nach Wiederherstellung ungeklärt'), 'bad'],
   StopLeft: [t('Stop left', 'Halt verlassen'), 'plain'],
   DriverKept: [t('Driver locked', 'Wagen festgelegt'), 'plain'],
   DestinationChanged: [t('New destination', 'Neues Ziel'), 'plain'],

@@ -46,6 +46,7 @@ const GERMAN: Record<string, string> = {
   RIDER: 'Fahrgast', DRIVER: 'Fahrer', SYSTEM: 'System', OPERATOR: 'Zentrale',
   CHANGED_MIND: 'Pläne geändert', WAITED_TOO_LONG: 'zu lange gewartet', PAYMENT_DECLINED: 'Zahlung abgelehnt', NO_SHOW: 'Fehlfahrt', RIDER_BUSY: 'schon in einer anderen Fahrt',
   NOT_CALLED: 'nicht abgerufen',
+  UNCONFIRMED: 'nach Wiederherstellung nicht bestätigt',
   // Payments
   CARD: 'Karte', CASH: 'Bar', REQUIRES_HOLD: 'Wird reserviert', HELD: 'Reserviert', CAPTURED: 'Bezahlt', VOIDED: 'Freigegeben', DECLINED: 'Abgelehnt',
   UNKNOWN: 'Unklar', PARTLY_REFUNDED: 'Teilweise erstattet', REFUNDED: 'Erstattet', CAPTURE_FAILED: 'Abbuchung fehlgeschlagen',
@@ -73,7 +74,7 @@ const GERMAN: Record<string, string> = {
 
 /** Names whose own words would mislead. */
 const ENGLISH: Record<string, string> = {
-  EXPIRED: 'No driver found', NOT_CALLED: 'Never called in', NO_SHOW: 'No-show', photos: 'Photo', reject: 'Photo rejected',
+  EXPIRED: 'No driver found', NOT_CALLED: 'Never called in', UNCONFIRMED: 'Not confirmed after a restore', NO_SHOW: 'No-show', photos: 'Photo', reject: 'Photo rejected',
   TERMINAL: 'Card in the car', AWAITS_TERMINAL: 'To be paid by card in the car', TERMINAL_COLLECTED: 'Paid by card in the car',
   ACCOUNT: 'On account', AWAITS_BILLING: 'To be charged to the customer', BILLED: 'Charged to the customer',
 };

@@ -15,6 +15,7 @@ import { FirstSteps } from './first-steps';
 import { Decisions } from './decisions';
 import { changeOf, figuresOf, shown, type Figure, type Report } from './figures';
 import { addDays, slotsOf } from './hours';
+import { RestoreCheck } from './restore-check';
 import './today.css';
 
 const RELOAD_MS = 30_000;
@@ -52,6 +53,7 @@ export function TodayPage({ city }: { city: LiveCity }) {
       </div>
       {report && isCurrent && <BrokenPromises city={city} report={report} />}
       {isAdministrator() && isOfHouse() && <Choices city={city.city} />}
+      {isOfHouse() && <RestoreCheck zone={city.city.time_zone} />}
     </main>
   );
 }

@@ -147,6 +147,9 @@ function Parts({ loaded, city, changed, children }: { loaded: LoadedTrip; city: 
     <>
       <OfferedToFleet trip={trip} zone={zone} loads={loaded.loads} />
       {trip.note && <p class="note">{t(`Operator’s note: ${trip.note}`, `Notiz der Zentrale: ${trip.note}`)}</p>}
+      {trip.is_in_doubt && !trip.ended_at && (
+        <p class="note">{t('This trip comes from a backup, and may have been driven or cancelled since. It costs no fee until it starts, or until you or the rider change it.', 'Diese Fahrt stammt aus einer Sicherung und wurde vielleicht inzwischen gefahren oder storniert. Gebühren fallen erst an, wenn sie beginnt oder Sie oder der Fahrgast sie ändern.')}</p>
+      )}
       {trip.is_payment_unconfirmed && !trip.ended_at && (
         <p class="note">{t('The rider has not confirmed the card payment with their bank. Unless the ride is paid in the car, the fare becomes an outstanding balance.', 'Der Fahrgast hat die Kartenzahlung bei seiner Bank nicht bestätigt. Wird die Fahrt nicht im Wagen bezahlt, bleibt der Fahrpreis offen.')}</p>
       )}

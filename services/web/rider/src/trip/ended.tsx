@@ -118,6 +118,7 @@ export function endedText({ state, cancellation }: Trip): string {
   if (state === 'EXPIRED') return t().noDriver;
   if (cancellation?.reason === 'PAYMENT_DECLINED') return t().declined;
   if (cancellation?.reason === 'NOT_CALLED') return t().notCalled;
+  if (cancellation?.reason === 'UNCONFIRMED') return t().unconfirmed;
   if (cancellation?.reason === 'NO_SHOW') return t().noShow;
   return cancellation?.by === 'RIDER' ? t().youCancelled : t().cancelled;
 }
