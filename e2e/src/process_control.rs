@@ -57,6 +57,7 @@ const HEALTHY_TIMEOUT: Duration = Duration::from_secs(900);
 #[derive(Debug, Default)]
 pub(crate) struct ActiveFaults {
     stopped: Vec<String>,
+    paused: Vec<String>,
     disconnected: Vec<String>,
 }
 
@@ -171,6 +172,13 @@ impl City {
             .expect("stop a process");
     }
 
+    /// Makes a process of the launcher hang, until [`City::remove_faults`].
+    pub async fn pause_process(&self, name: &str) {
+        self.active_faults.lock().paused.push(name.to_owned());
+        self.control("POST", &format!("/services/{name}/stop"))
+            .await;
+    }
+
     /// Starts it again, and waits until all services are healthy that are not stopped.
     pub async fn start_process(&self, name: &str) {
         self.start_without_waiting(name).await;
@@ -222,6 +230,10 @@ impl City {
         // A service is healthy only when everything is restored that it needs, so this waits once,
         // at the end.
         let faults = std::mem::take(&mut *self.active_faults.lock());
+        for name in faults.paused {
+            self.control("POST", &format!("/services/{name}/continue"))
+                .await;
+        }
         for link in faults.disconnected {
             self.reconnect_without_waiting(&link).await;
         }

@@ -108,6 +108,10 @@ backup:
   keepDays: 14
   deadlineSeconds: 21600 # after which a backup that hangs is ended; no other backup begins while one runs
 
+# The proxies before the gateway that append their caller's address to X-Forwarded-For: 1 for an ingress, 2 with a CDN before it.
+# With too few, all riders share the limits of one address, such as 50 sign-in codes an hour. With too many, clients choose theirs.
+proxies: 0
+
 # The time after which Kubernetes ends a hook that migrates tables. Give Helm as long: helm upgrade --timeout 1h.
 migrationDeadlineSeconds: 3600
 
@@ -338,6 +342,7 @@ services:
       HEXCAB_PEERS_CONNECTIONS: "8"
       HEXCAB_WEB__CITIES: '["{{ include "hexcab.city" . }}"]'
       HEXCAB_HTTP__LISTEN: 0.0.0.0:8080
+      HEXCAB_HTTP__PROXIES: "{{ int64 .Values.proxies }}"
       # For this time after SIGTERM each answer closes its connection, so that clients reconnect to other replicas.
       HEXCAB_HTTP__LEAVE_MS: "5000"
       HEXCAB_AUTH__PUBLIC_KEY_FILE: /keys/user-public.pem

@@ -68,6 +68,8 @@ fn assert_healthy_logs(city: &City) {
 
 /// Restores the backup into a new folder, and starts the city with the command that this prints.
 async fn restore(backups: &str, folder: &Path) -> City {
+    let (exit, output) = hexcab_e2e::run("hexcab", &["restore", backups, "--check"]).await;
+    assert_eq!(exit, 0, "{output}");
     let dir = folder.display().to_string();
     let (exit, output) = hexcab_e2e::run("hexcab", &["restore", backups, "--dir", &dir]).await;
     assert_eq!(exit, 0, "{output}");
@@ -120,6 +122,8 @@ pub async fn bring_back_a_city_whose_machine_was_lost() {
 
     let scratch = tempfile::tempdir().unwrap();
     let backups = scratch.path().join("backups").display().to_string();
+    let waiting_rider = Rider::new(&city.api).await;
+    let waiting_trip = waiting_rider.request_unserved().await;
     let lost_rider = Rider::new(&city.api).await;
     let evening = async {
         back_up(&city, &backups).await;
@@ -156,6 +160,31 @@ pub async fn bring_back_a_city_whose_machine_was_lost() {
         .trip(&lost_trip)
         .await
         .expect_error(404, "TRIP_NOT_FOUND");
+
+    // The open trips are listed, and one without a driver gets no car until somebody confirms it.
+    let listed = std::fs::read_to_string(city.dir.join("after-restore.txt")).unwrap();
+    assert!(
+        listed.contains(&trip) && !listed.contains(&paid_trip),
+        "{listed}"
+    );
+    let waiting_rider = again(&waiting_rider).await;
+    let waiting = waiting_rider.trip(&waiting_trip).await.ok();
+    // On a slow machine, its search has ended before the backup.
+    if listed.contains(&waiting_trip) {
+        assert_eq!(
+            [&waiting["is_in_doubt"], &waiting["waits_for_call"]],
+            [true, true],
+            "{waiting}"
+        );
+    }
+    let operator = api.sign_in("operator").await.0;
+    eventually("the office is asked about the ride", || async {
+        let open = api.get(&operator, "/v1/operator/alerts").await.body;
+        let is_it =
+            |alert: &Value| alert["trip"] == trip.as_str() && alert["kind"] == "TRIP_IN_DOUBT";
+        open["alerts"].as_array()?.iter().any(is_it).then_some(())
+    })
+    .await;
 
     // The ride goes on, and its rider gets the news after those that the phone has already shown.
     let rider = again(&rider).await;

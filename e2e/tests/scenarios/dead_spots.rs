@@ -1,8 +1,10 @@
 //! A seeded property of the running services: however a ride's messages are delayed, repeated or
 //! reordered, its price is within 3 % of the price with a perfect network, or the office is told.
 //!
-//! All cars drive the same metered ride at the same time, each with another network and clock. Some
-//! are hailed; the others are ordered, and also report their arrival and start.
+//! All cars drive the same metered ride at the same time, each with another network, clock and
+//! transport. Some are hailed; the others are ordered, and also report their arrival and start.
+
+mod transports;
 
 use std::{sync::Arc, time::Duration};
 
@@ -14,6 +16,7 @@ use rand::{RngExt as _, SeedableRng as _, seq::SliceRandom as _};
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Value, json};
 
+use self::transports::{App, Stored, Transport};
 use crate::{
     PICKUP, accepted_trip,
     positions::{ping, send_pings},
@@ -31,6 +34,7 @@ const REPORTED_S: i64 = 540;
 const DELIVERED_S: i64 = 900;
 const TICK_S: usize = 20;
 const STEP_CONFLICT: &str = "STEP_CONFLICT";
+const COMPLETION: Message = Message::Step("complete", RIDE_S);
 
 /// Three quarters of a circle at 16 m/s, so that no straight line replaces a missing part.
 fn place(second: i64) -> LatLon {
@@ -90,6 +94,7 @@ struct Car {
     key: String,
     started_at: Timestamp,
     clock_error: TimeDelta,
+    transport: Transport,
     waiting: Vec<(i64, Message)>,
     charge_minor: i64,
 }
@@ -180,6 +185,9 @@ impl Car {
                 |at| at.parse().unwrap(),
             ),
             clock_error,
+            // Each transport meets each order of messages.
+            transport: [Transport::Rest, Transport::WebSocket, Transport::Grpc]
+                [seed as usize / 3 % 3],
             waiting: deliveries(seed, is_ordered),
             charge_minor: 0,
         }
@@ -191,39 +199,49 @@ impl Car {
 
     async fn deliver(&mut self, city: &City) {
         let now_s = (city.clock().now() - self.started_at).num_seconds();
-        let due: Vec<_> = self
+        let due: Vec<Message> = self
             .waiting
             .extract_if(.., |(at_s, _)| *at_s <= now_s)
+            .map(|(_, message)| message)
             .collect();
-        for (_, message) in due {
-            match message {
-                Message::Position(second) => {
-                    let position = ping(place(second), self.phone_time(second), "on_trip");
-                    send_pings(city, &self.token, &[position]).await;
-                }
-                Message::Step(name, second) => self.send_step(city, name, second).await,
-            }
-        }
+        self.send(city, &due).await;
     }
 
-    async fn send_step(&mut self, city: &City, name: &'static str, second: i64) {
-        let mut step = match name {
-            "start" => json!({"code": self.code}),
-            _ => json!({"position": place(second).json()}),
+    async fn send(&mut self, city: &City, messages: &[Message]) {
+        let stored = Vec::from_iter(messages.iter().map(|message| {
+            let (second, step) = match *message {
+                Message::Position(second) => (second, None),
+                Message::Step(name, second) => {
+                    (second, Some((name, format!("{} {name}", self.key))))
+                }
+            };
+            Stored {
+                at: place(second),
+                time: self.phone_time(second),
+                step,
+            }
+        }));
+        let app = App {
+            city,
+            token: &self.token,
+            trip: &self.trip,
+            code: &self.code,
         };
-        step["recorded_at_ms"] = self.phone_time(second).timestamp_millis().into();
-        let path = format!("/v1/trips/{}/{name}", self.trip);
-        let key = format!("{} {name}", self.key);
-        let response = city
+        app.send(self.transport, &stored).await;
+        if !messages.contains(&COMPLETION) {
+            return;
+        }
+        let trip = city
             .api
-            .post_with_key(&self.token, &path, &key, &step)
-            .await;
-        if let Some(minor) = response.body["charge"]["amount_minor"].as_i64() {
+            .get(&self.token, &format!("/v1/trips/{}", self.trip))
+            .await
+            .ok();
+        if let Some(minor) = trip["charge"]["amount_minor"].as_i64() {
             self.charge_minor = minor;
-        } else if name == "complete" {
+        } else {
             // It has overtaken the start, so the driver sends it again.
             self.key = new_key();
-            self.waiting.push((second, Message::Step(name, second)));
+            self.waiting.push((RIDE_S, COMPLETION));
         }
     }
 }
@@ -264,8 +282,8 @@ async fn check_prices(city: &City, quotes: &[Quoted]) {
             continue;
         }
         let what = format!(
-            "seed {seed} costs {} instead of {right_minor}",
-            car.charge_minor
+            "seed {seed} costs {} over {:?} instead of {right_minor}",
+            car.charge_minor, car.transport
         );
         assert_ne!(seed % 3, 2, "{what}, although its messages came in order");
         wait_for_alert(
@@ -306,7 +324,7 @@ pub async fn that_may_be_a_slow_clock_raise_an_alert(city: Arc<City>) {
     city.advance_clock_to(car.started_at + TimeDelta::seconds(RIDE_S))
         .await;
     city.stop_process("location").await;
-    car.send_step(&city, "complete", RIDE_S).await;
+    car.send(&city, &[COMPLETION]).await;
     city.start_process("location").await;
     wait_for_alert(
         &city,

@@ -215,6 +215,7 @@ fn in_the_shared_city() -> Vec<Scenario> {
         City SingleReplicas Local degraded::without_identity_access_tokens_are_valid,
         City SingleReplicas Local degraded::without_the_gateway_nothing_is_lost,
         City SingleReplicas Both degraded::stores::without_kafka_commands_work_and_events_follow_later,
+        City Launcher Embedded degraded::stores::while_kafka_hangs_a_rider_sees_the_end_of_the_ride,
         City SingleReplicas Embedded degraded::stores::without_postgres_only_positions_work,
         City Launcher Embedded degraded::stores::without_the_database_of_trip_prices_and_positions_work,
         City Launcher Embedded degraded::stores::without_the_database_of_pricing_existing_quotes_are_valid,

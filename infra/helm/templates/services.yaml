@@ -158,8 +158,8 @@ spec:
           startupProbe: { httpGet: { path: /healthz, port: 7000 }, periodSeconds: 2, failureThreshold: 60 }
           readinessProbe: { httpGet: { path: /healthz, port: 7000 }, periodSeconds: 5, timeoutSeconds: 3 }
           {{- else }}
-          # Ready means that stores and consumers work. A restart would not repair them, so liveness only checks that the port is
-          # open.
+          # A pod is ready once its stores and consumers have worked, and stays so in their outage, which all replicas share. A
+          # restart would not repair them, so liveness only checks that the port is open.
           startupProbe: { tcpSocket: { port: 7000 }, periodSeconds: 2, failureThreshold: 150 }
           readinessProbe: { grpc: { port: 7000 }, periodSeconds: 5, timeoutSeconds: 3, failureThreshold: 2 }
           livenessProbe: { tcpSocket: { port: 7000 }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }

@@ -10,6 +10,8 @@
 //! - [`fleet_server`] puts a restored city in the place of that of a fleet's server.
 //! - `archive` has what happened on that server between two backups.
 //! - `failure` remembers a failed backup of that server.
+//! - `practice` restores a backup into a temporary place, and `drill` does so monthly on a server.
+//! - `open_trips` marks the trips that a restore puts in doubt.
 //! - [`retention`] decides which old backups are deleted. [`installation`] makes sure that they are
 //!   of the same city.
 //! - [`server`] runs PostgreSQL's own programs, which copy the data.
@@ -20,12 +22,15 @@
 pub(crate) mod access;
 pub(crate) mod archive;
 pub mod continuation;
+pub(crate) mod drill;
 pub(crate) mod failure;
 pub mod files;
 pub mod fleet_server;
 pub mod installation;
 pub mod manifest;
 pub(crate) mod named_files;
+mod open_trips;
+pub(crate) mod practice;
 pub mod restore;
 pub mod retention;
 pub mod server;

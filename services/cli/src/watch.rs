@@ -22,6 +22,7 @@ use reqwest::{Client, Url};
 use tokio::time::{Instant, MissedTickBehavior};
 
 use self::{checks::Checks, problems::Problems};
+use crate::{backup::drill::Drills, server::Layout};
 
 const INTERVAL: Duration = Duration::from_secs(60);
 /// `hexcab setup` and `hexcab upgrade` start the timer of the backups only when the city is ready.
@@ -47,6 +48,7 @@ async fn watch(dir: &Path, city: CityFile) -> anyhow::Result<()> {
     let mut problems: Problems = serde_json::from_str(&saved).unwrap_or_default();
     problems.set_addresses(owner.addresses());
     let mut beats = true;
+    let layout = Layout::system();
     let mut rounds = tokio::time::interval_at(Instant::now() + FIRST_DELAY, INTERVAL);
     rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
@@ -58,6 +60,9 @@ async fn watch(dir: &Path, city: CityFile) -> anyhow::Result<()> {
             terminal::warn(change);
         }
         send(&owner, &server, &mut problems).await;
+        if dir == layout.data() {
+            problems.restore_checked_at = Drills::read(&layout).succeeded_at;
+        }
         let json = serde_json::to_string_pretty(&problems)?;
         // On a full disk this fails, which is among the problems. The next round retries.
         if json != saved && private_file::write(&file, &json).is_ok() {

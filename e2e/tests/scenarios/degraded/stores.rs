@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use hexcab_e2e::{City, Driver, Rider, eventually, new_key};
+use hexcab_chassis::DEPENDENCIES_HEALTH;
+use hexcab_e2e::{City, Driver, Rider, TEST_TIMEOUT, eventually, new_key};
 use serde_json::json;
 use tonic::transport::{Channel, Endpoint};
 use tonic_health::pb::{
@@ -13,13 +14,18 @@ use super::{
     ArrivedTrip, DROPOFF, ELSEWHERE, PICKUP, is_refused, offers_work, quote_once, request_trip,
     sign_in_is_refused, surge_works, wait_for_map,
 };
-use crate::sign_in::{self, Phone};
+use crate::{
+    sign_in::{self, Phone},
+    websocket::{Socket, connect_rider, next_message},
+};
 
 pub async fn without_kafka_commands_work_and_events_follow_later(city: Arc<City>) {
     let ride = ArrivedTrip::new(&city).await;
     let rider = Rider::new(&city.api).await;
     let run_ids = city.service_run_ids().await;
+    let mut socket = connect_rider(&city, &ride.rider).await;
     city.stop_process("kafka").await;
+    stay_in_service(&city, &["trip", "pricing", "dispatch", "payment"]).await;
     let quote = rider.quote_token(ELSEWHERE, DROPOFF).await;
     let trip = request_trip(&rider, &quote).await;
     ride.driver.move_to(ELSEWHERE);
@@ -27,11 +33,49 @@ pub async fn without_kafka_commands_work_and_events_follow_later(city: Arc<City>
     ride.start().await;
     ride.complete().await;
     rider.cancel(&trip).await.ok();
+    wait_for_completion(&mut socket).await;
 
     city.start_process("kafka").await;
     ride.wait_until_paid(&city).await;
     offers_work(&city).await;
     assert_eq!(city.service_run_ids().await, run_ids);
+}
+
+/// Its connections stay open, so its clients report nothing.
+pub async fn while_kafka_hangs_a_rider_sees_the_end_of_the_ride(city: Arc<City>) {
+    let ride = ArrivedTrip::new(&city).await;
+    let mut socket = connect_rider(&city, &ride.rider).await;
+    city.pause_process("kafka").await;
+    ride.start().await;
+    ride.complete().await;
+    wait_for_completion(&mut socket).await;
+
+    city.remove_faults().await;
+    ride.wait_until_paid(&city).await;
+}
+
+async fn wait_for_completion(socket: &mut Socket) {
+    let completed = async { while next_message(socket).await["trip"]["state"] != "COMPLETED" {} };
+    tokio::time::timeout(TEST_TIMEOUT, completed)
+        .await
+        .expect("the rider's app shows the end");
+}
+
+/// Waits until these services have noticed the outage. A load balancer must still send them calls.
+async fn stay_in_service(city: &City, services: &[&str]) {
+    for service in services {
+        let endpoint = Endpoint::from_shared(city.service(service).to_owned()).expect("an address");
+        let client = HealthClient::new(endpoint.connect_lazy());
+        eventually(&format!("{service} reports the outage"), || async {
+            (health(&client, DEPENDENCIES_HEALTH).await? == ServingStatus::NotServing).then_some(())
+        })
+        .await;
+        let probed = eventually(&format!("{service} answers the probe"), || {
+            health(&client, "")
+        })
+        .await;
+        assert_eq!(probed, ServingStatus::Serving, "{service}");
+    }
 }
 
 /// The whole server is unavailable.
@@ -40,6 +84,11 @@ pub async fn without_postgres_only_positions_work(city: Arc<City>) {
     let rider = Rider::new(&city.api).await;
     let run_ids = city.service_run_ids().await;
     city.stop_process("postgres").await;
+    stay_in_service(
+        &city,
+        &["trip", "pricing", "payment", "identity", "notification"],
+    )
+    .await;
     tokio::join!(
         is_refused("a price", || quote_once(&rider, PICKUP)),
         is_refused("the trip", || ride.get_once()),

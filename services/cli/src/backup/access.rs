@@ -4,7 +4,10 @@
 use anyhow::Context as _;
 use sqlx::Connection as _;
 
-use super::server::{Server, has_table};
+use super::{
+    open_trips,
+    server::{Server, has_table},
+};
 
 /// The checklist in the directory of a restored city.
 pub const CHECKLIST_FILE: &str = "after-restore.txt";
@@ -83,11 +86,12 @@ pub async fn checklist(server: &Server) -> anyhow::Result<String> {
         }
         identity.close().await?;
     }
+    let trips = open_trips::list(server).await?;
     if lines.is_empty() {
-        return Ok(LOST.to_owned());
+        return Ok(trips + LOST);
     }
     Ok(format!(
-        "Operators are signed out. These have access; remove again what you removed after the backup:\n{}{LOST}",
+        "Operators are signed out. These have access; remove again what you removed after the backup:\n{}{trips}{LOST}",
         lines.concat()
     ))
 }

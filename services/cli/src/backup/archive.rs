@@ -7,6 +7,8 @@
 //!   hexcab-TIME/   keys, town and options after each change: a backup without dumps
 //!   password       that of the cluster
 //!   range.json     the times that can be restored
+//!   whole-from     the time since which the log has no gap
+//!   damage.json    only while a part cannot be read back
 //! ```
 //!
 //! [`Archiver`] writes it while the city runs. [`recovery`] turns it into an ordinary backup, so
@@ -20,6 +22,7 @@ mod pgbackrest;
 pub mod recovery;
 #[cfg(test)]
 mod tests;
+mod verification;
 
 use std::{
     collections::BTreeSet,
@@ -31,7 +34,11 @@ use anyhow::{Context as _, bail, ensure};
 use hexcab_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
-pub use self::{archiver::Archiver, pgbackrest::PROGRAM};
+pub use self::{
+    archiver::Archiver,
+    pgbackrest::PROGRAM,
+    verification::{Damage, Verified, verify},
+};
 use super::{
     files,
     manifest::{self, Manifest},
@@ -41,6 +48,7 @@ const PREFIX: &str = "archive-";
 const REPOSITORY: &str = "repository";
 const PASSWORD: &str = "password";
 const RANGE: &str = "range.json";
+const WHOLE_FROM: &str = "whole-from";
 
 /// In real time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -139,18 +147,15 @@ impl Archive {
              that `hexcab backup --list --to {0}` shows",
             path.display()
         );
-        Ok(archives
-            .pop()
-            .filter(|archive| backup.is_none_or(|backup| backup.time < archive.range.until)))
+        Ok(archives.pop().filter(|archive| {
+            backup.is_none_or(|backup| {
+                backup.time < archive.range.until && archive.files_at(None).is_ok()
+            })
+        }))
     }
 
     fn manifest(&self) -> anyhow::Result<Manifest> {
         Manifest::read(&self.files_at(None)?)
-    }
-
-    /// Whether the archive can restore the state of this backup.
-    pub fn covers(&self, backup: &Manifest) -> bool {
-        self.range.contains(backup.time) && self.is_of_same_city(backup)
     }
 
     fn is_of_same_city(&self, backup: &Manifest) -> bool {

@@ -11,6 +11,7 @@ use sqlx::Connection as _;
 use super::{
     access,
     manifest::Manifest,
+    open_trips,
     server::{Server, has_table},
 };
 
@@ -39,6 +40,9 @@ pub async fn prepare(server: &Server, manifest: &Manifest) -> anyhow::Result<()>
                 .with_context(|| format!("cannot renumber the events of {database}"))?;
         }
         connection.close().await?;
+    }
+    if has("trip") {
+        open_trips::mark(server).await?;
     }
     if has("identity") {
         access::sign_out_operators(server).await?;

@@ -4,12 +4,14 @@
 use std::{
     collections::BTreeMap,
     fs::{File, Permissions},
-    io::Read as _,
-    os::unix::fs::{DirBuilderExt as _, PermissionsExt as _},
+    io::{ErrorKind, Read as _},
+    os::unix::fs::{DirBuilderExt as _, MetadataExt as _, PermissionsExt as _},
     path::Path,
 };
 
 use anyhow::{Context as _, ensure};
+use hexcab_stack::terminal;
+use nix::unistd::geteuid;
 use sha2::{Digest as _, Sha256};
 
 use super::manifest::{FILE, FileSum};
@@ -54,23 +56,52 @@ pub fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
 /// # Errors
 /// Fails when a file cannot be copied.
 pub fn copy_into(from: &Path, to: &Path) -> anyhow::Result<()> {
+    copy_entries(from, to, copy, |_| false)
+}
+
+/// Like [`copy`], for a folder of a city, and only warns about what its owner cannot read. The city
+/// cannot use that either: it is usually a spare copy that was made with `sudo`.
+pub(super) fn copy_readable(from: &Path, to: &Path) -> anyhow::Result<()> {
+    create_private(to)?;
+    let is_own = from
+        .metadata()
+        .is_ok_and(|folder| folder.uid() == geteuid().as_raw());
+    copy_entries(from, to, copy_readable, |path| {
+        let is_left_out = is_own
+            && File::open(path).is_err_and(|error| error.kind() == ErrorKind::PermissionDenied);
+        if is_left_out {
+            terminal::warn(format_args!(
+                "the backup lacks {}, which the city's user cannot read; move it elsewhere, or change its owner",
+                path.display()
+            ));
+        }
+        is_left_out
+    })
+}
+
+fn copy_entries(
+    from: &Path,
+    to: &Path,
+    copy_folder: fn(&Path, &Path) -> anyhow::Result<()>,
+    leaves_out: impl Fn(&Path) -> bool,
+) -> anyhow::Result<()> {
     let entries =
         std::fs::read_dir(from).with_context(|| format!("cannot read {}", from.display()))?;
     for entry in entries {
         let entry = entry.with_context(|| format!("cannot read {}", from.display()))?;
         let name = entry.file_name();
-        if name.as_encoded_bytes().starts_with(CONTENT_OF_LINKS) {
+        let path = entry.path();
+        if name.as_encoded_bytes().starts_with(CONTENT_OF_LINKS) || leaves_out(&path) {
             continue;
         }
-        let path = entry.path();
         let copied = to.join(name);
         let result = if path.is_dir() {
-            copy(&path, &copied)
+            copy_folder(&path, &copied)
         } else {
             copy_file(&path, &copied)
         };
         // A gateway can rename a temporary file of the city's folder meanwhile.
-        let is_gone = |error: std::io::Error| error.kind() == std::io::ErrorKind::NotFound;
+        let is_gone = |error: std::io::Error| error.kind() == ErrorKind::NotFound;
         if !path.symlink_metadata().is_err_and(is_gone) {
             result?;
         }
@@ -223,5 +254,34 @@ mod tests {
         let copied = to.join("service-token");
         assert!(copied.symlink_metadata().unwrap().is_file());
         assert_eq!(std::fs::read_to_string(copied).unwrap(), "secret");
+    }
+
+    #[test]
+    fn a_file_that_the_citys_user_cannot_read_is_left_out() {
+        const NOBODY: u32 = 65_534;
+        let folder = tempfile::tempdir().unwrap();
+        let keys = folder.path().join("keys");
+        create_private(&keys).unwrap();
+        for (name, mode) in [("secret", 0o644), ("secret.old", 0)] {
+            std::fs::write(keys.join(name), "1").unwrap();
+            std::fs::set_permissions(keys.join(name), Permissions::from_mode(mode)).unwrap();
+        }
+        let copied = folder.path().join("copy");
+        let copying = || {
+            // Root reads everything. This user is only that of the thread's access to files.
+            if geteuid().is_root() {
+                for path in [folder.path(), &keys] {
+                    std::fs::set_permissions(path, Permissions::from_mode(0o777)).unwrap();
+                }
+                nix::unistd::setfsuid(NOBODY.into());
+            }
+            assert!(copy(&keys, &folder.path().join("strict")).is_err());
+            copy_readable(&keys, &copied).unwrap();
+        };
+        std::thread::scope(|scope| scope.spawn(copying).join().unwrap());
+        assert_eq!(
+            Vec::from_iter(sums(&copied).unwrap().into_keys()),
+            ["secret"]
+        );
     }
 }

@@ -107,6 +107,17 @@ pub async fn into_server(
     server: &Server,
     replace: bool,
 ) -> anyhow::Result<()> {
+    load(backup, manifest, server, replace).await?;
+    continuation::prepare(server, manifest).await
+}
+
+/// Restores the databases exactly as they were.
+pub(super) async fn load(
+    backup: &Path,
+    manifest: &Manifest,
+    server: &Server,
+    replace: bool,
+) -> anyhow::Result<()> {
     // The names become a part of SQL, so they come from our constants and not from the manifest.
     let databases: Vec<&str> = Service::ALL
         .into_iter()
@@ -172,8 +183,7 @@ pub async fn into_server(
             change(&mut admin, rename).await?;
         }
     }
-    admin.close().await?;
-    continuation::prepare(server, manifest).await
+    Ok(admin.close().await?)
 }
 
 /// Restores a dump into an empty database.

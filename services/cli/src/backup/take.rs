@@ -20,7 +20,7 @@ use hexcab_types::Timestamp;
 use sqlx::Connection as _;
 
 use super::{
-    archive::Archive,
+    archive::Verified,
     files,
     installation::Installation,
     manifest::{self, CityStart, FILE, Manifest},
@@ -121,7 +121,10 @@ pub async fn run(
         match write(server, sources, &databases, unfinished.path()).await {
             Ok(manifest) => {
                 let backup = publish(&unfinished.keep(), folder, manifest.time)?;
-                record(server, &manifest).await?;
+                // As an error, this would cause retries, each of which leaves a whole backup.
+                if let Err(error) = record(server, &manifest).await {
+                    terminal::warn(format_args!("{error:#}"));
+                }
                 return Ok((backup, manifest));
             }
             Err(error) if attempt < ATTEMPTS => {
@@ -229,7 +232,7 @@ pub(super) fn complete(
         (CHANGED_RULES, &sources.changed_rules),
     ] {
         if let Some(source) = source {
-            files::copy(source, &backup.join(name))?;
+            files::copy_readable(source, &backup.join(name))?;
         }
     }
     if let Some(options) = &sources.options_file {
@@ -308,16 +311,14 @@ pub fn delete_expired(
     Ok((backups.len() - expired.len(), expired.len()))
 }
 
-/// Deletes the backups of earlier days that an archive can restore, too. Returns their number.
-pub(crate) fn delete_covered(folder: &Path) -> anyhow::Result<usize> {
-    let archives = Archive::list(folder);
+/// Deletes the backups of earlier days that this archive can restore, too. Returns their number.
+pub(crate) fn delete_covered(folder: &Path, archive: &Verified) -> anyhow::Result<usize> {
     let now = Clock::system().now();
     let mut covered = manifest::list(folder)?;
     covered.retain(|(time, backup)| {
         now - *time > retention::ALL_KEPT_FOR
-            && Manifest::read(backup).is_ok_and(|manifest| {
-                !manifest.is_before_upgrade && archives.iter().any(|it| it.covers(&manifest))
-            })
+            && Manifest::read(backup)
+                .is_ok_and(|manifest| !manifest.is_before_upgrade && archive.covers(&manifest))
     });
     for (_, backup) in &covered {
         std::fs::remove_dir_all(backup)
@@ -399,11 +400,14 @@ mod tests {
         let from = write_backup(&archive, 100, ours).time;
         let range = serde_json::json!({ "from": from, "until": Clock::system().now() });
         std::fs::write(archive.join("range.json"), range.to_string()).unwrap();
-        let [_before_the_archive, covered, _of_today] =
-            [120, 48, 2].map(|age_h| write_backup(folder.path(), age_h, ours));
-        write_backup(folder.path(), 72, ours + TimeDelta::days(1));
+        let after_gap = Clock::system().now() - TimeDelta::hours(60);
+        std::fs::write(archive.join("whole-from"), after_gap.to_rfc3339()).unwrap();
+        let [_before_the_archive, _in_a_gap, covered, _of_today] =
+            [120, 80, 48, 2].map(|age_h| write_backup(folder.path(), age_h, ours));
+        write_backup(folder.path(), 50, ours + TimeDelta::days(1));
 
-        assert_eq!(delete_covered(folder.path()).unwrap(), 1);
+        let archive = Verified::assume(&archive);
+        assert_eq!(delete_covered(folder.path(), &archive).unwrap(), 1);
         assert!(!folder.path().join(manifest::name(covered.time)).exists());
     }
 

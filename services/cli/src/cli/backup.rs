@@ -74,4 +74,8 @@ pub struct RestoreArguments {
     /// A fleet's server keeps the former data in another directory; with --postgres it is deleted
     #[arg(long, conflicts_with = "dir")]
     pub replace: bool,
+    /// Only practise: restore into a temporary directory in TMPDIR or /var/tmp, check the data, and
+    /// delete it. No service starts, so nobody is called, charged or written to
+    #[arg(long, group = "target", conflicts_with = "replace")]
+    pub check: bool,
 }

@@ -73,5 +73,6 @@ async fn check_server(layout: &Layout) -> Vec<Finding> {
     findings.extend(storage::check_backups(layout));
     findings.push(archive::check(layout));
     findings.extend(archive::check_disk(layout));
+    findings.push(archive::check_restore(layout));
     findings
 }

@@ -1,11 +1,12 @@
 //! `hexcab up`: runs a whole city until Ctrl-C.
 
 mod dead_letters;
+mod postgres_settings;
 
 use std::{path::Path, process::ExitCode};
 
 use anyhow::{Context as _, anyhow, bail, ensure};
-use futures::future::{OptionFuture, join};
+use futures::future::{OptionFuture, join3};
 use hexcab_chassis::{Clock, ClockConfig};
 use hexcab_cities::{BUILT_IN, Forecast};
 use hexcab_evaluate::PolicyChoice;
@@ -21,7 +22,7 @@ use hexcab_stack::{
 
 use super::accounts::operator;
 use crate::{
-    backup::archive::Archiver,
+    backup::{archive::Archiver, drill},
     cli::{UpArguments, UpCommand},
     local_time,
     server::Layout,
@@ -38,10 +39,11 @@ pub async fn run(command: UpCommand, stop: Stop) -> anyhow::Result<ExitCode> {
     let is_fleet = options.public_url.is_some();
     let is_kept = options.dir.is_some();
     let archiver = archiver(&options)?;
-    let settings = archiver
-        .iter()
-        .flat_map(Archiver::postgres_settings)
-        .collect();
+    let mut settings = match &options.dir {
+        Some(dir) => postgres_settings::read(dir, is_fleet)?,
+        None => Vec::new(),
+    };
+    settings.extend(archiver.iter().flat_map(Archiver::postgres_settings));
     let stack = Stack::start_with_postgres_settings(options, settings, &stop).await?;
     let letters = LetterFile::new(stack.dir(), &stack.file());
     letters.restore().await;
@@ -51,9 +53,12 @@ pub async fn run(command: UpCommand, stop: Stop) -> anyhow::Result<ExitCode> {
     if is_fleet {
         let city = stack.file();
         let archiving = OptionFuture::from(archiver.as_ref().map(|it| it.run(&city)));
+        let layout = Layout::system();
+        let drills =
+            OptionFuture::from((stack.dir() == layout.data()).then(|| drill::run(&layout)));
         tokio::select! {
             () = stop.cancelled() => {}
-            _ = Box::pin(join(watch::run(stack.dir(), stack.file()), archiving)) => {}
+            _ = Box::pin(join3(watch::run(stack.dir(), stack.file()), archiving, drills)) => {}
         }
     }
     stop.cancelled().await;

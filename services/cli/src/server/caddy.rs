@@ -154,7 +154,7 @@ impl Site {
         let grpc = self.grpc_port.map_or_else(String::new, |port| {
             format!(
                 "\t# Driver apps that use gRPC.
-\t@grpc path /hexcab.gateway.v1.* /grpc.reflection.*
+\t@grpc path /hexcab.gateway.v1.* /grpc.reflection.* /grpc.health.v1.*
 \thandle @grpc {{
 \t\treverse_proxy {GRPC_UPSTREAM}:{port}
 \t}}

@@ -72,6 +72,7 @@ fn check_storage(dir: &Path, server: Option<&Layout>) -> Vec<Finding> {
         findings.push(note_as_fault(storage::check_backup_disk(layout)));
         findings.extend(storage::check_backups(layout));
         findings.push(archive::check(layout));
+        findings.push(archive::check_restore(layout));
     }
     findings
 }

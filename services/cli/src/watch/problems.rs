@@ -20,6 +20,8 @@ pub struct Problems {
     /// Those of the owner.
     addresses: Vec<String>,
     pub unsent: Vec<Message>,
+    /// When a test restore last succeeded, for the console.
+    pub restore_checked_at: Option<Timestamp>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]

@@ -16,7 +16,7 @@ use reqwest::Url;
 use sqlx::Connection as _;
 
 use super::{
-    Archive, PASSWORD, PREFIX, RANGE, REPOSITORY, Range, city_files,
+    Archive, Damage, PASSWORD, PREFIX, RANGE, REPOSITORY, Range, WHOLE_FROM, city_files,
     pgbackrest::{BaseBackup, BaseKind, PgBackRest, RETENTION_DAYS, STANZA},
 };
 use crate::{
@@ -124,10 +124,12 @@ impl Archiver {
             self.pgbackrest.back_up(&server, BaseKind::Full).await?;
             // The range begins with the next whole second.
             tokio::time::sleep(Duration::from_secs(1)).await;
+            let _absent = fs::remove_file(self.folder.join(WHOLE_FROM));
             return self.extend_range(city).await;
         }
         self.extend_range(city).await?;
-        let Some(kind) = due(&bases, Clock::system().now()) else {
+        let damaged_at = Damage::read(&self.folder).map(|damage| damage.found_at);
+        let Some(kind) = due(&bases, damaged_at, Clock::system().now()) else {
             return Ok(());
         };
         let meanwhile = async {
@@ -166,16 +168,29 @@ impl Archiver {
             .first()
             .context("the archive has no base backup")?
             .usable_from();
+        let range = Range { from, until };
+        let copied = self.copy_files(&server, city, until).await;
+        // Also without the files. A range that stops looks like a gap, and each gap costs a full backup.
+        self.publish(range)?;
+        copied?;
+        let this = self.clone();
+        tokio::task::spawn_blocking(move || this.delete_expired(range)).await?
+    }
+
+    async fn copy_files(
+        &self,
+        server: &Server,
+        city: &CityFile,
+        time: Timestamp,
+    ) -> anyhow::Result<()> {
         let manifest = Manifest {
-            installation: Installation::read(&server, &server.databases().await?).await?,
-            ..Manifest::new(until)
+            installation: Installation::read(server, &server.databases().await?).await?,
+            ..Manifest::new(time)
         };
         let sources = Sources::for_city(&self.layout.data(), city, None);
-        let this = self.clone();
+        let folder = self.folder.clone();
         tokio::task::spawn_blocking(move || {
-            city_files::copy_if_changed(&sources, manifest, &this.folder)?;
-            this.publish(Range { from, until })?;
-            this.delete_expired(Range { from, until })
+            city_files::copy_if_changed(&sources, manifest, &folder)
         })
         .await?
     }
@@ -186,6 +201,9 @@ impl Archiver {
             &self.folder.join(PASSWORD),
             &fs::read_to_string(cluster.join(PASSWORD))?,
         )?;
+        if !self.folder.join(WHOLE_FROM).exists() {
+            private_file::write(&self.folder.join(WHOLE_FROM), &range.until.to_rfc3339())?;
+        }
         private_file::write(&self.folder.join(RANGE), &serde_json::to_string(&range)?)?;
         private_file::write(&cluster.join(CONTINUES_FROM), &range.until.to_rfc3339())
     }
@@ -210,7 +228,7 @@ impl Archiver {
     }
 }
 
-fn cluster(layout: &Layout) -> PathBuf {
+pub(super) fn cluster(layout: &Layout) -> PathBuf {
     layout.data().join("postgres")
 }
 
@@ -219,9 +237,15 @@ fn folder(layout: &Layout) -> Option<PathBuf> {
     Some(layout.backups().join(Path::new(&name).file_name()?))
 }
 
-pub(super) fn due(bases: &[BaseBackup], now: Timestamp) -> Option<BaseKind> {
+pub(super) fn due(
+    bases: &[BaseBackup],
+    damaged_at: Option<Timestamp>,
+    now: Timestamp,
+) -> Option<BaseKind> {
     let full = bases.iter().rfind(|base| base.kind == BaseKind::Full);
-    if full.is_none_or(|full| now - full.usable_from() > TimeDelta::days(RETENTION_DAYS)) {
+    if full.map(BaseBackup::usable_from).is_none_or(|made_at| {
+        now - made_at > TimeDelta::days(RETENTION_DAYS) || Some(made_at) <= damaged_at
+    }) {
         return Some(BaseKind::Full);
     }
     (now - bases.last()?.usable_from() > DIFF_EVERY).then_some(BaseKind::Diff)

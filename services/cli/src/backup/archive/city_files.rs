@@ -9,6 +9,7 @@ use std::{
 use anyhow::Context as _;
 use hexcab_types::Timestamp;
 
+use super::Damage;
 use crate::backup::{
     manifest::{self, Manifest},
     named_files,
@@ -26,7 +27,11 @@ pub fn copy_if_changed(
 ) -> anyhow::Result<()> {
     let previous = manifest::list(archive)?
         .pop()
-        .and_then(|(_, folder)| Some((Manifest::read(&folder).ok()?, folder)));
+        .and_then(|(_, folder)| Some((Manifest::read(&folder).ok()?, folder)))
+        // A copy from before a damage is neither relied on nor shared.
+        .filter(|(previous, _)| {
+            Damage::read(archive).is_none_or(|damage| damage.found_at < previous.time)
+        });
     if let Some((previous, _)) = &previous
         && !paths(sources)
             .iter()

@@ -1,5 +1,5 @@
 //! Configures and runs pgBackRest for one cluster. Every option here exists since version 2.37,
-//! which Ubuntu 22.04 has.
+//! which Ubuntu 22.04 has, except those of `verify`. Without them, no archive counts as verified.
 
 use std::{
     os::unix::fs::MetadataExt as _,
@@ -91,11 +91,16 @@ pg1-user={USER}
             repository = repository.display(),
             cluster = cluster.display(),
         );
-        let configured = Self {
-            cluster: cluster.to_owned(),
-        };
+        let configured = Self::configured(cluster);
         files::replace_file(&configured.file(), &text)?;
         Ok(configured)
+    }
+
+    /// For a cluster that has its configuration.
+    pub fn configured(cluster: &Path) -> Self {
+        Self {
+            cluster: cluster.to_owned(),
+        }
     }
 
     fn file(&self) -> PathBuf {
@@ -129,6 +134,20 @@ pg1-user={USER}
             BaseKind::Diff => "--type=diff",
         });
         run(command, COPY_TIMEOUT).await.map(drop)
+    }
+
+    /// Compares all base backups and the log with their checksums, and returns the report if one
+    /// differs. Version 2.45 exits with 0 either way.
+    pub async fn find_damage(&self) -> anyhow::Result<Option<String>> {
+        let mut command = self.command("verify")?;
+        command.args(["--output=text", "--verbose"]);
+        let printed = run(command, COPY_TIMEOUT).await?;
+        let report = String::from_utf8_lossy(&printed);
+        let status = report
+            .lines()
+            .find_map(|line| line.strip_prefix("status: "));
+        let status = status.with_context(|| format!("pgBackRest reports no status: {report}"))?;
+        Ok((status != "ok").then(|| report.split_whitespace().collect::<Vec<_>>().join(" ")))
     }
 
     /// The oldest is the first.

@@ -80,6 +80,16 @@ async fn recover(
         .collect())
 }
 
+/// Postgres may run as another user.
+fn open_layout(root: &Path) -> Layout {
+    let layout = Layout::under(root);
+    for folder in [layout.path(""), layout.backups(), layout.town()] {
+        fs::create_dir_all(&folder).unwrap();
+        fs::set_permissions(&folder, fs::Permissions::from_mode(0o777)).unwrap();
+    }
+    layout
+}
+
 fn newest_file(folder: &Path) -> PathBuf {
     let entries = fs::read_dir(folder)
         .unwrap()
@@ -101,11 +111,7 @@ async fn an_archive_restores_rides_and_tariffs_of_any_time_and_reports_a_missing
         return hexcab_fixtures::skip("pgBackRest is not installed (./dev setup)");
     }
     let root = tempfile::tempdir().unwrap();
-    let layout = Layout::under(root.path());
-    for folder in [layout.path(""), layout.backups(), layout.town()] {
-        fs::create_dir_all(&folder).unwrap();
-        fs::set_permissions(&folder, fs::Permissions::from_mode(0o777)).unwrap();
-    }
+    let layout = open_layout(root.path());
     let rules = layout.town().join("city.toml");
     fs::write(&rules, "old tariff").unwrap();
     let city = ArchivedCity::start(&layout).await;
@@ -170,12 +176,50 @@ async fn an_archive_restores_rides_and_tariffs_of_any_time_and_reports_a_missing
     );
 }
 
+#[tokio::test]
+async fn damage_or_a_file_that_cannot_be_copied_costs_at_most_one_full_backup() {
+    if programs::find(PROGRAM).is_none() {
+        return hexcab_fixtures::skip("pgBackRest is not installed (./dev setup)");
+    }
+    let root = tempfile::tempdir().unwrap();
+    let layout = open_layout(root.path());
+    let city = ArchivedCity::start(&layout).await;
+    city.archive().await;
+    assert!(verify(&layout).await.unwrap().is_some());
+    let archive = Archiver::archive(&layout).unwrap();
+    let full_backups = || {
+        let bases = fs::read_dir(archive.folder.join("repository/backup/hexcab")).unwrap();
+        let paths = bases.map(|base| base.unwrap().path());
+        Vec::from_iter(paths.filter(|path| path.to_string_lossy().ends_with('F')))
+    };
+
+    let broken_link = layout.town().join("gone");
+    std::os::unix::fs::symlink("nowhere", &broken_link).unwrap();
+    city.archiver.round(&city.file).await.unwrap_err();
+    assert!(Archiver::archive(&layout).unwrap().range.until > archive.range.until);
+    fs::remove_file(broken_link).unwrap();
+
+    fs::remove_file(full_backups()[0].join("pg_data/global/1262.zst")).unwrap();
+    for _night in 0..2 {
+        let error = verify(&layout).await.unwrap_err().to_string();
+        assert!(error.contains("is damaged"), "{error}");
+        city.archive().await;
+        assert_eq!(full_backups().len(), 2);
+    }
+    city.postgres.stop().await;
+}
+
 #[test]
 fn a_differential_backup_is_due_each_day_and_a_full_one_each_week() {
     let json = r#"[{"type": "full", "timestamp": {"stop": 0}}, {"type": "diff", "timestamp": {"stop": 86400}}]"#;
     let bases: Vec<BaseBackup> = serde_json::from_str(json).unwrap();
-    let due = [47, 49, 169]
-        .map(|hours| archiver::due(&bases, Timestamp::UNIX_EPOCH + TimeDelta::hours(hours)));
+    let due = [47, 49, 169].map(|hours| {
+        archiver::due(
+            &bases,
+            None,
+            Timestamp::UNIX_EPOCH + TimeDelta::hours(hours),
+        )
+    });
     assert_eq!(due, [None, Some(BaseKind::Diff), Some(BaseKind::Full)]);
 }
 

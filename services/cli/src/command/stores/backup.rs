@@ -15,7 +15,7 @@ use hexcab_stack::{
 use crate::{
     backup::{
         age,
-        archive::Archive,
+        archive::{self, Archive},
         failure,
         manifest::{self, Manifest},
         retention::KEEP_DAYS,
@@ -59,6 +59,23 @@ pub async fn run(mut arguments: BackupArguments, stop: Stop) -> anyhow::Result<E
     made.map(|()| ExitCode::SUCCESS)
 }
 
+/// Deletes what the server's archive has, too, after reading that back. Returns the number.
+async fn delete_covered(arguments: &BackupArguments, to: &Path) -> anyhow::Result<usize> {
+    let layout = Layout::system();
+    // An upgrade must not wait for it.
+    if arguments.before_upgrade
+        || to != layout.backups()
+        || arguments.city.dir != Some(layout.data())
+    {
+        return Ok(0);
+    }
+    match archive::verify(&layout).await? {
+        // An owner who has chosen a number of days gets all those backups.
+        Some(archive) if arguments.keep_days == KEEP_DAYS => take::delete_covered(to, &archive),
+        Some(_) | None => Ok(0),
+    }
+}
+
 async fn back_up(arguments: &BackupArguments, to: &Path, stop: &Stop) -> anyhow::Result<()> {
     let started_at = Instant::now();
     let mut origin = origin(arguments).await?;
@@ -72,12 +89,16 @@ async fn back_up(arguments: &BackupArguments, to: &Path, stop: &Stop) -> anyhow:
         postgres.stop().await;
     }
     let (backup, manifest) = made?;
-    // An owner who has chosen a number of days gets all those backups.
-    let covered = if arguments.keep_days == KEEP_DAYS {
-        take::delete_covered(to)?
-    } else {
-        0
-    };
+    // The backup is made, and a retry would only add another one.
+    let covered = stop
+        .or("the archive was read back", delete_covered(arguments, to))
+        .await
+        .unwrap_or_else(|error| {
+            terminal::warn(format_args!(
+                "{error:#}; no backup is deleted in favour of the archive"
+            ));
+            0
+        });
     let (left, deleted) = take::delete_expired(to, &manifest, arguments.keep_days)?;
     if !manifest.is_one_moment {
         terminal::warn(

@@ -1,4 +1,5 @@
-//! `hexcab restore`: writes a backup into a new folder, a database server, or a fleet's server.
+//! `hexcab restore`: writes a backup into a new folder, a database server, or a fleet's server,
+//! or practises that.
 
 use std::{
     path::{Path, PathBuf},
@@ -6,20 +7,23 @@ use std::{
     time::Instant,
 };
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, anyhow, ensure};
 use chrono::SecondsFormat;
 use hexcab_chassis::{Clock, ClockConfig};
 use hexcab_stack::{stop::Stop, terminal};
 use hexcab_types::Timestamp;
+use hexcab_verify::{summary, violations};
 use tempfile::TempDir;
 
 use crate::{
     backup::{
         access, age,
         archive::{Archive, recovery},
-        continuation, files, fleet_server,
+        continuation,
+        drill::{Drills, Setback},
+        files, fleet_server,
         manifest::{self, CityStart, Manifest},
-        named_files, restore,
+        named_files, practice, restore,
         server::Server,
         size,
     },
@@ -33,7 +37,9 @@ use crate::{
 /// # Errors
 /// Fails when the backup is damaged, or when there is already something in its place.
 pub async fn run(arguments: RestoreArguments, stop: Stop) -> anyhow::Result<ExitCode> {
-    if arguments.dir.is_none() && arguments.postgres.is_none() {
+    if arguments.check {
+        check_and_record(&arguments, &stop).await?;
+    } else if arguments.dir.is_none() && arguments.postgres.is_none() {
         restore_fleet_server(&arguments, &stop).await?;
     } else if let Some(archive) = Archive::choose(&arguments.from, arguments.time)? {
         announce(
@@ -41,8 +47,9 @@ pub async fn run(arguments: RestoreArguments, stop: Stop) -> anyhow::Result<Exit
             arguments.time.unwrap_or(archive.range.until),
         );
         let work = work_folder(arguments.dir.as_deref())?;
-        let (backup, manifest) =
-            recovery::to_backup(&archive, arguments.time, work.path(), &stop).await?;
+        let (backup, manifest) = recovery::to_backup(&archive, arguments.time, work.path(), &stop)
+            .await
+            .map_err(|error| with_fallback(error, &archive))?;
         let city_files = archive.files_at(arguments.time)?;
         restore_elsewhere(&arguments, &backup, &manifest, &stop).await?;
         print_next_steps(&arguments, &city_files, &manifest)?;
@@ -52,6 +59,61 @@ pub async fn run(arguments: RestoreArguments, stop: Stop) -> anyhow::Result<Exit
         print_next_steps(&arguments, &backup, &manifest)?;
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// A check of the server's own backups counts like its monthly one.
+async fn check_and_record(arguments: &RestoreArguments, stop: &Stop) -> anyhow::Result<()> {
+    let checked = check(arguments, stop).await;
+    let layout = Layout::system();
+    let is_readable = layout.backups().read_dir().is_ok() && layout.data().read_dir().is_ok();
+    if arguments.from == layout.backups()
+        && arguments.time.is_none()
+        && is_readable
+        && !stop.is_cancelled()
+    {
+        let failure = checked
+            .as_ref()
+            .err()
+            .map(|error| Setback::Failed(format!("{error:#}")));
+        Drills::record(&layout, failure);
+    }
+    checked
+}
+
+async fn check(arguments: &RestoreArguments, stop: &Stop) -> anyhow::Result<()> {
+    let started_at = Instant::now();
+    let work = work_folder(None)?;
+    let (backup, manifest) = match Archive::choose(&arguments.from, arguments.time)? {
+        Some(archive) => {
+            announce(
+                &archive.folder,
+                arguments.time.unwrap_or(archive.range.until),
+            );
+            let recovered = recovery::to_backup(&archive, arguments.time, work.path(), stop).await;
+            recovered.map_err(|error| with_fallback(error, &archive))?
+        }
+        None => open_backup(&arguments.from)?,
+    };
+    let results = practice::run(&backup, &manifest, work.path(), stop).await?;
+    summary::print(&results);
+    ensure!(
+        violations(&results) == 0,
+        "the backup can be restored, but its data has violations; run `hexcab verify` in the city itself"
+    );
+    print_summary(&manifest, started_at);
+    terminal::step("the backup is whole; its copy is deleted, and no service was started");
+    Ok(())
+}
+
+/// Names what can be restored instead. That loses more, so it is the owner's choice.
+fn with_fallback(error: anyhow::Error, archive: &Archive) -> anyhow::Error {
+    match archive.folder.parent().map(manifest::find) {
+        Some(Ok(backup)) => anyhow!(
+            "{error:#}\nIf the archive cannot be restored, name the newest backup instead: {}",
+            backup.display()
+        ),
+        Some(Err(_)) | None => error,
+    }
 }
 
 fn open_backup(from: &Path) -> anyhow::Result<(PathBuf, Manifest)> {
@@ -69,7 +131,7 @@ fn announce(source: &Path, time: Timestamp) {
 /// It gets a copy of the databases, so it is beside the target, and not in `/tmp`, which can be in
 /// memory.
 fn work_folder(target: Option<&Path>) -> anyhow::Result<TempDir> {
-    let mut parent = PathBuf::from("/var/tmp");
+    let mut parent = PathBuf::from(std::env::var_os("TMPDIR").unwrap_or_else(|| "/var/tmp".into()));
     if let Some(target) = target {
         files::create_empty(target)?;
         parent = target.canonicalize()?;
@@ -77,7 +139,7 @@ fn work_folder(target: Option<&Path>) -> anyhow::Result<TempDir> {
     }
     TempDir::with_prefix_in(".hexcab-recovery-", &parent).with_context(|| {
         format!(
-            "cannot write to {}, where the archive is unpacked",
+            "cannot write to {}, where the backup is unpacked",
             parent.display()
         )
     })
@@ -100,7 +162,9 @@ async fn restore_fleet_server(arguments: &RestoreArguments, stop: &Stop) -> anyh
         let time = arguments.time.unwrap_or(archive.range.until);
         announce(&archive.folder, time);
         let copy = |to: &Path| archive.copy_to(to, arguments.time);
-        fleet_server::restore_copy(&layout, copy, arguments.time, arguments.replace, stop).await?;
+        fleet_server::restore_copy(&layout, copy, arguments.time, arguments.replace, stop)
+            .await
+            .map_err(|error| with_fallback(error, &archive))?;
         terminal::step(format_args!(
             "restored in {:.1} s",
             started_at.elapsed().as_secs_f64()
