@@ -323,8 +323,9 @@ fn notified_of_order(event: &TripEvent, what: &Event, after: &Trip) -> Vec<(Stri
         | Event::StopLeft(_)
         | Event::Doubted(_)
         | Event::PaymentUnconfirmed(_)
-        | Event::PaymentMethodChanged(_)
         | Event::HandedOver(_) => Vec::new(),
+        Event::PaymentMethodChanged(_) if after.driver.is_empty() => Vec::new(),
+        Event::PaymentMethodChanged(_) => vec![(after.driver.clone(), "RIDE_EDITED")],
         Event::DestinationChanged(changed) => [&after.rider, &after.driver]
             .into_iter()
             .filter(|user| **user != changed.by)
