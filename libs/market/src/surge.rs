@@ -88,7 +88,10 @@ impl Snapshot {
 
 /// The multipliers that a rule aims at. Cells without one return to 1.
 #[derive(Debug, Clone, Default)]
-pub struct Targets(BTreeMap<Cell, Target>);
+pub struct Targets(
+    /// In ascending order of the cells.
+    Vec<(Cell, Target)>,
+);
 
 #[derive(Debug, Clone, Copy)]
 struct Target {
@@ -135,10 +138,17 @@ fn approach(
     targets: &Targets,
 ) -> Vec<CellSurge> {
     let mut cells = before.to_vec();
-    cells.extend(targets.0.keys().copied().map(CellSurge::at_rest));
-    // The sort is stable, so a cell keeps its previous values. Cells of one resolution have the
-    // order of their indices, which are faster to compare.
-    cells.sort_by_key(|surge| surge.cell.to_u64());
+    // Cells of one resolution have the order of their indices, which are faster to compare.
+    let index = |surge: &CellSurge| surge.cell.to_u64();
+    let mut known = before.iter().map(index).peekable();
+    for (cell, _) in &targets.0 {
+        while known.next_if(|known| *known < cell.to_u64()).is_some() {}
+        if known.peek() != Some(&cell.to_u64()) {
+            cells.push(CellSurge::at_rest(*cell));
+        }
+    }
+    // The sort is stable, so a cell keeps its previous values even if `before` is not in order.
+    cells.sort_by_key(index);
     cells.dedup_by_key(|surge| surge.cell.to_u64());
     let remaining = remaining_share(rules.half_life_s, elapsed_s);
     let mut targets = targets.0.iter().peekable();

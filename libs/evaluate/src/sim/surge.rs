@@ -6,7 +6,7 @@ use chrono::TimeDelta;
 use foldhash::fast::FixedState;
 use hexcab_cities::{SurgeRule, SurgeRules};
 use hexcab_market::surge::{
-    self, CellSurge, Counts, DemandAndSupply,
+    self, CellSurge, Counts, DemandAndSupply, Targets,
     pickup_time::{self, CellRoads},
     surge_cell,
 };
@@ -23,6 +23,17 @@ pub(super) struct Surge<'a> {
     /// Only of the junctions at which a cab was free.
     cell_of_node: Vec<Option<Cell>>,
     roads: CachedRoads<'a>,
+    /// In a small fleet, the counts are often those of the previous snapshot.
+    last_inputs: Inputs,
+    targets: Targets,
+}
+
+/// All that the targets of the rule `pickup_time` depend on.
+#[derive(Default, PartialEq)]
+struct Inputs {
+    waiting: Counts,
+    supply: Counts,
+    traffic_factor: f64,
 }
 
 type Cache<K, V> = HashMap<K, V, FixedState>;
@@ -58,7 +69,19 @@ impl<'a> Surge<'a> {
                 streets_within: Cache::default(),
                 drives_ms: Cache::default(),
             },
+            last_inputs: Inputs::default(),
+            targets: Targets::default(),
         })
+    }
+
+    fn next_cells_by_pickup_time(&mut self, inputs: Inputs, elapsed_s: f64) -> Vec<CellSurge> {
+        let roads = &mut self.roads;
+        if inputs != self.last_inputs {
+            roads.traffic_factor = inputs.traffic_factor;
+            self.targets = pickup_time::targets(self.rules, &inputs.waiting, &inputs.supply, roads);
+            self.last_inputs = inputs;
+        }
+        pickup_time::next_cells(self.rules, &self.cells, elapsed_s, &self.targets, roads)
     }
 
     pub fn multiplier(&self, trip: usize) -> BasisPoints {
@@ -148,9 +171,12 @@ impl Sim<'_> {
                     .filter(|&&trip| !self.has_timely_cab(trip, rules))
                     .map(|&trip| state.cell_of_trip[trip]),
             );
-            state.roads.traffic_factor = self.scenario.factor(self.now);
-            let targets = pickup_time::targets(rules, &waiting, &supply, &mut state.roads);
-            pickup_time::next_cells(rules, &state.cells, elapsed_s, &targets, &mut state.roads)
+            let inputs = Inputs {
+                waiting,
+                supply,
+                traffic_factor: self.scenario.factor(self.now),
+            };
+            state.next_cells_by_pickup_time(inputs, elapsed_s)
         } else {
             let first = self.looks_until(self.now - i64::from(rules.window_s) * 1_000);
             let demand = count(

@@ -136,7 +136,7 @@ pub fn targets(
             targets.push((cell, target));
         }
     }
-    Targets(targets.into_iter().collect())
+    Targets(targets)
 }
 
 /// Computes the cells of the next snapshot. `elapsed_s` is the time since the previous one.
