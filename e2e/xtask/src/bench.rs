@@ -41,7 +41,7 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
             overload.arg("overload");
             overload
         }
-        "gateway" | "market" | "positions" | "roads" | "rows" | "year" => {
+        "failover" | "gateway" | "market" | "positions" | "roads" | "rows" | "year" => {
             let mut script = environment::command(workspace.root.join(format!("e2e/{name}/run")));
             script.arg(hexcab(workspace)?);
             with_pgbench(script)
@@ -52,7 +52,7 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
         }
         _ => bail!(
             "there is no benchmark {name}: use trip, sign-in, notification, payment, location, \
-             matching, market, roads, gateway, positions, rows, console, city, overload or year"
+             matching, market, roads, gateway, positions, rows, console, city, overload, failover or year"
         ),
     };
     process::exec(command.args(options))
