@@ -33,9 +33,9 @@ accept_offer() {
         call "$1" "$2/trips/$(jq -r .trip <<<"$offer")/accept" --json "$(jq '{ epoch }' <<<"$offer")"
 }
 
-# Takes a ride in a city with a new driver, and prints the id of the trip.
-travel_in() {
-    local city=$1 api driver quote trip code
+# Orders a ride in a city, which a new driver accepts. Sets `api`, `driver` and `trip`.
+order_in() {
+    local city=$1 quote
     eventually "the gateway lists the city $city" cell_of "$city"
     api=/cells/$(cell_of "$city")/v1
     driver=$(new_token driver)
@@ -43,9 +43,25 @@ travel_in() {
     trip=$(call "$traveller" "$api/trips" --header "Idempotency-Key: $(</proc/sys/kernel/random/uuid)" \
         --json "$(jq '{ quote_token: .token }' <<<"$quote")" | jq -r .id)
     eventually "a driver in $city has accepted the trip $trip" accept_offer "$driver" "$api" "$city"
+}
+
+# Drives the ride of `order_in`.
+drive() {
+    local code
     code=$(call "$traveller" "$api/trips/$trip" | jq '{ code: .start_code }')
-    call "$driver" "$api/trips/$trip/arrive" --json "{\"position\": $PICKUP}" >/dev/null
-    call "$driver" "$api/trips/$trip/start" --json "$code" >/dev/null
-    call "$driver" "$api/trips/$trip/complete" --json "{\"position\": $DROPOFF}" >/dev/null
+    step_of_driver arrive "{\"position\": $PICKUP}"
+    step_of_driver start "$code"
+    step_of_driver complete "{\"position\": $DROPOFF}"
+}
+
+step_of_driver() {
+    call "$driver" "$api/trips/$trip/$1" --header "Idempotency-Key: $(</proc/sys/kernel/random/uuid)" --json "$2" >/dev/null
+}
+
+# Takes a ride in a city with a new driver, and prints the id of the trip.
+travel_in() {
+    local api driver trip
+    order_in "$1"
+    drive
     echo "$trip"
 }

@@ -1,0 +1,45 @@
+# shellcheck shell=bash disable=SC2154
+# Parts of the test cluster that go silent without closing their connections. Needs the other scripts of this folder.
+
+# Longer than two probes, a consumer's watchdog, and librdkafka's own time limit.
+BROKERS_HANG_S=80
+# Riders enter the cluster through the other one.
+SILENT_NODE=${NODES[1]}
+
+signal_brokers() {
+    local id
+    for id in 1 2 3; do send_signal "$1" "kafka-$id"; done
+}
+
+# A ride that has its driver goes on while all brokers hang, and no pod leaves its Service.
+ride_without_brokers() {
+    local traveller api driver trip until
+    traveller=$(new_token rider)
+    order_in sf
+    signal_brokers STOP
+    until=$((SECONDS + BROKERS_HANG_S))
+    while [ "$SECONDS" -lt "$until" ]; do
+        has_all_replicas || die "the pods above are not ready without Kafka"
+        sleep 5
+    done
+    drive
+    signal_brokers CONT
+    eventually "the ride during the outage is paid" are_paid 1 "id = '$trip'"
+}
+
+# Takes a node off the network, as if its machine had vanished. A ride is ordered and driven on the other one.
+silence_node() {
+    local traveller api driver trip before began
+    traveller=$(new_token rider)
+    before=$(restarts --field-selector "spec.nodeName!=$SILENT_NODE")
+    inside ip link set "$SILENT_NODE" nomaster
+    began=$SECONDS
+    order_in sf
+    say "a driver has accepted after $((SECONDS - began)) s"
+    drive
+    eventually "Kubernetes has noticed the silent node" kubectl wait "node/$SILENT_NODE" --for condition=Ready=Unknown --timeout 1s
+    diff <(echo "$before") <(restarts --field-selector "spec.nodeName!=$SILENT_NODE") >&2 || die "the pods above were restarted"
+    inside ip link set "$SILENT_NODE" master lan
+    wait_for_replicas
+    eventually "the ride during the silence is paid" are_paid 1 "id = '$trip'"
+}
