@@ -15,7 +15,7 @@
 mod demand_ratio;
 pub mod pickup_time;
 
-use std::collections::BTreeMap;
+use std::{borrow::Cow, collections::BTreeMap};
 
 use hexcab_cities::SurgeRules;
 use hexcab_types::{BasisPoints, Cell, Point, SnapshotId, Timestamp};
@@ -137,34 +137,42 @@ fn approach(
     elapsed_s: f64,
     targets: &Targets,
 ) -> Vec<CellSurge> {
-    let mut cells = before.to_vec();
-    // Cells of one resolution have the order of their indices, which are faster to compare.
-    let index = |surge: &CellSurge| surge.cell.to_u64();
-    let mut known = before.iter().map(index).peekable();
-    for (cell, _) in &targets.0 {
-        while known.next_if(|known| *known < cell.to_u64()).is_some() {}
-        if known.peek() != Some(&cell.to_u64()) {
-            cells.push(CellSurge::at_rest(*cell));
-        }
-    }
-    // The sort is stable, so a cell keeps its previous values even if `before` is not in order.
-    cells.sort_by_key(index);
-    cells.dedup_by_key(|surge| surge.cell.to_u64());
     let remaining = remaining_share(rules.half_life_s, elapsed_s);
-    let mut targets = targets.0.iter().peekable();
-    for surge in &mut cells {
-        let target = targets
-            .next_if(|(cell, _)| cell.to_u64() == surge.cell.to_u64())
-            .map_or(&Target::REST, |(_, target)| target);
+    let steps = Steps::new(rules);
+    let mut cells = Vec::with_capacity(before.len().max(targets.0.len()));
+    let mut advance = |mut surge: CellSurge, target: &Target| {
         let goal = target.bp * SMOOTH_PER_BP;
         // The division rounds towards the target, so the target is reached.
         surge.smooth = goal + (surge.smooth - goal) * remaining / MILLION;
-        surge.shown = shown(rules, surge.shown, surge.smooth);
+        surge.shown = steps.shown(surge.shown, surge.smooth);
         surge.demand = target.demand;
         surge.supply = target.supply;
+        if surge.demand > 0 || !surge.is_at_rest() {
+            cells.push(surge);
+        }
+    };
+    let before = in_order(before);
+    let mut before = before.iter().peekable();
+    for (cell, target) in &targets.0 {
+        while let Some(surge) = before.next_if(|surge| surge.index() < cell.to_u64()) {
+            advance(*surge, &Target::REST);
+        }
+        let known = before.next_if(|surge| surge.index() == cell.to_u64());
+        advance(known.copied().unwrap_or(CellSurge::at_rest(*cell)), target);
     }
-    cells.retain(|surge| surge.demand > 0 || !surge.is_at_rest());
+    before.for_each(|surge| advance(*surge, &Target::REST));
     cells
+}
+
+/// A cell that occurs twice keeps its first values.
+fn in_order(cells: &[CellSurge]) -> Cow<'_, [CellSurge]> {
+    if cells.is_sorted_by(|a, b| a.index() < b.index()) {
+        return cells.into();
+    }
+    let mut cells = cells.to_vec();
+    cells.sort_by_key(CellSurge::index);
+    cells.dedup_by_key(|surge| surge.index());
+    cells.into()
 }
 
 impl CellSurge {
@@ -178,6 +186,11 @@ impl CellSurge {
         }
     }
 
+    /// Cells of one resolution have the order of their indices, which are faster to compare.
+    fn index(&self) -> u64 {
+        self.cell.to_u64()
+    }
+
     fn is_at_rest(&self) -> bool {
         self.shown == BasisPoints::ONE && self.smooth == SMOOTH_ONE
     }
@@ -189,25 +202,41 @@ fn remaining_share(half_life_s: u32, elapsed_s: f64) -> i64 {
     ((-elapsed_s.max(0.0) / f64::from(half_life_s)).exp2() * MILLION as f64) as i64
 }
 
-/// Returns the multiplier to display. The previous one stays while the smoothed one is close to it.
-/// Otherwise it is the step nearest to the smoothed one. A hysteresis wider than a step is treated
-/// as one step, because the displayed multiplier could otherwise stay wrong for ever.
-fn shown(rules: &SurgeRules, previous: BasisPoints, smooth: i64) -> BasisPoints {
-    let one = ONE_BP as i64;
-    let step = i64::from(rules.step.0);
-    let bp = smooth / SMOOTH_PER_BP;
-    let steps = (bp - one + step / 2).div_euclid(step);
-    let fewest = -((one - i64::from(rules.floor.0)) / step);
-    let most = (i64::from(rules.cap.0) - one) / step;
-    let previous = i64::from(previous.0);
-    let stays = (bp - previous).abs() < i64::from(rules.hysteresis.0).min(step);
-    let is_allowed = |bp: i64| (one + fewest * step..=one + most * step).contains(&bp);
-    let chosen = if stays && is_allowed(previous) {
-        previous
-    } else {
-        one + steps.clamp(fewest, most) * step
-    };
-    BasisPoints(u32::try_from(chosen).unwrap_or(BasisPoints::ONE.0))
+/// The multipliers that can be displayed, in basis points.
+struct Steps {
+    step: i64,
+    lowest: i64,
+    highest: i64,
+    /// At most one step, because the displayed multiplier could otherwise stay wrong for ever.
+    hysteresis: i64,
+}
+
+impl Steps {
+    fn new(rules: &SurgeRules) -> Self {
+        let one = ONE_BP as i64;
+        let step = i64::from(rules.step.0);
+        Self {
+            step,
+            lowest: one - (one - i64::from(rules.floor.0)) / step * step,
+            highest: one + (i64::from(rules.cap.0) - one) / step * step,
+            hysteresis: i64::from(rules.hysteresis.0).min(step),
+        }
+    }
+
+    /// Returns the multiplier to display. The previous one stays while the smoothed one is close to
+    /// it. Otherwise it is the step nearest to the smoothed one.
+    fn shown(&self, previous: BasisPoints, smooth: i64) -> BasisPoints {
+        let one = ONE_BP as i64;
+        let bp = smooth / SMOOTH_PER_BP;
+        let previous_bp = i64::from(previous.0);
+        let is_allowed = (self.lowest..=self.highest).contains(&previous_bp);
+        if is_allowed && (bp - previous_bp).abs() < self.hysteresis {
+            return previous;
+        }
+        let nearest = one + (bp - one + self.step / 2).div_euclid(self.step) * self.step;
+        u32::try_from(nearest.clamp(self.lowest, self.highest))
+            .map_or(BasisPoints::ONE, BasisPoints)
+    }
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Computes surge with the rules of the pricing service, from the counts that events would bring it.
 
-use std::{cmp::Reverse, collections::HashMap, sync::Arc};
+use std::{borrow::Cow, cmp::Reverse, collections::HashMap};
 
 use chrono::TimeDelta;
 use foldhash::fast::FixedState;
@@ -42,11 +42,16 @@ type Cache<K, V> = HashMap<K, V, FixedState>;
 struct CachedRoads<'a> {
     network: &'a RoadNetwork,
     traffic_factor: f64,
-    streets: Cache<Cell, bool>,
+    streets: Streets<'a>,
     centres: Cache<u64, Point>,
     kerbs: Cache<Cell, Option<StreetPoint>>,
-    streets_within: Cache<(u64, u32), Arc<[Cell]>>,
+    streets_within: Cache<(u64, u32), Vec<Cell>>,
     drives_ms: Cache<(u64, u64), Option<u32>>,
+}
+
+struct Streets<'a> {
+    network: &'a RoadNetwork,
+    known: Cache<Cell, bool>,
 }
 
 impl<'a> Surge<'a> {
@@ -63,7 +68,10 @@ impl<'a> Surge<'a> {
             roads: CachedRoads {
                 network,
                 traffic_factor: 1.0,
-                streets: Cache::default(),
+                streets: Streets {
+                    network,
+                    known: Cache::default(),
+                },
                 centres: Cache::default(),
                 kerbs: Cache::default(),
                 streets_within: Cache::default(),
@@ -91,6 +99,15 @@ impl<'a> Surge<'a> {
     }
 }
 
+impl Streets<'_> {
+    fn cross(&mut self, cell: Cell) -> bool {
+        *self
+            .known
+            .entry(cell)
+            .or_insert_with(|| pickup_time::has_street(&self.network.graph, cell))
+    }
+}
+
 impl CachedRoads<'_> {
     fn route_ms(&mut self, from: Cell, to: Cell) -> Option<u32> {
         let [from, to] = [from, to].map(|cell| {
@@ -105,10 +122,7 @@ impl CachedRoads<'_> {
 
 impl CellRoads for CachedRoads<'_> {
     fn has_street(&mut self, cell: Cell) -> bool {
-        *self
-            .streets
-            .entry(cell)
-            .or_insert_with(|| pickup_time::has_street(&self.network.graph, cell))
+        self.streets.cross(cell)
     }
 
     fn drive_s(&mut self, from: Cell, to: Cell) -> Option<f64> {
@@ -128,14 +142,14 @@ impl CellRoads for CachedRoads<'_> {
             .or_insert_with(|| cell.center())
     }
 
-    fn streets_within(&mut self, cell: Cell, steps: u32) -> Arc<[Cell]> {
-        if let Some(known) = self.streets_within.get(&(cell.to_u64(), steps)) {
-            return known.clone();
-        }
-        let cells = pickup_time::street_cells(self, cell, steps);
-        self.streets_within
-            .insert((cell.to_u64(), steps), cells.clone());
-        cells
+    fn streets_within(&mut self, cell: Cell, steps: u32) -> Cow<'_, [Cell]> {
+        let cells = self
+            .streets_within
+            .entry((cell.to_u64(), steps))
+            .or_insert_with(|| {
+                pickup_time::street_cells(cell, steps, |near| self.streets.cross(near))
+            });
+        Cow::Borrowed(cells)
     }
 }
 

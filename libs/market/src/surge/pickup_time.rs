@@ -11,9 +11,9 @@
 mod free_cars;
 
 use std::{
+    borrow::Cow,
     cmp::Reverse,
     collections::{BinaryHeap, HashMap},
-    sync::Arc,
 };
 
 use chrono::TimeDelta;
@@ -54,19 +54,16 @@ pub trait CellRoads {
     }
 
     /// The result of [`street_cells`]. A caller that computes many snapshots caches this.
-    fn streets_within(&mut self, cell: Cell, steps: u32) -> Arc<[Cell]> {
-        street_cells(self, cell, steps)
+    fn streets_within(&mut self, cell: Cell, steps: u32) -> Cow<'_, [Cell]> {
+        street_cells(cell, steps, |near| self.has_street(near)).into()
     }
 }
 
 /// The cells with streets at most `steps` away, in ascending order.
-pub fn street_cells(roads: &mut (impl CellRoads + ?Sized), cell: Cell, steps: u32) -> Arc<[Cell]> {
-    let mut cells: Vec<Cell> = cell
-        .disk(steps)
-        .filter(|near| roads.has_street(*near))
-        .collect();
+pub fn street_cells(cell: Cell, steps: u32, mut has_street: impl FnMut(Cell) -> bool) -> Vec<Cell> {
+    let mut cells: Vec<Cell> = cell.disk(steps).filter(|near| has_street(*near)).collect();
     cells.sort_unstable();
-    cells.into()
+    cells
 }
 
 /// A city's streets at one hour.
@@ -118,14 +115,16 @@ pub fn targets(
         return Targets::default();
     }
     let cars = FreeCars::new(roads.centre(*first), supply, roads);
-    let mut targets = Vec::new();
-    for (cell, riders) in riders_within_reach(waiting, roads) {
+    let good_s = f64::from(rules.good_pickup_s);
+    let reached = riders_within_reach(waiting, roads);
+    let mut targets = Vec::with_capacity(reached.len());
+    for (cell, riders) in reached {
         if riders < RIDERS_MIN {
             continue;
         }
         let counted = riders.min(RIDERS_ENOUGH);
-        let pickup_s = cars.nth_drive_s(cell, counted as usize, roads);
-        let scarcity = (pickup_s / f64::from(rules.good_pickup_s) - 1.0).clamp(0.0, 1.0);
+        let pickup_s = cars.nth_drive_s(cell, counted as usize, 2.0 * good_s, roads);
+        let scarcity = (pickup_s / good_s - 1.0).clamp(0.0, 1.0);
         let rise_bp = (scarcity * RISE_MAX_BP) as i64;
         if rise_bp > 0 {
             let target = Target {
@@ -184,35 +183,37 @@ fn flatten(rules: &SurgeRules, cells: &mut [CellSurge], roads: &mut dyn CellRoad
         .map(|(at, surge)| (surge.cell.to_u64(), at))
         .collect();
     let find = |cell: &Cell| indices.get(&cell.to_u64()).copied();
-    let mut limits = BinaryHeap::new();
-    for (at, surge) in cells.iter().enumerate() {
-        if surge.shown.0 <= lowest_peak_bp {
+    let mut lowered = BinaryHeap::new();
+    for at in 0..cells.len() {
+        if cells[at].shown.0 <= lowest_peak_bp {
             continue;
         }
         let limit_bp = roads
-            .streets_within(surge.cell, 1)
+            .streets_within(cells[at].cell, 1)
             .iter()
             .map(|near| find(near).map_or(BasisPoints::ONE, |near| cells[near].shown))
             .min()
             .map(|lowest| lowest.0 + slope_bp);
-        if let Some(limit_bp) = limit_bp.filter(|bp| *bp < surge.shown.0) {
-            limits.push(Reverse((limit_bp, at)));
+        if let Some(limit_bp) = limit_bp.filter(|bp| *bp < cells[at].shown.0) {
+            cells[at].shown = BasisPoints(limit_bp);
+            lowered.push(Reverse((limit_bp, at)));
         }
     }
-    while let Some(Reverse((limit_bp, at))) = limits.pop() {
-        if cells[at].shown.0 <= limit_bp {
+    while let Some(Reverse((shown_bp, at))) = lowered.pop() {
+        if cells[at].shown.0 < shown_bp {
             continue;
         }
-        cells[at].shown = BasisPoints(limit_bp);
-        let next_bp = limit_bp + slope_bp;
-        limits.extend(
-            roads
-                .streets_within(cells[at].cell, 1)
-                .iter()
-                .filter_map(find)
-                .filter(|near| cells[*near].shown.0 > next_bp)
-                .map(|near| Reverse((next_bp, near))),
-        );
+        let limit_bp = shown_bp + slope_bp;
+        for near in roads
+            .streets_within(cells[at].cell, 1)
+            .iter()
+            .filter_map(find)
+        {
+            if cells[near].shown.0 > limit_bp {
+                cells[near].shown = BasisPoints(limit_bp);
+                lowered.push(Reverse((limit_bp, near)));
+            }
+        }
     }
 }
 

@@ -133,7 +133,9 @@ fn a_small_change_does_not_change_the_displayed_multiplier() {
         (10_100, 10_000),
     ] {
         assert_eq!(
-            shown(&rules(), settled.shown, bp * SMOOTH_PER_BP).0,
+            Steps::new(&rules())
+                .shown(settled.shown, bp * SMOOTH_PER_BP)
+                .0,
             expected,
             "{bp}"
         );
@@ -147,7 +149,9 @@ fn a_multiplier_above_a_lowered_cap_is_reduced() {
         ..rules()
     };
     assert_eq!(
-        shown(&strict, BasisPoints(25_000), 24_900 * SMOOTH_PER_BP).0,
+        Steps::new(&strict)
+            .shown(BasisPoints(25_000), 24_900 * SMOOTH_PER_BP)
+            .0,
         12_000
     );
 }

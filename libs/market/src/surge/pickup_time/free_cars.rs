@@ -44,45 +44,61 @@ impl FreeCars {
         }
     }
 
-    /// The drive of the `nth` nearest car, counted from 1. It is infinite without so many cars.
-    pub fn nth_drive_s(&self, to: Cell, nth: usize, roads: &mut dyn CellRoads) -> f64 {
-        let mut drives = [(f64::INFINITY, 0); ROUTED_CELLS];
+    /// The drive of the `nth` nearest car, counted from 1. It is infinite unless so many cars need
+    /// less than `limit_s`.
+    pub fn nth_drive_s(
+        &self,
+        to: Cell,
+        nth: usize,
+        limit_s: f64,
+        roads: &mut dyn CellRoads,
+    ) -> f64 {
         let nearest = self.nearest(roads.centre(to));
-        for (drive, from) in drives.iter_mut().zip(nearest.into_iter().flatten()) {
-            if from.cell == to && (from.cars >= nth || self.are_few) {
-                return 0.0;
+        if nearest[0].is_some_and(|from| from.cell == to && (from.cars >= nth || self.are_few)) {
+            return 0.0;
+        }
+        let mut candidates: usize = nearest.iter().flatten().map(|from| from.cars).sum();
+        let mut drives = [(f64::INFINITY, 0); ROUTED_CELLS];
+        // The farthest cell comes first, because its drive often decides alone.
+        for (drive, from) in drives.iter_mut().zip(nearest.into_iter().rev().flatten()) {
+            if candidates < nth {
+                return f64::INFINITY;
             }
-            if let Some(seconds) = roads.drive_s(from.cell, to) {
-                *drive = (seconds, from.cars);
+            match roads
+                .drive_s(from.cell, to)
+                .filter(|seconds| *seconds < limit_s)
+            {
+                Some(seconds) => *drive = (seconds, from.cars),
+                None => candidates -= from.cars,
             }
         }
-        drives.sort_unstable_by(|(a, _), (b, _)| a.total_cmp(b));
-        let mut counted = 0;
-        for (seconds, cars) in drives {
-            counted += cars;
-            if counted >= nth {
-                return seconds;
-            }
-        }
-        f64::INFINITY
+        let cars_within = |limit_s: f64| -> usize {
+            drives
+                .iter()
+                .map(|&(seconds, cars)| if seconds <= limit_s { cars } else { 0 })
+                .sum()
+        };
+        drives
+            .iter()
+            .map(|&(seconds, _)| seconds)
+            .filter(|&seconds| cars_within(seconds) >= nth)
+            .fold(f64::INFINITY, f64::min)
     }
 
     /// The nearest one comes first.
     fn nearest(&self, to: Point) -> [Option<&CellWithCars>; ROUTED_CELLS] {
         let lat = to.lat();
         let lon = to.lon();
-        let mut nearest = [(f64::INFINITY, None); ROUTED_CELLS];
-        for from in &self.cells {
+        // A key is the distance and then the position. The bits of positive floats have the order of
+        // their values, and integers can be ranked without branches, which would be mispredicted.
+        let mut nearest = [u64::MAX; ROUTED_CELLS];
+        for (at, from) in (0..).zip(&self.cells) {
             let squared = (from.lat - lat).powi(2) + ((from.lon - lon) * self.east_scale).powi(2);
-            let mut at = ROUTED_CELLS - 1;
-            if squared < nearest[at].0 {
-                while at > 0 && squared < nearest[at - 1].0 {
-                    nearest[at] = nearest[at - 1];
-                    at -= 1;
-                }
-                nearest[at] = (squared, Some(from));
+            let mut key = u64::from((squared as f32).to_bits()) << 32 | at;
+            for kept in &mut nearest {
+                (*kept, key) = (key.min(*kept), key.max(*kept));
             }
         }
-        nearest.map(|(_, from)| from)
+        nearest.map(|key| self.cells.get(key as u32 as usize))
     }
 }

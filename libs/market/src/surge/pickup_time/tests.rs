@@ -83,6 +83,26 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
+    fn the_nth_drive_is_that_of_all_cars_sorted_by_their_drives(
+        supply in any_counts(),
+        nth in 2..=3_usize,
+        limit_s in 100.0..1_200.0,
+    ) {
+        prop_assume!(supply.values().sum::<u32>() > RIDERS_ENOUGH);
+        let cars = FreeCars::new(north(0).center(), &supply, &mut Coast);
+        for to in north(0).disk(3) {
+            let mut drives: Vec<f64> = supply
+                .iter()
+                .flat_map(|(&from, &cars)| vec![Coast.drive_s(from, to).unwrap(); cars as usize])
+                .collect();
+            drives.sort_by(f64::total_cmp);
+            let found = cars.nth_drive_s(to, nth, limit_s, &mut Coast).min(limit_s);
+            // The nearest cells are chosen on a flat map, which can swap two of almost equal distance.
+            prop_assert!((found - drives[nth - 1].min(limit_s)).abs() < 1.0);
+        }
+    }
+
+    #[test]
     fn neighbours_differ_little_and_stay_below_the_cap(
         history in prop::collection::vec((any_counts(), any_counts(), 1.0..400.0), 1..6),
         step in 100..=3_000_u32,
