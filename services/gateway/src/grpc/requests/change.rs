@@ -8,8 +8,8 @@ use hexcab_proto::{
 
 use super::{
     choice, each, optional_text,
-    order::{amount, count, optional_name, passenger, pickup_time, place, stop},
-    point, required_text,
+    order::{amount, billing, count, optional_name, passenger, pickup_time, place, stop},
+    point, required_text, text,
 };
 use crate::{
     api::{order::PlaceBody, problem::Problem},
@@ -52,6 +52,18 @@ pub(crate) fn edit_quote(sent: proto::QuoteCallerEditRequest) -> Result<RideChan
         .luggage_count
         .map(|pieces| count(pieces, "luggage_count"))
         .transpose()?;
+    if sent.is_for_now && sent.pickup_time.is_some() {
+        return Err(Problem::field(
+            "is_for_now",
+            "cannot be set with pickup_time",
+        ));
+    }
+    let payer = |sent: proto::Payer| {
+        (sent != proto::Payer::default())
+            .then(|| billing(sent))
+            .transpose()
+    };
+    let pickup_at = pickup_time(sent.pickup_time)?;
     Ok(RideChanges {
         product: optional_text(sent.product, "product")?,
         pickup: moved(sent.pickup, "pickup")?,
@@ -59,13 +71,17 @@ pub(crate) fn edit_quote(sent: proto::QuoteCallerEditRequest) -> Result<RideChan
         stops: stops(sent.stops)?,
         passengers: count(sent.passenger_count, "passenger_count")?,
         luggage: luggage.map(Option::unwrap_or_default),
-        pickup_at: pickup_time(sent.pickup_time)?.map(Some),
+        needs: sent
+            .needs
+            .map(|next| each(next.needs, "needs", text))
+            .transpose()?,
+        pickup_at: (sent.is_for_now || pickup_at.is_some()).then_some(pickup_at),
+        billing: sent.billing.map(payer).transpose()?,
         agreed_price: sent
             .agreed_price
             .map(|price| amount(price, "agreed_price"))
             .transpose()?
             .map(Some),
-        ..RideChanges::default()
     })
 }
 
@@ -82,7 +98,7 @@ pub(crate) fn edit(sent: proto::EditCallerTripRequest) -> Result<EditBody, Probl
     Ok(EditBody {
         version: sent.version,
         quote_token: optional_text(sent.quote_token, "quote_token")?,
-        is_for_now: false,
+        is_for_now: sent.is_for_now,
         waits_for_call: sent.waits_for_call,
         note: sent.note.map(Into::into),
         passenger: sent.passenger.map(rides).transpose()?,
@@ -91,10 +107,35 @@ pub(crate) fn edit(sent: proto::EditCallerTripRequest) -> Result<EditBody, Probl
         stop_places: each(sent.stop_places, "stop_places", place)?,
         payment_method: choice(sent.payment_method, "payment_method")?,
         card: optional_name(&sent.card, "card")?,
-        billing: None,
+        billing: sent.billing.map(billing).transpose()?,
     })
 }
 
 fn stops(sent: Option<proto::NextStops>) -> Result<Option<Vec<QuotedStop>>, Problem> {
     sent.map(|next| each(next.stops, "stops", stop)).transpose()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_edit_tells_what_is_removed_from_what_stays() {
+        let kept = edit_quote(proto::QuoteCallerEditRequest::default()).unwrap();
+        assert!(kept.needs.is_none() && kept.billing.is_none() && kept.pickup_at.is_none());
+
+        let mut sent = proto::QuoteCallerEditRequest {
+            needs: Some(proto::NextNeeds::default()),
+            billing: Some(proto::Payer::default()),
+            is_for_now: true,
+            ..proto::QuoteCallerEditRequest::default()
+        };
+        let removed = edit_quote(sent.clone()).unwrap();
+        assert!(removed.needs.is_some_and(|needs| needs.is_empty()));
+        assert!(matches!(removed.billing, Some(None)));
+        assert_eq!(removed.pickup_at, Some(None));
+
+        sent.pickup_time = Some(prost_types::Timestamp::default());
+        assert!(edit_quote(sent).is_err());
+    }
 }

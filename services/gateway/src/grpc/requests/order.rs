@@ -134,7 +134,7 @@ pub(super) fn passenger(sent: Passenger) -> Result<PassengerBody, Problem> {
     })
 }
 
-fn billing(sent: proto::Payer) -> Result<BillingBody, Problem> {
+pub(super) fn billing(sent: proto::Payer) -> Result<BillingBody, Problem> {
     Ok(BillingBody {
         customer: optional_name(&sent.customer, "billing.customer")?,
         voucher: optional_text(sent.voucher, "billing.voucher")?,
