@@ -13,7 +13,10 @@ use hexcab_proto::{
         MoveTripRequest, PaymentMethod, Place, State, Trip, TripEdit, booking_change,
     },
 };
-use hexcab_types::{DriverId, OperatorId, RequestId, RiderId, Timestamp, id::FleetId};
+use hexcab_types::{
+    DriverId, OperatorId, RequestId, RiderId, Timestamp,
+    id::{CustomerId, FleetId},
+};
 use http::StatusCode;
 
 pub use super::call_price::CALL_TOO_LATE;
@@ -351,8 +354,25 @@ pub async fn releases_holds(peers: &Peers, trip: &Trip) -> bool {
         .is_ok_and(|checked| checked.releases_holds)
 }
 
-/// The order on account after the change, if it has to be checked. The office can override the
-/// customer's rules for a new time or destination, but an edit passes them like its orders.
+/// Whether the quote orders the same ride, except for its time, its stops and its destination.
+fn changes_only_time_or_route(trip: &Trip, quote: &VerifiedQuote) -> bool {
+    let claims = quote.claims();
+    let journey = &claims.journey;
+    let agrees_on_price = claims.is_price_agreed && trip.fare != Some(claims.price.into());
+    let customer = trip.billing.as_ref().map(|billing| &billing.customer);
+    !agrees_on_price
+        && customer == claims.customer.map(CustomerId::name).as_ref()
+        && trip.pickup == Some(claims.pickup.into())
+        && trip.product == claims.product.as_str()
+        && trip.needs == claims.needs.names()
+        // An order that names no number is for one passenger.
+        && trip.passenger_count.max(1) == i32::from(journey.passenger_count.max(1))
+        && trip.luggage_count == i32::from(journey.luggage_count)
+}
+
+/// The order on account after the change, if it has to be checked. On every path, the office
+/// overrides the customer's rules and limits for a new time or route, so that it can help a
+/// passenger. Its other changes pass them like its orders.
 async fn changed_order(
     gateway: &Gateway,
     trip: &Trip,
@@ -375,7 +395,11 @@ async fn changed_order(
             ChangedOrder::by_office(order, ride()?.with_new_billing())
         }
         (ChangedBy::Office(_), Change::Edit(edit), Some(_))
-            if edit.quote.is_some() && edit.sent.payment_method() == PaymentMethod::Unspecified =>
+            if edit.sent.payment_method() == PaymentMethod::Unspecified
+                && edit
+                    .quote
+                    .as_ref()
+                    .is_some_and(|quote| !changes_only_time_or_route(trip, quote)) =>
         {
             ChangedOrder::by_office(AccountOrder::edited(peers, trip, None).await?, ride()?)
         }

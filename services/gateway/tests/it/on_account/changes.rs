@@ -8,6 +8,7 @@ use hexcab_proto::{
     convert::to_timestamp,
     trip::v1::{Meter, PaymentMethod, State, Trip},
 };
+use hexcab_types::Point;
 use serde_json::json;
 use tonic::Code;
 use uuid::Uuid;
@@ -17,7 +18,7 @@ use crate::{
     access::open,
     bookings::with_key,
     fleets::{ACME, of_acme},
-    harness::{Harness, HttpResponse, driver, evening, id, rider, trip, usd},
+    harness::{Harness, HttpResponse, PICKUP, driver, evening, id, rider, trip, usd},
     peers::{ACCOUNT, CUSTOMER, DESK, refuse, signed_quote},
 };
 
@@ -141,6 +142,41 @@ async fn only_the_office_changes_a_destination_past_a_rule_or_a_limit() {
     );
     assert_eq!(count(&harness, "authorize_order"), 0);
     assert_eq!(count(&harness, "reserve_credit"), 0);
+}
+
+#[tokio::test]
+async fn an_edit_of_the_office_is_checked_unless_it_changes_only_the_time_or_the_route() {
+    let harness = open().await;
+    let office = harness.user(&operator());
+    let booked = Trip {
+        pickup: Some(PICKUP),
+        product: "standard".to_owned(),
+        ..on_account(State::Scheduled)
+    };
+    let elsewhere = Point::from_degrees(37.8, -122.41).unwrap();
+    for (field, value, is_checked) in [
+        ("dropoff", json!(elsewhere), false),
+        ("pickup_at", json!(evening() + TimeDelta::hours(13)), false),
+        ("pickup", json!(elsewhere), true),
+        ("product", json!("van"), true),
+        ("needs", json!(["wheelchair"]), true),
+        ("passenger_count", json!(3), true),
+        ("luggage_count", json!(2), true),
+        ("is_price_agreed", json!(true), true),
+    ] {
+        harness.peers.put(&booked);
+        harness.peers.forget_calls();
+        let token = signed_quote(&json!({
+            "rider": id(&booked.rider), "customer": id(CUSTOMER), "former": id(&booked.quote),
+            "price": {"minor": 6_569, "currency": "USD"}, field: value,
+        }));
+        let body = json!({"version": booked.version, "quote_token": token});
+        let edited = with_key(&office, &path(&operator(), &booked, "edit"), body).await;
+        assert_eq!(edited.status, 200, "{field}: {edited:?}");
+        for method in ["authorize_order", "reserve_credit"] {
+            assert_eq!(count(&harness, method), usize::from(is_checked), "{field}");
+        }
+    }
 }
 
 #[tokio::test]
