@@ -36,6 +36,7 @@ pub mod retention;
 pub mod server;
 pub mod snapshot;
 pub mod take;
+pub(crate) mod work_folder;
 
 /// The number of bytes for a person, such as `12.3 MB`.
 pub fn size(bytes: u64) -> String {

@@ -4,7 +4,6 @@ use std::{
     fs::DirEntry,
     io::ErrorKind,
     path::{Path, PathBuf},
-    time::Duration,
 };
 
 use anyhow::{Context as _, ensure};
@@ -27,6 +26,7 @@ use super::{
     named_files, retention,
     server::{Server, has_table},
     snapshot::Snapshots,
+    work_folder::WorkFolder,
 };
 
 /// How often the dumps are tried. The services drop the table of an expired day once a day, and
@@ -36,8 +36,6 @@ const ATTEMPTS: u32 = 3;
 const LOCK_TIMEOUT: &str = "--lock-wait-timeout=60s";
 /// The beginning of the name of a backup that is not complete yet.
 const UNFINISHED: &str = ".unfinished-";
-/// An unfinished backup of this age was left by a process that was killed.
-const ABANDONED_AFTER: Duration = Duration::from_secs(24 * 3_600);
 /// The name of a backup can be this much later than its time, if other backups have the names
 /// before it.
 const NAME_LATER_MAX: TimeDelta = TimeDelta::minutes(1);
@@ -120,7 +118,7 @@ pub async fn run(
         let unfinished = begin(folder)?;
         match write(server, sources, &databases, unfinished.path()).await {
             Ok(manifest) => {
-                let backup = publish(&unfinished.keep(), folder, manifest.time)?;
+                let backup = unfinished.keep(|path| publish(path, folder, manifest.time))?;
                 // As an error, this would cause retries, each of which leaves a whole backup.
                 if let Err(error) = record(server, &manifest).await {
                     terminal::warn(format_args!("{error:#}"));
@@ -137,10 +135,8 @@ pub async fn run(
 }
 
 /// It is in the folder of the backups, because a rename is atomic only within one file system.
-pub(super) fn begin(folder: &Path) -> anyhow::Result<tempfile::TempDir> {
-    tempfile::Builder::new()
-        .prefix(UNFINISHED)
-        .tempdir_in(folder)
+pub(super) fn begin(folder: &Path) -> anyhow::Result<WorkFolder> {
+    WorkFolder::create(folder, UNFINISHED)
         .with_context(|| format!("cannot write to {}", folder.display()))
 }
 
@@ -295,20 +291,43 @@ pub fn delete_expired(
         retention::is_kept_after_upgrade(time, now)
             && Manifest::read(backup).is_ok_and(|manifest| manifest.is_before_upgrade)
     };
-    let times: Vec<_> = backups
+    let mut times: Vec<_> = backups
         .iter()
         .filter(|(time, backup)| !is_held(*time, backup))
         .map(|(time, _)| *time)
         .collect();
-    let expired = retention::expired(&times, now, keep_days);
+    let mut expired = retention::expired(&times, now, keep_days);
+    while let Some(damaged) = find_damaged_successor(folder, &times, &expired) {
+        times.retain(|time| *time != damaged);
+        expired = retention::expired(&times, now, keep_days);
+    }
     for (time, backup) in &backups {
         if expired.contains(time) {
             std::fs::remove_dir_all(backup)
                 .with_context(|| format!("cannot delete {}", backup.display()))?;
         }
     }
-    delete_abandoned(folder)?;
     Ok((backups.len() - expired.len(), expired.len()))
+}
+
+/// Reads each backup for which others of its day would be deleted. `times` is in ascending order.
+fn find_damaged_successor(
+    folder: &Path,
+    times: &[Timestamp],
+    expired: &[Timestamp],
+) -> Option<Timestamp> {
+    times
+        .chunk_by(|a, b| a.date_naive() == b.date_naive())
+        .filter_map(<[Timestamp]>::split_last)
+        .filter(|(newest, others)| {
+            !expired.contains(newest) && others.iter().any(|other| expired.contains(other))
+        })
+        .map(|(newest, _)| *newest)
+        .find(|newest| {
+            Manifest::open(&folder.join(manifest::name(*newest)))
+                .inspect_err(|error| terminal::warn(format_args!("{error:#}")))
+                .is_err()
+        })
 }
 
 /// Deletes the backups of earlier days that this archive can restore, too. Returns their number.
@@ -345,18 +364,6 @@ fn is_unfinished(entry: &DirEntry) -> bool {
     name.as_encoded_bytes().starts_with(UNFINISHED.as_bytes())
 }
 
-pub(super) fn delete_abandoned(folder: &Path) -> anyhow::Result<()> {
-    for entry in std::fs::read_dir(folder)? {
-        let entry = entry?;
-        let age = entry.metadata()?.modified()?.elapsed().unwrap_or_default();
-        if is_unfinished(&entry) && age > ABANDONED_AFTER {
-            std::fs::remove_dir_all(entry.path())
-                .with_context(|| format!("cannot delete {}", entry.path().display()))?;
-        }
-    }
-    Ok(())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -389,6 +396,24 @@ mod tests {
         let newest = write_backup(folder.path(), 0, Timestamp::UNIX_EPOCH);
         assert_eq!(delete_expired(folder.path(), &newest, 14).unwrap(), (2, 1));
         assert!(held.is_dir());
+    }
+
+    #[test]
+    fn a_damaged_backup_replaces_none_of_its_day() {
+        let folder = tempfile::tempdir().unwrap();
+        let hour = i64::from(chrono::Timelike::hour(&Clock::system().now()));
+        let [older, intact, mut damaged] = [62, 61, 60]
+            .map(|age_h| write_backup(folder.path(), age_h + hour, Timestamp::UNIX_EPOCH));
+        let path = |backup: &Manifest| folder.path().join(manifest::name(backup.time));
+        let dump = path(&damaged).join("trip.dump");
+        std::fs::write(&dump, "whole").unwrap();
+        let backup = path(&damaged);
+        seal(&mut damaged, &backup).unwrap();
+        std::fs::write(&dump, "cut").unwrap();
+
+        let newest = write_backup(folder.path(), 0, Timestamp::UNIX_EPOCH);
+        delete_expired(folder.path(), &newest, 14).unwrap();
+        assert!(path(&intact).exists() && !path(&older).exists());
     }
 
     #[test]

@@ -48,7 +48,9 @@ pub fn copy_if_changed(
             }
         }
     }
-    take::publish(&unfinished.keep(), archive, manifest.time).map(drop)
+    unfinished
+        .keep(|path| take::publish(path, archive, manifest.time))
+        .map(drop)
 }
 
 /// Deletes the copies that no time from this one on needs.
@@ -65,7 +67,7 @@ pub fn delete_before(archive: &Path, time: Timestamp) -> anyhow::Result<()> {
     {
         fs::remove_dir_all(copy).with_context(|| format!("cannot delete {}", copy.display()))?;
     }
-    take::delete_abandoned(archive)
+    Ok(())
 }
 
 fn paths(sources: &Sources) -> Vec<PathBuf> {

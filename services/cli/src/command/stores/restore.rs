@@ -13,7 +13,6 @@ use hexcab_chassis::{Clock, ClockConfig};
 use hexcab_stack::{stop::Stop, terminal};
 use hexcab_types::Timestamp;
 use hexcab_verify::{summary, violations};
-use tempfile::TempDir;
 
 use crate::{
     backup::{
@@ -26,6 +25,7 @@ use crate::{
         named_files, practice, restore,
         server::Server,
         size,
+        work_folder::WorkFolder,
     },
     cli::RestoreArguments,
     server::{Layout, is_root},
@@ -130,14 +130,14 @@ fn announce(source: &Path, time: Timestamp) {
 
 /// It gets a copy of the databases, so it is beside the target, and not in `/tmp`, which can be in
 /// memory.
-fn work_folder(target: Option<&Path>) -> anyhow::Result<TempDir> {
+fn work_folder(target: Option<&Path>) -> anyhow::Result<WorkFolder> {
     let mut parent = PathBuf::from(std::env::var_os("TMPDIR").unwrap_or_else(|| "/var/tmp".into()));
     if let Some(target) = target {
         files::create_empty(target)?;
         parent = target.canonicalize()?;
         parent.pop();
     }
-    TempDir::with_prefix_in(".hexcab-recovery-", &parent).with_context(|| {
+    WorkFolder::create(&parent, ".hexcab-recovery-").with_context(|| {
         format!(
             "cannot write to {}, where the backup is unpacked",
             parent.display()
