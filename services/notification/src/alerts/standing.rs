@@ -36,9 +36,10 @@ use crate::{
 };
 
 const ALERT_AFTER: TimeDelta = TimeDelta::minutes(4);
-/// For a booking without an announced drive: metres of the direct line per second. It is fast, so
-/// that nobody is asked before they must leave.
-const DIRECT_M_S: f64 = 20.0;
+/// The limits of the speed with which a drive is estimated, in metres of the direct line per
+/// second. They are fast, so that nobody is asked before they must leave.
+const DIRECT_MIN_M_S: f64 = 10.0;
+const DIRECT_MAX_M_S: f64 = 20.0;
 
 /// The drivers of a city who are on their way, by trip and offer number.
 #[derive(Default)]
@@ -113,9 +114,11 @@ impl Approach {
         )?;
         let distance_m = stop.position.distance_m(point(self.trip.pickup, "").ok()?);
         if let Some(booked_for) = announced.booked_for {
-            let direct = TimeDelta::seconds((distance_m / DIRECT_M_S) as i64);
-            let drive = announced.drive(city).filter(|_| !stop.has_set_out);
-            stop.since = stop.since.max(booked_for - drive.unwrap_or(direct));
+            let leaves_at = match announced.drive(city).filter(|_| !stop.has_set_out) {
+                Some(drive) => booked_for - drive,
+                None => estimate_departure(&self.trip, booked_for, distance_m),
+            };
+            stop.since = stop.since.max(leaves_at);
         }
         self.next_check = stop.since + ASK_AFTER;
         if now < self.next_check || distance_m <= f64::from(city.trip.pickup_geofence_m) {
@@ -206,5 +209,56 @@ impl Approach {
             .store
             .has_driver_written(name(&trip.name, "name")?, driver, since)
             .await?)
+    }
+}
+
+/// When a car at this distance must leave. A driver who accepts a booking in advance has no
+/// announced drive, so the ride itself shows how fast the roads around the pickup are.
+fn estimate_departure(trip: &Trip, booked_for: Timestamp, distance_m: f64) -> Timestamp {
+    let leaves_at =
+        |speed_m_s: f64| booked_for - TimeDelta::seconds((distance_m / speed_m_s) as i64);
+    let latest = leaves_at(DIRECT_MAX_M_S);
+    let (Ok(pickup), Ok(dropoff), Ok(departs_at)) = (
+        point(trip.pickup, ""),
+        point(trip.dropoff, ""),
+        timestamp(trip.activate_time, ""),
+    ) else {
+        return latest;
+    };
+    let ride_m_s = pickup.distance_m(dropoff) / f64::from(trip.trip_duration_s.max(1));
+    leaves_at(ride_m_s.max(DIRECT_MIN_M_S))
+        .max(departs_at)
+        .min(latest)
+}
+
+#[cfg(test)]
+mod tests {
+    use hexcab_proto::convert::to_timestamp;
+    use hexcab_types::Point;
+
+    use super::*;
+
+    #[test]
+    fn a_car_must_leave_at_the_speed_of_the_ride_and_seldom_before_the_departure_time() {
+        let at = |seconds: i64| Timestamp::from_timestamp(seconds, 0).unwrap();
+        let north = |degrees: f64| Point::from_degrees(37.0 + degrees, -122.0).unwrap();
+        // The ride is 12 km long, and the departure time is 20 minutes before the pickup.
+        for (ride_s, car_m, before_s) in [
+            (1_000, 6_000.0, 499),
+            (4_000, 6_000.0, 600),
+            (100, 6_000.0, 300),
+            (1_000, 18_000.0, 1_200),
+            (1_000, 40_000.0, 2_000),
+        ] {
+            let trip = Trip {
+                pickup: Some(north(0.0).into()),
+                dropoff: Some(north(0.108).into()),
+                trip_duration_s: ride_s,
+                activate_time: Some(to_timestamp(at(8_800))),
+                ..Trip::default()
+            };
+            let leaves_at = estimate_departure(&trip, at(10_000), car_m);
+            assert_eq!(leaves_at, at(10_000 - before_s), "{ride_s} s, {car_m} m");
+        }
     }
 }
