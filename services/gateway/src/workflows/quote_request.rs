@@ -1,5 +1,6 @@
 //! The request for the price of a ride, which riders, operators and series share.
 
+use chrono::TimeDelta;
 use hexcab_proto::{
     common::v1::Money,
     convert::to_timestamp,
@@ -168,12 +169,12 @@ pub(crate) async fn create_quote_at(
         }
     }
     let product = request.product.clone();
-    let is_suitable_online = async {
+    let cars = async {
         // Who is online now says nothing about a ride that is booked ahead.
         if ride.pickup_at.is_some() {
             return None;
         }
-        suitable::is_suitable_online(
+        suitable::find_cars(
             &gateway.peers,
             &gateway.shown_cities,
             &city,
@@ -184,10 +185,12 @@ pub(crate) async fn create_quote_at(
         .await
     };
     let quote = call!(gateway.peers.pricing, create_quote(request));
-    let (quote, is_suitable_online) = tokio::join!(quote, is_suitable_online);
+    let (quote, cars) = tokio::join!(quote, cars);
+    let quote = QuoteView::from(quote?.quote.ok_or_else(Problem::internal)?);
+    let duration = TimeDelta::seconds(quote.duration_s.into());
     Ok(QuoteView {
-        is_suitable_online,
-        ..quote?.quote.ok_or_else(Problem::internal)?.into()
+        is_suitable_online: cars.map(|cars| cars.can_drive(duration, gateway.clock.now())),
+        ..quote
     })
 }
 

@@ -1,5 +1,6 @@
 //! Tests of what drivers offer, of the limits of their shifts, and of shared vehicles.
 
+use chrono::TimeDelta;
 use hexcab_proto::{
     common::v1::LatLng,
     convert::to_timestamp,
@@ -7,6 +8,7 @@ use hexcab_proto::{
         self as pb, Document, Driver, DriverState, Obstacle, shift_service_server::ShiftService,
     },
     location::v1::{DriverStatus, GetDriverPositionResponse},
+    trip::v1::{Promise, State, Trip},
 };
 use hexcab_testkit::eventually;
 use hexcab_types::Timestamp;
@@ -14,7 +16,7 @@ use serde_json::{Value, json};
 use tonic::{Request, Response};
 
 use crate::{
-    harness::{Harness, driver, evening, rider},
+    harness::{Harness, driver, evening, rider, trip},
     peers::{FakeServer, GrpcResult},
 };
 
@@ -229,6 +231,29 @@ async fn a_rider_learns_with_the_price_whether_a_suitable_car_is_online() {
     quote(json!(["fleet:acme"]), Value::Null)
         .await
         .refused(400, "FIELD_INVALID");
+}
+
+#[tokio::test]
+async fn the_only_car_does_not_count_while_it_is_kept_for_a_booking() {
+    let harness = Harness::open().await;
+    let me = harness.user(&rider());
+    let place = json!({"lat": 37.77, "lon": -122.41});
+    let mut booked = Trip {
+        promise: Some(Promise {
+            // The car that the fake of location finds.
+            driver: "drivers/7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e6f".to_owned(),
+            ..Promise::default()
+        }),
+        ..trip(State::Scheduled, 2)
+    };
+    for (departs_in_min, counts) in [(4, false), (120, true)] {
+        let departs_at = evening() + TimeDelta::minutes(departs_in_min);
+        booked.activate_time = Some(to_timestamp(departs_at));
+        harness.peers.put(&booked);
+        let body = json!({"city": "sf", "pickup": place, "dropoff": place});
+        let quote = me.post("/v1/quotes", body).await;
+        assert_eq!(quote.body["is_suitable_online"], counts, "{quote:?}");
+    }
 }
 
 #[tokio::test]
