@@ -52,7 +52,7 @@ class Pair:
                 await asyncio.sleep(0.2)
 
     async def forward(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        with contextlib.closing(writer), contextlib.suppress(ConnectionError):
+        with contextlib.closing(writer), contextlib.suppress(ConnectionError, asyncio.CancelledError):
             back, out = await asyncio.open_connection("127.0.0.1", self.ports[self.chosen])
             await asyncio.gather(copy(reader, out), copy(back, writer))
 

@@ -123,7 +123,7 @@ impl Connections {
 /// caller gets UNAVAILABLE instead of DEADLINE_EXCEEDED.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// The silence after which a connection with calls gets a ping, and the time for its answer.
+/// The silence after which a connection gets a ping, and the time for its answer.
 ///
 /// A replica whose machine has vanished closes no connection, and a call that times out does not
 /// replace one. Both times follow the limit of the calls: a server that takes longer for a ping
@@ -201,7 +201,9 @@ where
         .with_context(|| format!("invalid endpoint {endpoint:?} of a service"))?
         .connect_timeout(CONNECT_TIMEOUT)
         .http2_keep_alive_interval(ping_after)
-        .keep_alive_timeout(ping_timeout);
+        .keep_alive_timeout(ping_timeout)
+        // Otherwise each service on a ride's way would notice a silent replica only in its turn.
+        .keep_alive_while_idle(true);
     let all = std::iter::repeat_n(connector, connections.max(1))
         .map(|connector| endpoint.connect_with_connector_lazy(connector))
         .collect();
@@ -481,6 +483,20 @@ mod tests {
             () = calls => {}
             () = hexcab_testkit::within_timeout(two_connections) => {}
         }
+    }
+
+    #[tokio::test]
+    async fn a_silent_connection_is_closed_without_a_further_call() {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let endpoint = format!("http://{}", listener.local_addr().unwrap());
+        let config = ClientConfig::default().with_timeout(Duration::from_millis(500));
+        let channel = channel(&endpoint, &config).unwrap();
+        check_error(channel.clone()).await;
+        let (mut silent, _) = listener.accept().await.unwrap();
+        let mut sink = tokio::io::sink();
+        hexcab_testkit::within_timeout(tokio::io::copy(&mut silent, &mut sink))
+            .await
+            .unwrap();
     }
 
     #[test]
