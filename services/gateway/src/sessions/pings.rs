@@ -154,8 +154,8 @@ impl PingQueue {
     }
 
     /// Returns when location has the pings that were pushed before this call, also by a driver's
-    /// former session. Rides go on without location, so it also returns when the stream fails, or
-    /// after the time for an answer.
+    /// former session. Rides go on without location, so it waits at most for the time of an
+    /// answer, and only for the next attempt in a longer outage.
     pub(crate) fn delivered(&self) -> impl Future<Output = ()> + Send + use<> {
         let pushed = self.taken.load(Ordering::Relaxed);
         let mut settled = self.settled.subscribe();
@@ -168,6 +168,15 @@ impl PingQueue {
     fn settle(&self, pings: u64) {
         self.settled
             .send_modify(|settled| *settled = pings.max(*settled));
+    }
+
+    /// The pings that a failed stream has taken are lost. The others can still reach another
+    /// replica, unless no stream has worked for the time of an answer.
+    fn settle_after_failure(&self, outage: Duration) {
+        let waiting = self.waiting.lock();
+        let is_brief = outage < Duration::from_millis(self.config.answer_ms);
+        let expected = if is_brief { waiting.len() as u64 } else { 0 };
+        self.settle(self.taken.load(Ordering::Relaxed) - expected);
     }
 
     /// Waits for a ping, collects more for the linger time, and returns the batch with the oldest
@@ -213,6 +222,7 @@ impl PingQueue {
         shutdown: CancellationToken,
     ) -> anyhow::Result<()> {
         let mut wait = REOPEN_FIRST;
+        let mut failing_since = Instant::now();
         loop {
             let opened = Instant::now();
             let stream = Stream {
@@ -228,7 +238,6 @@ impl PingQueue {
                 }
                 Some(Err(broken)) => broken,
             };
-            self.settle(self.taken.load(Ordering::Relaxed));
             tracing::warn!(
                 city = self.city,
                 error = format!("{broken:#}"),
@@ -238,6 +247,10 @@ impl PingQueue {
             if opened.elapsed() > REOPEN_LONGEST {
                 wait = REOPEN_FIRST;
             }
+            if wait == REOPEN_FIRST {
+                failing_since = Instant::now();
+            }
+            self.settle_after_failure(failing_since.elapsed());
             // All replicas lose their streams when location restarts. They must not return at the
             // same moment.
             let jittered = wait.mul_f64(0.5 + rand::random::<f64>() / 2.0);
@@ -437,5 +450,16 @@ mod tests {
         let began = Instant::now();
         queue.delivered().await;
         assert_eq!(began.elapsed().as_millis(), queue.config.answer_ms.into());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_step_waits_for_queued_pings_only_while_an_outage_is_brief() {
+        let queue = queue(100);
+        push(&queue, 0..2);
+        let mut delivered = Box::pin(queue.delivered());
+        for (outage_s, is_released) in [(4, false), (5, true)] {
+            queue.settle_after_failure(Duration::from_secs(outage_s));
+            assert_eq!(futures::poll!(&mut delivered).is_ready(), is_released);
+        }
     }
 }
