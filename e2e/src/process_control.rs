@@ -90,7 +90,10 @@ impl City {
     /// Waits until every service is healthy, as far as this can be observed. Services that the
     /// scenario has stopped are left out.
     pub async fn wait_until_healthy(&self) {
-        let stopped = self.active_faults.lock().stopped.clone();
+        let stopped = {
+            let faults = self.active_faults.lock();
+            [faults.stopped.as_slice(), &faults.paused].concat()
+        };
         within(
             HEALTHY_TIMEOUT,
             || "every service is healthy",
@@ -163,8 +166,17 @@ impl City {
         self.run_ids(&SERVICES).await
     }
 
+    /// Whether parts go silent instead of closing their connections. `./dev hangs-test` selects that.
+    pub fn outages_hang() -> bool {
+        std::env::var_os("HEXCAB_TEST_HANGS").is_some()
+    }
+
     /// Stops a service or a store, as if its machine had failed, until [`City::start_process`].
+    /// It hangs instead if [`City::outages_hang`].
     pub async fn stop_process(&self, name: &str) {
+        if Self::outages_hang() {
+            return self.pause_process(name).await;
+        }
         self.active_faults.lock().stopped.push(name.to_owned());
         self.controlled()
             .take_down(name)
@@ -181,7 +193,16 @@ impl City {
 
     /// Starts it again, and waits until all services are healthy that are not stopped.
     pub async fn start_process(&self, name: &str) {
-        self.start_without_waiting(name).await;
+        if Self::outages_hang() {
+            self.active_faults
+                .lock()
+                .paused
+                .retain(|paused| paused != name);
+            self.control("POST", &format!("/services/{name}/continue"))
+                .await;
+        } else {
+            self.start_without_waiting(name).await;
+        }
         self.wait_until_healthy().await;
     }
 
@@ -208,7 +229,13 @@ impl City {
     /// [`City::reconnect`].
     pub async fn disconnect(&self, link: &str) {
         self.active_faults.lock().disconnected.push(link.to_owned());
-        self.control("POST", &format!("/links/{link}/refuse")).await;
+        let fault = if Self::outages_hang() {
+            "hold"
+        } else {
+            "refuse"
+        };
+        self.control("POST", &format!("/links/{link}/{fault}"))
+            .await;
     }
 
     /// Allows the connection again, and waits until all services are healthy.

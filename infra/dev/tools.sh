@@ -87,6 +87,22 @@ setup_redis() {
     ln -sf "$(command -v redis-check-rdb)" "$root/target/tools/bin/redis-server"
 }
 
+# Only the programs are unpacked, because the packages would start servers on the ports 80 and 443.
+setup_proxies() {
+    local bin=$root/target/tools/bin program packages
+    export PATH="$bin:$PATH"
+    for program in sbin/nginx bin/caddy; do
+        ! have "${program#*/}" || continue
+        have apt-get || die "please install: ${program#*/}"
+        packages=$(mktemp -d)
+        as_root apt-get update -qq
+        (cd "$packages" && apt-get download -qq -o APT::Sandbox::User=root "${program#*/}")
+        mkdir -p "$bin"
+        dpkg-deb --fsys-tarfile "$packages"/*.deb | tar -x -C "$bin" --strip-components=3 "./usr/$program"
+        rm -r "$packages"
+    done
+}
+
 setup_python3() { python3 -c 'import ensurepip' 2>/dev/null || install_packages "python3 python3-venv"; }
 
 # The peer of `bench matching`.

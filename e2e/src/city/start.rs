@@ -76,15 +76,16 @@ const fn changed(name: &'static str, usual_s: u32, test_s: u32) -> ChangedRule {
     }
 }
 
-/// Time limits of calls, for the same reason. All users of the scenarios sign in from one address.
-const SETTINGS: [&str; 6] = [
+/// Time limits of calls, for the same reason.
+const CALL_SETTINGS: [&str; 5] = [
     "gateway.http.deadline_ms=60000",
     "gateway.peers_timeout_ms=60000",
     "dispatch.trip_timeout_ms=60000",
     "dispatch.location_timeout_ms=60000",
     "notification.peers_timeout_ms=60000",
-    "identity.codes.per_address_per_hour=10000",
 ];
+/// All users of the scenarios sign in from one address.
+const SIGN_IN_SETTING: &str = "identity.codes.per_address_per_hour=10000";
 /// After this time a stopping gateway closes idle connections, and loses a request that is sent at
 /// that moment. Each stop takes as long, so only the shared city has this setting.
 const LEAVE_SETTING: &str = "gateway.http.leave_ms=10000";
@@ -147,9 +148,19 @@ fn settings(stack: &str) -> Vec<String> {
         services.iter().flat_map(for_service).collect()
     };
     let fetch_setting = (stack == EMBEDDED).then_some(EMBEDDED_CONSUMER_SETTING);
+    // Users notice a part that hangs by the usual limits.
+    let limits = if City::outages_hang() {
+        Vec::new()
+    } else {
+        [
+            CALL_SETTINGS.map(str::to_owned).to_vec(),
+            each(&WITH_DATABASE, &DATABASE_SETTINGS),
+        ]
+        .concat()
+    };
     [
-        SETTINGS.map(str::to_owned).to_vec(),
-        each(&WITH_DATABASE, &DATABASE_SETTINGS),
+        limits,
+        vec![SIGN_IN_SETTING.to_owned()],
         each(&WITH_RELAY, &[RELAY_SETTING]),
         each(&SERVERS, &[LOAD_SETTING]),
         each(&["gateway"], &[REQUESTS_SETTING]),

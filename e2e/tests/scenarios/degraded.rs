@@ -100,7 +100,7 @@ impl ArrivedTrip {
 }
 
 /// Repeats a request until it fails with 503 because a dependency is unavailable. Requests may time
-/// out until the failure is detected. Panics if the request succeeds.
+/// out until the failure is detected, and while a part hangs. Panics if the request succeeds.
 async fn is_refused<F>(what: &str, send: impl Fn() -> F)
 where
     F: Future<Output = Response>,
@@ -109,8 +109,8 @@ where
     eventually(&expected, || async {
         let response = send().await;
         assert!(response.is_transient(), "{what}: {response:?}");
-        let is_known = response.reason() == "DEPENDENCY_UNAVAILABLE";
-        (response.status == 503 && is_known).then_some(())
+        let is_known = response.status == 503 && response.reason() == "DEPENDENCY_UNAVAILABLE";
+        (is_known || (response.status == 504 && City::outages_hang())).then_some(())
     })
     .await;
 }
@@ -197,8 +197,13 @@ pub async fn without_trip_prices_and_positions_work(city: Arc<City>) {
     .await;
 
     city.start_process("trip").await;
-    // The refused request had no effect, so its key can be used for another quote.
-    let quote = rider.unserved_quote_token().await;
+    // A refused request had no effect, so its key can be used for another quote. One that has timed
+    // out may have reached the service.
+    let quote = if City::outages_hang() {
+        quote
+    } else {
+        rider.unserved_quote_token().await
+    };
     let trip = id(&rider.request_with_quote(&quote, &key).await.ok());
     let repeated = id(&rider.request_with_quote(&quote, &key).await.ok());
     assert_eq!(repeated, trip);
@@ -340,10 +345,15 @@ pub async fn without_the_gateway_nothing_is_lost(city: Arc<City>) {
     city.stop_process("notification").await;
     city.stop_process("gateway").await;
     assert_eq!(ride.get_once().await.status, 0, "there is no connection");
-    let count = ride.driver.received_messages().len();
+    // A session can outlast a gateway that hangs, and then gets nothing again.
+    let count = if City::outages_hang() {
+        0
+    } else {
+        ride.driver.received_messages().len()
+    };
 
     city.start_process("gateway").await;
-    eventually("the driver's app receives the current state", || async {
+    eventually("the driver's app has the current state", || async {
         let messages = ride.driver.received_messages();
         messages[count..]
             .iter()

@@ -23,9 +23,9 @@ pub async fn without_kafka_commands_work_and_events_follow_later(city: Arc<City>
     let ride = ArrivedTrip::new(&city).await;
     let rider = Rider::new(&city.api).await;
     let run_ids = city.service_run_ids().await;
-    let mut socket = connect_rider(&city, &ride.rider).await;
     city.stop_process("kafka").await;
     stay_in_service(&city, &["trip", "pricing", "dispatch", "payment"]).await;
+    let mut socket = connect_rider(&city, &ride.rider).await;
     let quote = rider.quote_token(ELSEWHERE, DROPOFF).await;
     let trip = request_trip(&rider, &quote).await;
     ride.driver.move_to(ELSEWHERE);

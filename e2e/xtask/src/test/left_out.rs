@@ -1,7 +1,7 @@
 //! The suites that `./dev test` does not run.
 
 /// Each suite with its command of `./dev`.
-const SUITES: [(&str, &str); 12] = [
+const SUITES: [(&str, &str); 14] = [
     ("upgrades", "upgrade-test last"),
     ("Compose with dashboards and replicas", "compose-test"),
     ("the README's cluster", "compose-test --readme"),
@@ -10,6 +10,8 @@ const SUITES: [(&str, &str); 12] = [
     ("packages", "package-test"),
     ("generated clients", "clients-test"),
     ("Firefox and WebKit", "browsers-test"),
+    ("streams behind nginx and Caddy", "proxies-test"),
+    ("outages in which a part hangs", "hangs-test"),
     ("electronic invoices", "e-invoice"),
     ("a month of invoices", "month"),
     ("ten chaos seeds", "chaos"),
