@@ -15,8 +15,8 @@ call() {
     cat "$state/answer"
 }
 
-# Prints the cell of a city, from the list that the apps read. Fails if the list does not have the city.
-cell_of() { call "$traveller" /v1/cities | jq --exit-status -r --arg id "$1" '.cities[] | select(.id == $id).cell'; }
+# Prints the cell of a city, or nothing without cells, from the list that the apps read. Fails if the list does not have the city.
+cell_of() { call "$traveller" /v1/cities | jq --exit-status -r --arg id "$1" '.cities[] | select(.id == $id).cell // ""'; }
 
 city_time_ms() {
     local epoch_ms base_ms speed
@@ -35,9 +35,10 @@ accept_offer() {
 
 # Orders a ride in a city, which a new driver accepts. Sets `api`, `driver` and `trip`.
 order_in() {
-    local city=$1 quote
+    local city=$1 cell quote
     eventually "the gateway lists the city $city" cell_of "$city"
-    api=/cells/$(cell_of "$city")/v1
+    cell=$(cell_of "$city")
+    api=${cell:+/cells/$cell}/v1
     driver=$(new_token driver)
     quote=$(call "$traveller" "$api/quotes" --json "{\"city\": \"$city\", \"pickup\": $PICKUP, \"dropoff\": $DROPOFF}")
     trip=$(call "$traveller" "$api/trips" --header "Idempotency-Key: $(</proc/sys/kernel/random/uuid)" \
