@@ -27,15 +27,21 @@ ride_without_brokers() {
     eventually "the ride during the outage is paid" are_paid 1 "id = '$trip'"
 }
 
+# Arguments: a trip, and a time of the city in milliseconds.
+event_times() {
+    sql trip <<<"SELECT string_agg(kind || ' ' || round(extract(epoch FROM occurred_at) - $2 / 1000), ', ' ORDER BY version)
+        FROM trip_events WHERE trip = '$1'"
+}
+
 # Takes a node off the network, as if its machine had vanished. A ride is ordered and driven on the other one.
 silence_node() {
     local traveller api driver trip before began
     traveller=$(new_token rider)
     before=$(restarts --field-selector "spec.nodeName!=$SILENT_NODE")
     inside ip link set "$SILENT_NODE" nomaster
-    began=$SECONDS
+    began=$(city_time_ms)
     order_in sf
-    say "a driver has accepted after $((SECONDS - began)) s"
+    say "city seconds from the silence to each event: $(event_times "$trip" "$began")"
     drive
     eventually "Kubernetes has noticed the silent node" kubectl wait "node/$SILENT_NODE" --for condition=Ready=Unknown --timeout 1s
     diff <(echo "$before") <(restarts --field-selector "spec.nodeName!=$SILENT_NODE") >&2 || die "the pods above were restarted"

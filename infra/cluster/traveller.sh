@@ -8,9 +8,10 @@ DROPOFF='{"lat": 37.7950, "lon": -122.3950}'
 # Prints the token of a new user with this role.
 new_token() { inside curl --silent --fail "http://$SIGN_IN/v1/tokens" --json "{\"role\": \"$1\"}" | jq --exit-status -r .token; }
 
-# Arguments: a token, a path, and more options of curl. Like an app, it repeats a request that may succeed later.
+# Arguments: a token, a path, and more options of curl. Like an app, it repeats a request that may succeed later. Like an ingress, it
+# soon gives up on a pod that accepts no connection: Kubernetes keeps those of a silent node in their Service for most of a minute.
 call() {
-    inside curl --silent --show-error --fail-with-body --max-time 60 --retry 8 --output "$state/answer" \
+    inside curl --silent --show-error --fail-with-body --connect-timeout 0.5 --max-time 60 --retry 120 --retry-delay 1 --output "$state/answer" \
         --header "Authorization: Bearer $1" "http://$GATEWAY$2" "${@:3}" || { echo "$2: $(cat "$state/answer")" >&2; return 1; }
     cat "$state/answer"
 }
