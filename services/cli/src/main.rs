@@ -1,7 +1,7 @@
 //! The `hexcab` binary: parses the command line, runs one command, and prints the error if it
 //! fails.
 
-use std::process::ExitCode;
+use std::{panic, process::ExitCode};
 
 use clap::FromArgMatches as _;
 use hexcab_cli::{
@@ -17,6 +17,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 #[tokio::main]
 async fn main() -> ExitCode {
+    end_quietly_without_a_reader();
     if let Some(of_package) = option_env!("HEXCAB_BUILD_VERSION") {
         version::set(of_package);
     }
@@ -32,6 +33,18 @@ async fn main() -> ExitCode {
             ExitCode::FAILURE
         }
     }
+}
+
+/// `println!` panics when a reader such as `head` has left. The panic still unwinds, so that a
+/// command stops what it has started, which SIGPIPE would not allow.
+fn end_quietly_without_a_reader() {
+    let report = panic::take_hook();
+    panic::set_hook(Box::new(move |panic| {
+        let message = panic.payload_as_str().unwrap_or_default();
+        if !message.starts_with("failed printing to stdout: Broken pipe") {
+            report(panic);
+        }
+    }));
 }
 
 /// The allocator asks for transparent huge pages, which cost a process about 40 MB. They pay off
