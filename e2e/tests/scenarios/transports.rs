@@ -64,15 +64,11 @@ const INTENDED: &[&str] = &[
     "gRPC: WebPushAddress.auth",
     "gRPC: WebPushAddress.p256dh",
     // Another system lists and edits its own orders; the rest is for the console.
-    "REST: EditCallerTripRequest.billing",
-    "REST: EditCallerTripRequest.is_for_now",
     "REST: GetCallerTripResponse.events",
     "REST: ListCallerTripsRequest.city",
     "REST: ListCallerTripsRequest.driver",
     "REST: ListCallerTripsRequest.own_orders",
     "REST: ListCallerTripsRequest.rider",
-    "REST: QuoteCallerEditRequest.billing",
-    "REST: QuoteCallerEditRequest.needs",
     "REST: Trip.booked_by",
     "REST: Trip.completed_by",
     "REST: Trip.driver_due",
@@ -86,6 +82,8 @@ const INTENDED: &[&str] = &[
     "REST: Trip.tax",
     "REST: Trip.traceparent",
     "gRPC: GetCallerTripResponse.office",
+    // REST has `pickup_at: null`.
+    "gRPC: QuoteCallerEditRequest.is_for_now",
     // REST has `paid_with: UNPAID`.
     "gRPC: CompleteTripRequest.is_unpaid",
     // Only the trip service sets these. Apps read `reached_stops`.

@@ -353,6 +353,11 @@ async fn a_route_for_own_objects_asks_only_in_the_name_of_its_caller() {
                 // The quote is for a new rider without an account.
                 named.retain(|name| !name.starts_with("riders/"));
             }
+            if route.path == "/v1/quotes" && role == Role::Rider {
+                // The gateway reads the pre-bookings of the cars that location has found. The
+                // rider learns only whether one of them is free.
+                named.retain(|name| !name.starts_with("drivers/"));
+            }
             let asked = format!("{} {} as {}", route.method, route.path, role.as_str());
             if named.is_empty() {
                 without_calls.insert(format!("{} {}", route.method, route.path));
