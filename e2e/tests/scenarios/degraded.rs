@@ -208,7 +208,10 @@ pub async fn without_trip_prices_and_positions_work(city: Arc<City>) {
     let repeated = id(&rider.request_with_quote(&quote, &key).await.ok());
     assert_eq!(repeated, trip);
     rider.cancel(&trip).await.ok();
-    ride.finish(&city).await;
+    api.post_with_key(&ride.driver.token, &path, &start_key, &code)
+        .await
+        .ok();
+    ride.end(&city).await;
     offers_work(&city).await;
 }
 
