@@ -17,7 +17,7 @@ call() {
 }
 
 # Prints the cell of a city, or nothing without cells, from the list that the apps read. Fails if the list does not have the city.
-cell_of() { call "$traveller" /v1/cities | jq --exit-status -r --arg id "$1" '.cities[] | select(.id == $id).cell // ""'; }
+cell_of() { call "$traveller" /v1/cities | jq --exit-status -r --arg id "$1" '.cities[] | select(.id == $id) | .cell // ""'; }
 
 city_time_ms() {
     local epoch_ms base_ms speed
