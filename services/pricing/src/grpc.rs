@@ -214,6 +214,7 @@ impl PricingService for PricingApi {
             .ok_or_else(|| refused(&Refusal::NoRoute))?;
         Ok(Response::new(pb::GetRouteResponse {
             line: line.into_iter().map(Into::into).collect(),
+            turns: Vec::new(),
         }))
     }
 

@@ -131,6 +131,7 @@ impl CityService for PublicApi {
             Ok(proto::GetRouteResponse {
                 line: route.line.into_proto(),
                 duration_s: route.duration_s,
+                turns: Vec::new(),
             })
         })
         .await

@@ -16,6 +16,7 @@ pub async fn line(
         city: city.to_owned(),
         start: Some(start),
         end: Some(end),
+        ..GetRouteRequest::default()
     };
     Ok(call!(gateway.peers.pricing, get_route(request)).await?.line)
 }

@@ -28,6 +28,7 @@ async fn route(service: &TestService, start: LatLng, end: LatLng) -> Vec<LatLng>
         city: "sf".to_owned(),
         start: Some(start),
         end: Some(end),
+        ..GetRouteRequest::default()
     };
     eventually(|| async {
         let found = service.client.clone().get_route(request.clone()).await;

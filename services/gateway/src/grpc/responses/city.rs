@@ -100,6 +100,7 @@ impl IntoProto for PlaceView {
             unknown_number: self.unknown_number.unwrap_or_default(),
             unknown_words: self.unknown_words.unwrap_or_default(),
             flat: self.flat.unwrap_or_default(),
+            has_scheduled_flights: false,
         }
     }
 }

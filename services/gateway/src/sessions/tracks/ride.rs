@@ -133,6 +133,7 @@ async fn route_m(peers: &Peers, city: &str, gap: &Gap) -> f64 {
         city: city.to_owned(),
         start: Some(gap.from.point.into()),
         end: Some(gap.to.point.into()),
+        ..GetRouteRequest::default()
     };
     let route = call!(peers.pricing, get_route(request)).await;
     let line: Vec<Point> = route

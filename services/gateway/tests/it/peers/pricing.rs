@@ -171,7 +171,10 @@ impl PricingService for FakeServer {
     ) -> GrpcResult<pricing::GetRouteResponse> {
         let request = self.0.record("get_route", request)?;
         let line = request.start.into_iter().chain(request.end).collect();
-        Ok(Response::new(pricing::GetRouteResponse { line }))
+        Ok(Response::new(pricing::GetRouteResponse {
+            line,
+            turns: Vec::new(),
+        }))
     }
 
     async fn get_price_at(
