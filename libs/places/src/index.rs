@@ -112,12 +112,9 @@ impl Index {
 /// Of two places of one category, the larger one is more often meant, and one with a name.
 fn importance(place: &NamedPlace) -> f32 {
     let size = (place.size_m.clamp(30, 1_000) as f32 / 30.0).log10();
-    let is_code = |name: &String| name.len() == 3 && name.bytes().all(|it| it.is_ascii_uppercase());
-    // Only an airport with scheduled flights has a code such as `SFO`.
-    let has_flights = place.category == "aerodrome" && place.other_names.iter().any(is_code);
     f32::from(category::importance(&place.category)) / 100.0
         + 0.15 * size
-        + 0.3 * f32::from(has_flights)
+        + 0.3 * f32::from(place.has_scheduled_flights())
         - 0.2 * f32::from(place.name.is_empty())
 }
 

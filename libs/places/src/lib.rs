@@ -9,9 +9,11 @@
 //! - `geography`: how well a point fits a town or a street
 //! - `query`, `search`, `house_number`: find and sort places for what a user typed
 //! - `nearest`: finds the address of a point
+//! - `airport`: tells an airport from an airfield or a heliport
 //!
 //! `hexcab city import` and `hexcab city places` write the file.
 
+mod airport;
 pub mod category;
 mod geography;
 mod house_number;

@@ -12,6 +12,7 @@ mod build;
 mod closed;
 mod connected;
 mod departure;
+mod directions;
 mod drive;
 mod lines;
 mod links;
@@ -22,6 +23,7 @@ mod read;
 mod shapes;
 mod street_point;
 mod streets;
+mod texts;
 mod turns;
 
 use std::{
@@ -62,7 +64,7 @@ pub const ACCESS_SPEED_M_S: f64 = 5.0;
 
 pub const NODES_FILE: &str = "road-nodes.csv.gz";
 /// The file with the directed edges: `from,to,length_m,time_s`, and optionally `class`, `level`,
-/// `shape`, `private`, `restriction` and `no_boarding`.
+/// `name`, `shape`, `private`, `restriction`, `no_boarding` and `roundabout`.
 pub const EDGES_FILE: &str = "road-edges.csv.gz";
 /// The file with the forbidden turns, which can be missing. Its column `nodes` has the junctions
 /// that a car must not pass one after another, with spaces between them.

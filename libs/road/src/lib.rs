@@ -6,6 +6,7 @@
 //!   and the simulator use
 //! - [`graph`]: a street graph, which finds the nearest street and the line of a route
 //! - `hierarchy`: the shortest paths of that graph
+//! - [`guidance`]: the turns of a route
 //! - [`labels`]: driving times between junctions of the same graph in well under a microsecond, for
 //!   simulations
 //! - [`learning`]: learns driving times from finished rides; [`learned`] is the result, which a
@@ -18,6 +19,7 @@
 //! Times include only the drive. Callers add the time for boarding, parking and payment.
 
 pub mod graph;
+pub mod guidance;
 mod hierarchy;
 pub mod hours;
 pub mod labels;

@@ -10,6 +10,7 @@ use hexcab_types::Point;
 use crate::{
     RoadGraph,
     graph::{ACCESS_SPEED_M_S, MEETING_RADIUS_M, OpenStreets},
+    guidance::Directions,
     hours::HourOfWeek,
     route::{Leg, Origin, RoadTimes, Route, RouteLine},
 };
@@ -259,6 +260,13 @@ impl RoadTimes for OutlyingRoads {
         // The line is the same at every hour.
         let route = self.route(from, to, HourOfWeek::of_day(0, 0))?;
         Some(route.points().iter().map(|step| step.point).collect())
+    }
+
+    fn directions(&self, from: Origin, to: Point) -> Option<Directions> {
+        if self.is_remote(from.at) || self.is_remote(to) {
+            return self.street_line(from.at, to).map(Directions::without_turns);
+        }
+        self.streets.directions(from, to)
     }
 
     fn promise_factor(&self) -> f64 {

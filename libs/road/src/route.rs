@@ -5,7 +5,7 @@
 
 use hexcab_types::{Point, Timestamp};
 
-use crate::{RoadGraph, hours::HourOfWeek, learned::USUAL_PROMISE_FACTOR};
+use crate::{RoadGraph, guidance::Directions, hours::HourOfWeek, learned::USUAL_PROMISE_FACTOR};
 
 /// The time and distance of a drive.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -166,6 +166,10 @@ impl RouteLine {
         }
     }
 
+    pub(crate) const fn last_index(&self) -> usize {
+        self.points.len() - 1
+    }
+
     pub(crate) fn finish(mut self) -> Route {
         if let [only] = self.points[..] {
             self.points.push(only);
@@ -222,6 +226,11 @@ pub trait RoadTimes: Send + Sync {
     /// See [`RoadGraph::street_line`]. Sources without streets have none.
     fn street_line(&self, from: Point, to: Point) -> Option<Vec<Point>> {
         self.streets()?.street_line(from, to)
+    }
+
+    /// Like [`RoadTimes::street_line`], for a car and with the turns.
+    fn directions(&self, from: Origin, to: Point) -> Option<Directions> {
+        self.streets()?.directions(from, to)
     }
 
     /// Nine rides of ten take at most their expected duration times this factor.

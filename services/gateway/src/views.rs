@@ -9,7 +9,7 @@
 //! - [`fleet`]: partner fleets, and rides that they hand to each other
 //! - [`quote`]: quotes and surge; [`billing`]: what orders on account say
 //! - [`sign_in`]: tokens and sessions; [`session`]: the caller's own one
-//! - [`suggestion`]: where an idle driver could wait
+//! - [`suggestion`]: where an idle driver could wait; `turn`: the turns of a route
 //! - [`card`]: riders' cards, and the processor's pages for riders; [`debt`]: payments of debts
 //! - [`money`]: payments, statements and payouts; [`payout`]: drivers' bank accounts and payments
 //! - [`receipt`]: receipts and credit notes; [`objection`]: objections to charges; [`rating`]:
@@ -47,6 +47,7 @@ pub mod suggestion;
 pub mod table;
 pub(crate) mod taximeter;
 pub mod trip;
+pub(crate) mod turn;
 pub mod work;
 
 // Released paths.

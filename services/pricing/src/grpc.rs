@@ -4,13 +4,17 @@ use std::time::Duration;
 
 use hexcab_chassis::status::internal;
 use hexcab_proto::{
+    common::v1 as common,
     convert::{
         FieldError, name, optional_name, page, parsed, point, report_period, timestamp,
         to_timestamp,
     },
     pricing::v1::{self as pb, pricing_service_server::PricingService},
 };
-use hexcab_road::learned::USUAL_PROMISE_FACTOR;
+use hexcab_road::{
+    guidance::{Directions, Modifier, Turn},
+    learned::USUAL_PROMISE_FACTOR,
+};
 use hexcab_types::{CityId, QuoteId};
 use tonic::{Request, Response, Status};
 
@@ -29,7 +33,7 @@ use crate::{
 
 mod requests;
 
-use requests::{new_destination, not_negative, quote_request, stops};
+use requests::{new_destination, not_negative, origin, quote_request, stops};
 
 /// The first request for a route reads the map, which takes seconds. A call that fails or waits so
 /// long would look like overload, and prices would be refused.
@@ -197,24 +201,32 @@ impl PricingService for PricingApi {
         request: Request<pb::GetRouteRequest>,
     ) -> Result<Response<pb::GetRouteResponse>, Status> {
         let request = request.into_inner();
-        let from = point(request.start, "start")?;
+        let from = origin(&request)?;
         let to = point(request.end, "end")?;
         let city_state = self.city_state(&request.city)?;
         let streets = city_state.streets.clone();
         let area = city_state.rules().city.area;
-        let search = tokio::task::spawn_blocking(move || streets.line(from, to, area));
+        let search = tokio::task::spawn_blocking(move || {
+            if request.with_turns {
+                streets.directions(from, to, area)
+            } else {
+                streets
+                    .line(from.at, to, area)
+                    .map(Directions::without_turns)
+            }
+        });
         let Ok(found) = tokio::time::timeout(ROUTE_PATIENCE, search).await else {
             return Ok(Response::new(pb::GetRouteResponse::default()));
         };
-        let line = found
+        let route = found
             .map_err(|error| {
                 tracing::error!(%error, "the search for a route failed");
                 internal(DOMAIN)
             })?
             .ok_or_else(|| refused(&Refusal::NoRoute))?;
         Ok(Response::new(pb::GetRouteResponse {
-            line: line.into_iter().map(Into::into).collect(),
-            turns: Vec::new(),
+            line: route.line.into_iter().map(Into::into).collect(),
+            turns: route.turns.into_iter().map(turn).collect(),
         }))
     }
 
@@ -271,6 +283,17 @@ impl PricingService for PricingApi {
             levels: levels.into_iter().map(level).collect(),
             quote_surge_bp: store.multipliers(&quotes).await.map_err(QuoteError::from)?,
         }))
+    }
+}
+
+fn turn(turn: Turn) -> common::Turn {
+    common::Turn {
+        kind: turn.kind.as_str().to_owned(),
+        modifier: turn.modifier.map_or("", Modifier::as_str).to_owned(),
+        street: turn.street,
+        exit: turn.exit.unwrap_or_default(),
+        distance_m: turn.distance_m.round() as u32,
+        line_index: turn.line_index as u32,
     }
 }
 

@@ -1,9 +1,9 @@
-//! Finds the way of a ride along the streets, for the maps of the apps.
+//! Finds the way of a ride along the streets, for the maps and the guidance of the apps.
 
 use std::sync::{Arc, OnceLock};
 
 use hexcab_cities::{Area, map};
-use hexcab_road::{RoadGraph, RoadTimes};
+use hexcab_road::{Origin, RoadGraph, RoadTimes, guidance::Directions};
 use hexcab_types::Point;
 
 /// The streets of a city: those of its street graph, or else those of its map.
@@ -25,11 +25,19 @@ impl Streets {
 
     /// Blocks while the map is read. Returns `None` if there is no way, or the city has no streets.
     pub fn line(&self, from: Point, to: Point, area: Area) -> Option<Vec<Point>> {
+        self.roads(area)?.street_line(from, to)
+    }
+
+    /// Like [`Self::line`], for a car and with the turns.
+    pub(crate) fn directions(&self, from: Origin, to: Point, area: Area) -> Option<Directions> {
+        self.roads(area)?.directions(from, to)
+    }
+
+    fn roads(&self, area: Area) -> Option<&dyn RoadTimes> {
         if self.roads.has_streets() {
-            return self.roads.street_line(from, to);
+            return Some(&*self.roads);
         }
-        let of_map = self.of_map.get_or_init(|| self.read_map(area));
-        of_map.as_ref()?.street_line(from, to)
+        Some(self.of_map.get_or_init(|| self.read_map(area)).as_ref()?)
     }
 
     fn read_map(&self, area: Area) -> Option<RoadGraph> {

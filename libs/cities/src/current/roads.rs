@@ -14,7 +14,7 @@ use arc_swap::{ArcSwap, ArcSwapOption};
 use hexcab_chassis::{Clock, Schedule, Tasks};
 use hexcab_road::{
     GraphError, HourOfWeek, LearnedTimes, Leg, Origin, OutlyingRoads, ReadError, RoadGraph,
-    RoadTimes, Route, graph::OpenStreets, learned::LEARNED_FILE,
+    RoadTimes, Route, graph::OpenStreets, guidance::Directions, learned::LEARNED_FILE,
 };
 use hexcab_types::{Point, Timestamp};
 
@@ -251,6 +251,10 @@ impl RoadTimes for CurrentRoads {
 
     fn street_line(&self, from: Point, to: Point) -> Option<Vec<Point>> {
         self.now().street_line(from, to)
+    }
+
+    fn directions(&self, from: Origin, to: Point) -> Option<Directions> {
+        self.now().directions(from, to)
     }
 
     fn promise_factor(&self) -> f64 {

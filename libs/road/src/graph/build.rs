@@ -9,13 +9,13 @@ use hexcab_types::Point;
 use super::{
     Edge, Node, StreetRestriction, penalties,
     prepare::StreetNetwork,
-    streets::{self, Boarding, Streets},
+    streets::{self, StreetTags, Streets},
     turns,
 };
 use crate::hours::HourFactors;
 
 /// A directed edge between two junctions, which have any ids.
-pub(super) struct NewEdge {
+pub(super) struct NewEdge<'a> {
     pub from: u64,
     pub to: u64,
     /// From one junction to the other.
@@ -24,9 +24,8 @@ pub(super) struct NewEdge {
     pub metres: f64,
     /// See [`Node::kerb`].
     pub kerb: bool,
-    pub boarding: Boarding,
     pub restriction: Option<StreetRestriction>,
-    pub class: Box<str>,
+    pub tags: StreetTags<'a>,
 }
 
 pub(super) struct GraphBuilder {
@@ -50,16 +49,14 @@ impl GraphBuilder {
     }
 
     /// Leaves out a loop, because no fastest drive uses it.
-    pub fn add(&mut self, edge: NewEdge) {
+    pub fn add(&mut self, edge: NewEdge<'_>) {
         if edge.from == edge.to {
             return;
         }
         let from = self.node(edge.from, edge.line[0], edge.kerb);
         let to = self.node(edge.to, edge.line[edge.line.len() - 1], edge.kerb);
         let number = self.edges.len() as u32;
-        let (street, along) =
-            self.streets
-                .add(from, to, &edge.line, number, edge.boarding, edge.class);
+        let (street, along) = self.streets.add(from, to, &edge.line, number, edge.tags);
         self.restrictions.push(edge.restriction);
         self.edges.push(Edge {
             from,

@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use hexcab_types::Point;
 
 use super::{RoadGraph, prepare::weigh};
-use crate::{HourOfWeek, Leg, Origin, RoadTimes, Route, hierarchy::Metric};
+use crate::{HourOfWeek, Leg, Origin, RoadTimes, Route, guidance::Directions, hierarchy::Metric};
 
 /// A point names a street only within this distance of it, in metres.
 pub const SECTION_RADIUS_M: f64 = 30.0;
@@ -83,6 +83,11 @@ impl RoadTimes for OpenStreets {
     fn street_line(&self, from: Point, to: Point) -> Option<Vec<Point>> {
         self.graph
             .street_line_around(self.detours.as_deref(), from, to)
+    }
+
+    fn directions(&self, from: Origin, to: Point) -> Option<Directions> {
+        self.graph
+            .directions_around(self.detours.as_deref(), from, to)
     }
 
     fn promise_factor(&self) -> f64 {

@@ -16,7 +16,7 @@ use super::{
     RoadGraph,
     build::{GraphBuilder, NewEdge},
     connected::main_part,
-    streets::{Boarding, Plane, along_segment},
+    streets::{Boarding, Plane, StreetTags, along_segment},
 };
 use crate::hours::HourFactors;
 
@@ -164,7 +164,7 @@ impl Network<'_> {
         junction
     }
 
-    fn edges(&self) -> Vec<NewEdge> {
+    fn edges(&self) -> Vec<NewEdge<'static>> {
         let mut edges = BTreeMap::new();
         for (street, cuts) in self.lines.iter().zip(&self.cuts) {
             for pair in cuts.windows(2) {
@@ -185,7 +185,7 @@ impl Network<'_> {
     }
 }
 
-fn edge(street: &StreetLine, [from, to]: [usize; 2], line: Vec<Point>) -> NewEdge {
+fn edge(street: &StreetLine, [from, to]: [usize; 2], line: Vec<Point>) -> NewEdge<'static> {
     let metres: f64 = line.windows(2).map(|it| it[0].distance_m(it[1])).sum();
     NewEdge {
         from: from as u64,
@@ -195,11 +195,15 @@ fn edge(street: &StreetLine, [from, to]: [usize; 2], line: Vec<Point>) -> NewEdg
         metres,
         kerb: street.is_at_grade,
         restriction: None,
-        class: Box::default(),
-        boarding: if street.is_at_grade {
-            Boarding::Public
-        } else {
-            Boarding::Forbidden
+        tags: StreetTags {
+            class: "",
+            name: "",
+            is_roundabout: false,
+            boarding: if street.is_at_grade {
+                Boarding::Public
+            } else {
+                Boarding::Forbidden
+            },
         },
     }
 }

@@ -12,6 +12,7 @@ use super::{
     drive::{Destination, Piece},
 };
 use crate::{
+    guidance::Directions,
     hours::HourOfWeek,
     route::{Leg, Origin, RoadTimes, Route, RouteLine},
 };
@@ -41,6 +42,10 @@ impl RoadTimes for RoadGraph {
 
     fn streets(&self) -> Option<&RoadGraph> {
         Some(self)
+    }
+
+    fn directions(&self, from: Origin, to: Point) -> Option<Directions> {
+        self.directions_around(None, from, to)
     }
 
     fn promise_factor(&self) -> f64 {
@@ -159,7 +164,7 @@ impl RoadGraph {
         Some(line.finish())
     }
 
-    fn extend(&self, line: &mut RouteLine, pieces: &[Piece], factor: f64) {
+    pub(super) fn extend(&self, line: &mut RouteLine, pieces: &[Piece], factor: f64) {
         for piece in pieces {
             let edge = &self.edges[piece.edge as usize];
             if edge.street == NO_STREET {

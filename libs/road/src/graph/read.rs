@@ -8,7 +8,7 @@ use super::{
     EDGES_FILE, GraphError, NODES_FILE, SPEED_FILE, StreetRestriction, TURNS_FILE,
     build::{GraphBuilder, NewEdge},
     prepare::StreetNetwork,
-    streets::Boarding,
+    streets::{Boarding, StreetTags},
 };
 use crate::{
     hours::HourFactors,
@@ -97,9 +97,13 @@ fn graph(
             seconds,
             metres,
             kerb: has_kerb(class) && boarding != Boarding::Private,
-            boarding,
             restriction: columns.restriction(&row)?,
-            class: class.into(),
+            tags: StreetTags {
+                class,
+                name: text(&columns.name),
+                is_roundabout: text(&columns.roundabout) == "1",
+                boarding,
+            },
         });
     }
     graph
@@ -126,10 +130,12 @@ struct Columns {
     time_s: Column,
     class: Option<Column>,
     level: Option<Column>,
+    name: Option<Column>,
     shape: Option<Column>,
     private: Option<Column>,
     restriction: Option<Column>,
     no_boarding: Option<Column>,
+    roundabout: Option<Column>,
 }
 
 impl Columns {
@@ -141,10 +147,12 @@ impl Columns {
             time_s: rows.column("time_s")?,
             class: rows.column("class").ok(),
             level: rows.column("level").ok(),
+            name: rows.column("name").ok(),
             shape: rows.column("shape").ok(),
             private: rows.column("private").ok(),
             restriction: rows.column("restriction").ok(),
             no_boarding: rows.column("no_boarding").ok(),
+            roundabout: rows.column("roundabout").ok(),
         })
     }
 

@@ -12,7 +12,7 @@ use rstar::{
     primitives::{GeomWithData, Line},
 };
 
-use super::{Edge, NO_STREET, StreetSection, shapes::Shapes};
+use super::{Edge, NO_STREET, StreetSection, shapes::Shapes, texts::Texts};
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Snapped {
@@ -61,9 +61,20 @@ impl Snapped {
     }
 }
 
+/// What the map says about a street.
+#[derive(Clone, Copy)]
+pub(super) struct StreetTags<'a> {
+    pub class: &'a str,
+    pub name: &'a str,
+    pub is_roundabout: bool,
+    pub boarding: Boarding,
+}
+
 struct Street {
-    /// An index into the names of the classes.
+    /// An index into the texts, as is `name`.
     class: u32,
+    name: u32,
+    is_roundabout: bool,
     boarding: Boarding,
     along: Option<u32>,
     against: Option<u32>,
@@ -99,7 +110,7 @@ pub(super) struct Streets {
     streets: Vec<Street>,
     segments: Segments,
     shapes: Shapes,
-    classes: Vec<Box<str>>,
+    texts: Vec<Box<str>>,
     /// The further edges of streets in the middle of a forbidden turn.
     copies: HashMap<u32, Vec<u32>>,
 }
@@ -109,7 +120,7 @@ impl Streets {
         Builder {
             streets: Vec::new(),
             shapes: Shapes::default(),
-            classes: Vec::new(),
+            texts: Texts::default(),
             unpaired: BTreeSet::new(),
         }
     }
@@ -119,7 +130,17 @@ impl Streets {
     }
 
     pub(super) fn class(&self, street: u32) -> &str {
-        &self.classes[self.streets[street as usize].class as usize]
+        &self.texts[self.streets[street as usize].class as usize]
+    }
+
+    /// Empty if the street has no name.
+    pub(super) fn name(&self, street: u32) -> &str {
+        &self.texts[self.streets[street as usize].name as usize]
+    }
+
+    #[allow(dead_code)]
+    pub(super) fn is_roundabout(&self, street: u32) -> bool {
+        self.streets[street as usize].is_roundabout
     }
 
     pub(super) fn is_private(&self, street: u32) -> bool {
@@ -275,7 +296,7 @@ impl Streets {
 pub(super) struct Builder {
     streets: Vec<Street>,
     shapes: Shapes,
-    classes: Vec<Box<str>>,
+    texts: Texts,
     /// The streets with one direction so far: start, end and street.
     unpaired: BTreeSet<[u32; 3]>,
 }
@@ -289,8 +310,7 @@ impl Builder {
         to: u32,
         line: &[Point],
         edge: u32,
-        boarding: Boarding,
-        class: Box<str>,
+        tags: StreetTags<'_>,
     ) -> (u32, bool) {
         let opposite = self
             .unpaired
@@ -302,15 +322,12 @@ impl Builder {
             self.streets[street as usize].against = Some(edge);
             return (street, false);
         }
-        let known = self.classes.iter().position(|name| *name == class);
-        let class = known.unwrap_or_else(|| {
-            self.classes.push(class);
-            self.classes.len() - 1
-        });
         let street = self.streets.len() as u32;
         self.streets.push(Street {
-            class: class as u32,
-            boarding,
+            class: self.texts.intern(tags.class),
+            name: self.texts.intern(tags.name),
+            is_roundabout: tags.is_roundabout,
+            boarding: tags.boarding,
             along: Some(edge),
             against: None,
         });
@@ -353,7 +370,7 @@ impl Builder {
             streets: self.streets,
             segments: RTree::bulk_load(segments),
             shapes: self.shapes,
-            classes: self.classes,
+            texts: self.texts.into_list(),
             copies: HashMap::new(),
         })
     }

@@ -26,6 +26,7 @@ pub struct Class {
     index: u8,
     pub(crate) restriction: Option<StreetRestriction>,
     pub(crate) forbids_boarding: bool,
+    pub(crate) is_roundabout: bool,
 }
 
 /// The street classes, with the speed limit in km/h that is assumed if none is tagged. The limits
@@ -171,6 +172,7 @@ impl Class {
             index: index as u8,
             restriction: None,
             forbids_boarding: false,
+            is_roundabout: false,
         })
     }
 
@@ -217,6 +219,7 @@ pub fn way(tags: Tags<'_>) -> Result<Drive, WayExclusion> {
     Ok(Drive {
         class: Class {
             forbids_boarding: forbids_boarding(tags),
+            is_roundabout: priority,
             ..class
         },
         forward_kmh: (forward && is_open[0]).then(|| limit("forward")),

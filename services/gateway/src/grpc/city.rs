@@ -126,12 +126,14 @@ impl CityService for PublicApi {
                 city: required_text(sent.city, "city")?,
                 from: query_point(sent.origin, "origin")?,
                 to: query_point(sent.destination, "destination")?,
+                turns: sent.with_turns,
+                heading_deg: sent.heading_deg,
             };
             let Json(route) = ways::way(call.state(), call.caller()?, Query(query)).await?;
             Ok(proto::GetRouteResponse {
                 line: route.line.into_proto(),
                 duration_s: route.duration_s,
-                turns: Vec::new(),
+                turns: route.turns.unwrap_or_default().into_proto(),
             })
         })
         .await

@@ -56,14 +56,17 @@ pub struct PlaceView {
     /// The typed flat or floor, which belongs into the `entrance` of an order.
     #[schemars(example = &"Apt 4")]
     pub(crate) flat: Option<String>,
+    /// Whether it is an airport with scheduled flights, unlike an airfield or a heliport.
+    pub(crate) has_scheduled_flights: bool,
 }
 
 pub fn kinds(_: &mut SchemaGenerator) -> Schema {
     json_schema!({"type": "string", "enum": PlaceKind::ALL.map(PlaceKind::as_str)})
 }
 
-impl From<FoundPlace> for PlaceView {
-    fn from(place: FoundPlace) -> Self {
+impl PlaceView {
+    pub(crate) fn new(place: FoundPlace, places: &Places) -> Self {
+        let has_scheduled_flights = places.has_scheduled_flights(&place);
         let is_estimated = place.doubt == Some(Doubt::Estimated);
         let [unknown_number, unknown_words] = match place.doubt {
             Some(Doubt::UnknownNumber(number)) => [Some(number), None],
@@ -75,6 +78,7 @@ impl From<FoundPlace> for PlaceView {
             unknown_number,
             unknown_words,
             flat: None,
+            has_scheduled_flights,
             kind: place.kind.as_str(),
             name: place.name,
             area: place.area,
@@ -108,16 +112,18 @@ pub async fn served_places(
 ) -> Result<FoundPlaces, Problem> {
     let rules = shown_city(gateway, city)?.rules();
     let flat = hexcab_places::flat_in(&text);
-    let find = move |places: &Places| places.search(&text, near, limit + LIMIT_MAX);
-    let found = with_places(gateway, city, find).await?;
-    // A ride to a place outside of the service area would be refused.
-    let served = found.into_iter().filter(|place| rules.reaches(place.at));
-    let view = |place: FoundPlace| PlaceView {
-        flat: flat.clone(),
-        ..place.into()
+    let find = move |places: &Places| {
+        let found = places.search(&text, near, limit + LIMIT_MAX);
+        // A ride to a place outside of the service area would be refused.
+        let served = found.into_iter().filter(|place| rules.reaches(place.at));
+        let views = served.take(limit).map(|place| PlaceView {
+            flat: flat.clone(),
+            ..PlaceView::new(place, places)
+        });
+        views.collect()
     };
     Ok(FoundPlaces {
-        places: served.take(limit).map(view).collect(),
+        places: with_places(gateway, city, find).await?,
         attribution: ATTRIBUTION,
     })
 }

@@ -6,7 +6,7 @@ use hexcab_proto::{common::v1::LatLng, pricing::v1::GetRouteRequest};
 
 use crate::{api::problem::Problem, call, gateway::Gateway};
 
-pub async fn line(
+async fn line(
     gateway: &Gateway,
     city: &str,
     start: LatLng,

@@ -1,4 +1,4 @@
-//! Reads the request for a quote, and checks the limits that do not depend on a city.
+//! Reads the requests for quotes and routes, and checks the limits that do not depend on a city.
 
 use chrono::SubsecRound as _;
 use hexcab_proto::{
@@ -6,6 +6,7 @@ use hexcab_proto::{
     convert::{FieldError, money, name, optional_name, parsed, point, timestamp},
     pricing::v1 as pb,
 };
+use hexcab_road::Origin;
 use hexcab_types::{FeatureSet, Journey, Money, PriceTerms, ProductId, STOPS_MAX, Stop};
 
 use crate::domain::quote::{NewDestination, QuoteRequest};
@@ -14,6 +15,17 @@ use crate::domain::quote::{NewDestination, QuoteRequest};
 const DEFAULT_PRODUCT: &str = "standard";
 const WAIT_MAX_S: i32 = 3_600;
 const LUGGAGE_MAX: i32 = 20;
+
+pub fn origin(request: &pb::GetRouteRequest) -> Result<Origin, FieldError> {
+    let at = point(request.start, "start")?;
+    match request.heading_deg {
+        Some(361..) => Err(FieldError::new("heading_deg", "must be from 0 to 360")),
+        Some(_) if !request.with_turns => {
+            Err(FieldError::new("heading_deg", "is allowed only with turns"))
+        }
+        heading_deg => Ok(Origin::car(at, heading_deg, 0)),
+    }
+}
 
 pub fn quote_request(request: pb::CreateQuoteRequest) -> Result<QuoteRequest, FieldError> {
     let id = parsed(&request.request_id, "request_id")?;

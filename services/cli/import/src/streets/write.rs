@@ -45,6 +45,7 @@ pub fn write(network: &Network, dir: &Path) -> io::Result<()> {
             "private",
             "restriction",
             "no_boarding",
+            "roundabout",
         ],
         network.edges.iter().map(|edge| row(edge, &network.names)),
     )?;
@@ -108,5 +109,6 @@ fn row(edge: &Edge, names: &[String]) -> Vec<String> {
             .map_or("", StreetRestriction::name)
             .to_owned(),
         u8::from(edge.class.forbids_boarding).to_string(),
+        u8::from(edge.class.is_roundabout).to_string(),
     ]
 }

@@ -1,6 +1,6 @@
-//! Converts the views of cities, places and surge.
+//! Converts the views of cities, places, routes and surge.
 
-use hexcab_proto::gateway::v1 as proto;
+use hexcab_proto::{common::v1::Turn, gateway::v1 as proto};
 use hexcab_types::id::SnapshotId;
 
 use super::{IntoProto, lat_lng, name};
@@ -10,7 +10,10 @@ use crate::{
         served_cities::{ServedCity, ServedExtra, ServedNeed, ServedProduct},
     },
     routes::ride::city::AnonymousDriver,
-    views::quote::{SurgeCellView, SurgeView},
+    views::{
+        quote::{SurgeCellView, SurgeView},
+        turn::TurnView,
+    },
 };
 
 impl IntoProto for ServedCity {
@@ -100,7 +103,22 @@ impl IntoProto for PlaceView {
             unknown_number: self.unknown_number.unwrap_or_default(),
             unknown_words: self.unknown_words.unwrap_or_default(),
             flat: self.flat.unwrap_or_default(),
-            has_scheduled_flights: false,
+            has_scheduled_flights: self.has_scheduled_flights,
+        }
+    }
+}
+
+impl IntoProto for TurnView {
+    type Proto = Turn;
+
+    fn into_proto(self) -> Self::Proto {
+        Turn {
+            kind: self.kind,
+            modifier: self.modifier.unwrap_or_default(),
+            street: self.street,
+            exit: self.exit.unwrap_or_default(),
+            distance_m: self.distance_m,
+            line_index: self.line_index,
         }
     }
 }

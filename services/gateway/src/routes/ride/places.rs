@@ -137,10 +137,10 @@ pub async fn nearest(
     let lat = query.lat;
     let lon = query.lon;
     let point = PointView { lat, lon }.point("")?;
-    let find = move |places: &Places| places.nearest(point);
+    let find = move |places: &Places| Some(PlaceView::new(places.nearest(point)?, places));
     let place = with_places(&gateway, query.city.as_str(), find).await?;
     Ok(Json(NearestPlace {
-        place: place.map(Into::into),
+        place,
         attribution: ATTRIBUTION,
     }))
 }

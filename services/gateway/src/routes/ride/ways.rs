@@ -1,23 +1,25 @@
-//! The way between two points along the streets, which apps and pages draw on their maps.
+//! The way between two points along the streets, for maps, and with its turns for guidance.
 
 use axum::{Json, extract::State};
+use hexcab_proto::pricing::v1::GetRouteRequest;
+use hexcab_road::Origin;
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
     api::{problem::Problem, text::Label},
+    call,
     callers::{
         access::{Access, Scope},
         fleet_access::FleetRule,
     },
-    lookups::ways::line,
     rest::{
         Shared,
         input::{Caller, Query, point},
         route::{Route, get},
     },
-    views::PointView,
+    views::{PointView, turn::TurnView},
 };
 
 pub fn routes() -> Vec<Route> {
@@ -26,7 +28,7 @@ pub fn routes() -> Vec<Route> {
         get("/v1/route", ALL, way, "Get the way between two points")
             .for_fleets(FleetRule::Shared)
             .details(
-                "The fastest way along the streets, for a map. It begins and ends where a car can stop. If that is far from a point, \
+                "The fastest way along the streets, for a map or for guidance. It begins and ends where a car can stop. If that is far from a point, \
                  it is the meeting point.",
             )
             .calls(&["PricingService/GetRoute"])
@@ -46,6 +48,13 @@ pub struct WayQuery {
     /// Latitude and longitude, separated by a comma.
     #[schemars(example = &"37.795,-122.395")]
     pub(crate) to: String,
+    /// Whether the response has the turns.
+    #[serde(default)]
+    pub(crate) turns: bool,
+    /// With `turns`: the direction of a moving car, degrees clockwise from north. The route then
+    /// begins in this direction.
+    #[schemars(range(max = 360))]
+    pub(crate) heading_deg: Option<u32>,
 }
 
 /// A way along the streets.
@@ -57,6 +66,10 @@ pub struct WayView {
     /// The driving time at present, seconds.
     #[schemars(example = 840)]
     pub(crate) duration_s: i32,
+    /// The manoeuvres from `depart` to `arrive`, if the request asks for them. There are none if an
+    /// end of the route is beyond the street graph.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) turns: Option<Vec<TurnView>>,
 }
 
 /// `GET /v1/route`
@@ -71,12 +84,23 @@ pub async fn way(
     }
     let from = point(&query.from, "from")?;
     let to = point(&query.to, "to")?;
-    let line = line(&gateway, city, from.into(), to.into()).await?;
+    let request = GetRouteRequest {
+        city: city.to_owned(),
+        start: Some(from.into()),
+        end: Some(to.into()),
+        with_turns: query.turns,
+        heading_deg: query.heading_deg,
+    };
+    let route = call!(gateway.peers.pricing, get_route(request)).await?;
+    let car = Origin::car(from, query.heading_deg, 0);
     let duration_s = gateway
         .shown_cities
-        .driving_time_s(city, from, to, gateway.clock.now());
+        .arrival_s(city, car, to, gateway.clock.now());
     Ok(Json(WayView {
         duration_s: duration_s.round() as i32,
-        line: line.into_iter().map(Into::into).collect(),
+        line: route.line.into_iter().map(Into::into).collect(),
+        turns: query
+            .turns
+            .then(|| route.turns.into_iter().map(Into::into).collect()),
     }))
 }
