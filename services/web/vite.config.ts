@@ -63,23 +63,22 @@ function offline(): Plugin {
  * The apps: their folders here, and the names under which the gateway serves them. `npm run dev` serves the console, and
  * `npm run dev -- --mode rider` another one. Apps with a service worker can be installed on a phone.
  */
-const apps: Record<string, { name: string; hasWorker?: boolean }> = {
+const apps: Record<string, { name: string; hasWorker?: boolean; kilobytesMax?: number }> = {
   console: { name: 'console' },
-  rider: { name: 'ride', hasWorker: true },
-  driver: { name: 'drive', hasWorker: true },
+  rider: { name: 'ride', hasWorker: true, kilobytesMax: 62 },
+  // Guidance is part of the first load, because a part that is loaded later can be missing in a dead spot.
+  driver: { name: 'drive', hasWorker: true, kilobytesMax: 72 },
 };
-
-const APP_KILOBYTES_MAX = 60;
 
 const gateway = process.env['HEXCAB_GATEWAY'] ?? 'http://127.0.0.1:8080';
 
 export default defineConfig(({ mode }) => {
   const folder = mode in apps ? mode : 'console';
-  const { name, hasWorker } = apps[folder]!;
+  const { name, hasWorker, kilobytesMax } = apps[folder]!;
   return {
     root: folder,
     base: `/${name}/`,
-    plugins: [browserCheck(), ...(hasWorker ? [budget(APP_KILOBYTES_MAX), offline()] : []), compress()],
+    plugins: [browserCheck(), ...(kilobytesMax ? [budget(kilobytesMax)] : []), ...(hasWorker ? [offline()] : []), compress()],
     // MapLibre declares that its worker has no side effects, so the import of it would be removed.
     worker: { rolldownOptions: { treeshake: false } },
     css: { postcss: { plugins: [cssFallbacks] } },

@@ -53,11 +53,12 @@ async function picture(name) {
   await writeFile(`${process.env.HEXCAB_PICTURES}/${engine}-${name}.png`, await phone.picture());
 }
 
-async function checkRideScreen(name) {
+/** `step` is the text of the button for the next step. */
+async function checkRideScreen(name, step) {
   await picture(name);
   assert.ok(await run(() => document.querySelector('.panel').offsetHeight <= Math.ceil(innerHeight / 2)), `${name}: the map has half of the screen`);
-  assert.equal(await run(() => document.querySelectorAll('.panel .main').length), 1, name);
-  assert.ok(await run(isInView, '.panel .main'), name);
+  assert.equal(await run(() => document.querySelector('.steps > button').innerText), step);
+  assert.ok(await run(isInView, '.steps > button'), name);
 }
 
 async function acceptOrder() {
@@ -73,7 +74,7 @@ async function acceptOrder() {
 async function arriveWithoutNetwork() {
   network.cut();
   await driveTo(pickup);
-  await until('the position at the pickup', () => run(() => document.querySelector('.panel .main').innerText === 'I have arrived'));
+  await until('the position at the pickup', () => run(() => document.querySelector('.panel .main')?.innerText === 'I have arrived'));
   await tap('I have arrived');
   await sees(/Not sent yet: arrival.*You are at the pickup/s);
 }
@@ -84,17 +85,17 @@ await tap('Go online');
 await sees(/You are online/);
 const ride = await acceptOrder();
 await sees(/\d\smin, [\d.,]+\s(mi|ft)/);
-await checkRideScreen('to-pickup');
+await checkRideScreen('to-pickup', 'I have arrived');
 await until('the stored app', () => run(() => !!navigator.serviceWorker.controller));
 await arriveWithoutNetwork();
-await checkRideScreen('at-pickup');
+await checkRideScreen('at-pickup', 'Start the ride');
 // Only the gateway can tell that this code is wrong.
 await run(enterCode, ride.start_code === '1111' ? '2222' : '1111');
 await tap('Start the ride');
 await sees(/Drive to the destination/);
-await checkRideScreen('riding');
+await checkRideScreen('riding', 'Complete the ride');
 await driveTo(dropoff);
-await until('the position at the destination', () => run(() => document.querySelector('.panel .main').innerText === 'Complete the ride'));
+await until('the position at the destination', () => run(() => document.querySelector('.panel .main')?.innerText === 'Complete the ride'));
 await tap('Complete the ride');
 await sees(/Ride completed/);
 await phone.open(`${network.url}/drive/?reloaded`);

@@ -43,6 +43,7 @@ const t = texts(
     settings: 'Settings',
     read: 'Got it',
     lost: 'No connection. You cannot receive requests.',
+    lostGuided: 'No connection. Guidance continues.',
     lostOnTrip: 'No connection. Your actions are sent when you are back online.',
   },
   {
@@ -59,6 +60,7 @@ const t = texts(
     settings: 'Einstellungen',
     read: 'Gelesen',
     lost: 'Keine Verbindung. Kein Auftrag kann Sie erreichen.',
+    lostGuided: 'Keine Verbindung. Die Navigation läuft weiter.',
     lostOnTrip: 'Keine Verbindung. Was Sie antippen, wird gesendet, sobald sie wieder da ist.',
   },
 );
@@ -66,8 +68,13 @@ const t = texts(
 const shift = signal<Shift | undefined>(undefined);
 const CITY = 'city';
 
+const isGuided = (): boolean => !!shift.value?.guide.guidance.value?.drive?.route.turns.length;
+
 keepLoaded('DRIVER');
-showStaleNotice(() => (shift.value?.confirmed.value ? t().lostOnTrip : t().lost));
+showStaleNotice(
+  () => (isGuided() ? t().lostGuided : shift.value?.confirmed.value ? t().lostOnTrip : t().lost),
+  isGuided,
+);
 
 /** A driver works in the city in which they are. Until their position is known, it is the one in which they worked last. */
 effect(() => {

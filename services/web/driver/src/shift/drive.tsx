@@ -9,9 +9,12 @@ import { isAwake } from './awake';
 import { DepartureCheck } from '../trip/departure-check';
 import { Ended } from '../trip/ended';
 import { FareReminder } from '../trip/fare-reminder';
+import { Banner } from '../guidance/banner';
+import { MuteButton } from '../guidance/mute-button';
+import { isUnguided } from '../guidance/guide';
 import { Icon } from '../parts/icon';
 import { useMap } from './map';
-import { directions } from '../trip/navigation';
+import { OtherAppLink } from '../trip/other-app';
 import { isVehicleInUse, obstacleText } from '../documents/obstacles';
 import { position, positionState } from './position';
 import { loadProfile, profile } from '../documents/profile';
@@ -32,7 +35,6 @@ const t = texts(
     paused: 'You missed several requests, or did not set out. Go online when you are ready again.',
     goOnline: 'Go online',
     online: 'You are online',
-    onlineText: 'Finding your next rider.',
     nothing: 'You are not receiving requests',
     resting: 'Time for a break',
     goOffline: 'Go offline',
@@ -69,7 +71,6 @@ const t = texts(
     paused: 'Sie haben mehrere Aufträge verpasst oder sind nicht losgefahren. Gehen Sie online, sobald Sie wieder bereit sind.',
     goOnline: 'Online gehen',
     online: 'Sie sind online',
-    onlineText: 'Wir suchen Ihren nächsten Fahrgast.',
     nothing: 'Sie bekommen keine Aufträge',
     resting: 'Zeit für eine Pause',
     goOffline: 'Offline gehen',
@@ -115,9 +116,13 @@ export function Drive({ shift }: { shift: Shift }) {
     loadToday(shift.city).catch(() => undefined);
   }, [shift, trip?.id, shift.ended.value?.id]);
   const sum = today.value && t().today(amount(today.value));
+  const guidance = shift.guide.guidance.value;
   // The panel of a trip can scroll, and the call for help must always be in reach.
   const bar = shift.confirmed.value ? (
-    <SosButton city={shift.city} trip={shift.confirmed.value.id} />
+    <>
+      <SosButton city={shift.city} trip={shift.confirmed.value.id} />
+      {guidance && !isUnguided(guidance) && <MuteButton guide={shift.guide} />}
+    </>
   ) : (
     <nav class="pages" aria-label={t().pages}>
       <a class="button" href="/drive/earnings" aria-label={sum ? `${t().earnings}: ${sum}` : t().earnings}>
@@ -132,7 +137,7 @@ export function Drive({ shift }: { shift: Shift }) {
     </nav>
   );
   return (
-    <Screen map={useMap(shift)} label={t().drive} bar={bar} panelMax={trip ? 50 : 100}>
+    <Screen map={useMap(shift)} label={t().drive} banner={guidance && <Banner guidance={guidance} />} bar={bar} panelMax={trip || (!ended && shift.isOnline.value) ? 50 : 100}>
       <Unsent shift={shift} />
       <Warnings shift={shift} />
       {ended?.id !== shift.toCollect.value?.id && <FareReminder shift={shift} />}
@@ -187,7 +192,7 @@ function positionWarning(hasTrip: boolean): string | undefined {
 /** Pages that drivers open while they wait. */
 function Links() {
   return (
-    <nav class="buttons" aria-label={t().more}>
+    <nav class="buttons links" aria-label={t().more}>
       <a class="button" href="/drive/bookings">
         {t().bookings}
       </a>
@@ -220,27 +225,30 @@ function Waiting({ shift }: { shift: Shift }) {
     // A warning above says why.
     const isUnseen = shift.connection.state.value !== 'open' || positionState.value === 'denied' || positionState.value === 'missing';
     return (
-      <section class="work" data-state="online" aria-labelledby="state">
-        <div role="status">
-          <h1 id="state">{isResting ? t().resting : shift.connection.state.value === 'connecting' ? t().connecting : isUnseen ? t().nothing : t().online}</h1>
-        </div>
-        {!isResting && !isUnseen && positionState.value === 'found' && <p>{t().onlineText}</p>}
+      <section class="work waiting" data-state="online" data-receiving={!isResting && !isUnseen} aria-labelledby="state">
+        <header>
+          <div role="status">
+            <h1 id="state">{isResting ? t().resting : shift.connection.state.value === 'connecting' ? t().connecting : isUnseen ? t().nothing : t().online}</h1>
+          </div>
+          {!isResting && !isUnseen && <p class="hint">{isAwake.value ? t().keepOpen : t().screen}</p>}
+        </header>
         {shift.hasMissed.value && (
           <p class="warning" role="status">
             {t().missed}
           </p>
         )}
-        {!isResting && <StreetRide shift={shift} />}
         <RejectedPhotos />
         <WorkLeft shift={shift} />
         <QueuePlace city={shift.city} />
         {shift.suggestion.value && <SuggestionCard shift={shift} suggestion={shift.suggestion.value} />}
-        {!isResting && !isUnseen && <p class="hint">{isAwake.value ? t().keepOpen : t().screen}</p>}
         <Links />
         <div class="action">
-          <button class={isResting ? 'main step' : 'step'} onClick={() => void shift.setOnline(false)}>
-            {t().goOffline}
-          </button>
+          <div class="buttons">
+            {!isResting && <StreetRide shift={shift} />}
+            <button class={isResting ? 'main step' : undefined} onClick={() => void shift.setOnline(false)}>
+              {t().goOffline}
+            </button>
+          </div>
         </div>
       </section>
     );
@@ -315,9 +323,9 @@ function SuggestionCard({ shift, suggestion }: { shift: Shift; suggestion: Sugge
         <button disabled={isBusy} onClick={() => run(() => shift.reply(suggestion, 'dismiss'))}>
           {t().dismiss}
         </button>
-        <a class="button" href={directions(suggestion.destination)} onClick={() => run(() => shift.reply(suggestion, 'follow'))}>
+        <OtherAppLink to={suggestion.destination} look="button" opened={() => run(() => shift.reply(suggestion, 'follow'))}>
           {t().show}
-        </a>
+        </OtherAppLink>
       </div>
     </div>
   );

@@ -13,6 +13,7 @@ import { Connection } from '../../../shared/src/gateway/connection';
 import { isFromOperator } from '../../../shared/src/notifications/operator-message';
 import { persistently } from '../../../shared/src/gateway/persistent';
 import { noteMessage } from '../../../shared/src/trip/trip-news';
+import { Guide } from '../guidance/guide';
 import { staysAwake } from './awake';
 import { Commands } from './commands';
 import { Outbox } from './outbox';
@@ -87,6 +88,7 @@ export class Shift {
   readonly connection: Connection<Incoming>;
   readonly positions: StoredPositions;
   readonly outbox: Outbox;
+  readonly guide: Guide;
 
   private readonly pingMs = signal(PING_MS);
   private readonly commands: Commands;
@@ -111,6 +113,7 @@ export class Shift {
     );
     this.positions = new StoredPositions(city.id, () => position.peek() && this.message(position.peek()!, this.status() ?? 'offline'));
     this.outbox = new Outbox(this.positions, (trip) => (trip ? this.showOwn(trip) : void this.readCurrent()));
+    this.guide = new Guide(city.id, this.trip);
     this.commands = new Commands(
       (message) => this.connection.send(message),
       () => this.connection.state.peek() === 'open',
@@ -131,6 +134,7 @@ export class Shift {
     const stops = [
       this.connection.start(),
       () => this.outbox.stop(),
+      this.guide.start(),
       effect(() => remember('driven', this.confirmed.value)),
       effect(() => {
         const end = this.unsentEnd.value;
@@ -140,7 +144,7 @@ export class Shift {
         const isWorking = this.isOnline.value || !!this.trip.value;
         staysAwake.value = isWorking;
         if (isWorking) watchPosition();
-        else forgetPosition();
+        else untracked(() => this.stopWorking());
       }),
       effect(() => remember('collect', this.toCollect.value)),
       effect(() => (this.offer.value ? startRinging() : stopRinging())),
@@ -162,9 +166,8 @@ export class Shift {
     };
   }
 
-  /** The result is there when also the driver's other devices know it. */
+  /** During a trip, the choice applies when the trip ends. The result is there when also the driver's other devices know it. */
   setOnline(isOnline: boolean): Promise<unknown> {
-    if (!isOnline && position.peek()) this.connection.send({ type: 'ping', ...this.message(position.peek()!, 'offline') });
     this.refusal.value = undefined;
     this.hasMissed.value = false;
     this.suggestion.value = undefined;
@@ -254,6 +257,12 @@ export class Shift {
 
   closeEdited(): void {
     this.edited.value = undefined;
+  }
+
+  private stopWorking(): void {
+    const at = position.peek();
+    if (at) this.connection.send({ type: 'ping', ...this.message(at, 'offline') });
+    forgetPosition();
   }
 
   private opened(): void {

@@ -22,7 +22,7 @@ export function StreetRide({ shift }: { shift: Shift }) {
   return (
     <>
       {problem && <p role="alert">{problem}</p>}
-      <button class="step" disabled={isBusy} onClick={() => setAsked(true)}>
+      <button disabled={isBusy} onClick={() => setAsked(true)}>
         {t().title}
       </button>
       {isAsked && <Confirm question={t().question} answer={t().start} yes={start} no={() => setAsked(false)} />}

@@ -66,8 +66,18 @@ type Question = { kind: 'far'; metres: number; byCard: boolean } | { kind: 'impl
 /** A city that names no costs has the toll, with an English name. */
 export const costName = (name: string) => (name === 'Toll' ? t().toll : name);
 
-/** `look` is the class of the button, and `beside` another one in its row. */
-export function Complete({ shift, trip, look, beside }: { shift: Shift; trip: Trip; look: string; beside: ComponentChildren }) {
+interface Props {
+  shift: Shift;
+  trip: Trip;
+  /** The class of the button. */
+  look: string;
+  /** Another button in its row. */
+  beside: ComponentChildren;
+  /** On the way, the fields stand below the button, so that the map has their space. */
+  isDriving: boolean;
+}
+
+export function Complete({ shift, trip, look, beside, isDriving }: Props) {
   const { city } = shift;
   const { isBusy, problem, run } = useAction();
   const [meterText, setMeterText] = useState('');
@@ -110,6 +120,27 @@ export function Complete({ shift, trip, look, beside }: { shift: Shift; trip: Tr
     else finish(byCard);
   };
   const close = () => setQuestion(undefined);
+  const entries = (
+    <>
+      {hasTaximeter && (
+        <label>
+          {t().shown(currency)}
+          <input
+            class="code"
+            name="metered"
+            inputMode="decimal"
+            autocomplete="off"
+            required
+            value={meterText}
+            aria-invalid={!!problem}
+            onInput={(event) => setMeterText(event.currentTarget.value)}
+          />
+        </label>
+      )}
+      {hasTaximeter && trip.dropoff && <p class="hint">{t().estimate(amount(trip.fare))}</p>}
+      <Costs city={city} typed={costTexts} wrong={wrong?.id} change={setCostTexts} />
+    </>
+  );
   return (
     <>
       <form
@@ -131,23 +162,7 @@ export function Complete({ shift, trip, look, beside }: { shift: Shift; trip: Tr
           </p>
         )}
         {!!driven?.estimated_m && <p class="hint">{t().estimated(kilometres(driven.estimated_m))}</p>}
-        {hasTaximeter && (
-          <label>
-            {t().shown(currency)}
-            <input
-              class="code"
-              name="metered"
-              inputMode="decimal"
-              autocomplete="off"
-              required
-              value={meterText}
-              aria-invalid={!!problem}
-              onInput={(event) => setMeterText(event.currentTarget.value)}
-            />
-          </label>
-        )}
-        {hasTaximeter && trip.dropoff && <p class="hint">{t().estimate(amount(trip.fare))}</p>}
-        <Costs city={city} typed={costTexts} wrong={wrong?.id} change={setCostTexts} />
+        {!isDriving && entries}
         <div class={look ? 'steps' : 'ways-out'}>
           {wrong && <p role="alert">{t().wrongCost(costName(wrong.name), amount(wrong.max))}</p>}
           {problem && <p role="alert">{problem}</p>}
@@ -156,6 +171,8 @@ export function Complete({ shift, trip, look, beside }: { shift: Shift; trip: Tr
             {t().complete}
           </button>
         </div>
+        {look && <div class="fold" />}
+        {isDriving && entries}
         {trip.payment_method === 'CASH' && city.terminal && (
           <button type="button" disabled={isBlocked} onClick={() => ask(true)}>
             {t().byCard}

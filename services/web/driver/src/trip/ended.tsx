@@ -29,6 +29,7 @@ const t = texts(
     reportedLate: (sum: string) => `Waiting worth ${sum} is free, because the rider heard of your arrival late. The office knows.`,
     unpriced: 'The fare depends on the distance, and appears when you have a connection again.',
     changed: (sum: string) => `The price or payment has changed. Without a connection you saw ${sum}. Call the office if you have collected that.`,
+    offline: 'You are offline and receive no more requests.',
     next: 'Continue',
   },
   {
@@ -53,6 +54,7 @@ const t = texts(
     reportedLate: (sum) => `Wartezeit für ${sum} entfällt, weil der Fahrgast erst später von Ihrer Ankunft erfahren hat. Die Zentrale weiß Bescheid.`,
     unpriced: 'Der Preis hängt von der Strecke ab. Er erscheint, sobald Sie wieder Verbindung haben.',
     changed: (sum) => `Preis oder Zahlungsart haben sich geändert. Ohne Verbindung haben Sie ${sum} gesehen. Rufen Sie die Zentrale an, wenn Sie das kassiert haben.`,
+    offline: 'Sie sind offline und bekommen keine Aufträge mehr.',
     next: 'Weiter',
   },
 );
@@ -89,6 +91,7 @@ export function Ended({ shift, trip }: { shift: Shift; trip: Trip }) {
       {evidence?.finding === 'ESTIMATED' && <p class="hint">{t().estimated(minutes(evidence.missing_s))}</p>}
       {evidence?.finding === 'ENDED_FAR' && <p class="hint">{t().endedFar}</p>}
       {!isCompleted && !cancellation && <p>{t().takenText}</p>}
+      {!shift.isOnline.value && <p class="hint">{t().offline}</p>}
       {isSent && isCompleted && isPaidInCar(trip) && !trip.unpaid && <Receipt trip={trip.id} />}
       {isSent && isCompleted && !trip.is_street_ride && <Conversation trip={trip.id} me="driver" name={trip.passenger_name} />}
       {isSent && (isCompleted || cancellation) && <ObjectionTo trip={trip.id} />}

@@ -1,4 +1,4 @@
-/** Whether the driver has reached the place of their next step. Until then, the navigation is the main button. */
+/** Whether the driver has reached the place of their next step. From then on, that step is the main button. */
 import { metresBetween, type Place } from '../../../shared/src/gateway/cities';
 
 const NEAR_M = 150;

@@ -1,7 +1,7 @@
 /** The trip that the driver has, from the way to the rider to the end of the ride. One large button leads to the next step. */
 import { useEffect, useState } from 'preact/hooks';
 import { get } from '../../../shared/src/gateway/api';
-import { cityNow } from '../../../shared/src/gateway/cities';
+import { cityNow, type Place } from '../../../shared/src/gateway/cities';
 import { duration } from '../../../shared/src/locale/format';
 import { amount, minutes, when } from '../../../shared/src/locale/local';
 import { MeetingPoint } from '../../../shared/src/places/meeting-point';
@@ -12,11 +12,15 @@ import { inCash } from './bill';
 import { Complete } from './complete';
 import { Confirm } from '../parts/confirm';
 import { EditNotice } from './edit-notice';
-import { directions } from './navigation';
+import { useFold } from './fold';
+import { isUnguided } from '../guidance/guide';
+import { Icon } from '../parts/icon';
+import { LastRide } from './last-ride';
 import { isNear } from './near';
 import { Needs } from './needs';
 import { Note } from './note';
 import { Counts, Destination, Stops } from './order';
+import { OtherAppLink } from './other-app';
 import { PlaceName } from './place-name';
 import { currentPosition, position } from '../shift/position';
 import type { Shift, Trip } from '../shift/shift';
@@ -31,6 +35,10 @@ const t = texts(
     atPickup: 'You are at the pickup',
     withRider: 'Drive to the destination',
     navigate: 'Navigate',
+    otherApp: 'Other app',
+    inOtherApp: 'Navigate in other app',
+    more: 'More about this trip',
+    lastRide: 'Last ride',
     arrived: 'I have arrived',
     code: 'Rider’s start code',
     start: 'Start the ride',
@@ -60,6 +68,10 @@ const t = texts(
     atPickup: 'Sie sind am Abholort',
     withRider: 'Zum Ziel fahren',
     navigate: 'Navigation',
+    otherApp: 'Andere App',
+    inOtherApp: 'Navigation: andere App',
+    more: 'Mehr zu diesem Auftrag',
+    lastRide: 'Letzte Fahrt',
     arrived: 'Ich bin da',
     code: 'Code des Fahrgasts',
     start: 'Fahrt beginnen',
@@ -97,18 +109,18 @@ export function TripPanel({ shift, trip }: { shift: Shift; trip: Trip }) {
   const isThere = !target.at || isNear(position.value, [target.at, kerb]);
   // The buttons keep their places, so that none moves below a finger.
   const stepClass = isThere ? 'main step' : 'step';
-  const navigate = target.at && (
-    <a class={isThere ? 'button step' : 'button main step'} href={directions(walkM(target.at, kerb) ? kerb! : target.at)}>
-      {t().navigate}
-    </a>
-  );
+  const guidance = shift.guide.guidance.value;
+  const needsOtherApp = !!guidance && isUnguided(guidance) && !isThere;
+  const { section, isFolded, toggle } = useFold(!!guidance && !isThere, guidance?.leg.key ?? trip.state);
+  const navigate = target.at && <Navigate to={walkM(target.at, kerb) ? kerb! : target.at} isMain={needsOtherApp} />;
   return (
-    <section class="work on-trip" data-state={trip.state} aria-labelledby="trip-title">
+    <section class="work on-trip" data-state={trip.state} data-folded={isFolded} aria-labelledby="trip-title" ref={section}>
+      {guidance && !isThere && <button class="handle" aria-label={t().more} aria-expanded={!isFolded} onClick={toggle} />}
       <header>
         <div role="status">
           <h1 id="trip-title">{titleOf(trip, isAtStops)}</h1>
         </div>
-        {target.at && !isThere && <WayLeft city={city.id} to={target.at} />}
+        {guidance && !isThere && <WayLeft guidance={guidance} />}
       </header>
       {shift.redirected.value === trip.id && (
         <div role="alert">
@@ -129,7 +141,7 @@ export function TripPanel({ shift, trip }: { shift: Shift; trip: Trip }) {
         {!isRiding && <Counts order={trip} />}
         <Needs city={city} ids={trip.needs} />
       </div>
-      <PaidWaiting trip={trip} zone={city.time_zone} />
+      {(isThere || !guidance) && <PaidWaiting trip={trip} zone={city.time_zone} />}
       <Note text={[target.chosen?.note, trip.note_to_driver].filter(Boolean).join('\n')} />
       <MeetingPoint city={city} end={isRiding ? 'dropoff' : 'pickup'} place={target.at} stop={kerb} />
       {trip.state === 'ARRIVED' ? (
@@ -147,7 +159,8 @@ export function TripPanel({ shift, trip }: { shift: Shift; trip: Trip }) {
           </div>
         )
       )}
-      {isRiding && <Complete shift={shift} trip={trip} look={isAtStops ? '' : stepClass} beside={!isAtStops && navigate} />}
+      {(!isRiding || isAtStops) && <div class="fold" />}
+      {isRiding && <Complete shift={shift} trip={trip} look={isAtStops ? '' : stepClass} beside={!isAtStops && navigate} isDriving={!isThere} />}
       {(isAtStops || trip.state === 'ARRIVED') && (
         <div class="afterwards">
           <h2>{t().afterwards}</h2>
@@ -157,8 +170,25 @@ export function TripPanel({ shift, trip }: { shift: Shift; trip: Trip }) {
       )}
       {trip.state !== 'EN_ROUTE' && <ChangeDestination shift={shift} trip={trip} />}
       {!trip.is_street_ride && <Conversation trip={trip.id} me="driver" name={trip.passenger_name} />}
+      <LastRide shift={shift} />
       {!isRiding && <WaysOut shift={shift} trip={trip} />}
     </section>
+  );
+}
+
+/** Another app is the main button only where this one cannot guide. */
+function Navigate({ to, isMain }: { to: Place; isMain: boolean }) {
+  return (
+    <OtherAppLink to={to} look={isMain ? 'button main step' : 'button step other-app'} label={isMain ? undefined : t().inOtherApp}>
+      {isMain ? (
+        t().navigate
+      ) : (
+        <>
+          <Icon name="leave" />
+          {t().otherApp}
+        </>
+      )}
+    </OtherAppLink>
   );
 }
 
@@ -182,6 +212,7 @@ function Facts({ shift, trip }: { shift: Shift; trip: Trip }) {
     trip.payment_method === 'CASH' && (cash ? t().cash(amount(cash)) : t().cashByMeter),
     trip.payment_method === 'TERMINAL' && t().terminal,
     trip.payment_method === 'ACCOUNT' && t().account,
+    trip.state !== 'ARRIVED' && !shift.isOnline.value && t().lastRide,
   ].filter((fact) => typeof fact === 'string');
   return facts.length > 0 ? <p class="facts">{facts.join(' · ')}</p> : null;
 }

@@ -31,8 +31,8 @@ const IN_MINUTES_FROM_S = 120;
 
 const since = computed(() => staleSince.value ?? (oldParts.value.size > 0 ? Math.min(...oldParts.value.values()) : undefined));
 
-/** Adds the strip to the document. `lost` says what a lost connection means in this app. */
-export function showStaleNotice(lost: () => string): void {
+/** Adds the strip to the document. `lost` says what a lost connection means in this app. While `isBrief`, it says nothing else. */
+export function showStaleNotice(lost: () => string, isBrief: () => boolean = () => false): void {
   const root = document.documentElement;
   const holder = Object.assign(document.createElement('div'), { className: 'stale' });
   document.body.prepend(holder);
@@ -42,19 +42,20 @@ export function showStaleNotice(lost: () => string): void {
     if (since.value === undefined) delete root.dataset['stale'];
     else root.dataset['stale'] = staleSince.value === undefined ? 'part' : 'all';
   });
-  render(<Notice lost={lost} />, holder);
+  render(<Notice lost={lost} isBrief={isBrief} />, holder);
 }
 
-function Notice({ lost }: { lost: () => string }) {
+function Notice({ lost, isBrief }: { lost: () => string; isBrief: () => boolean }) {
   const isLost = staleSince.value !== undefined;
   const text = since.value === undefined ? undefined : isLost ? lost() : t().part;
+  const hasDetails = !!text && !isBrief();
   // Screen readers announce the sentence once, and not every second of the count.
   return (
     <div role={text ? 'region' : undefined} aria-label={text ? t().name : undefined}>
       <p>
-        {since.value !== undefined && <Age since={since.value} />} <span aria-live="assertive">{text}</span>
+        {hasDetails && since.value !== undefined && <Age since={since.value} />} <span aria-live="assertive">{text}</span>
       </p>
-      {text && (
+      {hasDetails && (
         <button type="button" onClick={isLost ? connectNow : reportBack}>
           {t().again}
         </button>

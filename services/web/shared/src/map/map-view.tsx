@@ -4,6 +4,7 @@ import type { City, Place } from '../gateway/cities';
 import { whenBack } from '../gateway/freshness';
 import { isDark } from '../page/theme';
 import { texts } from '../locale/texts';
+import type { Followed } from './follow';
 import type { Insets, Mark, SmallMap } from './small-map';
 import { StreetsNote } from './streets-note';
 import type { SurgeCell } from './surge-layer';
@@ -13,8 +14,8 @@ export type { Insets, Mark } from './small-map';
 export type { SurgeCell };
 
 const t = texts(
-  { map: 'Map', unloaded: 'The map could not be loaded.', unable: 'This browser cannot show the map. Everything else works.', again: 'Reload' },
-  { map: 'Karte', unloaded: 'Die Karte konnte nicht geladen werden.', unable: 'Dieser Browser kann die Karte nicht zeigen. Alles andere funktioniert.', again: 'Neu laden' },
+  { map: 'Map', unloaded: 'The map could not be loaded.', unable: 'This browser cannot show the map. Everything else works.', again: 'Reload', back: 'Recentre' },
+  { map: 'Karte', unloaded: 'Die Karte konnte nicht geladen werden.', unable: 'Dieser Browser kann die Karte nicht zeigen. Alles andere funktioniert.', again: 'Neu laden', back: 'Zentrieren' },
 );
 
 export interface MapProps {
@@ -22,19 +23,24 @@ export interface MapProps {
   marks: readonly Mark[];
   /** A line through these places. */
   line?: readonly Place[];
+  /** The way of a car to the start of that line. */
+  approach?: readonly Place[];
   surge?: readonly SurgeCell[];
   /** The map moves so that these places are visible. */
   show: readonly Place[];
+  /** The map follows this car instead. */
+  follow?: Followed | undefined;
   /** Shows a pin in the middle, and gets its place when the person has moved the map. */
   choose?: ((place: Place) => void) | undefined;
 }
 
 const NO_LINE: readonly Place[] = [];
 
-export function MapView({ city, marks, line = NO_LINE, surge, show, choose, covered }: MapProps & { covered: Insets }) {
+export function MapView({ city, marks, line = NO_LINE, approach = NO_LINE, surge, show, follow, choose, covered }: MapProps & { covered: Insets }) {
   const holder = useRef<HTMLDivElement>(null);
   const [map, setMap] = useState<SmallMap>();
   const [isMoving, setMoving] = useState(false);
+  const [isAway, setAway] = useState(false);
   const [problem, setProblem] = useState<'unloaded' | 'unable'>();
   const chooseRef = useRef(choose);
   useEffect(() => {
@@ -66,11 +72,15 @@ export function MapView({ city, marks, line = NO_LINE, surge, show, choose, cove
   useEffect(() => map?.setDark(dark), [map, dark]);
   useEffect(() => map?.setMarks(marks), [map, marks]);
   useEffect(() => map?.setLine(line), [map, line]);
+  useEffect(() => map?.setApproach(approach), [map, approach]);
   useEffect(() => map?.setSurge(surge ?? []), [map, surge]);
-  useEffect(() => map?.show(show, covered), [map, show, covered]);
+  useEffect(() => {
+    map?.follow(follow, covered, setAway);
+    map?.show(show, covered);
+  }, [map, follow, show, covered]);
   const { top, right, bottom, left } = covered;
   return (
-    <div class="map">
+    <div class="map" data-following={follow && ''}>
       <div class="map-canvas" ref={holder} />
       <div class="map-frame" style={{ inset: `${top}px ${right}px ${bottom}px ${left}px` }}>
         {problem ? (
@@ -80,6 +90,11 @@ export function MapView({ city, marks, line = NO_LINE, surge, show, choose, cove
           </p>
         ) : (
           <StreetsNote />
+        )}
+        {isAway && (
+          <button class="map-return" onClick={() => map?.returnToCar()}>
+            {t().back}
+          </button>
         )}
       </div>
       {choose && (

@@ -7,9 +7,11 @@ import 'maplibre-gl/dist/maplibre-gl.css';
 import type { City, Place } from '../gateway/cities';
 import { isWithin, metresBetween } from '../gateway/cities';
 import { isCalm } from '../page/motion';
-import { lineThrough, mapColours, mapSource, streets } from './streets';
+import { Follower, type Followed } from './follow';
+import { keepTiles } from './setup';
+import { lineThrough, mapColours, mapSource, mapUrl, streets } from './streets';
 import { surgeAreas, surgeLayers, type SurgeCell } from './surge-layer';
-import './setup';
+import { tilesAlong } from './tiles-ahead';
 
 /** Something on the map. Its CSS class is `mark-` and the look. */
 export interface Mark {
@@ -19,6 +21,10 @@ export interface Mark {
   headingDeg?: number;
   /** A text beside it, such as the time until a car arrives. */
   label?: string;
+  /** Puts the label below the mark, where it would cover another one above. */
+  isLabelBelow?: boolean;
+  /** Whether the place is the last one that is known, and may be wrong by now. */
+  isOld?: boolean;
 }
 
 /** A street between two junctions that is closed, or that an operator has chosen to close. */
@@ -58,9 +64,11 @@ export class SmallMap {
   private readonly map: MapLibreMap;
   private readonly marks = new Map<string, MovingMarker>();
   private line: readonly Place[] = [];
+  private approach: readonly Place[] = [];
   private closedStreets: readonly ClosedStreet[] = [];
   private surge: readonly SurgeCell[] = [];
   private dark: boolean | undefined;
+  private follower: Follower | undefined;
   private frame = 0;
   private visible = '';
   /** What the map shows until a person moves it. */
@@ -107,8 +115,10 @@ export class SmallMap {
     // The lines can change while the style is loading.
     this.map.once('style.load', () => {
       this.setLine(this.line);
+      this.setApproach(this.approach);
       this.setClosedStreets(this.closedStreets);
       this.setSurge(this.surge);
+      this.paintLine();
     });
     this.map.setStyle(style(this.city, dark, this.line), { diff: false });
   }
@@ -144,6 +154,8 @@ export class SmallMap {
     }
     const element = shown.marker.getElement();
     element.classList.add('mark', `mark-${mark.look}`);
+    element.classList.toggle('mark-below', !!mark.isLabelBelow);
+    element.classList.toggle('mark-old', !!mark.isOld);
     if (mark.label) element.dataset['label'] = mark.label;
     else delete element.dataset['label'];
     if (mark.headingDeg !== undefined) (element.firstElementChild as HTMLElement).style.transform = `rotate(${mark.headingDeg}deg)`;
@@ -171,6 +183,11 @@ export class SmallMap {
     this.map.getSource<GeoJSONSource>('line')?.setData(lineThrough(places));
   }
 
+  setApproach(places: readonly Place[]): void {
+    this.approach = places;
+    this.map.getSource<GeoJSONSource>('approach')?.setData(lineThrough(places));
+  }
+
   setClosedStreets(closedStreets: readonly ClosedStreet[]): void {
     this.closedStreets = closedStreets;
     const features = closedStreets.map(({ line, isChosen }) => Object.assign(lineThrough(line), { properties: { isChosen } }));
@@ -182,10 +199,39 @@ export class SmallMap {
     this.map.getSource<GeoJSONSource>('surge')?.setData(surgeAreas(cells));
   }
 
+  /** Follows a car until this is called without one. `setAway` learns whether a person has moved the map away from it. */
+  follow(car: Followed | undefined, covered: Insets, setAway: (isAway: boolean) => void): void {
+    if (!!car !== !!this.follower) {
+      this.follower?.remove();
+      this.follower = car && new Follower(this.map, setAway);
+      this.view = undefined;
+      this.visible = '';
+      this.paintLine();
+    }
+    if (!car) return;
+    this.follower?.follow(car, covered);
+    const source = this.map.getSource('map');
+    // Until the header of the file is there, the source does not know its closest zoom.
+    if (source?.loaded()) keepTiles(tilesAlong(car.ahead, Math.min(source.maxzoom, CLOSEST_ZOOM)).map((tile) => `${mapUrl(this.city.id)}/${tile}`));
+  }
+
+  returnToCar(): void {
+    this.follower?.resume();
+  }
+
+  /** A route that a driver follows is read at a glance, so it is wide and blue. */
+  private paintLine(): void {
+    if (!this.map.getLayer('line')) return;
+    for (const { id, paint } of wayLayers(!!this.dark, !!this.follower)) {
+      this.map.setPaintProperty(id, 'line-color', paint?.['line-color']);
+      this.map.setPaintProperty(id, 'line-width', paint?.['line-width']);
+    }
+  }
+
   /** Moves the map so that these places are in its free part. The same places move it once, so that people can look around. */
   show(places: readonly Place[], covered: Insets): void {
     const key = JSON.stringify([places, covered]);
-    if (places.length === 0 || key === this.visible) return;
+    if (places.length === 0 || key === this.visible || this.follower) return;
     const isFirst = this.visible === '';
     this.visible = key;
     const duration = isFirst || isCalm() ? 0 : 600;
@@ -233,6 +279,7 @@ export class SmallMap {
 
   remove(): void {
     cancelAnimationFrame(this.frame);
+    this.follower?.remove();
     this.map.remove();
   }
 }
@@ -254,6 +301,7 @@ function style(city: Area, dark: boolean, line: readonly Place[]): StyleSpecific
     version: 8,
     sources: {
       line: { type: 'geojson', data: lineThrough(line) },
+      approach: { type: 'geojson', data: lineThrough([]) },
       closed: { type: 'geojson', data: lineThrough([]) },
       // Above this zoom, a cell would span several tiles and get a label in each.
       surge: { type: 'geojson', data: surgeAreas([]), maxzoom: 11, tolerance: 0 },
@@ -270,11 +318,16 @@ function style(city: Area, dark: boolean, line: readonly Place[]): StyleSpecific
           ]),
       ...surgeLayers(dark),
       { id: 'closed', type: 'line', source: 'closed', layout: { 'line-cap': 'round' }, paint: { 'line-color': ['case', ['==', ['get', 'isChosen'], true], '#1f6feb', '#d92d20'], 'line-width': 7 } },
-      // A wider line in the colour of the land sets the way off from streets and names.
-      wayLayer('line-edge', colours.land, 9),
-      wayLayer('line', dark ? '#f3f6f9' : '#14202b', 4.5),
+      { ...wayLayer('approach', dark ? '#5aa9ff' : '#1a73d4', 4.5), source: 'approach' },
+      ...wayLayers(dark, false),
     ],
   };
+}
+
+/** A wider line below the way sets it off from streets and names. */
+function wayLayers(dark: boolean, isFollowed: boolean): LineLayerSpecification[] {
+  if (isFollowed) return [wayLayer('line-edge', dark ? '#0b2f5c' : '#0b4a9e', 12), wayLayer('line', dark ? '#5aa9ff' : '#2a7ff0', 8.5)];
+  return [wayLayer('line-edge', mapColours(dark).land, 9), wayLayer('line', dark ? '#f3f6f9' : '#14202b', 4.5)];
 }
 
 function wayLayer(id: string, colour: string, width: number): LineLayerSpecification {

@@ -16,7 +16,9 @@ const STATIONS = ['aerodrome', 'bus_station', 'ferry_terminal', 'halt', 'hospita
 export const MAP_FONT = ['Inter', 'system-ui', 'sans-serif'];
 
 /** The gateway's map of a city, for the sources of a style with the name `map`. */
-export const mapSource = (city: string): SourceSpecification => ({ type: 'vector', url: `pmtiles://${location.origin}${inCell('/map.pmtiles')}?city=${city}` });
+export const mapSource = (city: string): SourceSpecification => ({ type: 'vector', url: mapUrl(city) });
+
+export const mapUrl = (city: string): string => `pmtiles://${location.origin}${inCell('/map.pmtiles')}?city=${city}`;
 
 export function lineThrough(places: readonly Place[]): GeoJSON.Feature {
   return { type: 'Feature', properties: {}, geometry: { type: 'LineString', coordinates: places.map(({ lat, lon }) => [lon, lat]) } };
