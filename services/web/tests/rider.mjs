@@ -198,11 +198,11 @@ await button('Change destination').click();
 await searchFerry();
 await page.getByText(/whole ride. Previously: \$/).waitFor();
 await check('a new destination');
-await tap(button('Confirm destination'), button('Another cab'));
+await tap(button('Confirm destination'), button('Order an extra cab'));
 await driver.page.getByText('Ferry Building').first().waitFor();
 
 // A second cab is for somebody else. The pickup has its entrance again.
-await button('Another cab').click();
+await button('Order an extra cab').click();
 await searchFerry();
 await page.locator('.chosen-options', { hasText: 'Gate 2' }).waitFor();
 await button('Enter the passenger’s name').click();

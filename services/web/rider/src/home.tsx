@@ -42,6 +42,7 @@ export function Home({ city, booked }: { city: City; booked: readonly Trip[] }) 
     <Screen
       label={t().orderRide}
       map={{ city, marks, show }}
+      panelMax={50}
       bar={
         <>
           <a class="button icon" href="/ride/account" aria-label={t().menu}>
@@ -67,22 +68,6 @@ export function Home({ city, booked }: { city: City; booked: readonly Trip[] }) 
         {t().searchPlace}
       </a>
       <Shortcuts city={city} />
-      <OwnName onlyIfMissing />
-      {earlier.length > 0 && (
-        <ul class="list">
-          {earlier.map((place) => (
-            <li key={`${place.name} ${place.lat} ${place.lon}`}>
-              <button class="row" onClick={() => choose('to', place)}>
-                <Icon name="recent" />
-                <span>
-                  <strong>{place.name}</strong>
-                  <small>{recentDetail(place)}</small>
-                </span>
-              </button>
-            </li>
-          ))}
-        </ul>
-      )}
       {booked.length > 0 && (
         <section class="booked">
           <h2>{t().bookedTrips}</h2>
@@ -107,6 +92,22 @@ export function Home({ city, booked }: { city: City; booked: readonly Trip[] }) 
           </ul>
         </section>
       )}
+      {earlier.length > 0 && (
+        <ul class="list">
+          {earlier.map((place) => (
+            <li key={`${place.name} ${place.lat} ${place.lon}`}>
+              <button class="row" onClick={() => choose('to', place)}>
+                <Icon name="recent" />
+                <span>
+                  <strong>{place.name}</strong>
+                  <small>{recentDetail(place)}</small>
+                </span>
+              </button>
+            </li>
+          ))}
+        </ul>
+      )}
+      <OwnName onlyIfMissing />
     </Screen>
   );
 }

@@ -3,10 +3,12 @@ import { useEffect, useState } from 'preact/hooks';
 import { get, put } from '../../shared/src/gateway/api';
 import { problemText } from '../../shared/src/locale/problems';
 import { texts } from '../../shared/src/locale/texts';
+import { Dialog } from './parts/dialog';
+import { Icon } from './parts/icon';
 
 const t = texts(
-  { name: 'Your first name', hint: 'Your driver asks for you by this name.', save: 'Save', skip: 'Not now', saved: 'Saved.' },
-  { name: 'Ihr Vorname', hint: 'Mit diesem Namen fragt Ihr Fahrer nach Ihnen.', save: 'Speichern', skip: 'Nicht jetzt', saved: 'Gespeichert.' },
+  { add: 'Add your first name', name: 'Your first name', hint: 'Your driver asks for you by this name.', save: 'Save', skip: 'Not now', saved: 'Saved.' },
+  { add: 'Vornamen angeben', name: 'Ihr Vorname', hint: 'Mit diesem Namen fragt Ihr Fahrer nach Ihnen.', save: 'Speichern', skip: 'Nicht jetzt', saved: 'Gespeichert.' },
 );
 
 const SKIPPED = 'hexcab.name-skipped';
@@ -14,6 +16,7 @@ const SKIPPED = 'hexcab.name-skipped';
 export function OwnName({ onlyIfMissing = false }: { onlyIfMissing?: boolean }) {
   const [name, setName] = useState<string>();
   const [isSkipped, setSkipped] = useState(() => onlyIfMissing && !!localStorage.getItem(SKIPPED));
+  const [isOpen, setOpen] = useState(false);
   const [status, setStatus] = useState('');
   // A gateway without accounts has no names, and the form stays hidden.
   useEffect(() => void get('/v1/account/name').then((own) => setName(own.name ?? ''), () => undefined), []);
@@ -33,7 +36,7 @@ export function OwnName({ onlyIfMissing = false }: { onlyIfMissing?: boolean }) 
     localStorage.setItem(SKIPPED, '1');
     setSkipped(true);
   };
-  return (
+  const form = (
     <form onSubmit={save}>
       <label>
         {t().name}
@@ -51,5 +54,21 @@ export function OwnName({ onlyIfMissing = false }: { onlyIfMissing?: boolean }) 
         <button>{t().save}</button>
       </div>
     </form>
+  );
+  if (!onlyIfMissing) return form;
+  // The start page has only one line for it, so that the map keeps its space.
+  return (
+    <>
+      <button class="row add-name" onClick={() => setOpen(true)}>
+        <Icon name="person" />
+        <strong>{t().add}</strong>
+        <Icon name="next" size={20} />
+      </button>
+      {isOpen && (
+        <Dialog title={t().add} close={() => setOpen(false)}>
+          {form}
+        </Dialog>
+      )}
+    </>
   );
 }

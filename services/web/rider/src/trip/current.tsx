@@ -1,4 +1,5 @@
 /** A trip for which the rider or their passenger waits, or in which they are. */
+import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { open } from '../../../shared/src/page/address';
 import { get, type Schemas } from '../../../shared/src/gateway/api';
@@ -10,10 +11,11 @@ import { Screen } from '../../../shared/src/page/screen';
 import { PaidWaiting } from '../../../shared/src/trip/paid-waiting';
 import { SosButton } from '../../../shared/src/trip/sos';
 import { CancelDialog } from './cancel-dialog';
+import { useCar } from './car';
 import { Icon } from '../parts/icon';
 import { Notices } from './notices';
 import { plan, type Plan } from '../order/plan';
-import { apply, isSearching, positions, withLostDriver, type Trip } from './rides';
+import { apply, isSearching, withLostDriver, type Trip } from './rides';
 import { Switcher } from './switcher';
 import { t } from '../texts';
 import { useTripMap } from './trip-map';
@@ -30,14 +32,19 @@ const UNHELD = new Set<Schemas['IntentView']['state']>(['REQUIRES_HOLD', 'UNKNOW
 export function CurrentTrip({ city, trip }: { city: City; trip: Trip }) {
   const [isCancelling, setCancelling] = useState(false);
   const confirm = useConfirmation(trip);
-  const car = positions.value[trip.id] ?? trip.driver_position;
+  const { car, age } = useCar(trip);
   const { pickup, dropoff } = trip;
   const isRiding = trip.state === 'IN_PROGRESS';
   // The heading says what has changed, and the rider may have scrolled it away.
   useEffect(() => {
     document.querySelector('.panel')?.scrollTo({ top: 0 });
   }, [trip.state]);
-  const { meeting, ...map } = useTripMap(city, trip, car);
+  const { meeting, ...map } = useTripMap(city, trip, car, age && t().ago(age));
+  const cancel = !isRiding && (
+    <button class="cancel" aria-label={t().cancelTrip} onClick={() => setCancelling(true)}>
+      {t().cancel}
+    </button>
+  );
   return (
     <Screen
       label={t().yourRide}
@@ -56,9 +63,9 @@ export function CurrentTrip({ city, trip }: { city: City; trip: Trip }) {
       <Notices />
       <Switcher shown={trip} />
       {isSearching(trip) ? (
-        <Searching city={city} trip={trip} confirm={confirm} />
+        <Searching city={city} trip={trip} confirm={confirm} cancel={cancel} />
       ) : (
-        <Driven city={city} trip={trip} eta={car?.eta_s ?? undefined} confirm={confirm} />
+        <Driven city={city} trip={trip} eta={car?.eta_s ?? undefined} age={age} confirm={confirm} cancel={cancel} />
       )}
       {!isRiding && <MeetingPoint city={city} end="pickup" place={pickup} stop={meeting} />}
       {trip.driver && <Conversation key={trip.driver} trip={trip.id} me="rider" name={trip.driver_profile?.first_name} />}
@@ -73,13 +80,10 @@ export function CurrentTrip({ city, trip }: { city: City; trip: Trip }) {
             {t().correctPickup}
           </a>
         )}
-        <button onClick={() => search({ isAnother: true })}>{t().anotherCab}</button>
       </div>
-      {!isRiding && (
-        <button class="quiet" onClick={() => setCancelling(true)}>
-          {t().cancelTrip}
-        </button>
-      )}
+      <button class="quiet" onClick={() => search({ isAnother: true })}>
+        {t().anotherCab}
+      </button>
       {isCancelling && <CancelDialog city={city} trip={trip} close={() => setCancelling(false)} />}
     </Screen>
   );
@@ -92,11 +96,22 @@ function search(wish: Plan): void {
 
 type Confirmation = Schemas['IntentView']['confirm'];
 
-function Searching({ city, trip, confirm }: { city: City; trip: Trip; confirm: Confirmation }) {
+interface StateProps {
+  city: City;
+  trip: Trip;
+  confirm: Confirmation;
+  /** The button beside the heading. */
+  cancel: ComponentChildren;
+}
+
+function Searching({ city, trip, confirm, cancel }: StateProps) {
   const hasLostDriver = withLostDriver.value.includes(trip.id);
   return (
     <>
-      <h1 aria-live="polite">{trip.state === 'OFFERED' ? t().driverAsked : hasLostDriver ? t().searchingOther : t().searching}</h1>
+      <div class="trip-state">
+        <h1 aria-live="polite">{trip.state === 'OFFERED' ? t().driverAsked : hasLostDriver ? t().searchingOther : t().searching}</h1>
+        {cancel}
+      </div>
       {hasLostDriver && <p>{t().lostDriver}</p>}
       <div class="progress" data-live aria-hidden="true" />
       {confirm ? (
@@ -136,15 +151,24 @@ function useConfirmation(trip: Trip): Confirmation {
   return isSettled ? undefined : payment?.confirm;
 }
 
-function Driven({ city, trip, eta, confirm }: { city: City; trip: Trip; eta: number | undefined; confirm: Confirmation }) {
+function Driven({ city, trip, eta, age, confirm, cancel }: StateProps & { eta: number | undefined; age: string | undefined }) {
   const isRiding = trip.state === 'IN_PROGRESS';
+  // An arrival time from an old position would stand still.
   const title =
-    trip.state === 'ARRIVED' ? t().arrived : eta === undefined ? (isRiding ? t().riding : t().onTheWay) : isRiding ? t().thereAt(when(cityNow() + eta * 1000, city.time_zone)) : t().arrivesIn(minutes(eta));
+    trip.state === 'ARRIVED' ? t().arrived : eta === undefined || age ? (isRiding ? t().riding : t().onTheWay) : isRiding ? t().thereAt(when(cityNow() + eta * 1000, city.time_zone)) : t().arrivesIn(minutes(eta));
   return (
     <>
-      <h1 aria-live="polite" data-live>
-        {title}
-      </h1>
+      <div class="trip-state">
+        <h1 aria-live="polite" data-live>
+          {title}
+        </h1>
+        {cancel}
+      </div>
+      {age && trip.state !== 'ARRIVED' && (
+        <p class="notice old-position" role="status">
+          {t().oldPosition(age)}
+        </p>
+      )}
       {confirm && <ConfirmPayment city={city} confirm={confirm} />}
       {trip.state === 'ARRIVED' && trip.no_show_at && <p class="hint">{t().waitsUntil(when(trip.no_show_at, city.time_zone))}</p>}
       <PaidWaiting trip={trip} zone={city.time_zone} />

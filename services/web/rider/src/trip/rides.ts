@@ -26,6 +26,7 @@ export const hasEnded = ({ state }: Trip) => ['COMPLETED', 'CANCELLED', 'EXPIRED
 /** Whether it is less than this many days since a trip has ended. Later, it cannot be rated, for example. */
 export const endedWithin = (days: number, { ended_at: at }: Trip) => !at || cityNow() - Date.parse(at) < days * DAY_MS;
 const TRIPS = 'trips';
+const POSITIONS = 'cars';
 /** An earlier release has stored its one trip under this name. */
 const ONE_TRIP = 'trip';
 const CAR_CHANGED_VIBRATION_MS = [200, 100, 200];
@@ -45,8 +46,8 @@ export const shown = computed(() => {
 export const withLostDriver = signal<readonly string[]>([]);
 /** The ids of trips whose driver is much later than announced. */
 export const withLateDriver = signal<readonly string[]>([]);
-/** The cars, by the ids of their trips. */
-export const positions = signal<Readonly<Record<string, DriverPosition | undefined>>>({});
+/** The cars, by the ids of their trips. `recordedAt` is on the city's clock. They are stored, because the gateway forgets a silent phone. */
+export const positions = signal<Readonly<Record<string, (DriverPosition & { recordedAt: number }) | undefined>>>(remembered(POSITIONS) ?? {});
 /** What an operator has written to the rider, until they have read it. */
 export const officeMessages = signal<readonly Message[]>([]);
 
@@ -65,7 +66,9 @@ export function dismiss(trip: Trip): void {
 const without = (trips: readonly Trip[], { id }: Trip) => trips.filter((trip) => trip.id !== id);
 
 function setPosition(trip: string, position: DriverPosition | undefined): void {
-  positions.value = { ...positions.value, [trip]: position };
+  const others = Object.entries(positions.value).filter(([id]) => running.value.some((one) => one.id === id));
+  positions.value = { ...Object.fromEntries(others), [trip]: position && { ...position, recordedAt: cityNow() - position.age_ms } };
+  remember(POSITIONS, positions.value);
 }
 
 /** Applies a newer version of a trip. */
@@ -89,7 +92,9 @@ export function apply(sent: Trip): void {
 
 function goOn(trip: Trip, before: Trip | undefined): void {
   const isOtherDriver = before?.driver !== trip.driver;
-  if (isOtherDriver) setPosition(trip.id, undefined);
+  const sent = trip.driver_position ?? undefined;
+  const isNewer = !!sent && cityNow() - sent.age_ms > (positions.value[trip.id]?.recordedAt ?? 0);
+  if (isOtherDriver || isNewer) setPosition(trip.id, sent);
   if (before && isOtherDriver) withLateDriver.value = withLateDriver.value.filter((id) => id !== trip.id);
   if (before && isOtherDriver && trip.car_changed) navigator.vibrate?.(CAR_CHANGED_VIBRATION_MS);
   const isLost = isSearching(trip) && (!!before?.driver || withLostDriver.value.includes(trip.id));
@@ -102,6 +107,7 @@ function goOn(trip: Trip, before: Trip | undefined): void {
 }
 
 function end(trip: Trip, before: Trip): void {
+  setPosition(trip.id, undefined);
   // The rider knows it if they have cancelled the trip themselves, unless it costs something.
   const isOwnWish = trip.cancellation?.by === 'RIDER' && !trip.cancellation.fee?.amount_minor;
   if (isOwnWish) return;

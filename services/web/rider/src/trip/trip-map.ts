@@ -8,8 +8,8 @@ import { isSearching, type Trip } from './rides';
 
 type Car = Place & { heading_deg: number };
 
-/** `meeting` is where the car stops for the pickup. */
-export function useTripMap(city: City, trip: Trip, car: Car | null | undefined): Omit<MapProps, 'city'> & { meeting: Place | undefined } {
+/** `meeting` is where the car stops for the pickup. `oldLabel` marks a position that is old. */
+export function useTripMap(city: City, trip: Trip, car: Car | null | undefined, oldLabel: string | undefined): Omit<MapProps, 'city'> & { meeting: Place | undefined } {
   const { pickup, stops, dropoff } = trip;
   const isRiding = trip.state === 'IN_PROGRESS';
   const ride = useRoute(city.id, pickup, dropoff, stops);
@@ -22,6 +22,6 @@ export function useTripMap(city: City, trip: Trip, car: Car | null | undefined):
   const meeting = ride.line[0] ?? (isRiding ? undefined : ahead.at(-1));
   if (isSearching(trip)) return { ...ride, marks: rideMarks(trip, ride.line), meeting };
   const marks: Mark[] = isRiding ? [...stopMarks(stops), ...endMarks('dropoff', dropoff, ride.line.at(-1))] : endMarks('pickup', pickup, meeting);
-  if (car) marks.push({ id: 'car', at: car, look: 'car', headingDeg: car.heading_deg });
+  if (car) marks.push({ id: 'car', at: car, look: 'car', headingDeg: car.heading_deg, isOld: !!oldLabel, label: oldLabel ?? '' });
   return { marks, line, show: frameAround([isRiding ? dropoff : pickup, car, ...line]), meeting };
 }
