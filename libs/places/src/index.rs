@@ -114,7 +114,7 @@ fn importance(place: &NamedPlace) -> f32 {
     let size = (place.size_m.clamp(30, 1_000) as f32 / 30.0).log10();
     f32::from(category::importance(&place.category)) / 100.0
         + 0.15 * size
-        + 0.3 * f32::from(place.has_scheduled_flights())
+        + 0.3 * f32::from(place.has_iata_code())
         - 0.2 * f32::from(place.name.is_empty())
 }
 

@@ -7,7 +7,10 @@
 //! a straight line. A moving driver is placed on a street that matches their heading, and drives on
 //! to its end, because they cannot turn before the next junction. [`turns`] removes forbidden turns,
 //! [`penalties`] keeps routes out of restricted streets, and [`closed`] out of closed ones.
+//! `directions` describes the junctions of a route for guidance.
 
+mod arms;
+mod branches;
 mod build;
 mod closed;
 mod connected;
@@ -20,6 +23,7 @@ mod penalties;
 mod prepare;
 mod queries;
 mod read;
+mod rings;
 mod shapes;
 mod street_point;
 mod streets;
@@ -69,6 +73,9 @@ pub const EDGES_FILE: &str = "road-edges.csv.gz";
 /// The file with the forbidden turns, which can be missing. Its column `nodes` has the junctions
 /// that a car must not pass one after another, with spaces between them.
 pub const TURNS_FILE: &str = "road-turns.csv.gz";
+/// The file with the roads that meet the graph and are no part of it, which can be missing:
+/// `lat,lon,bearing_deg,class,name,can_enter`. Only the turns of routes depend on it.
+pub const BRANCHES_FILE: &str = "road-branches.csv.gz";
 /// The file with the traffic factors: `hour_of_week,time_factor`. Without it, all hours have the
 /// factor 1.
 pub const SPEED_FILE: &str = "speed-profile.csv";
@@ -134,8 +141,9 @@ pub struct RoadGraph {
 }
 
 impl RoadGraph {
-    /// Reads [`NODES_FILE`], [`EDGES_FILE`] and, if they exist, [`TURNS_FILE`], [`SPEED_FILE`] and
-    /// the [`LearnedTimes`] from a folder. It uses the folder's [`ORDER_FILE`], and repairs it.
+    /// Reads [`NODES_FILE`], [`EDGES_FILE`] and, if they exist, [`TURNS_FILE`], [`BRANCHES_FILE`],
+    /// [`SPEED_FILE`] and the [`LearnedTimes`] from a folder. It uses the folder's [`ORDER_FILE`],
+    /// and repairs it.
     ///
     /// # Errors
     /// Fails if a file is missing or invalid. The error names the file, line and field.

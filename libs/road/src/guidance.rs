@@ -2,12 +2,24 @@
 //!
 //! The street graph describes each junction that the route passes, and these rules do the rest:
 //!
-//! - `junction`: a junction and its roads, as the driver sees them
+//! - `junction`: a junction and its roads, as the driver sees them; `names`: their names
+//! - `obvious`: whether the driver needs an instruction there
+//! - `manoeuvre`, `roundabout`: which instruction
+//! - `combine`: one instruction for junctions that are close together
+//!
+//! `./dev bench roads` compares the result with OSRM's. Run it on several maps after changing a
+//! limit.
 
+mod combine;
 pub(crate) mod junction;
+mod manoeuvre;
+mod names;
+mod obvious;
+mod roundabout;
 
 use hexcab_types::{Point, text_enum};
 
+use crate::route::length_m;
 use junction::Junction;
 
 /// A route with its turns.
@@ -90,20 +102,66 @@ text_enum! {
     }
 }
 
+impl TurnKind {
+    const fn is_roundabout(self) -> bool {
+        matches!(
+            self,
+            Self::Roundabout
+                | Self::Rotary
+                | Self::RoundaboutTurn
+                | Self::ExitRoundabout
+                | Self::ExitRotary
+        )
+    }
+}
+
 impl Modifier {
     /// Positive angles turn right.
     fn from_angle(angle_deg: f64) -> Self {
-        let [slight, normal, sharp] = if angle_deg > 0.0 {
-            [Self::SlightRight, Self::Right, Self::SharpRight]
+        let [normal, sharp] = if angle_deg > 0.0 {
+            [Self::Right, Self::SharpRight]
         } else {
-            [Self::SlightLeft, Self::Left, Self::SharpLeft]
+            [Self::Left, Self::SharpLeft]
         };
         match angle_deg.abs() {
             ..=20.0 => Self::Straight,
-            ..=40.0 => slight,
+            ..=40.0 => Self::slight(angle_deg),
             ..=120.0 => normal,
             ..179.0 => sharp,
             _ => Self::UTurn,
+        }
+    }
+
+    fn slight(angle_deg: f64) -> Self {
+        if angle_deg > 0.0 {
+            Self::SlightRight
+        } else {
+            Self::SlightLeft
+        }
+    }
+}
+
+/// A turn between the departure and the arrival, while its junction is still known.
+#[derive(Clone, Copy)]
+struct Step<'a> {
+    kind: TurnKind,
+    modifier: Modifier,
+    street: &'a str,
+    exit: Option<u32>,
+    at: &'a Junction<'a>,
+    /// The junctions with other roads since the previous step.
+    junctions_passed: usize,
+}
+
+impl<'a> Step<'a> {
+    const fn new(kind: TurnKind, modifier: Modifier, at: &'a Junction<'a>) -> Self {
+        Self {
+            kind,
+            modifier,
+            street: at.onto.name,
+            exit: None,
+            at,
+            junctions_passed: 0,
         }
     }
 }
@@ -114,38 +172,56 @@ pub(crate) fn describe(
     first_street: &str,
     junctions: &[Junction<'_>],
 ) -> Directions {
-    let turn = |kind, modifier, street: &str, line_index| Turn {
+    let end = |kind, street: &str, line_index| Turn {
         kind,
-        modifier,
+        modifier: None,
         street: street.to_owned(),
         exit: None,
         distance_m: 0.0,
         line_index,
     };
-    let mut turns = vec![turn(TurnKind::Depart, None, first_street, 0)];
-    for junction in junctions {
-        let onto = &junction.onto;
-        if onto.angle_deg.abs() > 30.0 && junction.others.iter().any(|road| road.can_enter) {
-            let modifier = Some(Modifier::from_angle(onto.angle_deg));
-            turns.push(turn(
-                TurnKind::Turn,
-                modifier,
-                onto.name,
-                junction.line_index,
-            ));
-        }
+    let mut turns = vec![end(TurnKind::Depart, first_street, 0)];
+    for step in combine::steps(first_street, steps(junctions)) {
+        turns.push(Turn {
+            modifier: Some(step.modifier),
+            exit: step.exit,
+            ..end(step.kind, step.street, step.at.line_index)
+        });
     }
     let last_street = junctions.last().map_or(first_street, |last| last.onto.name);
-    turns.push(turn(TurnKind::Arrive, None, last_street, line.len() - 1));
-    for index in 1..turns.len() {
-        let stretch = &line[turns[index - 1].line_index..=turns[index].line_index];
-        turns[index - 1].distance_m = length_m(stretch);
+    turns.push(end(TurnKind::Arrive, last_street, line.len() - 1));
+    for next in 1..turns.len() {
+        let stretch = &line[turns[next - 1].line_index..=turns[next].line_index];
+        turns[next - 1].distance_m = length_m(stretch);
     }
     Directions { line, turns }
 }
 
-fn length_m(line: &[Point]) -> f64 {
-    line.array_windows()
-        .map(|[from, to]| from.distance_m(*to))
-        .sum()
+fn steps<'a>(junctions: &'a [Junction<'a>]) -> Vec<Step<'a>> {
+    let mut steps = Vec::new();
+    let mut junctions_passed = 0;
+    for passage in junctions.split_inclusive(|junction| !junction.onto.is_roundabout) {
+        let junction = &passage[0];
+        if junction.from.is_roundabout || junction.onto.is_roundabout {
+            steps.extend(roundabout::steps(passage));
+            junctions_passed = 0;
+        } else if let Some((kind, modifier)) = manoeuvre::at(junction) {
+            // "At the end of the road" says nothing if that is the first junction anyway.
+            let is_first = kind == TurnKind::EndOfRoad && junctions_passed == 0;
+            steps.push(Step {
+                junctions_passed: std::mem::take(&mut junctions_passed),
+                ..Step::new(
+                    if is_first { TurnKind::Turn } else { kind },
+                    modifier,
+                    junction,
+                )
+            });
+        } else if !junction.others.is_empty() {
+            junctions_passed += 1;
+        }
+    }
+    steps
 }
+
+#[cfg(test)]
+mod tests;

@@ -166,10 +166,6 @@ impl RouteLine {
         }
     }
 
-    pub(crate) const fn last_index(&self) -> usize {
-        self.points.len() - 1
-    }
-
     pub(crate) fn finish(mut self) -> Route {
         if let [only] = self.points[..] {
             self.points.push(only);
@@ -178,6 +174,12 @@ impl RouteLine {
             points: self.points,
         }
     }
+}
+
+pub(crate) fn length_m(line: &[Point]) -> f64 {
+    line.array_windows()
+        .map(|[from, to]| from.distance_m(*to))
+        .sum()
 }
 
 /// A source of driving times, without the time for boarding. A method returns `None` if a point is

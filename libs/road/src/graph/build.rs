@@ -7,7 +7,9 @@ use std::{collections::HashMap, sync::Arc};
 use hexcab_types::Point;
 
 use super::{
-    Edge, Node, StreetRestriction, penalties,
+    Edge, Node, StreetRestriction,
+    branches::Branches,
+    penalties,
     prepare::StreetNetwork,
     streets::{self, StreetTags, Streets},
     turns,
@@ -81,8 +83,13 @@ impl GraphBuilder {
 
     /// Each of `forbidden` lists junctions that a car must not pass one after another. Returns
     /// `None` if there are no edges.
-    pub fn build(mut self, forbidden: &[Vec<u64>], factors: HourFactors) -> Option<StreetNetwork> {
-        let mut streets = self.streets.build()?;
+    pub fn build(
+        mut self,
+        forbidden: &[Vec<u64>],
+        branches: Branches,
+        factors: HourFactors,
+    ) -> Option<StreetNetwork> {
+        let mut streets = self.streets.build(branches)?;
         let forbidden: Vec<Vec<u32>> = forbidden
             .iter()
             .filter_map(|ids| ids.iter().map(|id| self.numbers.get(id).copied()).collect())

@@ -14,11 +14,12 @@ use rstar::{
 
 use super::{
     RoadGraph,
+    branches::Branches,
     build::{GraphBuilder, NewEdge},
     connected::main_part,
     streets::{Boarding, Plane, StreetTags, along_segment},
 };
-use crate::hours::HourFactors;
+use crate::{hours::HourFactors, route::length_m};
 
 /// Points that are nearer to each other are one junction. Maps round and simplify their lines.
 const SAME_JUNCTION_M: f64 = 2.0;
@@ -67,7 +68,11 @@ impl RoadGraph {
             .into_iter()
             .filter(|edge| is_main[edge.from as usize] && is_main[edge.to as usize])
             .for_each(|edge| graph.add(edge));
-        Some(graph.build(&[], HourFactors::flat())?.prepare(None, None))
+        Some(
+            graph
+                .build(&[], Branches::default(), HourFactors::flat())?
+                .prepare(None, None),
+        )
     }
 }
 
@@ -186,7 +191,7 @@ impl Network<'_> {
 }
 
 fn edge(street: &StreetLine, [from, to]: [usize; 2], line: Vec<Point>) -> NewEdge<'static> {
-    let metres: f64 = line.windows(2).map(|it| it[0].distance_m(it[1])).sum();
+    let metres = length_m(&line);
     NewEdge {
         from: from as u64,
         to: to as u64,
@@ -198,7 +203,7 @@ fn edge(street: &StreetLine, [from, to]: [usize; 2], line: Vec<Point>) -> NewEdg
         tags: StreetTags {
             class: "",
             name: "",
-            is_roundabout: false,
+            is_roundabout: None,
             boarding: if street.is_at_grade {
                 Boarding::Public
             } else {

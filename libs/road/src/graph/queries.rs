@@ -164,7 +164,7 @@ impl RoadGraph {
         Some(line.finish())
     }
 
-    pub(super) fn extend(&self, line: &mut RouteLine, pieces: &[Piece], factor: f64) {
+    fn extend(&self, line: &mut RouteLine, pieces: &[Piece], factor: f64) {
         for piece in pieces {
             let edge = &self.edges[piece.edge as usize];
             if edge.street == NO_STREET {

@@ -5,7 +5,8 @@ use std::{collections::HashMap, io::ErrorKind};
 use hexcab_types::Point;
 
 use super::{
-    EDGES_FILE, GraphError, NODES_FILE, SPEED_FILE, StreetRestriction, TURNS_FILE,
+    BRANCHES_FILE, EDGES_FILE, GraphError, NODES_FILE, SPEED_FILE, StreetRestriction, TURNS_FILE,
+    branches::Branches,
     build::{GraphBuilder, NewEdge},
     prepare::StreetNetwork,
     streets::{Boarding, StreetTags},
@@ -26,7 +27,9 @@ pub(super) fn files(
     let factors =
         optional(SPEED_FILE)?.map_or_else(|| Ok(HourFactors::flat()), HourFactors::read)?;
     let forbidden = optional(TURNS_FILE)?.map_or_else(|| Ok(Vec::new()), forbidden_turns)?;
-    graph(&junctions, open(EDGES_FILE)?, &forbidden, factors)
+    let branches =
+        optional(BRANCHES_FILE)?.map_or_else(|| Ok(Branches::default()), Branches::read)?;
+    graph(&junctions, open(EDGES_FILE)?, &forbidden, branches, factors)
 }
 
 fn forbidden_turns(mut rows: Rows) -> Result<Vec<Vec<u64>>, ReadError> {
@@ -61,6 +64,7 @@ fn graph(
     junctions: &HashMap<u64, Point>,
     mut rows: Rows,
     forbidden: &[Vec<u64>],
+    branches: Branches,
     factors: HourFactors,
 ) -> Result<StreetNetwork, GraphError> {
     let columns = Columns::find(&rows)?;
@@ -101,13 +105,13 @@ fn graph(
             tags: StreetTags {
                 class,
                 name: text(&columns.name),
-                is_roundabout: text(&columns.roundabout) == "1",
+                is_roundabout: columns.roundabout.as_ref().map(|it| row.text(it) == "1"),
                 boarding,
             },
         });
     }
     graph
-        .build(forbidden, factors)
+        .build(forbidden, branches, factors)
         .ok_or_else(|| GraphError::Empty(EDGES_FILE.to_owned()))
 }
 
@@ -226,6 +230,7 @@ mod tests {
             &junctions,
             Rows::from_text("edges.csv", edges)?,
             &[],
+            Branches::default(),
             HourFactors::flat(),
         )
     }

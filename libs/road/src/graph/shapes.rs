@@ -2,6 +2,8 @@
 
 use hexcab_types::Point;
 
+use crate::route::length_m;
+
 #[derive(Default)]
 pub(super) struct Shapes {
     points: Vec<Point>,
@@ -48,6 +50,10 @@ impl Shapes {
 }
 
 impl Shape<'_> {
+    pub fn length_m(&self) -> f64 {
+        length_m(self.line)
+    }
+
     pub fn at(&self, fraction: f64) -> Point {
         let after = self
             .fractions

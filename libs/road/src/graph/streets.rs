@@ -12,7 +12,13 @@ use rstar::{
     primitives::{GeomWithData, Line},
 };
 
-use super::{Edge, NO_STREET, StreetSection, shapes::Shapes, texts::Texts};
+use super::{
+    Edge, NO_STREET, StreetSection,
+    arms::Arm,
+    branches::Branches,
+    shapes::{Shape, Shapes},
+    texts::Texts,
+};
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Snapped {
@@ -66,7 +72,8 @@ impl Snapped {
 pub(super) struct StreetTags<'a> {
     pub class: &'a str,
     pub name: &'a str,
-    pub is_roundabout: bool,
+    /// `None` if the graph does not mark roundabouts.
+    pub is_roundabout: Option<bool>,
     pub boarding: Boarding,
 }
 
@@ -74,7 +81,7 @@ struct Street {
     /// An index into the texts, as is `name`.
     class: u32,
     name: u32,
-    is_roundabout: bool,
+    is_roundabout: Option<bool>,
     boarding: Boarding,
     along: Option<u32>,
     against: Option<u32>,
@@ -113,6 +120,9 @@ pub(super) struct Streets {
     texts: Vec<Box<str>>,
     /// The further edges of streets in the middle of a forbidden turn.
     copies: HashMap<u32, Vec<u32>>,
+    /// The ends of the edges within split junctions, sorted.
+    joins: Vec<[u32; 2]>,
+    pub(super) branches: Branches,
 }
 
 impl Streets {
@@ -138,8 +148,7 @@ impl Streets {
         &self.texts[self.streets[street as usize].name as usize]
     }
 
-    #[allow(dead_code)]
-    pub(super) fn is_roundabout(&self, street: u32) -> bool {
+    pub(super) fn is_roundabout(&self, street: u32) -> Option<bool> {
         self.streets[street as usize].is_roundabout
     }
 
@@ -148,9 +157,38 @@ impl Streets {
     }
 
     pub(super) fn add_copies<'a>(&mut self, edges: impl Iterator<Item = (u32, &'a Edge)>) {
-        for (number, edge) in edges.filter(|(_, edge)| edge.street != NO_STREET) {
-            self.copies.entry(edge.street).or_default().push(number);
+        for (number, edge) in edges {
+            if edge.street == NO_STREET {
+                self.joins.push(edge.ends());
+            } else {
+                self.copies.entry(edge.street).or_default().push(number);
+            }
         }
+        self.joins.sort_unstable();
+    }
+
+    /// Whether an edge within a split junction leads from one of its nodes to the other.
+    pub(super) fn are_joined(&self, from: u32, to: u32) -> bool {
+        self.joins.binary_search(&[from, to]).is_ok()
+    }
+
+    pub(super) fn shape(&self, street: u32) -> Shape<'_> {
+        self.shapes.get(street)
+    }
+
+    /// The streets that begin or end at a point, each in the direction away from it.
+    pub(super) fn arms_at(&self, point: Point) -> BTreeSet<Arm> {
+        // The radius only allows for rounding.
+        let near = self
+            .segments
+            .locate_within_distance(self.plane.flat(point), 1e-4);
+        near.filter_map(|segment| {
+            let street = segment.data.street;
+            let line = self.shapes.get(street).line;
+            let along = line[0] == point;
+            (along || line[line.len() - 1] == point).then_some(Arm { street, along })
+        })
+        .collect()
     }
 
     /// All edges on which a drive can end in this street.
@@ -337,7 +375,7 @@ impl Builder {
     }
 
     /// Builds the index of all streets, or returns `None` if there are no streets.
-    pub(super) fn build(self) -> Option<Streets> {
+    pub(super) fn build(self, branches: Branches) -> Option<Streets> {
         let plane = self
             .streets
             .first()
@@ -372,6 +410,8 @@ impl Builder {
             shapes: self.shapes,
             texts: self.texts.into_list(),
             copies: HashMap::new(),
+            joins: Vec::new(),
+            branches,
         })
     }
 }

@@ -172,7 +172,8 @@ pub fn import_with_region(
     // The CSV files are read before the streets, because the streets take longest and errors should
     // be reported early.
     let mut files = Files::read(request, report)?;
-    let (network, elements) = read_extract(&extract, request, region, report)?;
+    let (streets::Streets { network, branches }, elements) =
+        read_extract(&extract, request, region, report)?;
     let Some(area) = network.town_area(region, &[]) else {
         return Err(no_streets(request, &network.found));
     };
@@ -193,6 +194,7 @@ pub fn import_with_region(
     };
     std::fs::create_dir_all(&request.out).map_err(unwritten)?;
     streets::write(&network, &request.out).map_err(unwritten)?;
+    streets::write_branches(&branches, &network.names, &request.out).map_err(unwritten)?;
     report(ImportProgress::Step("wrote the street graph"));
     // The folder can have the factors of an earlier import. The new ones are computed with the
     // graph, so it must be read without any.
@@ -239,7 +241,7 @@ fn read_extract(
     request: &ImportRequest,
     region: Option<Region>,
     report: ProgressCallback<'_>,
-) -> Result<(streets::Network, Vec<survey::Element>), ExtractError> {
+) -> Result<(streets::Streets, Vec<survey::Element>), ExtractError> {
     let mut inside = request
         .area
         .map(|area| streets::nodes_inside(extract, area, report))
@@ -251,9 +253,9 @@ fn read_extract(
         let is_wanted = |point| region.town.contains(point) || approaches.contains(point);
         inside = Some(streets::nodes_where(extract, &is_wanted, report)?);
     }
-    let network =
+    let streets =
         streets::read_with_region(extract, inside.as_deref(), region, &request.times, report)?;
-    Ok((network, elements))
+    Ok((streets, elements))
 }
 
 /// Every point that the search can offer.

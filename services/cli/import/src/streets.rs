@@ -7,6 +7,7 @@
 //! - [`arcs`] creates the parts between neighbouring nodes, one for each direction.
 //! - [`connected`] keeps the largest part in which every place can be reached from every other.
 //! - [`private`] adds private roads, driveways and farm tracks as dead ends.
+//! - [`branches`] lists the roads that were left out, for guidance.
 //! - [`edges`] joins the parts from junction to junction and computes their times.
 //! - [`turns`] finds the junctions of forbidden turns.
 //! - [`write()`] writes the files.
@@ -17,6 +18,7 @@
 
 mod arc;
 mod arcs;
+mod branches;
 mod collect;
 mod connected;
 mod edges;
@@ -37,11 +39,12 @@ use crate::{
     region::Region,
 };
 use arcs::Arcs;
+pub(crate) use branches::Branch;
 pub use collect::nodes_inside;
 pub(crate) use collect::nodes_where;
 pub use edges::{Edge, Times};
 pub use write::write;
-pub(crate) use write::{degrees, table};
+pub(crate) use write::{degrees, table, write_branches};
 
 #[derive(Debug, Clone, PartialEq)]
 pub struct Network {
@@ -54,6 +57,12 @@ pub struct Network {
     /// Each has junctions that a car must not pass one after another.
     pub forbidden_turns: Vec<Vec<u32>>,
     pub found: StreetStatistics,
+}
+
+/// A network with the roads that branch off it.
+pub(crate) struct Streets {
+    pub network: Network,
+    pub branches: Vec<Branch>,
 }
 
 /// The statistics of an extract: what was read and what was left out.
@@ -138,7 +147,7 @@ pub fn read(
     times: &Times,
     report: ProgressCallback<'_>,
 ) -> Result<Network, ExtractError> {
-    read_with_region(extract, inside, None, times, report)
+    Ok(read_with_region(extract, inside, None, times, report)?.network)
 }
 
 pub(crate) fn read_with_region(
@@ -147,7 +156,7 @@ pub(crate) fn read_with_region(
     region: Option<Region>,
     times: &Times,
     report: ProgressCallback<'_>,
-) -> Result<Network, ExtractError> {
+) -> Result<Streets, ExtractError> {
     let mut found = StreetStatistics::default();
     let mut ways = collect::ways(extract, inside, region, &mut found, report)?;
     report(ImportProgress::Step(&format!(
@@ -169,6 +178,7 @@ pub(crate) fn read_with_region(
         found.metres_cut / 1e3
     )));
     let arcs = private::add(arcs, &ways, &mut found);
+    let branches = branches::find(&arcs, &ways);
     let joined = edges::join(&arcs, &ways, times);
     report(ImportProgress::Step(&format!(
         "created {} edges",
@@ -182,7 +192,7 @@ pub(crate) fn read_with_region(
         forbidden_turns: Vec::new(),
         found: StreetStatistics::default(),
     };
-    Ok(Network {
+    let network = Network {
         forbidden_turns: turns::forbidden(
             &ways.restrictions,
             &network,
@@ -191,7 +201,8 @@ pub(crate) fn read_with_region(
         ),
         found,
         ..network
-    })
+    };
+    Ok(Streets { network, branches })
 }
 
 impl Network {

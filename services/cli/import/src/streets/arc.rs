@@ -11,3 +11,14 @@ pub(super) struct Arc {
     /// Whether it is only for the beginning or end of a ride.
     pub is_private: bool,
 }
+
+impl Arc {
+    pub const fn reversed(self) -> Self {
+        Self {
+            from: self.to,
+            to: self.from,
+            backward: !self.backward,
+            ..self
+        }
+    }
+}

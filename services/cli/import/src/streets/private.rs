@@ -41,20 +41,11 @@ pub(super) fn add(public: Arcs, ways: &Ways, found: &mut StreetStatistics) -> Ar
         if is_kept[arc.from as usize] && (is_longest || branch_m >= BRANCH_MIN_M) {
             is_kept[arc.to as usize] = true;
             found.metres_private += 2.0 * arc.metres(ways);
-            all.extend([arc, reversed(arc)]);
+            all.extend([arc, arc.reversed()]);
         }
     }
     all.sort_unstable_by_key(|arc| (arc.from, arc.to));
     Arcs::sorted(all, vertices)
-}
-
-const fn reversed(arc: Arc) -> Arc {
-    Arc {
-        from: arc.to,
-        to: arc.from,
-        backward: !arc.backward,
-        ..arc
-    }
 }
 
 /// The last arc of the shortest way to each vertex that is not public (Dijkstra).
@@ -110,7 +101,7 @@ fn candidates(ways: &Ways) -> Arcs {
             is_private: true,
             ..arc
         })
-        .flat_map(|arc| [arc, reversed(arc)])
+        .flat_map(|arc| [arc, arc.reversed()])
         .filter(|arc| !ways.is_blocked(arc.from))
         .collect();
     all.sort_unstable();

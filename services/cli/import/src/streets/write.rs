@@ -7,10 +7,10 @@ use std::{
 };
 
 use flate2::{Compression, write::GzEncoder};
-use hexcab_road::graph::{EDGES_FILE, NODES_FILE, StreetRestriction, TURNS_FILE};
+use hexcab_road::graph::{BRANCHES_FILE, EDGES_FILE, NODES_FILE, StreetRestriction, TURNS_FILE};
 use hexcab_types::Point;
 
-use super::{Edge, Network};
+use super::{Branch, Edge, Network};
 use crate::car::Level;
 
 /// Writes the junctions, edges and forbidden turns into a folder.
@@ -54,6 +54,22 @@ pub fn write(network: &Network, dir: &Path) -> io::Result<()> {
         vec![numbers.join(" ")]
     });
     table(&dir.join(TURNS_FILE), &["nodes"], turns)
+}
+
+pub(crate) fn write_branches(branches: &[Branch], names: &[String], dir: &Path) -> io::Result<()> {
+    let rows = branches.iter().map(|branch| {
+        let (lat, lon) = degrees(branch.at);
+        vec![
+            lat,
+            lon,
+            branch.bearing_deg.to_string(),
+            branch.class.name().to_owned(),
+            names[branch.name as usize].clone(),
+            u8::from(branch.can_enter).to_string(),
+        ]
+    });
+    let header = ["lat", "lon", "bearing_deg", "class", "name", "can_enter"];
+    table(&dir.join(BRANCHES_FILE), &header, rows)
 }
 
 /// Writes a compressed CSV file, completely or not at all.

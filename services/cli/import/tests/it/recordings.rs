@@ -441,6 +441,7 @@ fn the_same_files_give_the_same_bytes() {
             "basemap.pmtiles",
             "city.toml",
             "places.csv",
+            "road-branches.csv.gz",
             "road-edges.csv.gz",
             "road-nodes.csv.gz",
             "road-order.bin",

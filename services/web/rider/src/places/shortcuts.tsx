@@ -44,7 +44,7 @@ function Shortcut({ icon, title, detail, go }: { icon: IconName; title: string; 
   );
 }
 
-/** The search ranks airports with scheduled flights first. The last answer counts until the next one, so that nothing moves. */
+/** Only an airport with scheduled flights counts. The last answer stays until the next one, so that nothing moves. */
 function useAirport(city: City): NamedPlace | undefined {
   const key = `airport.${city.id}`;
   const [, setAnswers] = useState(0);
@@ -52,7 +52,7 @@ function useAirport(city: City): NamedPlace | undefined {
     const stop = new AbortController();
     findPlaces(city, 'airport', undefined, stop.signal).then(
       (places) => {
-        const found = places.find((place) => place.category === 'aerodrome');
+        const found = places.find((place) => place.has_scheduled_flights);
         remember(key, found && { name: found.name, lat: found.lat, lon: found.lon, chosen: chosenPlace(found) });
         setAnswers((count) => count + 1);
       },
