@@ -6,7 +6,7 @@ import { Icon } from '../parts/icon';
 import { ARRIVED_M, followingTurn } from './announcements';
 import { isUnguided, PARKING_M, type Guidance } from './guide';
 import { actionOf, arrived, roundDistance, type Goal } from './instructions';
-import { matches, turnsAhead, type Route } from './route';
+import { nearestAhead, turnsAhead, type Route } from './route';
 import { TurnArrow } from './turn-arrow';
 import './banner.css';
 
@@ -52,7 +52,7 @@ export function Banner({ guidance }: { guidance: Guidance }): JSX.Element {
   if (progress.state !== 'off') return <NextTurn route={route} alongM={progress.alongM} goal={leg.goal} isOnRoute={progress.state === 'on'} />;
   if (metresBetween(progress.car, route.line.at(-1)!) <= PARKING_M) return <NextTurn route={route} alongM={route.lengthM} goal={leg.goal} isOnRoute />;
   if (!failure) return <Sign state="finding" icon={<Icon name="route" />} line={t().rerouting} />;
-  const offM = Math.min(...matches(route, progress.car, progress.alongM).map((match) => match.offM));
+  const offM = nearestAhead(route, progress.car, progress.alongM)?.offM ?? 0;
   return <Sign state="off" icon={<Icon name="route" />} distanceM={offM} line={t().back} detail={failure === 'later' ? t().noNetwork : t().noRoute} />;
 }
 

@@ -6,7 +6,7 @@ import type { Trip } from '../shift/shift';
 import { announce, type Announcement } from './announcements';
 import { sentence } from './instructions';
 import { legsLeft, type Leg } from './legs';
-import { advance, begin, reportedHeading, type Progress } from './progress';
+import { advance, begin, CONFIRM_JUMP_MS, reportedHeading, type Progress } from './progress';
 import type { Route } from './route';
 import { fetchRoute, RouteStore, type RouteFailure } from './route-store';
 import { allowSpeech, speak, stopSpeaking } from './voice';
@@ -53,8 +53,7 @@ export class Guide {
     const stopPosition = effect(() => {
       if (position.value) untracked(() => this.move());
     });
-    // A phone that stands reports no positions, and a failed request must be repeated all the same.
-    const timer = setInterval(() => this.fetchMissing(), 1_000);
+    const timer = setInterval(() => this.tick(), 1_000);
     addEventListener('click', allowSpeech, { once: true });
     return () => {
       stopTrip();
@@ -86,6 +85,14 @@ export class Guide {
     this.request = undefined;
     this.guidance.value = leg && { leg, drive: undefined, failure: undefined };
     this.move();
+  }
+
+  /** A phone that stands can report nothing. Its last position then still counts, and a failed request is repeated all the same. */
+  private tick(): void {
+    const progress = this.guidance.value?.drive?.progress;
+    const last = progress?.trail.at(-1);
+    if (last && last !== progress?.car && Date.now() - last.at >= CONFIRM_JUMP_MS) this.move();
+    else this.fetchMissing();
   }
 
   private move(): void {

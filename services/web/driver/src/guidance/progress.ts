@@ -38,7 +38,7 @@ const MOVING_M_S = 2;
 const HEADING_STEP_M = 8;
 /** How long strays must agree if the car drove to them, and if the position jumped there. */
 const CONFIRM_MS = 2_000;
-const CONFIRM_JUMP_MS = 7_000;
+export const CONFIRM_JUMP_MS = 7_000;
 /** A drive leads at least this far from the last position that was believed, and is this straight. */
 const DRIVE_M = 15;
 const STRAIGHTNESS = 0.8;

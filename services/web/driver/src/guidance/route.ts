@@ -83,6 +83,11 @@ export function matches({ line, alongM }: Route, at: Place, fromM = 0, toM = Inf
   });
 }
 
+/** The nearest point of what is left of a route. */
+export function nearestAhead(route: Route, at: Place, fromM: number): Match | undefined {
+  return matches(route, at, fromM).toSorted((a, b) => a.offM - b.offM)[0];
+}
+
 /** Degrees clockwise from north, from 0 to 360. */
 export function bearing(from: Place, to: Place): number {
   const east = (to.lon - from.lon) * Math.cos((from.lat * Math.PI) / 180);

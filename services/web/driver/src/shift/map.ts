@@ -24,5 +24,5 @@ export function useMap(shift: Shift): MapProps {
     const isMoving = (me.speed_cm_s ?? 0) > 100 && me.heading_deg !== null;
     marks.push(isMoving ? { id: 'car', at: me, look: 'car', headingDeg: me.heading_deg! } : { id: 'me', at: me, look: 'me' });
   }
-  return { city: shift.city, marks, line, surge, show: frameAround([me, target, ...line, ...(me ? nearestOutline(surge, me) : [])]) };
+  return { city: shift.city, marks, line, surge, show: frameAround([me, ...(guided?.show ?? [target, ...line]), ...(me ? nearestOutline(surge, me) : [])]) };
 }

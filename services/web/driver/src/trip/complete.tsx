@@ -93,6 +93,8 @@ export function Complete({ shift, trip, look, beside, isDriving }: Props) {
   const added = costs.reduce((sum, cost) => sum + (cost.minor ?? 0), trip.waiting_fee?.amount_minor ?? 0);
   const isImplausible = !!metered && (metered < (trip.metered_min?.amount_minor ?? 0) || metered > (trip.metered_max?.amount_minor ?? Infinity));
   const isBlocked = isBusy || !!wrong || (hasTaximeter && !metered);
+  // On the way the taximeter's field is out of view. A tap on the button makes the browser ask for it.
+  const leadsToField = isDriving && hasTaximeter && !meterText;
 
   const complete = async (fare: number | undefined, paidWith?: PaidWith | 'UNPAID') => {
     const at = position.peek();
@@ -167,7 +169,7 @@ export function Complete({ shift, trip, look, beside, isDriving }: Props) {
           {wrong && <p role="alert">{t().wrongCost(costName(wrong.name), amount(wrong.max))}</p>}
           {problem && <p role="alert">{problem}</p>}
           {beside}
-          <button class={look} disabled={isBlocked}>
+          <button class={look} disabled={isBlocked && !leadsToField}>
             {t().complete}
           </button>
         </div>

@@ -137,7 +137,7 @@ export function TripPanel({ shift, trip }: { shift: Shift; trip: Trip }) {
         </p>
       )}
       <div class="particulars">
-        <Facts shift={shift} trip={trip} />
+        <Facts shift={shift} trip={trip} isThere={isThere} />
         {!isRiding && <Counts order={trip} />}
         <Needs city={city} ids={trip.needs} />
       </div>
@@ -199,10 +199,10 @@ function titleOf(trip: Trip, isAtStops: boolean): string {
   return trip.dropoff ? t().withRider : t().riding;
 }
 
-function Facts({ shift, trip }: { shift: Shift; trip: Trip }) {
+function Facts({ shift, trip, isThere }: { shift: Shift; trip: Trip; isThere: boolean }) {
   useEverySecond();
   const isRiding = trip.state === 'IN_PROGRESS';
-  const waitS = isRiding ? stopsLeft(trip)[0]?.wait_s : undefined;
+  const waitS = isRiding && isThere ? stopsLeft(trip)[0]?.wait_s : undefined;
   const fare = trip.meter ? null : trip.fare;
   const cash = fare && { ...fare, amount_minor: inCash(fare.amount_minor + (trip.waiting_fee?.amount_minor ?? 0), shift.city.cash_step_minor) };
   const facts = [

@@ -107,7 +107,7 @@ export function OrderPage({ city }: { city: City }) {
     <Screen
       label={t().yourRide}
       map={{ city, marks, line, show }}
-      panelMax={53}
+      panelMax={57}
       bar={
         <>
           <a class="button icon" href="/ride/search?for=to" aria-label={t().back}>

@@ -80,7 +80,7 @@ export function MapView({ city, marks, line = NO_LINE, approach = NO_LINE, surge
   }, [map, follow, show, covered]);
   const { top, right, bottom, left } = covered;
   return (
-    <div class="map" data-following={follow && ''}>
+    <div class="map">
       <div class="map-canvas" ref={holder} />
       <div class="map-frame" style={{ inset: `${top}px ${right}px ${bottom}px ${left}px` }}>
         {problem ? (

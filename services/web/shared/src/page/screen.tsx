@@ -42,7 +42,7 @@ export function Screen({ map, label, banner, bar, panelMax = 100, children }: Pr
     return () => observer.disconnect();
   }, [hasBanner]);
   return (
-    <div class="screen">
+    <div class="screen" data-guided={hasBanner}>
       <MapView {...map} covered={covered} />
       {banner}
       <header class="bar">{bar}</header>
