@@ -1,6 +1,7 @@
 //! The city that the scenarios run against.
 //!
 //! - [`start`]: starts a city, or uses the one that the environment names
+//! - [`rules`], [`settings`]: what a city that the tests start has of its own
 //! - [`environment`]: the variables that name an existing city
 //! - [`requirement`]: what a scenario requires of the city
 //! - [`clock`]: the city's clock, which tests can set forward
@@ -10,6 +11,8 @@ mod clock;
 mod environment;
 mod logs;
 mod requirement;
+mod rules;
+mod settings;
 mod start;
 
 use std::{
@@ -24,7 +27,8 @@ use tokio::process::{Child, Command};
 
 pub(crate) use clock::CityClock;
 pub use requirement::Requirement;
-pub use start::{embedded_settings, old_rules, san_francisco, san_francisco_without_streets};
+pub use rules::{old_rules, san_francisco, san_francisco_without_streets};
+pub use settings::embedded_settings;
 
 use crate::{
     Api,
@@ -152,7 +156,7 @@ impl City {
     /// The value of a rule, in city time.
     fn rule(&self, name: &str) -> Duration {
         let is_own = matches!(self.process_control, ProcessControl::Launcher { .. });
-        start::rule(name, is_own)
+        rules::rule(name, is_own)
     }
 }
 

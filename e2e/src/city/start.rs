@@ -1,9 +1,5 @@
 //! Starts a city for the tests with `hexcab up`, or uses the one that the environment names, and
 //! stops it.
-//!
-//! The rules and settings of a city that the tests start give users at least a minute of real time
-//! for everything with a deadline, so that no scenario depends on the machine's speed. Scenarios
-//! that need a deadline to pass set the clock forward ([`City::advance_clock`]).
 
 use std::{
     path::{Path, PathBuf},
@@ -21,7 +17,8 @@ use super::{
         CITY_DIR, CLOCK, COMPOSE_PROJECT, GATEWAY, JAEGER, PROMETHEUS, SIGN_IN, STACK, variable,
     },
     logs::Logs,
-    old_release, read_city_file,
+    read_city_file, san_francisco,
+    settings::{EMBEDDED, LEAVE_SETTING, settings},
 };
 use crate::{
     Api, TEST_TIMEOUT,
@@ -40,205 +37,6 @@ const START_TIMEOUT: Duration = Duration::from_secs(900);
 const POLICY: &str = "swaps+flow";
 /// The id of San Francisco. A scenario with other rules sets its own.
 const CITY_ID: &str = "sf";
-/// The stack of cities that a scenario starts for itself. Such a scenario tests rules, not stores.
-const EMBEDDED: &str = "embedded";
-
-/// A rule of San Francisco that the tests change.
-struct ChangedRule {
-    name: &'static str,
-    /// The usual value in seconds of city time.
-    usual_s: u32,
-    /// The value in the tests.
-    test_s: u32,
-    /// The next line in the rules, if several products have this rule.
-    next_line: &'static str,
-}
-
-const CHANGED_RULES: [ChangedRule; 6] = [
-    changed("quote_ttl_s", 120, 1_200),
-    changed("offer_ttl_s", 15, 240),
-    changed("request_ttl_s", 480, 1_440),
-    changed("stall_min_s", 900, 3_600),
-    // A driver at the pickup loses the trip a quarter of an hour after this.
-    changed("no_show_after_s", 300, 3_600),
-    ChangedRule {
-        next_line: "\nwaiting_per_minute_minor = 45",
-        ..changed("waiting_free_s", 120, 1_200)
-    },
-];
-
-const fn changed(name: &'static str, usual_s: u32, test_s: u32) -> ChangedRule {
-    ChangedRule {
-        name,
-        usual_s,
-        test_s,
-        next_line: "",
-    }
-}
-
-/// Time limits of calls, for the same reason.
-const CALL_SETTINGS: [&str; 5] = [
-    "gateway.http.deadline_ms=60000",
-    "gateway.peers_timeout_ms=60000",
-    "dispatch.trip_timeout_ms=60000",
-    "dispatch.location_timeout_ms=60000",
-    "notification.peers_timeout_ms=60000",
-];
-/// All users of the scenarios sign in from one address.
-const SIGN_IN_SETTING: &str = "identity.codes.per_address_per_hour=10000";
-/// After this time a stopping gateway closes idle connections, and loses a request that is sent at
-/// that moment. Each stop takes as long, so only the shared city has this setting.
-const LEAVE_SETTING: &str = "gateway.http.leave_ms=10000";
-/// Time limits of each service with a database.
-const DATABASE_SETTINGS: [&str; 4] = [
-    "postgres.statement_timeout_ms=30000",
-    "postgres.lock_timeout_ms=20000",
-    "postgres.idle_in_transaction_timeout_ms=60000",
-    "postgres.acquire_timeout_ms=5000",
-];
-const WITH_DATABASE: [&str; 6] = [
-    "trip",
-    "pricing",
-    "payment",
-    "identity",
-    "notification",
-    "sandbox",
-];
-/// Services look for new events ten times a second. An idle city does little else, and the
-/// processors are busy with tests.
-const RELAY_SETTING: &str = "kafka.relay_idle_ms=100";
-const WITH_RELAY: [&str; 4] = ["trip", "pricing", "payment", "identity"];
-/// The embedded broker answers after this time if there are no events. Kafka answers at the first
-/// event.
-const EMBEDDED_CONSUMER_SETTING: &str = "kafka.fetch_wait_ms=100";
-/// A service ends if its consumer cannot join its group within this time. On a busy machine, a
-/// restarted Kafka accepts connections long before it has loaded its groups, and the embedded
-/// broker lets members join again and again.
-const JOIN_SETTING: &str = "kafka.stands_still_ms=240000";
-/// A consumer continues soon after an outage has ended.
-const BACKOFF_SETTING: &str = "kafka.backoff_max_ms=2000";
-const CONSUMERS: [&str; 7] = [
-    "trip",
-    "pricing",
-    "payment",
-    "dispatch",
-    "identity",
-    "notification",
-    "gateway",
-];
-
-/// Nothing is refused or asked to slow down because the machine is busy with other tests.
-const LOAD_SETTING: &str = "server.expected_ms=600000";
-const REQUESTS_SETTING: &str = "http.expected_ms=600000";
-const SERVERS: [&str; 8] = [
-    "trip",
-    "pricing",
-    "payment",
-    "dispatch",
-    "identity",
-    "notification",
-    "location",
-    "gateway",
-];
-
-/// The settings of a city with this stack, in the format of `--set`.
-fn settings(stack: &str) -> Vec<String> {
-    let each = |services: &[&str], settings: &[&str]| -> Vec<String> {
-        let for_service = |service| settings.iter().map(move |it| format!("{service}.{it}"));
-        services.iter().flat_map(for_service).collect()
-    };
-    let fetch_setting = (stack == EMBEDDED).then_some(EMBEDDED_CONSUMER_SETTING);
-    // Users notice a part that hangs by the usual limits.
-    let limits = if City::outages_hang() {
-        Vec::new()
-    } else {
-        [
-            CALL_SETTINGS.map(str::to_owned).to_vec(),
-            each(&WITH_DATABASE, &DATABASE_SETTINGS),
-        ]
-        .concat()
-    };
-    [
-        limits,
-        vec![SIGN_IN_SETTING.to_owned()],
-        each(&WITH_RELAY, &[RELAY_SETTING]),
-        each(&SERVERS, &[LOAD_SETTING]),
-        each(&["gateway"], &[REQUESTS_SETTING]),
-        each(&CONSUMERS, &[JOIN_SETTING, BACKOFF_SETTING]),
-        each(&CONSUMERS, fetch_setting.as_slice()),
-    ]
-    .concat()
-}
-
-/// The settings of a city that a scenario starts with [`City::start_in`], in the format of `--set`.
-pub fn embedded_settings() -> Vec<String> {
-    settings(EMBEDDED)
-}
-
-/// The value of a changed rule, in a city of the tests or in another one.
-pub(super) fn rule(name: &str, is_own_city: bool) -> Duration {
-    let rule = CHANGED_RULES
-        .iter()
-        .find(|rule| rule.name == name)
-        .expect("a changed rule");
-    let seconds = if is_own_city {
-        rule.test_s
-    } else {
-        rule.usual_s
-    };
-    Duration::from_secs(seconds.into())
-}
-
-/// Writes the data folder of San Francisco with the rules of the tests and with these changes. Each
-/// change replaces a text that the rules must contain exactly once.
-pub fn san_francisco(folder: &Path, changes: &[(&str, &str)]) {
-    let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    write_rules(&sources, folder, changes);
-}
-
-/// Writes the same folder without the street graph, which three services prepare at every start.
-pub fn san_francisco_without_streets(folder: &Path, changes: &[(&str, &str)]) {
-    san_francisco(folder, changes);
-    std::fs::remove_file(folder.join("road-edges.csv.gz")).expect("remove the streets");
-}
-
-/// Writes the same folder for an older release, which does not know all of today's rules.
-pub fn old_rules(folder: &Path) {
-    let binaries = old_release();
-    let sources = binaries.ancestors().nth(2);
-    write_rules(sources.expect("target/debug of a checkout"), folder, &[]);
-}
-
-fn write_rules(sources: &Path, folder: &Path, changes: &[(&str, &str)]) {
-    let source = sources.join("infra/cities/sf");
-    let mut rules = std::fs::read_to_string(source.join("city.toml")).expect("read the rules");
-    let mut replace = |text: &str, other: &str| {
-        assert_eq!(rules.matches(text).count(), 1, "{text}");
-        rules = rules.replace(text, other);
-    };
-    for rule in &CHANGED_RULES {
-        let line = |seconds| format!("{} = {seconds}{}", rule.name, rule.next_line);
-        replace(&line(rule.usual_s), &line(rule.test_s));
-    }
-    for (text, other) in changes {
-        replace(text, other);
-    }
-    copy_folder(&source, folder);
-    std::fs::write(folder.join("city.toml"), rules).expect("write the rules");
-}
-
-fn copy_folder(from: &Path, to: &Path) {
-    std::fs::create_dir_all(to).expect("create a folder");
-    for entry in std::fs::read_dir(from).expect("read the city's folder") {
-        let entry = entry.expect("an entry of the city's folder");
-        let copy = to.join(entry.file_name());
-        if entry.path().is_dir() {
-            copy_folder(&entry.path(), &copy);
-        } else {
-            std::fs::copy(entry.path(), copy).expect("copy a file of the city");
-        }
-    }
-}
 
 /// Linux's autogroups share the CPU among sessions, and each process of PostgreSQL has its own. In
 /// the session of the tests, all cities together would get as much as one database connection. The
@@ -478,23 +276,10 @@ impl RunningProcess {
     }
 }
 
-#[cfg(test)]
+#[cfg(all(test, target_os = "linux"))]
 mod tests {
     use super::*;
 
-    #[test]
-    fn the_rules_of_san_francisco_are_changed() {
-        let folder = tempfile::tempdir().unwrap();
-        san_francisco(folder.path(), &[("every_s = 60", "every_s = 10")]);
-        let rules = std::fs::read_to_string(folder.path().join("city.toml")).unwrap();
-        for rule in &CHANGED_RULES {
-            let line = format!("{} = {}", rule.name, rule.test_s);
-            assert!(rules.contains(&line), "{line}");
-        }
-        assert!(rules.contains("every_s = 10"));
-    }
-
-    #[cfg(target_os = "linux")]
     #[test]
     fn only_a_running_process_is_found() {
         let own = RunningProcess::find(std::process::id().into());
