@@ -1,17 +1,17 @@
 //! Positions that decide a price or a fee.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use chrono::TimeDelta;
 use hexcab_e2e::{City, LatLon, eventually};
-use hexcab_proto::{
-    payment::v1::IntentState,
-    trip::v1::{GetSavedTrackRequest, track_service_client::TrackServiceClient},
-};
+use hexcab_proto::payment::v1::IntentState;
 use hexcab_types::Timestamp;
 use serde_json::{Value, json};
 
-use crate::{PICKUP, offered_trip_with_driver_at, service_channel, wait_for_payment};
+use crate::{PICKUP, offered_trip_with_driver_at, wait_for_payment};
 
 /// A leg has this many positions, which are 4 s and 40 m apart.
 const STEPS: u32 = 30;
@@ -59,13 +59,12 @@ pub async fn of_a_bad_phone_give_the_distance_after_crashes(city: Arc<City>) {
         .ok();
     let trip = begun["id"].as_str().unwrap();
     drive_with_bad_phone(&city, &token, 0.0, 1_200.0).await;
+    // Location acknowledges a position when its track is saved, or after a second.
     eventually("the positions are saved", || async {
-        let request = GetSavedTrackRequest {
-            trip: format!("trips/{trip}"),
-        };
-        let mut tracks = TrackServiceClient::new(service_channel(&city, "trip"));
-        let saved = tracks.get_saved_track(request).await.ok()?.into_inner();
-        (saved.positions.len() > STEPS as usize).then_some(())
+        let standing = ping(PICKUP.north(1_200.0), city.clock().now(), "on_trip");
+        let sent = Instant::now();
+        send_pings(&city, &token, &[standing]).await;
+        (sent.elapsed() < Duration::from_secs(1)).then_some(())
     })
     .await;
     for process in ["location", "gateway", "trip"] {

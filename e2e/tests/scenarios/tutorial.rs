@@ -9,7 +9,7 @@ use tokio::process::Command;
 use crate::{PICKUP, readme::SELECT_CITY};
 
 /// What the page says that its commands print, in this order.
-const EXPECTED: [&str; 12] = [
+const EXPECTED: [&str; 13] = [
     "\"surgeBp\"",
     "STATE_REQUESTED",
     "QUOTE_USED",
@@ -17,6 +17,7 @@ const EXPECTED: [&str; 12] = [
     "was offered to driver",
     "STATE_IN_PROGRESS",
     "INTENT_STATE_HELD",
+    "recordTimeMs",
     "INTENT_STATE_CAPTURED",
     "STATE_COMPLETED",
     "hexcab.trip.v1.TripCompleted",
@@ -24,7 +25,7 @@ const EXPECTED: [&str; 12] = [
     " 0 violations",
 ];
 
-pub async fn takes_a_ride_through_a_retry_and_two_crashes(city: Arc<City>) {
+pub async fn takes_a_ride_through_a_retry_and_three_crashes(city: Arc<City>) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let page = std::fs::read_to_string(root.join("docs/start/tutorial.md")).unwrap();
     let blocks = page.split("```sh\n").skip(3);

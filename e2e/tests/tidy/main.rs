@@ -205,6 +205,7 @@ fn every_mutation_has_a_request_id() {
         "SaveQueues",
         "SaveFairShares",
         "SaveTracks",
+        "EraseTracks",
         "RecordWork",
         "RefreshOnlineDrivers",
         "SaveFleet",

@@ -55,7 +55,6 @@ use crate::{
         driver::DriverContext,
         driver_trips::DriverTrips,
         message_feed::MessageFeed,
-        pings::PingQueues,
         positions::{PositionFeed, Positions},
         profiles::{Profiles, REFRESH_INTERVAL},
         push::Push,
@@ -147,15 +146,6 @@ pub async fn build(config: Config, clock: Clock) -> anyhow::Result<(App, SocketA
     );
     let missed = Arc::new(Notify::new());
     let events = Arc::new(TripEvents::new(gateway.clone(), missed.clone()));
-    let saver = gateway.track_saver.clone();
-    tasks.spawn(
-        "tracks",
-        saver.run(
-            gateway.peers.clone(),
-            gateway.clock.clone(),
-            shutdown.clone(),
-        ),
-    );
     let topics = [topic::TRIP, topic::DISPATCH];
     let consumer = Consumer::tail(&config.kafka, "gateway", &topics, events, kafka);
     tasks.spawn("trip-events", consumer.run(shutdown.clone()));
@@ -229,7 +219,7 @@ fn connect(
     let messages = Arc::new(MessageFeed::default());
     let trip_cache = Arc::new(TripCache::new(config.rides_remembered));
     let positions = Arc::new(Positions::default());
-    let pings = Arc::new(PingQueues::default());
+    let pings = peers.pings.clone();
     let shifts = Arc::new(Shifts::new(
         drivers.clone(),
         peers.clone(),
@@ -331,7 +321,6 @@ fn connect(
         ),
         traces: Traces::new(&config.traces)?,
         alerts: Arc::default(),
-        track_saver: Arc::default(),
         web: WebApps::load(config.web.dir.as_deref())?,
         street_map: Arc::new(StreetMap::new(config.web.map.as_deref())),
         cells: Cells::load(&config)?,

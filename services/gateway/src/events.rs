@@ -136,7 +136,6 @@ impl Handler for TripEvents {
             Failure::Poison("the event has no field `after` with the trip".to_owned())
         })?;
         let known = self.gateway.trip_cache.observe(id, trip);
-        self.gateway.track_saver.observe(trip);
         self.gateway.driver_context.stops.observe(trip);
         self.gateway.watches.notify(id, trip);
         if is_street_ride_before_start(trip) {
@@ -183,7 +182,6 @@ impl Handler for TripEvents {
         // missed.
         self.missed.notify_one();
         self.gateway.live.reload();
-        self.gateway.track_saver.reload();
         let context = self.gateway.driver_context.clone();
         self.gateway.tasks.spawn("stops", async move {
   if let Err(problem) = context.stops.reload(&context.peers).await {

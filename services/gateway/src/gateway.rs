@@ -20,7 +20,6 @@ use crate::{
     },
     pages::{street_map::StreetMap, web::WebApps},
     peers::Peers,
-    sessions::tracks::saver::TrackSaver,
     sessions::{
         driver::DriverContext,
         driver_trips::DriverTrips,
@@ -87,7 +86,6 @@ pub struct Gateway {
     pub learning: Arc<Learning>,
     pub traces: Traces,
     pub alerts: Arc<Alerts>,
-    pub(crate) track_saver: Arc<TrackSaver>,
 
     // Pages
     pub web: WebApps,

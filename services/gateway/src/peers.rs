@@ -5,16 +5,17 @@
 //! follows soon. Neither is [`Peers::send_code`].
 //!
 //! - [`clients`]: the types of the clients; [`peer`]: a service with its retries; [`calls`]: calls
-//!   that several parts make
+//!   that several parts make; `pings`: the queues and streams of pings
 
 mod calls;
 pub(crate) mod cars;
 mod clients;
 mod peer;
+pub(crate) mod pings;
 
 pub(crate) use calls::work_span;
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use hexcab_chassis::client::{Channel, ClientConfig, channel, pooled_channel};
 use http::StatusCode;
@@ -22,6 +23,7 @@ use http::StatusCode;
 pub use calls::{DRIVER_STATES, RIDER_STATES, required_trip};
 pub use clients::*;
 pub use peer::Peer;
+use pings::PingQueues;
 
 use crate::{
     api::problem::Problem,
@@ -49,7 +51,7 @@ pub struct Peers {
     /// What customers owe and have ordered, in the payment service.
     pub credit: Peer<Credit>,
     pub links: Peer<Links>,
-    /// The saved positions of metered rides, in the trip service.
+    /// The positions that gateways of 0.1.5 have saved in the trip service.
     pub tracks: Peer<Tracks>,
     /// Ratings in the trip service.
     pub ratings: Peer<Ratings>,
@@ -71,6 +73,9 @@ pub struct Peers {
     pub invoices: Peer<Invoices>,
     /// Reports for the bookkeeper. They take longer than other calls.
     pub books: Peer<Books>,
+    pub(crate) track_erasure: Peer<TrackErasure>,
+    /// The pings on their way to location.
+    pub(crate) pings: Arc<PingQueues>,
     identity: Option<IdentityPeers>,
     notification: Option<NotificationPeers>,
     watches: Location,
@@ -162,6 +167,8 @@ impl Peers {
             bookings: Peer::new(&channel(&peers.trip, &patient)?),
             pricing: Peer::new(&pricing),
             location: Peer::new(&location),
+            track_erasure: Peer::new(&location),
+            pings: Arc::default(),
             dispatch: Peer::new(&dispatch),
             payment: Peer::new(&payment),
             compensations: Peer::new(&payment),

@@ -9,14 +9,19 @@ use hexcab_chassis::{
     App, Clock, GrpcServer, Readiness, Schedule, Service, Tasks, config::state_directory,
 };
 use hexcab_cities::{AddCity, City, CityList, CurrentRules, RULES_HEALTH};
-use hexcab_proto::FILE_DESCRIPTOR_SET;
+use hexcab_proto::{
+    FILE_DESCRIPTOR_SET, location::v1::track_erasure_service_server::TrackErasureServiceServer,
+};
 
 use crate::{
     Config,
     domain::{FleetIndex, features::UsedNumbers, index::SHARDS},
     events::SupplyReporter,
-    grpc::{Locations, server::location_service_server::LocationServiceServer},
+    grpc::{
+        Locations, erasure::TrackErasure, server::location_service_server::LocationServiceServer,
+    },
     store::{self, CityCells, Store},
+    tracks::{Archive, Tracks},
 };
 
 /// Time between two removals of silent drivers, by the city's clock. Queries ignore silent drivers
@@ -93,8 +98,17 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     for method in QUIET_METHODS {
         server = server.quiet(method);
     }
+    let archive = match &shared_store {
+        Some(store) => Some(Archive::in_store(store)),
+        None => state_directory().map(|directory| Archive::in_files(&directory, &tasks)),
+    };
+    let tracks = match archive {
+        Some(archive) => Tracks::start(index.clone(), clock.clone(), archive, &tasks),
+        None => Tracks::in_memory(index.clone(), clock.clone()),
+    };
     let server = server
-        .add(LocationServiceServer::new(service))
+        .add(TrackErasureServiceServer::new(TrackErasure(tracks.clone())))
+        .add(LocationServiceServer::new(service.with_tracks(tracks)))
         .bind()
         .await?;
     if config.supply_interval_ms > 0 {

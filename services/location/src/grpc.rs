@@ -4,13 +4,15 @@
 //! - [`parse`]: checks requests field by field
 //! - [`codec`], [`wire`]: decode pings and encode nearby drivers without an allocation for each
 //! - [`watch`]: the stream of position updates for a map
+//! - [`erasure`]: the service that deletes tracks
 //!
-//! A ping stream reads the next batch only after the response to the previous one was taken. So
-//! HTTP/2 flow control slows down a sender that is too fast, and no batches queue up here.
+//! A ping stream reads at most [`UNACKNOWLEDGED_MAX`] batches ahead of the responses that were taken.
+//! So HTTP/2 flow control slows down a sender that is too fast, and no batches queue up here.
 //!
 //! Single pings are neither logged nor traced, because a fleet sends thousands per second.
 
 pub mod codec;
+pub(crate) mod erasure;
 mod metrics;
 mod parse;
 mod watch;
@@ -19,7 +21,7 @@ mod wire;
 use std::{pin::Pin, sync::Arc};
 
 use bytes::Bytes;
-use futures::{Stream, StreamExt as _, stream};
+use futures::{FutureExt as _, Stream, StreamExt as _, stream};
 use hexcab_chassis::Clock;
 use hexcab_proto::{
     convert::{FieldError, name, to_timestamp},
@@ -37,11 +39,12 @@ use self::{
 };
 use crate::{
     domain::{
-        BatchOutcome, CityNumber, FeaturesNumber, FleetIndex, Leg, NearbyDriver, Ping,
-        PositionBatch, Rejection,
+        BatchOutcome, CityNumber, FORGET_AFTER_S, FeaturesNumber, FleetIndex, Leg, NearbyDriver,
+        Ping, PositionBatch, Rejection, Track,
     },
     status::Refusal,
     store::Store,
+    tracks::Tracks,
 };
 
 /// The generated server, with the codecs that build.rs assigns.
@@ -64,6 +67,8 @@ const QUERIES_PER_YIELD: usize = 32;
 const DRIVERS_MAX: usize = 1_000;
 /// Number of concurrent reads of the store for such a request.
 const STORE_READS: usize = 16;
+/// Batches of a stream that are in the index while their positions of trips are being archived.
+const UNACKNOWLEDGED_MAX: usize = 8;
 
 #[derive(Clone)]
 pub struct Locations {
@@ -71,6 +76,7 @@ pub struct Locations {
     clock: Clock,
     shutdown: CancellationToken,
     store: Option<Arc<Store>>,
+    tracks: Tracks,
 }
 
 /// Memory that is reused for each batch of a stream.
@@ -99,6 +105,7 @@ impl Locations {
     /// A service for this index. Its streams end when `shutdown` is cancelled.
     pub fn new(index: Arc<FleetIndex>, clock: Clock, shutdown: CancellationToken) -> Self {
         Self {
+            tracks: Tracks::in_memory(index.clone(), clock.clone()),
             index,
             clock,
             shutdown,
@@ -109,6 +116,11 @@ impl Locations {
     /// Also uses positions that other replicas saved to this store.
     pub fn with_store(mut self, store: Arc<Store>) -> Self {
         self.store = Some(store);
+        self
+    }
+
+    pub(crate) fn with_tracks(mut self, tracks: Tracks) -> Self {
+        self.tracks = tracks;
         self
     }
 
@@ -133,19 +145,14 @@ impl Locations {
         })
     }
 
-    /// Decodes a batch of a ping stream and writes it to the index.
-    fn ingest_encoded(
-        &self,
-        bytes: &Bytes,
-        buffers: &mut BatchBuffers,
-    ) -> Result<pb::StreamPingsResponse, Refusal> {
+    /// Decodes a batch of a ping stream into `buffers`, and returns its city.
+    fn decode(&self, bytes: &Bytes, buffers: &mut BatchBuffers) -> Result<CityNumber, Refusal> {
         let malformed = |error: Malformed| FieldError::new("pings", error.to_string());
         let pings = PingBatch::read(bytes).map_err(malformed)?;
         let city = parse::city(&self.index, pings.city)?;
         parse::at_most("pings", pings.len, parse::PINGS_MAX)?;
         let sets = pings.feature_sets.iter();
         let sets = parse::feature_sets(&self.index, sets.map(|set| set.iter().copied()))?;
-        let now = self.clock.now();
         buffers.clear();
         let products = self.index.products(city);
         let mut number = 0;
@@ -155,14 +162,26 @@ impl Locations {
                 number += 1;
             })
             .map_err(malformed)?;
+        Ok(city)
+    }
+
+    /// Writes a batch of a ping stream to the index. The inner future is its acknowledgement.
+    async fn ingest_encoded(
+        &self,
+        batch: Result<PingBytes, Status>,
+        buffers: &mut BatchBuffers,
+    ) -> Result<impl Future<Output = Result<pb::StreamPingsResponse, Status>> + use<>, Status> {
+        let PingBytes(bytes) = batch?;
+        let city = self.decode(&bytes, buffers)?;
         let BatchOutcome {
             accepted, stale, ..
-        } = self.ingest_batch(city, buffers, now);
-        Ok(pb::StreamPingsResponse {
+        } = self.ingest_batch(city, buffers).await;
+        let response = pb::StreamPingsResponse {
             accepted: saturating_i32(accepted.into()),
             stale: saturating_i32(stale.into()),
             rejected: std::mem::take(&mut buffers.rejected),
-        })
+        };
+        Ok(self.tracks.saved(&buffers.batch).map(|()| Ok(response)))
     }
 
     fn add_ping(
@@ -186,12 +205,10 @@ impl Locations {
         }
     }
 
-    fn ingest_batch(
-        &self,
-        city: CityNumber,
-        buffers: &mut BatchBuffers,
-        now: Timestamp,
-    ) -> BatchOutcome {
+    async fn ingest_batch(&self, city: CityNumber, buffers: &mut BatchBuffers) -> BatchOutcome {
+        // The time of arrival, which tells the lag of a phone's clock.
+        let now = self.clock.now();
+        self.tracks.resume(&buffers.batch).await;
         self.index.correct_clocks(&mut buffers.batch, now);
         let outcome = self.index.ingest(city, &mut buffers.batch, now);
         for (numbers, rejection) in [
@@ -231,20 +248,17 @@ impl LocationService for Locations {
         &self,
         request: Request<Streaming<PingBytes>>,
     ) -> Result<Response<Self::StreamPingsStream>, Status> {
-        let service = self.clone();
-        let mut buffers = BatchBuffers::default();
-        let answers = request.into_inner().then(move |batch| {
-            let outcome = batch.and_then(|PingBytes(bytes)| {
-                service
-                    .ingest_encoded(&bytes, &mut buffers)
-                    .map_err(Status::from)
-            });
-            async {
-                // Let other requests run, because this stream may always have a next batch.
-                tokio::task::yield_now().await;
-                outcome
-            }
+        let state = (self.clone(), request.into_inner(), BatchBuffers::default());
+        let ingested = stream::unfold(state, |(service, mut batches, mut buffers)| async move {
+            let batch = batches.next().await?;
+            let acknowledgement = service.ingest_encoded(batch, &mut buffers).await;
+            // Let other requests run, because this stream may always have a next batch.
+            tokio::task::yield_now().await;
+            Some((acknowledgement, (service, batches, buffers)))
         });
+        let answers = ingested
+            .map(|acknowledgement| async { acknowledgement?.await })
+            .buffered(UNACKNOWLEDGED_MAX);
         // End the stream at shutdown, or it would keep the process alive. The client opens a new
         // stream to another replica.
         let until = self.shutdown.clone().cancelled_owned();
@@ -266,7 +280,6 @@ impl LocationService for Locations {
             .iter()
             .map(|set| set.features.iter().map(String::as_str));
         let sets = parse::feature_sets(&self.index, sets)?;
-        let now = self.clock.now();
         let mut buffers = BatchBuffers::default();
         let products = self.index.products(city);
         for (number, ping) in (0..).zip(&pings) {
@@ -274,7 +287,8 @@ impl LocationService for Locations {
         }
         let BatchOutcome {
             accepted, stale, ..
-        } = self.ingest_batch(city, &mut buffers, now);
+        } = self.ingest_batch(city, &mut buffers).await;
+        self.tracks.saved(&buffers.batch).await;
         Ok(Response::new(pb::ReportPingsResponse {
             accepted: saturating_i32(accepted.into()),
             stale: saturating_i32(stale.into()),
@@ -338,10 +352,14 @@ impl LocationService for Locations {
         request: Request<pb::GetDriverTrackRequest>,
     ) -> Result<Response<pb::GetDriverTrackResponse>, Status> {
         let driver: DriverId = name(&request.get_ref().driver, "driver")?;
-        let track = self
-            .index
-            .track(driver, self.clock.now())
-            .ok_or(Refusal::DriverNotSeen(driver))?;
+        let now = self.clock.now();
+        // The track can be newer than the position that another replica has shared.
+        let is_seen = |track: &Track| {
+            track.end_ms() >= now.timestamp_millis() - FORGET_AFTER_S * 1_000
+                || self.index.newest_position(driver, now).is_some()
+        };
+        let track = self.tracks.latest(driver).await.filter(is_seen);
+        let track = track.ok_or(Refusal::DriverNotSeen(driver))?;
         Ok(Response::new(pb::GetDriverTrackResponse {
             driver: driver.name(),
             legs: track.into_legs().iter().map(track_leg).collect(),
@@ -354,10 +372,15 @@ impl LocationService for Locations {
     ) -> Result<Response<pb::ListTrackPositionsResponse>, Status> {
         let request = request.get_ref();
         let driver: DriverId = name(&request.driver, "driver")?;
-        let fixes = self.index.track_positions(driver, request.start_time_ms);
+        let listed = if request.includes_earlier_trips {
+            self.tracks.list_all(driver, request.start_time_ms).await
+        } else {
+            self.tracks.list_latest(driver, request.start_time_ms).await
+        };
         Ok(Response::new(pb::ListTrackPositionsResponse {
-            positions: fixes.into_iter().map(Into::into).collect(),
-            clock_lag_s: self.index.track_clock_lag_s(driver),
+            positions: listed.fixes.into_iter().map(Into::into).collect(),
+            clock_lag_s: listed.clock_lag_s,
+            is_partial: listed.is_partial,
         }))
     }
 

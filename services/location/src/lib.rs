@@ -10,11 +10,13 @@
 //! - [`domain`]: pings, the position index and the search
 //! - [`store`]: copies positions to ScyllaDB or Cassandra and reads those of other replicas; only
 //!   when a store is configured
+//! - [`tracks`]: archives the positions of trips, in that store or in files
 //! - [`status`]: maps each refusal to a gRPC status
 //! - [`events`]: publishes the number of available drivers per cell for pricing
 //! - [`metrics`]: the metrics of this service
 //!
-//! A ping never waits for the store or the broker.
+//! A current position never waits for the store or the broker. Only its acknowledgement does, if
+//! it belongs to a trip.
 
 pub mod app;
 pub mod config;
@@ -24,5 +26,6 @@ pub mod grpc;
 pub mod metrics;
 mod status;
 pub mod store;
+mod tracks;
 
 pub use config::Config;

@@ -29,6 +29,8 @@ pub enum Refusal {
     /// The driver has sent no ping recently, or the driver is unknown.
     #[error("{} has sent no position in the last 180 s; try again when their app is online", .0.name())]
     DriverNotSeen(DriverId),
+    #[error("cannot erase the tracks: {0}; retry when the store of positions is available")]
+    TracksUnavailable(String),
 }
 
 impl Refusal {
@@ -38,7 +40,7 @@ impl Refusal {
             Self::Field(field) | Self::CityUnknown(field) | Self::ProductUnknown(field) => {
                 field.field.insert_str(0, path);
             }
-            Self::BatchTooLarge { .. } | Self::DriverNotSeen(_) => {}
+            Self::BatchTooLarge { .. } | Self::DriverNotSeen(_) | Self::TracksUnavailable(_) => {}
         }
         self
     }
@@ -53,6 +55,7 @@ impl From<Refusal> for Status {
             Refusal::ProductUnknown(_) => (Code::InvalidArgument, "PRODUCT_UNKNOWN"),
             Refusal::BatchTooLarge { .. } => (Code::InvalidArgument, "BATCH_TOO_LARGE"),
             Refusal::DriverNotSeen(_) => (Code::NotFound, "DRIVER_NOT_SEEN"),
+            Refusal::TracksUnavailable(_) => (Code::Unavailable, "TRACKS_UNAVAILABLE"),
         };
         error(code, reason, DOMAIN, message)
     }

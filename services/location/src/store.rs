@@ -3,7 +3,7 @@
 //!
 //! - [`connection`]: the session with the store, and whether the store works; [`tls`]: its
 //!   encryption; [`replication`]: whether the keyspace has the configured number of copies
-//! - [`flush`]: saves new positions every second
+//! - [`flush`]: saves new positions every second; [`tracks`]: the table of tracks
 //!
 //! There are two [`Layout`]s. [`log`] is that of large fleets. The layout by cells consists of:
 //! - [`cql`]: the tables and statements
@@ -13,8 +13,9 @@
 //! - [`warmup`]: reads all positions once after the start
 //!
 //! Invariants:
-//! - Pings never wait for the store. A query waits only for cells that were never read before, for
-//!   at most [`read_through::FIRST_READ_TIMEOUT`], and not at all while the store is unavailable.
+//! - Only tracks make a ping wait for the store ([`crate::tracks`]). A query waits only for cells
+//!   that were never read before, for at most [`read_through::FIRST_READ_TIMEOUT`], and not at all
+//!   while the store is unavailable.
 //! - Positions that are not saved yet are in the index, one for each driver, so no queue can grow
 //!   during an outage.
 //! - The position with the latest `recorded_ms` wins, in the index and in the rows of the store,
@@ -31,6 +32,7 @@ mod read_through;
 mod replication;
 mod tls;
 mod traced;
+mod tracks;
 mod warmup;
 
 use std::{borrow::Cow, path::PathBuf, sync::Arc, time::Duration};
@@ -41,6 +43,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 use uuid::Uuid;
 
+pub(crate) use self::tracks::TrackTable;
 use self::{
     cell_writer::CellWriter,
     connection::Connection,
@@ -66,7 +69,7 @@ pub const HEALTH: &str = "hexcab.location.store";
 
 /// How far the clock of another replica may be ahead, in milliseconds. Positions from further in
 /// the future are ignored.
-const CLOCK_AHEAD_MAX_MS: i64 = 15_000;
+pub(crate) const CLOCK_AHEAD_MAX_MS: i64 = 15_000;
 
 /// How positions are arranged in the store. Replicas share positions only if theirs is the same.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -117,7 +120,8 @@ pub struct StoreConfig {
     pub count_refresh_ms: u64,
     /// Whether positions of other replicas are read. A single replica does not need this.
     pub read_through: bool,
-    /// Whether to connect to ScyllaDB's shard-aware port. Cassandra does not have one.
+    /// Whether to connect to ScyllaDB's shard-aware port, if a node announces one. Cassandra does
+    /// not.
     pub shard_aware_port: bool,
 }
 
@@ -140,7 +144,7 @@ impl Default for StoreConfig {
             refresh_ms: 600,
             count_refresh_ms: 2_000,
             read_through: true,
-            shard_aware_port: false,
+            shard_aware_port: true,
         }
     }
 }
@@ -230,6 +234,10 @@ impl Store {
             layout: config.layout,
             read_through,
         })
+    }
+
+    pub(crate) fn track_table(&self) -> TrackTable {
+        TrackTable(self.context.connection.clone())
     }
 
     /// Loads other replicas' positions within these circles into the index. Does nothing while the

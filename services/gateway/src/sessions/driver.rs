@@ -1,9 +1,8 @@
 //! A driver's session, over a WebSocket or gRPC.
 //!
 //! Pings are forwarded to location, if the driver may go online ([`super::profiles`],
-//! [`super::shifts`]). The steps of trips run in their order, each after location has the
-//! positions before it, and each gets a result with its request id. An invalid message gets an
-//! error, and the session continues.
+//! [`super::shifts`]). Steps and pings take effect in their order (`sequence`), and each step
+//! gets a result with its request id. An invalid message gets an error, and the session continues.
 //!
 //! - [`command`]: the steps of a trip, also used by REST; [`driven`]: the price of the driven way
 //! - `tapped`: steps that state when the driver took them; `swap`: offers to take over a trip
@@ -17,6 +16,7 @@ pub mod driven;
 pub mod message;
 pub(crate) mod pause;
 pub(crate) mod plausible;
+mod sequence;
 pub mod suggestion;
 pub(crate) mod swap;
 pub(crate) mod tapped;
@@ -28,18 +28,11 @@ use std::sync::{
     atomic::{AtomicU32, Ordering},
 };
 
-use futures::{
-    FutureExt as _, Stream, StreamExt as _,
-    future::{BoxFuture, OptionFuture},
-    stream::FuturesUnordered,
-};
+use futures::{FutureExt, Stream, StreamExt as _, future::BoxFuture, stream::FuturesUnordered};
 use hexcab_chassis::{Clock, Priority, load::LoadLimit};
 use hexcab_types::DriverId;
 use http::StatusCode;
-use tokio::{
-    sync::{mpsc, oneshot},
-    time::Instant,
-};
+use tokio::{sync::mpsc, time::Instant};
 use tracing::Instrument as _;
 
 use super::{
@@ -69,6 +62,7 @@ use crate::{
 };
 use command::Command;
 use message::{DriverInput, Received};
+use sequence::Sequence;
 use suggestion::SuggestionReply;
 
 /// How often apps send positions, and how often while the platform has too much work. Positions
@@ -177,14 +171,17 @@ impl DriverSession {
             suggestion::send_current(&self.context.peers, self.guard.user(), self.guard.session());
         commands.push(shown.boxed());
         let mut is_open = true;
-        // Closes when the last step that has arrived is done.
-        let mut last_step = oneshot::channel::<()>().1;
+        let mut sequence = Sequence::default();
         // Only kept alive: dropping it ends the messages of the log.
         let mut _listening = None;
         // Commands that have arrived are completed, also after the app has left.
-        while is_open || !commands.is_empty() {
+        while is_open || !commands.is_empty() || !sequence.is_empty() {
             let message = tokio::select! {
-                message = messages.next(), if is_open => message,
+                message = messages.next(), if is_open && !sequence.is_full() => message,
+                ping = sequence.advance(), if !sequence.is_empty() => {
+                    commands.extend(ping.into_iter().flat_map(|ping| self.handle_ping(ping)));
+                    continue;
+                }
                 Some(()) = commands.next(), if !commands.is_empty() => continue,
             };
             let Some(Received {
@@ -196,11 +193,11 @@ impl DriverSession {
                 is_open = false;
                 continue;
             };
+            let in_work = commands.len() + sequence.steps();
             match input {
                 DriverInput::Ping(ping) => {
-                    commands.extend(self.ping(ping));
-                    if let Some(update) = self.context.profiles.update(self.guard.user()) {
-                        commands.push(update.boxed());
+                    if let Some(ping) = sequence.push_ping(ping) {
+                        commands.extend(self.handle_ping(ping));
                     }
                 }
                 DriverInput::Invalid(problem) => {
@@ -210,24 +207,13 @@ impl DriverSession {
                         self.send_result(request_id, Err(problem));
                     }
                 }
-                DriverInput::Command(command) => match self.admit(commands.len()) {
+                DriverInput::Command(command) => match self.admit(in_work) {
                     Ok(()) => {
-                        let (running, done) = oneshot::channel();
-                        let previous = std::mem::replace(&mut last_step, done);
-                        let positions = command
-                            .step
-                            .uses_track()
-                            .then(|| self.ping_queue.delivered());
-                        let step = self.execute(request_id, command, remarks);
-                        commands.push(Box::pin(async move {
-                            let _ = tokio::join!(previous, OptionFuture::from(positions));
-                            step.await;
-                            drop(running);
-                        }));
+                        sequence.push_step(self.execute(request_id, command, remarks).boxed())
                     }
                     Err(problem) => self.send_result(request_id, Err(problem)),
                 },
-                DriverInput::SuggestionReply(answer) => match self.admit(commands.len()) {
+                DriverInput::SuggestionReply(answer) => match self.admit(in_work) {
                     Ok(()) => commands.push(self.reply_to_suggestion(request_id, answer).boxed()),
                     Err(problem) => self.send_result(request_id, Err(problem)),
                 },
@@ -235,7 +221,7 @@ impl DriverSession {
                     Ok(listening) => _listening = Some(listening),
                     Err(problem) => self.send(DriverMessage::Error(problem.into())),
                 },
-                DriverInput::Acknowledge(seq) => match self.admit(commands.len()) {
+                DriverInput::Acknowledge(seq) => match self.admit(in_work) {
                     Ok(()) => commands.push(self.acknowledge(seq).boxed()),
                     Err(problem) => self.send(DriverMessage::Error(problem.into())),
                 },
@@ -244,6 +230,13 @@ impl DriverSession {
                 }
             }
         }
+    }
+
+    /// Returns the calls that the ping has made due.
+    fn handle_ping(&self, ping: message::PingMessage) -> impl Iterator<Item = BoxFuture<'_, ()>> {
+        let report = self.ping(ping);
+        let update = self.context.profiles.update(self.guard.user());
+        report.into_iter().chain(update.map(FutureExt::boxed))
     }
 
     /// Returns the report to operators if one is due.
@@ -320,6 +313,9 @@ impl DriverSession {
         let DriverContext {
             peers, trip_cache, ..
         } = &*self.context;
+        if command.step.uses_track() {
+            self.ping_queue.delivered().await;
+        }
         let ride = trip_cache
             .ride_context(peers, self.user(), command.trip)
             .await;

@@ -4,7 +4,6 @@
 //! - [`pickup`]: whether the driver came and waited; [`ride`]: what was driven with the rider
 //! - `tap`: when the driver took a step; `redirect`: where the car is when its destination changes
 //! - `stops`: when the car reaches and leaves a stop
-//! - [`saver`]: stores the positions of metered rides, so that no restart loses them
 //! - [`faked`]: tells operators about faked positions; `review`: about a fare to check
 //!
 //! Invariant: no command fails because positions cannot be read. They then count as missing.
@@ -14,44 +13,88 @@ pub mod pickup;
 pub(crate) mod redirect;
 pub(crate) mod review;
 pub mod ride;
-pub mod saver;
 pub(crate) mod stops;
 pub(crate) mod tap;
 
 use std::time::Duration;
 
 use hexcab_chassis::deadline;
-use hexcab_proto::{
-    location::v1::{ListTrackPositionsRequest, ListTrackPositionsResponse},
-    track::fixes,
-};
+use hexcab_proto::{location::v1::ListTrackPositionsRequest, track::fixes};
 use hexcab_track::Fix;
-use hexcab_types::Timestamp;
+use hexcab_types::{DriverId, Timestamp};
+use http::StatusCode;
+use tokio::time::{Instant, sleep};
 
 use crate::{call, peers::Peers};
 
 /// How long a command waits for positions. It must have time left for the trip service.
 const PATIENCE: Duration = Duration::from_secs(2);
+/// How long the price of a ride waits for a restart of location, and how often it asks meanwhile.
+const RESTART_PATIENCE: Duration = Duration::from_secs(3);
+const RESTART_POLL: Duration = Duration::from_millis(250);
 
-/// The positions that location has of a driver's current trip.
-async fn live_positions(peers: &Peers, driver: &str, since: Timestamp) -> Vec<Fix> {
-    fixes(list_positions(peers, driver, since).await.positions)
+#[derive(Default)]
+struct ListedPositions {
+    fixes: Vec<Fix>,
+    /// What was added to the times of the phone, in seconds.
+    clock_lag_s: i32,
+    /// Whether location is down, so that most positions are missing.
+    is_unavailable: bool,
 }
 
-async fn list_positions(
-    peers: &Peers,
-    driver: &str,
-    since: Timestamp,
-) -> ListTrackPositionsResponse {
+/// A driver's positions on trips from this time on.
+async fn live_positions(peers: &Peers, driver: &str, since: Timestamp) -> Vec<Fix> {
+    list_positions(peers, driver, since).await.fixes
+}
+
+/// The same for a ride whose price they decide.
+async fn metered_positions(peers: &Peers, driver: &str, since: Timestamp) -> Vec<Fix> {
+    let began = Instant::now();
+    loop {
+        let listed = list_positions(peers, driver, since).await;
+        if !listed.is_unavailable || began.elapsed() >= RESTART_PATIENCE {
+            return listed.fixes;
+        }
+        sleep(RESTART_POLL).await;
+    }
+}
+
+/// Includes the positions that are still on their way from this gateway to location, so that a
+/// step never overtakes them.
+async fn list_positions(peers: &Peers, driver: &str, since: Timestamp) -> ListedPositions {
+    let start_time_ms = since.timestamp_millis();
+    // First, because a position can be delivered during the call.
+    let undelivered = DriverId::from_name(driver)
+        .map(|driver| peers.pings.undelivered(driver))
+        .unwrap_or_default();
     let request = ListTrackPositionsRequest {
         driver: driver.to_owned(),
-        start_time_ms: since.timestamp_millis(),
+        start_time_ms,
+        includes_earlier_trips: true,
     };
-    let listed = deadline::scope(
+    let response = deadline::scope(
         peers.patience(PATIENCE),
         call!(peers.location, list_track_positions(request)),
     );
-    listed.await.unwrap_or_default()
+    let mut listed = match response.await {
+        Ok(response) => ListedPositions {
+            fixes: fixes(response.positions),
+            clock_lag_s: response.clock_lag_s,
+            is_unavailable: false,
+        },
+        Err(problem) => ListedPositions {
+            is_unavailable: problem.status == StatusCode::SERVICE_UNAVAILABLE,
+            ..ListedPositions::default()
+        },
+    };
+    let lag_ms = i64::from(listed.clock_lag_s) * 1_000;
+    for mut fix in undelivered {
+        fix.recorded_ms = fix.recorded_ms.saturating_add(lag_ms);
+        if fix.recorded_ms >= start_time_ms {
+            listed.fixes.push(fix);
+        }
+    }
+    listed
 }
 
 fn count_faked(fixes: &[Fix]) -> i32 {

@@ -6,6 +6,7 @@ use hexcab_proto::{
     convert::to_timestamp,
     trip::v1::{Meter, State, Trip},
 };
+use hexcab_testkit::ReservedPort;
 use hexcab_track::Fix;
 use hexcab_types::Point;
 use serde_json::json;
@@ -117,6 +118,52 @@ async fn a_ride_without_a_track_costs_its_route_and_a_repetition_sends_the_same(
     let compared = |body: &str| body.split_once("metered_tax_bp").unwrap().0.to_owned();
     assert_eq!(compared(&calls[1].body), compared(sent));
     assert_eq!(harness.peers.calls("get_route").len(), 1);
+}
+
+#[tokio::test]
+async fn a_session_keeps_its_order_while_location_is_down() {
+    let closed = ReservedPort::reserve();
+    let harness = Harness::with(|config| {
+        config.peers.location = format!("http://{}", closed.addr());
+        config.pings.answer_ms = 200;
+    })
+    .await;
+    let car = driver();
+    let ride = by_way(&car);
+    let mut app = harness.user(&car).ws("/v1/driver/ws?city=sf").await;
+    harness.peers.put(&ride);
+    let started_ms = (evening() - TimeDelta::minutes(5)).timestamp_millis();
+    let ping = |step: i32| {
+        let lat_e7 = PICKUP.lat_e7 + (NORTH.lat_e7 - PICKUP.lat_e7) * step.min(100 - step) / 50;
+        json!({
+            "type": "ping", "lat": f64::from(lat_e7) / 1e7, "lon": f64::from(PICKUP.lon_e7) / 1e7,
+            "recorded_at_ms": started_ms + i64::from(step) * 3_000, "status": "on_trip",
+        })
+    };
+    for step in 0..=100 {
+        app.send(ping(step)).await;
+    }
+    let key = Uuid::now_v7().to_string();
+    let end = ping(100);
+    app.send(json!({
+        "type": "complete", "request_id": key, "trip": id(&ride.name),
+        "lat": end["lat"], "lon": end["lon"],
+    }))
+    .await;
+    let mut without_fix = ping(100);
+    without_fix["accuracy_m"] = json!(-1);
+    app.send(without_fix).await;
+
+    let mut replies = Vec::new();
+    while replies.len() < 2 {
+        replies.extend(Some(app.receive().await).filter(|it| it["type"] != "trip"));
+    }
+    assert_eq!(replies[0]["ok"], true, "{replies:?}");
+    assert_eq!(replies[1]["reason"], "POSITION_MISSING");
+    let sent = &harness.peers.calls("complete_trip")[0].body;
+    let (_, driven_m) = sent.split_once("driven_m: ").unwrap();
+    let driven_m: i32 = driven_m.split(',').next().unwrap().parse().unwrap();
+    assert!((1_980..=2_020).contains(&driven_m), "{sent}");
 }
 
 #[tokio::test]

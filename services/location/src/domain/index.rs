@@ -10,6 +10,7 @@
 //! - [`area`]: finds the drivers in an H3 cell
 //! - [`cell_cache`]: the H3 cell of a driver, usually without a call to H3
 //! - [`supply_counter`]: counts available drivers per cell
+//! - [`tracks`]: the tracks of trips, and what is to be archived of them
 //!
 //! Invariants:
 //! - The position with the latest `recorded_ms` wins. An equal or older one changes nothing.
@@ -36,11 +37,9 @@ pub mod search;
 mod sphere;
 pub mod supply_counter;
 mod tiles;
+mod tracks;
 
-use std::{
-    collections::HashMap,
-    sync::atomic::{AtomicU32, Ordering},
-};
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use hexcab_track::Fix;
 use hexcab_types::{DriverId, ProductId, Timestamp};
@@ -52,6 +51,7 @@ use self::{
     driver_table::{DriverTable, Hash},
     records::{Records, Slot},
     tiles::IndexedCity,
+    tracks::ShardTracks,
 };
 use super::{FORGET_AFTER_S, KnownFeatures, Position, Track, features::UsedNumbers};
 
@@ -61,10 +61,6 @@ pub const SHARDS: usize = 32;
 
 /// Number of records that a shard reserves at a time.
 const SLOTS_PER_ALLOCATION: u32 = 64;
-
-/// How long a track is kept after its newest position, in milliseconds of the city's clock. A ride
-/// can go on that long without a network.
-const TRACK_KEEP_MS: i64 = 3_600_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UpdateOutcome {
@@ -100,8 +96,7 @@ struct Shard {
     free: Vec<Slot>,
     /// Drivers whose position changed since the last flush, each once.
     changed: Vec<Slot>,
-    /// A track outlasts the record of a silent driver, whose ride goes on.
-    tracks: HashMap<DriverId, Track>,
+    tracks: ShardTracks,
 }
 
 impl FleetIndex {
@@ -186,12 +181,6 @@ impl FleetIndex {
         fixes.filter(|fix| fix.recorded_ms >= start_ms).collect()
     }
 
-    /// What was added to the times of the driver's phone in their track, in seconds.
-    pub(crate) fn track_clock_lag_s(&self, driver: DriverId) -> i32 {
-        let shard = self.shards[Hash::new(driver).shard(SHARDS)].lock();
-        shard.tracks.get(&driver).map_or(0, Track::clock_lag_s)
-    }
-
     /// Removes the drivers of one shard who have been silent for [`FORGET_AFTER_S`]. Returns their
     /// number.
     pub fn evict_silent(&self, shard: usize, now: Timestamp) -> usize {
@@ -216,8 +205,7 @@ impl FleetIndex {
             record.clear();
             shard.free.push(*slot);
         }
-        let oldest_ms = now.timestamp_millis() - TRACK_KEEP_MS;
-        shard.tracks.retain(|_, track| track.end_ms() >= oldest_ms);
+        shard.tracks.sweep(now);
         silent.len()
     }
 

@@ -1,17 +1,29 @@
 //! Keeps the positions of a driver's current trip as the phone reported them. A ping only appends
 //! one. [`hexcab_track`] filters them when somebody asks for the legs: one to the pickup, and one
 //! with the rider.
+//!
+//! - `chunk`: the compact form of positions; `history`: merges those of several replicas
+
+mod chunk;
+mod history;
 
 use hexcab_track::{Fix, Gap, Quality, can_drive};
 use hexcab_types::Point;
 
+pub(crate) use self::{
+    chunk::{Chunk, Origin, Record, Records},
+    history::{History, SHARING_DELAY_MAX_MS},
+};
 use super::{Position, Status};
 
 pub use hexcab_track::LINE_MAX;
 
 /// With this many positions, a track drops every second one of its older half. At the usual
 /// interval that happens after 4.5 hours.
-const POSITIONS_MAX: usize = 4_096;
+pub(crate) const POSITIONS_MAX: usize = 4_096;
+/// How long a track stays in memory after its newest position, in milliseconds of the city's clock.
+/// A ride can go on that long without a network.
+pub(crate) const KEEP_MS: i64 = 3_600_000;
 /// Maximum number of gaps of a leg. The longest ones are kept.
 const GAPS_MAX: usize = 8;
 /// Positions from the minutes before a trip can still be on their way during it.
@@ -22,13 +34,15 @@ const COMPARED_MS: i64 = 20_000;
 #[derive(Debug, Clone, Default)]
 pub struct Track {
     /// In the order of arrival.
-    positions: Vec<(Fix, Status)>,
+    positions: Chunk,
     /// The time and the status of the newest position.
     newest: Option<(i64, Status)>,
     /// The time of the last position of the trip before.
     previous_end_ms: i64,
     /// By how much the times of the phone were corrected last, in seconds.
     clock_lag_s: i32,
+    /// Whether the newest position came from the phone, and not from another replica.
+    is_received_here: bool,
 }
 
 /// What is known about a position besides [`Position`].
@@ -89,6 +103,20 @@ impl Track {
         position: &Position,
         report: PhoneReport,
     ) {
+        self.record(before, position, report);
+    }
+
+    pub fn add_late_reported(&mut self, position: &Position, report: PhoneReport) {
+        self.record_late(position, report);
+    }
+
+    /// Adds a position that is newer than all others, and returns it for the archive.
+    pub(crate) fn record(
+        &mut self,
+        before: Option<Status>,
+        position: &Position,
+        report: PhoneReport,
+    ) -> Record {
         // Without a previous status, the driver was silent for a while.
         let before = before.or(self.newest.map(|(_, status)| status));
         let starts_trip = match position.status {
@@ -107,19 +135,45 @@ impl Track {
         if backlog_ms.is_none() {
             self.clock_lag_s = report.clock_lag_s.unwrap_or(self.clock_lag_s);
         }
-        self.push(position, backlog_ms, report.quality);
+        self.is_received_here = report.clock_lag_s.is_some();
+        let origin = match (report.clock_lag_s, backlog_ms) {
+            (None, _) => Origin::Shared,
+            (Some(_), None) => Origin::Current,
+            (Some(_), Some(_)) => Origin::Backlog,
+        };
+        let time_ms = backlog_ms.unwrap_or(position.recorded_ms);
+        let record = Record {
+            starts_trip,
+            ..self.new_record(position, time_ms, report.quality, origin)
+        };
+        self.push(&record);
+        record
     }
 
-    pub fn add_late_reported(&mut self, position: &Position, report: PhoneReport) {
+    /// Adds a position that is older than the newest one. One of an earlier trip is only returned
+    /// for the archive.
+    pub(crate) fn record_late(&mut self, position: &Position, report: PhoneReport) -> Record {
         let lag_s = report.clock_lag_s.unwrap_or(self.clock_lag_s);
         if self.newest.is_none() {
             self.clock_lag_s = lag_s;
         }
         let delay_s = (i64::from(lag_s) - i64::from(self.clock_lag_s)).max(0);
         let time_ms = position.recorded_ms - delay_s * 1_000;
+        let record = self.new_record(position, time_ms, report.quality, Origin::Late);
         if time_ms > self.previous_end_ms {
-            self.push(position, Some(time_ms), report.quality);
+            self.push(&record);
         }
+        record
+    }
+
+    pub(crate) const fn is_received_here(&self) -> bool {
+        self.is_received_here
+    }
+
+    /// `None` if the trip began before this replica has seen the driver.
+    pub(crate) fn trip_start_ms(&self) -> Option<i64> {
+        let has_start = self.records().any(|record| record.starts_trip);
+        has_start.then(|| self.positions.oldest_ms())
     }
 
     pub(crate) const fn clock_lag_s(&self) -> i32 {
@@ -130,7 +184,7 @@ impl Track {
     /// shortly before it. It was then delayed or repeated, however long the phone has been silent.
     /// After a clock was set back, the time fits, but the place does not.
     pub(crate) fn lag_if_covered_s(&self, reported: Fix) -> Option<i32> {
-        let start_ms = self.positions.first()?.0.recorded_ms - COVERED_BEFORE_MS;
+        let start_ms = self.fixes().next()?.recorded_ms - COVERED_BEFORE_MS;
         let time_ms = reported
             .recorded_ms
             .saturating_add(i64::from(self.clock_lag_s) * 1_000);
@@ -154,44 +208,54 @@ impl Track {
         (delay_s > 0 && time_ms >= self.newest?.0).then_some(time_ms)
     }
 
-    fn push(&mut self, position: &Position, backlog_ms: Option<i64>, quality: Quality) {
-        let recorded_ms = backlog_ms.unwrap_or(position.recorded_ms);
-        if self.positions.len() == POSITIONS_MAX {
-            self.thin();
+    const fn new_record(
+        &self,
+        position: &Position,
+        recorded_ms: i64,
+        quality: Quality,
+        origin: Origin,
+    ) -> Record {
+        Record {
+            fix: Fix {
+                point: position.point,
+                recorded_ms,
+                quality,
+            },
+            status: position.status,
+            origin,
+            starts_trip: false,
+            clock_lag_s: self.clock_lag_s,
         }
-        if recorded_ms >= self.end_ms() {
-            self.newest = Some((recorded_ms, position.status));
-        }
-        let fix = Fix {
-            point: position.point,
-            recorded_ms,
-            quality,
-        };
-        self.positions.push((fix, position.status));
     }
 
-    fn thin(&mut self) {
-        self.positions.sort_by_key(|(fix, _)| fix.recorded_ms);
-        let newer = self.positions.split_off(POSITIONS_MAX / 2);
-        self.positions = self
-            .positions
-            .iter()
-            .step_by(2)
-            .chain(&newer)
-            .copied()
-            .collect();
+    fn push(&mut self, record: &Record) {
+        self.thin(POSITIONS_MAX - 1);
+        if record.fix.recorded_ms >= self.end_ms() {
+            self.newest = Some((record.fix.recorded_ms, record.status));
+        }
+        self.positions.push(record);
+    }
+
+    pub(crate) fn thin(&mut self, positions_max: usize) {
+        self.positions.thin(positions_max);
+    }
+
+    pub(crate) fn records(&self) -> Records<'_> {
+        self.positions.records()
     }
 
     pub fn fixes(&self) -> impl Iterator<Item = Fix> {
-        self.positions.iter().map(|(fix, _)| *fix)
+        self.records().map(|record| record.fix)
     }
 
     /// The legs, in driving order. Each begins where the one before has ended.
-    pub fn into_legs(mut self) -> Vec<Leg> {
-        self.positions.sort_by_key(|(fix, _)| fix.recorded_ms);
+    pub fn into_legs(self) -> Vec<Leg> {
+        let mut positions: Vec<(Fix, Status)> =
+            self.records().map(|it| (it.fix, it.status)).collect();
+        positions.sort_by_key(|(fix, _)| fix.recorded_ms);
         let mut legs = Vec::new();
         let mut from = None;
-        for part in self.positions.chunk_by(|a, b| a.1 == b.1) {
+        for part in positions.chunk_by(|a, b| a.1 == b.1) {
             let fixes = part.iter().map(|(fix, _)| *fix);
             let track = hexcab_track::Track::new(from.into_iter().chain(fixes));
             from = track

@@ -14,6 +14,7 @@ fn the_server_has_the_methods_of_the_proto() {
         .iter()
         .filter(|file| file.package() == "hexcab.location.v1")
         .flat_map(|file| &file.service)
+        .filter(|service| service.name() == "LocationService")
         .flat_map(|service| &service.method)
     {
         let name = method.name();

@@ -148,6 +148,16 @@ impl Connection {
         self.cql.get().filter(|_| answers).cloned()
     }
 
+    /// The session, except in an outage. Use this when a result is worth a wait, because on a busy
+    /// machine single requests time out.
+    pub(super) fn session_unless_down(&self) -> Result<Arc<Cql>, StoreError> {
+        let is_outage = matches!(*self.state.lock(), Health::Unavailable { .. });
+        if is_outage && !self.answers.load(Ordering::Relaxed) {
+            return Err(StoreError::NotConnected);
+        }
+        self.session()
+    }
+
     /// Waits until the first connection has succeeded.
     pub async fn connected(&self) -> Arc<Cql> {
         let mut connected = self.connected.subscribe();
@@ -224,7 +234,6 @@ pub async fn connect_until_shutdown(
     shutdown: CancellationToken,
 ) -> anyhow::Result<()> {
     let connecting = async {
-        let mut has_logged = false;
         loop {
             match Cql::connect(&config, config.make_tables).await {
                 Ok(cql) => {
@@ -233,15 +242,7 @@ pub async fn connect_until_shutdown(
                     connection.connected.send_replace(true);
                     return;
                 }
-                Err(error) if !has_logged => {
-                    tracing::warn!(
-                        error = with_causes(&error),
-                        nodes = config.nodes,
-                        "cannot connect to the store yet; pings and queries are served from memory"
-                    );
-                    has_logged = true;
-                }
-                Err(_) => {}
+                Err(error) => connection.record_result::<()>(&Err(error)),
             }
             tokio::time::sleep(RETRY_INTERVAL).await;
         }

@@ -29,8 +29,10 @@ use uuid::Uuid;
 use super::{
     StoreConfig, StoredPosition,
     log::{self, cql::Logs},
+    replication,
     tls::{self, TlsError},
     traced::{self, WriteSampler},
+    tracks::{self, TrackStatements},
 };
 use crate::domain::{FeaturesNumber, Position, ProductNumber, Status};
 
@@ -63,8 +65,8 @@ const MINUTE_MS: i64 = 60_000;
 pub const TABLE_OPTIONS: &str = "default_time_to_live = 180 AND gc_grace_seconds = 120 \
      AND compaction = {'class': 'TimeWindowCompactionStrategy', 'compaction_window_unit': 'MINUTES', 'compaction_window_size': 5}";
 /// Lets ScyllaDB drop expired rows as soon as it compacts them. By default it waits for a repair
-/// when there are several replicas, and the disk fills up. Waiting protects deletes, which this
-/// service does not use.
+/// when there are several replicas, and the disk fills up. Waiting protects deletes, and the only
+/// ones here erase tracks that expire within a day anyway.
 const DROP_EXPIRED: &str = "tombstone_gc = {'mode': 'immediate'}";
 /// The columns that both tables have besides their keys.
 const COLUMN_DEFINITIONS: &str = "lat_e7 int, lon_e7 int, recorded_ms bigint, status tinyint, product text, heading_deg smallint, \
@@ -162,6 +164,7 @@ pub const fn oldest_minute(now_ms: i64) -> i64 {
 pub struct Cql {
     session: Arc<Session>,
     pub logs: Logs,
+    pub(super) tracks: TrackStatements,
     keep_by_cell: PreparedStatement,
     keep_last: PreparedStatement,
     by_cell: PreparedStatement,
@@ -176,12 +179,26 @@ impl Cql {
     pub async fn connect(config: &StoreConfig, make_tables: bool) -> Result<Self, StoreError> {
         let session = open_session(config).await?;
         if make_tables {
-            let of_logs = log::cql::create_tables(&config.keyspace);
-            for statement in tables(config).into_iter().chain(of_logs) {
+            let keyspace = &config.keyspace;
+            // Even with IF NOT EXISTS, the statement needs the right to create any keyspace.
+            if replication::read_existing(&session, keyspace)
+                .await?
+                .is_none()
+            {
+                session.query_unpaged(create_keyspace(config), ()).await?;
+            }
+            let statements = create_tables(keyspace)
+                .into_iter()
+                .chain(log::cql::create_tables(keyspace))
+                .chain([tracks::create_table(keyspace)]);
+            for statement in statements {
                 session.query_unpaged(statement, ()).await?;
             }
-            for table in TABLES.into_iter().chain(log::cql::TABLES) {
-                let keyspace = &config.keyspace;
+            for table in TABLES
+                .into_iter()
+                .chain(log::cql::TABLES)
+                .chain([tracks::TABLE])
+            {
                 let statement = format!("ALTER TABLE {keyspace}.{table} WITH {DROP_EXPIRED}");
                 let altered = session.query_unpaged(statement, ()).await;
                 if let Err(error) = altered
@@ -226,6 +243,7 @@ impl Cql {
             by_cell_sampler: WriteSampler::default(),
             last_sampler: WriteSampler::default(),
             logs: Logs::prepare(session.clone(), keyspace).await?,
+            tracks: TrackStatements::prepare(session.clone(), keyspace).await?,
             session,
         })
     }
@@ -367,14 +385,17 @@ const fn is_syntax_error(error: &ExecutionError) -> bool {
 
 const TABLES: [&str; 2] = ["driver_by_cell", "driver_last"];
 
-fn tables(config: &StoreConfig) -> [String; 3] {
+fn create_keyspace(config: &StoreConfig) -> String {
     let StoreConfig {
         keyspace,
         replication,
         ..
     } = config;
+    format!("CREATE KEYSPACE IF NOT EXISTS {keyspace} WITH replication = {replication}")
+}
+
+fn create_tables(keyspace: &str) -> [String; 2] {
     [
-        format!("CREATE KEYSPACE IF NOT EXISTS {keyspace} WITH replication = {replication}"),
         format!(
             "CREATE TABLE IF NOT EXISTS {keyspace}.driver_by_cell (city text, cell_r7 bigint, minute bigint, driver uuid, \
              {COLUMN_DEFINITIONS}, PRIMARY KEY ((city, cell_r7, minute), driver)) WITH {TABLE_OPTIONS}"

@@ -15,8 +15,11 @@ const CLASS: &str = "class";
 /// In `NetworkTopologyStrategy`, the factor of each data centre that is not named.
 const DEFAULT_FACTOR: &str = "replication_factor";
 
-pub async fn warn_if_different(session: &Session, config: &StoreConfig) -> Result<(), StoreError> {
-    let keyspace = &config.keyspace;
+/// `None` if the keyspace does not exist.
+pub(super) async fn read_existing(
+    session: &Session,
+    keyspace: &str,
+) -> Result<Option<Options>, StoreError> {
     let query = "SELECT replication FROM system_schema.keyspaces WHERE keyspace_name = ?";
     let row = session
         .query_unpaged(query, (keyspace.to_lowercase(),))
@@ -25,15 +28,21 @@ pub async fn warn_if_different(session: &Session, config: &StoreConfig) -> Resul
         .map_err(StoreError::invalid_response)?
         .maybe_first_row::<(Options,)>()
         .map_err(StoreError::invalid_response)?;
-    if let Some((existing,)) = row
+    Ok(row.map(|(options,)| options))
+}
+
+pub async fn warn_if_different(session: &Session, config: &StoreConfig) -> Result<(), StoreError> {
+    let keyspace = &config.keyspace;
+    if let Some(existing) = read_existing(session, keyspace).await?
         && !satisfies(&existing, &parse_options(&config.replication))
     {
         tracing::warn!(
             ?existing,
             setting = config.replication,
             "the keyspace exists with another replication than store.replication; to apply the \
-             setting, run `DROP KEYSPACE {keyspace}` and migrate again. Only the positions of the \
-             last three minutes are lost"
+             setting, run `DROP KEYSPACE {keyspace}` and migrate again. That deletes the tracks of the \
+             last day, except from the snapshot that the store takes; `nodetool clearsnapshot` \
+             removes it"
         );
     }
     Ok(())

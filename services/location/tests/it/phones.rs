@@ -177,7 +177,7 @@ async fn a_faked_position_is_rejected_and_kept_as_evidence() {
     assert_eq!(unknown.code(), tonic::Code::NotFound);
     let asked = ListTrackPositionsRequest {
         driver: driver(1),
-        start_time_ms: 0,
+        ..ListTrackPositionsRequest::default()
     };
     let listed = service.client.list_track_positions(asked).await.unwrap();
     assert!(listed.into_inner().positions[0].is_mock);

@@ -9,6 +9,7 @@ mod restarts;
 mod staleness;
 mod tables;
 mod tls;
+mod tracks;
 mod whole_city;
 
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -36,6 +37,8 @@ async fn keyspace() -> Option<StoreConfig> {
         flush_ms: 100,
         refresh_ms: 200,
         count_refresh_ms: 1_000,
+        // Some tests connect through a proxy, which has no such port.
+        shard_aware_port: false,
         ..StoreConfig::default()
     })
 }

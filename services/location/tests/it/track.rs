@@ -85,7 +85,7 @@ async fn the_track_of_a_silent_driver_is_not_returned() {
     assert_eq!(reason, "DRIVER_NOT_SEEN");
     let listed = ListTrackPositionsRequest {
         driver: driver(1),
-        start_time_ms: 0,
+        ..ListTrackPositionsRequest::default()
     };
     let listed = service.client.list_track_positions(listed).await.unwrap();
     assert_eq!(listed.into_inner().positions.len(), 1, "the ride goes on");

@@ -99,6 +99,7 @@ impl Approach {
         let request = ListTrackPositionsRequest {
             driver: self.trip.driver.clone(),
             start_time_ms: announced.accepted_at.timestamp_millis(),
+            includes_earlier_trips: true,
         };
         let listed = watcher
             .peers

@@ -337,6 +337,7 @@ impl RideWatcher {
         let request = ListTrackPositionsRequest {
             driver: watched.driver.name(),
             start_time_ms: watched.start_ms,
+            includes_earlier_trips: true,
         };
         let listed = self
             .peers

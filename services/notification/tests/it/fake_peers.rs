@@ -133,7 +133,7 @@ impl LocationService for FakePeers {
     ) -> Result<Response<ListTrackPositionsResponse>, Status> {
         Ok(Response::new(ListTrackPositionsResponse {
             positions: self.0.lock().track.clone(),
-            clock_lag_s: 0,
+            ..Default::default()
         }))
     }
 

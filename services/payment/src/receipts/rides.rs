@@ -11,13 +11,15 @@ use hexcab_chassis::{
     status,
 };
 use hexcab_proto::{
+    common::v1::TrackPosition,
     convert::{self, FieldError, money, parsed, timestamp},
     identity::v1::{
         Driver, Fleet, GetDriverRequest, ListFleetsRequest,
         driver_service_client::DriverServiceClient, fleet_service_client::FleetServiceClient,
     },
     location::v1::{
-        GetDriverTrackRequest, TrackLeg, location_service_client::LocationServiceClient,
+        GetDriverTrackRequest, ListTrackPositionsRequest, TrackLeg,
+        location_service_client::LocationServiceClient,
     },
     pricing::v1::{GetQuoteRequest, Quote, pricing_service_client::PricingServiceClient},
     trip::v1::{
@@ -37,6 +39,8 @@ mod route;
 const SAME_CAR_FOR: TimeDelta = TimeDelta::minutes(10);
 /// Location accepts positions that are this far in the future.
 const AHEAD_MS: i64 = 1_000;
+/// A position that is this much older than the start of a ride still belongs to it.
+const EARLY: TimeDelta = TimeDelta::seconds(5);
 
 #[derive(Debug, Clone, PartialEq)]
 pub struct Ride {
@@ -176,10 +180,9 @@ impl RideServices {
         }
     }
 
-    /// The driver's track. Location forgets it after some minutes, so a receipt does not wait for a
-    /// service that is down.
+    /// The driver's track. A receipt does not wait for it while location is down.
     async fn track(&self, trip: &Trip) -> Vec<TrackLeg> {
-        if let Some(leg) = self.saved_track(trip).await {
+        if let Some(leg) = self.metered_track(trip).await {
             return vec![leg];
         }
         let Some(mut location) = self.location.clone() else {
@@ -197,20 +200,36 @@ impl RideServices {
         }
     }
 
-    /// The track by which a ride was priced. Location may have lost a part of it.
-    async fn saved_track(&self, trip: &Trip) -> Option<TrackLeg> {
+    /// The track by which a ride was priced, even if its driver has begun the next one.
+    async fn metered_track(&self, trip: &Trip) -> Option<TrackLeg> {
         trip.meter.as_ref().filter(|meter| meter.is_by_way)?;
-        let request = GetSavedTrackRequest {
-            trip: trip.name.clone(),
-        };
-        let saved = self.tracks.clone().get_saved_track(request).await.ok()?;
-        let mut positions = saved.into_inner().positions;
-        // After a dead spot, positions from after the end can have been saved before it was known.
+        let (listed, saved) = tokio::join!(self.listed_positions(trip), self.saved_positions(trip));
+        let mut positions: Vec<TrackPosition> = listed.into_iter().chain(saved).flatten().collect();
         let end_ms = timestamp(trip.end_time, "end_time")
             .ok()?
             .timestamp_millis();
         positions.retain(|position| position.record_time_ms <= end_ms + AHEAD_MS);
         route::saved_leg(positions)
+    }
+
+    async fn listed_positions(&self, trip: &Trip) -> Option<Vec<TrackPosition>> {
+        let started_at = timestamp(trip.start_time, "start_time").ok()?;
+        let request = ListTrackPositionsRequest {
+            driver: trip.driver.clone(),
+            start_time_ms: (started_at - EARLY).timestamp_millis(),
+            includes_earlier_trips: true,
+        };
+        let listed = self.location.clone()?.list_track_positions(request).await;
+        Some(listed.ok()?.into_inner().positions)
+    }
+
+    /// What gateways of 0.1.5 have saved of a ride that began before the upgrade.
+    async fn saved_positions(&self, trip: &Trip) -> Option<Vec<TrackPosition>> {
+        let request = GetSavedTrackRequest {
+            trip: trip.name.clone(),
+        };
+        let saved = self.tracks.clone().get_saved_track(request).await;
+        Some(saved.ok()?.into_inner().positions)
     }
 }
 

@@ -44,6 +44,7 @@ const OF_EXPORT: &[&str] = &[
     "DebtService/ListDebtPayments",
     "PricingService/ListQuotes",
     "LocationService/GetDriverPosition",
+    "LocationService/ListTrackPositions",
 ];
 /// The RPCs of an erasure. `CheckTripPayment` is left out, because its errors are about a chosen
 /// card.
@@ -52,6 +53,7 @@ const OF_ERASURE: &[&str] = &[
     "TripService/ListTrips",
     "PaymentService/ListIntents",
     "PaymentService/GetDriverStatement",
+    "TrackErasureService/EraseTracks",
 ];
 const ERASED: &str = "It is refused while a trip or a payment is open, a debt is unpaid, or the platform owes the driver money. \
     Otherwise all services remove what they have about the person. Amounts stay in the ledger, without the person.";
@@ -206,6 +208,13 @@ async fn erase(
     for cell in &cells {
         let checked = erasure::check(&cell.peers, &gateway.clock, person).await;
         checked.map_err(|problem| cell.named_in(problem))?;
+    }
+    // First, because the driver cannot retry once the account is gone.
+    if let User::Driver(driver) = person {
+        for cell in &cells {
+            let erased = erasure::erase_tracks(&cell.peers, driver).await;
+            erased.map_err(|problem| cell.named_in(problem))?;
+        }
     }
     let emails = match person {
         User::Rider(rider) => memberships::confirmed_emails(&cells, rider).await?,

@@ -8,7 +8,7 @@ use hexcab_proto::{
 use hexcab_track::{Fix, Track, TrackPoint};
 use hexcab_types::{Point, QuoteClaims, Timestamp};
 
-use super::{live_positions, ride};
+use super::ride;
 use crate::peers::Peers;
 
 /// In this time a car drives so far that the price changes.
@@ -32,11 +32,7 @@ impl RideSoFar {
             convert::point(trip.pickup, "").ok()?,
             since.timestamp_millis(),
         );
-        let (live, saved) = tokio::join!(
-            live_positions(peers, &trip.driver, since),
-            ride::saved_positions(peers, trip)
-        );
-        let track = Track::new(live.into_iter().chain(saved));
+        let track = Track::new(ride::positions(peers, trip, since).await);
         let last = track
             .points
             .last()

@@ -15,7 +15,7 @@ use hexcab_proto::{
 use hexcab_track::{Fix, Gap, Track, TrackPoint, can_drive};
 use hexcab_types::{DriverId, Point, Timestamp};
 
-use super::{PATIENCE, count_faked, live_positions, saver, seconds};
+use super::{PATIENCE, count_faked, live_positions, metered_positions, seconds};
 use crate::{call, peers::Peers, views::instant};
 
 /// A position that is this much older than the start of a ride still belongs to it.
@@ -66,15 +66,7 @@ pub async fn measure(
     let (Ok(pickup), Some(since)) = (convert::point(trip.pickup, ""), track_start(trip)) else {
         return Ride::default().evidence(trip, 0.0);
     };
-    let (mut positions, saved) = tokio::join!(
-        live_positions(peers, &trip.driver, since),
-        saved_positions(peers, trip)
-    );
-    if is_metered_by_track(trip) {
-        // The receipt draws the saved track, which must reach the end of the ride.
-        saver::save_missing(peers, trip, &positions, &saved).await;
-    }
-    positions.extend(saved);
+    let mut positions = positions(peers, trip, since).await;
     positions.retain(|fix| fix.recorded_ms <= now.timestamp_millis() + AHEAD_MS);
     let car = match car {
         None if positions.len() < POSITIONS_MIN => last_position(peers, trip).await,
@@ -101,10 +93,20 @@ pub async fn measure(
     ride.evidence(trip, detours_m)
 }
 
-pub(super) async fn saved_positions(peers: &Peers, trip: &Trip) -> Vec<Fix> {
+/// The positions of a ride in progress.
+pub(super) async fn positions(peers: &Peers, trip: &Trip, since: Timestamp) -> Vec<Fix> {
     if !is_metered_by_track(trip) {
-        return Vec::new();
+        return live_positions(peers, &trip.driver, since).await;
     }
+    let (live, saved) = tokio::join!(
+        metered_positions(peers, &trip.driver, since),
+        saved_positions(peers, trip)
+    );
+    [live, saved].concat()
+}
+
+/// What gateways of 0.1.5 have saved of a ride that began before the upgrade.
+async fn saved_positions(peers: &Peers, trip: &Trip) -> Vec<Fix> {
     let request = GetSavedTrackRequest {
         trip: trip.name.clone(),
     };

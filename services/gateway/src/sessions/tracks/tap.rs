@@ -3,7 +3,7 @@
 //! The phone's time is evidence. It gets the same correction as the phone's positions, and the track
 //! can move it to a later time, never to an earlier one.
 
-use hexcab_proto::{convert, track::fixes, trip::v1::Trip};
+use hexcab_proto::{convert, trip::v1::Trip};
 use hexcab_track::{Track, TrackPoint};
 use hexcab_types::{Point, Timestamp};
 
@@ -57,14 +57,14 @@ pub(crate) async fn date(
     let starts_meter = matches!(step, Step::Start { .. }) && driven::is_by_way(trip);
     let ends_meter = matches!(step, Step::Complete(_)) && driven::is_by_way(trip);
     // Without positions, a slow clock looks like a dead spot, and cuts off the end of the ride.
-    let mut is_unseen = is_delayed && ends_meter && listed.positions.is_empty();
+    let mut is_unseen = is_delayed && ends_meter && listed.fixes.is_empty();
     let at_ms = if is_delayed {
         let limits = Limits {
             previous_ms: previous.timestamp_millis(),
             place,
             starts_meter,
         };
-        let track = Track::new(fixes(listed.positions)).points;
+        let track = Track::new(listed.fixes).points;
         is_unseen |= starts_meter && limits.misses_departure(&track, claimed_ms, now_ms);
         limits.apply(claimed_ms, &track).unwrap_or(now_ms)
     } else {

@@ -9,6 +9,7 @@ use futures::future::try_join_all;
 use hexcab_chassis::Clock;
 use hexcab_proto::{
     convert::to_timestamp,
+    location::v1::EraseTracksRequest,
     payment::v1::{
         AnswerState, CheckTripPaymentRequest, GetDriverStatementRequest, GetIntentRequest, Intent,
         IntentState, ListIntentsRequest,
@@ -17,12 +18,13 @@ use hexcab_proto::{
 };
 use hexcab_types::{DriverId, RiderId};
 use http::StatusCode;
+use tonic::{Code, Response};
 
 use crate::{
     api::problem::Problem,
     call,
     callers::auth::User,
-    peers::{DRIVER_STATES, Peers, RIDER_STATES},
+    peers::{DRIVER_STATES, Peers, RIDER_STATES, TrackErasure},
 };
 
 /// How many payments of a rider are read at once.
@@ -45,6 +47,21 @@ pub const OBSTACLES: &[(StatusCode, &str)] = &[
     (StatusCode::CONFLICT, "DEBT_UNPAID"),
     (StatusCode::CONFLICT, "PAYOUT_DUE"),
 ];
+
+/// Location consumes no events, so it learns of an erasure by this call.
+pub(crate) async fn erase_tracks(peers: &Peers, driver: DriverId) -> Result<(), Problem> {
+    let request = EraseTracksRequest {
+        driver: driver.name(),
+    };
+    let erase = |mut client: TrackErasure, request| async move {
+        match client.erase_tracks(request).await {
+            // Release 0.1.5 has tracks only in memory.
+            Err(status) if status.code() == Code::Unimplemented => Ok(Response::new(())),
+            erased => erased.map(|response| response.map(drop)),
+        }
+    };
+    peers.track_erasure.call(request, erase).await
+}
 
 fn obstacle(reason: &str, detail: &str) -> Problem {
     Problem::new(StatusCode::CONFLICT, reason, detail)

@@ -275,6 +275,11 @@ fn of_driver(peers: &Arc<Peers>, id: DriverId, now: Timestamp) -> Vec<Part> {
             driver::position(peers.clone(), id),
         ),
         Part::new(
+            "tracks",
+            "Your positions on the way to riders and with them, the oldest first. They are deleted after a day.",
+            driver::tracks(peers.clone(), id),
+        ),
+        Part::new(
             "trips",
             "The trips that you have driven, with their routes, times and prices, the newest first.",
             trips(peers, User::Driver(id)),

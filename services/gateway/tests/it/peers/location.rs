@@ -121,7 +121,7 @@ impl LocationService for FakeServer {
         let known = self.0.track_positions.lock().get(&request.driver).cloned();
         Ok(Response::new(location::ListTrackPositionsResponse {
             positions: known.into_iter().flatten().map(Into::into).collect(),
-            clock_lag_s: 0,
+            ..Default::default()
         }))
     }
 

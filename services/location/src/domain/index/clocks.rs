@@ -23,7 +23,7 @@ use hexcab_track::Fix;
 use hexcab_types::{DriverId, Timestamp};
 
 use super::{FleetIndex, SHARDS, driver_table::Hash, ingest::PositionBatch};
-use crate::domain::{FUTURE_MAX_MS, Status};
+use crate::domain::{FUTURE_MAX_MS, Status, Track};
 
 /// The delay between recording and arrival that is possible with a correct clock, in milliseconds.
 const LATE_MS: RangeInclusive<i64> = -FUTURE_MAX_MS..=5_000;
@@ -42,6 +42,18 @@ struct ClockLag {
     /// How far the phone's clock is behind; negative when it is ahead.
     seconds: i32,
     may_be_backlog: bool,
+}
+
+impl PositionBatch {
+    /// The drivers on trips with a position that is delayed, or dated by a wrong clock.
+    pub(crate) fn drivers_with_untimely_tracks(&self, now: Timestamp) -> HashSet<DriverId> {
+        let now_ms = now.timestamp_millis();
+        self.positions()
+            .filter(|position| !LATE_MS.contains(&now_ms.saturating_sub(position.recorded_ms)))
+            .filter(|position| Track::is_tracked(position.status))
+            .map(|position| position.driver)
+            .collect()
+    }
 }
 
 impl FleetIndex {
@@ -251,7 +263,10 @@ mod tests {
             let cut_ms = phone.now_ms;
             phone.sends(silent_s, &[4, 0, -4, -8].map(|age_s| age_s + silent_s));
             let driver = DriverId::from(Uuid::from_u128(7));
-            assert_eq!(phone.index.track_clock_lag_s(driver), 0);
+            assert_eq!(
+                phone.index.track_history(driver, Vec::new()).clock_lag_s(),
+                0
+            );
             let later = phone.index.track_positions(driver, cut_ms + 1);
             let times_ms: Vec<i64> = later.iter().map(|fix| fix.recorded_ms - cut_ms).collect();
             assert_eq!(times_ms, [4_000, 8_000]);

@@ -126,6 +126,10 @@ impl PositionBatch {
         }
     }
 
+    pub(crate) fn extends_tracks(&self) -> bool {
+        self.positions().any(|it| Track::is_tracked(it.status))
+    }
+
     pub(super) fn positions(&self) -> impl Iterator<Item = &Position> {
         self.entries.iter().map(|entry| &entry.position)
     }
@@ -357,17 +361,17 @@ fn is_jump(known: Attributes, at: Point, entry: &Entry) -> bool {
 /// Adds a position to the track that has not become the driver's newest.
 fn extend_track_late(shard: &mut Shard, entry: &Entry, source: Source) {
     if source == Source::Ping && Track::is_tracked(entry.position.status) {
-        let track = shard.tracks.entry(entry.position.driver).or_default();
-        track.add_late_reported(&entry.position, entry.report(source));
+        shard.tracks.add_late(&entry.position, entry.report(source));
     }
 }
 
-/// Positions from the store count, too: any replica can be asked for a track, and a driver's pings
-/// move to another replica during a ride.
+/// Positions from the store count, too. They stand in for those that another replica has not
+/// archived yet, or never will.
 fn extend_track(shard: &mut Shard, before: Option<Status>, entry: &Entry, source: Source) {
     if Track::is_tracked(entry.position.status) {
-        let track = shard.tracks.entry(entry.position.driver).or_default();
-        track.add_reported(before, &entry.position, entry.report(source));
+        shard
+            .tracks
+            .add(before, &entry.position, entry.report(source));
     }
 }
 

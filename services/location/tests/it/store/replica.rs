@@ -1,6 +1,9 @@
 //! A replica as a process of its own, so that a test can kill it and read its log.
 
-use std::process::{Child, Command, Stdio};
+use std::{
+    path::Path,
+    process::{Child, Command, Stdio},
+};
 
 use hexcab_chassis::Clock;
 use hexcab_location::store::StoreConfig;
@@ -25,6 +28,14 @@ impl Replica {
     }
 
     pub async fn with_settings(store: &StoreConfig, more: &[&str]) -> Self {
+        Self::launch(store, more, None).await
+    }
+
+    pub async fn without_store(state_directory: &Path) -> Self {
+        Self::launch(&StoreConfig::default(), &[], Some(state_directory)).await
+    }
+
+    async fn launch(store: &StoreConfig, more: &[&str], state_directory: Option<&Path>) -> Self {
         let port = ReservedPort::reserve();
         let addr = port.addr();
         let sets = [
@@ -35,6 +46,7 @@ impl Replica {
             format!("store.flush_ms={}", store.flush_ms),
             format!("store.refresh_ms={}", store.refresh_ms),
             format!("store.count_refresh_ms={}", store.count_refresh_ms),
+            format!("store.shard_aware_port={}", store.shard_aware_port),
             "supply_interval_ms=0".to_owned(),
             // The launcher also uses this format.
             "telemetry.log_format=json".to_owned(),
@@ -46,6 +58,7 @@ impl Replica {
             // The service would refuse the HEXCAB_TEST_… variables of the tests as unknown
             // settings.
             .env_clear()
+            .envs(state_directory.map(|path| ("STATE_DIRECTORY", path)))
             .stdout(log.reopen().unwrap())
             .stderr(log.reopen().unwrap())
             .stdin(Stdio::null())

@@ -49,7 +49,8 @@ async fn rows_expire_and_tombstones_are_dropped_earlier() {
             ("driver_by_cell".to_owned(), 180, 120),
             ("driver_last".to_owned(), 180, 120),
             ("position_chunks".to_owned(), 180, 120),
-            ("position_logs".to_owned(), 180, 120)
+            ("position_logs".to_owned(), 180, 120),
+            ("track_chunks".to_owned(), 86_400, 10_800)
         ]
     );
     if is_scylla(&session).await {

@@ -6,20 +6,23 @@ use std::sync::Arc;
 use futures::stream::{self, StreamExt as _};
 use hexcab_proto::{
     convert::to_timestamp,
+    location::v1::ListTrackPositionsRequest,
     payment::v1::{GetDriverStatementRequest, GetPayoutAccountRequest},
+    track::fixes,
 };
+use hexcab_track::Fix;
 use hexcab_types::{DriverId, Timestamp};
 use http::StatusCode;
 use serde_json::json;
-use tonic::Code;
+use tonic::{Code, Status};
 
 use super::pages::{Pages, once, values};
 use crate::{
     call,
     peers::Peers,
     views::{
-        money::StatementLineView, payments::payout::PayoutAccountView, rating::DriverRatingView,
-        trip::DriverPositionView,
+        PointView, money::StatementLineView, payments::payout::PayoutAccountView,
+        rating::DriverRatingView, trip::DriverPositionView,
     },
 };
 
@@ -57,6 +60,30 @@ pub(super) fn position(peers: Arc<Peers>, driver: DriverId) -> Pages {
             Err(status) => return Err(status.into()),
         };
         Ok(position.iter().map(|position| json!(position)).collect())
+    })
+}
+
+pub(super) fn tracks(peers: Arc<Peers>, driver: DriverId) -> Pages {
+    once(async move {
+        let request = ListTrackPositionsRequest {
+            driver: driver.name(),
+            start_time_ms: 0,
+            includes_earlier_trips: true,
+        };
+        let listed = call!(peers.location, list_track_positions(request)).await?;
+        if listed.is_partial {
+            return Err(Status::unavailable("the store of tracks is unavailable").into());
+        }
+        let view = |fix: Fix| {
+            json!({
+                "position": PointView::from(fix.point),
+                "recorded_at": Timestamp::from_timestamp_millis(fix.recorded_ms),
+                "accuracy_m": fix.quality.accuracy_m,
+                "speed_cm_s": fix.quality.speed_cm_s,
+                "is_faked": fix.quality.is_faked,
+            })
+        };
+        Ok(fixes(listed.positions).into_iter().map(view).collect())
     })
 }
 
