@@ -110,7 +110,7 @@ services:
   sandbox:
     ports: !reset []
 
-  # The only replica keeps positions in memory; drivers send new ones within seconds after a restart.
+  # The only replica keeps positions in memory, and tracks in /state. Drivers send new positions within seconds after a restart.
   location:
     <<: *memory
     environment:

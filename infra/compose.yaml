@@ -211,7 +211,7 @@ services:
     image: ${SCYLLA_IMAGE}
     command: --smp 1 --memory 1024M --reserve-memory 256M --overprovisioned 1 --developer-mode 1 --restrict-future-timestamp 0 --api-address 127.0.0.1
     volumes: [scylla:/var/lib/scylla]
-    networks: { default: { aliases: [store] } }
+    networks: { store: { aliases: [store] } }
     mem_limit: 1536m
     healthcheck: &store-healthcheck
       test: [CMD-SHELL, nodetool statusbinary | grep -qx running]
@@ -231,7 +231,7 @@ services:
       HEAP_NEWSIZE: 128M
       CASSANDRA_CLUSTER_NAME: hexcab
     volumes: [cassandra:/var/lib/cassandra]
-    networks: { default: { aliases: [store] } }
+    networks: { store: { aliases: [store] } }
     mem_limit: 1200m
     healthcheck: *store-healthcheck
 
@@ -317,6 +317,7 @@ services:
     <<: *job
     command: [migrate]
     environment: { IMAGE_BINARY: hexcab-location, HEXCAB_STORE__NODES: "store:9042" }
+    networks: [default, store]
     depends_on:
       scylla: { condition: service_healthy, required: false }
       cassandra: { condition: service_healthy, required: false }
@@ -345,6 +346,7 @@ services:
   location: &location
     <<: *service
     volumes: ["keys-location:/keys:ro", "${CITIES}:/cities:ro", /state]
+    networks: { default: {}, store: {} }
     mem_limit: 512m # grows with the drivers (docs/operate/sizing.md)
     environment:
       <<: [*log, *kafka, *peer, *city]
@@ -589,7 +591,7 @@ services:
   location-2:
     <<: *location
     profiles: [replicas]
-    networks: { default: { aliases: [location] } }
+    networks: { default: { aliases: [location] }, store: {} }
 
   trip-2:
     <<: *trip
@@ -629,6 +631,10 @@ services:
     ports:
       - ${PUBLISH_ADDRESS}:${GATEWAY_2_PORT}:8080
       - ${PUBLISH_ADDRESS}:${GATEWAY_2_GRPC_PORT}:7000
+
+networks:
+  # Without a route out, because ScyllaDB's image reports its version and an id to its maker every day.
+  store: { internal: true }
 
 volumes:
   keys:

@@ -25,13 +25,21 @@ kafka:
   certificateFile: ""
   keyFile: ""
 store:
-  nodes: "" # of ScyllaDB or Cassandra, host:port, several separated by commas; if empty, positions are in memory only
+  nodes: "" # of ScyllaDB or Cassandra, host:port, several separated by commas; if empty, location has one replica
   # Needs three nodes in each data centre, and three racks if ScyllaDB has rf_rack_valid_keyspaces or enforce_rack_list. Lower the factor
   # for fewer (docs/operate/databases.md).
   replication: "{'class': 'NetworkTopologyStrategy', 'replication_factor': 3}"
   layout: cells # or log, for more than 5,000 cars in a cell (docs/operate/databases.md)
   user: "" # if empty, location connects without authentication
   passwordSecret: { name: "", key: password }
+  tls: "" # verify-ca or verify-full; if empty, connections are not encrypted
+  # Files of certificatesSecret, such as /certificates/ca.pem. The last two are for a store that requires client certificates.
+  caFile: ""
+  certificateFile: ""
+  keyFile: ""
+  # Without nodes, location keeps the tracks of the last day in a volume that the chart claims: about 1 MB for each car. With the size
+  # 0 they are lost with its pod, and metered rides in progress get an estimated distance.
+  volume: { size: 8Gi, storageClassName: "" }
 
 # A secret with certificates for connections to stores. Its files are mounted in /certificates.
 certificatesSecret: ""

@@ -101,6 +101,11 @@ capabilities: { drop: [ALL] }
 - { name: HEXCAB_STORE__NODES, value: {{ .nodes | quote }} }
 - { name: HEXCAB_STORE__REPLICATION, value: {{ .replication | quote }} }
 - { name: HEXCAB_STORE__LAYOUT, value: {{ default "cells" .layout | quote }} }
+{{- range $key, $value := dict "TLS" .tls "TLS_CA" .caFile "TLS_CERT" .certificateFile "TLS_KEY" .keyFile }}
+{{- if and $value (not (hasKey $.root.Values.services.location.env (print "HEXCAB_STORE__" $key))) }}
+- { name: HEXCAB_STORE__{{ $key }}, value: {{ $value | quote }} }
+{{- end }}
+{{- end }}
 {{- if .user }}
 - { name: HEXCAB_STORE__USER, value: {{ .user | quote }} }
 - name: HEXCAB_STORE__PASSWORD

@@ -5,7 +5,7 @@
 {{- $jobs := dict "topics" (dict "image" "cli" "args" (list "cluster" "topics" "--brokers" .Values.kafka.brokers "--replicas" (toString .Values.kafka.replicas)) "kafka" true) }}
 {{- range $service, $own := .Values.services }}
 {{- if eq (tpl (default "" $own.migrates) $root) "true" }}
-{{- $_ := set $jobs (printf "%s-migrate" $service) (dict "image" $service "args" (list "migrate") "database" $own.database "store" (not $own.database)) }}
+{{- $_ := set $jobs (printf "%s-migrate" $service) (dict "image" $service "args" (list "migrate") "database" $own.database "store" (not $own.database) "env" $own.env) }}
 {{- end }}
 {{- end }}
 {{- if .Values.sandbox }}
@@ -57,6 +57,12 @@ spec:
             {{- include "hexcab.database" (dict "root" $root "database" $it.database) | nindent 12 }}
             {{- else if $it.store }}
             {{- include "hexcab.store" (dict "root" $root) | nindent 12 }}
+            {{- end }}
+            {{- /* A job connects like its service. Other settings can name files that the job does not have. */}}
+            {{- range $key, $value := $it.env }}
+            {{- if regexMatch "^HEXCAB_(STORE|POSTGRES)__" $key }}
+            - { name: {{ $key }}, value: {{ tpl $value $root | quote }} }
+            {{- end }}
             {{- end }}
           volumeMounts:
             {{- if $root.Values.certificatesSecret }}

@@ -20,6 +20,10 @@
 {{- if eq (tpl (default "" $it.single) $root) "true" }}
 {{- $it = mergeOverwrite $it (dict "replicas" 1 "autoscale" (dict "max" 0)) }}
 {{- end }}
+{{- $keepsTracks := and $it.store (not $root.Values.store.nodes) }}
+{{- /* `helm upgrade --reuse-values` from 0.1.5 has no store.volume. */}}
+{{- $tracksVolume := default (dict "size" "8Gi") $root.Values.store.volume }}
+{{- $claimsTracks := and $keepsTracks (ne (toString $tracksVolume.size) "0") }}
 {{- include "hexcab.credentials" (dict "root" $root "service" $service "it" $it) }}
 {{- $volumes := dict }}
 {{- range $path, $volume := $it.volumes }}
@@ -40,6 +44,20 @@
 {{- $name := printf "%s-%s" (include "hexcab.name" $root) $service }}
 {{- $labels := include "hexcab.labels" (dict "root" $root "service" $service) }}
 {{- $autoscaled := and (gt (int $it.replicas) 0) (gt (int $it.autoscale.max) (int $it.replicas)) }}
+{{- if $claimsTracks }}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: {{ $name }}-state
+  labels: {{- $labels | nindent 4 }}
+spec:
+  accessModes: [ReadWriteOnce]
+  {{- with $tracksVolume.storageClassName }}
+  storageClassName: {{ . }}
+  {{- end }}
+  resources: { requests: { storage: {{ $tracksVolume.size }} } }
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -54,7 +72,12 @@ spec:
   selector:
     matchLabels: {{- $labels | nindent 6 }}
   strategy:
+    {{- if $claimsTracks }}
+    # Only one node can mount the volume.
+    rollingUpdate: { maxUnavailable: 1, maxSurge: 0 }
+    {{- else }}
     rollingUpdate: { maxUnavailable: 0, maxSurge: 1 }
+    {{- end }}
   template:
     metadata:
       labels: {{- $labels | nindent 8 }}
@@ -176,7 +199,11 @@ spec:
             limits: { memory: {{ default "1Gi" ($root.Values.learning).memory }} }
         {{- end }}
       volumes:
-        - { name: state, emptyDir: { sizeLimit: 10Mi } }
+        {{- if $claimsTracks }}
+        - { name: state, persistentVolumeClaim: { claimName: {{ $name }}-state } }
+        {{- else }}
+        - { name: state, emptyDir: { sizeLimit: {{ if $keepsTracks }}8Gi{{ else }}10Mi{{ end }} } }
+        {{- end }}
         {{- if $learns }}
         - { name: learning, emptyDir: { sizeLimit: 1Mi } }
         {{- end }}
