@@ -149,8 +149,8 @@ struct Step<'a> {
     street: &'a str,
     exit: Option<u32>,
     at: &'a Junction<'a>,
-    /// The junctions with other roads since the previous step.
-    junctions_passed: usize,
+    /// The last junction with other roads since the previous step.
+    passed: Option<&'a Junction<'a>>,
 }
 
 impl<'a> Step<'a> {
@@ -161,7 +161,7 @@ impl<'a> Step<'a> {
             street: at.onto.name,
             exit: None,
             at,
-            junctions_passed: 0,
+            passed: None,
         }
     }
 }
@@ -199,25 +199,22 @@ pub(crate) fn describe(
 
 fn steps<'a>(junctions: &'a [Junction<'a>]) -> Vec<Step<'a>> {
     let mut steps = Vec::new();
-    let mut junctions_passed = 0;
+    let mut passed = None;
     for passage in junctions.split_inclusive(|junction| !junction.onto.is_roundabout) {
         let junction = &passage[0];
         if junction.from.is_roundabout || junction.onto.is_roundabout {
             steps.extend(roundabout::steps(passage));
-            junctions_passed = 0;
+            passed = None;
         } else if let Some((kind, modifier)) = manoeuvre::at(junction) {
             // "At the end of the road" says nothing if that is the first junction anyway.
-            let is_first = kind == TurnKind::EndOfRoad && junctions_passed == 0;
+            let is_first = kind == TurnKind::EndOfRoad && passed.is_none();
+            let kind = if is_first { TurnKind::Turn } else { kind };
             steps.push(Step {
-                junctions_passed: std::mem::take(&mut junctions_passed),
-                ..Step::new(
-                    if is_first { TurnKind::Turn } else { kind },
-                    modifier,
-                    junction,
-                )
+                passed: passed.take(),
+                ..Step::new(kind, modifier, junction)
             });
         } else if !junction.others.is_empty() {
-            junctions_passed += 1;
+            passed = Some(junction);
         }
     }
     steps

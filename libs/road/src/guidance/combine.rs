@@ -4,7 +4,7 @@ use super::{
     Modifier, Step, TurnKind,
     junction::{Junction, angle_deg},
     manoeuvre::AHEAD_MAX_DEG,
-    obvious::BEND_MAX_DEG,
+    obvious::{BEND_MAX_DEG, is_obvious},
 };
 
 /// Junctions within this distance belong to one crossing.
@@ -22,6 +22,7 @@ pub(super) fn steps<'a>(first_street: &str, steps: Vec<Step<'a>>) -> Vec<Step<'a
         if step.kind == TurnKind::NewName && step.street == street {
             continue;
         }
+        let step = rename_at_corner(&step).unwrap_or(step);
         if let Some(last) = combined.last_mut()
             && let Some(both) = pair(last, &step)
         {
@@ -31,6 +32,20 @@ pub(super) fn steps<'a>(first_street: &str, steps: Vec<Step<'a>>) -> Vec<Step<'a
         }
     }
     combined
+}
+
+/// A map often changes the name some metres after the corner at which the driver enters the street.
+fn rename_at_corner<'a>(step: &Step<'a>) -> Option<Step<'a>> {
+    let corner = step.passed.filter(|_| step.kind == TurnKind::NewName)?;
+    let modifier =
+        Modifier::from_angle(angle_deg(corner.from.bearing_deg, step.at.onto.bearing_deg));
+    let is_turn = step.at.along_m - corner.along_m <= CROSSING_M
+        && Modifier::from_angle(corner.onto.angle_deg) != Modifier::Straight
+        && modifier != Modifier::Straight;
+    is_turn.then(|| Step {
+        street: step.street,
+        ..Step::new(TurnKind::Turn, modifier, corner)
+    })
 }
 
 fn pair<'a>(first: &Step<'a>, second: &Step<'a>) -> Option<Step<'a>> {
@@ -59,6 +74,8 @@ fn pair<'a>(first: &Step<'a>, second: &Step<'a>) -> Option<Step<'a>> {
         Some(*second)
     } else if is_forced_bend(second) {
         Some(both(first.kind, first.modifier))
+    } else if is_one_curve(first, second, total_deg) {
+        Some(both(TurnKind::Turn, Modifier::from_angle(total_deg)))
     } else {
         None
     }
@@ -76,7 +93,7 @@ fn is_slip_road(first: &Step<'_>, second: &Step<'_>, total_deg: f64) -> bool {
         first.kind,
         TurnKind::Turn | TurnKind::Fork | TurnKind::Continue
     ) && matches!(second.kind, TurnKind::Turn | TurnKind::NewName)
-        && second.junctions_passed == 0
+        && second.passed.is_none()
         && link.is_oneway
         && link.class.is_link
         && !link.class.is_ramp()
@@ -92,6 +109,22 @@ fn needs_no_action(step: &Step<'_>) -> bool {
 
 fn is_forced_bend(step: &Step<'_>) -> bool {
     step.kind == TurnKind::Turn
-        && step.at.onto.deviation_deg() <= BEND_MAX_DEG
+        && step.at.onto.deviation_deg() <= AHEAD_MAX_DEG
         && step.at.alternatives().next().is_none()
+}
+
+/// Two turns to one side, of which one is slight and one leaves no doubt.
+fn is_one_curve(first: &Step<'_>, second: &Step<'_>, total_deg: f64) -> bool {
+    let both = [first, second];
+    first.at.onto.angle_deg * second.at.onto.angle_deg > 0.0
+        && total_deg.abs() < U_TURN_MIN_DEG
+        && both
+            .iter()
+            .all(|it| matches!(it.kind, TurnKind::Turn | TurnKind::Continue))
+        && both
+            .iter()
+            .any(|it| it.at.onto.deviation_deg() < BEND_MAX_DEG)
+        && both
+            .iter()
+            .any(|it| is_obvious(it.at) || it.at.alternatives().next().is_none())
 }

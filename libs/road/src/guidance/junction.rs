@@ -52,6 +52,12 @@ impl Road<'_> {
         angle_deg(self.bearing_deg, other.bearing_deg).abs()
     }
 
+    /// Whether two roads that leave a junction look like one that passes through it.
+    pub(super) fn is_opposite(&self, other: &Self) -> bool {
+        const SPREAD_MIN_DEG: f64 = 155.0;
+        self.spread_deg(other) > SPREAD_MIN_DEG
+    }
+
     pub(super) fn is_same_street(&self, other: &Self) -> bool {
         is_same_street(self.name, other.name)
     }

@@ -14,8 +14,8 @@ pub(super) const AHEAD_MAX_DEG: f64 = 60.0;
 const BACK_MIN_DEG: f64 = 120.0;
 /// "Straight" does not tell two roads apart that are closer than this.
 const AMBIGUOUS_SPREAD_DEG: f64 = 30.0;
-/// Two arms of a junction with at least this angle between them are one road that passes through.
-const THROUGH_SPREAD_DEG: f64 = 155.0;
+/// The two directions of a street can meet at a very sharp angle.
+const HAIRPIN_MIN_DEG: f64 = 165.0;
 /// A slip road that curves more than this is a turn.
 const CURVE_MIN_DEG: f64 = 25.0;
 
@@ -43,9 +43,11 @@ fn ferry(Junction { from, onto, .. }: &Junction<'_>) -> Option<Manoeuvre> {
 }
 
 fn reversal(junction: &Junction<'_>) -> Option<Manoeuvre> {
-    junction
-        .is_reversal
-        .then_some((TurnKind::Continue, Modifier::UTurn))
+    let Junction { from, onto, .. } = junction;
+    let is_hairpin = from.is_same_street(onto)
+        && onto.deviation_deg() > HAIRPIN_MIN_DEG
+        && !junction.others.is_empty();
+    (junction.is_reversal || is_hairpin).then_some((TurnKind::Continue, Modifier::UTurn))
 }
 
 fn off_ramp(junction: &Junction<'_>) -> Option<Manoeuvre> {
@@ -97,10 +99,10 @@ fn name_change(junction: &Junction<'_>) -> Option<Manoeuvre> {
         return Some((TurnKind::Turn, Modifier::from_angle(junction.curve_deg)));
     }
     let direction = Modifier::from_angle(onto.angle_deg);
-    let passes_through = junction.others.iter().any(|road| {
-        (road.name == onto.name || road.name.is_empty())
-            && road.spread_deg(onto) > THROUGH_SPREAD_DEG
-    });
+    let passes_through = junction
+        .others
+        .iter()
+        .any(|road| (road.name == onto.name || road.name.is_empty()) && road.is_opposite(onto));
     if passes_through {
         return Some((TurnKind::Turn, direction));
     }

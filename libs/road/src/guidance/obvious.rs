@@ -11,6 +11,8 @@ const RIVAL_RATIO: f64 = 2.0;
 const HARDLY_DEG: f64 = 12.0;
 /// Up to this angle, a road only bends.
 pub(super) const BEND_MAX_DEG: f64 = 40.0;
+/// From this angle, joining a road that passes through is a turn.
+const JOINING_MIN_DEG: f64 = 45.0;
 /// Up to this angle, drivers follow a main road past a smaller one.
 const MAIN_ROAD_MAX_DEG: f64 = 50.0;
 /// A road that is this many ranks smaller than the driver's is a side street.
@@ -35,6 +37,9 @@ fn is_rival(junction: &Junction<'_>, other: &Road<'_>) -> bool {
     let other_deg = other.deviation_deg();
     if other.class.is_minor() && !onto.class.is_minor() && !from.class.is_minor() {
         return false;
+    }
+    if route_deg > JOINING_MIN_DEG && other.is_opposite(onto) && !other.class.is_minor() {
+        return true;
     }
     if !other.can_enter {
         // The driver sees the road ahead before they see its sign.

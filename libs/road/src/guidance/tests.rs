@@ -280,6 +280,40 @@ fn only_a_really_new_name_is_announced() {
 }
 
 #[test]
+fn a_name_that_changes_just_after_a_corner_makes_it_a_turn() {
+    let map = Map::default()
+        .street("Main", &[SOUTH, CENTRE, [10, 10]])
+        .street("Elm", &[[10, 10], [200, 200]])
+        .street("Side", &[CENTRE, [-200, -50]]);
+    assert_eq!(map.turns(SOUTH, [200, 200]), ["turn, right, Elm"]);
+}
+
+#[test]
+fn joining_a_street_that_passes_through_is_a_turn_even_without_a_new_name() {
+    let map = Map::default()
+        .street("Main", &[SOUTH, CENTRE, [200, 150]])
+        .street("Side", &[CENTRE, [-200, -150]]);
+    assert_eq!(map.turns(SOUTH, [200, 150]), ["continue, right, Main"]);
+}
+
+#[test]
+fn a_bend_into_a_street_and_a_turn_out_of_it_are_one_turn() {
+    let map = Map::default()
+        .street("Low", &[SOUTH, CENTRE])
+        .street("Main", &[[-100, -200], CENTRE, [10, 20], [100, 200]])
+        .street("Side", &[[10, 20], [200, 20]]);
+    assert_eq!(map.turns(SOUTH, [200, 20]), ["turn, right, Side"]);
+}
+
+#[test]
+fn the_sharp_end_of_a_dual_carriageway_allows_a_u_turn() {
+    let map = Map::default()
+        .oneway("primary", "Main", &[SOUTH, CENTRE, [-20, -200]])
+        .road("primary", "Main", &[CENTRE, NORTH]);
+    assert_eq!(map.turns(SOUTH, [-20, -200]), ["continue, uturn, Main"]);
+}
+
+#[test]
 fn a_motorway_is_joined_and_left_by_ramps() {
     let map = Map::default()
         .oneway(
