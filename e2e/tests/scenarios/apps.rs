@@ -23,6 +23,10 @@ pub async fn works_through_a_dead_spot(city: Arc<City>) {
     run(&city, "dead-spot.mjs", &[]).await;
 }
 
+pub async fn guides_a_driver_past_a_wrong_turn(city: Arc<City>) {
+    run(&city, "guidance.mjs", &[]).await;
+}
+
 /// Runs a script of `services/web/tests` with the owners of these phones.
 async fn run(city: &City, script: &str, phones: &[Phone]) {
     let Some(browser) = Browser::for_apps() else {

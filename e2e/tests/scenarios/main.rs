@@ -166,6 +166,7 @@ fn in_the_shared_city() -> Vec<Scenario> {
         Pickup Services Embedded apps::takes_a_new_driver_through_a_ride,
         Pickup Services Embedded apps::shows_a_rider_their_ride,
         Pickup Services Embedded apps::works_through_a_dead_spot,
+        Pickup Services Embedded apps::guides_a_driver_past_a_wrong_turn,
         Pickup Api Local offers::a_declined_offer_goes_to_another_driver,
         City Api Local offers::an_ignored_offer_expires_and_another_follows,
         Pickup Api Local offers::only_the_driver_with_the_offer_can_accept_it,
