@@ -358,8 +358,12 @@ impl LocationService for Locations {
             track.end_ms() >= now.timestamp_millis() - FORGET_AFTER_S * 1_000
                 || self.index.newest_position(driver, now).is_some()
         };
-        let track = self.tracks.latest(driver).await.filter(is_seen);
-        let track = track.ok_or(Refusal::DriverNotSeen(driver))?;
+        let track = self
+            .tracks
+            .latest(driver)
+            .await
+            .filter(is_seen)
+            .ok_or(Refusal::DriverNotSeen(driver))?;
         Ok(Response::new(pb::GetDriverTrackResponse {
             driver: driver.name(),
             legs: track.into_legs().iter().map(track_leg).collect(),
