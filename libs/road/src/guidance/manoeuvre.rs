@@ -18,6 +18,8 @@ const AMBIGUOUS_SPREAD_DEG: f64 = 30.0;
 const HAIRPIN_MIN_DEG: f64 = 165.0;
 /// A slip road that curves more than this is a turn.
 const CURVE_MIN_DEG: f64 = 25.0;
+/// The curve must go on at the junction. Otherwise it is the previous turn, which was announced.
+const CURVE_END_MIN_DEG: f64 = 3.0;
 
 type Manoeuvre = (TurnKind, Modifier);
 
@@ -95,6 +97,7 @@ fn name_change(junction: &Junction<'_>) -> Option<Manoeuvre> {
     if from.name.is_empty()
         && !junction.others.is_empty()
         && junction.curve_deg.abs() > CURVE_MIN_DEG
+        && onto.angle_deg * junction.curve_deg.signum() > CURVE_END_MIN_DEG
     {
         return Some((TurnKind::Turn, Modifier::from_angle(junction.curve_deg)));
     }

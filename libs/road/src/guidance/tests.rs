@@ -314,6 +314,16 @@ fn the_sharp_end_of_a_dual_carriageway_allows_a_u_turn() {
 }
 
 #[test]
+fn crossing_a_median_after_a_turn_is_no_second_turn() {
+    let map = Map::default()
+        .oneway("primary", "Main", &[SOUTH, CENTRE, NORTH])
+        .oneway("primary", "Main", &[[-15, 200], [-15, 0], [-15, -200]])
+        .street("", &[CENTRE, [-15, 0]])
+        .street("Cross", &[[-15, 0], WEST]);
+    assert_eq!(map.turns(SOUTH, WEST), ["turn, left, Cross"]);
+}
+
+#[test]
 fn a_motorway_is_joined_and_left_by_ramps() {
     let map = Map::default()
         .oneway(
