@@ -45,6 +45,7 @@ const JSON_NAMES: &[(&str, &str)] = &[
     ("trip_distance_m", "distance_m"),
     ("trip_duration_s", "duration_s"),
     ("update_time", "updated_at"),
+    ("with_turns", "turns"),
 ];
 
 type Properties<'a> = BTreeMap<&'a str, &'a Value>;

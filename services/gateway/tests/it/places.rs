@@ -104,10 +104,40 @@ async fn the_way_between_two_points_comes_from_pricing() {
         .await;
     let line = json!([{"lat": 37.7, "lon": -122.4}, {"lat": 37.8, "lon": -122.5}]);
     assert_eq!(way.body["line"], line, "{way:?}");
+    assert_eq!(way.body.get("turns"), None);
     let refused = rider
         .get("/v1/route?city=sf&from=37.7,-122.4&to=37.8")
         .await;
     assert_eq!(refused.refused(400, "FIELD_INVALID").body["field"], "to");
+}
+
+#[tokio::test]
+async fn a_route_has_turns_on_request() {
+    let harness = Harness::open().await;
+    let route = harness
+        .user(&rider())
+        .get("/v1/route?city=sf&from=37.7,-122.4&to=37.8,-122.5&turns=true&heading_deg=90")
+        .await;
+    let turns = json!([
+        {"kind": "depart", "street": "Main", "distance_m": 40, "line_index": 0},
+        {"kind": "roundabout", "modifier": "right", "street": "Main", "exit": 2, "distance_m": 40, "line_index": 0},
+    ]);
+    assert_eq!(route.body["turns"], turns, "{route:?}");
+}
+
+#[tokio::test]
+async fn only_the_airport_has_scheduled_flights() {
+    let harness = Harness::open().await;
+    let rider = harness.user(&rider());
+    for (query, expected) in [("airport", true), ("Ferry+Building", false)] {
+        let found = rider
+            .get(&format!("/v1/places?city=sf&query={query}"))
+            .await;
+        assert_eq!(
+            found.body["places"][0]["has_scheduled_flights"], expected,
+            "{query}"
+        );
+    }
 }
 
 #[tokio::test]

@@ -10,7 +10,7 @@ use hexcab_cities::{
 use hexcab_proto::{
     common::v1::LatLng,
     convert::{point, to_timestamp},
-    pricing::v1::{CreateQuoteRequest, GetRouteRequest},
+    pricing::v1::{CreateQuoteRequest, GetRouteRequest, GetRouteResponse},
 };
 use hexcab_road::{
     graph::{EDGES_FILE, NODES_FILE},
@@ -22,19 +22,74 @@ use uuid::Uuid;
 
 use crate::test_service::{DROPOFF, PICKUP, TestService, quote_request};
 
-/// The line is empty until the streets are read.
-async fn route(service: &TestService, start: LatLng, end: LatLng) -> Vec<LatLng> {
-    let request = GetRouteRequest {
+fn route_request(start: LatLng, end: LatLng) -> GetRouteRequest {
+    GetRouteRequest {
         city: "sf".to_owned(),
         start: Some(start),
         end: Some(end),
         ..GetRouteRequest::default()
-    };
+    }
+}
+
+/// The line is empty until the streets are read.
+async fn find_route(service: &TestService, request: GetRouteRequest) -> GetRouteResponse {
     eventually(|| async {
         let found = service.client.clone().get_route(request.clone()).await;
-        Some(found.unwrap().into_inner().line).filter(|line| !line.is_empty())
+        Some(found.unwrap().into_inner()).filter(|route| !route.line.is_empty())
     })
     .await
+}
+
+async fn route(service: &TestService, start: LatLng, end: LatLng) -> Vec<LatLng> {
+    find_route(service, route_request(start, end)).await.line
+}
+
+#[tokio::test]
+async fn a_route_has_turns_only_on_request_and_on_the_map() {
+    let service = TestService::start().await;
+    let with_turns = |end| GetRouteRequest {
+        with_turns: true,
+        ..route_request(PICKUP, end)
+    };
+    let plain = find_route(&service, route_request(PICKUP, DROPOFF)).await;
+    assert_eq!(plain.turns, []);
+    let guided = find_route(&service, with_turns(DROPOFF)).await;
+    assert_eq!(guided.line, plain.line);
+    let [first, between @ .., last] = &guided.turns[..] else {
+        panic!("{guided:?}");
+    };
+    assert_eq!([&first.kind, &last.kind], ["depart", "arrive"]);
+    assert_eq!(last.line_index as usize, guided.line.len() - 1);
+    assert!(
+        between.iter().any(|turn| turn.street.ends_with(" Street")),
+        "{between:?}"
+    );
+    let airport = LatLng {
+        lat_e7: 376_164_000,
+        lon_e7: -1_223_860_000,
+    };
+    assert_eq!(find_route(&service, with_turns(airport)).await.turns, []);
+}
+
+#[tokio::test]
+async fn a_heading_needs_turns_and_is_at_most_360_degrees() {
+    let mut service = TestService::start().await;
+    for (with_turns, heading_deg, is_valid) in
+        [(true, 360, true), (true, 361, false), (false, 90, false)]
+    {
+        let request = GetRouteRequest {
+            with_turns,
+            heading_deg: Some(heading_deg),
+            ..route_request(PICKUP, DROPOFF)
+        };
+        let refusal = service.client.get_route(request).await.err();
+        let expected = (!is_valid).then_some(tonic::Code::InvalidArgument);
+        assert_eq!(
+            refusal.map(|status| status.code()),
+            expected,
+            "{heading_deg}"
+        );
+    }
 }
 
 #[tokio::test]

@@ -5,6 +5,7 @@ mod damaged;
 mod drivers;
 mod file_formats;
 mod grid;
+mod guidance;
 mod legal_routes;
 mod map;
 mod pbf;

@@ -171,10 +171,20 @@ impl PricingService for FakeServer {
     ) -> GrpcResult<pricing::GetRouteResponse> {
         let request = self.0.record("get_route", request)?;
         let line = request.start.into_iter().chain(request.end).collect();
-        Ok(Response::new(pricing::GetRouteResponse {
-            line,
-            turns: Vec::new(),
-        }))
+        let turn = |kind: &str, modifier: &str, exit| hexcab_proto::common::v1::Turn {
+            kind: kind.to_owned(),
+            modifier: modifier.to_owned(),
+            street: "Main".to_owned(),
+            exit,
+            distance_m: 40,
+            line_index: 0,
+        };
+        let turns = if request.with_turns {
+            vec![turn("depart", "", 0), turn("roundabout", "right", 2)]
+        } else {
+            Vec::new()
+        };
+        Ok(Response::new(pricing::GetRouteResponse { line, turns }))
     }
 
     async fn get_price_at(
