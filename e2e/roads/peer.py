@@ -38,4 +38,5 @@ def main() -> None:
     print(f"OSRM, the same pickups and candidates: {min(measure_ms(router, queries) for _ in range(ROUNDS)):.1f}ms")
 
 
-main()
+if __name__ == "__main__":
+    main()
