@@ -159,7 +159,7 @@ fn in_the_shared_city() -> Vec<Scenario> {
         Pickup Metrics Local trace::has_reads_and_writes_of_the_position_store,
         City Services Local api::examples_return_the_documented_results,
         Pickup Services Local readme::commands_complete_a_ride_and_book_another,
-        City Launcher Local tutorial::takes_a_ride_through_a_retry_and_two_crashes,
+        City Launcher Local tutorial::takes_a_ride_through_a_retry_and_three_crashes,
         Pickup Services Local clients::in_other_languages_complete_a_ride,
         Pickup Launcher Local notifications::reach_a_sleeping_driver_and_another_system,
         Pickup Services Embedded console::shows_drivers_and_explains_a_trip,
