@@ -136,6 +136,7 @@ impl Handler for TripEvents {
             Failure::Poison("the event has no field `after` with the trip".to_owned())
         })?;
         let known = self.gateway.trip_cache.observe(id, trip);
+        self.gateway.positions.note_trip_event();
         self.gateway.driver_context.stops.observe(trip);
         self.gateway.watches.notify(id, trip);
         if is_street_ride_before_start(trip) {

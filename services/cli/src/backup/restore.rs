@@ -12,7 +12,9 @@ use hexcab_stack::{
 };
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
-use super::{access, continuation, files, manifest::Manifest, server::Server};
+use super::{
+    access, continuation, files, manifest::Manifest, server::Server, work_folder::WorkFolder,
+};
 
 const HAS_TABLES: &str = "SELECT EXISTS (SELECT FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
     WHERE c.relkind IN ('r', 'p') AND n.nspname <> 'information_schema' AND n.nspname NOT LIKE 'pg\\_%')";
@@ -198,7 +200,8 @@ async fn restore_dump(server: &Server, dump: &str, database: &str) -> anyhow::Re
     let (rights, others): (Vec<&str>, Vec<&str>) = entries
         .lines()
         .partition(|entry| entry.contains(FUTURE_RIGHTS));
-    let lists = tempfile::tempdir().context("cannot create a temporary directory")?;
+    let lists = WorkFolder::create(&std::env::temp_dir(), "hexcab-restore-lists-")
+        .context("cannot create a temporary directory")?;
     let write = |name: &str, entries: &[&str]| {
         let list = lists.path().join(name);
         std::fs::write(&list, entries.join("\n") + "\n")

@@ -8,8 +8,13 @@
 //! slows down under load and requests do not pile up. It creates no spans, because it is not a step
 //! of any ride.
 
-use std::{collections::HashMap, sync::Arc, time::Duration};
+use std::{
+    collections::{HashMap, HashSet},
+    sync::Arc,
+    time::Duration,
+};
 
+use futures::{StreamExt as _, stream};
 use hexcab_chassis::Clock;
 use hexcab_proto::{
     location::v1::{DriverStatus, GetDriverPositionResponse, Ping},
@@ -17,7 +22,7 @@ use hexcab_proto::{
 };
 use hexcab_types::{DriverId, RiderId, Timestamp, TripId};
 use parking_lot::Mutex;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 use tonic::{Code, Status};
 
@@ -42,6 +47,11 @@ const LAST_PING_MAX_AGE_MS: i64 = 6_000;
 const LAST_PING_KEPT: Duration = Duration::from_secs(60);
 /// Number of drivers in a call to location, which accepts no more.
 const DRIVERS_PER_CALL: usize = 1_000;
+/// After this long without any trip event, Kafka may be down, and the end of a ride may be missing.
+const EVENTS_SILENCE_MAX: Duration = Duration::from_secs(1);
+/// How long a round waits for the trips that it reads, and how many it reads at once.
+const TRIP_READS_PATIENCE: Duration = Duration::from_secs(1);
+const TRIP_READS_AT_ONCE: usize = 16;
 
 /// The drivers whose positions are sent, and the riders who get them.
 #[derive(Debug)]
@@ -50,6 +60,7 @@ pub struct Positions {
     last_pings: PerDriver<LastPing>,
     /// Location is not called before this time.
     unavailable_until: Mutex<Option<Instant>>,
+    last_event_at: Mutex<Option<Instant>>,
 }
 
 #[derive(Debug, Clone)]
@@ -76,6 +87,7 @@ impl Default for Positions {
             followed: Mutex::default(),
             last_pings: PerDriver::new(LAST_PING_KEPT),
             unavailable_until: Mutex::default(),
+            last_event_at: Mutex::default(),
         }
     }
 }
@@ -145,6 +157,15 @@ impl Positions {
                 recorded_ms,
             },
         );
+    }
+
+    pub(crate) fn note_trip_event(&self) {
+        *self.last_event_at.lock() = Some(Instant::now());
+    }
+
+    fn are_events_silent(&self) -> bool {
+        let last = *self.last_event_at.lock();
+        last.is_none_or(|last| last.elapsed() > EVENTS_SILENCE_MAX)
     }
 
     fn is_location_unavailable(&self) -> bool {
@@ -230,6 +251,12 @@ impl CarPosition {
     }
 }
 
+struct DuePosition<'a> {
+    trip: TripId,
+    followed: &'a Followed,
+    at: &'a CarPosition,
+}
+
 /// Those who get the positions of a trip's driver.
 pub(super) trait Audience {
     /// The trips that they follow.
@@ -287,7 +314,7 @@ impl PositionFeed {
         self.clock.sleep(SEND_INTERVAL).await;
         // With a fast clock, the city's interval is only a moment of real time.
         let rest = MIN_SEND_INTERVAL.saturating_sub(self.clock.to_real(SEND_INTERVAL));
-        tokio::time::sleep(rest).await;
+        sleep(rest).await;
     }
 
     /// Sends all connected riders the position of their driver.
@@ -304,21 +331,44 @@ impl PositionFeed {
         });
         for part in followed.chunks(DRIVERS_PER_CALL) {
             let positions = self.driver_positions(part).await;
-            for (trip, followed) in part {
-                if let Some(at) = positions.get(&followed.driver)
-                    && trips.is_due(*trip, &at.view)
-                {
-                    // The event of the end can be late, and the driver's way is private from then on.
-                    if at.is_free && self.has_left(*trip, followed.driver).await {
-                        continue;
-                    }
-                    let at = self.with_arrival(at.clone(), followed.next_stop.as_ref());
-                    audience.send(*trip, followed.rider, &at);
-                    // The arrival time takes a while to calculate.
-                    tokio::task::coop::consume_budget().await;
-                }
+            let due: Vec<DuePosition<'_>> = part
+                .iter()
+                .filter_map(|(trip, followed)| {
+                    let at = positions.get(&followed.driver)?;
+                    trips.is_due(*trip, &at.view).then_some(DuePosition {
+                        trip: *trip,
+                        followed,
+                        at,
+                    })
+                })
+                .collect();
+            let ended = self.find_ended(&due).await;
+            for due in due.iter().filter(|due| !ended.contains(&due.trip)) {
+                let at = self.with_arrival(due.at.clone(), due.followed.next_stop.as_ref());
+                audience.send(due.trip, due.followed.rider, &at);
+                // The arrival time takes a while to calculate.
+                tokio::task::coop::consume_budget().await;
             }
         }
+    }
+
+    /// The event of a ride's end can be late, and the driver's way is private from then on. So the
+    /// trip is read if the driver's app says that it is free, or if no events arrive.
+    async fn find_ended(&self, due: &[DuePosition<'_>]) -> HashSet<TripId> {
+        let is_silent = self.positions.are_events_silent();
+        let doubtful: Vec<(TripId, DriverId)> = due
+            .iter()
+            .filter(|due| is_silent || due.at.is_free)
+            .map(|due| (due.trip, due.followed.driver))
+            .collect();
+        stream::iter(doubtful)
+            .map(|(trip, driver)| async move { self.has_left(trip, driver).await.then_some(trip) })
+            .buffer_unordered(TRIP_READS_AT_ONCE)
+            // Riders see their car while the trip service hangs.
+            .take_until(sleep(self.peers.patience(TRIP_READS_PATIENCE)))
+            .filter_map(std::future::ready)
+            .collect()
+            .await
     }
 
     async fn has_left(&self, trip: TripId, driver: DriverId) -> bool {

@@ -140,6 +140,48 @@ async fn a_rider_gets_the_drivers_position_until_the_trip_ends() {
 }
 
 #[tokio::test]
+async fn without_events_a_rider_gets_no_position_after_the_office_has_ended_the_trip() {
+    let harness = Harness::open().await;
+    let name = rider();
+    let [ended, running] = [driver(), driver()].map(|driver| {
+        let mut taken = then(&offered(&driver, 2), State::InProgress, &driver);
+        taken.rider.clone_from(&name);
+        harness.peers.put(&taken);
+        let known = GetDriverPositionResponse {
+            position: Some(PICKUP),
+            ..GetDriverPositionResponse::default()
+        };
+        harness.peers.positions.lock().insert(driver, known);
+        taken
+    });
+    let mut app = harness.user(&name).ws("/v1/rider/ws").await;
+    for _ in 0..2 {
+        assert_eq!(app.receive().await["type"], "trip");
+    }
+    harness
+        .peers
+        .put(&then(&ended, State::Cancelled, &ended.driver));
+    let followed = async {
+        let mut trips = Vec::new();
+        while trips.len() < 2 {
+            let message = app.receive().await;
+            if message["type"] == "driver_position" {
+                trips.push(message["trip"].clone());
+            }
+        }
+        trips
+    };
+    let ticking = async {
+        loop {
+            harness.clock.advance(Duration::from_secs(2));
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    let trips = tokio::select! { trips = followed => trips, () = ticking => unreachable!() };
+    assert_eq!(trips, [id(&running.name); 2]);
+}
+
+#[tokio::test]
 async fn during_an_outage_of_location_the_rider_gets_the_last_ping() {
     let harness = Harness::open().await;
     let driver = driver();

@@ -120,6 +120,19 @@ async fn pings_of_a_second_phone_are_refused_during_a_trip() {
 }
 
 #[tokio::test]
+async fn a_phone_that_has_ended_its_ride_in_a_dead_spot_is_no_second_phone() {
+    let mut service = Service::start().await;
+    let before = ping(&service, north(0), 0, DriverStatus::OnTrip);
+    service.report(vec![before]).await;
+    service.manual_clock.advance(Duration::from_secs(120));
+    let stored = ping(&service, north(1_200), -60, DriverStatus::OnTrip);
+    service.report(vec![stored]).await;
+    service.manual_clock.advance(Duration::from_secs(1));
+    let free = ping(&service, north(2_400), 0, DriverStatus::Available);
+    assert_eq!(service.report(vec![free]).await, (1, 0, 0));
+}
+
+#[tokio::test]
 async fn positions_sent_after_a_tunnel_are_part_of_the_track() {
     let mut service = Service::start().await;
     let before = ping(&service, north(0), 0, DriverStatus::EnRoute);

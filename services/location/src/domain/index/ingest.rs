@@ -278,7 +278,7 @@ impl FleetIndex {
             extend_track_late(shard, entry, writer.source);
             return UpdateOutcome::Stale;
         }
-        if is_other_phone(attributes, point, position) {
+        if is_other_phone(shard, attributes, point, position) {
             return UpdateOutcome::OtherPhone;
         }
         if writer.source == Source::Ping {
@@ -339,13 +339,16 @@ impl FleetIndex {
 
 /// Whether a driver on a trip seems to be available or offline at a place that they cannot have
 /// reached. Then the app also runs on a second phone.
-fn is_other_phone(known: Attributes, at: Point, position: &Position) -> bool {
+fn is_other_phone(shard: &Shard, known: Attributes, at: Point, position: &Position) -> bool {
     if !Track::is_tracked(Status::from_bits(known.status_bits()))
         || Track::is_tracked(position.status)
     {
         return false;
     }
-    let later_s = (position.recorded_ms - known.recorded_ms()) as f64 / 1_000.0;
+    // The index dates a backlog to its arrival. The track has its real time.
+    let track = shard.tracks.get(&position.driver);
+    let known_ms = track.map_or(known.recorded_ms(), Track::end_ms);
+    let later_s = (position.recorded_ms - known_ms.min(known.recorded_ms())) as f64 / 1_000.0;
     at.distance_m(position.point) > SAME_CAR_M + SPEED_MAX_M_S * later_s
 }
 
