@@ -25,19 +25,20 @@ impl Streets {
 
     /// Blocks while the map is read. Returns `None` if there is no way, or the city has no streets.
     pub fn line(&self, from: Point, to: Point, area: Area) -> Option<Vec<Point>> {
-        self.roads(area)?.street_line(from, to)
-    }
-
-    /// Like [`Self::line`], for a car and with the turns.
-    pub(crate) fn directions(&self, from: Origin, to: Point, area: Area) -> Option<Directions> {
-        self.roads(area)?.directions(from, to)
-    }
-
-    fn roads(&self, area: Area) -> Option<&dyn RoadTimes> {
         if self.roads.has_streets() {
-            return Some(&*self.roads);
+            return self.roads.street_line(from, to);
         }
-        Some(self.of_map.get_or_init(|| self.read_map(area)).as_ref()?)
+        let of_map = self.of_map.get_or_init(|| self.read_map(area));
+        of_map.as_ref()?.street_line(from, to)
+    }
+
+    /// Like [`Self::line`], for a car and with the turns. The streets of a map have none, because
+    /// they would lead the wrong way along one-way streets.
+    pub(crate) fn directions(&self, from: Origin, to: Point, area: Area) -> Option<Directions> {
+        if self.roads.has_streets() {
+            return self.roads.directions(from, to);
+        }
+        self.line(from.at, to, area).map(Directions::without_turns)
     }
 
     fn read_map(&self, area: Area) -> Option<RoadGraph> {

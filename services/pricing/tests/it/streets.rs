@@ -122,6 +122,12 @@ async fn a_city_without_a_graph_draws_routes_on_the_streets_of_its_map() {
     )
     .unwrap();
     assert!(route(&service, PICKUP, DROPOFF).await.len() > 30);
+    let guided = GetRouteRequest {
+        with_turns: true,
+        ..route_request(PICKUP, DROPOFF)
+    };
+    let turns = find_route(&service, guided).await.turns;
+    assert_eq!(turns, [], "a map does not know one-way streets");
 }
 
 #[tokio::test]

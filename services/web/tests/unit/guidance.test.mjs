@@ -5,7 +5,7 @@ import { load } from './source.mjs';
 
 /** @typedef {[number, number]} Point */
 
-const { advance, announce, begin, chooseLanguage, legsLeft, measureRoute, roundDistance, sentence, setCountry, tilesAlong } = await load('tests/unit/guidance-parts.ts');
+const { advance, announce, begin, chooseLanguage, legsLeft, measureRoute, roundDistance, sentence, setCountry, steer, tilesAlong } = await load('tests/unit/guidance-parts.ts');
 
 /** @param {Point} point */
 const place = ([east, north]) => ({ lat: north / 111_195, lon: east / 111_195 });
@@ -195,4 +195,22 @@ test('the tiles of a long route are loaded from its start, up to a limit', () =>
   const tiles = tilesAlong([{ lat: 37.7793, lon: -122.4193 }, { lat: 38.7793, lon: -122.4193 }], 15);
   assert.ok(tiles.slice(0, 4).includes('15/5241/12664'), String(tiles));
   assert.ok(tiles.length >= 48 && tiles.length < 52);
+});
+
+test('a car without a reported heading faces where it has driven, even at a red light', () => {
+  /** @param {Point[]} points */
+  const heading = (points) =>
+    points.reduce((course, point, index) => steer(course, { ...place(point), at: index * 1_000, accuracy_m: 8, heading_deg: null, speed_cm_s: null }), undefined).last?.headingDeg;
+  const south = drive([[0, 0], [0, -50]]);
+  const waiting = Array.from({ length: 20 }, () => south.at(-1));
+  assert.equal(Math.round(heading(south)), 180);
+  assert.equal(Math.round(heading([...south, ...waiting])), 180);
+  assert.equal(heading(waiting), undefined);
+  assert.equal(heading([...south, ...drive([[0, -50], [30, -50]], 1)]), undefined);
+});
+
+test('a small roundabout is announced with its exit', () => {
+  chooseLanguage('en');
+  const route = routeThrough(corner, [{ kind: 'roundabout turn', modifier: 'right', exit: 2, line_index: 1 }]);
+  assert.ok(spoken(route, drive(corner)).includes('At the roundabout, take exit 2'));
 });

@@ -6,7 +6,7 @@ import type { Trip } from '../shift/shift';
 import { announce, type Announcement } from './announcements';
 import { sentence } from './instructions';
 import { legsLeft, type Leg } from './legs';
-import { advance, begin, CONFIRM_JUMP_MS, reportedHeading, type Progress } from './progress';
+import { advance, begin, CONFIRM_JUMP_MS, steer, type Course, type Progress } from './progress';
 import type { Route } from './route';
 import { fetchRoute, RouteStore, type RouteFailure } from './route-store';
 import { allowSpeech, speak, stopSpeaking } from './voice';
@@ -32,6 +32,7 @@ export class Guide {
 
   private readonly store = new RouteStore();
   private later: readonly Leg[] = [];
+  private course: Course | undefined;
   private spoken: Announcement | undefined;
   /** The last request for the current leg. */
   private request: { from: Place; since: number; isOpen: boolean } | undefined;
@@ -51,7 +52,9 @@ export class Guide {
       untracked(() => this.setLegs(legs?.current, legs?.later ?? []));
     });
     const stopPosition = effect(() => {
-      if (position.value) untracked(() => this.move());
+      if (!position.value) return;
+      this.course = steer(this.course, { ...position.value, at: Date.now() });
+      untracked(() => this.move());
     });
     const timer = setInterval(() => this.tick(), 1_000);
     addEventListener('click', allowSpeech, { once: true });
@@ -145,7 +148,7 @@ export class Guide {
   private async reroute({ leg, drive }: Guidance, car: Position): Promise<void> {
     const request = { from: car, since: performance.now(), isOpen: true };
     this.request = request;
-    const route = await fetchRoute(this.city, car, leg.to, reportedHeading(car) ?? drive?.progress.headingDeg);
+    const route = await fetchRoute(this.city, car, leg.to, drive?.progress.headingDeg ?? this.course?.last?.headingDeg);
     request.isOpen = false;
     const guidance = this.guidance.value;
     if (this.request !== request || !guidance) return;

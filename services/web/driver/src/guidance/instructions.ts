@@ -72,13 +72,13 @@ const arriving = texts(
 
 export const arrived = texts(
   { pickup: 'You have reached the pickup', stop: 'You have reached the stop', destination: 'You have reached the destination' },
-  { pickup: 'Sie haben den Abholort erreicht', stop: 'Sie haben den Zwischenhalt erreicht', destination: 'Sie haben das Ziel erreicht' },
+  { pickup: 'Abholort erreicht', stop: 'Zwischenhalt erreicht', destination: 'Ziel erreicht' },
 );
 
 const FOOT_M = 0.3048;
 
 export function isRoundabout({ kind }: Turn): boolean {
-  return kind === 'roundabout' || kind === 'rotary';
+  return kind === 'roundabout' || kind === 'rotary' || kind === 'roundabout turn';
 }
 
 /** What to do, without the street. */
@@ -120,7 +120,7 @@ export function sentence({ turn, stage, distanceM, following }: Announcement, go
 /** The screen has an icon for the roundabout. */
 function spokenAction(turn: Turn, goal: Goal): string {
   const words = actionOf(turn, goal);
-  return (isRoundabout(turn) && turn.exit) || turn.kind === 'roundabout turn' ? t().atRoundabout(inSentence(words)) : words;
+  return isRoundabout(turn) && turn.exit ? t().atRoundabout(inSentence(words)) : words;
 }
 
 function inSentence(words: string): string {

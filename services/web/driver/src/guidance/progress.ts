@@ -24,6 +24,13 @@ export interface Progress {
   leapM: number;
 }
 
+/** Where a car faces, whatever its route. */
+export interface Course {
+  trail: readonly Position[];
+  /** The last direction in which it drove, and where that was. */
+  last: { headingDeg: number; at: Position } | undefined;
+}
+
 /** Half of a wide street. The accuracy of the position is added. */
 const ON_ROUTE_M = 20;
 /** A position from the mobile network says nothing about the street. */
@@ -46,6 +53,15 @@ const STRAIGHTNESS = 0.8;
 const CORNER_STRAIGHTNESS = 0.6;
 /** The position of a car that stands among houses can drift this far. */
 const DRIFT_M = 100;
+
+/** Many phones report no heading, and none does at a red light. A car that has crept farther than `ON_ROUTE_M` may have turned. */
+export function steer(before: Course | undefined, at: Position): Course {
+  if (before && at.accuracy_m > USELESS_ACCURACY_M) return before;
+  const trail = since([...(before?.trail ?? []), at], CONFIRM_MS);
+  const headingDeg = reportedHeading(at) ?? (isDrive(trail) && !stands(at) ? bearing(trail[0]!, at) : undefined);
+  if (headingDeg !== undefined) return { trail, last: { headingDeg, at } };
+  return { trail, last: before?.last && metresBetween(before.last.at, at) <= ON_ROUTE_M ? before.last : undefined };
+}
 
 /** `nearM` is where the car was last, if the route is resumed. */
 export function begin(route: Route, car: Position, nearM = 0): Progress {

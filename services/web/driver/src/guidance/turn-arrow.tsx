@@ -16,6 +16,7 @@ const PATHS: Record<string, string> = {
 const KEEPING_LEFT = 'GB IE IM JE GG MT CY AU NZ JP IN PK BD LK NP TH MY SG ID HK MO ZA NA BW ZW ZM MZ KE TZ UG MU JM TT BB BS GY SR';
 /** The direction before a roundabout is taken this far from its entry, where the street has not begun to bend. */
 const APPROACH_M = 30;
+const ANGLES_DEG: Record<string, number> = { straight: 0, 'slight right': 45, right: 90, 'sharp right': 135, uturn: 180 };
 
 export function TurnArrow({ route, turn }: { route: Route; turn: Turn }): JSX.Element {
   const { kind, modifier } = turn;
@@ -30,17 +31,23 @@ export function TurnArrow({ route, turn }: { route: Route; turn: Turn }): JSX.El
 
 /** The ring has the number of the exit, and its arrow points where that exit leads. */
 function Roundabout({ route, turn }: { route: Route; turn: Turn }): JSX.Element {
-  const exit = route.turns.find((one) => one.kind.startsWith('exit ') && one.alongM >= turn.alongM);
-  const angle = exit ? angleBetween(bearingAt(route, turn.alongM - APPROACH_M), bearingAt(route, exit.alongM + APPROACH_M / 3)) : 0;
+  const angle = exitAngle(route, turn);
   return (
     <g stroke-width="4">
       <circle cx="24" cy="24" r="10" />
       <path d="M24 46V34" />
       {/* The arrow must not cover the entry. */}
-      {exit && <path d="M24 14V2m-6 5.500L24 2l6 5.500" transform={`rotate(${Math.max(-140, Math.min(140, angle))} 24 24)`} />}
+      {angle !== undefined && <path d="M24 14V2m-6 5.500L24 2l6 5.500" transform={`rotate(${Math.max(-140, Math.min(140, angle))} 24 24)`} />}
       <text x="24" y="28.500" fill="currentColor" stroke="none" font-size="13" font-weight="700" text-anchor="middle">
         {turn.exit}
       </text>
     </g>
   );
+}
+
+/** Positive to the right. A small roundabout is one turn, whose modifier is the direction of its exit. */
+function exitAngle(route: Route, { kind, modifier, alongM }: Turn): number | undefined {
+  if (kind === 'roundabout turn') return (ANGLES_DEG[modifier.replace('left', 'right')] ?? 0) * (modifier.endsWith('right') ? 1 : -1);
+  const exit = route.turns.find((one) => one.kind.startsWith('exit ') && one.alongM >= alongM);
+  return exit && angleBetween(bearingAt(route, alongM - APPROACH_M), bearingAt(route, exit.alongM + APPROACH_M / 3));
 }
