@@ -25,26 +25,39 @@ city_time_ms() {
     echo $((base_ms + ($(date +%s%3N) - epoch_ms) * speed))
 }
 
-# Arguments: a driver's token, the path of the API, and the city. Reports the driver at the pickup, and accepts their offer.
-accept_offer() {
-    local ping offer
+# Reports `driver` at the pickup in a city, and answers their offer. Succeeds once `trip` has any driver, or has ended.
+answer_offers() {
+    local ping offer answer=decline
     ping=$(jq --argjson now "$(city_time_ms)" '. + { recorded_at_ms: $now, status: "available" }' <<<"$PICKUP")
-    call "$1" "$2/driver/pings" --json "{\"city\": \"$3\", \"pings\": [$ping]}" &&
-        offer=$(call "$1" "$2/driver/current" | jq --exit-status .offer) &&
-        call "$1" "$2/trips/$(jq -r .trip <<<"$offer")/accept" --json "$(jq '{ epoch }' <<<"$offer")"
+    call "$driver" "$api/driver/pings" --json "{\"city\": \"$1\", \"pings\": [$ping]}" || return
+    if offer=$(call "$driver" "$api/driver/current" | jq --exit-status .offer); then
+        [ "$(jq -r .trip <<<"$offer")" != "$trip" ] || answer=accept
+        call "$driver" "$api/trips/$(jq -r .trip <<<"$offer")/$answer" --json "$(jq '{ epoch }' <<<"$offer")" || return
+    fi
+    call "$traveller" "$api/trips/$trip" | jq --exit-status '.state | . != "REQUESTED" and . != "OFFERED"'
 }
 
-# Orders a ride in a city, which a new driver accepts. Sets `api`, `driver` and `trip`.
+# Orders a ride in a city, which a new driver accepts. Sets `api`, `driver`, `trip` and `first_trip`. The two differ if a simulated
+# driver was faster: an offer lasts only seconds of real time.
 order_in() {
     local city=$1 cell quote
     eventually "the gateway lists the city $city" cell_of "$city"
     cell=$(cell_of "$city")
     api=${cell:+/cells/$cell}/v1
     driver=$(new_token driver)
-    quote=$(call "$traveller" "$api/quotes" --json "{\"city\": \"$city\", \"pickup\": $PICKUP, \"dropoff\": $DROPOFF}")
-    trip=$(call "$traveller" "$api/trips" --header "Idempotency-Key: $(</proc/sys/kernel/random/uuid)" \
-        --json "$(jq '{ quote_token: .token }' <<<"$quote")" | jq -r .id)
-    eventually "a driver in $city has accepted the trip $trip" accept_offer "$driver" "$api" "$city"
+    first_trip=
+    for _ in {1..10}; do
+        quote=$(call "$traveller" "$api/quotes" --json "{\"city\": \"$city\", \"pickup\": $PICKUP, \"dropoff\": $DROPOFF}")
+        trip=$(call "$traveller" "$api/trips" --header "Idempotency-Key: $(</proc/sys/kernel/random/uuid)" \
+            --json "$(jq '{ quote_token: .token }' <<<"$quote")" | jq -r .id)
+        first_trip=${first_trip:-$trip}
+        eventually "a driver in $city has accepted the trip $trip" answer_offers "$city"
+        [ "$(call "$driver" "$api/driver/current" | jq -r .trip.id)" != "$trip" ] || return 0
+        # It may have ended already.
+        call "$traveller" "$api/trips/$trip/cancel" --header "Idempotency-Key: $(</proc/sys/kernel/random/uuid)" \
+            --json '{"reason": "CHANGED_MIND"}' >/dev/null || true
+    done
+    die "other drivers have taken ten trips in $city"
 }
 
 # Drives the ride of `order_in`.
@@ -62,7 +75,7 @@ step_of_driver() {
 
 # Takes a ride in a city with a new driver, and prints the id of the trip.
 travel_in() {
-    local api driver trip
+    local api driver trip first_trip
     order_in "$1"
     drive
     echo "$trip"
