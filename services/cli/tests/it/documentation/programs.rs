@@ -37,6 +37,7 @@ pub const NOT_CHECKED: &[(&str, &str)] = &[
     ("sudo", "changes the reader's machine"),
     ("tar", "a tool of the system"),
     ("tr", "a tool of the system"),
+    ("now_ms", "the scenario `tutorial` runs it"),
     ("uuidgen", "a tool of the system"),
 ];
 const CONTAINERS_OF_HEXCAB: [&str; 3] = ["hexcab", "topics", "sign-in"];
