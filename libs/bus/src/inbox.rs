@@ -6,8 +6,12 @@
 //! because nobody knows whether they had their effect. The [`crate::Consumer`] sends them to the
 //! dead letters, whichever failure the handler returns.
 
-use hexcab_pg::PgError;
+use std::collections::HashSet;
+
+use hexcab_pg::{PgError, column};
+use hexcab_types::EventId;
 use sqlx::PgConnection;
+use uuid::Uuid;
 
 use crate::{Incoming, consumer::has_database_error};
 
@@ -25,17 +29,32 @@ pub async fn first_time(
     consumer: &str,
     event: &Incoming,
 ) -> Result<bool, PgError> {
+    Ok(!record_new(connection, consumer, &[event]).await?.is_empty())
+}
+
+/// Like [`first_time`], for many events in one statement. Returns the ids of those that this
+/// consumer has not handled yet.
+///
+/// # Errors
+/// See [`first_time`].
+pub async fn record_new(
+    connection: &mut PgConnection,
+    consumer: &str,
+    events: &[&Incoming],
+) -> Result<HashSet<EventId>, PgError> {
     // Not a read followed by a write: of two consumers with the same event, only one can insert.
-    let done = sqlx::query(
-        "INSERT INTO inbox (consumer, event_id, kind, subject) VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING",
+    let new: Vec<Uuid> = sqlx::query_scalar(
+        "INSERT INTO inbox (consumer, event_id, kind, subject)
+         SELECT $1, * FROM unnest($2::uuid[], $3::text[], $4::text[])
+         ON CONFLICT DO NOTHING RETURNING event_id",
     )
     .bind(consumer)
-    .bind(event.id.uuid())
-    .bind(&event.kind)
-    .bind(&event.subject)
-    .execute(connection)
+    .bind(column(events, |event| event.id.uuid()))
+    .bind(column(events, |event| event.kind.as_str()))
+    .bind(column(events, |event| event.subject.as_str()))
+    .fetch_all(connection)
     .await?;
-    Ok(done.rows_affected() == 1)
+    Ok(new.into_iter().map(EventId::from).collect())
 }
 
 /// Whether the inbox rejected the event because it is older than the inbox's records.

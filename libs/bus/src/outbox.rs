@@ -7,7 +7,9 @@
 
 pub(crate) mod expected;
 
-use hexcab_pg::{PgError, named};
+use std::slice;
+
+use hexcab_pg::{PgError, column, named};
 use hexcab_types::EventId;
 use sqlx::PgConnection;
 use uuid::Uuid;
@@ -43,19 +45,36 @@ pub async fn append_with_id(
     id: EventId,
     event: &Outgoing,
 ) -> Result<(), PgError> {
+    insert(connection, &[id.uuid()], slice::from_ref(event)).await
+}
+
+/// Like [`append`], for many events in one statement. They are published in this order.
+///
+/// # Errors
+/// If Postgres rejects the statement.
+pub async fn append_all(connection: &mut PgConnection, events: &[Outgoing]) -> Result<(), PgError> {
+    insert(connection, &column(events, |_| new_id().uuid()), events).await
+}
+
+async fn insert(
+    connection: &mut PgConnection,
+    ids: &[Uuid],
+    events: &[Outgoing],
+) -> Result<(), PgError> {
     named!(
         query,
         "INSERT INTO outbox (event_id, topic, key, kind, source, subject, occur_time, traceparent, payload)
-         VALUES ($event_id, $topic, $key, $kind, $source, $subject, $occur_time, $traceparent, $payload)",
-        event_id = id.uuid(),
-        topic = event.topic,
-        key = &event.key,
-        kind = &event.kind,
-        source = event.source,
-        subject = &event.subject,
-        occur_time = event.time,
-        traceparent = &event.traceparent,
-        payload = &event.payload,
+         SELECT * FROM unnest($ids::uuid[], $topics::text[], $keys::text[], $kinds::text[], $sources::text[], $subjects::text[],
+                              $times::timestamptz[], $traceparents::text[], $payloads::bytea[])",
+        ids,
+        topics = column(events, |event| event.topic),
+        keys = column(events, |event| event.key.as_str()),
+        kinds = column(events, |event| event.kind.as_str()),
+        sources = column(events, |event| event.source),
+        subjects = column(events, |event| event.subject.as_str()),
+        times = column(events, |event| event.time),
+        traceparents = column(events, |event| event.traceparent.as_deref()),
+        payloads = column(events, |event| event.payload.as_slice()),
     )
     .execute(connection)
     .await?;

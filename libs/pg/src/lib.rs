@@ -46,6 +46,7 @@ use single_statement::StatementPool;
 pub use error::{PgError, PgFailure, invalid_row};
 pub use page::push_page;
 pub use schema::MIGRATION_SESSION;
+pub use statement::column;
 pub use tx::Tx;
 
 static CONNECTIONS: Gauge = Gauge::new(

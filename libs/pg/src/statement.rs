@@ -41,6 +41,11 @@ macro_rules! named {
     (@value $name:ident $value:expr) => { $value };
 }
 
+/// One value of each row, for a statement that takes its rows as arrays and calls `unnest`.
+pub fn column<'a, R, T>(rows: &'a [R], value: impl FnMut(&'a R) -> T) -> Vec<T> {
+    rows.iter().map(value).collect()
+}
+
 pub trait Parameters {
     /// The names of the values, in the order in which [`Self::bind`] binds them.
     fn names() -> Vec<&'static str>;

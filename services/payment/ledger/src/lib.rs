@@ -9,7 +9,8 @@
 //! - [`Account`], [`TransferPurpose`], [`Transfer`] and [`TransferId`] describe what a caller
 //!   submits.
 //! - [`submit`] applies a group in the caller's open SERIALIZABLE transaction, either completely or
-//!   not at all. Submitting the same group again changes nothing.
+//!   not at all. Submitting the same group again changes nothing. [`submit_all`] applies many groups
+//!   with as few statements as one.
 //! - [`balances`], [`trial_balance`] and [`statement`] read the ledger.
 //! - [`LedgerState`] holds the rules as pure code. [`submit`] uses it to decide on the rows that it
 //!   has read from Postgres.
@@ -79,7 +80,7 @@ pub use reads::{Balance, balances, trial_balance, unsettled_balances};
 pub use refusal::Refusal;
 pub use state::{AccountKey, LedgerState};
 pub use statement::{Period, Statement, StatementLine, statement};
-pub use store::submit;
+pub use store::{submit, submit_all};
 pub use transfer::{AMOUNT_MAX_MINOR, Action, GROUP_MAX, Movement, Transfer, TransferId};
 
 /// The Postgres role of the payment service, for `Pg::connect_as`. It may add transfers but cannot

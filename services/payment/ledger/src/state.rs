@@ -132,7 +132,7 @@ impl LedgerState {
         })
     }
 
-    fn apply(&mut self, changes: GroupChanges) {
+    pub(crate) fn apply(&mut self, changes: GroupChanges) {
         let GroupChanges {
             transfers,
             totals,

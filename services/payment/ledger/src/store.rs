@@ -19,7 +19,7 @@ use sqlx::PgConnection;
 
 use crate::{
     AccountKey, LedgerError, LedgerState, SubmitStatus, Transfer, TransferId, rows,
-    state::{Decision, PendingStatus, PendingTransfer},
+    state::{Decision, GroupChanges, PendingStatus, PendingTransfer},
 };
 
 /// Applies a group in the caller's open SERIALIZABLE transaction, completely or not at all.
@@ -42,7 +42,7 @@ pub async fn submit(
     load_pendings(conn, &mut state, group).await?;
     load_accounts(conn, &mut state, group).await?;
     let refusal = match state.decide(group) {
-        Ok(Decision::Apply(changes)) => match rows::add(conn, &changes).await? {
+        Ok(Decision::Apply(changes)) => match rows::add(conn, &[changes]).await? {
             0 => None, // all of these ids exist already
             _ => return Ok(SubmitStatus::Applied),
         },
@@ -61,6 +61,44 @@ pub async fn submit(
             Err(LedgerError::Unreadable(format!("transfer {}", group[0].id)))
         }
     }
+}
+
+/// Like [`submit`] for each group in turn. If all are new and accepted, it needs no more statements
+/// than one of them.
+///
+/// # Errors
+/// See [`submit`]. Earlier groups may have been applied, so the transaction must be rolled back.
+pub async fn submit_all(
+    conn: &mut PgConnection,
+    groups: &[Vec<Transfer>],
+) -> Result<(), LedgerError> {
+    if groups.len() > 1 && submit_new(conn, groups).await? {
+        return Ok(());
+    }
+    for group in groups {
+        submit(conn, group).await?;
+    }
+    Ok(())
+}
+
+/// Returns false if a group exists or is refused. Only [`submit`] can tell these cases apart.
+async fn submit_new(
+    conn: &mut PgConnection,
+    groups: &[Vec<Transfer>],
+) -> Result<bool, LedgerError> {
+    let transfers = groups.concat();
+    let mut state = LedgerState::default();
+    load_pendings(conn, &mut state, &transfers).await?;
+    load_accounts(conn, &mut state, &transfers).await?;
+    let mut accepted: Vec<GroupChanges> = Vec::new();
+    for group in groups {
+        let Ok(Decision::Apply(changes)) = state.decide(group) else {
+            return Ok(false);
+        };
+        state.apply(changes.clone());
+        accepted.push(changes);
+    }
+    Ok(rows::add(conn, &accepted).await? == transfers.len() as u64)
 }
 
 /// Locks the open pending transfers that the group resolves. For the others, loads whether they

@@ -1,4 +1,4 @@
-//! Inserts a group of transfers with one statement. Each column is sent as an array.
+//! Inserts groups of transfers with one statement. Each column is sent as an array.
 
 use hexcab_pg::{PgError, named};
 use hexcab_types::Timestamp;
@@ -56,21 +56,23 @@ impl Columns {
     }
 }
 
-/// Inserts the transfers of a group and returns how many were new. The schema refuses a group of
+/// Inserts the transfers of the groups and returns how many were new. The schema refuses a group of
 /// which only some transfers exist.
 pub(crate) async fn add(
     conn: &mut PgConnection,
-    GroupChanges { transfers, .. }: &GroupChanges,
+    groups: &[GroupChanges],
 ) -> Result<u64, LedgerError> {
     let mut columns = Columns::default();
-    for (n, accepted) in transfers.iter().enumerate() {
-        columns.push(
-            // A group has the id of its first transfer.
-            transfers[0].transfer.id.uuid(),
-            n + 1,
-            transfers.len(),
-            accepted,
-        );
+    for GroupChanges { transfers, .. } in groups {
+        for (n, accepted) in transfers.iter().enumerate() {
+            columns.push(
+                // A group has the id of its first transfer.
+                transfers[0].transfer.id.uuid(),
+                n + 1,
+                transfers.len(),
+                accepted,
+            );
+        }
     }
     let added = named!(
         query,

@@ -5,6 +5,7 @@
 
 mod contention;
 mod guards;
+mod many_groups;
 mod model;
 mod model_comparison;
 mod months;
