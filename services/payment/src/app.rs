@@ -40,10 +40,9 @@ use crate::{
 /// The migrations of the service's own tables.
 pub static MIGRATOR: sqlx::migrate::Migrator = sqlx::migrate!("./migrations");
 
-/// How many events are handled in one transaction at most. A third of them concerns payments, and
-/// each of these needs up to four round trips to Postgres. Results of the processor are recorded
-/// between these transactions.
-const EVENTS_TOGETHER: usize = 64;
+/// How many events are handled in one transaction at most. A third of them concerns payments.
+/// Results of the processor are recorded between these transactions.
+const EVENTS_TOGETHER: usize = 256;
 /// Size of the connection pool that uses the table owner's role, for the relay and the ledger's
 /// months.
 const OWNER_CONNECTIONS: u32 = 3;

@@ -56,20 +56,24 @@ impl Handler for TripListener {
 
     async fn handle_together(&self, events: &[Incoming]) -> Result<(), Failure> {
         let mut updates = Vec::new();
+        let mut assigned = Vec::new();
         for event in events {
             if event.topic == topic::IDENTITY {
                 self.erase(event).await?;
             } else {
                 let update = events::read(event, |city| self.has_taxed_fees(city))?;
                 updates.extend(update.map(|update| (event, update)));
+                assigned.extend(events::assigned_card_trip(event));
             }
         }
+        let store = IntentStore::new(self.store.clone());
         if !updates.is_empty() {
-            let applied = IntentStore::new(self.store.clone())
-                .apply_trip_updates(&updates)
-                .await;
-            applied.map_err(failure)?;
+            store.apply_trip_updates(&updates).await.map_err(failure)?;
             self.wake.notify_one();
+        }
+        if !assigned.is_empty() {
+            let moved = store.prioritize_holds(&assigned).await;
+            moved.map_err(|error| Failure::Dependency(error.into()))?;
         }
         Ok(())
     }

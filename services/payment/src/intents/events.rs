@@ -5,7 +5,7 @@ use hexcab_proto::{
     convert::{self, FieldError},
     trip::v1::{self as trip, trip_event},
 };
-use hexcab_types::{BasisPoints, EventId, Money, Timestamp};
+use hexcab_types::{BasisPoints, EventId, Money, Timestamp, TripId};
 
 use super::domain::{
     Charge, DriverPay, Ending, Method,
@@ -77,6 +77,16 @@ pub fn read(
         Some(_) | None => payment(event, incoming.id, has_taxed_fees),
     };
     said.map_err(|error| Failure::Poison(error.to_string()))
+}
+
+/// The trip of an event, if it is paid by card and a driver is on the way.
+pub(crate) fn assigned_card_trip(incoming: &Incoming) -> Option<TripId> {
+    let trip = incoming.decode::<trip::TripEvent>().ok()?.after?;
+    let is_assigned = trip.state() == trip::State::EnRoute;
+    let is_by_card = trip.payment_method() == trip::PaymentMethod::Card;
+    TripId::from_name(&trip.name)
+        .ok()
+        .filter(|_| is_assigned && is_by_card)
 }
 
 fn edited(

@@ -6,7 +6,7 @@
 //! - [`IntentStore::lease_steps`] leases the steps that are due. The steps of one intent run
 //!   strictly in order.
 //! - Phase C: [`IntentStore::record`] writes the result, the ledger transfers and the outbox row
-//!   and completes the step in one transaction.
+//!   and completes the step in one transaction, which can have the results of many steps.
 //! - [`ProcessorReports`] records disputes, refunds that a bank has returned, and refunds that
 //!   somebody made at the processor.
 //!
@@ -21,6 +21,7 @@ use super::domain::{Intent, Step};
 use crate::{cards::domain::card::ChargedCard, database::Database};
 pub use reads::IntentWithDetails;
 
+pub(crate) use steps::StepResult;
 pub use work::LeasedStep;
 
 pub(crate) mod adopted_refunds;
@@ -29,6 +30,7 @@ mod confirmations;
 pub(crate) mod corrections;
 pub(crate) mod disputes;
 pub(crate) mod due;
+mod intent_rows;
 pub(crate) mod intents;
 mod lost_payments;
 mod open_confirmation;
@@ -38,6 +40,7 @@ mod returned_refunds;
 mod steps;
 mod trip_events;
 pub(crate) mod work;
+mod writes;
 
 pub use self::open_confirmation::Confirmation;
 pub use self::trip_events::CONSUMER;

@@ -12,6 +12,7 @@
 //! [`super::domain::plan`] decides what a response of the processor means.
 
 mod lost_period;
+mod recorder;
 
 use std::{sync::Arc, time::Duration};
 
@@ -23,7 +24,7 @@ use tokio::sync::{Notify, OnceCell, Semaphore};
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument as _, Span};
 
-use self::lost_period::LostPeriod;
+use self::{lost_period::LostPeriod, recorder::Recorder};
 use super::{
     crash,
     domain::{
@@ -62,6 +63,7 @@ const READS_AT_ONCE: usize = 4;
 #[derive(Clone)]
 pub struct Worker {
     store: IntentStore,
+    recorder: Arc<Recorder>,
     processor: Arc<dyn Processor>,
     wake: Arc<Notify>,
     reads: Arc<Semaphore>,
@@ -71,8 +73,10 @@ pub struct Worker {
 impl Worker {
     /// Creates a worker that looks for due steps whenever `wake` is notified.
     pub fn new(store: Database, processor: Arc<dyn Processor>, wake: Arc<Notify>) -> Self {
+        let store = IntentStore::new(store);
         Self {
-            store: IntentStore::new(store),
+            recorder: Arc::new(Recorder::new(store.clone())),
+            store,
             processor,
             wake,
             reads: Arc::new(Semaphore::new(READS_AT_ONCE)),
@@ -134,7 +138,7 @@ impl Worker {
         };
         let recorded = match next {
             NextAction::Call(call) => self.call(claim, &call).await,
-            NextAction::Record(command) => self.store.record(claim, &command).await,
+            NextAction::Record(command) => self.recorder.record(claim, &command).await,
             NextAction::Close => self.store.close(claim).await,
             NextAction::Stuck => {
                 self.retry_after_error(claim, "this step is not possible in the intent's state")
@@ -158,7 +162,7 @@ impl Worker {
         match result {
             ProcessorResult::Known(command) => {
                 tracing::info!(?command, "the processor responded");
-                self.store.record(claim, &command).await
+                self.recorder.record(claim, &command).await
             }
             ProcessorResult::Lost(why) => {
                 tracing::warn!(
@@ -232,7 +236,7 @@ impl Worker {
         };
         if let Some(declined) = declined {
             tracing::info!("the rider did not confirm the payment in time");
-            return self.store.record(claim, &declined).await;
+            return self.recorder.record(claim, &declined).await;
         }
         let why = format!("the unconfirmed payment could not be cancelled: {result:?}");
         self.store

@@ -23,6 +23,7 @@ mod events;
 mod exchanges;
 mod failed_captures;
 mod faulty_processor;
+mod group_commit;
 mod guards;
 mod invoice_cards;
 mod invoices;

@@ -9,6 +9,7 @@ use hexcab_payment::{
     domain::{State, StepKind},
     processor::{Failure, Processor as _, http::HttpProcessor},
 };
+use hexcab_proto::trip::v1 as trip;
 use hexcab_types::Timestamp;
 use parking_lot::Mutex;
 use serde_json::json;
@@ -16,7 +17,7 @@ use tokio::net::TcpListener;
 
 use crate::{
     cards::VISA,
-    rig::{Ride, Rig, TIMEOUT_MS},
+    rig::{Ride, Rig, TIMEOUT_MS, incoming},
 };
 
 /// A client for a processor with these routes.
@@ -68,6 +69,32 @@ async fn requests_wait_for_the_configured_rate() {
         assert_eq!(found, Ok(None));
     }
     assert!(began.elapsed().as_millis() >= 500);
+}
+
+#[tokio::test]
+async fn the_hold_of_a_trip_with_a_driver_overtakes_those_that_wait() {
+    let rig = Rig::start().await;
+    let [waiting, assigned] = [(); 2].map(|()| Ride::new());
+    rig.deliver(&waiting.requested()).await;
+    let wait = "UPDATE work SET due_at = due_at - interval '8 minutes'";
+    sqlx::query(wait).execute(rig.pg.pool()).await.unwrap();
+    let after = trip::Trip {
+        state: trip::State::EnRoute.into(),
+        ..assigned.driven()
+    };
+    let accepted = incoming(
+        after,
+        trip::trip_event::Event::OfferAccepted(trip::OfferAccepted::default()),
+    );
+    rig.deliver_together(&[assigned.requested(), accepted])
+        .await
+        .unwrap();
+    for expected in [assigned.trip, waiting.trip] {
+        assert_eq!(
+            rig.store.claim().await.unwrap().unwrap().intent.trip,
+            expected
+        );
+    }
 }
 
 #[tokio::test]

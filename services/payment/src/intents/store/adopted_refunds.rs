@@ -12,7 +12,7 @@ use super::{
     charges_and_refunds::{self, AnswerTarget},
     intents,
     refunds_and_tips::new_refund,
-    steps::apply_event,
+    writes::apply_event,
 };
 use crate::{
     cards::{

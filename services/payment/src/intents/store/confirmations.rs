@@ -8,9 +8,8 @@ use hexcab_types::Timestamp;
 use super::{
     Claim, IntentStore,
     charges_and_refunds::{self, AnswerTarget},
-    intents,
-    steps::apply_event,
-    work,
+    intents, work,
+    writes::apply_event,
 };
 use crate::{
     database::StoreError,

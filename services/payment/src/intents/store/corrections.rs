@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 pub(crate) use self::rows::fetch;
 use super::{
-    IntentStore, charges_and_refunds, intents, refunds_and_tips::begin_refund,
+    IntentStore, charges_and_refunds, intent_rows, intents, refunds_and_tips::begin_refund,
     refunds_and_tips::new_refund,
 };
 use crate::{
@@ -149,7 +149,7 @@ impl IntentStore {
             .map_err(CorrectionError::Entry)?;
 
         if let Some(free) = &free {
-            intents::supersede(conn, free.id).await?;
+            intent_rows::supersede(conn, free.id).await?;
         }
         let notice = TripNotice {
             method,
@@ -166,8 +166,8 @@ impl IntentStore {
             ..*ordered
         };
         let trace = hexcab_telemetry::current_traceparent();
-        let (intent, _) = self
-            .apply_notice(conn, None, &notice, &[], trace.as_deref(), now)
+        let intent = self
+            .open_settled(conn, &notice, trace.as_deref(), now)
             .await?;
         let intent = intent.ok_or(RequestError::NoIntent)?;
         let correction = new_correction(

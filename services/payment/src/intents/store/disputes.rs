@@ -7,7 +7,7 @@
 use hexcab_types::{Money, Timestamp};
 use sqlx::PgConnection;
 
-use super::{ProcessorReports, charges_and_refunds, intents, steps::apply_event};
+use super::{ProcessorReports, charges_and_refunds, intents, writes::apply_event};
 use crate::{
     cards::{
         domain::debt_payment::DebtPayment,

@@ -1,8 +1,8 @@
-//! The rows of the table `intents`, and their conversion to [`Intent`].
+//! Reads the rows of the table `intents`, and converts them to [`Intent`].
 
-use hexcab_pg::named;
+use hexcab_pg::column;
 use hexcab_types::{
-    CardId, Currency, EventId, IntentId, Money, Page, PageToken, RiderId, Timestamp, TripId,
+    Currency, EventId, IntentId, Money, Page, PageToken, RiderId, Timestamp, TripId,
 };
 use sqlx::PgConnection;
 use uuid::Uuid;
@@ -173,31 +173,6 @@ pub fn state_name(intent: &Intent) -> &'static str {
     }
 }
 
-/// The name of the step whose result is unknown.
-const fn unanswered_step(state: &State) -> Option<&'static str> {
-    if let State::Unknown(unanswered) = state {
-        Some(unanswered.step().as_str())
-    } else {
-        None
-    }
-}
-
-fn decline_code(state: &State) -> Option<&str> {
-    match state {
-        State::Declined { code, .. } | State::CaptureFailed { code, .. } => Some(code),
-        State::RequiresHold
-        | State::Held(_)
-        | State::Captured { .. }
-        | State::Voided { .. }
-        | State::Unknown(_)
-        | State::AwaitsPaymentInCar
-        | State::PaidInCar
-        | State::Owed { .. }
-        | State::AwaitsBilling
-        | State::Billed => None,
-    }
-}
-
 pub async fn by_trip(conn: &mut PgConnection, trip: TripId) -> Result<Option<Intent>, StoreError> {
     let sql = format!("SELECT {COLUMNS} FROM intents WHERE trip = $1 AND NOT is_superseded");
     let row: Option<Row> = sqlx::query_as(sqlx::AssertSqlSafe(sql))
@@ -260,6 +235,18 @@ pub async fn fetch(conn: &mut PgConnection, id: IntentId) -> Result<Intent, Stor
     row.try_into()
 }
 
+pub(super) async fn by_ids(
+    conn: &mut PgConnection,
+    ids: &[IntentId],
+) -> Result<Vec<Intent>, StoreError> {
+    let sql = format!("SELECT {COLUMNS} FROM intents WHERE id = ANY($1)");
+    let rows: Vec<Row> = sqlx::query_as(sqlx::AssertSqlSafe(sql))
+        .bind(column(ids, |id| id.uuid()))
+        .fetch_all(conn)
+        .await?;
+    rows.into_iter().map(Intent::try_from).collect()
+}
+
 /// Lists a page of intents, newest first, and returns the token of the next page. An empty `states`
 /// selects all states.
 pub async fn list(
@@ -296,176 +283,4 @@ pub async fn list(
         id: last.id.uuid(),
     });
     Ok((intents, next))
-}
-
-/// Inserts a new intent. A card trip is paid with the chosen card, also if the rider removed it a
-/// moment ago. If there is none, or it was removed before, the card pays that is the rider's
-/// default now.
-///
-/// The processor loses a removed card after five minutes ([`crate::cards::store::cards`]), which is
-/// later than this transaction ends.
-pub async fn insert(
-    conn: &mut PgConnection,
-    intent: &Intent,
-    chosen: Option<CardId>,
-    is_rider_absent: bool,
-) -> Result<(), StoreError> {
-    named!(
-        query,
-        "INSERT INTO intents (id, trip, rider, method, state, currency, amount_minor, version, created_at, updated_at, trip_event,
-                              rider_absent, card)
-         VALUES ($id, $trip, $rider, $method, $state, $currency, $amount_minor, $version, $created_at, $updated_at,
-                 $trip_event, $is_rider_absent,
-                 (SELECT id FROM cards
-                  WHERE rider = $rider AND $method = 'CARD'
-                    AND (is_default OR (id = $chosen_card AND coalesce(removed_at > now() - interval '4 minutes', true)))
-                  ORDER BY id IS NOT DISTINCT FROM $chosen_card DESC LIMIT 1))",
-        id = intent.id.uuid(),
-        trip = intent.trip.uuid(),
-        rider = intent.rider.uuid(),
-        method = intent.method.as_str(),
-        state = state_name(intent),
-        currency = intent.amount.currency.code(),
-        amount_minor = intent.amount.minor,
-        version = intent.version,
-        created_at = intent.created_at,
-        updated_at = intent.updated_at,
-        chosen_card = chosen.map(CardId::uuid),
-        trip_event = intent.trip_event.map(EventId::uuid),
-        is_rider_absent,
-    )
-    .execute(conn)
-    .await?;
-    Ok(())
-}
-
-/// Stores the payment method that an operator has chosen, so the rider is not at their phone.
-pub(super) async fn save_method(
-    conn: &mut PgConnection,
-    intent: &Intent,
-    chosen: Option<CardId>,
-) -> Result<(), StoreError> {
-    named!(
-        query,
-        "UPDATE intents i
-         SET method = $method, state = $state, amount_minor = $amount_minor, updated_at = $updated_at, trip_event = $trip_event,
-             rider_absent = true,
-             card = (SELECT id FROM cards
-                     WHERE rider = i.rider AND $method = 'CARD' AND (is_default OR (id = $chosen_card AND removed_at IS NULL))
-                     ORDER BY id IS NOT DISTINCT FROM $chosen_card DESC LIMIT 1)
-         WHERE id = $id",
-        id = intent.id.uuid(),
-        method = intent.method.as_str(),
-        state = state_name(intent),
-        amount_minor = intent.amount.minor,
-        updated_at = intent.updated_at,
-        chosen_card = chosen.map(CardId::uuid),
-        trip_event = intent.trip_event.map(EventId::uuid),
-    )
-    .execute(conn)
-    .await?;
-    Ok(())
-}
-
-/// Stores how the trip ended, and how it was paid in the car. The name of the state follows the
-/// method.
-pub async fn save_ending(
-    conn: &mut PgConnection,
-    intent: &Intent,
-    ending: &Ending,
-    event: EventId,
-) -> Result<(), StoreError> {
-    let charge = &ending.charge;
-    named!(
-        query,
-        "UPDATE intents
-         SET ended_as = $ended_as, ended_at = $ended_at, charge_minor = $charge_minor, driver = $driver,
-             driver_due_minor = $driver_due_minor, tax_minor = $tax_minor, extras_minor = $extras_minor,
-             rounding_minor = $rounding_minor, trip_event = $trip_event, method = $method,
-             state = CASE WHEN method = $method THEN state ELSE $state END,
-             decline_code = CASE WHEN method = $method THEN decline_code END
-         WHERE id = $id",
-        id = intent.id.uuid(),
-        ended_as = ending.kind.as_str(),
-        ended_at = ending.at,
-        charge_minor = charge.amount.minor,
-        driver = charge.driver.map(|pay| pay.driver.uuid()),
-        driver_due_minor = charge.driver_due().minor,
-        tax_minor = charge.tax.minor,
-        extras_minor = charge.extras.minor,
-        rounding_minor = charge.rounding.minor,
-        trip_event = event.uuid(),
-        method = intent.method.as_str(),
-        state = state_name(intent),
-    )
-    .execute(conn)
-    .await?;
-    Ok(())
-}
-
-/// Makes room for another intent of the same trip. This one must have ended without a charge.
-pub(super) async fn supersede(conn: &mut PgConnection, intent: IntentId) -> Result<(), StoreError> {
-    sqlx::query("UPDATE intents SET is_superseded = true WHERE id = $1")
-        .bind(intent.uuid())
-        .execute(conn)
-        .await?;
-    Ok(())
-}
-
-/// Stores the requested increase of an intent's hold.
-pub async fn save_increment(
-    conn: &mut PgConnection,
-    intent: IntentId,
-    by: Money,
-    event: EventId,
-) -> Result<(), StoreError> {
-    sqlx::query("UPDATE intents SET raise_minor = $2, trip_event = $3 WHERE id = $1")
-        .bind(intent.uuid())
-        .bind(by.minor)
-        .bind(event.uuid())
-        .execute(conn)
-        .await?;
-    Ok(())
-}
-
-/// Updates an intent, if its row still has the version and state of `before`.
-pub async fn save(
-    conn: &mut PgConnection,
-    before: &Intent,
-    after: &Intent,
-) -> Result<(), StoreError> {
-    let state = &after.state;
-    let hold = after.state.hold();
-    let taken = after.state.taken();
-    let saved = named!(
-        query,
-        "UPDATE intents
-         SET state = $state, asked = $asked, raise_minor = $increment_minor, held_minor = $held_minor,
-             captured_minor = $captured_minor, rest_minor = $remainder_minor, owed_minor = $owed_minor,
-             refunded_minor = $refunded_minor, processor_id = $processor_id, decline_code = $decline_code,
-             version = $version, updated_at = $updated_at
-         WHERE id = $id AND version = $version_before AND state = $state_before",
-        id = after.id.uuid(),
-        state = state_name(after),
-        asked = unanswered_step(state),
-        increment_minor = after.increment.minor,
-        held_minor = hold.map_or(0, |hold| hold.amount.minor),
-        captured_minor = taken.map_or(0, |taken| taken.captured.minor),
-        remainder_minor = taken.map_or(0, |taken| taken.remainder.minor),
-        owed_minor = state.owed().map(|owed| owed.minor),
-        refunded_minor = taken.map_or(0, |taken| taken.refunded.minor),
-        processor_id = hold.map(|hold| hold.id.0.as_str()),
-        decline_code = decline_code(state),
-        version = after.version,
-        updated_at = after.updated_at,
-        version_before = before.version,
-        state_before = state_name(before),
-    )
-    .execute(conn)
-    .await?;
-    if saved.rows_affected() == 1 {
-        Ok(())
-    } else {
-        Err(StoreError::LeaseLost)
-    }
 }

@@ -11,7 +11,7 @@ use super::{
     ProcessorReports,
     charges_and_refunds::{self, AnswerTarget},
     intents,
-    steps::apply_event,
+    writes::apply_event,
 };
 use crate::{
     cards::{domain::debt_payment::DebtPayment, hooks::lock_debt_payment, journal},

@@ -1,18 +1,19 @@
 //! Leases the outstanding steps of intents, and records the processor's results (phase C).
 
-use std::time::Duration;
+use std::{slice, time::Duration};
 
-use hexcab_bus::outbox;
-use hexcab_pg::PgError;
-use hexcab_types::{ChargeId, Money, Timestamp};
+use hexcab_pg::{PgError, column};
+use hexcab_types::{ChargeId, Money, Timestamp, TripId};
 use sqlx::PgConnection;
 use tokio::time::Instant;
+use tracing::Span;
 use uuid::Uuid;
 
 use super::{
     Claim, IntentStore, LeasedStep,
     charges_and_refunds::{self, AnswerTarget},
     intents, work,
+    writes::{Writes, apply_event},
 };
 use crate::{
     database::{StoreError, submit},
@@ -21,10 +22,54 @@ use crate::{
             AdditionalCharge, AdditionalChargeKind, AnswerState, Intent, Step,
             decide::{Command, Event, decide},
         },
-        events::outgoing,
         journal,
     },
 };
+
+/// What the processor has responded to a step.
+pub(crate) struct StepResult {
+    claim: Claim,
+    command: Command,
+    /// The event belongs to the trace of this step, whichever task writes it.
+    span: Span,
+    /// It is made outside of the transaction, whose body can run several times.
+    remainder_id: ChargeId,
+}
+
+impl StepResult {
+    pub fn new(claim: &Claim, command: &Command) -> Self {
+        Self {
+            claim: claim.clone(),
+            command: command.clone(),
+            span: Span::current(),
+            remainder_id: Uuid::now_v7().into(),
+        }
+    }
+
+    async fn apply(
+        &self,
+        conn: &mut PgConnection,
+        writes: &mut Writes,
+        before: Intent,
+        now: Timestamp,
+    ) -> Result<(), StoreError> {
+        let event = decide(&before, self.command.clone())?;
+        if let Some((target, answer)) = answered(&self.command)? {
+            charges_and_refunds::save_answer(conn, target, &answer).await?;
+        }
+        let after = self
+            .span
+            .in_scope(|| writes.apply_event(before, &event, now))?;
+        if let Event::Captured { remainder, .. } = event
+            && remainder.minor > 0
+        {
+            writes.flush(conn).await?;
+            let traceparent = self.claim.traceparent.as_deref();
+            charge_remainder(conn, &after, self.remainder_id, remainder, traceparent, now).await?;
+        }
+        Ok(())
+    }
+}
 
 /// Creates an additional charge for the part of the trip's price that exceeds the hold.
 pub async fn charge_remainder(
@@ -108,41 +153,43 @@ impl IntentStore {
     /// request fails.
     pub async fn record(&self, claim: &Claim, command: &Command) -> Result<(), StoreError> {
         let until = Instant::now() + self.db.rules.lease / 2;
+        let result = StepResult::new(claim, command);
         loop {
-            match self.record_once(claim, command).await {
+            match self.record_together(slice::from_ref(&result)).await {
                 Err(StoreError::Pg(PgError::Contended { .. })) if Instant::now() < until => {}
                 ended => return ended,
             }
         }
     }
 
-    async fn record_once(&self, claim: &Claim, command: &Command) -> Result<(), StoreError> {
+    /// Phase C for all of these steps, or for none.
+    pub(crate) async fn record_together(&self, results: &[StepResult]) -> Result<(), StoreError> {
         let now = self.db.clock.now();
-        // The id is made outside of the transaction, whose body can run several times.
-        let charge_id = ChargeId::from(Uuid::now_v7());
+        let claims = &column(results, |result| &result.claim);
         self.db
             .in_turn("payment.record", |mut tx| async move {
                 // This is first, so that a worker that has lost its lease fails before it decides
                 // anything.
-                work::finish(&mut tx, claim).await?;
-                // The intent of the claim can be outdated: the trip may have ended during the call to
+                work::finish(&mut tx, claims).await?;
+                // The intent of a claim can be outdated: the trip may have ended during the call to
                 // the processor.
-                let before = intents::fetch(&mut tx, claim.intent.id).await?;
-                let event = decide(&before, command.clone())?;
-                if let Some((target, answer)) = answered(command)? {
-                    charges_and_refunds::save_answer(&mut tx, target, &answer).await?;
+                let ids = column(claims, |claim| claim.intent.id);
+                let mut writes = Writes::default();
+                for intent in intents::by_ids(&mut tx, &ids).await? {
+                    let result = results
+                        .iter()
+                        .find(|result| result.claim.intent.id == intent.id)
+                        .expect("the intents of the results were read");
+                    result.apply(&mut tx, &mut writes, intent, now).await?;
                 }
-                let after = apply_event(&mut tx, before, &event, now).await?;
-                if let Event::Captured { remainder, .. } = event
-                    && remainder.minor > 0
-                {
-                    let traceparent = claim.traceparent.as_deref();
-                    charge_remainder(&mut tx, &after, charge_id, remainder, traceparent, now)
-                        .await?;
-                }
-                Ok(())
+                writes.flush(&mut tx).await
             })
             .await
+    }
+
+    /// Lets the holds of these trips, which have a driver, overtake the others that wait.
+    pub(crate) async fn prioritize_holds(&self, trips: &[TripId]) -> Result<(), PgError> {
+        work::prioritize_holds(self.db.pg.pool(), trips).await
     }
 
     /// Phase C without a clear response: the step's result is unknown. The processor is asked for
@@ -216,31 +263,6 @@ impl IntentStore {
     /// # Errors
     /// Fails if the lease expired or the database request fails.
     pub async fn close(&self, claim: &Claim) -> Result<(), StoreError> {
-        work::finish(&mut *self.db.pg.pool().acquire().await?, claim).await
+        work::finish(&mut *self.db.pg.pool().acquire().await?, &[claim]).await
     }
-}
-
-/// Applies an event to an intent: updates its row, submits the ledger transfers and writes the
-/// outbox row.
-pub async fn apply_event(
-    conn: &mut PgConnection,
-    before: Intent,
-    event: &Event,
-    now: Timestamp,
-) -> Result<Intent, StoreError> {
-    let group = journal::of_event(&before, event, now)?;
-    let after = Intent {
-        updated_at: now,
-        ..before.clone().apply(event)
-    };
-    if after.state == before.state && after.version == before.version {
-        // An unknown result that is still unknown changes nothing.
-        return Ok(before);
-    }
-    intents::save(conn, &before, &after).await?;
-    submit(conn, &group).await?;
-    if let Some(message) = outgoing::of_intent(&after, event, now) {
-        outbox::append(conn, &message).await?;
-    }
-    Ok(after)
 }

@@ -4,10 +4,11 @@
 use std::time::Duration;
 
 use hexcab_pg::{
-    PgError,
+    PgError, column,
     leased::{self, millis},
+    named,
 };
-use hexcab_types::{IntentId, Money, Timestamp};
+use hexcab_types::{IntentId, Money, Timestamp, TripId};
 use sqlx::{PgConnection, PgPool};
 use uuid::Uuid;
 
@@ -19,9 +20,12 @@ use crate::{
 };
 
 /// How long before its creation a hold counts as due, so that it is leased before other steps. A
-/// driver is already on the way while the card is not checked, and a capture can wait. The time is
+/// driver may soon be on the way while the card is not checked, and a capture can wait. The time is
 /// limited so that holds cannot keep the other steps waiting for ever.
 const HOLD_HEAD_START: Duration = Duration::from_secs(300);
+/// The same once the trip has a driver. It exceeds the other by more than a search usually lasts,
+/// so these holds overtake those of all trips that may never get a car.
+const ASSIGNED_HOLD_HEAD_START: Duration = Duration::from_secs(900);
 
 /// A step that is leased, before its intent is read.
 #[derive(sqlx::FromRow)]
@@ -81,6 +85,46 @@ impl LeasedStep {
     }
 }
 
+pub(super) struct NewStep {
+    intent: IntentId,
+    kind: StepKind,
+    raise_to: Option<i64>,
+    extra: Option<Uuid>,
+    refund: Option<Uuid>,
+    traceparent: Option<String>,
+}
+
+impl NewStep {
+    pub fn new(intent: IntentId, step: &Step, traceparent: Option<&str>) -> Self {
+        let mut new = Self {
+            intent,
+            kind: step.kind(),
+            raise_to: None,
+            extra: None,
+            refund: None,
+            traceparent: traceparent.map(str::to_owned),
+        };
+        match step {
+            Step::Hold(HoldStep::IncrementAuthorization { to }) => new.raise_to = Some(to.minor),
+            Step::Hold(HoldStep::Place | HoldStep::Capture | HoldStep::Void) => {}
+            Step::Charge(charge) => new.extra = Some(charge.id.uuid()),
+            Step::Refund(returned) => new.refund = Some(returned.id.uuid()),
+        }
+        new
+    }
+
+    /// A capture and a release share their place, so an intent can never get both.
+    const fn place(&self) -> Option<i16> {
+        match self.kind {
+            StepKind::Hold => Some(1),
+            StepKind::IncrementAuthorization => Some(2),
+            StepKind::Capture | StepKind::Void => Some(3),
+            StepKind::Charge => Some(4),
+            StepKind::Tip | StepKind::Refund => None,
+        }
+    }
+}
+
 /// Adds a step to an intent. Refunds and tips are added after all other steps. Returns false if the
 /// intent already has a step in the same position (a hold, an increase, a capture or release); the
 /// existing step remains.
@@ -90,45 +134,46 @@ pub async fn add(
     step: &Step,
     traceparent: Option<&str>,
 ) -> Result<bool, StoreError> {
-    let mut raise_to = None;
-    let mut extra = None;
-    let mut refund = None;
-    match step {
-        Step::Hold(HoldStep::IncrementAuthorization { to }) => raise_to = Some(to.minor),
-        Step::Hold(HoldStep::Place | HoldStep::Capture | HoldStep::Void) => {}
-        Step::Charge(charge) => extra = Some(charge.id.uuid()),
-        Step::Refund(returned) => refund = Some(returned.id.uuid()),
-    }
-    // A capture and a release share their place, so an intent can never get both.
-    let place = match step.kind() {
-        StepKind::Hold => Some(1_i16),
-        StepKind::IncrementAuthorization => Some(2),
-        StepKind::Capture | StepKind::Void => Some(3),
-        StepKind::Charge => Some(4),
-        StepKind::Tip | StepKind::Refund => None,
-    };
-    let head_start = if step.kind() == StepKind::Hold {
-        HOLD_HEAD_START
-    } else {
-        Duration::ZERO
-    };
-    let added = sqlx::query(
+    Ok(add_all(conn, &[NewStep::new(intent, step, traceparent)]).await? == 1)
+}
+
+/// Like [`add`], with at most one refund or tip for each intent. Returns how many steps are new.
+pub(super) async fn add_all(conn: &mut PgConnection, steps: &[NewStep]) -> Result<u64, StoreError> {
+    let added = named!(
+        query,
         "INSERT INTO work (intent, ordinal, step, raise_to, extra, refund, traceparent, due_at)
-         VALUES ($1, coalesce($2, (SELECT greatest(4, max(ordinal)) + 1 FROM work WHERE intent = $1)), $3, $4, $5, $6, $7,
-                 now() - $8 * interval '1 millisecond')
+         SELECT intent, coalesce(place, (SELECT greatest(4, max(w.ordinal)) + 1 FROM work w WHERE w.intent = n.intent)), step,
+                raise_to, extra, refund, traceparent,
+                now() - CASE step WHEN 'hold' THEN $head_start_ms ELSE 0 END * interval '1 millisecond'
+         FROM unnest($intent::uuid[], $place::smallint[], $step::text[], $raise_to::bigint[], $extra::uuid[], $refund::uuid[],
+                     $traceparent::text[]) AS n (intent, place, step, raise_to, extra, refund, traceparent)
          ON CONFLICT ON CONSTRAINT one_step_per_place DO NOTHING",
+        intent = column(steps, |step| step.intent.uuid()),
+        place = column(steps, NewStep::place),
+        step = column(steps, |step| step.kind.as_str()),
+        raise_to = column(steps, |step| step.raise_to),
+        extra = column(steps, |step| step.extra),
+        refund = column(steps, |step| step.refund),
+        traceparent = column(steps, |step| step.traceparent.as_deref()),
+        head_start_ms = millis(HOLD_HEAD_START),
     )
-    .bind(intent.uuid())
-    .bind(place)
-    .bind(step.kind().as_str())
-    .bind(raise_to)
-    .bind(extra)
-    .bind(refund)
-    .bind(traceparent)
-    .bind(millis(head_start))
     .execute(conn)
     .await?;
-    Ok(added.rows_affected() == 1)
+    Ok(added.rows_affected())
+}
+
+/// Moves the holds of these trips to the front, unless they have begun. Repeating this changes
+/// nothing.
+pub(super) async fn prioritize_holds(pool: &PgPool, trips: &[TripId]) -> Result<(), PgError> {
+    sqlx::query(
+        "UPDATE work w SET due_at = w.created_at - $2 * interval '1 millisecond' FROM intents i
+         WHERE i.trip = ANY($1) AND NOT i.is_superseded AND w.intent = i.id AND w.ordinal = 1 AND w.attempts = 0",
+    )
+    .bind(column(trips, |trip| trip.uuid()))
+    .bind(millis(ASSIGNED_HOLD_HEAD_START))
+    .execute(pool)
+    .await?;
+    Ok(())
 }
 
 /// Leases the steps that have been due longest. Steps are skipped if another worker has leased them
@@ -203,19 +248,24 @@ pub async fn next_due(pool: &PgPool) -> Result<Option<Timestamp>, PgError> {
     .await
 }
 
-/// Completes a step, if the lease is still valid.
-pub async fn finish(conn: &mut PgConnection, claim: &Claim) -> Result<(), StoreError> {
+/// Completes the steps. Fails unless all leases are still valid.
+pub async fn finish(conn: &mut PgConnection, claims: &[&Claim]) -> Result<(), StoreError> {
     // Every lease increases `attempts`, so a worker whose step was taken over changes no row.
     let ended = sqlx::query(
-        "UPDATE work SET finished_at = now(), lease_until = NULL, last_error = NULL
-         WHERE intent = $1 AND ordinal = $2 AND attempts = $3 AND finished_at IS NULL",
+        "UPDATE work w SET finished_at = now(), lease_until = NULL, last_error = NULL
+         FROM unnest($1::uuid[], $2::smallint[], $3::integer[]) AS c (intent, ordinal, attempts)
+         WHERE w.intent = c.intent AND w.ordinal = c.ordinal AND w.attempts = c.attempts AND w.finished_at IS NULL",
     )
-    .bind(claim.intent.id.uuid())
-    .bind(claim.ordinal)
-    .bind(claim.attempt)
+    .bind(column(claims, |claim| claim.intent.id.uuid()))
+    .bind(column(claims, |claim| claim.ordinal))
+    .bind(column(claims, |claim| claim.attempt))
     .execute(conn)
     .await?;
-    held(ended.rows_affected())
+    if ended.rows_affected() == claims.len() as u64 {
+        Ok(())
+    } else {
+        Err(StoreError::LeaseLost)
+    }
 }
 
 /// Counts a request that the processor rejected as invalid. The next request uses a new idempotency
