@@ -23,6 +23,9 @@ use crate::{
     store::{Store, upgrade},
 };
 
+/// On the busiest night, a city of 80,000 cars has this many trip events in a third of a second.
+const EVENTS_TOGETHER: usize = 256;
+
 /// The process of this service: `hexcab service pricing` or `hexcab-pricing`.
 pub const SERVICE: Service<Config> = Service {
     name: "pricing",
@@ -105,7 +108,8 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         &[topic::TRIP, topic::IDENTITY],
         trips,
         readiness.component("trips"),
-    );
+    )
+    .max_together(EVENTS_TOGETHER);
     // Every replica needs all supply events, but only new ones. So this consumer stores no offsets.
     let supply_health = readiness.component("supply");
     let supply = Consumer::tail(

@@ -4,11 +4,12 @@
 //! Invariants: a trip is counted once, even if its event is delivered several times. The newest
 //! supply count is used, whatever the order of delivery.
 
-use std::sync::Arc;
+use std::{slice, sync::Arc};
 
 use async_trait::async_trait;
 use chrono::TimeDelta;
 use hexcab_bus::{Failure, Handler, Incoming, Outgoing, topic};
+use hexcab_pg::PgError;
 use hexcab_proto::{
     convert::{FieldError, name, parsed, point, required, timestamp, to_timestamp},
     erased::ErasedPerson,
@@ -17,7 +18,7 @@ use hexcab_proto::{
     pricing::v1 as pb,
     trip::v1::{State, Trip, TripEvent, trip_event::Event},
 };
-use hexcab_types::{BasisPoints, Cell, CityId, Timestamp};
+use hexcab_types::{BasisPoints, Cell, CityId, QuoteId, Timestamp};
 use prost::Message;
 
 use crate::{
@@ -26,7 +27,7 @@ use crate::{
         surge::{CellSurge, Snapshot},
         surge_cell,
     },
-    store::{DemandCounts, RequestedTrip, Store},
+    store::{DemandCounts, RequestedTrip, StartedWait, Store, WaitChanges},
 };
 
 /// The consumer group for trip and identity events, which is also the consumer's name in the inbox.
@@ -45,35 +46,65 @@ pub struct TripHandler {
 #[async_trait]
 impl Handler for TripHandler {
     async fn handle(&self, event: &Incoming) -> Result<(), Failure> {
-        if event.topic == topic::IDENTITY {
-            return self.erase(&decode(event)?).await;
+        self.handle_together(slice::from_ref(event)).await
+    }
+
+    async fn handle_together(&self, events: &[Incoming]) -> Result<(), Failure> {
+        let mut effects = TripEffects::default();
+        for event in events {
+            if event.topic == topic::IDENTITY {
+                self.erase(&decode(event)?).await?;
+            } else {
+                self.add_effects(&mut effects, event)?;
+            }
         }
-        let trip_event: TripEvent = decode(event)?;
-        // Before the filter below: a booking has a quote long before it counts as demand.
-        self.keep_quote(&trip_event).await?;
-        self.track_wait(&trip_event).await?;
-        if !matches!(
-            trip_event.event,
-            Some(Event::Requested(_) | Event::Activated(_))
-        ) {
-            return Ok(());
-        }
-        let request = RequestedTrip::read(&trip_event).map_err(invalid_event)?;
-        if !self.cities.contains(request.city.as_str()) {
-            return Ok(()); // another process prices this city
-        }
-        let counted = self
-            .store
-            .count_request(TRIP_CONSUMER, event, &request)
+        self.store_effects(&effects)
             .await
-            .map_err(|error| Failure::Dependency(error.into()))?;
-        tracing::debug!(trip.id = %request.trip, counted, "trip requested");
-        Ok(())
+            .map_err(|error| Failure::Dependency(error.into()))
     }
 }
 
+/// What trip events change. Any number of them needs at most five transactions, and each of these
+/// can be repeated.
+#[derive(Default)]
+struct TripEffects<'a> {
+    booked_quotes: Vec<QuoteId>,
+    waits: WaitChanges,
+    requests: Vec<(&'a Incoming, RequestedTrip)>,
+}
+
 impl TripHandler {
-    async fn track_wait(&self, event: &TripEvent) -> Result<(), Failure> {
+    fn add_effects<'a>(
+        &self,
+        effects: &mut TripEffects<'a>,
+        incoming: &'a Incoming,
+    ) -> Result<(), Failure> {
+        let event: TripEvent = decode(incoming)?;
+        // A booking has a quote long before it counts as demand.
+        effects
+            .booked_quotes
+            .extend(new_quote(&event).map_err(invalid_event)?);
+        self.track_wait(&mut effects.waits, &event)
+            .map_err(invalid_event)?;
+        if matches!(event.event, Some(Event::Requested(_) | Event::Activated(_))) {
+            let request = RequestedTrip::read(&event).map_err(invalid_event)?;
+            // Otherwise another process prices this city.
+            if self.cities.contains(request.city.as_str()) {
+                effects.requests.push((incoming, request));
+            }
+        }
+        Ok(())
+    }
+
+    async fn store_effects(&self, effects: &TripEffects<'_>) -> Result<(), PgError> {
+        self.store.keep_quotes(&effects.booked_quotes).await?;
+        self.store.change_waits(&effects.waits).await?;
+        let requests = hexcab_pg::column(&effects.requests, |(event, request)| (*event, request));
+        self.store.count_requests(TRIP_CONSUMER, &requests).await?;
+        Ok(())
+    }
+
+    fn track_wait(&self, waits: &mut WaitChanges, event: &TripEvent) -> Result<(), FieldError> {
         let Some(trip) = event
             .after
             .as_ref()
@@ -81,17 +112,17 @@ impl TripHandler {
         else {
             return Ok(());
         };
-        let stored = match trip.state() {
+        match trip.state() {
             // A rider who waits for a special vehicle says nothing about the usual ones.
             State::Requested | State::Offered | State::EnRoute
                 if trip.needs.is_empty()
                     && matches!(event.event, Some(Event::Requested(_) | Event::Activated(_))) =>
             {
-                let request = RequestedTrip::read(event).map_err(invalid_event)?;
+                let request = RequestedTrip::read(event)?;
                 // The search for a pre-booking begins before its rider waits.
                 let since = timestamp(trip.pickup_time, "after.pickup_time")
                     .map_or(request.at, |at| at.max(request.at));
-                self.store.start_wait(&request, since).await
+                waits.start(StartedWait { request, since });
             }
             State::Requested | State::EnRoute
                 if matches!(
@@ -104,25 +135,19 @@ impl TripHandler {
                     )
                 ) =>
             {
-                let id = name(&event.trip, "trip").map_err(invalid_event)?;
-                self.store
-                    .expect_car(id, self.announced_arrival(trip))
-                    .await
+                waits.expect_car(name(&event.trip, "trip")?, self.announced_arrival(trip));
             }
-            State::Unspecified | State::Requested | State::Offered | State::EnRoute => Ok(()),
+            State::Unspecified | State::Requested | State::Offered | State::EnRoute => {}
             // The arrival has ended the wait.
-            State::InProgress | State::Completed if trip.arrive_time.is_some() => Ok(()),
+            State::InProgress | State::Completed if trip.arrive_time.is_some() => {}
             State::Arrived
             | State::InProgress
             | State::Completed
             | State::Cancelled
             | State::Expired
-            | State::Scheduled => {
-                let trip = name(&event.trip, "trip").map_err(invalid_event)?;
-                self.store.end_wait(trip).await
-            }
-        };
-        stored.map_err(|error| Failure::Dependency(error.into()))
+            | State::Scheduled => waits.end(name(&event.trip, "trip")?),
+        }
+        Ok(())
     }
 
     fn announced_arrival(&self, trip: &Trip) -> Option<Timestamp> {
@@ -137,30 +162,6 @@ impl TripHandler {
         Some(timestamp(trip.exchange_limit_time, "").ok()? + TimeDelta::seconds(margin_s.into()))
     }
 
-    async fn keep_quote(&self, event: &TripEvent) -> Result<(), Failure> {
-        let has_new_quote = matches!(
-            event.event,
-            Some(
-                Event::Requested(_)
-                    | Event::Scheduled(_)
-                    | Event::Moved(_)
-                    | Event::Edited(_)
-                    | Event::DestinationChanged(_)
-            )
-        );
-        let Some(quote) = event
-            .after
-            .as_ref()
-            .map(|trip| trip.quote.as_str())
-            .filter(|quote| has_new_quote && !quote.is_empty())
-        else {
-            return Ok(());
-        };
-        let quote = name(quote, "after.quote").map_err(invalid_event)?;
-        let kept = self.store.quote_was_booked(quote).await;
-        kept.map_err(|error| Failure::Dependency(error.into()))
-    }
-
     /// Repeating this does no harm, so the inbox has no record of it.
     async fn erase(&self, event: &IdentityEvent) -> Result<(), Failure> {
         match ErasedPerson::from_event(event).map_err(invalid_event)? {
@@ -173,6 +174,26 @@ impl TripHandler {
         }
         Ok(())
     }
+}
+
+/// The quote that an event gives its trip.
+fn new_quote(event: &TripEvent) -> Result<Option<QuoteId>, FieldError> {
+    let has_new_quote = matches!(
+        event.event,
+        Some(
+            Event::Requested(_)
+                | Event::Scheduled(_)
+                | Event::Moved(_)
+                | Event::Edited(_)
+                | Event::DestinationChanged(_)
+        )
+    );
+    event
+        .after
+        .as_ref()
+        .filter(|trip| has_new_quote && !trip.quote.is_empty())
+        .map(|trip| name(&trip.quote, "after.quote"))
+        .transpose()
 }
 
 impl RequestedTrip {

@@ -20,7 +20,7 @@ mod waiting;
 use std::sync::Arc;
 
 use hexcab_bus::ServiceDatabase;
-use hexcab_pg::{Pg, PgError, invalid_row};
+use hexcab_pg::{Pg, PgError, column as values, invalid_row};
 use hexcab_types::{Cell, RiderId, Timestamp};
 use sqlx::PgConnection;
 use tokio::sync::Mutex;
@@ -29,6 +29,7 @@ use uuid::Uuid;
 pub(crate) use surge::PickupTimes;
 pub use surge::{ComputedSurge, DemandCounts, RequestedTrip, SurgeRun};
 pub use surge_report::SurgeLevel;
+pub(crate) use waiting::{StartedWait, WaitChanges};
 
 pub static DATABASE: ServiceDatabase = ServiceDatabase {
     service: "pricing",
@@ -66,18 +67,19 @@ struct DemandRecord<'a> {
 /// Stores demand in the open transaction. Demand that is stored already is not counted again.
 async fn add_demand(
     connection: &mut PgConnection,
-    record: &DemandRecord<'_>,
+    records: &[DemandRecord<'_>],
 ) -> Result<(), PgError> {
     sqlx::query(
-        "INSERT INTO demand (kind, subject_id, city, cell, rider_id, occur_time) VALUES ($1, $2, $3, $4, $5, $6) \
+        "INSERT INTO demand (kind, subject_id, city, cell, rider_id, occur_time) \
+         SELECT * FROM unnest($1::text[], $2::uuid[], $3::text[], $4::bigint[], $5::uuid[], $6::timestamptz[]) \
          ON CONFLICT ON CONSTRAINT demand_once DO NOTHING",
     )
-    .bind(record.kind)
-    .bind(record.subject)
-    .bind(record.city)
-    .bind(column(record.cell))
-    .bind(record.rider.uuid())
-    .bind(record.at)
+    .bind(values(records, |record| record.kind))
+    .bind(values(records, |record| record.subject))
+    .bind(values(records, |record| record.city))
+    .bind(values(records, |record| column(record.cell)))
+    .bind(values(records, |record| record.rider.uuid()))
+    .bind(values(records, |record| record.at))
     .execute(connection)
     .await?;
     Ok(())

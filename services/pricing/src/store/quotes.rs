@@ -157,9 +157,17 @@ impl Store {
     /// Keeps the quote of a trip: its receipt names the parts of the price. Repeating this does no
     /// harm.
     pub async fn quote_was_booked(&self, quote: QuoteId) -> Result<(), PgError> {
+        self.keep_quotes(&[quote]).await
+    }
+
+    pub(crate) async fn keep_quotes(&self, quotes: &[QuoteId]) -> Result<(), PgError> {
+        if quotes.is_empty() {
+            return Ok(());
+        }
         self.pg
             .single_statement("pricing.quote_was_booked", || {
-                sqlx::query("DELETE FROM unbooked_quotes WHERE quote_id = $1").bind(quote.uuid())
+                sqlx::query("DELETE FROM unbooked_quotes WHERE quote_id = ANY($1)")
+                    .bind(hexcab_pg::column(quotes, |quote| quote.uuid()))
             })
             .await?;
         Ok(())
@@ -194,7 +202,7 @@ impl Store {
                     at: quote.created_at,
                 };
                 if is_demand {
-                    add_demand(&mut tx, &record).await?;
+                    add_demand(&mut tx, &[record]).await?;
                 }
                 Ok(quote.clone())
             })

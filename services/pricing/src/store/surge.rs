@@ -89,21 +89,36 @@ impl Store {
         event: &Incoming,
         request: &RequestedTrip,
     ) -> Result<bool, PgError> {
+        Ok(self.count_requests(consumer, &[(event, request)]).await? > 0)
+    }
+
+    /// Returns how many of the events were not handled before.
+    pub(crate) async fn count_requests(
+        &self,
+        consumer: &str,
+        requests: &[(&Incoming, &RequestedTrip)],
+    ) -> Result<usize, PgError> {
+        if requests.is_empty() {
+            return Ok(0);
+        }
+        let events = &hexcab_pg::column(requests, |(event, _)| *event);
         self.pg
             .idempotent("pricing.count_request", |mut tx| async move {
-                if !inbox::first_time(&mut tx, consumer, event).await? {
-                    return Ok(false);
-                }
-                let record = DemandRecord {
-                    kind: "request",
-                    subject: request.trip.uuid(),
-                    city: request.city.as_str(),
-                    cell: request.cell,
-                    rider: request.rider,
-                    at: request.at,
-                };
-                add_demand(&mut tx, &record).await?;
-                Ok(true)
+                let new = inbox::record_new(&mut tx, consumer, events).await?;
+                let records: Vec<_> = requests
+                    .iter()
+                    .filter(|(event, _)| new.contains(&event.id))
+                    .map(|(_, request)| DemandRecord {
+                        kind: "request",
+                        subject: request.trip.uuid(),
+                        city: request.city.as_str(),
+                        cell: request.cell,
+                        rider: request.rider,
+                        at: request.at,
+                    })
+                    .collect();
+                add_demand(&mut tx, &records).await?;
+                Ok(new.len())
             })
             .await
     }

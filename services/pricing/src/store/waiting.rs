@@ -3,11 +3,11 @@
 //! The events of a trip arrive in order, even if they are redelivered. So these statements
 //! need no inbox.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use chrono::TimeDelta;
 use hexcab_cities::SurgeRules;
-use hexcab_pg::PgError;
+use hexcab_pg::{PgError, column as values};
 use hexcab_types::{CityId, Timestamp, TripId};
 use uuid::Uuid;
 
@@ -20,48 +20,88 @@ use crate::domain::surge::{
 /// A wait counts no longer, in case the event of its end is lost.
 const WAIT_MAX: TimeDelta = TimeDelta::minutes(30);
 
-impl Store {
-    pub(crate) async fn start_wait(
-        &self,
-        request: &RequestedTrip,
-        since: Timestamp,
-    ) -> Result<(), PgError> {
-        self.pg
-            .single_statement("pricing.start_wait", || {
-                sqlx::query(
-                    "INSERT INTO waiting_trips (trip_id, city, cell, start_time, rider) VALUES ($1, $2, $3, $4, $5) \
-                     ON CONFLICT (trip_id) DO UPDATE SET cell = $3, start_time = $4",
-                )
-                .bind(request.trip.uuid())
-                .bind(request.city.as_str())
-                .bind(column(request.cell))
-                .bind(since)
-.bind(request.rider.uuid())
-            })
-            .await?;
-        Ok(())
-    }
+pub(crate) struct StartedWait {
+    pub request: RequestedTrip,
+    pub since: Timestamp,
+}
 
-    pub(crate) async fn end_wait(&self, trip: TripId) -> Result<(), PgError> {
-        self.pg
-            .single_statement("pricing.end_wait", || {
-                sqlx::query("DELETE FROM waiting_trips WHERE trip_id = $1").bind(trip.uuid())
-            })
-            .await?;
-        Ok(())
+/// What a sequence of events changes in the end. It is stored in the order of the fields.
+#[derive(Default)]
+pub(crate) struct WaitChanges {
+    ended: BTreeSet<TripId>,
+    started: BTreeMap<TripId, StartedWait>,
+    arrivals: BTreeMap<TripId, Option<Timestamp>>,
+}
+
+impl WaitChanges {
+    pub fn start(&mut self, wait: StartedWait) {
+        self.started.insert(wait.request.trip, wait);
     }
 
     /// `None` if the trip has lost its driver.
-    pub(crate) async fn expect_car(
-        &self,
-        trip: TripId,
-        at: Option<Timestamp>,
-    ) -> Result<(), PgError> {
+    pub fn expect_car(&mut self, trip: TripId, at: Option<Timestamp>) {
+        self.arrivals.insert(trip, at);
+    }
+
+    pub fn end(&mut self, trip: TripId) {
+        self.started.remove(&trip);
+        self.arrivals.remove(&trip);
+        self.ended.insert(trip);
+    }
+}
+
+impl Store {
+    pub(crate) async fn change_waits(&self, changes: &WaitChanges) -> Result<(), PgError> {
+        if !changes.ended.is_empty() {
+            self.end_waits(&changes.ended).await?;
+        }
+        if !changes.started.is_empty() {
+            self.start_waits(&Vec::from_iter(changes.started.values()))
+                .await?;
+        }
+        if !changes.arrivals.is_empty() {
+            self.expect_cars(&Vec::from_iter(&changes.arrivals)).await?;
+        }
+        Ok(())
+    }
+
+    async fn start_waits(&self, waits: &[&StartedWait]) -> Result<(), PgError> {
+        self.pg
+            .single_statement("pricing.start_wait", || {
+                sqlx::query(
+                    "INSERT INTO waiting_trips (trip_id, city, cell, start_time, rider) \
+                     SELECT * FROM unnest($1::uuid[], $2::text[], $3::bigint[], $4::timestamptz[], $5::uuid[]) \
+                     ON CONFLICT (trip_id) DO UPDATE SET cell = excluded.cell, start_time = excluded.start_time",
+                )
+                .bind(values(waits, |wait| wait.request.trip.uuid()))
+                .bind(values(waits, |wait| wait.request.city.as_str()))
+                .bind(values(waits, |wait| column(wait.request.cell)))
+                .bind(values(waits, |wait| wait.since))
+                .bind(values(waits, |wait| wait.request.rider.uuid()))
+            })
+            .await?;
+        Ok(())
+    }
+
+    async fn end_waits(&self, trips: &BTreeSet<TripId>) -> Result<(), PgError> {
+        let trips: Vec<Uuid> = trips.iter().map(|trip| trip.uuid()).collect();
+        self.pg
+            .single_statement("pricing.end_wait", || {
+                sqlx::query("DELETE FROM waiting_trips WHERE trip_id = ANY($1)").bind(&trips)
+            })
+            .await?;
+        Ok(())
+    }
+
+    async fn expect_cars(&self, arrivals: &[(&TripId, &Option<Timestamp>)]) -> Result<(), PgError> {
         self.pg
             .single_statement("pricing.expect_car", || {
-                sqlx::query("UPDATE waiting_trips SET arrive_time = $2 WHERE trip_id = $1")
-                    .bind(trip.uuid())
-                    .bind(at)
+                sqlx::query(
+                    "UPDATE waiting_trips SET arrive_time = ($2::timestamptz[])[array_position($1, trip_id)] \
+                     WHERE trip_id = ANY($1)",
+                )
+                .bind(values(arrivals, |(trip, _)| trip.uuid()))
+                .bind(values(arrivals, |(_, at)| **at))
             })
             .await?;
         Ok(())
@@ -85,14 +125,16 @@ impl Store {
         .await?;
         let mut counted = HashSet::new();
         let mut riders = Counts::new();
+        let mut lost = WaitChanges::default();
         for (trip, rider, cell, since, arrives_at) in rows {
             let has_car = arrives_at.is_some_and(|at| comes_in_time(rules, at.max(now) - since));
             if now - since > WAIT_MAX {
-                self.end_wait(trip.into()).await?;
+                lost.end(trip.into());
             } else if !has_car && counted.insert(rider) {
                 *riders.entry(cell_from_column(cell)?).or_default() += 1;
             }
         }
+        self.change_waits(&lost).await?;
         Ok(riders)
     }
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use chrono::TimeDelta;
+use futures::future::join_all;
 use hexcab_bus::topic;
 use hexcab_proto::{
     convert::to_timestamp,
@@ -85,6 +86,60 @@ async fn only_riders_who_really_wait_raise_the_price() {
         }
         set_trips(&service, State::Cancelled).await;
     }
+}
+
+#[tokio::test]
+async fn events_that_arrive_together_count_in_their_order() {
+    let service = TestService::start().await;
+    let now = service.clock.now();
+    let event = |trip: u128, state: State, kind: Event| {
+        let mut event = trip_requested(Uuid::from_u128(trip).into(), now);
+        let after = event.after.as_mut().unwrap();
+        after.set_state(state);
+        after.exchange_limit_time = (state == State::EnRoute).then(|| to_timestamp(now));
+        event.event = Some(kind);
+        service.publish(
+            topic::TRIP,
+            "hexcab.trip.v1.TripEvent",
+            event.encode_to_vec(),
+        )
+    };
+    let requested = |trip| event(trip, State::Requested, Event::Requested(Default::default()));
+    let accepted = |trip| {
+        event(
+            trip,
+            State::EnRoute,
+            Event::OfferAccepted(Default::default()),
+        )
+    };
+    join_all([
+        requested(1),
+        requested(2),
+        requested(3),
+        accepted(1),
+        accepted(2),
+        event(2, State::Requested, Event::Released(Default::default())),
+        event(3, State::Cancelled, Event::Cancelled(Default::default())),
+        event(4, State::Scheduled, Event::Scheduled(Default::default())),
+        event(4, State::Requested, Event::Activated(Default::default())),
+    ])
+    .await;
+    let pg = service.db.connect().await;
+    eventually(async || {
+        let counted = sqlx::query_scalar("SELECT count(*) = 4 FROM demand").fetch_one(pg.pool());
+        bool::then_some(counted.await.unwrap(), ())
+    })
+    .await;
+    let have_car: Vec<(Uuid, bool)> =
+        sqlx::query_as("SELECT trip_id, arrive_time IS NOT NULL FROM waiting_trips ORDER BY 1")
+            .fetch_all(pg.pool())
+            .await
+            .unwrap();
+    let expected = [(1, true), (2, false), (4, false)];
+    assert_eq!(
+        have_car,
+        expected.map(|(trip, has_car)| (Uuid::from_u128(trip), has_car))
+    );
 }
 
 #[tokio::test]
