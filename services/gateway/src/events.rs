@@ -3,22 +3,26 @@
 //! Every replica reads every event from the time it joined. Users without a session here are
 //! notified by another replica, or get a snapshot when they connect.
 
+mod in_order;
+
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use futures::FutureExt as _;
 use hexcab_bus::{Failure, Handler, Incoming, topic};
 use hexcab_proto::trip::v1::{Trip, TripEvent, trip_event::Event};
-use hexcab_types::{DriverId, TripId};
+use hexcab_types::{DriverId, RiderId, TripId};
 use tokio::sync::Notify;
 
+use self::in_order::InOrder;
 use crate::{
     api::spans,
+    callers::auth::User,
     gateway::Gateway,
     sessions::{
         driver::{pause, suggestion, swap},
         trip_cache::current_driver,
-        trip_state::is_street_ride_before_start,
+        trip_state::{is_driven, is_street_ride_before_start},
     },
     views::console::operator::named_driver,
 };
@@ -26,42 +30,31 @@ use crate::{
 pub struct TripEvents {
     gateway: Arc<Gateway>,
     missed: Arc<Notify>,
+    in_order: InOrder,
 }
 
 impl TripEvents {
     /// Creates the consumer. It notifies `missed` when events may have been missed.
     pub fn new(gateway: Arc<Gateway>, missed: Arc<Notify>) -> Self {
-        Self { gateway, missed }
-    }
-
-    /// Notifies everyone whom the event concerns and returns the number of sessions.
-    fn notify(&self, update: &TripUpdate<'_>) -> usize {
-        let TripUpdate { id, trip, .. } = *update;
-        if !update.outdated {
-            return self.gateway.push.notify_rider(id, trip)
-                + self.notify_drivers(update, |_| true);
+        Self {
+            in_order: InOrder::new(gateway.tasks.clone()),
+            gateway,
+            missed,
         }
-        // A newer version is cached. The offer in this event may be gone, so the offered driver is
-        // not notified. Drivers who lost the trip are.
-        let offered = current_driver(trip);
-        self.notify_drivers(update, |driver| offered != Some(driver))
     }
 
-    fn notify_drivers(
-        &self,
-        update: &TripUpdate<'_>,
-        concerns: impl Fn(DriverId) -> bool,
-    ) -> usize {
-        update
-            .drivers
-            .iter()
-            .filter(|driver| concerns(**driver))
-            .map(|driver| {
-                self.gateway
-                    .push
-                    .notify_driver(*driver, update.id, update.trip)
-            })
-            .sum()
+    /// Notifies everyone whom the event concerns, if they are connected here.
+    async fn push(&self, update: TripUpdate) {
+        let users = update.connected_users(&self.gateway);
+        if users.is_empty() {
+            return;
+        }
+        let update = Arc::new(update);
+        let look_up = update.clone().look_up(self.gateway.clone());
+        let gateway = self.gateway.clone();
+        self.in_order
+            .send(users, look_up, move || update.notify(&gateway))
+            .await;
     }
 
     /// Notifies drivers of suggestions and swaps. Decisions need no notification, because drivers
@@ -98,29 +91,66 @@ impl TripEvents {
             gateway.tasks.spawn("pause", pause.map(Ok));
         }
     }
-
-    fn is_rider_connected(&self, update: &TripUpdate<'_>) -> bool {
-        let rider = hexcab_types::RiderId::from_name(&update.trip.rider);
-        rider.is_ok_and(|rider| self.gateway.riders.has(rider))
-    }
-
-    fn is_anyone_connected(&self, update: &TripUpdate<'_>) -> bool {
-        self.is_rider_connected(update)
-            || update
-                .drivers
-                .iter()
-                .any(|driver| self.gateway.drivers.has(*driver))
-    }
 }
 
 /// A trip after an event, and the drivers to notify.
-struct TripUpdate<'a> {
+struct TripUpdate {
     id: TripId,
-    trip: &'a Trip,
+    trip: Trip,
     /// The assigned, the offered and the previous driver, and the one named in the event.
     drivers: Vec<DriverId>,
     /// Whether a newer version of the trip is cached.
     outdated: bool,
+}
+
+impl TripUpdate {
+    fn connected_rider(&self, gateway: &Gateway) -> Option<RiderId> {
+        let rider = RiderId::from_name(&self.trip.rider).ok()?;
+        gateway.riders.has(rider).then_some(rider)
+    }
+
+    fn connected_users(&self, gateway: &Gateway) -> Vec<User> {
+        self.drivers
+            .iter()
+            .filter(|driver| gateway.drivers.has(**driver))
+            .map(|driver| User::Driver(*driver))
+            .chain(self.connected_rider(gateway).map(User::Rider))
+            .collect()
+    }
+
+    /// Asks identity for what rider and driver see of each other.
+    async fn look_up(self: Arc<Self>, gateway: Arc<Gateway>) {
+        let driver_profile = async {
+            if self.connected_rider(&gateway).is_some() {
+                gateway.profiles.load_driver_of(&self.trip).await;
+            }
+        };
+        let rider_name = async {
+            if current_driver(&self.trip).is_some_and(|driver| gateway.drivers.has(driver)) {
+                gateway.push.rider_names.load(&self.trip).await;
+            }
+        };
+        tokio::join!(driver_profile, rider_name);
+    }
+
+    fn notify(&self, gateway: &Gateway) {
+        let span = spans::push(self.id, &self.trip).entered();
+        let mut sessions = 0;
+        if !self.outdated {
+            sessions += gateway.push.notify_rider(self.id, &self.trip);
+        }
+        // If a newer version is cached, the offer in this event may be gone, so the offered driver
+        // is not notified. Drivers who lost the trip are.
+        let skipped = current_driver(&self.trip).filter(|_| self.outdated);
+        for driver in self
+            .drivers
+            .iter()
+            .filter(|driver| Some(**driver) != skipped)
+        {
+            sessions += gateway.push.notify_driver(*driver, self.id, &self.trip);
+        }
+        span.record("hexcab.sessions", sessions);
+    }
 }
 
 #[async_trait]
@@ -158,23 +188,19 @@ impl Handler for TripEvents {
         for driver in &drivers {
             self.gateway.driver_trips.forget(*driver);
         }
-        let update = TripUpdate {
+        // The message can wait for identity, but no position may follow the end of the ride.
+        if !is_driven(trip.state())
+            && let Ok(rider) = RiderId::from_name(&trip.rider)
+        {
+            self.gateway.positions.follow(id, rider, trip);
+        }
+        self.push(TripUpdate {
             id,
-            trip,
             drivers,
             outdated: known.is_some_and(|ride| ride.version > trip.version),
-        };
-        if self.is_anyone_connected(&update) {
-            if self.is_rider_connected(&update) {
-                self.gateway.profiles.load_driver_of(trip).await;
-            }
-            if current_driver(trip).is_some_and(|driver| self.gateway.drivers.has(driver)) {
-                self.gateway.push.rider_names.load(trip).await;
-            }
-            let span = spans::push(id, trip);
-            let sessions = span.in_scope(|| self.notify(&update));
-            span.record("hexcab.sessions", sessions);
-        }
+            trip: trip.clone(),
+        })
+        .await;
         Ok(())
     }
 

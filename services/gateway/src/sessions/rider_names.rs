@@ -2,7 +2,7 @@
 //! it, and is asked once for each accepted trip.
 //!
 //! Invariant: a trip reaches its driver also without the name. While identity is unavailable, it
-//! delays one event in ten seconds, by at most a second.
+//! delays a message by at most a second, and is then not asked for ten seconds.
 
 use std::{sync::Arc, time::Duration};
 
