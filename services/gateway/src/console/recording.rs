@@ -3,6 +3,7 @@
 //!
 //! - [`folder`]: the files of a recording, and their limits
 //! - [`route`]: the route of one driver in a recording
+//! - `surge`: the compact form in which surge is stored
 //!
 //! A recording consists of parts of five minutes, or less in a very large city. Each begins with
 //! everything that the map showed, so a replay can begin at any part. Parts contain the same
@@ -14,6 +15,7 @@
 
 pub mod folder;
 pub mod route;
+pub(crate) mod surge;
 
 use std::{io, sync::Arc, time::Duration};
 
@@ -21,7 +23,10 @@ use hexcab_chassis::{Clock, Schedule, Tasks};
 use tokio::time::{MissedTickBehavior, interval, sleep};
 use tokio_util::sync::CancellationToken;
 
-use self::folder::{Folder, OpenPart};
+use self::{
+    folder::{Folder, OpenPart},
+    surge::RecordedSurge,
+};
 use super::live::{Follower, LiveMap, LiveMaps, picture::Picture};
 use crate::{cities::ShownCity, config::RecordingConfig, views::console::live::CityUpdate};
 
@@ -131,6 +136,7 @@ impl Recorder {
         let mut ticks = interval(every);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut open: Option<OpenPart> = None;
+        let mut surge = RecordedSurge::default();
         loop {
             ticks.tick().await;
             let now = self.clock.now();
@@ -146,7 +152,7 @@ impl Recorder {
                 now,
                 ..self.follower.timed(update.without_riders())
             };
-            let line = serde_json::to_vec(&update)?;
+            let line = serde_json::to_vec(&surge.compact(update))?;
             let part = open.get_or_insert(OpenPart {
                 from: now,
                 bytes: 0,

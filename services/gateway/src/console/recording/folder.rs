@@ -284,6 +284,15 @@ pub enum Content {
 }
 
 impl Content {
+    pub(crate) fn encode(text: String, with_gzip: bool) -> io::Result<Self> {
+        if !with_gzip {
+            return Ok(Self::Plain(text));
+        }
+        let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+        encoder.write_all(text.as_bytes())?;
+        encoder.finish().map(Self::Gzipped)
+    }
+
     /// The JSON.
     ///
     /// # Errors

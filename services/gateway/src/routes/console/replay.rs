@@ -23,6 +23,7 @@ use crate::{
     console::recording::{
         blocking,
         folder::{Content, Part},
+        surge,
     },
     lookups::city::shown_city,
     rest::{
@@ -139,7 +140,7 @@ pub struct PartQuery {
     at: Timestamp,
 }
 
-/// The messages of a part. The file has this form already, so it is sent as it is.
+/// The messages of a part.
 #[derive(Serialize, JsonSchema)]
 struct RecordedPart {
     /// The messages, the oldest first.
@@ -161,11 +162,10 @@ pub async fn part(
     let folder = gateway.recorder.recording(city).ok_or_else(missing)?;
     let at_ms = query.at.timestamp_millis();
     let content = blocking(move || {
-        let content = folder.read(at_ms)?;
-        match content {
-            Some(content) if !accepts_gzip => content.into_text().map(Content::Plain).map(Some),
-            content => Ok(content),
-        }
+        let stored = folder.read(at_ms)?;
+        stored
+            .map(|stored| Content::encode(surge::restore(stored)?, accepts_gzip))
+            .transpose()
     })
     .await
     .map_err(failed)?
