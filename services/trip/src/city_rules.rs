@@ -3,7 +3,7 @@
 //! A trip keeps the price and the fees of its quote. Other rules, such as the length of an offer,
 //! apply as they are when a command is executed.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use anyhow::Context as _;
 use chrono::TimeDelta;
@@ -13,7 +13,7 @@ use hexcab_types::{BasisPoints, CityId, ProductId, Timestamp};
 
 use crate::domain::{
     ExchangeRules, ExtraRule, ProductRules, Rules, StartCodeRule, Trip, TripLimit, TripLimits,
-    reassignment::exchange,
+    order::shortage::Search, reassignment::exchange,
 };
 
 /// See [`Rules::idle_at_pickup`].
@@ -128,6 +128,15 @@ impl CityRules {
         };
         let prices = city.prices(city.product(&order.product)?, &journey, &order.journey);
         Some(prices.tax_rate(distance_m))
+    }
+
+    /// How dispatch searches, if the city rejects orders in a shortage.
+    pub(crate) fn limited_search(&self, city: &CityId) -> Option<Search> {
+        let city = self.terms(city)?.city;
+        city.trip.reject_in_shortage.then(|| Search {
+            lasts: Duration::from_secs(city.dispatch.request_ttl_s.into()),
+            radius_m: city.dispatch.radius_m.into(),
+        })
     }
 
     fn terms(&self, city: &CityId) -> Option<CityTerms> {

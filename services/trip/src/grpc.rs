@@ -24,6 +24,7 @@ use tonic::{Request, Response, Status};
 
 use crate::{
     domain::{Assignment, Command, Intervention, NewPromise, PromiseEnd, Refusal},
+    status,
     store::{CommandResult, ExchangeResult, ExecuteError, TripStore},
     wire,
 };
@@ -126,6 +127,9 @@ impl TripService for TripApi {
         request: Request<proto::CreateTripRequest>,
     ) -> Result<Response<proto::CreateTripResponse>, Status> {
         let (key, new) = parse::create_trip(request.into_inner(), &self.quotes)?;
+        if let Some(after) = self.trips.retry_after_shortage(&key, &new).await? {
+            return Err(status::no_car_in_time(after));
+        }
         let limits = self.trips.trip_limits(&new.quote.city, &new.quote.product);
         let created = self.trips.create(key, new).await;
         let answered = created.map_err(|error| trip_limit::order_error(error, limits))?;

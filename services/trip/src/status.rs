@@ -12,6 +12,16 @@ pub const DOMAIN: &str = "trip.hexcab";
 /// The delay in `RetryInfo` of a command that came too early. The trip has the exact time.
 const RETRY_EARLY_AFTER: Duration = Duration::from_secs(5);
 
+/// It is not stored under the request id, so the same request can succeed later.
+pub(crate) fn no_car_in_time(retry_after: Duration) -> Status {
+    let minutes = retry_after.as_secs().div_ceil(60).max(1);
+    let message = format!(
+        "all cars are busy, and more riders wait than cars become free; order again in {minutes} min, or book for later"
+    );
+    let status = status::error(Code::FailedPrecondition, "NO_CAR_IN_TIME", DOMAIN, message);
+    status::with_retry(&status, retry_after)
+}
+
 impl From<ExecuteError> for Status {
     fn from(error: ExecuteError) -> Self {
         let message = error.to_string();

@@ -41,6 +41,7 @@ mod requests;
 mod restored;
 mod row;
 mod save;
+mod shortage;
 mod single_statement;
 mod start_codes;
 mod street;

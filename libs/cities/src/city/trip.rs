@@ -62,6 +62,10 @@ pub struct TripRules {
     /// Replaces `rider_booked_max` for orders of operators and desks, unless it is lower.
     #[serde(default = "office_booked_max")]
     pub office_booked_max: u32,
+    /// Whether a rider's order for now is rejected while more riders wait than cars become free
+    /// during a search. Pre-bookings and the orders of operators and desks are always taken.
+    #[serde(default = "reject_in_shortage")]
+    pub reject_in_shortage: bool,
 }
 
 /// Which rides begin with a code that the rider tells the driver.
@@ -80,6 +84,10 @@ const fn cash_step_minor() -> u32 {
 }
 
 const fn street_rides() -> bool {
+    true
+}
+
+const fn reject_in_shortage() -> bool {
     true
 }
 

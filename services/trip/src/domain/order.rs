@@ -2,6 +2,7 @@
 
 pub(crate) mod directions;
 pub(crate) mod search;
+pub(crate) mod shortage;
 pub mod street;
 pub mod trip_limit;
 

@@ -21,6 +21,7 @@ use super::{
     queries::list,
     requests,
     save::{self, Change, RowLocation},
+    shortage::Shortages,
     start_codes,
     trip_cache::TripCache,
     trip_limit::rider_lock::begin_order,
@@ -60,7 +61,8 @@ pub struct TripStore {
     pub(super) clock: Clock,
     pub(super) cache: TripCache,
     pub(super) text_offers: Arc<TextOffers>,
-    rules: CityRules,
+    pub(super) shortages: Arc<Shortages>,
+    pub(super) rules: CityRules,
     encode: EncodeEvent,
 }
 
@@ -71,6 +73,7 @@ impl TripStore {
             clock,
             cache: TripCache::new(CACHED_TRIPS),
             text_offers: Arc::default(),
+            shortages: Arc::default(),
             rules: rules.into(),
             encode,
         }

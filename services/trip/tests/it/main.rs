@@ -77,6 +77,7 @@ mod report;
 mod restored;
 mod rides;
 mod settlements;
+mod shortage;
 mod single_statement;
 mod special_trips;
 mod stops;

@@ -25,6 +25,9 @@ const OF_EVERY_ROUTE: [(StatusCode, &str); 4] = [
     (StatusCode::GATEWAY_TIMEOUT, "DEADLINE_EXCEEDED"),
 ];
 
+/// Errors of RPCs that the same call for an operator or a desk never gets.
+const OF_RIDERS_ONLY: [&str; 1] = ["NO_CAR_IN_TIME"];
+
 /// The Response Objects for errors. Routes with the same reasons share one.
 pub struct ErrorResponses {
     problem: Value,
@@ -67,6 +70,11 @@ impl ErrorResponses {
             // An interrupted connection has no reason.
             let interrupted = (Code::Unavailable, String::new());
             for (code, reason) in of_rpc.iter().chain([&interrupted]) {
+                if OF_RIDERS_ONLY.contains(&reason.as_str())
+                    && !matches!(route.access, Access::Rider)
+                {
+                    continue;
+                }
                 let (status, reason) = problem::for_apps(*code, reason);
                 add(status, &reason);
             }

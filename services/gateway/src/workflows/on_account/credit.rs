@@ -48,7 +48,9 @@ impl Reservation {
 
 /// Whether it is certain that no trip has the quote after this error of the trip service.
 pub fn has_no_trip(problem: &Problem) -> bool {
-    is_refusal(problem) && problem.reason != REQUEST_ID_REUSED
+    // This refusal has a time to try again, like a failure.
+    let is_shortage = problem.reason == "NO_CAR_IN_TIME";
+    is_shortage || is_refusal(problem) && problem.reason != REQUEST_ID_REUSED
 }
 
 /// Whether a service has decided against the request, and did not just fail to handle it.

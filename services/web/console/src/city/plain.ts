@@ -101,6 +101,7 @@ const RULES: Record<string, Plain> = {
   'trip.rider_open_max': rule(t('Maximum concurrent rides per rider', 'Höchstzahl gleichzeitiger Fahrten eines Fahrgasts')),
   'trip.rider_booked_max': rule(t('Maximum pre-bookings per rider', 'Höchstzahl der Vorbestellungen eines Fahrgasts')),
   'trip.office_open_max': rule(t('Maximum concurrent rides per caller or desk', 'Höchstzahl gleichzeitiger Fahrten eines Anrufers oder Empfangs')),
+  'trip.reject_in_shortage': rule(t('Reject app orders that no car can serve in time', 'App-Bestellungen ablehnen, für die kein Wagen rechtzeitig frei wird')),
   'trip.office_booked_max': rule(t('Maximum pre-bookings per caller or desk', 'Höchstzahl der Vorbestellungen eines Anrufers oder Empfangs')),
   'trip.direct_calls': rule(t('Direct calls between rider and driver', 'Fahrgast und Fahrer bekommen die Nummer des anderen'), t('shares their numbers unless a provider masks them', 'wenn kein Anbieter sie verbirgt')),
   'trip.show_caller_number': rule(t('Drivers see the caller’s number', 'Fahrer sehen die Nummer eines Anrufers'), t('or the passenger’s, for phone bookings. With direct calls they always see it', 'oder des Fahrgasts, bei einer Bestellung am Telefon. Mit direkten Anrufen sehen sie sie immer')),

@@ -84,6 +84,8 @@ export class ApiError extends Error {
     readonly status: number,
     readonly reason: string,
     message: string,
+    /** 0 if the response names no time to try again. */
+    readonly retryAfterS = 0,
   ) {
     super(message);
   }
@@ -216,7 +218,8 @@ async function send(method: string, path: string, options: Options & { isFile?: 
     return response;
   }
   const problem = (await response.json().catch(() => ({}))) as { reason?: string; detail?: string };
-  const error = new ApiError(response.status, problem.reason ?? 'UNKNOWN', problem.detail ?? response.statusText);
+  const retryAfterS = Number(response.headers.get('retry-after')) || 0;
+  const error = new ApiError(response.status, problem.reason ?? 'UNKNOWN', problem.detail ?? response.statusText, retryAfterS);
   // That the session has ended says nothing about an earlier request whose answer was lost. It is repeated after the sign-in.
   if (changes && (error.isOpen || (isRepeated && error.status === 401))) keepKey(wish, key, subject);
   // A wrong code for a new number, or to delete the account, does not end the session.

@@ -48,6 +48,7 @@ const t = texts(
     EMAIL_CODES_LIMITED: 'Too many codes were sent. Try again tomorrow.',
     EMAIL_NOT_SENT: 'The e-mail could not be sent. Check the address and try again.',
     EMAIL_NOT_CONFIGURED: 'E-mails are not available here.',
+    noCarInTime: (minutes: number) => `All cars are busy, and none would reach you in time. Try again in ${minutes} min, or schedule a ride for later.`,
     busy: 'The service is unavailable. Try again in a moment.',
     other: (detail: string) => detail,
   },
@@ -96,6 +97,7 @@ const t = texts(
     EMAIL_CODES_LIMITED: 'Es wurden zu viele Codes gesendet. Versuchen Sie es morgen noch einmal.',
     EMAIL_NOT_SENT: 'Die E-Mail konnte nicht gesendet werden. Prüfen Sie die Adresse und versuchen Sie es noch einmal.',
     EMAIL_NOT_CONFIGURED: 'E-Mails sind hier nicht möglich.',
+    noCarInTime: (minutes) => `Alle Wagen sind besetzt, und keiner wäre rechtzeitig bei Ihnen. Versuchen Sie es in ${minutes} Min. noch einmal, oder bestellen Sie für später vor.`,
     busy: 'Wir können gerade nicht antworten. Versuchen Sie es gleich noch einmal.',
     other: (detail) => `Das hat nicht geklappt: ${detail}`,
   },
@@ -111,6 +113,7 @@ export function addProblemTexts(more: () => Record<string, string>): void {
 /** What to tell the person about an error. */
 export function problemText(error: unknown): string {
   if (!(error instanceof ApiError)) return t().other(error instanceof Error ? error.message : String(error));
+  if (error.reason === 'NO_CAR_IN_TIME') return t().noCarInTime(Math.max(1, Math.ceil(error.retryAfterS / 60)));
   const known = [t, ...moreTexts].flatMap((all) => Object.entries<unknown>(all())).find(([reason]) => reason === error.reason)?.[1];
   if (typeof known === 'string') return known;
   if (error.status >= 500) return t().busy;
