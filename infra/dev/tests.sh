@@ -62,6 +62,7 @@ bench() {
         gateway)  setup test; setup_go_tool ghz github.com/bojand/ghz/cmd/ghz v0.121.0 v0.121.0; setup_go_tool hey github.com/rakyll/hey v0.1.4 v0.1.4 ;;
         market | positions | rows) setup test ;;
         failover) setup test; setup_local; have python3 || install_packages python3 ;;
+        metropolis) setup_local; ulimit -n "$(ulimit -Hn)" ;;
         matching) setup_or_tools ;;
         console)  build_web; setup_browser ;;
         year)     { have jq && have curl && [ -x /usr/bin/time ]; } || install_packages "jq curl time" ;;

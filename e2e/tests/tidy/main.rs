@@ -114,9 +114,14 @@ fn the_package_of_features_has_those_of_a_whole_build() {
             .map(|line| line.trim_end_matches("(*)").trim().to_owned())
             // A package without a library cannot be a dependency.
             .filter(|line| {
-                !["xtask", "hexcab-api-check", "hexcab-positions"]
-                    .iter()
-                    .any(|name| line.starts_with(name))
+                ![
+                    "xtask",
+                    "hexcab-api-check",
+                    "hexcab-metropolis",
+                    "hexcab-positions",
+                ]
+                .iter()
+                .any(|name| line.starts_with(name))
             })
             .collect()
     };

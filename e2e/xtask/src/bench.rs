@@ -8,7 +8,7 @@ use anyhow::bail;
 
 use crate::{
     environment::{self, variable},
-    process,
+    process, upgrade,
     workspace::Workspace,
 };
 
@@ -36,6 +36,7 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
             node
         }
         "city" => return city::run(workspace, options),
+        "metropolis" => metropolis(workspace, options)?,
         "overload" => {
             let mut overload = environment::command(hexcab(workspace)?);
             overload.arg("overload");
@@ -52,10 +53,26 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
         }
         _ => bail!(
             "there is no benchmark {name}: use trip, sign-in, notification, payment, location, \
-             matching, market, roads, gateway, positions, rows, console, city, overload, failover or year"
+             matching, market, roads, gateway, positions, rows, console, city, metropolis, overload, failover or year"
         ),
     };
     process::exec(command.args(options))
+}
+
+fn metropolis(workspace: &Workspace, options: &[&str]) -> anyhow::Result<Command> {
+    let hexcab = hexcab(workspace)?;
+    let mut command = environment::command(hexcab.with_file_name("metropolis"));
+    command.arg("--hexcab").arg(hexcab);
+    let has = |start: &str| options.iter().any(|option| option.starts_with(start));
+    let has_other_part = ["location", "pricing", "dispatch", "gateway", "replicas"]
+        .into_iter()
+        .any(has);
+    if (has("payment") || !has_other_part) && !has("--against") && !has("--help") {
+        command
+            .arg("--against")
+            .arg(upgrade::optimized_release(workspace)?);
+    }
+    Ok(command)
 }
 
 /// Builds `hexcab` for release, unless `BINARIES` names a folder in which it is already built.
@@ -71,6 +88,8 @@ fn hexcab(workspace: &Workspace) -> anyhow::Result<PathBuf> {
         "hexcab",
         "-p",
         "hexcab-positions",
+        "-p",
+        "hexcab-metropolis",
     ]);
     process::run(workspace, &mut build)?;
     Ok(workspace.target().join("release/hexcab"))

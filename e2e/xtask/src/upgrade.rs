@@ -37,6 +37,28 @@ pub fn release(workspace: &Workspace, commit: &str) -> anyhow::Result<PathBuf> {
     }
 }
 
+/// Builds `hexcab` of the last release for a benchmark, and returns the program.
+pub fn optimized_release(workspace: &Workspace) -> anyhow::Result<PathBuf> {
+    let commit = short_hash(releases::commit("last")?)?;
+    let folder = workspace
+        .target()
+        .join("releases")
+        .join(format!("{commit}-optimized"));
+    let program = folder.join("target/release/hexcab");
+    if !program.exists() {
+        terminal::step(format_args!("making a release build of commit {commit}"));
+        create_folder(&folder)?;
+        extract(workspace, &commit, &folder)?;
+        let mut cargo = environment::command("cargo");
+        cargo
+            .args(["build", "--locked", "--release", "-p", "hexcab"])
+            .current_dir(&folder)
+            .env("CARGO_TARGET_DIR", folder.join("target"));
+        process::run(workspace, &mut cargo)?;
+    }
+    Ok(program)
+}
+
 /// Builds the binaries of a commit, unless that was done before, and returns their folder.
 fn build_release(workspace: &Workspace, revision: &str) -> anyhow::Result<PathBuf> {
     let commit = short_hash(releases::commit(revision)?)?;
