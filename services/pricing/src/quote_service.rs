@@ -99,7 +99,9 @@ impl QuoteService {
         let now = self.clock.now();
         let (pickup_at, is_ahead) = request.begins(&rules.city, now)?;
         // Nobody knows the demand of another day, so a ride that is booked ahead is no demand.
-        let surge = if is_beyond_surge(&rules.city, pickup_at, now) {
+        // A passenger who hails a car sees no multiplier, and so cannot agree to one.
+        let is_street_hail = request.price_terms.is_street_hail;
+        let surge = if is_street_hail || is_beyond_surge(&rules.city, pickup_at, now) {
             (BasisPoints::ONE, None)
         } else {
             city_state.surge(surge_cell(request.pickup), now)

@@ -16,8 +16,8 @@ use hexcab_pricing::{
 use hexcab_proto::{
     convert::to_timestamp,
     pricing::v1::{
-        DemandObserved, GetQuoteRequest, GetSurgeReportRequest, GetSurgeResponse, SurgeComputed,
-        SurgeLevel,
+        CreateQuoteRequest, DemandObserved, GetQuoteRequest, GetSurgeReportRequest,
+        GetSurgeResponse, SurgeComputed, SurgeLevel,
     },
     trip::v1::{Trip, TripEvent, trip_event::Event},
 };
@@ -114,6 +114,24 @@ async fn surge_rises_with_demand_and_falls_again() {
     }
     let later = service.quote(quote_request()).await.unwrap();
     assert_eq!(later.surge_bp, 10_000);
+}
+
+#[tokio::test]
+async fn a_street_hail_has_no_surge() {
+    let mut service = start_with_demand_ratio().await;
+    let open_ride = |is_street_hail| CreateQuoteRequest {
+        is_street_hail,
+        has_no_destination: true,
+        dropoff: None,
+        ..quote_request()
+    };
+    let usual = service.quote(open_ride(true)).await.unwrap();
+    raise_demand(&mut service).await;
+    let ordered = service.quote(open_ride(false)).await.unwrap();
+    assert!(ordered.surge_bp > 10_000, "{ordered:?}");
+    let hailed = service.quote(open_ride(true)).await.unwrap();
+    assert_eq!(hailed.surge_bp, 10_000);
+    assert_eq!(hailed.meter, usual.meter);
 }
 
 #[tokio::test]
