@@ -40,6 +40,8 @@ struct ListedPositions {
     clock_lag_s: i32,
     /// Whether location is down, so that most positions are missing.
     is_unavailable: bool,
+    /// Whether location or its store did not respond, so that the track can lack any part.
+    is_partial: bool,
 }
 
 /// A driver's positions on trips from this time on.
@@ -48,12 +50,12 @@ async fn live_positions(peers: &Peers, driver: &str, since: Timestamp) -> Vec<Fi
 }
 
 /// The same for a ride whose price they decide.
-async fn metered_positions(peers: &Peers, driver: &str, since: Timestamp) -> Vec<Fix> {
+async fn metered_positions(peers: &Peers, driver: &str, since: Timestamp) -> ListedPositions {
     let began = Instant::now();
     loop {
         let listed = list_positions(peers, driver, since).await;
         if !listed.is_unavailable || began.elapsed() >= RESTART_PATIENCE {
-            return listed.fixes;
+            return listed;
         }
         sleep(RESTART_POLL).await;
     }
@@ -81,9 +83,11 @@ async fn list_positions(peers: &Peers, driver: &str, since: Timestamp) -> Listed
             fixes: fixes(response.positions),
             clock_lag_s: response.clock_lag_s,
             is_unavailable: false,
+            is_partial: response.is_partial,
         },
         Err(problem) => ListedPositions {
             is_unavailable: problem.status == StatusCode::SERVICE_UNAVAILABLE,
+            is_partial: true,
             ..ListedPositions::default()
         },
     };

@@ -32,7 +32,7 @@ impl RideSoFar {
             convert::point(trip.pickup, "").ok()?,
             since.timestamp_millis(),
         );
-        let track = Track::new(ride::positions(peers, trip, since).await);
+        let track = Track::new(ride::positions(peers, trip, since).await.fixes);
         let last = track
             .points
             .last()

@@ -15,7 +15,7 @@ use hexcab_proto::{
 use hexcab_track::{Fix, Gap, Track, TrackPoint, can_drive};
 use hexcab_types::{DriverId, Point, Timestamp};
 
-use super::{PATIENCE, count_faked, live_positions, metered_positions, seconds};
+use super::{ListedPositions, PATIENCE, count_faked, list_positions, metered_positions, seconds};
 use crate::{call, peers::Peers, views::instant};
 
 /// A position that is this much older than the start of a ride still belongs to it.
@@ -24,6 +24,8 @@ const EARLY: TimeDelta = TimeDelta::seconds(5);
 const POSITIONS_MIN: usize = 3;
 /// The track lacks its beginning if it begins this late and this far from the pickup.
 const LATE_MS: i64 = 20_000;
+/// The same for a track of which a part could not be read. Phones report more often.
+const PARTIAL_LATE_MS: i64 = 5_000;
 const AT_PICKUP_M: f64 = 100.0;
 /// In a longer silence, a car can have driven somewhere and back.
 const STANDING_MAX_MS: i64 = 120_000;
@@ -66,7 +68,8 @@ pub async fn measure(
     let (Ok(pickup), Some(since)) = (convert::point(trip.pickup, ""), track_start(trip)) else {
         return Ride::default().evidence(trip, 0.0);
     };
-    let mut positions = positions(peers, trip, since).await;
+    let listed = positions(peers, trip, since).await;
+    let mut positions = listed.fixes;
     positions.retain(|fix| fix.recorded_ms <= now.timestamp_millis() + AHEAD_MS);
     let car = match car {
         None if positions.len() < POSITIONS_MIN => last_position(peers, trip).await,
@@ -74,6 +77,9 @@ pub async fn measure(
     };
     let start = Fix::new(pickup, (since + EARLY).timestamp_millis());
     let mut ride = Ride::new(start, positions, car, now.timestamp_millis());
+    if listed.is_partial {
+        ride.add_unread_start(start);
+    }
     if trip.arrive_time != trip.start_time {
         ride.add_forgotten_start(start);
     }
@@ -94,15 +100,16 @@ pub async fn measure(
 }
 
 /// The positions of a ride in progress.
-pub(super) async fn positions(peers: &Peers, trip: &Trip, since: Timestamp) -> Vec<Fix> {
+pub(super) async fn positions(peers: &Peers, trip: &Trip, since: Timestamp) -> ListedPositions {
     if !is_metered_by_track(trip) {
-        return live_positions(peers, &trip.driver, since).await;
+        return list_positions(peers, &trip.driver, since).await;
     }
-    let (live, saved) = tokio::join!(
+    let (mut live, saved) = tokio::join!(
         metered_positions(peers, &trip.driver, since),
         saved_positions(peers, trip)
     );
-    [live, saved].concat()
+    live.fixes.extend(saved);
+    live
 }
 
 /// What gateways of 0.1.5 have saved of a ride that began before the upgrade.
@@ -199,6 +206,16 @@ impl Ride {
         ride.distance_m += track.distance_m;
         ride.gaps.extend(track.gaps);
         ride
+    }
+
+    /// A replica of location that restarts while its store is down has only the positions since.
+    fn add_unread_start(&mut self, start: Fix) {
+        let late = self.first.take_if(|first| {
+            first.recorded_ms - start.recorded_ms > PARTIAL_LATE_MS && can_drive(&start, first)
+        });
+        if let Some(first) = late {
+            self.add_gap(start, first);
+        }
     }
 
     fn add_forgotten_start(&mut self, start: Fix) {
@@ -378,6 +395,22 @@ mod tests {
         assert!(
             (evidence.driven_m - 4_000).abs() < 20 && (evidence.estimated_m - 3_000).abs() < 20
         );
+    }
+
+    #[test]
+    fn a_start_that_could_not_be_read_is_estimated_once() {
+        let start = Fix::new(north(0), 0);
+        for (first_s, estimated_m) in [(0, 0), (4, 0), (16, 160), (100, 1_000)] {
+            let mut ride = Ride::new(start, drive(first_s..=400), None, 400_000);
+            ride.add_unread_start(start);
+            ride.add_forgotten_start(start);
+            let evidence = ride.evidence(&Trip::default(), 0.0);
+            assert!((evidence.driven_m - 4_000).abs() < 60, "{evidence:?}");
+            assert!(
+                (evidence.estimated_m - estimated_m).abs() < 20,
+                "{evidence:?}"
+            );
+        }
     }
 
     #[test]
