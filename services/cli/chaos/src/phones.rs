@@ -48,8 +48,8 @@ const BROWSER_KEYS: (&str, &str) = (
 struct Message {
     seq: i64,
     kind: String,
-    #[sqlx(rename = "trip_id")]
-    trip: Uuid,
+    /// `None` for a message about no trip, such as a driver's pause.
+    trip: Option<Uuid>,
 }
 
 /// What arrived during a run.
@@ -249,7 +249,8 @@ impl Phones {
     }
 
     async fn compare(&self, database: &mut PgConnection) -> Result<Notified, sqlx::Error> {
-        const LOG: &str = "SELECT seq, kind, trip_id FROM messages JOIN logs USING (log_id) WHERE user_name = $1 ORDER BY seq";
+        const LOG: &str = "SELECT seq, kind, nullif(trip_id, $2) AS trip
+                           FROM messages JOIN logs USING (log_id) WHERE user_name = $1 ORDER BY seq";
         const EVENTS: &str = "SELECT event_id FROM deliveries";
         let phones = self.messages.lock().clone();
         let mut notified = Notified {
@@ -260,6 +261,7 @@ impl Phones {
         for (user, messages) in &phones {
             let log: Vec<Message> = sqlx::query_as(LOG)
                 .bind(user)
+                .bind(Uuid::nil())
                 .fetch_all(&mut *database)
                 .await?;
             notified.problems.extend(problem(user, messages, &log));
@@ -302,12 +304,19 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_phone_reads_a_message_about_no_trip() {
+        let paused = json!({"seq": 6, "kind": "DRIVER_PAUSED", "trip": null});
+        let message: Message = serde_json::from_value(paused).unwrap();
+        assert_eq!(message.trip, None);
+    }
+
+    #[test]
     fn lost_repeated_and_reordered_messages_are_problems() {
         let log = |seqs: &[i64]| -> Vec<Message> {
             let message = |seq: &i64| Message {
                 seq: *seq,
                 kind: "DRIVER_ARRIVED".to_owned(),
-                trip: Uuid::nil(),
+                trip: None,
             };
             seqs.iter().map(message).collect()
         };
