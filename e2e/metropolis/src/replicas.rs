@@ -17,15 +17,17 @@ use crate::{
 };
 
 const BUILT_IN_CITY: &str = "infra/cities/sf/.";
+/// The smallest fleet for which the manual recommends the layout `log`. Each replica appends to its
+/// log once a second, so a smaller fleet has a higher ratio of writes.
 const SIMULATION: [&str; 8] = [
     "--drivers",
-    "2000",
+    "5000",
     "--demand-scale",
-    "4",
+    "10",
     "--for",
     "5m",
     "--drain",
-    "0s",
+    "1s",
 ];
 const OTHER_SERVICES: [&str; 6] = [
     "identity",
