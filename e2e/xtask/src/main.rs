@@ -12,10 +12,12 @@ mod crate_cache;
 mod disk;
 mod environment;
 mod lint;
+mod long_suites;
 mod month;
 mod package;
 mod parallel;
 mod process;
+mod release_test;
 mod releases;
 mod terminal;
 mod test;
@@ -29,8 +31,8 @@ use anyhow::bail;
 use crate::{process::Failed, workspace::Workspace};
 
 const USAGE: &str = "usage: cargo xtask test | test-files | lint | chaos | guards | upgrade-test | \
-                     api | month | bench | build-hexcab | build-tests | build-scenarios | \
-                     build-release RELEASE | package-docs (`./dev help` lists the options)";
+                     release-test | api | month | bench | build-hexcab | build-tests | \
+                     build-scenarios | build-release RELEASE | package-docs (`./dev help` lists the options)";
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -61,6 +63,7 @@ fn run(arguments: &[&str]) -> anyhow::Result<()> {
         "chaos" => chaos::run(&workspace, options),
         "guards" => guards(&workspace, options),
         "upgrade-test" => upgrade::run(&workspace, options.first().copied()),
+        "release-test" => release_test::run(&workspace, options),
         "month" => month::run(&workspace, options.first().copied()),
         "bench" => bench::run(&workspace, options),
         "package-docs" => package::write_docs(&workspace, options),

@@ -5,7 +5,6 @@
 
 mod admission;
 mod failure;
-mod left_out;
 mod plan;
 mod postgres;
 mod progress;
@@ -122,7 +121,7 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
         .iter()
         .chain(&other_stack)
         .chain(&runner.recorded.summary())
-        .chain(&is_whole_run.then(left_out::summary))
+        .chain(&is_whole_run.then(crate::long_suites::not_run))
         .flat_map(|remark| ["; ", remark])
         .collect();
     ensure!(

@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// Names the folder with the binaries of the older release.
-const OLD_RELEASE: &str = "HEXCAB_OLD_RELEASE";
+pub(crate) const OLD_RELEASE: &str = "HEXCAB_OLD_RELEASE";
 /// The profiles are the last tables of the workspace's manifest.
 const PROFILES: &str = "\n[profile.";
 
