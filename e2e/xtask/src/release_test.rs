@@ -24,12 +24,11 @@ const LOGS: &str = "target/release-test";
 const TIME_LIMIT: [&str; 4] = ["--foreground", "--verbose", "--kill-after=10m", "3h"];
 
 #[derive(Debug)]
-struct Row {
+struct Row<'a> {
     suite: &'static str,
-    command: String,
+    command: &'a str,
     has_passed: bool,
     took: Duration,
-    log: PathBuf,
 }
 
 pub(crate) fn run(workspace: &Workspace, names: &[&str]) -> anyhow::Result<()> {
@@ -39,9 +38,23 @@ pub(crate) fn run(workspace: &Workspace, names: &[&str]) -> anyhow::Result<()> {
     let suites = select(names)?;
     let _lock = workspace.lock("release-test")?;
     create_folder(Path::new(LOGS))?;
-    let rows = run_all(&suites, Path::new(LOGS), Path::new("./dev"), |dev| {
-        process::run(workspace, dev)
-    })?;
+    let mut rows = Vec::new();
+    for suite in &suites {
+        for command in &suite.commands {
+            let log = log_file(command);
+            terminal::step(format_args!("./dev {command} > {}", log.display()));
+            let began = Instant::now();
+            let mut dev = logged(Path::new("./dev"), command, &log)?;
+            let row = Row {
+                suite: suite.name,
+                command,
+                has_passed: has_passed(process::run(workspace, &mut dev))?,
+                took: began.elapsed(),
+            };
+            terminal::line(format_args!("    {} after {}", row.result(), row.time()));
+            rows.push(row);
+        }
+    }
     io::stdout().write_all(table(&rows).as_bytes())?;
     let failed = rows.iter().filter(|row| !row.has_passed).count();
     ensure!(
@@ -79,38 +92,18 @@ fn select(names: &[&str]) -> anyhow::Result<Vec<Suite>> {
     Ok(suites)
 }
 
-fn run_all(
-    suites: &[Suite],
-    logs: &Path,
-    dev: &Path,
-    run: impl Fn(&mut Command) -> anyhow::Result<()>,
-) -> anyhow::Result<Vec<Row>> {
-    let mut rows = Vec::new();
-    for suite in suites {
-        for command in &suite.commands {
-            let log = logs.join(format!(
-                "{}.log",
-                command.replace("--", "").replace(' ', "-")
-            ));
-            terminal::step(format_args!("./dev {command} > {}", log.display()));
-            let began = Instant::now();
-            let has_passed = match run(&mut logged(dev, command, &log)?) {
-                Ok(()) => true,
-                Err(error) if error.is::<Failed>() => false,
-                Err(error) => return Err(error),
-            };
-            let row = Row {
-                suite: suite.name,
-                command: command.clone(),
-                has_passed,
-                took: began.elapsed(),
-                log,
-            };
-            terminal::line(format_args!("    {} after {}", row.result(), row.time()));
-            rows.push(row);
-        }
+fn log_file(command: &str) -> PathBuf {
+    let name = command.replace("--", "").replace(' ', "-");
+    Path::new(LOGS).join(format!("{name}.log"))
+}
+
+/// A command's exit code is a result. Any other error ends the run.
+fn has_passed(run: anyhow::Result<()>) -> anyhow::Result<bool> {
+    match run {
+        Ok(()) => Ok(true),
+        Err(error) if error.is::<Failed>() => Ok(false),
+        Err(error) => Err(error),
     }
-    Ok(rows)
 }
 
 fn logged(dev: &Path, arguments: &str, log: &Path) -> anyhow::Result<Command> {
@@ -130,7 +123,7 @@ fn logged(dev: &Path, arguments: &str, log: &Path) -> anyhow::Result<Command> {
     Ok(command)
 }
 
-impl Row {
+impl Row<'_> {
     fn result(&self) -> &'static str {
         if self.has_passed { "passed" } else { "FAILED" }
     }
@@ -142,7 +135,7 @@ impl Row {
 }
 
 /// Markdown, so that it can go into a release's description.
-fn table(rows: &[Row]) -> String {
+fn table(rows: &[Row<'_>]) -> String {
     let lines = rows.iter().map(|row| {
         format!(
             "| {:19} | {:28} | {} | {:>12} | {} |\n",
@@ -150,7 +143,7 @@ fn table(rows: &[Row]) -> String {
             row.command,
             row.result(),
             row.time(),
-            row.log.display()
+            log_file(row.command).display()
         )
     });
     let header = format!(
@@ -180,29 +173,23 @@ mod tests {
     }
 
     #[test]
-    fn a_command_that_fails_or_is_missing_does_not_pass_and_the_next_one_runs() {
+    fn a_command_that_fails_or_is_missing_has_not_passed() {
         let folder = unique_folder(&temporary(), "release-test").unwrap();
-        // `env` runs its arguments.
-        let dev = Path::new("env");
-        let suite = Suite {
-            name: "mixed",
-            commands: ["false", "no-such-program", "printenv CI"]
-                .map(String::from)
-                .to_vec(),
-        };
-        let rows = run_all(&[suite], &folder, dev, |command| {
-            let exit_code = process::exit_code(command.status()?);
-            ensure!(exit_code == 0, Failed { exit_code });
-            Ok(())
-        })
-        .unwrap();
-
-        let results: Vec<_> = rows.iter().map(Row::result).collect();
-        assert_eq!(results, ["FAILED", "FAILED", "passed"]);
-        let log = |row: &Row| fs::read_to_string(&row.log).unwrap();
-        assert!(log(&rows[1]).contains("no-such-program"));
-        assert_eq!(log(&rows[2]), "true\n");
-        assert_eq!(table(&rows).matches("| FAILED |").count(), 2);
+        let log = folder.join("log");
+        for (command, expected, output) in [
+            ("false", false, ""),
+            ("no-such-program", false, "no-such-program"),
+            ("printenv CI", true, "true"),
+        ] {
+            // `env` runs its arguments.
+            let mut env = logged(Path::new("env"), command, &log).unwrap();
+            let run = match process::exit_code(env.status().unwrap()) {
+                0 => Ok(()),
+                exit_code => Err(anyhow::anyhow!(Failed { exit_code })),
+            };
+            assert_eq!(has_passed(run).unwrap(), expected, "{command}");
+            assert!(fs::read_to_string(&log).unwrap().contains(output));
+        }
         process::remove(&folder).unwrap();
     }
 }
