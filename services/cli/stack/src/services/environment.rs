@@ -1,6 +1,10 @@
 //! The environment of a service's process. That of `hexcab up` is not passed on, so variables of
 //! the user's shell do not change the configuration by accident.
 
+use std::num::NonZero;
+
+const WORKER_THREADS: &str = "TOKIO_WORKER_THREADS";
+
 /// A new environment with only the basic variables and `HEXCAB_*`.
 pub struct Environment(Vec<(String, String)>);
 
@@ -27,13 +31,23 @@ impl Environment {
             "TZ",
             "RUST_BACKTRACE",
             "RUST_LIB_BACKTRACE",
-            "TOKIO_WORKER_THREADS",
+            WORKER_THREADS,
         ];
         let kept = names.iter().filter_map(|name| {
             let value = std::env::var_os(name)?.into_string().ok()?;
             Some(((*name).to_owned(), value))
         });
         Self(kept.collect())
+    }
+
+    /// Gives a service a worker thread for every second core, unless the user has set a number.
+    /// None needs more while it shares the machine with the others, and each further thread is
+    /// woken for work that the first would have done (ADR 40).
+    pub(crate) fn share_cores(&mut self, cores: NonZero<usize>) {
+        if self.0.iter().all(|(name, _)| name != WORKER_THREADS) {
+            let threads = cores.get().div_ceil(2);
+            self.0.push((WORKER_THREADS.into(), threads.to_string()));
+        }
     }
 
     /// Names the directory in which the service keeps files for its next start.
@@ -55,5 +69,26 @@ impl Environment {
         self.0
             .retain(|(known, _)| *known != name && *known != of_file);
         self.0.push((name, value.to_string()));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_service_gets_half_of_the_cores_unless_the_user_says_otherwise() {
+        let variable = |threads: &str| (WORKER_THREADS.to_owned(), threads.to_owned());
+        for (cores, of_user, threads) in [
+            (1, None, "1"),
+            (2, None, "1"),
+            (3, None, "2"),
+            (16, None, "8"),
+            (2, Some("4"), "4"),
+        ] {
+            let mut environment = Environment(of_user.map(variable).into_iter().collect());
+            environment.share_cores(NonZero::new(cores).unwrap());
+            assert_eq!(environment.0, [variable(threads)]);
+        }
     }
 }

@@ -166,6 +166,9 @@ impl ServiceSpecs<'_> {
 
     fn set_common(&self, service: Service, environment: &mut Environment) {
         environment.set("EXIT_WITH_PARENT", std::process::id());
+        if let Ok(cores) = std::thread::available_parallelism() {
+            environment.share_cores(cores);
+        }
         environment.set_state_directory(&self.folder.state(service.name()));
         environment.set_rules_directory(&self.folder.rules());
         let listen = if service == Service::Sandbox {
