@@ -188,8 +188,10 @@ impl Store {
         channel: Channel,
         now: Timestamp,
     ) -> Result<Option<Timestamp>, PgError> {
+        // The subqueries hide the values from the planner, which would otherwise plan each call.
         let next = sqlx::query_scalar(
-            "SELECT due_time FROM notices WHERE channel = ANY ($1) AND expire_time > $2 ORDER BY due_time LIMIT 1",
+            "SELECT due_time FROM notices WHERE channel = ANY (ARRAY (SELECT unnest($1::text[]))) AND expire_time > (SELECT $2)
+             ORDER BY due_time LIMIT 1",
         );
         Ok(next
             .bind(handled_by(channel))

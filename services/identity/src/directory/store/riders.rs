@@ -53,8 +53,10 @@ impl DirectoryStore {
     /// ids.
     pub async fn riders(&self, ids: &[RiderId]) -> Result<Vec<(Option<Phone>, Rider)>, PgError> {
         let ids: Vec<Uuid> = ids.iter().map(|id| id.uuid()).collect();
+        // The subquery hides the number of ids from the planner, which would otherwise plan each call.
         let rows: Vec<(Option<String>, Uuid, Option<String>, Timestamp)> = sqlx::query_as(
-            "SELECT phone, account_id, full_name, create_time FROM accounts WHERE role = 'RIDER' AND account_id = ANY ($1)",
+            "SELECT phone, account_id, full_name, create_time FROM accounts
+             WHERE role = 'RIDER' AND account_id = ANY (ARRAY (SELECT unnest($1::uuid[])))",
         )
         .bind(ids)
         .fetch_all(self.db.pg.pool())

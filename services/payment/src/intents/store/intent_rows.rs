@@ -33,6 +33,7 @@ pub(super) struct ChangedIntent {
 /// The processor loses a removed card after five minutes ([`crate::cards::store::cards`]), which is
 /// later than this transaction ends.
 pub(super) async fn insert(conn: &mut PgConnection, rows: &[NewIntent]) -> Result<(), StoreError> {
+    // `(SELECT $id)` hides the number of rows from the planner, which would otherwise plan each call.
     named!(
         query,
         "INSERT INTO intents (id, trip, rider, method, state, currency, amount_minor, version, created_at, updated_at, trip_event,
@@ -42,7 +43,7 @@ pub(super) async fn insert(conn: &mut PgConnection, rows: &[NewIntent]) -> Resul
                  WHERE c.rider = n.rider AND n.method = 'CARD'
                    AND (c.is_default OR (c.id = n.chosen_card AND coalesce(c.removed_at > now() - interval '4 minutes', true)))
                  ORDER BY c.id IS NOT DISTINCT FROM n.chosen_card DESC LIMIT 1)
-         FROM unnest($id::uuid[], $trip::uuid[], $rider::uuid[], $method::text[], $state::text[], $currency::text[],
+         FROM unnest((SELECT $id::uuid[]), $trip::uuid[], $rider::uuid[], $method::text[], $state::text[], $currency::text[],
                      $amount_minor::bigint[], $version::bigint[], $created_at::timestamptz[], $updated_at::timestamptz[],
                      $trip_event::uuid[], $rider_absent::boolean[], $chosen_card::uuid[])
               AS n (id, trip, rider, method, state, currency, amount_minor, version, created_at, updated_at, trip_event,

@@ -139,13 +139,14 @@ pub async fn add(
 
 /// Like [`add`], with at most one refund or tip for each intent. Returns how many steps are new.
 pub(super) async fn add_all(conn: &mut PgConnection, steps: &[NewStep]) -> Result<u64, StoreError> {
+    // `(SELECT $intent)` hides the number of rows from the planner, which would otherwise plan each call.
     let added = named!(
         query,
         "INSERT INTO work (intent, ordinal, step, raise_to, extra, refund, traceparent, due_at)
          SELECT intent, coalesce(place, (SELECT greatest(4, max(w.ordinal)) + 1 FROM work w WHERE w.intent = n.intent)), step,
                 raise_to, extra, refund, traceparent,
                 now() - CASE step WHEN 'hold' THEN $head_start_ms ELSE 0 END * interval '1 millisecond'
-         FROM unnest($intent::uuid[], $place::smallint[], $step::text[], $raise_to::bigint[], $extra::uuid[], $refund::uuid[],
+         FROM unnest((SELECT $intent::uuid[]), $place::smallint[], $step::text[], $raise_to::bigint[], $extra::uuid[], $refund::uuid[],
                      $traceparent::text[]) AS n (intent, place, step, raise_to, extra, refund, traceparent)
          ON CONFLICT ON CONSTRAINT one_step_per_place DO NOTHING",
         intent = column(steps, |step| step.intent.uuid()),
@@ -167,7 +168,8 @@ pub(super) async fn add_all(conn: &mut PgConnection, steps: &[NewStep]) -> Resul
 pub(super) async fn prioritize_holds(pool: &PgPool, trips: &[TripId]) -> Result<(), PgError> {
     sqlx::query(
         "UPDATE work w SET due_at = w.created_at - $2 * interval '1 millisecond' FROM intents i
-         WHERE i.trip = ANY($1) AND NOT i.is_superseded AND w.intent = i.id AND w.ordinal = 1 AND w.attempts = 0",
+         WHERE i.trip = ANY (ARRAY (SELECT unnest($1::uuid[]))) AND NOT i.is_superseded
+           AND w.intent = i.id AND w.ordinal = 1 AND w.attempts = 0",
     )
     .bind(column(trips, |trip| trip.uuid()))
     .bind(millis(ASSIGNED_HOLD_HEAD_START))
