@@ -26,7 +26,8 @@ use crate::domain::track::{Chunk, Record, Records};
 const HOUR_MS: i64 = 3_600_000;
 const EXPIRY_INTERVAL: Duration = Duration::from_mins(15);
 const SYNC_INTERVAL: Duration = Duration::from_secs(5);
-/// More syncs would delay PostgreSQL's on the same disk. Linux writes the other files within 30 s.
+/// More syncs would delay PostgreSQL's on the same disk. A larger fleet's files are left to Linux,
+/// which writes them within 30 s.
 const SYNCED_FILES_MAX: usize = 128;
 
 pub(crate) struct TrackFiles {
@@ -97,7 +98,7 @@ impl TrackFiles {
         let mut file = open().or_else(|_| fs::create_dir_all(&folder).and_then(|()| open()))?;
         file.write_all(&frame(&chunk.to_archived()))?;
         let mut unsynced = self.unsynced.lock();
-        if unsynced.len() < SYNCED_FILES_MAX {
+        if unsynced.len() <= SYNCED_FILES_MAX {
             unsynced.insert(path);
         }
         Ok(())
@@ -122,6 +123,9 @@ impl TrackFiles {
 
     fn sync(&self) -> io::Result<()> {
         let paths = std::mem::take(&mut *self.unsynced.lock());
+        if paths.len() > SYNCED_FILES_MAX {
+            return Ok(());
+        }
         paths
             .iter()
             .try_for_each(|path| unless_missing(File::open(path).and_then(|it| it.sync_data())))
