@@ -18,10 +18,7 @@ use std::{
     num::NonZero,
     path::PathBuf,
     process::{Command, Stdio},
-    sync::{
-        Mutex,
-        atomic::{AtomicBool, Ordering::Relaxed},
-    },
+    sync::atomic::{AtomicBool, Ordering::Relaxed},
     time::{Duration, Instant},
 };
 
@@ -93,7 +90,6 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
         logs,
         limit,
         admission: Admission::new(processors + 1),
-        embedded_turn: Mutex::default(),
         postgres,
         arguments: &filters.arguments,
         skipped: Skipped::default(),
@@ -155,8 +151,6 @@ struct Runner<'a> {
     logs: PathBuf,
     limit: Duration,
     admission: Admission,
-    /// The two groups on the embedded stack take turns. Each of them keeps a processor busy.
-    embedded_turn: Mutex<()>,
     postgres: Option<Postgres>,
     arguments: &'a [&'a str],
     skipped: Skipped,
@@ -166,11 +160,10 @@ struct Runner<'a> {
 impl Runner<'_> {
     /// Runs one binary and prints its output. Returns whether it has passed.
     fn run(&self, job: &Job) -> anyhow::Result<bool> {
-        let is_embedded = matches!(job.group.as_deref(), Some("embedded" | "own"));
-        let _turn = is_embedded.then(|| self.embedded_turn.lock());
-        let _permit = match job.group {
-            Some(_) => self.admission.enter(),
-            None => self.admission.wait(),
+        let _permit = if job.has_shared_city() {
+            self.admission.enter()
+        } else {
+            self.admission.wait()
         };
         let began = Instant::now();
         // A file and not a pipe: a process that a test leaves behind would keep a pipe open.
@@ -238,7 +231,11 @@ impl Runner<'_> {
         if let Some(group) = &job.group
             && variable(STACK).is_none()
         {
-            let stack = if group == "own" { "embedded" } else { group };
+            let stack = if job.has_shared_city() {
+                group
+            } else {
+                "embedded"
+            };
             command
                 .env("HEXCAB_SCENARIO_GROUP", group)
                 .env(STACK, stack);

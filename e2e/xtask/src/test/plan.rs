@@ -7,6 +7,8 @@ use crate::{artifacts::TestBinary, compile::SCENARIOS};
 
 /// It is small, and computes for long on one processor.
 const TRIP_MODEL: &str = "hexcab_trip_model";
+/// The scenarios that start cities of their own.
+const OWN_CITIES: &str = "own";
 
 /// One run of a test binary.
 #[derive(Debug)]
@@ -27,6 +29,10 @@ impl Job {
         }
     }
 
+    pub fn has_shared_city(&self) -> bool {
+        self.group.as_ref().is_some_and(|group| group != OWN_CITIES)
+    }
+
     pub fn log_name(&self) -> String {
         let group = self.group.as_deref().unwrap_or("out");
         format!("{}.{group}", self.file_name())
@@ -38,7 +44,8 @@ impl Job {
 }
 
 /// The scenarios in each of the groups, which are separated by spaces, then the model of a trip,
-/// then the others by the size of their files.
+/// then the others by the size of their files. The scenarios with their own cities come last: they
+/// need a processor, which the last scenarios of a shared city leave idle while they wait.
 pub fn jobs(
     mut binaries: Vec<TestBinary>,
     groups: &str,
@@ -65,6 +72,7 @@ pub fn jobs(
             });
         }
     }
+    jobs.sort_by_key(|job| job.group.as_deref() == Some(OWN_CITIES));
     jobs
 }
 
@@ -86,7 +94,7 @@ mod tests {
             file: format!("/hexcab/target/{target}-1f").into(),
         });
         let size = |file: &Path| file.as_os_str().len() as u64;
-        let names: Vec<String> = jobs(binaries.to_vec(), "local embedded", size)
+        let names: Vec<String> = jobs(binaries.to_vec(), "local embedded own", size)
             .iter()
             .map(|job| job.name(Path::new("/hexcab")))
             .collect();
@@ -98,6 +106,7 @@ mod tests {
                 "e2e: hexcab_trip_model-1f",
                 "e2e: the_largest_of_all_binaries-1f",
                 "e2e: small-1f",
+                "e2e: scenarios-1f in the group own",
             ]
         );
     }
