@@ -38,22 +38,26 @@ fn by_way(car: &str) -> Trip {
     }
 }
 
+/// The track of [`by_way`]: to [`NORTH`] and back, 20 m every 3 seconds.
+fn there_and_back() -> impl Iterator<Item = Fix> {
+    let started_ms = (evening() - TimeDelta::minutes(5)).timestamp_millis();
+    (0..=100).map(move |step: i32| {
+        let lat_e7 = PICKUP.lat_e7 + (NORTH.lat_e7 - PICKUP.lat_e7) * step.min(100 - step) / 50;
+        let point = Point::from_e7(lat_e7, PICKUP.lon_e7).unwrap();
+        Fix::new(point, started_ms + i64::from(step) * 3_000)
+    })
+}
+
 #[tokio::test]
 async fn rider_and_driver_see_the_price_of_the_way_there_and_back() {
     let harness = Harness::open().await;
     let car = driver();
     let ride = by_way(&car);
     harness.peers.put(&ride);
-    let started_ms = (evening() - TimeDelta::minutes(5)).timestamp_millis();
-    let there_and_back = (0..=100).map(|step: i32| {
-        let lat_e7 = PICKUP.lat_e7 + (NORTH.lat_e7 - PICKUP.lat_e7) * step.min(100 - step) / 50;
-        let point = Point::from_e7(lat_e7, PICKUP.lon_e7).unwrap();
-        Fix::new(point, started_ms + i64::from(step) * 3_000)
-    });
     let positions = &harness.peers.track_positions;
     positions
         .lock()
-        .insert(car.clone(), there_and_back.collect());
+        .insert(car.clone(), there_and_back().collect());
     let path = format!("/v1/trips/{}/driven-price", id(&ride.name));
     for user in [&car, &ride.rider] {
         let answer = harness.user(user).get(&path).await.body;
@@ -71,6 +75,24 @@ async fn rider_and_driver_see_the_price_of_the_way_there_and_back() {
     });
     let fixed = harness.user(&car).get(&path).await;
     fixed.refused(409, "NOT_BY_WAY");
+}
+
+#[tokio::test]
+async fn a_late_start_is_estimated_if_location_has_only_a_part_of_the_track() {
+    let harness = Harness::open().await;
+    for is_partial in [false, true] {
+        let car = driver();
+        let ride = by_way(&car);
+        harness.peers.put(&ride);
+        *harness.peers.is_track_partial.lock() = is_partial;
+        let late = there_and_back().skip(6).collect();
+        let positions = &harness.peers.track_positions;
+        positions.lock().insert(car.clone(), late);
+        let path = format!("/v1/trips/{}/driven-price", id(&ride.name));
+        let answer = harness.user(&car).get(&path).await.body;
+        let estimated_m = answer["estimated_m"].as_i64().unwrap();
+        assert_eq!(estimated_m >= 110, is_partial, "{answer}");
+    }
 }
 
 #[tokio::test]

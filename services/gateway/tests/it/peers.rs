@@ -119,6 +119,7 @@ pub struct Peers {
     pub tracks: Mutex<HashMap<String, GetDriverTrackResponse>>,
     /// The positions of drivers' trips by driver.
     pub track_positions: Mutex<HashMap<String, Vec<hexcab_track::Fix>>>,
+    pub is_track_partial: Mutex<bool>,
     pub watched: Mutex<WatchAreaResponse>,
     /// The open suggestions by driver.
     pub suggestions: Mutex<HashMap<String, SuggestionMade>>,

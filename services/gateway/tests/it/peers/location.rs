@@ -121,6 +121,7 @@ impl LocationService for FakeServer {
         let known = self.0.track_positions.lock().get(&request.driver).cloned();
         Ok(Response::new(location::ListTrackPositionsResponse {
             positions: known.into_iter().flatten().map(Into::into).collect(),
+            is_partial: *self.0.is_track_partial.lock(),
             ..Default::default()
         }))
     }
