@@ -515,6 +515,9 @@ services:
   learning:
     <<: *ours
     command: [service, gateway, learn, /learning/socket]
+    healthcheck:
+      <<: *healthcheck
+      test: [CMD, /service, service, gateway, learn, /learning/socket, --healthcheck]
     mem_limit: 1g # grows with the map (docs/operate/sizing.md)
     network_mode: none
     volumes: ["${CITIES}:/cities:ro", learning:/learning]

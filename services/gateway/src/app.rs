@@ -104,6 +104,9 @@ pub async fn main(arguments: Vec<OsString>) -> anyhow::Result<()> {
                 () = hexcab_chassis::shutdown_signal() => Ok(()),
             }
         }
+        [_, role, socket, flag] if role == worker::ARGUMENT && flag == "--healthcheck" => {
+            worker::check_listener(socket.as_ref())
+        }
         _ => SERVICE.main(arguments).await,
     }
 }

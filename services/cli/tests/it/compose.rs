@@ -76,6 +76,46 @@ fn compose_and_a_server_run_the_same_kafka() {
     assert!(read("infra/.env").contains(&format!("=apache/kafka:{version}\n")));
 }
 
+/// `up --wait` and `./dev compose-test --fleet` rely on the checks.
+#[test]
+fn every_lasting_container_has_a_health_check() {
+    let has_check_or_ends = [
+        "\n    healthcheck:",
+        "<<: *service\n",
+        "<<: *job\n",
+        "restart: \"no\"",
+        "restart: on-failure",
+        "profiles: [tools]",
+    ];
+    let files = ["", ".fleet", ".observability"].map(|it| read(&format!("infra/compose{it}.yaml")));
+    let unchecked: Vec<&str> = files
+        .iter()
+        .flat_map(|file| file.split_once("\nservices:\n").unwrap().1.split("\n\n"))
+        .filter(|container| container.contains("\n    image: ") || container.contains("*ours\n"))
+        .filter(|container| !has_check_or_ends.iter().any(|it| container.contains(it)))
+        .filter_map(|container| container.lines().find(|line| !line.starts_with("  #")))
+        .collect();
+    // The collector's image has no program that could make the request.
+    assert_eq!(unchecked, ["  collector:"]);
+}
+
+/// The brokers of `./dev cluster-test` add their lines to the settings of a server's Kafka.
+#[test]
+fn the_brokers_of_the_test_cluster_define_the_listeners_that_they_name() {
+    let lines = read("infra/local/kafka/server.properties") + &read("infra/cluster/kafka.sh");
+    let value = |key| {
+        let mut settings = lines.lines().filter_map(|line| line.split_once('='));
+        settings.rfind(|(name, _)| *name == key).unwrap().1
+    };
+    let defined: Vec<&str> = value("listeners")
+        .split(',')
+        .map(|listener| listener.split_once("://").unwrap().0)
+        .collect();
+    for key in ["inter.broker.listener.name", "controller.listener.names"] {
+        assert!(defined.contains(&value(key)), "{key} is not in {defined:?}");
+    }
+}
+
 #[test]
 fn the_compilers_of_an_image_fit_into_the_memory() {
     for (profile, cores, memory_mib, jobs) in [

@@ -322,7 +322,7 @@ fn curl(arguments: &[&str]) -> Result<(), String> {
 /// The options of a service's process are the same for all services. The gateway also has a worker.
 fn service_options(arguments: &[&str]) -> Result<(), String> {
     let worker = read("services/gateway/src/console/learning/worker.rs");
-    if matches!(arguments, [word, _socket] if worker.contains(&format!("ARGUMENT: &str = {word:?}")))
+    if matches!(arguments, [word, _] | [word, _, "--healthcheck"] if worker.contains(&format!("ARGUMENT: &str = {word:?}")))
     {
         return Ok(());
     }

@@ -120,6 +120,24 @@ pub(crate) async fn listen(socket: &Path) -> anyhow::Result<()> {
     }
 }
 
+/// The health check of [`listen`]. A connection would start a worker, or wait for hours behind one.
+/// So this uses the wrong type of socket, which Linux reports only if the path has a listener.
+pub(crate) fn check_listener(socket: &Path) -> anyhow::Result<()> {
+    use io::ErrorKind::{ConnectionRefused, NotFound, PermissionDenied};
+
+    match net::UnixDatagram::unbound()?.connect(socket) {
+        Err(error)
+            if matches!(
+                error.kind(),
+                ConnectionRefused | NotFound | PermissionDenied
+            ) =>
+        {
+            Err(error).with_context(|| format!("nothing listens on {}", socket.display()))
+        }
+        _ => Ok(()),
+    }
+}
+
 /// The life of a worker.
 pub(crate) fn work() -> anyhow::Result<()> {
     // If the machine runs out of memory, Linux then ends this process first.
@@ -145,4 +163,27 @@ pub(crate) fn work() -> anyhow::Result<()> {
     Ok(gateway.write_all(&serde_json::to_vec(
         &result.map_err(|error| format!("{error:#}")),
     )?)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_health_check_finds_a_listener_without_connecting() {
+        let folder = tempfile::tempdir().unwrap();
+        let socket = folder.path().join("socket");
+        assert!(check_listener(&socket).is_err());
+
+        let listener = net::UnixListener::bind(&socket).unwrap();
+        listener.set_nonblocking(true).unwrap();
+        check_listener(&socket).unwrap();
+        assert!(listener.accept().is_err());
+    }
+
+    #[test]
+    fn the_health_check_fails_for_a_file_without_a_listener() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        assert!(check_listener(file.path()).is_err());
+    }
 }
