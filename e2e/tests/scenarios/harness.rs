@@ -60,6 +60,11 @@ pub enum Stacks {
     /// Only the embedded stack, whose stores need less time. Both stacks have the same Postgres.
     /// The two run at the same time, so they should take about as long.
     Embedded,
+    /// A second city on the embedded stack, for the scenarios with a browser. They take turns at
+    /// the pickup, and together last as long as all the others.
+    Browser,
+    /// Each of these three cities.
+    All,
 }
 
 impl Scenario {
@@ -69,6 +74,8 @@ impl Scenario {
             Run::InSharedCity(_, Stacks::Both, _) => &["local", "embedded"],
             Run::InSharedCity(_, Stacks::Local, _) => &["local"],
             Run::InSharedCity(_, Stacks::Embedded, _) => &["embedded"],
+            Run::InSharedCity(_, Stacks::Browser, _) => &["browser"],
+            Run::InSharedCity(_, Stacks::All, _) => &["local", "embedded", "browser"],
             Run::InOwnCity(_) => &["own"],
         };
         std::env::var_os("HEXCAB_SCENARIO_GROUP")

@@ -37,8 +37,8 @@ use crate::{
 };
 
 /// Each scenario names its groups: the shared city on the local stack, which has the real stores,
-/// the one on the embedded stack, or those that start their own city.
-const GROUPS: &str = "local embedded own";
+/// one of the two on the embedded stack, or those that start their own city.
+const GROUPS: &str = "local embedded browser own";
 /// A single certificate in place of the system's, which every new HTTP client would parse.
 const CERTIFICATE: &str = "libs/testkit/src/smtp_server/server.pem";
 /// Selects one stack for all scenarios.
@@ -231,11 +231,7 @@ impl Runner<'_> {
         if let Some(group) = &job.group
             && variable(STACK).is_none()
         {
-            let stack = if job.has_shared_city() {
-                group
-            } else {
-                "embedded"
-            };
+            let stack = if group == "local" { group } else { "embedded" };
             command
                 .env("HEXCAB_SCENARIO_GROUP", group)
                 .env(STACK, stack);
