@@ -46,6 +46,8 @@ pub struct Connection {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Health {
     NeverConnected,
+    /// The first attempt to connect has failed at this time.
+    Retrying(Instant),
     Healthy,
     /// Requests have failed since this time, which may be a short delay.
     Failing {
@@ -72,7 +74,7 @@ impl Health {
         let change = match *self {
             Self::Healthy => return None,
             Self::Failing { .. } => None,
-            Self::NeverConnected => Some(Change::Connected),
+            Self::NeverConnected | Self::Retrying(_) => Some(Change::Connected),
             Self::Unavailable { failed, .. } if now - failed < RECOVERED_AFTER => return None,
             Self::Unavailable {
                 since, failures, ..
@@ -87,7 +89,19 @@ impl Health {
 
     fn failed(&mut self, now: Instant) -> Option<Change> {
         match *self {
-            Self::NeverConnected | Self::Healthy => {
+            Self::NeverConnected => {
+                *self = Self::Retrying(now);
+                None
+            }
+            Self::Retrying(since) => {
+                *self = Self::Unavailable {
+                    since,
+                    failed: now,
+                    failures: 2,
+                };
+                Some(Change::Lost)
+            }
+            Self::Healthy => {
                 *self = Self::Failing {
                     since: now,
                     failures: 1,
@@ -177,7 +191,10 @@ impl Connection {
 
     pub fn update_metrics(&self) {
         let outage = match *self.state.lock() {
-            Health::NeverConnected | Health::Healthy | Health::Failing { .. } => Duration::ZERO,
+            Health::NeverConnected
+            | Health::Retrying(_)
+            | Health::Healthy
+            | Health::Failing { .. } => Duration::ZERO,
             Health::Unavailable { since, .. } => since.elapsed(),
         };
         STORE_AWAY.set(outage.as_secs_f64(), &[]);
@@ -278,6 +295,15 @@ mod tests {
         };
         assert_eq!(state.answered(at(last + 2_000)), Some(back));
         assert_eq!(state.answered(at(last + 2_001)), None);
+    }
+
+    #[test]
+    fn a_connection_at_the_second_attempt_is_reported() {
+        let started = Instant::now();
+        let mut state = Health::NeverConnected;
+        assert_eq!(state.failed(started), None);
+        let change = state.answered(started + RETRY_INTERVAL);
+        assert_eq!(change, Some(Change::Connected));
     }
 
     #[test]
