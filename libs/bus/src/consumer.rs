@@ -352,7 +352,7 @@ impl Consumer {
                 tracing::info!(consumer = self.name, ?partitions, "partitions assigned");
                 state.positions.forget(&partitions);
                 state.origins.assigned(&partitions, &client.cluster_id());
-                state.paused.assigned(client, &partitions);
+                state.paused.assigned(&partitions);
                 let accepted = self.accept(client, &partitions, &state.watchdog);
                 // After shutdown no event of these partitions is handled.
                 if shutdown.run_until_cancelled(accepted).await.is_some() {

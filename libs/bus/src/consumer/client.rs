@@ -41,9 +41,19 @@ impl ClientContext for Rebalances {
 }
 
 impl ConsumerContext for Rebalances {
-    fn pre_rebalance(&self, _: &BaseConsumer<Self>, rebalance: &Rebalance<'_>) {
-        if let Rebalance::Revoke(partitions) = rebalance {
-            let _ = self.changes.send(Change::Revoked(names(partitions)));
+    fn pre_rebalance(&self, client: &BaseConsumer<Self>, rebalance: &Rebalance<'_>) {
+        match rebalance {
+            Rebalance::Revoke(partitions) => {
+                let _ = self.changes.send(Change::Revoked(names(partitions)));
+            }
+            // A partition that was paused when it was revoked still is. Once it is assigned, a
+            // resume would race with librdkafka's start of its fetcher, and one of them be lost.
+            Rebalance::Assign(partitions) => {
+                if let Err(error) = client.resume(partitions) {
+                    tracing::warn!(consumer = self.consumer, %error, "cannot resume the assigned partitions");
+                }
+            }
+            Rebalance::Error(_) => {}
         }
     }
 

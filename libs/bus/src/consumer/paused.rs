@@ -111,15 +111,10 @@ impl PausedPartitions {
             .for_each(|partition| self.forget(partition));
     }
 
-    /// Resumes newly assigned partitions: the client still treats a partition as paused if it was
-    /// paused when it was revoked.
-    pub fn assigned(&self, client: &StreamConsumer<Rebalances>, partitions: &[Partition]) {
-        let is_resumed = |partition: &&Partition| !self.is_paused(partition);
-        for partition in partitions.iter().filter(is_resumed) {
+    /// Reports newly assigned partitions as not paused.
+    pub fn assigned(&self, partitions: &[Partition]) {
+        for partition in partitions.iter().filter(|it| !self.is_paused(it)) {
             self.record_metric(partition, 0.0);
-            if let Err(error) = client.resume(&partition_list(partition)) {
-                tracing::debug!(%error, "cannot resume the partition, because it was reassigned");
-            }
         }
     }
 

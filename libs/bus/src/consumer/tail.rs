@@ -75,9 +75,10 @@ impl Tail {
                     .set_partition_offset(topic, *number, Offset::Offset(next))?;
             }
         }
-        client.assign(&self.offsets)?;
-        // A partition may have been paused when it was unassigned.
+        // A partition may have been paused when it was unassigned. This must come first, as in a
+        // rebalance (`client`).
         client.resume(&self.offsets)?;
+        client.assign(&self.offsets)?;
         // The lag is measured from the stored offset. Older events do not count.
         if let Err(error) = client.store_offsets(&self.offsets) {
             tracing::debug!(%error, "offsets not stored");
