@@ -49,7 +49,9 @@ where
     F: FnMut() -> Fut,
     Fut: Future<Output = Option<T>>,
 {
-    within(TEST_TIMEOUT, || "the condition is met", check).await
+    // A closure's type is named after the function that contains it.
+    let what = || format!("the condition in {}", std::any::type_name::<F>());
+    within(TEST_TIMEOUT, what, check).await
 }
 
 /// Checks a condition until it returns a value, for at most `timeout`, but no less than
