@@ -44,8 +44,7 @@ impl Job {
 }
 
 /// The scenarios in each of the groups, which are separated by spaces, then the model of a trip,
-/// then the others by the size of their files. The scenarios with their own cities come last: they
-/// need a processor, which the last scenarios of a shared city leave idle while they wait.
+/// then the others by the size of their files.
 pub fn jobs(
     mut binaries: Vec<TestBinary>,
     groups: &str,
@@ -72,7 +71,6 @@ pub fn jobs(
             });
         }
     }
-    jobs.sort_by_key(|job| job.group.as_deref() == Some(OWN_CITIES));
     jobs
 }
 
@@ -103,10 +101,10 @@ mod tests {
             [
                 "e2e: scenarios-1f in the group local",
                 "e2e: scenarios-1f in the group embedded",
+                "e2e: scenarios-1f in the group own",
                 "e2e: hexcab_trip_model-1f",
                 "e2e: the_largest_of_all_binaries-1f",
                 "e2e: small-1f",
-                "e2e: scenarios-1f in the group own",
             ]
         );
     }
