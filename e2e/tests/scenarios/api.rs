@@ -144,6 +144,7 @@ pub async fn examples_return_the_documented_results(city: Arc<City>) {
     )
     .await;
     shell.end_trips().await;
+    wait_until_no_drivers_near(&city, PICKUP).await;
 }
 
 impl Shell<'_> {
@@ -160,6 +161,10 @@ impl Shell<'_> {
 
     /// Fails if a call is too late, which can happen on a busy machine.
     async fn try_to_prepare(&mut self, what: &str, before: &[&str]) -> Result<(), String> {
+        // Riders of earlier examples who still wait would become a shortage, which rejects orders.
+        if before.contains(&"CreateTrip") {
+            self.end_trips().await;
+        }
         for name in ["RIDER", "DRIVER"] {
             let (token, new) = self.city.api.sign_in(&name.to_lowercase()).await;
             self.variables.insert(format!("{name}_TOKEN"), token);
@@ -318,8 +323,7 @@ impl Shell<'_> {
         }
     }
 
-    /// Ends all open trips, and waits until there are no drivers near the pickup.
-    async fn end_trips(mut self) {
+    async fn end_trips(&mut self) {
         let trips = std::mem::take(&mut self.trips);
         for trip in trips {
             self.variables.insert("TRIP".to_owned(), trip);
@@ -329,7 +333,6 @@ impl Shell<'_> {
                 "{text}"
             );
         }
-        wait_until_no_drivers_near(self.city, PICKUP).await;
     }
 }
 
