@@ -14,7 +14,7 @@
 
 use std::sync::Arc;
 
-use hexcab_pg::{Pg, PgError};
+use hexcab_pg::{Pg, PgError, Tx};
 use hexcab_types::Timestamp;
 use serde_json::Value;
 use sqlx::PgConnection;
@@ -149,6 +149,24 @@ impl Store {
         }
     }
 
+    /// Runs a SERIALIZABLE transaction until it has no conflict. Unrelated payments share pages of
+    /// the indexes, and a real processor does not fail a request for such a reason.
+    async fn transaction<T, Fut>(
+        &self,
+        name: &'static str,
+        mut body: impl FnMut(Tx) -> Fut,
+    ) -> Result<T, PgError>
+    where
+        Fut: Future<Output = Result<T, PgError>>,
+    {
+        loop {
+            match self.pg.serializable(name, &mut body).await {
+                Err(PgError::Contended { .. }) => {}
+                ended => return ended,
+            }
+        }
+    }
+
     /// Returns the stored response of the request's idempotency key, or carries out the request.
     pub async fn answer(
         &self,
@@ -157,31 +175,28 @@ impl Store {
     ) -> Result<ApiResponse, PgError> {
         let ids = &Ids::new();
         let pages_url = &*self.pages_url;
-        self.pg
-            .serializable("sandbox.answer", |mut tx| async move {
-                if let Some(key) = request.key
-                    && let Some(answer) = replay(&mut tx, key, request.fingerprint).await?
-                {
-                    return Ok(answer);
-                }
-                let outcome = match request.action {
-                    Action::Do(operation) => {
-                        carry_out(&mut tx, operation, ids, pages_url, now).await?
-                    }
-                    Action::Fail(answer) => answer.clone().into(),
-                };
-                if let Some(key) = request.key {
-                    // Like Stripe, the sandbox also stores errors, and repeats them for the same
-                    // key.
-                    remember(&mut tx, key, request.fingerprint, &outcome.answer).await?;
-                }
-                if let Some(event) = outcome.event {
-                    let event = event.caused_by(request.key);
-                    events::append(&mut tx, ids, event, self.sends_webhooks, now).await?;
-                }
-                Ok(outcome.answer)
-            })
-            .await
+        self.transaction("sandbox.answer", |mut tx| async move {
+            if let Some(key) = request.key
+                && let Some(answer) = replay(&mut tx, key, request.fingerprint).await?
+            {
+                return Ok(answer);
+            }
+            let outcome = match request.action {
+                Action::Do(operation) => carry_out(&mut tx, operation, ids, pages_url, now).await?,
+                Action::Fail(answer) => answer.clone().into(),
+            };
+            if let Some(key) = request.key {
+                // Like Stripe, the sandbox also stores errors, and repeats them for the same
+                // key.
+                remember(&mut tx, key, request.fingerprint, &outcome.answer).await?;
+            }
+            if let Some(event) = outcome.event {
+                let event = event.caused_by(request.key);
+                events::append(&mut tx, ids, event, self.sends_webhooks, now).await?;
+            }
+            Ok(outcome.answer)
+        })
+        .await
     }
 
     /// Simulates an event that no client requested.
@@ -191,36 +206,33 @@ impl Store {
         now: Timestamp,
     ) -> Result<ApiResponse, PgError> {
         let ids = &Ids::new();
-        self.pg
-            .serializable("sandbox.befall", |mut tx| async move {
-                let outcome = match event {
-                    SimulatedEvent::Disputed {
-                        payment,
-                        amount,
-                        reason,
-                    } => disputes::open(&mut tx, ids, payment, *amount, reason, now).await?,
-                    SimulatedEvent::DisputeClosed { id, won } => {
-                        disputes::close(&mut tx, id, *won).await?
-                    }
-                    SimulatedEvent::HoldExpired { payment } => {
-                        payments::cancel(&mut tx, payment, Some("automatic"), now).await?
-                    }
-                    SimulatedEvent::RefundFailed { id, reason } => {
-                        refunds::fail(&mut tx, id, reason).await?
-                    }
-                    SimulatedEvent::PaidOut { currency } => {
-                        balance::pay_out(&mut tx, ids, currency).await?
-                    }
-                    SimulatedEvent::PayoutFailed { id } => {
-                        balance::return_payout(&mut tx, id).await?
-                    }
-                };
-                if let Some(event) = outcome.event {
-                    events::append(&mut tx, ids, event, self.sends_webhooks, now).await?;
+        self.transaction("sandbox.befall", |mut tx| async move {
+            let outcome = match event {
+                SimulatedEvent::Disputed {
+                    payment,
+                    amount,
+                    reason,
+                } => disputes::open(&mut tx, ids, payment, *amount, reason, now).await?,
+                SimulatedEvent::DisputeClosed { id, won } => {
+                    disputes::close(&mut tx, id, *won).await?
                 }
-                Ok(outcome.answer)
-            })
-            .await
+                SimulatedEvent::HoldExpired { payment } => {
+                    payments::cancel(&mut tx, payment, Some("automatic"), now).await?
+                }
+                SimulatedEvent::RefundFailed { id, reason } => {
+                    refunds::fail(&mut tx, id, reason).await?
+                }
+                SimulatedEvent::PaidOut { currency } => {
+                    balance::pay_out(&mut tx, ids, currency).await?
+                }
+                SimulatedEvent::PayoutFailed { id } => balance::return_payout(&mut tx, id).await?,
+            };
+            if let Some(event) = outcome.event {
+                events::append(&mut tx, ids, event, self.sends_webhooks, now).await?;
+            }
+            Ok(outcome.answer)
+        })
+        .await
     }
 
     /// The cardholder confirms a payment or refuses it. Returns false if the payment does not wait
@@ -232,17 +244,16 @@ impl Store {
         now: Timestamp,
     ) -> Result<bool, PgError> {
         let ids = &Ids::new();
-        self.pg
-            .serializable("sandbox.confirm", |mut tx| async move {
-                let Some(outcome) = payments::confirm(&mut tx, payment, is_confirmed).await? else {
-                    return Ok(false);
-                };
-                if let Some(event) = outcome.event {
-                    events::append(&mut tx, ids, event, self.sends_webhooks, now).await?;
-                }
-                Ok(true)
-            })
-            .await
+        self.transaction("sandbox.confirm", |mut tx| async move {
+            let Some(outcome) = payments::confirm(&mut tx, payment, is_confirmed).await? else {
+                return Ok(false);
+            };
+            if let Some(event) = outcome.event {
+                events::append(&mut tx, ids, event, self.sends_webhooks, now).await?;
+            }
+            Ok(true)
+        })
+        .await
     }
 
     pub async fn is_available(&self) -> bool {

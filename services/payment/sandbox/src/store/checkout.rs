@@ -103,36 +103,35 @@ impl Store {
         now: Timestamp,
     ) -> Result<Option<PageResult>, PgError> {
         let ids = &Ids::new();
-        self.pg
-            .serializable("sandbox.submit", |mut tx| async move {
-                let Some(open) = session(&mut tx, page, "FOR UPDATE").await? else {
-                    return Ok(None);
-                };
-                if open.status != "open" {
-                    return Ok(Some(PageResult::Closed));
-                }
-                let result = match open.amount {
-                    None => save_card(&mut tx, &open, entered, ids, now).await?,
-                    Some(amount) => match pay(&mut tx, &open, amount, entered, ids, now).await? {
-                        Ok(payment) => ("payment_intent", payment),
-                        Err(code) => return Ok(Some(PageResult::Declined(code))),
-                    },
-                };
-                let (column, id) = result;
-                let sql = format!(
-                    "UPDATE checkout_sessions SET status = 'complete', {column} = $2 WHERE id = $1"
-                );
-                sqlx::query(sqlx::AssertSqlSafe(sql))
-                    .bind(page)
-                    .bind(id)
-                    .execute(&mut *tx)
-                    .await?;
-                let done = session(&mut tx, page, "").await?.unwrap_or(open);
-                let event = NewEvent::of_session("checkout.session.completed", done.json(None));
-                events::append(&mut tx, ids, event, self.sends_webhooks, now).await?;
-                Ok(Some(PageResult::Done(done.success_url)))
-            })
-            .await
+        self.transaction("sandbox.submit", |mut tx| async move {
+            let Some(open) = session(&mut tx, page, "FOR UPDATE").await? else {
+                return Ok(None);
+            };
+            if open.status != "open" {
+                return Ok(Some(PageResult::Closed));
+            }
+            let result = match open.amount {
+                None => save_card(&mut tx, &open, entered, ids, now).await?,
+                Some(amount) => match pay(&mut tx, &open, amount, entered, ids, now).await? {
+                    Ok(payment) => ("payment_intent", payment),
+                    Err(code) => return Ok(Some(PageResult::Declined(code))),
+                },
+            };
+            let (column, id) = result;
+            let sql = format!(
+                "UPDATE checkout_sessions SET status = 'complete', {column} = $2 WHERE id = $1"
+            );
+            sqlx::query(sqlx::AssertSqlSafe(sql))
+                .bind(page)
+                .bind(id)
+                .execute(&mut *tx)
+                .await?;
+            let done = session(&mut tx, page, "").await?.unwrap_or(open);
+            let event = NewEvent::of_session("checkout.session.completed", done.json(None));
+            events::append(&mut tx, ids, event, self.sends_webhooks, now).await?;
+            Ok(Some(PageResult::Done(done.success_url)))
+        })
+        .await
     }
 }
 

@@ -91,6 +91,16 @@ async fn concurrent_requests_with_one_key_have_one_effect() {
 }
 
 #[tokio::test]
+async fn concurrent_requests_with_different_keys_all_succeed() {
+    let sandbox = RunningSandbox::start().await;
+    let keys: Vec<String> = (0..64).map(|number| format!("k{number}")).collect();
+    let holds = keys.iter().map(|key| answer(hold(&sandbox, key, &[])));
+    for (status, body) in futures::future::join_all(holds).await {
+        assert_eq!(status, 200, "{body}");
+    }
+}
+
+#[tokio::test]
 async fn a_hold_is_captured_or_cancelled_once_and_within_its_amount() {
     let sandbox = RunningSandbox::start().await;
     let id = held(&sandbox, "k1").await;
