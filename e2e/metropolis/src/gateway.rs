@@ -5,6 +5,7 @@ use std::{collections::HashMap, path::Path, time::Duration};
 
 use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use hexcab_bench::ride::{OFFERED, Ride};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::{
@@ -22,7 +23,7 @@ use crate::{
     city::{City, WARM_UP, address},
     link::Link,
     percentile,
-    rides::{OFFERED, Ride, Traffic},
+    rides::{Traffic, rides},
 };
 
 const EVENTS_PER_S: f64 = 830.0;
@@ -65,7 +66,7 @@ async fn offers_p99_ms(city: &City, identity_delay: Duration) -> anyhow::Result<
     ];
     let _gateway = city.run("gateway", &settings).await?;
     sleep(WARM_UP).await;
-    let rides: Vec<Ride> = (0..RIDES).map(Ride::new).collect();
+    let rides = rides(RIDES);
     let sockets = connect_all(city, &rides).await?;
 
     let sent_at = Mutex::new(HashMap::new());

@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep};
 use crate::{
     Figure,
     city::City,
-    rides::{Ride, Traffic},
+    rides::{Traffic, rides},
 };
 
 const RIDES: usize = 3_000;
@@ -69,7 +69,7 @@ pub(crate) async fn measure(hexcab: &Path, against: Option<&Path>) -> anyhow::Re
 
 async fn throughput(hexcab: &Path) -> anyhow::Result<Throughput> {
     let city = City::start(hexcab, &[]).await?;
-    let rides: Vec<Ride> = (0..RIDES).map(Ride::new).collect();
+    let rides = rides(RIDES);
     let traffic = Traffic {
         rides: &rides,
         rides_between_events: RIDES_BETWEEN_EVENTS,

@@ -3,13 +3,14 @@
 use std::{path::Path, time::Duration};
 
 use anyhow::ensure;
+use hexcab_bench::ride::REQUESTED;
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 
 use crate::{
     Figure,
     city::{City, WARM_UP},
-    rides::{REQUESTED, Ride, Traffic},
+    rides::{Traffic, rides},
 };
 
 const EVENTS_PER_S: f64 = 1_000.0;
@@ -23,7 +24,7 @@ pub(crate) async fn measure(hexcab: &Path) -> anyhow::Result<Figure> {
     let city = City::start(hexcab, &[]).await?;
     let _pricing = city.run("pricing", &[]).await?;
     sleep(WARM_UP).await;
-    let rides: Vec<Ride> = (0..RIDES).map(Ride::new).collect();
+    let rides = rides(RIDES);
     let traffic = Traffic {
         rides: &rides,
         rides_between_events: RIDES_BETWEEN_EVENTS,

@@ -1,5 +1,6 @@
 //! What the benchmarks of services share: their options, a private Postgres, processor time,
-//! pgbench, and the tables in docs/reference/benchmarks.md. Use it only as a dev-dependency.
+//! pgbench, the events of a ride, and the tables in docs/reference/benchmarks.md. Use it only as a
+//! dev-dependency.
 //!
 //! A benchmark repeats its measurements in several rounds, and reports the medians. It compares the
 //! service with pgbench, which writes the same rows to the same server in the same run: the ratio
@@ -9,6 +10,7 @@ mod options;
 pub mod pgbench;
 mod processor;
 mod report;
+pub mod ride;
 mod server;
 
 pub use options::Options;

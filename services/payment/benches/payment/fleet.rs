@@ -4,7 +4,10 @@
 use std::time::Duration;
 
 use futures::future::try_join_all;
-use hexcab_bench::machine;
+use hexcab_bench::{
+    machine,
+    ride::{EVENTS, REQUESTED},
+};
 use hexcab_chassis::Clock;
 use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 use sqlx::{Connection as _, PgConnection};
@@ -12,7 +15,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use super::{
     load::until_settled,
-    rides::{EVENTS, Ride},
+    rides::ride,
     slow_processor::{REQUESTS_PER_S, SlowProcessor},
     stack::Stack,
 };
@@ -102,12 +105,13 @@ fn arrivals() -> Vec<Duration> {
 
 async fn publish(stack: &Stack, number: u128, at: Instant) -> anyhow::Result<()> {
     sleep_until(at).await;
-    let city = format!("city-{}", number % CITIES);
-    let ride = Ride::new(number, Clock::system().now()).with_key(city);
-    stack.producer.publish(ride.event(0)).await?;
+    let now = Clock::system().now();
+    let mut ride = ride(number);
+    ride.key = format!("city-{}", number % CITIES);
+    stack.producer.publish(ride.event(REQUESTED, now)).await?;
     sleep(RIDE_LENGTH).await;
     for event in 1..EVENTS {
-        stack.producer.publish(ride.event(event)).await?;
+        stack.producer.publish(ride.event(event, now)).await?;
     }
     Ok(())
 }

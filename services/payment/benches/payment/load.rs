@@ -4,16 +4,16 @@
 use std::{collections::VecDeque, time::Duration};
 
 use futures::future::try_join_all;
-use hexcab_bench::Speed;
+use hexcab_bench::{
+    Speed,
+    ride::{EVENTS, Ride},
+};
 use hexcab_chassis::Clock;
 use hexcab_types::TripId;
 use sqlx::{Connection as _, PgConnection};
 use tokio::time::{Instant, sleep};
 
-use super::{
-    rides::{EVENTS, Ride},
-    stack::Stack,
-};
+use super::{rides::ride, stack::Stack};
 
 /// Rides that are published at once. A broker in memory keeps 5 MB.
 const RIDES: u128 = 50;
@@ -42,13 +42,11 @@ pub async fn run(stack: &Stack, seconds: u64) -> anyhow::Result<WorkedOff> {
     let mut count = 0;
     while begun.elapsed() < Duration::from_secs(seconds) {
         let now = Clock::system().now();
-        let rides: Vec<Ride> = (count..count + RIDES)
-            .map(|number| Ride::new(number, now))
-            .collect();
+        let rides: Vec<Ride> = (count..count + RIDES).map(ride).collect();
         count += RIDES;
         // The events of a city arrive in their order, and those of its rides are mixed.
         for number in 0..EVENTS {
-            let events = rides.iter().map(|ride| ride.event(number));
+            let events = rides.iter().map(|ride| ride.event(number, now));
             try_join_all(events.map(|event| stack.producer.publish(event))).await?;
         }
         waiting.extend(rides.last().map(|ride| ride.trip));
