@@ -19,9 +19,11 @@ use crate::{
 /// The statements of a minute in which [`DRIVERS`] wait.
 const IDLE_MINUTE: u32 = 1_400;
 /// The statements of a ride up to its receipt, without the kinds that an idle city sends, too.
+/// They are about 87 if its events share batches, and 101 on a machine that is too busy for that.
 const RIDE: u32 = 95;
-/// The cheapest ride counts. On a busy machine, a webhook can overtake the processor's response.
-const RIDES: u32 = 3;
+/// Only what all of them send counts. The rest depends on timing: a webhook overtakes the
+/// processor's response, a batch is split, or a timer of an earlier ride fires.
+const RIDES: u32 = 10;
 const GROWTH_MAX: f64 = 1.2;
 const DRIVERS: usize = 100;
 /// A little more than a minute, so that everything that runs once a minute is seen.
@@ -33,6 +35,12 @@ struct Statement {
     queryid: i64,
     query: String,
     calls: i64,
+}
+
+impl Statement {
+    fn kind(&self) -> (&str, i64) {
+        (&self.database, self.queryid)
+    }
 }
 
 pub async fn of_an_idle_minute_and_a_ride_does_not_grow() {
@@ -59,16 +67,18 @@ pub async fn of_an_idle_minute_and_a_ride_does_not_grow() {
         format!("SELECT count(DISTINCT account_id) >= {DRIVERS} /* test */ FROM driver_work");
     wait_for(&city, "identity", &recorded).await;
 
-    let periodic: HashSet<_> = idle.iter().map(|it| (&it.database, it.queryid)).collect();
+    let periodic: HashSet<_> = idle.iter().map(Statement::kind).collect();
+    // One of them would get an offer, and ignore it, whenever the driver's position is late.
+    Driver::all_go_offline(waiting, &city).await;
     let driver = Driver::new(&city, PICKUP).await;
     let mut rides = Vec::new();
     for number in 1..=RIDES {
         ride_until_receipt(&city, &rider, &driver, number).await;
         let mut ride = take_statements(&city).await;
-        ride.retain(|it| !periodic.contains(&(&it.database, it.queryid)));
+        ride.retain(|it| !periodic.contains(&it.kind()));
         rides.push(ride);
     }
-    let ride = rides.into_iter().min_by_key(|ride| total(ride)).unwrap();
+    let ride = rides.into_iter().reduce(in_both).unwrap();
     city.stop().await;
 
     let violations = [
@@ -89,6 +99,16 @@ async fn ride_until_receipt(city: &City, rider: &Rider, driver: &Driver, number:
         "SELECT count(*) = {number} /* test */ FROM inbox WHERE kind = 'hexcab.payment.v1.ReceiptIssued'"
     );
     wait_for(city, "notification", &has_receipt).await;
+}
+
+/// Each statement with the lower of its two counts.
+fn in_both(mut first: Vec<Statement>, second: Vec<Statement>) -> Vec<Statement> {
+    first.retain_mut(|statement| {
+        let same = second.iter().find(|it| it.kind() == statement.kind());
+        statement.calls = statement.calls.min(same.map_or(0, |it| it.calls));
+        statement.calls > 0
+    });
+    first
 }
 
 fn total(statements: &[Statement]) -> i64 {
