@@ -160,11 +160,7 @@ struct Runner<'a> {
 impl Runner<'_> {
     /// Runs one binary and prints its output. Returns whether it has passed.
     fn run(&self, job: &Job) -> anyhow::Result<bool> {
-        let _permit = if job.has_shared_city() {
-            self.admission.enter()
-        } else {
-            self.admission.wait()
-        };
+        let _permit = self.admission.wait(job.position, job.load());
         let began = Instant::now();
         // A file and not a pipe: a process that a test leaves behind would keep a pipe open.
         let log = self.logs.join(job.log_name());

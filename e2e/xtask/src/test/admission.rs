@@ -14,6 +14,16 @@ use std::{
 const SAMPLE: Duration = Duration::from_secs(2);
 /// With this share of the CPU time unused, a further binary starts.
 const IDLE_MIN_PERCENT: u64 = 20;
+/// The scenarios with cities of their own run this many at a time. Each counts as a binary.
+const OWN_CITIES: usize = 4;
+
+/// What a binary runs for most of its time.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Load {
+    SharedCity,
+    OwnCities,
+    Tests,
+}
 
 #[derive(Debug)]
 pub(super) struct Admission {
@@ -21,13 +31,17 @@ pub(super) struct Admission {
     guaranteed: usize,
     running: Mutex<usize>,
     ended: Condvar,
-    /// Each sample admits one binary.
-    sampler: Mutex<()>,
+    /// The position of the binary that starts next.
+    turn: Mutex<usize>,
+    started: Condvar,
 }
 
-/// Counts as a running binary until it is dropped.
+/// Counts as `weight` running binaries until it is dropped.
 #[derive(Debug)]
-pub(super) struct Permit<'a>(&'a Admission);
+pub(super) struct Permit<'a> {
+    admission: &'a Admission,
+    weight: usize,
+}
 
 impl Admission {
     pub(super) fn new(guaranteed: usize) -> Self {
@@ -35,19 +49,38 @@ impl Admission {
             guaranteed,
             running: Mutex::default(),
             ended: Condvar::new(),
-            sampler: Mutex::default(),
+            turn: Mutex::default(),
+            started: Condvar::new(),
         }
     }
 
-    pub(super) fn enter(&self) -> Permit<'_> {
-        *self.running() += 1;
-        Permit(self)
-    }
-
-    pub(super) fn wait(&self) -> Permit<'_> {
-        let _sampler = self.sampler.lock();
-        while !self.finds_room() {}
-        self.enter()
+    /// Waits until the binaries at all lower positions have started, and then for room.
+    pub(super) fn wait(&self, position: usize, load: Load) -> Permit<'_> {
+        let turn = self.turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut turn = self
+            .started
+            .wait_while(turn, |turn| *turn < position)
+            .unwrap_or_else(PoisonError::into_inner);
+        let weight = match load {
+            Load::SharedCity => 1,
+            Load::OwnCities => {
+                // One idle sample says little about the minutes for which these cities run.
+                let is_full = |count: &mut usize| *count >= self.guaranteed;
+                drop(self.ended.wait_while(self.running(), is_full));
+                OWN_CITIES
+            }
+            Load::Tests => {
+                while !self.finds_room() {}
+                1
+            }
+        };
+        *self.running() += weight;
+        *turn += 1;
+        self.started.notify_all();
+        Permit {
+            admission: self,
+            weight,
+        }
     }
 
     fn finds_room(&self) -> bool {
@@ -66,8 +99,8 @@ impl Admission {
 
 impl Drop for Permit<'_> {
     fn drop(&mut self) {
-        *self.0.running() -= 1;
-        self.0.ended.notify_one();
+        *self.admission.running() -= self.weight;
+        self.admission.ended.notify_one();
     }
 }
 
@@ -120,8 +153,22 @@ mod tests {
     #[test]
     fn a_binary_that_ends_makes_room() {
         let admission = Admission::new(1);
-        drop(admission.wait());
+        drop(admission.wait(0, Load::Tests));
         assert_eq!(*admission.running(), 0);
         assert!(admission.finds_room());
+    }
+
+    #[test]
+    fn own_cities_start_after_a_shared_one_has_ended_and_count_as_several() {
+        let admission = Admission::new(1);
+        std::thread::scope(|scope| {
+            let own = scope.spawn(|| admission.wait(1, Load::OwnCities));
+            let shared = admission.wait(0, Load::SharedCity);
+            std::thread::sleep(Duration::from_millis(50));
+            assert_eq!(*admission.running(), 1);
+            drop(shared);
+            let _own = own.join().unwrap();
+            assert_eq!(*admission.running(), OWN_CITIES);
+        });
     }
 }

@@ -3,6 +3,7 @@
 
 use std::{cmp::Reverse, path::Path};
 
+use super::admission::Load;
 use crate::{artifacts::TestBinary, compile::SCENARIOS};
 
 /// It is small, and computes for long on one processor.
@@ -13,6 +14,8 @@ const OWN_CITIES: &str = "own";
 /// One run of a test binary.
 #[derive(Debug)]
 pub struct Job {
+    /// Its place in the order, from 0.
+    pub position: usize,
     pub binary: TestBinary,
     /// `None` for everything but the scenarios.
     pub group: Option<String>,
@@ -29,8 +32,12 @@ impl Job {
         }
     }
 
-    pub fn has_shared_city(&self) -> bool {
-        self.group.as_ref().is_some_and(|group| group != OWN_CITIES)
+    pub(super) fn load(&self) -> Load {
+        match self.group.as_deref() {
+            Some(OWN_CITIES) => Load::OwnCities,
+            Some(_) => Load::SharedCity,
+            None => Load::Tests,
+        }
     }
 
     pub fn log_name(&self) -> String {
@@ -59,15 +66,16 @@ pub fn jobs(
     });
     let mut jobs = Vec::new();
     for binary in binaries {
-        if binary.target == SCENARIOS {
-            jobs.extend(groups.split_whitespace().map(|group| Job {
-                binary: binary.clone(),
-                group: Some(group.to_owned()),
-            }));
+        let groups = if binary.target == SCENARIOS {
+            groups.split_whitespace().map(Some).collect()
         } else {
+            vec![None]
+        };
+        for group in groups {
             jobs.push(Job {
-                binary,
-                group: None,
+                position: jobs.len(),
+                binary: binary.clone(),
+                group: group.map(str::to_owned),
             });
         }
     }
