@@ -52,7 +52,8 @@ async fn back_up(city: &City, folder: &str) {
 }
 
 /// A healthy evening logs no warning, but a busy machine causes warnings about time limits and
-/// retries. Errors, and the warnings of Postgres, do not depend on its speed.
+/// retries. The warnings of Postgres do not depend on its speed, nor do errors, except that
+/// OpenTelemetry logs a late export as one.
 fn assert_healthy_logs(city: &City) {
     for service in city.file["services"].as_object().expect("services").keys() {
         let log = std::fs::read_to_string(city.dir.join(format!("logs/{service}.log"))).unwrap();
@@ -61,7 +62,9 @@ fn assert_healthy_logs(city: &City) {
         for line in lines {
             let is_from_postgres = line["target"] == "sqlx::postgres::notice";
             let is_fault = line["level"] == "ERROR" || line["level"] == "WARN" && is_from_postgres;
-            assert!(!is_fault, "{service}: {line}");
+            let is_late_export = line["target"] == "opentelemetry_sdk"
+                && line["error"].to_string().contains("Timeout expired");
+            assert!(!is_fault || is_late_export, "{service}: {line}");
         }
     }
 }
