@@ -2,19 +2,25 @@
 
 use std::{sync::Arc, time::Duration};
 
-use hexcab_e2e::{City, Driver, TEST_TIMEOUT, eventually};
-use hexcab_proto::payment::v1::IntentState;
+use hexcab_e2e::{City, Driver, LatLon, TEST_TIMEOUT, eventually};
+use hexcab_proto::{
+    location::v1::{ListTrackPositionsRequest, location_service_client::LocationServiceClient},
+    payment::v1::IntentState,
+    track::fixes,
+};
+use hexcab_types::Point;
 use serde_json::{Value, json};
 
 use crate::{
     DROPOFF, OfferedTrip, PICKUP, offered_trip, offered_trip_with_driver_at,
     positions::{ping, send_pings},
-    start_code, wait_for_payment,
+    service_channel, start_code, wait_for_payment,
     websocket::{connect_rider, next_message},
 };
 
 /// A little more than the time in which riders can cancel for free after the acceptance.
 const FREE_CANCELLATION: Duration = Duration::from_secs(130);
+const DISTANT_M: f64 = -5_000.0;
 
 pub async fn during_an_offer_are_free(city: Arc<City>) {
     let OfferedTrip {
@@ -56,7 +62,26 @@ pub async fn during_an_offer_are_free(city: Arc<City>) {
 /// Offers a trip to a driver who is several minutes away, and who is therefore not late for a
 /// while. Riders can cancel for free if their driver is late.
 async fn offered_trip_with_distant_driver(city: &City) -> OfferedTrip {
-    offered_trip_with_driver_at(city, PICKUP.north(-5_000.0)).await
+    offered_trip_with_driver_at(city, PICKUP.north(DISTANT_M)).await
+}
+
+/// Waits until location has this many of the driver's positions at a place. The evidence does not
+/// tell that, since it includes those that the gateway has not delivered. If the clock jumps before
+/// they arrive, location takes them for current ones from a phone whose clock is slow.
+async fn wait_for_track(city: &City, driver: &Driver, place: LatLon, count: usize) {
+    let location = LocationServiceClient::new(service_channel(city, "location"));
+    let place = Point::from_degrees(place.lat, place.lon).unwrap();
+    eventually("location has the positions", || async {
+        let request = ListTrackPositionsRequest {
+            driver: format!("drivers/{}", driver.id),
+            ..ListTrackPositionsRequest::default()
+        };
+        let listed = location.clone().list_track_positions(request).await.ok()?;
+        let mut fixes = fixes(listed.into_inner().positions);
+        fixes.retain(|fix| fix.point.distance_m(place) < 1.0);
+        (fixes.len() >= count).then_some(())
+    })
+    .await;
 }
 
 /// Waits until the driver's positions show this.
@@ -78,12 +103,12 @@ pub async fn after_the_free_time_cost_a_fee(city: Arc<City>) {
     } = offered_trip_with_distant_driver(&city).await;
     driver.accept(&trip, &offer).await.ok();
     driver.set_status("en_route");
-    wait_for_evidence(&driver, &trip, |evidence| {
-        evidence["distance_m"].is_number()
-    })
-    .await;
+    wait_for_track(&city, &driver, PICKUP.north(DISTANT_M), 1).await;
     city.advance_clock(FREE_CANCELLATION).await;
-    driver.move_to(PICKUP.north(-3_500.0));
+    let nearer = PICKUP.north(-3_500.0);
+    driver.move_to(nearer);
+    // They outweigh a position that was on its way when the clock jumped.
+    wait_for_track(&city, &driver, nearer, 3).await;
     wait_for_evidence(&driver, &trip, |evidence| {
         evidence["finding"] == "APPROACHED"
     })
