@@ -162,9 +162,12 @@ mod tests {
     fn own_cities_start_after_a_shared_one_has_ended_and_count_as_several() {
         let admission = Admission::new(1);
         std::thread::scope(|scope| {
-            let own = scope.spawn(|| admission.wait(1, Load::OwnCities));
             let shared = admission.wait(0, Load::SharedCity);
-            std::thread::sleep(Duration::from_millis(50));
+            let own = scope.spawn(|| admission.wait(1, Load::OwnCities));
+            // A binary keeps its turn while it waits for room.
+            while !own.is_finished() && admission.turn.try_lock().is_ok() {
+                std::thread::yield_now();
+            }
             assert_eq!(*admission.running(), 1);
             drop(shared);
             let _own = own.join().unwrap();
