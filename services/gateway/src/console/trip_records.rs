@@ -2,6 +2,7 @@
 
 use std::{collections::HashMap, ops::Range};
 
+use backon::{ConstantBuilder, Retryable as _};
 use chrono::{Days, NaiveDate};
 use hexcab_cities::{City, forecast::day_of};
 use hexcab_evaluate::night::{PastRide, PastTrip};
@@ -17,6 +18,8 @@ use crate::{api::problem::Problem, call, peers::Peers, views::instant};
 const HISTORY: Days = Days::new(56);
 const TRIPS_MAX: usize = 250_000;
 const PAGE: i32 = 1_000;
+/// An overloaded service asks for pauses of 10 to 20 s, so a page is waited for five minutes or more.
+const PAGE_RETRIES: usize = 30;
 
 /// The newest trips. They begin with a complete day, unless they are all of one day.
 pub async fn history(peers: &Peers, city: &City, now: Timestamp) -> Result<Vec<PastTrip>, Problem> {
@@ -30,7 +33,10 @@ pub async fn history(peers: &Peers, city: &City, now: Timestamp) -> Result<Vec<P
     let mut trips = Vec::new();
     let mut first_day: NaiveDate = day_of(city, now) - HISTORY;
     loop {
-        let page = call!(peers.reports, list_trip_records(request.clone())).await?;
+        let page = (|| call!(peers.reports, list_trip_records(request.clone())))
+            .retry(ConstantBuilder::new().with_max_times(PAGE_RETRIES))
+            .adjust(|problem: &Problem, next| next.and(problem.retry_after))
+            .await?;
         trips.extend(
             page.records
                 .into_iter()

@@ -1,8 +1,9 @@
 //! A city learns its driving times, closes streets, and shows how good its times are.
 
-use std::fs;
+use std::{fs, time::Duration};
 
 use chrono::TimeDelta;
+use hexcab_chassis::status;
 use hexcab_cities::City;
 use hexcab_proto::{
     common::v1::LatLng, convert::to_timestamp, pricing::v1::SurgeLevel, trip::v1::TripRecord,
@@ -11,6 +12,7 @@ use hexcab_road::graph::{EDGES_FILE, NODES_FILE};
 use hexcab_testkit::eventually;
 use serde_json::{Value, json};
 use tempfile::TempDir;
+use tonic::Code;
 use uuid::Uuid;
 
 use crate::harness::{Harness, PICKUP, driver, evening, rider};
@@ -181,6 +183,29 @@ async fn a_learning_process_that_dies_costs_only_its_run() {
         "{learning}"
     );
     rider_sees(&harness, 200).await;
+}
+
+#[tokio::test]
+async fn learning_waits_for_an_overloaded_trip_service_but_not_for_ever() {
+    let town = town();
+    let harness = gateway(&town).await;
+    *harness.peers.trip_records.lock() = (0..600).map(slow_ride).collect();
+    let owner = harness.user(&owner());
+    let run_with_rejections = async |count| {
+        for _ in 0..count {
+            let busy = status::error(Code::ResourceExhausted, "OVERLOADED", "trip", "very busy");
+            let busy = status::with_retry(&busy, Duration::from_millis(1));
+            harness.peers.fail_next("list_trip_records", busy);
+        }
+        let runs = format!("{LEARNING}/runs");
+        owner.post(&runs, json!({"city": "sf"})).await;
+        after_the_run(&harness).await["last_run"].clone()
+    };
+
+    let failed = run_with_rejections(31).await;
+    assert_eq!(failed["error"], "cannot read the trips: very busy");
+    let learned = run_with_rejections(30).await;
+    assert_eq!(learned["trips"], 600, "{learned}");
 }
 
 #[tokio::test]
