@@ -29,8 +29,8 @@ setup_helm() {
     rm -rf "$fresh"
 }
 
-# Prepares `compose-test`: Docker, Compose, and tools that build replacements for images. Compose is built from its Go
-# module if docker does not include it.
+# Prepares `compose-test`: Docker, Compose, and tools that build replacements for images. If docker does not include Compose,
+# it comes from conda-forge, or else is built from its Go module.
 COMPOSE_VERSION=v2.40.3
 COMPOSE_GO_NEEDED=24
 setup_engine() {
@@ -50,6 +50,7 @@ setup_compose() {
     setup_engine
     export HEXCAB_COMPOSE="docker compose"
     docker compose version >/dev/null 2>&1 && return
+    if have micromamba; then fetch_docker_plugins; return; fi
     HEXCAB_COMPOSE=$cache/offline/docker-compose-$COMPOSE_VERSION
     mkdir -p "$cache/offline"
     [ ! -x "$HEXCAB_COMPOSE" ] || return 0
@@ -76,7 +77,22 @@ has_docker_plugins() { { docker compose version && docker buildx version; } >/de
 setup_docker_plugins() {
     # Debian has them from version 13 on.
     has_docker_plugins || ! apt-cache show docker-buildx >/dev/null 2>&1 || install_packages "docker-cli docker-compose docker-buildx"
+    has_docker_plugins || ! have micromamba || fetch_docker_plugins
     has_docker_plugins || die "please install Docker's plugins Compose and Buildx, for example in ~/.docker/cli-plugins"
+}
+
+# Docker gets a configuration of its own, so that the user's stays as it is. conda-forge's Buildx reports no version, so
+# Compose 5 would reject it.
+fetch_docker_plugins() {
+    local home=$cache/offline/docker-plugins plugin
+    export DOCKER_CONFIG=$home/config
+    ! has_docker_plugins || return 0
+    say "installing Docker's plugins Compose and Buildx from conda-forge to $home"
+    micromamba create --quiet --yes --prefix "$home" --channel conda-forge --no-deps docker-compose=2.40.1 docker-buildx=0.29.1 >&2
+    mkdir -p "$DOCKER_CONFIG/cli-plugins"
+    for plugin in docker-compose docker-buildx; do
+        ln -sf "$home/bin/$plugin" "$DOCKER_CONFIG/cli-plugins"
+    done
 }
 
 readme_test() {
