@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use hexcab_e2e::{City, Requirement, binary, embedded_settings};
+use hexcab_e2e::{City, Requirement, binary, embedded_settings, san_francisco};
 
 use crate::{accepted_trip, browser::Browser};
 
@@ -36,7 +36,11 @@ pub async fn shows_engineers_a_rush_hour_and_the_manual() {
     };
     let folder = tempfile::tempdir().unwrap();
     let settings = embedded_settings();
+    // With the built-in rules, a busy machine lets each offer expire before its driver accepts it.
+    let rules = tempfile::tempdir().unwrap();
+    san_francisco(rules.path(), &[]);
     let mut arguments = vec!["--no-fsync", "--stack", "embedded"];
+    arguments.extend(["--city", rules.path().to_str().unwrap()]);
     arguments.extend(settings.iter().flat_map(|it| ["--set", it]));
     let city = City::start_in(folder.path(), &binary("hexcab"), &arguments).await;
     browser.run("engineering.mjs", &[city.api.gateway()]).await;

@@ -3,7 +3,9 @@
 
 use std::{collections::HashSet, path::Path, time::Duration};
 
-use hexcab_e2e::{City, Driver, Rider, binary, embedded_settings, eventually, new_key};
+use hexcab_e2e::{
+    City, Driver, Rider, binary, embedded_settings, eventually, new_key, san_francisco,
+};
 use hexcab_proto::identity::v1::{
     SuspendDriverRequest, driver_service_client::DriverServiceClient,
 };
@@ -132,11 +134,13 @@ fn excess(unit: &str, statements: &[Statement], units: f64, usual: u32) -> Optio
 }
 
 /// Starts a city in real time, whose PostgreSQL counts statements.
-async fn start_with_statistics(dir: &Path) -> City {
+async fn start_with_statistics(scratch: &Path) -> City {
     let settings = embedded_settings();
-    let mut arguments = vec!["--no-fsync", "--city", "sf"];
+    let rules = scratch.join("rules");
+    san_francisco(&rules, &[]);
+    let mut arguments = vec!["--no-fsync", "--city", rules.to_str().unwrap()];
     arguments.extend(settings.iter().flat_map(|it| ["--set", it]));
-    let city = City::start_in(dir, &binary("hexcab"), &arguments).await;
+    let city = City::start_in(&scratch.join("city"), &binary("hexcab"), &arguments).await;
     let mut postgres = connect(&city, "postgres").await;
     for sql in [
         "ALTER SYSTEM SET shared_preload_libraries = 'pg_stat_statements'",
