@@ -27,6 +27,14 @@ protos() (
     say "the protos are compatible with release $release"
 )
 
+chart() {
+    setup
+    setup_helm
+    binaries
+    BINARIES=$root/target/debug infra/helm/check/chart
+    say "the Helm chart is valid"
+}
+
 check() {
     setup test
     say "format";  cargo fmt --all --check
@@ -34,7 +42,7 @@ check() {
     # Module comments also link to private items.
     say "docs";    RUSTDOCFLAGS="-D warnings -A rustdoc::private_intra_doc_links" cargo doc --locked --workspace --no-deps --quiet
     say "protos"; protos
-    say "helm chart"; setup_helm; infra/helm/check/chart
+    say "helm chart"; chart
     say "compose files"; infra/check/compose
     say "web apps"; build_web; npm --prefix "$web" run --silent check
     say "dependencies"; deny

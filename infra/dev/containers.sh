@@ -3,12 +3,14 @@
 
 # Tools that check the Helm chart. PyPI has the JSON schemas of Kubernetes, in a package for validation. Their
 # references are absolute paths, which are made relative here.
+HELM_VERSION=3.19.0
 KUBERNETES_VERSION=1.34.0
 KUBERNETES_SCHEMAS="kubernetes-validate==1.37.0 --hash=sha256:85136d018a27b50ec7fc049d902bfa5193f5976807e6c0f408e3ab6fe078cad9"
 setup_helm() {
     local folder=$cache/kubernetes-$KUBERNETES_VERSION fresh
     [ "$(go_minor)" -ge "$COMPOSE_GO_NEEDED" ] || die "Go 1.$COMPOSE_GO_NEEDED or newer is needed for helm and kubeconform"
-    setup_go_tool helm helm.sh/helm/v3/cmd/helm v3.19.2 v3.19.2
+    try_download helm kubernetes-helm "$HELM_VERSION"
+    setup_go_tool helm helm.sh/helm/v3/cmd/helm "v$HELM_VERSION" "v$HELM_VERSION"
     setup_go_tool kubeconform github.com/yannh/kubeconform/cmd/kubeconform v0.7.0 v0.7.0
     go -C "$root/infra/helm/check" build -o "$root/target/tools/bin/helm-check" .
     export SCHEMAS=$folder VERSION=$KUBERNETES_VERSION

@@ -23,16 +23,20 @@ setup_go_tool() {
     CGO_ENABLED=0 GOBIN="$root/target/tools/bin" go install "$module@$version"
 }
 
-# An end-to-end test calls every service with grpcurl. Building it takes a minute, so a download is tried first.
+# Downloads a tool whose build would take minutes, if micromamba is installed. Arguments: name, package and version.
+try_download() {
+    local name=$1 package=$2 version=$3
+    ! has_tool "$name" && have micromamba || return 0
+    say "installing $name $version from conda-forge to target/tools"
+    mkdir -p "$root/target/tools/bin"
+    micromamba create --quiet --yes --prefix "$root/target/tools/$name" --channel conda-forge "$package=$version" >&2 || return 0
+    ln -sf "../$name/bin/$name" "$root/target/tools/bin/$name"
+}
+
+# An end-to-end test calls every service with grpcurl.
 GRPCURL_VERSION=1.9.3
 setup_grpcurl() {
-    local home=$root/target/tools/grpcurl
-    if ! has_tool grpcurl && have micromamba; then
-        say "installing grpcurl $GRPCURL_VERSION from conda-forge to target/tools"
-        mkdir -p "$root/target/tools/bin"
-        micromamba create --quiet --yes --prefix "$home" --channel conda-forge "grpcurl=$GRPCURL_VERSION" >&2 &&
-            ln -sf ../grpcurl/bin/grpcurl "$root/target/tools/bin/grpcurl"
-    fi
+    try_download grpcurl grpcurl "$GRPCURL_VERSION"
     setup_go_tool grpcurl github.com/fullstorydev/grpcurl/cmd/grpcurl "v$GRPCURL_VERSION" v1.8.9
 }
 

@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     /// The commands in the section "Test" of `./dev help` that CI runs.
-    const IN_CI: [&str; 5] = ["test", "lint", "api", "deny", "protos"];
+    const IN_CI: [&str; 6] = ["test", "lint", "api", "deny", "protos", "chart"];
 
     #[test]
     fn every_suite_in_the_help_is_named() {

@@ -16,22 +16,21 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	kyaml "k8s.io/apimachinery/pkg/util/yaml"
 	"sigs.k8s.io/yaml"
 )
 
-var kinds = map[string]func() any{
-	"networking.k8s.io/v1 NetworkPolicy":     func() any { return new(networkingv1.NetworkPolicy) },
-	"apps/v1 Deployment":                     func() any { return new(appsv1.Deployment) },
-	"autoscaling/v2 HorizontalPodAutoscaler": func() any { return new(autoscalingv2.HorizontalPodAutoscaler) },
-	"batch/v1 CronJob":                       func() any { return new(batchv1.CronJob) },
-	"batch/v1 Job":                           func() any { return new(batchv1.Job) },
-	"policy/v1 PodDisruptionBudget":          func() any { return new(policyv1.PodDisruptionBudget) },
-	"v1 ConfigMap":                           func() any { return new(corev1.ConfigMap) },
-	"v1 Service":                             func() any { return new(corev1.Service) },
-}
+// The API groups that the chart uses.
+var groups = runtime.NewSchemeBuilder(
+	appsv1.AddToScheme, autoscalingv2.AddToScheme, batchv1.AddToScheme,
+	corev1.AddToScheme, networkingv1.AddToScheme, policyv1.AddToScheme,
+)
 
 func main() {
+	kinds := runtime.NewScheme()
+	utilruntime.Must(groups.AddToScheme(kinds))
 	documents := kyaml.NewYAMLReader(bufio.NewReader(os.Stdin))
 	read, wrong := 0, 0
 	for {
@@ -54,18 +53,18 @@ func main() {
 			}
 			continue
 		}
-		kind := head.APIVersion + " " + head.Kind
-		if create, known := kinds[kind]; known {
-			object := create()
+		object, err := kinds.New(head.GroupVersionKind())
+		if err == nil {
 			err = yaml.UnmarshalStrict(document, object)
-			if deployment, is := object.(*appsv1.Deployment); is && err == nil && len(os.Args) > 1 {
-				err = readSettings(deployment, os.Args[1])
-			}
-		} else {
-			err = errors.New("no such kind is expected")
+		}
+		if err == nil {
+			err = checkResources(object)
+		}
+		if deployment, is := object.(*appsv1.Deployment); is && err == nil && len(os.Args) > 1 {
+			err = readSettings(deployment, os.Args[1])
 		}
 		if err != nil {
-			fmt.Printf("%s %s: %v\n", kind, head.Name, err)
+			fmt.Printf("%s %s %s: %v\n", head.APIVersion, head.Kind, head.Name, err)
 			wrong++
 		}
 		read++
