@@ -70,6 +70,8 @@ impl QuoteService {
     pub async fn quote(&self, request: QuoteRequest) -> Result<SignedQuote, QuoteError> {
         let request = self.at_meeting_points(request);
         let stored = match self.store_quote(&request).await {
+            // A second wait for the database would outlast the caller's deadline.
+            Err(QuoteError::Store(error)) if error.is_unavailable() => return Err(error.into()),
             // A repeated request gets its quote even if the rules or the time refuse it by now.
             Err(error) => self
                 .store

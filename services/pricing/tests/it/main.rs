@@ -10,6 +10,7 @@ mod invalid_requests;
 mod long_rides;
 mod migrate;
 mod orders;
+mod outages;
 mod quotes;
 mod scarcity;
 mod streets;
