@@ -13,10 +13,7 @@ use std::{
 
 use tokio::time::Instant;
 use tracing::{
-    Event, Level, Metadata,
-    callsite::Identifier,
-    field::{Field, Visit},
-    level_filters::LevelFilter,
+    Event, Level, Metadata, callsite::Identifier, field::Field, level_filters::LevelFilter,
     subscriber::Interest,
 };
 use tracing_subscriber::layer::{Context, Filter};
@@ -94,7 +91,7 @@ impl Repeats {
             line.written_at = Some(now);
         } else {
             if line.repeats == 0 {
-                event.record(line);
+                line.message = message(event);
             }
             line.repeats += 1;
         }
@@ -116,12 +113,18 @@ fn can_flood(line: &Metadata<'_>) -> bool {
     }
 }
 
-impl Visit for Line {
-    fn record_debug(&mut self, field: &Field, value: &dyn fmt::Debug) {
+/// OpenTelemetry's events have a name instead of a message.
+fn message(event: &Event<'_>) -> String {
+    let mut message = String::new();
+    event.record(&mut |field: &Field, value: &dyn fmt::Debug| {
         if field.name() == "message" {
-            self.message = format!("{value:?}");
+            message = format!("{value:?}");
         }
+    });
+    if message.is_empty() {
+        message.push_str(event.metadata().name());
     }
+    message
 }
 
 impl<S> Filter<S> for Repeats {
@@ -165,6 +168,7 @@ mod tests {
             tracing::warn!(target: "hexcab_bus", "cannot publish");
             tracing::error!(target: "rdkafka", "connection refused");
             tracing::error!(target: "hexcab_bus", "dead letter");
+            tracing::error!(name: "ExportError", target: "opentelemetry_sdk", error = "timeout", "");
         }
         repeats.summarize();
         repeats.summarize();
@@ -177,7 +181,7 @@ mod tests {
             .map(|message| lines.matches(message).count());
         assert_eq!(counts, [2, 2, 4], "{log}");
         assert!(
-            summary.contains("2 × cannot publish | 2 × connection refused"),
+            summary.contains("2 × ExportError | 2 × cannot publish | 2 × connection refused"),
             "{log}"
         );
     }
