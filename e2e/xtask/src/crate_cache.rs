@@ -4,7 +4,7 @@
 use std::{
     collections::BTreeSet,
     ffi::OsString,
-    fs,
+    fs::{self, File},
     path::{Path, PathBuf},
     process::Command,
 };
@@ -30,6 +30,11 @@ pub fn restore(workspace: &Workspace, target: &Path) -> anyhow::Result<()> {
     create_folder(target)?;
     let cache = cache(workspace);
     let debug = target.join("debug");
+    if debug.exists() {
+        return Ok(());
+    }
+    let _lock = lock(workspace)?;
+    // Another task of this clone may have made the copy meanwhile.
     if debug.exists() || !cache.join("debug").is_dir() {
         return Ok(());
     }
@@ -70,12 +75,18 @@ pub fn save(workspace: &Workspace, artifacts: &Artifacts) -> anyhow::Result<()> 
     }
     let list: String = hashes.iter().flat_map(|hash| [hash, "\n"]).collect();
     fs::write(fresh.join(HASHES), list)?;
+    let _lock = lock(workspace)?;
     process::remove(&cache)?;
-    match rename(&fresh, &cache) {
-        // Another clone has stored its crates at the same moment.
-        Err(_) if cache.exists() => Ok(()),
-        result => result,
-    }
+    rename(&fresh, &cache)
+}
+
+/// Waits until no other clone copies or replaces the stored crates.
+fn lock(workspace: &Workspace) -> anyhow::Result<File> {
+    create_folder(&workspace.cache)?;
+    let path = workspace.cache.join("crates.lock");
+    File::create(&path)
+        .and_then(|file| file.lock().map(|()| file))
+        .with_context(|| format!("cannot lock {}", path.display()))
 }
 
 fn cache(workspace: &Workspace) -> PathBuf {
@@ -103,4 +114,58 @@ fn names_with(hashes: &BTreeSet<&str>, folder: &Path) -> anyhow::Result<Vec<OsSt
 
 fn rename(from: &Path, to: &Path) -> anyhow::Result<()> {
     fs::rename(from, to).with_context(|| format!("cannot rename {from:?} to {to:?}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::thread;
+
+    use serde_json::json;
+
+    use super::*;
+    use crate::workspace::temporary;
+
+    const FILES: usize = 100;
+    const ROUNDS: usize = 10;
+
+    /// Writes the files of a crate that no other round has, so that `save` replaces the cache.
+    fn build(workspace: &Workspace, round: usize) -> Artifacts {
+        let name = format!("serde-{round:016x}");
+        for folder in FOLDERS {
+            let folder = workspace.target().join("debug").join(folder);
+            create_folder(&folder).unwrap();
+            for file in 0..FILES {
+                File::create(folder.join(format!("{name}.{file}"))).unwrap();
+            }
+        }
+        let message = json!({"package_id": "registry+x#serde@1", "filenames": [name]});
+        Artifacts::parse(&message.to_string())
+    }
+
+    #[test]
+    fn a_clone_gets_all_crates_while_another_one_replaces_them() {
+        let root = unique_folder(&temporary(), "hexcab-crates").unwrap();
+        let mut folders = Folders::default();
+        folders.add(&root);
+        let workspace = Workspace {
+            cache: root.join("cache"),
+            root,
+            xtask: "true".into(),
+        };
+        let store = |round| save(&workspace, &build(&workspace, round)).unwrap();
+        store(0);
+
+        thread::scope(|scope| {
+            let storing = scope.spawn(|| (1..=ROUNDS).for_each(store));
+            let target = workspace.root.join("other");
+            while !storing.is_finished() {
+                restore(&workspace, &target).unwrap();
+                for folder in FOLDERS {
+                    let files = fs::read_dir(target.join("debug").join(folder)).unwrap();
+                    assert_eq!(files.count(), FILES, "{folder}");
+                }
+                process::remove(&target).unwrap();
+            }
+        });
+    }
 }
