@@ -34,6 +34,9 @@ pub struct Scenario {
 pub enum Run {
     InSharedCity(Exclusive, Stacks, Steps),
     InOwnCity(fn() -> BoxFuture<'static, ()>),
+    /// In its own city, when all other tests have ended. Its load comes in real time, and needs more
+    /// than the share of the CPU that a city gets beside the others.
+    Alone(fn() -> BoxFuture<'static, ()>),
 }
 
 pub type Steps = Arc<dyn Fn(Arc<City>) -> BoxFuture<'static, ()> + Send + Sync>;
@@ -77,6 +80,7 @@ impl Scenario {
             Run::InSharedCity(_, Stacks::Browser, _) => &["browser"],
             Run::InSharedCity(_, Stacks::All, _) => &["local", "embedded", "browser"],
             Run::InOwnCity(_) => &["own"],
+            Run::Alone(_) => &["alone"],
         };
         std::env::var_os("HEXCAB_SCENARIO_GROUP")
             .is_none_or(|chosen| groups.iter().any(|group| chosen == *group))
@@ -109,7 +113,9 @@ struct Harness {
 impl Harness {
     fn run(&self, scenario: &Scenario) {
         match &scenario.run {
-            Run::InOwnCity(steps) => self.runtime.block_on(scenario.run_within_limit(steps())),
+            Run::InOwnCity(steps) | Run::Alone(steps) => {
+                self.runtime.block_on(scenario.run_within_limit(steps()));
+            }
             Run::InSharedCity(exclusive, _, steps) => {
                 let city = self
                     .city

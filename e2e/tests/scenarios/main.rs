@@ -86,11 +86,11 @@ macro_rules! scenarios {
 }
 
 macro_rules! with_own_city {
-    ($($requirement:ident $($name:ident)::+),+ $(,)?) => {
+    ($run:path; $($requirement:ident $($name:ident)::+),+ $(,)?) => {
         vec![$(Scenario {
             name: stringify!($($name)::+).replace(' ', ""),
             requirements: &[Requirement::$requirement],
-            run: Run::InOwnCity(|| Box::pin($($name)::+())),
+            run: $run(|| Box::pin($($name)::+())),
         }),+]
     };
 }
@@ -118,6 +118,7 @@ fn main() {
         all.push(scenario);
     }
     all.extend(in_their_own_cities());
+    all.extend(alone());
     harness::main(all);
 }
 
@@ -234,9 +235,9 @@ fn in_the_shared_city() -> Vec<Scenario> {
 /// They are skipped if the tests run against an existing city. The longest come first.
 fn in_their_own_cities() -> Vec<Scenario> {
     with_own_city![
+        Run::InOwnCity;
         Launcher stories::of_the_tour_pass,
         Launcher cost::of_an_idle_minute_and_a_ride_does_not_grow,
-        Launcher console::shows_engineers_a_rush_hour_and_the_manual,
         Launcher large_fleet::is_shared_among_gateways_and_simulators,
         Launcher stories::find_broken_promises,
         Metrics suggestions::are_followed_or_dismissed,
@@ -252,6 +253,10 @@ fn in_their_own_cities() -> Vec<Scenario> {
         OldRelease upgrades::with_trip_after_its_consumers_lose_nothing,
         OldRelease upgrades::of_all_services_at_once_lose_nothing,
     ]
+}
+
+fn alone() -> Vec<Scenario> {
+    with_own_city![Run::Alone; Launcher console::shows_engineers_a_rush_hour_and_the_manual]
 }
 
 mod invariants {

@@ -37,8 +37,8 @@ use crate::{
 };
 
 /// Each scenario names its groups: the shared city on the local stack, which has the real stores,
-/// one of the two on the embedded stack, or those that start their own city.
-const GROUPS: &str = "local embedded browser own";
+/// one of the two on the embedded stack, those that start their own city, or those that run alone.
+const GROUPS: &str = "local embedded browser own alone";
 /// A single certificate in place of the system's, which every new HTTP client would parse.
 const CERTIFICATE: &str = "libs/testkit/src/smtp_server/server.pem";
 /// Selects one stack for all scenarios.

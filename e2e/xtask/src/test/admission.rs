@@ -23,6 +23,8 @@ pub(super) enum Load {
     SharedCity,
     OwnCities,
     Tests,
+    /// It starts when all earlier binaries have ended, so it must come last.
+    WholeMachine,
 }
 
 #[derive(Debug)]
@@ -71,6 +73,10 @@ impl Admission {
             }
             Load::Tests => {
                 while !self.finds_room() {}
+                1
+            }
+            Load::WholeMachine => {
+                drop(self.ended.wait_while(self.running(), |count| *count > 0));
                 1
             }
         };
@@ -160,18 +166,26 @@ mod tests {
 
     #[test]
     fn own_cities_start_after_a_shared_one_has_ended_and_count_as_several() {
-        let admission = Admission::new(1);
+        assert_waits_for_a_shared_city(&Admission::new(1), Load::OwnCities, OWN_CITIES);
+    }
+
+    #[test]
+    fn a_binary_that_needs_the_whole_machine_waits_although_there_is_room() {
+        assert_waits_for_a_shared_city(&Admission::new(3), Load::WholeMachine, 1);
+    }
+
+    fn assert_waits_for_a_shared_city(admission: &Admission, load: Load, weight: usize) {
         std::thread::scope(|scope| {
             let shared = admission.wait(0, Load::SharedCity);
-            let own = scope.spawn(|| admission.wait(1, Load::OwnCities));
+            let next = scope.spawn(|| admission.wait(1, load));
             // A binary keeps its turn while it waits for room.
-            while !own.is_finished() && admission.turn.try_lock().is_ok() {
+            while !next.is_finished() && admission.turn.try_lock().is_ok() {
                 std::thread::yield_now();
             }
             assert_eq!(*admission.running(), 1);
             drop(shared);
-            let _own = own.join().unwrap();
-            assert_eq!(*admission.running(), OWN_CITIES);
+            let _next = next.join().unwrap();
+            assert_eq!(*admission.running(), weight);
         });
     }
 }

@@ -1,5 +1,5 @@
 //! Decides in which order the test binaries start: the longest first, so that none of them runs
-//! alone at the end.
+//! alone at the end, unless it has to.
 
 use std::{cmp::Reverse, path::Path};
 
@@ -10,6 +10,8 @@ use crate::{artifacts::TestBinary, compile::SCENARIOS};
 const TRIP_MODEL: &str = "hexcab_trip_model";
 /// The scenarios that start cities of their own.
 const OWN_CITIES: &str = "own";
+/// The scenarios that need the whole machine.
+const ALONE: &str = "alone";
 
 /// One run of a test binary.
 #[derive(Debug)]
@@ -35,6 +37,7 @@ impl Job {
     pub(super) fn load(&self) -> Load {
         match self.group.as_deref() {
             Some(OWN_CITIES) => Load::OwnCities,
+            Some(ALONE) => Load::WholeMachine,
             Some(_) => Load::SharedCity,
             None => Load::Tests,
         }
@@ -51,7 +54,7 @@ impl Job {
 }
 
 /// The scenarios in each of the groups, which are separated by spaces, then the model of a trip,
-/// then the others by the size of their files.
+/// then the others by the size of their files, and last the scenarios that run alone.
 pub fn jobs(
     mut binaries: Vec<TestBinary>,
     groups: &str,
@@ -64,22 +67,24 @@ pub fn jobs(
             size_bytes(&binary.file),
         ))
     });
-    let mut jobs = Vec::new();
-    for binary in binaries {
+    let mut runs = Vec::new();
+    for binary in &binaries {
         let groups = if binary.target == SCENARIOS {
             groups.split_whitespace().map(Some).collect()
         } else {
             vec![None]
         };
-        for group in groups {
-            jobs.push(Job {
-                position: jobs.len(),
-                binary: binary.clone(),
-                group: group.map(str::to_owned),
-            });
-        }
+        runs.extend(groups.into_iter().map(|group| (binary, group)));
     }
-    jobs
+    runs.sort_by_key(|(_, group)| *group == Some(ALONE));
+    runs.into_iter()
+        .enumerate()
+        .map(|(position, (binary, group))| Job {
+            position,
+            binary: binary.clone(),
+            group: group.map(str::to_owned),
+        })
+        .collect()
 }
 
 #[cfg(test)]
@@ -100,7 +105,7 @@ mod tests {
             file: format!("/hexcab/target/{target}-1f").into(),
         });
         let size = |file: &Path| file.as_os_str().len() as u64;
-        let names: Vec<String> = jobs(binaries.to_vec(), "local embedded own", size)
+        let names: Vec<String> = jobs(binaries.to_vec(), "local embedded own alone", size)
             .iter()
             .map(|job| job.name(Path::new("/hexcab")))
             .collect();
@@ -113,6 +118,7 @@ mod tests {
                 "e2e: hexcab_trip_model-1f",
                 "e2e: the_largest_of_all_binaries-1f",
                 "e2e: small-1f",
+                "e2e: scenarios-1f in the group alone",
             ]
         );
     }
