@@ -178,9 +178,9 @@ pub async fn run(name: &str, arguments: &[&str]) -> (i32, String) {
 
 /// The path of a binary, which is in the same target folder as this test.
 pub fn binary(name: &str) -> PathBuf {
-    let own = std::env::current_exe().expect("own path");
-    let target = own.ancestors().nth(2).expect("target/debug/deps/own");
-    let path = target.join(name);
+    let path = hexcab_stack::services::binaries()
+        .expect("own path")
+        .join(name);
     assert!(
         path.exists(),
         "{} is not built: run cargo build --bins",

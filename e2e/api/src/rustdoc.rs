@@ -2,6 +2,7 @@
 //! `cargo doc` would first check all of them again, which takes minutes.
 
 use std::{
+    collections::BTreeSet,
     fs,
     path::{Path, PathBuf},
     process::{Command, Stdio},
@@ -115,6 +116,18 @@ impl Build {
             })
     }
 
+    /// Each compiled library has a folder of its own.
+    fn search_path(&self) -> impl Iterator<Item = String> {
+        let files = self.messages.iter().filter(|it| it["executable"].is_null());
+        let folders: BTreeSet<&Path> = files
+            .flat_map(|message| list(&message["filenames"]))
+            .filter_map(|file| Path::new(text(file)).parent())
+            .collect();
+        folders
+            .into_iter()
+            .map(|folder| format!("-Ldependency={}", folder.display()))
+    }
+
     fn describe(&self, artifact: &Value) -> anyhow::Result<Library> {
         let id = &artifact["package_id"];
         let node = list(&self.metadata["resolve"]["nodes"])
@@ -138,7 +151,7 @@ impl Build {
             output: "target/api".into(),
             arguments: dependencies
                 .chain(features)
-                .chain(["-Ldependency=target/debug/deps".to_owned()])
+                .chain(self.search_path())
                 .collect(),
             variables: vec![
                 ("CARGO_MANIFEST_DIR", folder.display().to_string()),

@@ -27,11 +27,11 @@ impl Logs {
         self.is_stopped.store(true, Relaxed);
     }
 
-    /// Copies a log to `target/test-logs`. The running binary is in `target/PROFILE/deps`.
+    /// Copies a log to `target/test-logs`.
     fn keep(&self, log: &fs::DirEntry) -> Option<PathBuf> {
-        let binary = std::env::current_exe().ok()?;
+        let binaries = hexcab_stack::services::binaries().ok()?;
         let city = self.folder.parent()?.file_name()?;
-        let folder = binary.ancestors().nth(3)?.join("test-logs").join(city);
+        let folder = binaries.parent()?.join("test-logs").join(city);
         fs::create_dir_all(&folder).ok()?;
         let copy = folder.join(log.file_name());
         fs::copy(log.path(), &copy).ok()?;

@@ -7,7 +7,7 @@ use std::{
 
 use serde_json::Value;
 
-/// The length of the hash in the names of cargo's files.
+/// The length of the hash in the names of cargo's folders.
 const HASH_DIGITS: usize = 16;
 
 #[derive(Debug)]
@@ -44,8 +44,8 @@ impl Artifacts {
             .collect()
     }
 
-    /// The hashes in the names of all files that were built for crates from a registry.
-    pub fn third_party_hashes(&self) -> BTreeSet<&str> {
+    /// The folders `PACKAGE/HASH` of all that was built for crates from a registry.
+    pub fn third_party_folders(&self) -> BTreeSet<&str> {
         self.0
             .iter()
             .filter(|message| {
@@ -57,16 +57,20 @@ impl Artifacts {
                 let files = message["filenames"].as_array().into_iter().flatten();
                 files.chain([&message["out_dir"]])
             })
-            .filter_map(|path| path.as_str()?.rsplit('/').find_map(hash))
+            .filter_map(|path| folder(path.as_str()?))
             .collect()
     }
 }
 
-/// The hash in a name such as `libserde-0123456789abcdef.rlib` or `serde-0123456789abcdef`.
-pub fn hash(name: &str) -> Option<&str> {
-    let (_, hash) = name.split('.').next()?.rsplit_once('-')?;
-    let is_hash = hash.len() == HASH_DIGITS && hash.bytes().all(|byte| byte.is_ascii_hexdigit());
-    is_hash.then_some(hash)
+/// The part `PACKAGE/HASH` of a path that contains `build/PACKAGE/HASH/out`.
+fn folder(path: &str) -> Option<&str> {
+    path.rmatch_indices("/out").find_map(|(end, _)| {
+        let (_, folder) = path[..end].rsplit_once("/build/")?;
+        let (_, hash) = folder.split_once('/')?;
+        let is_hash =
+            hash.len() == HASH_DIGITS && hash.bytes().all(|byte| byte.is_ascii_hexdigit());
+        is_hash.then_some(folder)
+    })
 }
 
 #[cfg(test)]
@@ -74,12 +78,12 @@ mod tests {
     use super::*;
 
     const MESSAGES: &str = r#"
-{"package_id":"registry+x#serde@1","profile":{"test":false},"filenames":["/t/build/serde-000000000000000a/build-script-build"],"executable":null}
-{"package_id":"registry+x#serde@1","out_dir":"/t/build/serde-000000000000000b/out"}
-{"package_id":"registry+x#serde@1","profile":{"test":false},"filenames":["/t/deps/libserde-000000000000000c.rlib"],"executable":null}
+{"package_id":"registry+x#serde@1","profile":{"test":false},"filenames":["/t/build/serde/000000000000000a/out/build_script_build"],"executable":null}
+{"package_id":"registry+x#serde@1","out_dir":"/t/build/serde/000000000000000b/out"}
+{"package_id":"registry+x#serde@1","profile":{"test":false},"filenames":["/t/build/serde/000000000000000c/out/libserde-000000000000000c.rlib"],"executable":null}
 a line of a macro
 {"package_id":"path+file:///r/cli","manifest_path":"/r/cli/Cargo.toml","target":{"name":"hexcab","test":true},"profile":{"test":false},"filenames":["/t/hexcab"],"executable":"/t/hexcab"}
-{"package_id":"path+file:///r/a b","manifest_path":"/r/a b/Cargo.toml","target":{"name":"it"},"profile":{"test":true},"filenames":["/t/deps/it-000000000000000d"],"executable":"/t/deps/it-000000000000000d"}
+{"package_id":"path+file:///r/a b","manifest_path":"/r/a b/Cargo.toml","target":{"name":"it"},"profile":{"test":true},"filenames":["/t/build/ab/000000000000000d/out/it"],"executable":"/t/build/ab/000000000000000d/out/it"}
 {"reason":"build-finished","success":true}"#;
 
     #[test]
@@ -87,7 +91,7 @@ a line of a macro
         let expected = TestBinary {
             target: "it".to_owned(),
             package: "/r/a b".into(),
-            file: "/t/deps/it-000000000000000d".into(),
+            file: "/t/build/ab/000000000000000d/out/it".into(),
         };
         assert_eq!(Artifacts::parse(MESSAGES).test_binaries(), [expected]);
     }
@@ -95,15 +99,23 @@ a line of a macro
     #[test]
     fn a_third_party_crate_includes_its_build_script_and_the_output_of_it() {
         assert_eq!(
-            Artifacts::parse(MESSAGES).third_party_hashes(),
-            ["000000000000000a", "000000000000000b", "000000000000000c"].into()
+            Artifacts::parse(MESSAGES).third_party_folders(),
+            [
+                "serde/000000000000000a",
+                "serde/000000000000000b",
+                "serde/000000000000000c"
+            ]
+            .into()
         );
     }
 
     #[test]
-    fn a_hash_has_sixteen_hexadecimal_digits() {
-        assert_eq!(hash("aws-lc-0123456789abcdef.d"), Some("0123456789abcdef"));
-        assert_eq!(hash("build-script-build"), None);
-        assert_eq!(hash("serde-0123456789abcdeg"), None);
+    fn a_folder_is_a_package_and_a_hash_whatever_the_other_names_are() {
+        assert_eq!(
+            folder("/build/out/debug/build/outref/0123456789abcdef/out/outref.d"),
+            Some("outref/0123456789abcdef")
+        );
+        assert_eq!(folder("/t/hexcab"), None);
+        assert_eq!(folder("/t/build/serde/0123456789abcdeg/out"), None);
     }
 }

@@ -2,8 +2,6 @@
 //! compiled. Cargo checks which of them it can use, by version, features, profile and compiler.
 
 use std::{
-    collections::BTreeSet,
-    ffi::OsString,
     fs::{self, File},
     path::{Path, PathBuf},
     process::Command,
@@ -12,16 +10,16 @@ use std::{
 use anyhow::Context as _;
 
 use crate::{
-    artifacts::{self, Artifacts},
+    artifacts::Artifacts,
     cleanup::Folders,
     environment, process, terminal,
     workspace::{Workspace, create_folder, unique_folder},
 };
 
-/// The folders of `target/debug` with the files of a crate. Their names contain the crate's hash.
-const FOLDERS: [&str; 3] = ["deps", "build", ".fingerprint"];
-/// The file that lists the hashes of the stored crates.
-const HASHES: &str = "hashes";
+/// Cargo keeps all files of a compiled crate in a folder `PACKAGE/HASH` below this one.
+const BUILD: &str = "debug/build";
+/// The file that lists the folders of the stored crates.
+const STORED: &str = "folders";
 /// The file in the target folder with cargo's messages of the last run of clippy.
 pub const CHECKED: &str = "checked.json";
 
@@ -55,26 +53,29 @@ pub fn save(workspace: &Workspace, artifacts: &Artifacts) -> anyhow::Result<()> 
     let cache = cache(workspace);
     let checked = fs::read_to_string(workspace.target().join(CHECKED)).unwrap_or_default();
     let checked = Artifacts::parse(&checked);
-    let hashes = &artifacts.third_party_hashes() | &checked.third_party_hashes();
-    let stored = fs::read_to_string(cache.join(HASHES)).unwrap_or_default();
-    if hashes.is_subset(&stored.lines().collect()) {
+    let folders = &artifacts.third_party_folders() | &checked.third_party_folders();
+    let stored = fs::read_to_string(cache.join(STORED)).unwrap_or_default();
+    if folders.is_subset(&stored.lines().collect()) {
         return Ok(());
     }
     create_folder(&workspace.cache)?;
     let fresh = unique_folder(&workspace.cache, ".crates")?;
     let mut unfinished = Folders::default();
     unfinished.add(&fresh);
-    for folder in FOLDERS {
-        let from = workspace.target().join("debug").join(folder);
-        let to = fresh.join("debug").join(folder);
-        create_folder(&to)?;
-        let names = names_with(&hashes, &from)?;
-        if !names.is_empty() {
-            process::run(workspace, copy().current_dir(from).args(names).arg(to))?;
-        }
-    }
-    let list: String = hashes.iter().flat_map(|hash| [hash, "\n"]).collect();
-    fs::write(fresh.join(HASHES), list)?;
+    let (from, to) = (workspace.target().join(BUILD), fresh.join(BUILD));
+    create_folder(&to)?;
+    // `cargo clean --package` may have removed what clippy has checked.
+    let present = folders.iter().filter(|folder| from.join(folder).is_dir());
+    process::run(
+        workspace,
+        copy()
+            .current_dir(&from)
+            .arg("--parents")
+            .args(present)
+            .arg(to),
+    )?;
+    let list: String = folders.iter().flat_map(|folder| [folder, "\n"]).collect();
+    fs::write(fresh.join(STORED), list)?;
     let _lock = lock(workspace)?;
     process::remove(&cache)?;
     rename(&fresh, &cache)
@@ -100,18 +101,6 @@ fn copy() -> Command {
     copy
 }
 
-fn names_with(hashes: &BTreeSet<&str>, folder: &Path) -> anyhow::Result<Vec<OsString>> {
-    let mut names = Vec::new();
-    for entry in fs::read_dir(folder).with_context(|| format!("cannot read {folder:?}"))? {
-        let name = entry?.file_name();
-        let hash = name.to_str().and_then(artifacts::hash);
-        if hash.is_some_and(|hash| hashes.contains(hash)) {
-            names.push(name);
-        }
-    }
-    Ok(names)
-}
-
 fn rename(from: &Path, to: &Path) -> anyhow::Result<()> {
     fs::rename(from, to).with_context(|| format!("cannot rename {from:?} to {to:?}"))
 }
@@ -125,20 +114,20 @@ mod tests {
     use super::*;
     use crate::workspace::temporary;
 
-    const FILES: usize = 100;
+    const FILES: usize = 300;
     const ROUNDS: usize = 10;
 
     /// Writes the files of a crate that no other round has, so that `save` replaces the cache.
     fn build(workspace: &Workspace, round: usize) -> Artifacts {
-        let name = format!("serde-{round:016x}");
-        for folder in FOLDERS {
-            let folder = workspace.target().join("debug").join(folder);
-            create_folder(&folder).unwrap();
-            for file in 0..FILES {
-                File::create(folder.join(format!("{name}.{file}"))).unwrap();
-            }
+        let out = workspace
+            .target()
+            .join(BUILD)
+            .join(format!("serde/{round:016x}/out"));
+        create_folder(&out).unwrap();
+        for file in 0..FILES {
+            File::create(out.join(file.to_string())).unwrap();
         }
-        let message = json!({"package_id": "registry+x#serde@1", "filenames": [name]});
+        let message = json!({"package_id": "registry+x#serde@1", "out_dir": out});
         Artifacts::parse(&message.to_string())
     }
 
@@ -160,10 +149,15 @@ mod tests {
             let target = workspace.root.join("other");
             while !storing.is_finished() {
                 restore(&workspace, &target).unwrap();
-                for folder in FOLDERS {
-                    let files = fs::read_dir(target.join("debug").join(folder)).unwrap();
-                    assert_eq!(files.count(), FILES, "{folder}");
-                }
+                let files: Vec<usize> = fs::read_dir(target.join(BUILD).join("serde"))
+                    .unwrap()
+                    .map(|folder| {
+                        fs::read_dir(folder.unwrap().path().join("out"))
+                            .unwrap()
+                            .count()
+                    })
+                    .collect();
+                assert_eq!(files, [FILES]);
                 process::remove(&target).unwrap();
             }
         });

@@ -53,7 +53,7 @@ pub async fn watch(
     client: &Client,
 ) -> Infallible {
     if config.measure_ms == 0 {
-        return pending().await;
+        pending::<()>().await;
     }
     let mut all: Vec<(String, DeadLetters)> = Vec::new();
     all.extend(topics.iter().map(|of| (of.clone(), DeadLetters::default())));

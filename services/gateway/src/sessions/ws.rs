@@ -95,7 +95,7 @@ async fn close_when_idle(
         let left = idle.saturating_sub(received_at.lock().elapsed());
         if left.is_zero() {
             close_signal.close(CloseReason::Idle);
-            return pending().await;
+            pending::<()>().await;
         }
         sleep(left).await;
     }

@@ -54,7 +54,7 @@ impl Authenticator {
         data.extend([0; 16]); // the kind of authenticator, which is not told
         data.extend(16_u16.to_be_bytes());
         data.extend(self.credential_id);
-        let point = self.key.verifying_key().to_encoded_point(false);
+        let point = self.key.verifying_key().to_sec1_point(false);
         // COSE key in CBOR: {1: 2 (EC2), 3: -7 (ES256), -1: 1 (P-256), -2: x, -3: y}
         data.extend([0xA5, 0x01, 0x02, 0x03, 0x26, 0x20, 0x01, 0x21, 0x58, 0x20]);
         data.extend(point.x().unwrap());

@@ -282,7 +282,7 @@ impl FleetIndex {
             // second time.
             let first = self
                 .allocated
-                .fetch_update(Ordering::AcqRel, Ordering::Acquire, |allocated| {
+                .try_update(Ordering::AcqRel, Ordering::Acquire, |allocated| {
                     let next = allocated + SLOTS_PER_ALLOCATION;
                     (next as usize <= DRIVERS_MAX).then(|| {
                         self.records.allocate(allocated..next);

@@ -175,7 +175,8 @@ fn read_archive(file: &[u8], layouts: &[csv::Layout]) -> Result<(Upload, OtherRo
     let mut unpacked_bytes = 0;
     for index in 0..archive.len() {
         let member = archive.by_index(index).map_err(|_| ReadError::Archive)?;
-        let name = camt::limited(&plain(member.name()));
+        let name = member.name().map_err(|_| ReadError::Archive)?;
+        let name = camt::limited(&plain(&name));
         // macOS adds a file with attributes for each file.
         if member.is_dir() || name.starts_with("__MACOSX/") {
             continue;

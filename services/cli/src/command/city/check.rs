@@ -97,7 +97,7 @@ mod tests {
         let error = run(&arguments).unwrap_err().to_string();
         assert!(error.contains("have the same id sf"), "{error}");
         std::fs::write(&file, rules.replacen("id = \"sf\"", "id = \"bay\"", 1)).unwrap();
-        run(&arguments).unwrap();
+        assert_eq!(run(&arguments).unwrap(), ExitCode::SUCCESS);
     }
 
     #[test]

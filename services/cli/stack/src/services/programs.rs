@@ -30,7 +30,7 @@ pub fn hexcab(folder: &Path) -> anyhow::Result<PathBuf> {
 pub(crate) fn link_own_program(folder: &Path) -> anyhow::Result<()> {
     let own = std::env::current_exe().context("cannot find this program")?;
     let running = PathBuf::from(format!("/proc/{}/exe", std::process::id()));
-    let target = if own.parent().is_some_and(|parent| parent.ends_with("deps")) {
+    let target = if profile_folder(&own).is_some() {
         hexcab(&binaries()?)?
     } else if running.read_link().is_ok_and(|path| path == own) {
         running
@@ -57,14 +57,16 @@ pub(crate) fn replacement() -> Option<PathBuf> {
 pub fn binaries() -> anyhow::Result<PathBuf> {
     let started = std::env::current_exe()?;
     let own = started.canonicalize().unwrap_or(started);
-    let folder = own.parent().unwrap_or(Path::new("/"));
-    // Tests run in `target/debug/deps`, one level below the binaries.
-    let folder = if folder.ends_with("deps") {
-        folder.parent().unwrap_or(folder)
-    } else {
-        folder
-    };
-    Ok(folder.to_owned())
+    let folder = profile_folder(&own).or_else(|| own.parent());
+    Ok(folder.unwrap_or(Path::new("/")).to_owned())
+}
+
+/// For a test or a benchmark, which runs in `PROFILE/build/PACKAGE/HASH/out`, the folder `PROFILE`.
+fn profile_folder(program: &Path) -> Option<&Path> {
+    let out = program.parent()?;
+    let build = out.ancestors().nth(3)?;
+    let is_cargos = out.ends_with("out") && build.ends_with("build");
+    build.parent().filter(|_| is_cargos)
 }
 
 #[cfg(test)]
@@ -78,5 +80,18 @@ mod tests {
         hexcab(dir.path()).unwrap_err();
         link_own_program(dir.path()).unwrap();
         hexcab(dir.path()).unwrap();
+    }
+
+    #[test]
+    fn only_a_test_finds_the_binaries_above_its_folder() {
+        let test = Path::new("/t/debug/build/hexcab/0123456789abcdef/out/it");
+        assert_eq!(profile_folder(test), Some(Path::new("/t/debug")));
+        for installed in [
+            "/usr/bin/hexcab",
+            "/srv/a/b/c/out/hexcab",
+            "/build/a/b/c/hexcab",
+        ] {
+            assert_eq!(profile_folder(Path::new(installed)), None, "{installed}");
+        }
     }
 }

@@ -97,7 +97,7 @@ pub fn not_after_s(certificate: &[u8]) -> anyhow::Result<i64> {
         let mut times = SliceReader::new(validity.value())?;
         let _not_before = AnyRef::decode(&mut times)?;
         let not_after = AnyRef::decode(&mut times)?;
-        times.finish(())?;
+        times.finish()?;
         Ok(if not_after.tag() == Tag::UtcTime {
             not_after.decode_as::<UtcTime>()?.to_unix_duration()
         } else {

@@ -66,7 +66,7 @@ fn check_places(folder: &str) -> anyhow::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use std::fs;
+    use std::{fs, process::ExitCode};
 
     use hexcab_cities::city::CITY_FILE;
     use tempfile::TempDir;
@@ -123,14 +123,14 @@ mod tests {
                 files: arguments.files,
                 ..CheckArguments::default()
             };
-            run(&only_rules).unwrap();
+            assert_eq!(run(&only_rules).unwrap(), ExitCode::SUCCESS);
         }
     }
 
     #[test]
     fn every_city_needs_texts_in_the_language_of_notification() {
         let (_cities, mut arguments) = with_file(CITY_FILE, &rules("bay"));
-        run(&arguments).unwrap();
+        assert_eq!(run(&arguments).unwrap(), ExitCode::SUCCESS);
         arguments.language = Some("fr".to_owned());
         assert_refused(&arguments, "has no file messages/fr.toml");
     }
