@@ -3,9 +3,9 @@
 # All images share the build stages, so they run once. For linux/amd64 and linux/arm64 pass both to buildx as --platform. The
 # default arguments equal those of infra/.env; a test compares them. `./dev package` makes the images of a release, which
 # also have the licence texts of all parts (infra/images).
-ARG RUST_IMAGE=rust:1.95.0-trixie
+ARG RUST_IMAGE=rust:1.100.1-trixie
 ARG BASE_IMAGE=gcr.io/distroless/cc-debian13:nonroot
-ARG NODE_IMAGE=node:24-trixie-slim
+ARG NODE_IMAGE=node:26-trixie-slim
 
 FROM --platform=$BUILDPLATFORM ${RUST_IMAGE} AS mdbook
 RUN CARGO_PROFILE_DEV_DEBUG=false cargo install --locked --debug --no-default-features --features search --root /out mdbook --version 0.5.2

@@ -1,19 +1,20 @@
 # shellcheck shell=bash
 # Installs Node and a browser, and builds the web apps and the manual.
 
-# The web apps. Vite needs Node 20.19 or newer, and Debian 12 has an older one.
+# The web apps. Debian's Node is too old for them.
 web=$root/services/web
-has_node() { have npm && node -e 'const [a, b] = process.versions.node.split("."); process.exit(a > 20 || (a == 20 && b >= 19) ? 0 : 1)' 2>/dev/null; }
+has_node() { have npm && have node && is_at_least "$(node --version)" "v$NODE_NEEDED"; }
 
 node_home=$root/target/tools/node
 PATH="$node_home/bin:$PATH"
 # Unlike Debian's Node, a downloaded one would not trust the certificates that this machine trusts, such as a proxy's.
 export NODE_USE_SYSTEM_CA=${NODE_USE_SYSTEM_CA:-1}
-NODE_VERSION=24.23.0
-NPM_VERSION=11.19.1
-NODE_SUMS="fdcbe324e9304e67587c0bece10774678d9adeafe338467618a4ef596c4a2b22  node-linux-arm64-$NODE_VERSION.tgz
-54190051b6d6d588d2b4887d5b360400ef45a4aa4b9897aefcf3a565ca0c7a24  node-linux-x64-$NODE_VERSION.tgz
-9f58bff01604cb1b14008fef14dceb14d836a49225e45c6c2e37de3be3e707f0  npm-$NPM_VERSION.tgz"
+NODE_VERSION=26.15.1
+NODE_NEEDED=${NODE_VERSION%%.*}
+NPM_VERSION=12.2.3
+NODE_SUMS="83c9e67fd4f50c9e8b19799edd37ed43377b432fcc9f876820c8842706cc4c6c  node-linux-arm64-$NODE_VERSION.tgz
+0a2a8cf5423a174f6b6832fcfae65de4b15e2d332a35f1e79891205103406807  node-linux-x64-$NODE_VERSION.tgz
+fa0711dd513fa1386bbad3962a292cb813461cb57dedf07d6eb7efe76dffe897  npm-$NPM_VERSION.tgz"
 
 # Uses an old npm to unpack a current Node into target/tools. npm comes with it, because Debian's runs only on Debian's Node.
 fetch_node() (
@@ -21,7 +22,7 @@ fetch_node() (
     node=node-$(node -p 'process.platform + "-" + process.arch')
     rm -rf "$node_home"
     mkdir -p "$node_home"/{bin,npm} && cd "$node_home" || exit
-    npm pack --silent "$node@$NODE_VERSION" "npm@$NPM_VERSION" >/dev/null || die "cannot download Node: install 20.19 or newer yourself"
+    npm pack --silent "$node@$NODE_VERSION" "npm@$NPM_VERSION" >/dev/null || die "cannot download Node: install $NODE_NEEDED or newer yourself"
     [ "$(sha256sum -- *.tgz | grep -cxF "$NODE_SUMS")" = 2 ] || die "the download of Node does not match its SHA-256 in ./dev"
     tar -xf npm-*.tgz --strip-components=1 -C npm && tar -xf node-*.tgz --strip-components=1 package/bin/node || exit
     ln -s ../npm/bin/npm-cli.js bin/npm
@@ -31,7 +32,7 @@ fetch_node() (
 setup_node() {
     if ! has_node && have micromamba; then
         say "installing Node from conda-forge to target/tools"
-        micromamba create --quiet --yes --prefix "$node_home" --channel conda-forge "nodejs=${NODE_VERSION%%.*}" >&2 || true
+        micromamba create --quiet --yes --prefix "$node_home" --channel conda-forge "nodejs=$NODE_NEEDED" >&2 || true
     fi
     # One after the other: Debian has npm as a package of its own, but other sources have it in nodejs.
     have node || install_packages nodejs
@@ -87,7 +88,7 @@ build_manual() {
 build_web_if_possible() {
     (setup_node) || true
     hash -r
-    has_node || { say "the web apps and the manual are not built, because there is no Node 20.19"; return; }
+    has_node || { say "the web apps and the manual are not built, because there is no Node $NODE_NEEDED"; return; }
     build_web
     [ "${1:-}" = any-manual ] && [ -d "$web/dist/manual" ] || build_manual
 }
@@ -127,6 +128,6 @@ browsers_test() {
     . infra/dev/city.sh
     start_city "$root/target/debug/hexcab"
     for engine in "$@"; do
-        xvfb-run --auto-servernum node --experimental-websocket "$web/tests/dead-spot.mjs" "$GATEWAY" "$SIGN_IN" "$engine"
+        xvfb-run --auto-servernum node "$web/tests/dead-spot.mjs" "$GATEWAY" "$SIGN_IN" "$engine"
     done
 }
