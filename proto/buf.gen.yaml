@@ -9,9 +9,9 @@ managed:
   disable:
     - path: google
 plugins:
-  - local: [go, run, google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.10]
+  - local: [go, run, google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12]
     out: gen
     opt: paths=source_relative
-  - local: [go, run, google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.5.1]
+  - local: [go, run, google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.2]
     out: gen
     opt: paths=source_relative

@@ -34,7 +34,7 @@ setup_helm() {
 # Prepares `compose-test`: Docker, Compose, and tools that build replacements for images. If docker does not include Compose,
 # it comes from conda-forge, or else is built from its Go module.
 COMPOSE_VERSION=v2.40.3
-COMPOSE_GO_NEEDED=24
+COMPOSE_GO_NEEDED=27
 setup_engine() {
     local packages=""
     have dockerd && have docker || packages="docker.io"
@@ -103,6 +103,6 @@ readme_test() {
     setup_grpcurl
     setup_local
     setup_node
-    [ -x "$cache/offline/node/bin/node" ] || node_home=$cache/offline/node fetch_node
+    [ "$("$cache/offline/node/bin/node" --version 2>/dev/null)" = "v$NODE_VERSION" ] || node_home=$cache/offline/node fetch_node
     exec infra/offline/readme-test "$@"
 }

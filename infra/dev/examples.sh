@@ -83,12 +83,15 @@ make_go() {
     (cd "$1" && buf generate "$root/proto" --template "$root/proto/buf.gen.yaml" && go build ./gen/hexcab/... && go build -o ride .)
 }
 
+EXAMPLE_JAVA_NEEDED=25
+
 # Generates and compiles Go, Java and Python from proto/, and lets the Go client drive a ride in a city of its own.
 clients_test() {
     setup_example python
     setup_example go
-    setup_java
-    have mvn || install_packages "maven default-jdk-headless"
+    have mvn || install_packages maven
+    [[ $(mvn --version) =~ Java\ version:\ ([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge "$EXAMPLE_JAVA_NEEDED" ] ||
+        die "the Java example needs JDK $EXAMPLE_JAVA_NEEDED or newer: install one, and set JAVA_HOME"
     mvn --quiet --batch-mode --file docs/examples/java package
     binaries
     # shellcheck source=city.sh

@@ -58,9 +58,9 @@ setup_stripe_mock() {
 
 # buf lints and compares the protos, and runs the generators for the TypeScript example. Go 1.21 downloads the newer Go
 # version that buf's module requires. Older Go versions cannot build a buf that supports proto/buf.yaml.
-BUF_VERSION=v1.59.0
+BUF_VERSION=v1.76.0
 BUF_GO_NEEDED=21
-BUF_SUM="78be0aded8b8735a46b15dae97681e08ee60cee4d7208c95b797cdf74c159d84  bufbuild-buf-linux-x64-${BUF_VERSION#v}.tgz"
+BUF_SUM="4d63e92dc6f6add5353954407403a0cdea5fb93c8837a7b638a7b53a2bf60629  bufbuild-buf-linux-x64-${BUF_VERSION#v}.tgz"
 can_fetch_buf() { have npm && [ "$(uname -sm)" = "Linux x86_64" ]; }
 can_have_buf() { has_tool buf || can_fetch_buf || [ "$(go_minor || true)" -ge "$BUF_GO_NEEDED" ] 2>/dev/null; }
 
@@ -107,6 +107,7 @@ setup_proxies() {
     done
 }
 
+# Debian has no package of the version in .python-version, so the pinned packages also run on Debian 12's Python 3.11.
 setup_python3() { python3 -c 'import ensurepip' 2>/dev/null || install_packages "python3 python3-venv"; }
 
 # The peer of `bench matching`.

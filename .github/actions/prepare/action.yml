@@ -1,5 +1,5 @@
 name: Prepare the runner
-description: Frees disk space, and installs the Rust version of rust-toolchain.toml.
+description: Frees disk space, and installs the versions of Rust, Go and Python that the repository names.
 
 runs:
   using: composite
@@ -9,3 +9,10 @@ runs:
       shell: bash
     - run: rustup toolchain install --no-self-update
       shell: bash
+    - uses: actions/setup-go@v6
+      with:
+        go-version-file: infra/helm/check/go.mod
+        cache: false
+    - uses: actions/setup-python@v6
+      with:
+        python-version-file: .python-version
