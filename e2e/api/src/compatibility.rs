@@ -208,6 +208,17 @@ mod tests {
     }
 
     #[test]
+    fn the_notation_of_a_newer_compiler_breaks_nothing() {
+        let released = items::parse(
+            "cab::Page\timpl<T> StructuralPartialEq for Page<T>\n\
+             cab::run\tpub fn run() -> Infallible",
+        );
+        let present =
+            items_of("#[derive(PartialEq)] pub struct Page<T>(T); pub fn run() -> ! { loop {} }");
+        assert_eq!(breaks(&released, &present), [""; 0]);
+    }
+
+    #[test]
     fn an_item_that_has_moved_to_another_crate_is_checked_there() {
         let released = items::parse("cab::fare::Fare\texhaustive\ncab::fare::Fare\tpub fn add()");
         let moved = "cab::fare\tre-exports meter::fare\nmeter::fare::Fare\texhaustive";

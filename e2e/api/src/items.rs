@@ -187,9 +187,16 @@ fn signature(item: &PublicItem) -> String {
     while let Some(token) = tokens.next() {
         let is_module = matches!(token, Token::Identifier(_))
             && tokens.next_if(|next| next.text() == "::").is_some();
-        if !is_module {
+        // `Infallible` is an alias of `!`, which rustdoc resolves only in other crates' items.
+        if matches!(token, Token::Primitive(name) if name == "never") {
+            signature.push_str("Infallible");
+        } else if !is_module {
             signature.push_str(token.text());
         }
+    }
+    // The bounds of this marker depend on the compiler that derives it.
+    if signature.contains(" StructuralPartialEq for ") {
+        return signature.replace(": PartialEq", "");
     }
     signature
 }
