@@ -399,7 +399,7 @@ fn read(trip: &Trip) -> Result<(TripId, Watched), FieldError> {
     }
     let ride = WatchedRide {
         waiting_places,
-        dropoff: Some(point(trip.dropoff, "dropoff")?).filter(|_| !trip.has_no_destination),
+        dropoff: (!trip.has_no_destination).then_some(point(trip.dropoff, "dropoff")?),
         expected_m: trip.trip_distance_m.into(),
     };
     let watched = Watched {
