@@ -117,9 +117,10 @@ impl Layer {
     }
 
     pub fn properties(&self, feature: &Feature) -> impl Iterator<Item = (&str, &Value)> {
-        feature.tags.chunks_exact(2).filter_map(|tag| {
-            let key = self.keys.get(tag[0] as usize)?;
-            Some((key.as_str(), self.values.get(tag[1] as usize)?))
+        let (tags, _) = feature.tags.as_chunks();
+        tags.iter().filter_map(|&[key, value]| {
+            let key = self.keys.get(key as usize)?;
+            Some((key.as_str(), self.values.get(value as usize)?))
         })
     }
 

@@ -119,107 +119,175 @@ macro_rules! uuid_id {
 
 uuid_id!(
     /// A trip.
-    TripId, "trips");
+    TripId,
+    "trips"
+);
 uuid_id!(
     /// Trips that were booked together.
-    SeriesId, "series");
+    SeriesId,
+    "series"
+);
 uuid_id!(
     /// An objection to what a trip cost or paid.
-    ObjectionId, "objections");
+    ObjectionId,
+    "objections"
+);
 uuid_id!(
     /// A rider.
-    RiderId, "riders");
+    RiderId,
+    "riders"
+);
 uuid_id!(
     /// A driver.
-    DriverId, "drivers");
+    DriverId,
+    "drivers"
+);
 uuid_id!(
     /// An operator: an employee who runs the city.
-    OperatorId, "operators");
+    OperatorId,
+    "operators"
+);
 uuid_id!(
     /// An API key, with which another program calls the gateway.
-    ApiKeyId, "keys");
+    ApiKeyId,
+    "keys"
+);
 uuid_id!(
     /// A position key, with which another app reports where a driver is.
-    PositionKeyId, "positionKeys");
+    PositionKeyId,
+    "positionKeys"
+);
 uuid_id!(
     /// A passkey, with which an operator signs in.
-    PasskeyId, "passkeys");
+    PasskeyId,
+    "passkeys"
+);
 uuid_id!(
     /// A webhook: a URL that gets events.
-    WebhookId, "webhooks");
+    WebhookId,
+    "webhooks"
+);
 uuid_id!(
     /// An event on its way to a webhook.
-    DeliveryId, "deliveries");
+    DeliveryId,
+    "deliveries"
+);
 uuid_id!(
     /// An alert about the safety of a rider or driver.
-    AlertId, "alerts");
+    AlertId,
+    "alerts"
+);
 uuid_id!(
     /// The offer of a trip to another fleet.
-    HandoverId, "handovers");
+    HandoverId,
+    "handovers"
+);
 uuid_id!(
     /// A device that gets push notifications.
-    DeviceId, "devices");
+    DeviceId,
+    "devices"
+);
 uuid_id!(
     /// A session: a device on which a user has signed in.
-    SessionId, "sessions");
+    SessionId,
+    "sessions"
+);
 uuid_id!(
     /// A signed price for one ride.
-    QuoteId, "quotes");
+    QuoteId,
+    "quotes"
+);
 uuid_id!(
     /// A decision of dispatch: which drivers were considered for a trip, their costs, and who was
     /// chosen.
-    DecisionId, "decisions");
+    DecisionId,
+    "decisions"
+);
 uuid_id!(
     /// A suggestion to an idle driver of where to wait.
-    SuggestionId, "suggestions");
+    SuggestionId,
+    "suggestions"
+);
 uuid_id!(
     /// An exchange: several trips swap their drivers at the same time.
-    ExchangeId, "exchanges");
+    ExchangeId,
+    "exchanges"
+);
 uuid_id!(
     /// A payment intent: the payment of one trip at the processor.
-    IntentId, "intents");
+    IntentId,
+    "intents"
+);
 uuid_id!(
     /// A charge in addition to a trip's hold: an amount above the hold, or a tip.
-    ChargeId, "charges");
+    ChargeId,
+    "charges"
+);
 uuid_id!(
     /// A refund to a rider.
-    RefundId, "refunds");
+    RefundId,
+    "refunds"
+);
 uuid_id!(
     /// A receipt, or a credit note for a refund.
-    ReceiptId, "receipts");
+    ReceiptId,
+    "receipts"
+);
 uuid_id!(
     /// A payment with which a rider paid a debt.
-    DebtPaymentId, "debtPayments");
+    DebtPaymentId,
+    "debtPayments"
+);
 uuid_id!(
     /// A rider's saved card.
-    CardId, "cards");
+    CardId,
+    "cards"
+);
 uuid_id!(
     /// A batch of payouts to drivers.
-    PayoutId, "payouts");
+    PayoutId,
+    "payouts"
+);
 uuid_id!(
     /// A company or institution whose rides are paid by invoice.
-    CustomerId, "customers");
+    CustomerId,
+    "customers"
+);
 uuid_id!(
     /// A reception desk of a customer, which orders with a secret link.
-    DeskId, "desks");
+    DeskId,
+    "desks"
+);
 uuid_id!(
     /// A code with which somebody rides at a customer's cost.
-    VoucherId, "vouchers");
+    VoucherId,
+    "vouchers"
+);
 uuid_id!(
     /// An invoice to a customer, or a credit note for one.
-    InvoiceId, "invoices");
+    InvoiceId,
+    "invoices"
+);
 uuid_id!(
     /// An incoming transfer in a statement of the bank.
-    BankEntryId, "bankEntries");
+    BankEntryId,
+    "bankEntries"
+);
 uuid_id!(
     /// A surge snapshot: the multipliers of all cells of a city at one time.
-    SnapshotId, "snapshots");
+    SnapshotId,
+    "snapshots"
+);
 uuid_id!(
     /// An event; the `id` in CloudEvents.
-    EventId, "events");
+    EventId,
+    "events"
+);
 uuid_id!(
     /// The idempotency key of a request, chosen by the caller.
-    RequestId, "requests");
+    RequestId,
+    "requests"
+);
 
 macro_rules! slug_id {
     ($(#[$doc:meta])* $name:ident) => {
@@ -285,13 +353,16 @@ macro_rules! slug_id {
 
 slug_id!(
     /// A city; also the name of its folder under `infra/cities`.
-    CityId);
+    CityId
+);
 slug_id!(
     /// A vehicle class that a city offers, such as `standard`.
-    ProductId);
+    ProductId
+);
 slug_id!(
     /// A partner fleet. Trips for its cars have the need `fleet:{fleet}`.
-    FleetId);
+    FleetId
+);
 
 impl FleetId {
     /// The collection of this id, as in `fleets/{fleet}`.

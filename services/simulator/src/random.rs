@@ -119,8 +119,8 @@ impl SeededRandom {
     pub fn stream(&self, kind: Stream, who: u64, occasion: u64) -> ChaCha8Rng {
         let mut seed = [0; 32];
         let details = [self.seed, kind as u64, who, occasion];
-        for (bytes, word) in seed.chunks_exact_mut(8).zip(details) {
-            bytes.copy_from_slice(&word.to_le_bytes());
+        for (bytes, word) in seed.as_chunks_mut().0.iter_mut().zip(details) {
+            *bytes = word.to_le_bytes();
         }
         ChaCha8Rng::from_seed(seed)
     }

@@ -348,7 +348,7 @@ fn notified_of_order(event: &TripEvent, what: &Event, after: &Trip) -> Vec<(Stri
             all
         }
         Event::Moved(moved) => {
-            let by_operator = Some(rider("RIDE_MOVED")).filter(|_| !moved.operator.is_empty());
+            let by_operator = (!moved.operator.is_empty()).then(|| rider("RIDE_MOVED"));
             let asked =
                 Some((moved.driver.clone(), "RIDE_MOVED")).filter(|(driver, _)| !driver.is_empty());
             let offered = Some((moved.offered_driver.clone(), "OFFER_WITHDRAWN"))

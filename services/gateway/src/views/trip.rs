@@ -497,7 +497,7 @@ impl OperatorTripView {
 
 impl From<&Trip> for OperatorTripView {
     fn from(trip: &Trip) -> Self {
-        let start_code = Some(&trip.start_code).filter(|_| !trip.booked_by.is_empty());
+        let start_code = (!trip.booked_by.is_empty()).then_some(&trip.start_code);
         Self {
             trip: TripView {
                 start_code: start_code.cloned(),

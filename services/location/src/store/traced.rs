@@ -3,6 +3,8 @@
 //! A read has a span if its caller has one. Nobody waits for a write, so writes are sampled, each in
 //! a trace of its own.
 
+#![expect(clippy::result_large_err, reason = "the driver defines the error")]
+
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -70,7 +72,6 @@ fn span(operation: &str, statement: &PreparedStatement) -> Span {
     )
 }
 
-#[expect(clippy::result_large_err, reason = "the driver defines the error")]
 fn finish(span: Option<Span>, response: Response) -> Response {
     let Some(span) = span else { return response };
     match &response {

@@ -88,8 +88,8 @@ fn add(
         }
         let came = message.new_drivers.iter().find(|new| new.id == driver);
         number = came.map(|new| new.number).or(number);
-        let mut records = message.drivers.chunks_exact(RECORD);
-        let record = records.find(|record| Some(record[0]) == number);
+        let (records, _) = message.drivers.as_chunks::<RECORD>();
+        let record = records.iter().find(|record| Some(record[0]) == number);
         if let Some(&[_, lat_e6, lon_e6, _, status]) = record
             && time.contains(&message.now)
         {

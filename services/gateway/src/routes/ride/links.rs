@@ -284,7 +284,7 @@ async fn followed(gateway: &Gateway, key: String) -> Result<FollowedTripView, Pr
     let position = async {
         let driver = DriverId::from_name(&trip.driver).ok()?;
         // After the ride the link must not show where the driver goes next.
-        let driver = Some(driver).filter(|_| is_driven(trip.state()))?;
+        let driver = is_driven(trip.state()).then_some(driver)?;
         gateway
             .position_feed
             .position_of_driver(driver, next_stop.as_ref())
