@@ -144,7 +144,7 @@ impl Api {
     /// Sends a POST request as this user, with this idempotency key.
     pub async fn post_once(&self, token: &str, path: &str, key: &str, body: &Value) -> Response {
         let request = self.request("POST", path).bearer_auth(token);
-        self.send(request.header("Idempotency-Key", key).json(body))
+        self.send(request.header("Idempotency-Key", key.as_bytes()).json(body))
             .await
     }
 

@@ -95,7 +95,7 @@ impl HttpSender {
             BodyFormat::Query => request.query(&body),
         };
         let headers = self.headers.iter().filter_map(|(name, value)| {
-            let mut value = HeaderValue::from_str(&value.replace(ID, &id)).ok()?;
+            let mut value = HeaderValue::from_bytes(value.replace(ID, &id).as_bytes()).ok()?;
             value.set_sensitive(true);
             Some((name.clone(), value))
         });
@@ -185,7 +185,7 @@ pub(crate) fn headers(section: &str, lines: &str) -> anyhow::Result<Vec<(HeaderN
         .map(|(number, line)| {
             let header = line.split_once(':').and_then(|(name, value)| {
                 let name = HeaderName::from_str(name.trim()).ok()?;
-                HeaderValue::from_str(value.trim()).ok()?;
+                HeaderValue::from_bytes(value.trim().as_bytes()).ok()?;
                 Some((name, value.trim().to_owned()))
             });
             header.with_context(|| {
@@ -303,6 +303,27 @@ mod tests {
                 "{error}"
             );
         }
+    }
+
+    #[test]
+    fn a_header_is_sent_with_any_letters() {
+        let config = SenderConfig {
+            headers: Secret::new("X-Sender: Taxi Zürich"),
+            ..config()
+        };
+        let message = TextMessage {
+            id: uuid::Uuid::nil(),
+            phone: "+14155550100".into(),
+            content: "123456".into(),
+            event: "code",
+            data: serde_json::Value::Null,
+        };
+        let sender = HttpSender::new(&config, PURPOSE, Clock::system()).unwrap();
+        let request = sender.request(&message).build().unwrap();
+        assert_eq!(
+            request.headers()["x-sender"].as_bytes(),
+            "Taxi Zürich".as_bytes()
+        );
     }
 
     #[test]

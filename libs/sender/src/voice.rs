@@ -78,7 +78,7 @@ impl VoiceProvider {
         );
         let mut headers = HeaderMap::new();
         for (name, value) in http::headers(section, config.headers.expose())? {
-            let mut value = HeaderValue::from_str(&value)
+            let mut value = HeaderValue::from_bytes(value.as_bytes())
                 .with_context(|| format!("{section}.headers: {name} has an invalid value"))?;
             value.set_sensitive(true);
             headers.append(name, value);

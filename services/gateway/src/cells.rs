@@ -187,7 +187,7 @@ fn key(config: &Config) -> anyhow::Result<HeaderValue> {
         "cell.directory needs cell.key or peers_token, the same in all cells: gateways recognise \
          each other by it",
     )?;
-    let mut key = HeaderValue::try_from(secret.expose())?;
+    let mut key = HeaderValue::from_bytes(secret.expose().as_bytes())?;
     key.set_sensitive(true);
     Ok(key)
 }
@@ -203,6 +203,13 @@ mod tests {
         config.cell.name = "west".to_owned();
         let path = Cells::load(&config).unwrap().path("/f/key");
         assert_eq!(path, "/cells/west/f/key");
+    }
+
+    #[test]
+    fn the_key_can_have_any_letters() {
+        let mut config = Config::default();
+        config.cell.key = Some(hexcab_chassis::Secret::new("Schlüssel"));
+        assert_eq!(key(&config).unwrap().as_bytes(), "Schlüssel".as_bytes());
     }
 
     #[test]

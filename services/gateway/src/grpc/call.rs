@@ -180,7 +180,7 @@ impl PublicApi {
 /// The quotes keep spaces at the ends. A header cannot have a line break, so such a key is replaced
 /// by its id, or by an empty one if it is too long.
 fn key_header(key: &str) -> HeaderValue {
-    HeaderValue::try_from(format!("\"{key}\""))
+    HeaderValue::from_bytes(format!("\"{key}\"").as_bytes())
         .ok()
         .or_else(|| parse_key(key, "").ok()?.to_string().try_into().ok())
         .unwrap_or(HeaderValue::from_static(""))

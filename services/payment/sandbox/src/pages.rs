@@ -14,7 +14,7 @@ use axum::{
     body::Bytes,
     extract::{Path, State},
     http::{HeaderMap, StatusCode, header},
-    response::{Html, IntoResponse as _, Redirect, Response},
+    response::{Html, IntoResponse as _, Response},
     routing::get,
 };
 use hexcab_pg::PgError;
@@ -105,7 +105,7 @@ async fn submit(
     let result = sandbox.store.submit(&id, entered, now).await;
     sandbox.changed.notify_one();
     match result {
-        Ok(Some(PageResult::Done(url))) => Redirect::to(&url).into_response(),
+        Ok(Some(PageResult::Done(url))) => see_other(&url),
         Ok(Some(PageResult::Declined(code))) => {
             let [declined, advice] = texts.declined;
             typed.problem = format!("{declined} ({code}). {advice}");
@@ -188,7 +188,7 @@ async fn confirm(
     sandbox.changed.notify_one();
     let return_url = payment.return_url.unwrap_or_default();
     match confirmed {
-        Ok(true) => Redirect::to(&return_url).into_response(),
+        Ok(true) => see_other(&return_url),
         Ok(false) => closed(&return_url, texts),
         Err(error) => unavailable(&error, texts),
     }
@@ -252,6 +252,11 @@ fn price(minor: i64, currency: &str) -> String {
     })
 }
 
+/// Unlike axum's `Redirect`, this accepts an address with letters beyond ASCII.
+fn see_other(url: &str) -> Response {
+    (StatusCode::SEE_OTHER, [(header::LOCATION, url.as_bytes())]).into_response()
+}
+
 fn closed(next: &str, texts: &Texts) -> Response {
     let link = match next {
         "" => String::new(),
@@ -308,5 +313,14 @@ mod tests {
         for wrong in ["", "12", "11/26", "13/30", "0/30", "12/99", "a/b", "12/-5"] {
             assert_eq!(expiry(wrong, now), None, "{wrong}");
         }
+    }
+
+    #[test]
+    fn a_rider_returns_to_an_address_in_any_script() {
+        let url = "https://rides.example/zurück";
+        assert_eq!(
+            see_other(url).headers()[header::LOCATION].as_bytes(),
+            url.as_bytes()
+        );
     }
 }
