@@ -62,7 +62,8 @@ pub fn save(workspace: &Workspace, artifacts: &Artifacts) -> anyhow::Result<()> 
     let fresh = unique_folder(&workspace.cache, ".crates")?;
     let mut unfinished = Folders::default();
     unfinished.add(&fresh);
-    let (from, to) = (workspace.target().join(BUILD), fresh.join(BUILD));
+    let from = workspace.target().join(BUILD);
+    let to = fresh.join(BUILD);
     create_folder(&to)?;
     // `cargo clean --package` may have removed what clippy has checked.
     let present = folders.iter().filter(|folder| from.join(folder).is_dir());
