@@ -40,6 +40,9 @@ setup_node() {
     hash -r
     has_node || fetch_node
     hash -r
+    # The downloaded program needs this library, which otherwise comes with the C compiler.
+    has_node || install_packages libatomic1
+    hash -r
 }
 
 setup_web() {
