@@ -2,7 +2,6 @@
 
 use std::{
     fs::{self, File},
-    io,
     path::{Path, PathBuf},
     process::Stdio,
 };
@@ -10,6 +9,7 @@ use std::{
 use anyhow::{anyhow, ensure};
 
 use crate::{
+    artifacts::Artifacts,
     compile, crate_cache, environment, process, releases, terminal,
     workspace::{Workspace, create_folder},
 };
@@ -63,7 +63,6 @@ pub fn optimized_release(workspace: &Workspace) -> anyhow::Result<PathBuf> {
 fn build_release(workspace: &Workspace, revision: &str) -> anyhow::Result<PathBuf> {
     let commit = short_hash(releases::commit(revision)?)?;
     let folder = workspace.target().join("releases").join(&commit);
-    let target = folder.join("target");
     let complete = folder.join("complete");
     if !complete.exists() {
         terminal::step(format_args!("building the release of commit {commit}"));
@@ -71,18 +70,35 @@ fn build_release(workspace: &Workspace, revision: &str) -> anyhow::Result<PathBu
         create_folder(&folder)?;
         extract(workspace, &commit, &folder)?;
         use_present_profiles(&folder.join("Cargo.toml"))?;
-        crate_cache::restore(workspace, &target)?;
-        let mut cargo = environment::command("cargo");
-        cargo
-            .args(["build", "--locked", "--workspace", "--bins"])
-            .current_dir(&folder)
-            .env("CARGO_TARGET_DIR", &target)
-            .stdout(io::stderr());
-        process::run(workspace, &mut cargo)
+        compile_binaries(workspace, &folder)
             .map_err(|error| anyhow!("the release of commit {commit} does not build: {error:#}"))?;
         File::create(complete)?;
     }
-    Ok(target.join("debug"))
+    Ok(folder.join("target/debug"))
+}
+
+/// The releases have a cache of their own, because they share more third-party crates with each
+/// other than with the present sources.
+fn compile_binaries(workspace: &Workspace, sources: &Path) -> anyhow::Result<()> {
+    let release = Workspace {
+        root: sources.to_owned(),
+        cache: workspace.cache.join("releases"),
+        xtask: workspace.xtask.clone(),
+    };
+    let target = release.target();
+    crate_cache::restore(&release, &target)?;
+    // This copies nothing unless the releases' cache is empty.
+    crate_cache::restore(workspace, &target)?;
+    let messages = target.join("artifacts.json");
+    let mut cargo = environment::command("cargo");
+    cargo
+        .args(["build", "--locked", "--workspace", "--bins"])
+        .args(["--message-format", "json-render-diagnostics"])
+        .current_dir(sources)
+        .env("CARGO_TARGET_DIR", &target)
+        .stdout(File::create(&messages)?);
+    process::run(workspace, &mut cargo)?;
+    crate_cache::save(&release, &Artifacts::parse(&fs::read_to_string(messages)?))
 }
 
 /// With the profiles of the present sources, third-party crates can be reused, and the rest
