@@ -26,6 +26,7 @@ use uuid::Uuid;
 use super::{CheckResult, Databases, Finding, across::KEPT_FROM};
 use payments::{ExpectedPayments, TripMessageCounts};
 
+mod catch_up;
 mod payments;
 
 /// The kinds of messages that follow from events of trips.
@@ -57,11 +58,23 @@ pub struct Message {
     kind: String,
 }
 
+/// A message that follows from an event.
+#[derive(Debug)]
+struct ExpectedMessage {
+    message: Message,
+    /// See [`catch_up`].
+    may_be_late: bool,
+    /// For a message about a payment, the event of the trip that it follows.
+    trip_event: Option<Uuid>,
+}
+
 #[derive(Debug, Default)]
 pub struct Log {
     /// Its number of deleted messages, which are always the oldest ones.
     deleted: i64,
     messages: Vec<(i64, Message)>,
+    /// The numbers of its messages about trips that [may be late](catch_up).
+    may_be_late: HashSet<i64>,
 }
 
 /// A user, and the city of their trips.
@@ -72,13 +85,13 @@ pub async fn run(databases: &mut Databases) -> anyhow::Result<Vec<CheckResult>> 
     let Some(notification) = &mut databases.notification else {
         return Ok(Vec::new());
     };
-    let (recorded, logs, numbered) = read_logs(notification)
+    let (recorded, mut logs, numbered) = read_logs(notification)
         .await
         .context("cannot read the messages of users")?;
     let payments = ExpectedPayments::read(&mut databases.payment, &recorded).await?;
     let (expected, counts) = Expected::read(&mut databases.trip, &recorded, &payments).await?;
-    let payments = payments.compare(&logs, &counts);
-    Ok(vec![numbered, payments, expected.compare(logs)])
+    let sent = expected.compare(&mut logs);
+    Ok(vec![numbered, payments.compare(&logs, &counts), sent])
 }
 
 /// Reads all logs and the ids of the events that were recorded until then, and checks the numbers
@@ -155,7 +168,7 @@ fn are_without_gaps(seqs: &[i64], last_seq: i64, restored: &[i64]) -> bool {
 /// published.
 #[derive(Debug, Default)]
 struct Expected {
-    by_user: BTreeMap<UserInCity, Vec<Message>>,
+    by_user: BTreeMap<UserInCity, Vec<ExpectedMessage>>,
     city_of: HashMap<Uuid, String>,
     has_deleted_events: bool,
 }
@@ -166,23 +179,25 @@ impl Expected {
         recorded: &HashSet<Uuid>,
         payments: &ExpectedPayments,
     ) -> anyhow::Result<(Self, TripMessageCounts)> {
-        const EVENTS: &str = "SELECT event_id, payload FROM outbox WHERE topic = 'hexcab.trip.v1' ORDER BY tx_id, seq";
+        const EVENTS: &str = "SELECT event_id, kind, payload FROM outbox WHERE topic = 'hexcab.trip.v1' ORDER BY tx_id, seq";
         let kept_from: Uuid = sqlx::query_scalar(KEPT_FROM).fetch_one(&mut *trip).await?;
         let mut expected = Self {
             has_deleted_events: !kept_from.is_nil(),
             ..Self::default()
         };
         let mut counts = TripMessageCounts::default();
-        let mut events = sqlx::query_as::<_, (Uuid, Vec<u8>)>(EVENTS).fetch(trip);
-        while let Some((id, payload)) =
+        let mut events = sqlx::query_as::<_, (Uuid, String, Vec<u8>)>(EVENTS).fetch(trip);
+        while let Some((id, kind, payload)) =
             events.try_next().await.context("cannot read trip events")?
         {
+            let may_be_late = catch_up::may_be_late(&kind);
             // The check `I2 readable` reports events that cannot be decoded.
             if recorded.contains(&id)
                 && let Ok(event) = TripEvent::decode(payload.as_slice())
-                && let Some((trip, messages)) = expected.add(&event)
+                && let Some((trip, messages)) = expected.add(&event, may_be_late)
             {
-                payments.count(id, trip, messages, &mut counts);
+                let punctual = if may_be_late { 0 } else { messages };
+                payments.count(id, trip, punctual, &mut counts);
             }
         }
         Ok((expected, counts))
@@ -190,7 +205,7 @@ impl Expected {
 
     /// Adds the messages that follow from this event. Returns the trip, and the number of messages
     /// for its rider.
-    fn add(&mut self, event: &TripEvent) -> Option<(Uuid, usize)> {
+    fn add(&mut self, event: &TripEvent, may_be_late: bool) -> Option<(Uuid, usize)> {
         let trip: Uuid = event.trip.strip_prefix("trips/")?.parse().ok()?;
         let city = event
             .after
@@ -202,17 +217,22 @@ impl Expected {
             for_rider += usize::from(user.starts_with("riders/"));
             let kind = kind.to_owned();
             let messages = self.by_user.entry((user, city.clone())).or_default();
-            messages.push(Message { trip, kind });
+            messages.push(ExpectedMessage {
+                message: Message { trip, kind },
+                may_be_late,
+                trip_event: None,
+            });
         }
         self.city_of.insert(trip, city);
         Some((trip, for_rider))
     }
 
-    fn compare(self, logs: HashMap<String, Log>) -> CheckResult {
+    /// Also marks the messages that may be late in their logs.
+    fn compare(mut self, logs: &mut HashMap<String, Log>) -> CheckResult {
         let mut found: BTreeMap<UserInCity, Vec<(i64, Message)>> = BTreeMap::new();
         let mut deleted = HashMap::new();
-        for (user, log) in logs {
-            for (seq, message) in log.messages {
+        for (user, log) in &*logs {
+            for (seq, message) in log.messages.iter().cloned() {
                 // Events of older trips are not in the outbox any more.
                 if let Some(city) = self.city_of.get(&message.trip)
                     && KINDS.contains(&message.kind.as_str())
@@ -221,7 +241,16 @@ impl Expected {
                     found.entry(key).or_default().push((seq, message));
                 }
             }
-            deleted.insert(user, log.deleted);
+            deleted.insert(user.clone(), log.deleted);
+        }
+        for (key, found) in &found {
+            if let Some(expected) = self.by_user.get_mut(key)
+                && let Some(log) = logs.get_mut(&key.0)
+            {
+                catch_up::move_late_messages(expected, found);
+                log.may_be_late
+                    .extend(catch_up::late_numbers(expected, found));
+            }
         }
         let users: BTreeSet<&UserInCity> = self.by_user.keys().chain(found.keys()).collect();
         let findings = users.into_iter().filter_map(|key| {
@@ -241,13 +270,14 @@ impl Expected {
 
 /// Describes the newest difference between the expected and the found messages.
 fn difference(
-    expected: &[Message],
+    expected: &[ExpectedMessage],
     found: &[(i64, Message)],
     deleted: i64,
     has_deleted_events: bool,
 ) -> Option<String> {
     let pairs = expected.iter().rev().zip(found.iter().rev());
     for (expected, (seq, found)) in pairs {
+        let expected = &expected.message;
         if expected != found {
             return Some(format!(
                 "message {seq} is {} of trip {}, but must be {} of trip {}",

@@ -14,7 +14,7 @@ use prost::Message as _;
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{KINDS, Log, Message, difference};
+use super::{ExpectedMessage, KINDS, Log, Message, catch_up, difference};
 use crate::{CheckResult, Finding, across::KEPT_FROM};
 
 /// The events of payments that a rider gets a message about, and its kind.
@@ -33,21 +33,18 @@ pub const NOTIFIED: [(&str, &str); 9] = [
     ("hexcab.payment.v1.TripCorrected", "FARE_CORRECTED"),
 ];
 
-/// A message, and the event of the trip that its payment follows.
-type PaymentMessage = (Message, Option<Uuid>);
-
 /// The messages about the payments of trips that follow from the recorded events, in the order in
 /// which these were published.
 #[derive(Debug, Default)]
 pub struct ExpectedPayments {
-    by_trip: BTreeMap<(String, Uuid), Vec<PaymentMessage>>,
+    by_trip: BTreeMap<(String, Uuid), Vec<ExpectedMessage>>,
     /// The events of trips that events of payments follow.
     trip_events: HashSet<Uuid>,
     has_deleted_events: bool,
 }
 
 /// How many messages about a trip its rider must have got: in total, and until an event that a
-/// payment follows.
+/// payment follows. Those that may be late do not count.
 #[derive(Debug, Default)]
 pub struct TripMessageCounts {
     total: HashMap<Uuid, usize>,
@@ -81,16 +78,16 @@ impl ExpectedPayments {
         {
             let message = NOTIFIED.iter().find(|(notified, _)| *notified == event);
             if recorded.contains(&id)
-                && let Some((_, kind)) = message
+                && let Some((event_kind, kind)) = message
                 && let Ok(event) = PaymentEvent::decode(payload.as_slice())
             {
-                expected.add(event, kind);
+                expected.add(event, kind, catch_up::may_be_late(event_kind));
             }
         }
         Ok(expected)
     }
 
-    fn add(&mut self, event: PaymentEvent, kind: &str) {
+    fn add(&mut self, event: PaymentEvent, kind: &str, may_be_late: bool) {
         let Some(trip) = event
             .trip
             .strip_prefix("trips/")
@@ -102,7 +99,11 @@ impl ExpectedPayments {
         self.trip_events.extend(trip_event);
         let kind = kind.to_owned();
         let messages = self.by_trip.entry((event.rider, trip)).or_default();
-        messages.push((Message { trip, kind }, trip_event));
+        messages.push(ExpectedMessage {
+            message: Message { trip, kind },
+            may_be_late,
+            trip_event,
+        });
     }
 
     /// Counts the messages that the rider of a trip gets from this event. Events of a trip come in
@@ -115,10 +116,14 @@ impl ExpectedPayments {
         }
     }
 
-    pub fn compare(self, logs: &HashMap<String, Log>, counts: &TripMessageCounts) -> CheckResult {
+    pub fn compare(
+        mut self,
+        logs: &HashMap<String, Log>,
+        counts: &TripMessageCounts,
+    ) -> CheckResult {
         let checked = self.by_trip.values().map(Vec::len).sum();
         let mut findings = Vec::new();
-        for ((rider, trip), expected) in &self.by_trip {
+        for ((rider, trip), expected) in &mut self.by_trip {
             let empty = Log::default();
             let log = logs.get(rider).unwrap_or(&empty);
             let is_about_trip = |(_, message): &&(i64, Message)| message.trip == *trip;
@@ -126,15 +131,17 @@ impl ExpectedPayments {
                 .messages
                 .iter()
                 .filter(is_about_trip)
-                .filter(|(_, message)| is_checked(&message.kind))
+                .filter(|(seq, message)| {
+                    is_checked(&message.kind) && !log.may_be_late.contains(seq)
+                })
                 .cloned()
                 .partition(|(_, message)| KINDS.contains(&&*message.kind));
-            let kinds: Vec<Message> = expected.iter().map(|(one, _)| one.clone()).collect();
-            let detail = difference(&kinds, &of_payment, log.deleted, self.has_deleted_events)
+            catch_up::move_late_messages(expected, &of_payment);
+            let detail = difference(expected, &of_payment, log.deleted, self.has_deleted_events)
                 .or_else(|| {
                     expected.iter().rev().zip(of_payment.iter().rev()).find_map(
-                        |((_, trip_event), found)| {
-                            let until = counts.until.get(&(*trip_event)?)?;
+                        |(expected, found)| {
+                            let until = counts.until.get(&expected.trip_event?)?;
                             let later = counts.total.get(trip)?.checked_sub(*until)?;
                             overtaking(found, &of_trip, later)
                         },

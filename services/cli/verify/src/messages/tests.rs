@@ -49,7 +49,14 @@ fn the_newest_difference_is_described() {
         ("bc", "abc", 0, false, Some("message 1, a of trip")),
         ("ab", "ba", 0, false, Some("message 2 is a")),
     ] {
-        let expected: Vec<_> = expected.chars().map(message).collect();
+        let expected: Vec<_> = expected
+            .chars()
+            .map(|kind| ExpectedMessage {
+                message: message(kind),
+                may_be_late: false,
+                trip_event: None,
+            })
+            .collect();
         let found: Vec<_> = (1..).zip(found.chars().map(message)).collect();
         let described = difference(&expected, &found, deleted, has_deleted_events);
         match problem {

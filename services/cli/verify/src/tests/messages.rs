@@ -3,8 +3,8 @@
 use hexcab_proto::{
     payment::v1::PaymentEvent,
     trip::v1::{
-        DriverArrived, OfferAccepted, Trip, TripCompleted, TripEvent, TripStarted,
-        trip_event::Event,
+        DriverArrived, EditedPart, OfferAccepted, Trip, TripCompleted, TripEdited, TripEvent,
+        TripStarted, trip_event::Event,
     },
 };
 use prost::Message as _;
@@ -205,6 +205,137 @@ async fn a_receipt_that_is_lost_or_overtakes_the_ride_is_found() {
         let failed: Vec<_> = results.iter().filter(|one| one.violations > 0).collect();
         let names: Vec<_> = failed.iter().map(|one| one.name).collect();
         assert_eq!(names, expected, "{change_sql}: {failed:?}");
+    }
+}
+
+/// Publishes and records the events of an edited ride with a corrected fare, and gives its rider
+/// these messages. Release 0.1.4 knows neither the edit nor the correction.
+async fn corrected_ride(databases: &mut Databases, messages: &str) {
+    let after = Trip {
+        name: format!("trips/{T}"),
+        rider: format!("riders/{RIDER}"),
+        ..Trip::default()
+    };
+    let of_trip = |event| TripEvent {
+        trip: after.name.clone(),
+        after: Some(after.clone()),
+        event: Some(event),
+        ..TripEvent::default()
+    };
+    let accepted = of_trip(Event::OfferAccepted(OfferAccepted::default()));
+    let edited = of_trip(Event::Edited(TripEdited {
+        parts: vec![EditedPart::Pickup.into()],
+        ..TripEdited::default()
+    }));
+    let started = of_trip(Event::Started(TripStarted::default()));
+    let of_payment = PaymentEvent {
+        trip: after.name.clone(),
+        rider: after.rider.clone(),
+        trip_event: event_id(3),
+        ..PaymentEvent::default()
+    };
+    let notification = databases.notification.as_mut().unwrap();
+    for (number, (topic, event, payload)) in (1..).zip([
+        ("hexcab.trip.v1", "OfferAccepted", accepted.encode_to_vec()),
+        ("hexcab.trip.v1", "TripEdited", edited.encode_to_vec()),
+        ("hexcab.trip.v1", "TripStarted", started.encode_to_vec()),
+        ("hexcab.payment.v1", "Refunded", of_payment.encode_to_vec()),
+        (
+            "hexcab.payment.v1",
+            "TripCorrected",
+            of_payment.encode_to_vec(),
+        ),
+        (
+            "hexcab.payment.v1",
+            "ReceiptIssued",
+            of_payment.encode_to_vec(),
+        ),
+    ]) {
+        let id = event_id(number);
+        let kind = format!("{topic}.{event}");
+        let outbox = if topic == "hexcab.trip.v1" {
+            &mut databases.trip
+        } else {
+            &mut databases.payment
+        };
+        publish(outbox, &id, topic, &kind, &after.name).await;
+        sqlx::query("UPDATE outbox SET payload = $1 WHERE event_id = $2::text::uuid")
+            .bind(payload)
+            .bind(&id)
+            .execute(outbox)
+            .await
+            .unwrap();
+        process(notification, "notification", &id, &kind).await;
+    }
+    sqlx::query(
+        "WITH log AS (INSERT INTO logs (log_id, user_name, last_seq) VALUES (1, $1, cardinality($2)))
+         INSERT INTO messages SELECT 1, seq, kind, $3, 0, '', NULL, NULL, now(), NULL, now()
+         FROM unnest($2) WITH ORDINALITY AS message (kind, seq)",
+    )
+    .bind(&after.rider)
+    .bind(messages.split(' ').collect::<Vec<_>>())
+    .bind(T.parse::<Uuid>().unwrap())
+    .execute(notification)
+    .await
+    .unwrap();
+}
+
+#[tokio::test]
+async fn a_message_that_is_caught_up_after_an_upgrade_may_be_late_but_not_early_lost_or_repeated() {
+    let of_trip = &["messages sent"][..];
+    let of_payment = &["messages of payments"][..];
+    let mut city = city().await;
+    for (messages, expected) in [
+        (
+            "DRIVER_FOUND RIDE_EDITED RIDE_STARTED REFUNDED FARE_CORRECTED RECEIPT_ISSUED",
+            &[][..],
+        ),
+        (
+            "DRIVER_FOUND RIDE_EDITED RIDE_STARTED REFUNDED RECEIPT_ISSUED FARE_CORRECTED",
+            &[],
+        ),
+        (
+            "DRIVER_FOUND RIDE_STARTED REFUNDED RECEIPT_ISSUED RIDE_EDITED FARE_CORRECTED",
+            &[],
+        ),
+        (
+            "RIDE_EDITED DRIVER_FOUND RIDE_STARTED REFUNDED FARE_CORRECTED RECEIPT_ISSUED",
+            of_trip,
+        ),
+        (
+            "RIDE_STARTED DRIVER_FOUND RIDE_EDITED REFUNDED FARE_CORRECTED RECEIPT_ISSUED",
+            of_trip,
+        ),
+        (
+            "DRIVER_FOUND RIDE_STARTED REFUNDED FARE_CORRECTED RECEIPT_ISSUED",
+            of_trip,
+        ),
+        (
+            "DRIVER_FOUND RIDE_EDITED RIDE_STARTED FARE_CORRECTED REFUNDED RECEIPT_ISSUED",
+            of_payment,
+        ),
+        (
+            "DRIVER_FOUND RIDE_EDITED RIDE_STARTED REFUNDED RECEIPT_ISSUED",
+            of_payment,
+        ),
+        (
+            "DRIVER_FOUND RIDE_EDITED RIDE_STARTED REFUNDED FARE_CORRECTED RECEIPT_ISSUED FARE_CORRECTED",
+            of_payment,
+        ),
+        (
+            "DRIVER_FOUND RIDE_EDITED REFUNDED RIDE_STARTED FARE_CORRECTED RECEIPT_ISSUED",
+            of_payment,
+        ),
+    ] {
+        change(&mut city.databases.trip, "TRUNCATE outbox").await;
+        change(&mut city.databases.payment, "TRUNCATE outbox").await;
+        let notification = city.databases.notification.as_mut().unwrap();
+        change(notification, "TRUNCATE inbox, logs, messages").await;
+        corrected_ride(&mut city.databases, messages).await;
+        let results = crate::messages::run(&mut city.databases).await.unwrap();
+        let failed: Vec<_> = results.iter().filter(|one| one.violations > 0).collect();
+        let names: Vec<_> = failed.iter().map(|one| one.name).collect();
+        assert_eq!(names, expected, "{messages}: {failed:?}");
     }
 }
 
