@@ -30,6 +30,7 @@ pub(crate) fn all() -> Vec<Suite> {
         },
         suite("chaos", &["chaos --stack local"]),
         suite("compose", &["compose-test"]),
+        suite("compose-replicas", &["compose-test --replicas --cassandra"]),
         suite("compose-readme", &["compose-test --readme"]),
         suite("compose-fleet", &["compose-test --fleet"]),
         suite("packages", &["package", "package-test --cargo-install"]),
@@ -57,6 +58,8 @@ mod tests {
 
     /// The commands in the section "Test" of `./dev help` that CI runs.
     const IN_CI: [&str; 6] = ["test", "lint", "api", "deny", "protos", "chart"];
+    /// These options run nothing that `./dev compose-test` without them leaves out.
+    const PARTS_OF_COMPOSE: [&str; 3] = ["--keep", "--trial", "--stories"];
 
     #[test]
     fn every_suite_in_the_help_is_named() {
@@ -71,6 +74,20 @@ mod tests {
         assert!(offered.contains(&"cluster-test"), "{offered:?}");
         for command in offered {
             assert!(named.contains(&format!("./dev {command}")), "{command}");
+        }
+    }
+
+    #[test]
+    fn every_variant_of_the_compose_test_is_named() {
+        let named = not_run();
+        let offered: Vec<&str> = include_str!("../../../infra/offline/compose-test")
+            .lines()
+            .filter_map(|line| line.strip_prefix("  ")?.split(' ').next())
+            .filter(|option| option.starts_with("--") && !PARTS_OF_COMPOSE.contains(option))
+            .collect();
+        assert!(offered.contains(&"--replicas"), "{offered:?}");
+        for option in offered {
+            assert!(named.contains(option), "{option}");
         }
     }
 
