@@ -109,10 +109,12 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
     for job in &failed {
         runner.print_failure(job);
     }
+    let other_stack = variable(STACK)
+        .filter(|_| jobs.iter().any(|job| job.group.is_some()))
+        .map(|stack| format!("only on the stack {stack} ({STACK})"));
     drop(runner.postgres);
     let skipped = runner.skipped.summary();
     let is_whole_run = arguments.is_empty();
-    let other_stack = variable(STACK).map(|stack| format!("only on the stack {stack} ({STACK})"));
     let but: String = skipped
         .iter()
         .chain(&other_stack)
@@ -132,7 +134,7 @@ pub fn run(workspace: &Workspace, arguments: &[&str]) -> anyhow::Result<()> {
     );
     ensure!(
         runner.has_run_a_test.into_inner() || arguments.contains(&"--list"),
-        "no test has run; with --exact, give a test's whole path, such as money::tests::NAME"
+        "no test has run: the selected ones are ignored, or --exact lacks a whole path such as money::tests::NAME"
     );
     let which = if skipped.is_some() {
         "the other"
@@ -181,11 +183,11 @@ impl Runner<'_> {
         let seconds = began.elapsed().as_secs();
         let printed = fs::read(&log)?;
         let text = String::from_utf8_lossy(&printed);
-        self.has_run_a_test.fetch_or(
-            text.lines()
-                .any(|line| line.starts_with("running ") && line != "running 0 tests"),
-            Relaxed,
-        );
+        let passed = progress::passed(&text);
+        self.has_run_a_test
+            .fetch_or(passed.is_some_and(|count| count > 0), Relaxed);
+        // A test that exits the process with 0 also ends all others.
+        let has_ended_early = passed.is_none() && !self.arguments.contains(&"--list");
         self.skipped.read(&text);
         self.recorded.read(&text);
         let mut stdout = io::stdout().lock();
@@ -193,9 +195,11 @@ impl Runner<'_> {
         stdout.write_all(&printed)?;
         if exit_code != 0 {
             writeln!(stdout, "FAILED: {name}, exit code {exit_code}")?;
+        } else if has_ended_early {
+            writeln!(stdout, "FAILED: {name} has exited without a result")?;
         }
         stdout.flush()?;
-        Ok(exit_code == 0)
+        Ok(exit_code == 0 && !has_ended_early)
     }
 
     fn print_failure(&self, job: &Job) {

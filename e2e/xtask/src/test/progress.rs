@@ -16,6 +16,7 @@ const LIMIT_VARIABLE: &str = "HEXCAB_TEST_LIMIT_S";
 /// Longer than the limit of a scenario, whose own report has the logs of its city.
 const DEFAULT_LIMIT: Duration = Duration::from_mins(35);
 const REPORT_INTERVAL: Duration = Duration::from_mins(1);
+const READ_INTERVAL: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// How long a binary may run without finishing a test. A limit for its whole run would depend on
@@ -38,9 +39,10 @@ pub(super) fn wait(
 ) -> anyhow::Result<ExitStatus> {
     let began = Instant::now();
     let mut advanced_at = began;
+    let mut reported_at = began;
     let mut finished = 0;
     loop {
-        if let Some(status) = wait_for(binary, REPORT_INTERVAL.min(limit))? {
+        if let Some(status) = wait_for(binary, READ_INTERVAL)? {
             return Ok(status);
         }
         let progress = Progress::parse(&String::from_utf8_lossy(&fs::read(log)?));
@@ -50,15 +52,29 @@ pub(super) fn wait(
         } else if advanced_at.elapsed() >= limit {
             binary.kill()?;
             let status = binary.wait()?;
+            // The harness keeps what a test prints in memory until the test ends.
             writeln!(
                 fs::File::options().append(true).open(log)?,
-                "\nkilled, because no test finished in {limit:?} ({LIMIT_VARIABLE}): {progress}"
+                "\nkilled, because no test finished in {limit:?} ({LIMIT_VARIABLE}): {progress}\n\
+                 to see what an unfinished test prints, run ./dev test NAME --nocapture"
             )?;
             return Ok(status);
         }
-        let seconds = began.elapsed().as_secs();
-        terminal::line(format_args!("    {name}, after {seconds} s: {progress}"));
+        if reported_at.elapsed() >= REPORT_INTERVAL {
+            reported_at = Instant::now();
+            let seconds = began.elapsed().as_secs();
+            terminal::line(format_args!("    {name}, after {seconds} s: {progress}"));
+        }
     }
+}
+
+/// How many tests have passed, or `None` if the binary has ended before its harness said so.
+pub(super) fn passed(output: &str) -> Option<usize> {
+    let result = output
+        .lines()
+        .rev()
+        .find_map(|line| line.strip_prefix("test result: "))?;
+    result.split(' ').nth(1)?.parse().ok()
 }
 
 fn wait_for(child: &mut Child, time: Duration) -> std::io::Result<Option<ExitStatus>> {
@@ -83,7 +99,10 @@ impl Progress {
         for line in output.lines() {
             match line.split_whitespace().collect::<Vec<_>>()[..] {
                 ["running", count, "test" | "tests"] => progress.total = count.parse().unwrap_or(0),
-                ["test", name, "has", "been", "running", ..] => progress.slow.push(name.to_owned()),
+                // With one thread, the harness names a test when it starts.
+                ["test", name, "has", "been", "running", ..] | ["test", name, .., "..."] => {
+                    progress.slow.push(name.to_owned());
+                }
                 ["test", name, ..] if line.contains(" ... ") => {
                     progress.finished += 1;
                     progress.slow.retain(|slow| slow != name);
@@ -132,8 +151,25 @@ mod tests {
         assert!(!status.success());
         let log = fs::read_to_string(log).unwrap();
         assert!(
-            log.ends_with("2 of 3 tests done; still running: b\n"),
+            log.contains("2 of 3 tests done; still running: b\n"),
             "{log}"
         );
+    }
+
+    #[test]
+    fn with_one_thread_a_test_without_a_result_is_still_running() {
+        let progress = Progress::parse("running 2 tests\ntest a ... ok\ntest b ... ");
+        assert_eq!(progress.to_string(), "1 of 2 tests done; still running: b");
+    }
+
+    #[test]
+    fn only_the_result_line_says_how_many_tests_have_passed() {
+        for (end, expected) in [
+            ("test result: ok. 2 passed; 0 failed; 1 ignored", Some(2)),
+            ("test result: ok. 0 passed; 0 failed; 3 ignored", Some(0)),
+            ("test a ... ok", None),
+        ] {
+            assert_eq!(passed(&format!("running 3 tests\n{end}\n")), expected);
+        }
     }
 }
