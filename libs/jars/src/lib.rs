@@ -145,17 +145,41 @@ fn cache() -> anyhow::Result<PathBuf> {
     Ok(PathBuf::from(home).join(".cache").join("hexcab"))
 }
 
-/// Finds Java in `JAVA_HOME` or `PATH`, and runs it to check that its major version is in this
-/// range.
+/// Finds a Java whose major version is in this range: the one in `JAVA_HOME` or `PATH`, or else
+/// another installed one.
 ///
 /// # Errors
 /// If there is no Java or its version is not suitable.
 pub fn java(wanted: RangeInclusive<u32>) -> anyhow::Result<PathBuf> {
+    default_java()
+        .and_then(|java| suitable_java(java, &wanted))
+        .or_else(|error| installed_java(Path::new(JVMS), &wanted).ok_or(error))
+}
+
+/// Linux distributions install each version of Java in a folder below this one.
+const JVMS: &str = "/usr/lib/jvm";
+
+fn default_java() -> anyhow::Result<PathBuf> {
     let home = std::env::var_os("JAVA_HOME").map(|home| PathBuf::from(home).join("bin/java"));
-    let java = match home.filter(|java| java.is_file()) {
-        Some(java) => java,
-        None => which::which("java").with_context(|| format!("Java is not installed: {REMEDY}"))?,
-    };
+    match home.filter(|java| java.is_file()) {
+        Some(java) => Ok(java),
+        None => which::which("java").with_context(|| format!("Java is not installed: {REMEDY}")),
+    }
+}
+
+fn installed_java(jvms: &Path, wanted: &RangeInclusive<u32>) -> Option<PathBuf> {
+    let mut homes: Vec<PathBuf> = std::fs::read_dir(jvms)
+        .ok()?
+        .flatten()
+        .map(|entry| entry.path())
+        .collect();
+    homes.sort();
+    homes
+        .iter()
+        .find_map(|home| suitable_java(home.join("bin/java"), wanted).ok())
+}
+
+fn suitable_java(java: PathBuf, wanted: &RangeInclusive<u32>) -> anyhow::Result<PathBuf> {
     let said = Command::new(&java)
         .arg("-version")
         .output()
@@ -238,6 +262,23 @@ mod tests {
             let mut files = jars.files.iter();
             assert!(files.all(|(file, sum)| file.ends_with(".jar") && sum.len() == 64));
         }
+    }
+
+    #[test]
+    fn of_the_installed_versions_of_java_a_suitable_one_is_found() {
+        let jvms = tempfile::tempdir().unwrap();
+        std::fs::create_dir(jvms.path().join("a-without-a-program")).unwrap();
+        for major in [11, 21, 25] {
+            let bin = jvms.path().join(format!("jdk-{major}/bin"));
+            std::fs::create_dir_all(&bin).unwrap();
+            let script = format!("#!/bin/sh\necho 'openjdk version \"{major}.0.1\"' >&2\n");
+            std::fs::write(bin.join("java"), script).unwrap();
+            let executable = std::os::unix::fs::PermissionsExt::from_mode(0o755);
+            std::fs::set_permissions(bin.join("java"), executable).unwrap();
+        }
+        let found = installed_java(jvms.path(), &(17..=21));
+        assert_eq!(found, Some(jvms.path().join("jdk-21/bin/java")));
+        assert_eq!(installed_java(jvms.path(), &(17..=20)), None);
     }
 
     #[test]
