@@ -139,7 +139,13 @@ mod tests {
         let script = concat!(env!("CARGO_MANIFEST_DIR"), "/src/pages/link_page/tests.mjs");
         let pages =
             [PageKind::Offer, PageKind::Follow].map(|kind| render(kind, Language::English, None));
-        let mut node = std::process::Command::new("node");
+        // `./dev setup` installs it here if the system's is missing or too old.
+        let installed = concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/../../target/tools/node/bin/node"
+        );
+        let is_installed = std::path::Path::new(installed).is_file();
+        let mut node = std::process::Command::new(if is_installed { installed } else { "node" });
         match node.arg(script).args(&pages).output() {
             Ok(run) => assert!(
                 run.status.success(),
