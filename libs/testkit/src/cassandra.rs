@@ -15,7 +15,7 @@ use std::{
 
 use hexcab_jars::cassandra::{Installed, Ports, Program};
 
-use crate::{ReservedPort, database::remove_leftovers};
+use crate::{ReservedPort, leftovers};
 
 /// Time limit for the start. It is long because the machine may be busy.
 const START_TIMEOUT: Duration = Duration::from_secs(600);
@@ -73,7 +73,7 @@ impl Cassandra {
                 return None;
             }
         };
-        remove_leftovers(PREFIX);
+        leftovers::remove(&std::env::temp_dir(), PREFIX);
         let folder = tempfile::Builder::new()
             .prefix(&format!("{PREFIX}{}-", std::process::id()))
             .tempdir()

@@ -4,18 +4,17 @@
 use std::{
     collections::HashMap,
     future::Future,
-    path::Path,
     sync::OnceLock,
     sync::atomic::{AtomicU32, Ordering},
 };
 
 use futures::future::BoxFuture;
 use hexcab_chassis::Secret;
-use hexcab_pg::{Pg, PgConfig, PgError, embedded};
+use hexcab_pg::{Pg, PgConfig, PgError};
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use tokio::sync::Mutex;
 
-use crate::{TEST_TIMEOUT, eventually, jitter};
+use crate::{TEST_TIMEOUT, eventually, jitter, own_server};
 
 pub struct TestDb {
     name: String,
@@ -34,58 +33,11 @@ async fn server() -> String {
         Some(server) => server,
         // The tests of a process start at the same time. All block here while one of them starts
         // the server.
-        None => tokio::task::spawn_blocking(own_server)
+        None => tokio::task::spawn_blocking(own_server::url)
             .await
             .expect("start Postgres"),
     };
     SERVER.get_or_init(|| jitter::in_front_of(server)).clone()
-}
-
-/// Prefix of the server's folder. The process id follows.
-const PREFIX: &str = "hexcab-test-pg-";
-
-/// Removes the folders of test processes that have ended, because a static value is never dropped.
-/// Their names consist of the prefix, the process id and a suffix.
-pub fn remove_leftovers(prefix: &str) {
-    let Ok(entries) = std::fs::read_dir(std::env::temp_dir()) else {
-        return;
-    };
-    for entry in entries.flatten() {
-        let name = entry.file_name();
-        let owner = name
-            .to_str()
-            .and_then(|name| name.strip_prefix(prefix))
-            .and_then(|rest| rest.split('-').next()?.parse::<u32>().ok());
-        let is_left = owner.is_some_and(|pid| !Path::new(&format!("/proc/{pid}")).exists());
-        if is_left && Path::new("/proc/self").exists() {
-            let _ = std::fs::remove_dir_all(entry.path());
-        }
-    }
-}
-
-/// Starts the server of this process once. It stops when the process ends.
-fn own_server() -> String {
-    static OWN: OnceLock<(String, embedded::Postgres, tempfile::TempDir)> = OnceLock::new();
-    let (url, _, _) = OWN.get_or_init(|| {
-        remove_leftovers(PREFIX);
-        let dir = tempfile::Builder::new()
-            .prefix(&format!("{PREFIX}{}-", std::process::id()))
-            .tempdir()
-            .expect("create a temporary directory");
-        // The server's handles need a runtime for as long as the process lives.
-        let runtime = tokio::runtime::Builder::new_multi_thread()
-            .worker_threads(1)
-            .enable_all()
-            .build()
-            .expect("create a runtime");
-        let options = embedded::Options::for_tests(dir.path().join("pg"));
-        let postgres = runtime
-            .block_on(embedded::Postgres::start(options))
-            .expect("start Postgres");
-        std::mem::forget(runtime);
-        (postgres.url(""), postgres, dir)
-    });
-    url.clone()
 }
 
 /// SQLSTATE of an object that another session uses.

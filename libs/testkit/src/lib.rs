@@ -10,7 +10,9 @@ pub mod collector;
 mod database;
 pub mod documentation;
 mod jitter;
+mod leftovers;
 mod log;
+mod own_server;
 mod port;
 mod smtp_server;
 
