@@ -10,7 +10,7 @@ start_cassandra() {
     sed "s/seeds: .*/seeds: \"$CONTROL\"/" "$settings/cassandra.yaml" >"$home/cassandra.yaml"
     printf '%s\n' "listen_address: $CONTROL" "rpc_address: $CONTROL" "native_transport_port: ${CASSANDRA#*:}" >>"$home/cassandra.yaml"
     read -ra options <<<"$(grep -v '^#' "$settings/java.options" | tr '\n' ' ')"
-    start_process cassandra java "${options[@]}" "-javaagent:$(echo "$folder"/jamm-*.jar)" \
+    start_process cassandra "$JAVA_HOME/bin/java" "${options[@]}" "-javaagent:$(echo "$folder"/jamm-*.jar)" \
         "-Dcassandra.config=file://$home/cassandra.yaml" "-Dlogback.configurationFile=$settings/logback.xml" \
         "-Dcassandra.storagedir=$home" "-Djava.io.tmpdir=$home/tmp" -cp "$folder/*" org.apache.cassandra.service.CassandraDaemon
 }

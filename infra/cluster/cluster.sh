@@ -3,7 +3,9 @@
 
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 infra=$(dirname "$here")
-cache=${HEXCAB_CACHE:-${HOME:-/root}/.cache/hexcab}
+# It defines `cache` and `select_java`.
+# shellcheck source=../dev/stores.sh
+. "$infra/dev/stores.sh"
 
 # Later versions refuse cgroup v1 by default.
 KUBERNETES=1.34

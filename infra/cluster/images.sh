@@ -38,15 +38,21 @@ load_pause_image() {
     load_images "$state/pause" '["/busybox", "sleep", "infinity"]' hexcab/pause:1=
 }
 
+# Copies the loader and the libraries of the binary $1 into the image's files in $2. An image has no ld.so.cache, so the libraries
+# must be in a folder that the loader searches by default.
+copy_libraries() {
+    mkdir -p "$2/usr/lib"
+    ldd "$1" | awk '$2 == "=>" { print $3 }' | xargs cp -L --target-directory "$2/usr/lib"
+    ldd "$1" | awk '$1 ~ "^/" { print $1 }' | xargs cp -L --parents --target-directory "$2"
+}
+
 # Arguments: a binary, and pairs as for `load_images`. The images have the files of a release's images, and the libraries that the
 # binary is linked to.
 load_program_images() {
-    local context=$state/context library
+    local context=$state/context
     strip -o "$state/stripped" "$1"
     prepare_context "$context" "$state/stripped" "$infra/../LICENSE"
-    for library in $(ldd "$1" | grep -o '/[^ ]*'); do
-        cp -L --parents "$library" "$context/out/root"
-    done
+    copy_libraries "$1" "$context/out/root"
     load_images "$context/out/root" '["/service"]' "${@:2}"
     rm -r "$context" "$state/stripped"
 }

@@ -16,7 +16,7 @@ inter.broker.listener.name=PLAINTEXT
 log.dirs=$home/data
 offsets.topic.replication.factor=3
 PROPERTIES
-    java=(java -Xms128m -Xmx384m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData "-Dkafka.logs.dir=$home"
+    java=("$JAVA_HOME/bin/java" -Xms128m -Xmx384m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData "-Dkafka.logs.dir=$home"
         "-Dlog4j2.configurationFile=$infra/local/kafka/log4j2.properties" -cp "$(jars kafka)/*")
     inside "${java[@]}" kafka.tools.StorageTool format --cluster-id aGV4Y2FiLWNsdXN0ZXItMQ --config "$home/server.properties" \
         >"$logs/kafka-$id.log"

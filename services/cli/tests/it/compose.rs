@@ -116,6 +116,50 @@ fn the_brokers_of_the_test_cluster_define_the_listeners_that_they_name() {
     }
 }
 
+/// Runs commands with the functions of `./dev cluster-test`. `$1` is the program hexcab.
+fn run_with_the_test_cluster(commands: &str) {
+    let state = tempfile::tempdir().unwrap();
+    let script = format!(". infra/cluster/cluster.sh; state=$0\n{commands}");
+    let output = Command::new("bash")
+        .args(["-eu", "-o", "pipefail", "-c", &script])
+        .arg(state.path())
+        .arg(env!("CARGO_BIN_EXE_hexcab"))
+        .current_dir(repository())
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
+}
+
+/// The machine's default Java can be too new for Cassandra.
+#[test]
+fn the_java_of_the_test_cluster_accepts_the_options_of_cassandra() {
+    if let Err(missing) = hexcab_stack::cassandra::Installed::find() {
+        return hexcab_fixtures::skip(format_args!("{missing:#}"));
+    }
+    run_with_the_test_cluster(
+        r#"
+        . infra/cluster/cassandra.sh
+        start_process() { "$2" --dry-run "${@:3}"; }
+        select_java
+        start_cassandra
+        "#,
+    );
+}
+
+/// The machine's loader can find a library in a folder that an image's loader does not search.
+#[test]
+fn the_images_of_the_test_cluster_have_their_libraries_in_the_default_folder() {
+    run_with_the_test_cluster(
+        r#"
+        . infra/cluster/images.sh
+        copy_libraries "$1" "$state"
+        libraries=$("$state"/lib*/ld-linux* --library-path "$state/usr/lib" --list "$1")
+        grep -F "=> $state/usr/lib/libc.so" <<<"$libraries"
+        ! grep -F '=>' <<<"$libraries" | grep -vF "=> $state/"
+        "#,
+    );
+}
+
 #[test]
 fn the_compilers_of_an_image_fit_into_the_memory() {
     for (profile, cores, memory_mib, jobs) in [
