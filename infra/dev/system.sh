@@ -13,6 +13,7 @@ missing_packages() {
     [ -e /etc/ssl/certs/ca-certificates.crt ] || echo ca-certificates
     [ "${1:-}" != test ] || have curl || echo curl
     [ "${1:-}" != test ] || have jq || echo jq
+    [ "${1:-}" != test ] || have dpkg-shlibdeps || ! have apt-get || echo dpkg-dev
     # Without it, the test of a restore to a point in time is skipped.
     [ "${1:-}" != test ] || have pgbackrest || ! have apt-get || echo pgbackrest
     [ "${1:-}" != test ] || { has_tool grpcurl && has_tool stripe-mock && has_tool buf; } || have go || echo golang-go

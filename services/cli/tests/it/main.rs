@@ -12,6 +12,7 @@ mod driving_times;
 mod embedded;
 mod launcher;
 mod local;
+mod package;
 mod pipes;
 mod power_cut;
 mod schemas;
