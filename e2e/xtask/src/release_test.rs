@@ -138,7 +138,7 @@ impl Row<'_> {
 fn table(rows: &[Row<'_>]) -> String {
     let lines = rows.iter().map(|row| {
         format!(
-            "| {:19} | {:28} | {} | {:>12} | {} |\n",
+            "| {:19} | {:35} | {} | {:>12} | {} |\n",
             row.suite,
             row.command,
             row.result(),
@@ -147,7 +147,7 @@ fn table(rows: &[Row<'_>]) -> String {
         )
     });
     let header = format!(
-        "| {:19} | {:28} | result | {:>12} | log |\n|---|---|---|---:|---|\n",
+        "| {:19} | {:35} | result | {:>12} | log |\n|---|---|---|---:|---|\n",
         "suite", "./dev", "time"
     );
     [header].into_iter().chain(lines).collect()
