@@ -19,7 +19,7 @@ run_tests() {
     if selects "$scenario"; then setup_python3; has_tool grpcurl || have micromamba || check_go grpcurl; fi
     if selects /stripe_mock; then has_tool stripe-mock || check_go stripe-mock; fi
     if selects "$scenario(apps|console)" && have apt-get; then setup_browser; fi
-    if selects "$scenario|^services/(gateway|cli/src|cli/tests)/"; then build_web_if_possible "${selected:+any-manual}"; fi
+    if selects "$scenario|^services/(gateway|cli/src|cli/tests)/|/package/licences"; then build_web_if_possible "${selected:+any-manual}"; fi
     # Most installers below leave a processor idle, so the compiler starts before them.
     if [ -z "$selected" ]; then
         cargo xtask build-tests &

@@ -131,7 +131,10 @@ fn standard_text(root: &Path, part: &Part) -> anyhow::Result<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::{super::Files, *};
+    use super::{
+        super::{Files, parts},
+        *,
+    };
 
     fn repository() -> PathBuf {
         Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
@@ -193,6 +196,25 @@ mod tests {
             let error = render_one(name, licence, &only_of_its_library).unwrap_err();
             assert!(error.to_string().contains("notices.txt"), "{error}");
         }
+    }
+
+    #[test]
+    fn every_linked_crate_has_a_text() {
+        let crates = parts::crates("host-tuple").unwrap();
+        assert!(render(&repository(), &crates).unwrap().contains("\ntokio "));
+    }
+
+    #[test]
+    fn every_package_of_the_web_apps_has_a_text() {
+        let web = repository().join("services/web");
+        if !web.join("node_modules").exists() {
+            // The harness would hide the output of `eprintln!`.
+            let line = b"SKIPPED every_package_of_the_web_apps_has_a_text: run ./dev web\n";
+            return std::io::Write::write_all(&mut std::io::stderr(), line).unwrap();
+        }
+        let packages = parts::npm_packages(&web).unwrap();
+        let page = render(&repository(), &packages).unwrap();
+        assert!(page.contains("\npreact "));
     }
 
     #[test]
