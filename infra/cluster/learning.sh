@@ -8,8 +8,8 @@ RIDES_TO_LEARN=450
 QUOTES_PER_CHECK=12
 
 # Gives the city a graph whose times are too short, as those of a map are. Services read a new graph only when they start.
-add_streets() {
-    cp "$STREETS/road-nodes.csv.gz" "$state/cities/sf"
+# The rides must be driven before, because a simulated ride takes as long as its offer says.
+shorten_driving_times() {
     zcat "$STREETS/road-edges.csv.gz" |
         awk -F, -v OFS=, 'NR == 1 { for (n = 1; n <= NF; n++) if ($n == "time_s") time = n } NR > 1 { $time *= 0.6 } 1' |
         gzip >"$state/cities/sf/road-edges.csv.gz"
@@ -56,11 +56,15 @@ close_street() {
         --json "{\"city\": \"sf\", \"reason\": \"road works\", \"sections\": [$middle]}" >/dev/null
 }
 
-learn_from_rides() {
-    local rides map_s learned_s
+wait_for_rides_to_learn_from() {
+    local rides
     for rides in $(seq 50 50 "$RIDES_TO_LEARN"); do
         eventually "$rides rides are completed" has_completed "$rides"
     done
+}
+
+learn_from_rides() {
+    local map_s learned_s
     map_s=$(quoted_duration)
     step "learning from $RIDES_TO_LEARN rides"
     call "$(new_token operator)" /v1/operator/learning/runs --json '{"city": "sf"}' >/dev/null
