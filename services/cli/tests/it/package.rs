@@ -23,8 +23,8 @@ fn the_debian_package_depends_on_the_libraries_of_the_distribution() {
         fs::create_dir_all(tree.join(path)).unwrap();
     }
     fs::copy(env!("CARGO_BIN_EXE_hexcab"), tree.join("bin/hexcab")).unwrap();
-    let architecture = output_of(Command::new("dpkg").arg("--print-architecture"));
-    let architecture = architecture.trim();
+    let printed = output_of(Command::new("dpkg").arg("--print-architecture"));
+    let architecture = printed.trim();
 
     output_of(
         Command::new(repository().join("infra/package/deb"))
