@@ -116,6 +116,28 @@ fn the_brokers_of_the_test_cluster_define_the_listeners_that_they_name() {
     }
 }
 
+/// The store's intervals are in real time, but a position's age is on the city's faster clock.
+#[test]
+fn positions_reach_the_other_replica_of_a_test_cluster_while_they_are_fresh() {
+    let number_after = |path, label| -> i64 {
+        let text = read(path);
+        let (_, rest) = text.split_once(label).expect(label);
+        let digits: String = rest.chars().take_while(char::is_ascii_digit).collect();
+        digits.parse().unwrap()
+    };
+    let max_age_ms = hexcab_location::Config::default().supply_max_age_ms;
+    for (clock, settings) in [
+        ("infra/offline/compose-test", "infra/compose.test.yaml"),
+        ("infra/cluster/release.sh", "infra/cluster/release.sh"),
+    ] {
+        let speed = number_after(clock, ",1212192000000,");
+        let way_ms = number_after(settings, "HEXCAB_STORE__FLUSH_MS: \"")
+            + number_after(settings, "HEXCAB_STORE__REFRESH_MS: \"");
+        // The other half is for the time until the driver's next position.
+        assert!(way_ms * speed <= max_age_ms / 2, "{settings}");
+    }
+}
+
 /// Runs commands with the functions of `./dev cluster-test`. `$1` is the program hexcab.
 fn run_with_the_test_cluster(commands: &str) {
     let state = tempfile::tempdir().unwrap();
