@@ -64,6 +64,8 @@ struct ExpectedMessage {
     message: Message,
     /// See [`catch_up`].
     may_be_late: bool,
+    /// Only releases up to 0.1.5 send it.
+    is_optional: bool,
     /// For a message about a payment, the event of the trip that it follows.
     trip_event: Option<Uuid>,
 }
@@ -220,6 +222,7 @@ impl Expected {
             messages.push(ExpectedMessage {
                 message: Message { trip, kind },
                 may_be_late,
+                is_optional: false,
                 trip_event: None,
             });
         }

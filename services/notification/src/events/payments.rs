@@ -16,6 +16,10 @@ use crate::domain::{
     user::User,
 };
 
+/// The decline code of an amount below the minimum charge of cards. Nothing is wrong with the card
+/// then, and the rider cannot pay such an amount alone.
+const BELOW_MINIMUM: &str = "amount_too_small";
+
 /// Reads an event of a payment. Returns `None` if it concerns no rider. `city` is the city's clock,
 /// and `clock` the machine's.
 ///
@@ -96,6 +100,8 @@ fn message(
     let refused = |owed| Some(PaymentMessage::new(Kind::PaymentRefused, owed));
     Ok(match event {
         Event::HoldDeclined(_) | Event::TipDeclined(_) => refused(None),
+        Event::CaptureFailed(failed) if failed.code == BELOW_MINIMUM => None,
+        Event::RestDeclined(declined) if declined.code == BELOW_MINIMUM => None,
         Event::CaptureFailed(failed) => {
             refused(Some(money(failed.owed.clone(), "capture_failed.owed")?))
         }

@@ -6,7 +6,7 @@ use hexcab_proto::{
     convert::to_timestamp,
     notification::v1::{ConfirmEmailRequest, MessageKind, Preferences, UpdatePreferencesRequest},
     payment::v1::{
-        CaptureFailed, ConfirmationRequired, HoldDeclined, ReceiptIssued, Refunded,
+        CaptureFailed, ConfirmationRequired, HoldDeclined, ReceiptIssued, Refunded, RestDeclined,
         payment_event::Event,
     },
 };
@@ -185,4 +185,31 @@ async fn riders_learn_what_happens_with_their_payment() {
         .map(|message| (message.kind(), message.amount.clone()));
     assert!(found.eq(expected), "{messages:?}");
     assert!(messages[0].expire_time.is_some());
+}
+
+/// A waiting fee of a few cents is such an amount.
+#[tokio::test]
+async fn an_amount_below_the_minimum_charge_is_no_refusal_of_the_card() {
+    let service = TestService::start().await;
+    let ride = Ride::new();
+    let remainder = |code: &str, minor| {
+        Event::RestDeclined(RestDeclined {
+            code: code.to_owned(),
+            owed: Some(usd(minor)),
+        })
+    };
+    for event in [
+        Event::CaptureFailed(CaptureFailed {
+            code: "amount_too_small".to_owned(),
+            owed: Some(usd(30)),
+            ..CaptureFailed::default()
+        }),
+        remainder("amount_too_small", 1),
+        remainder("insufficient_funds", 90),
+    ] {
+        service.publish_payment(&ride, event).await;
+    }
+    let messages = service.wait_for(&ride.rider, 1).await;
+    assert_eq!(messages[0].kind(), MessageKind::PaymentRefused);
+    assert_eq!(messages[0].amount, Some(usd(90)));
 }

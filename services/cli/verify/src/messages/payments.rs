@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use anyhow::Context as _;
 use futures::TryStreamExt as _;
-use hexcab_proto::payment::v1::PaymentEvent;
+use hexcab_proto::payment::v1::{PaymentEvent, payment_event::Event};
 use prost::Message as _;
 use sqlx::PgConnection;
 use uuid::Uuid;
@@ -98,10 +98,12 @@ impl ExpectedPayments {
         let trip_event: Option<Uuid> = event.trip_event.parse().ok();
         self.trip_events.extend(trip_event);
         let kind = kind.to_owned();
+        let is_optional = is_below_minimum_charge(&event);
         let messages = self.by_trip.entry((event.rider, trip)).or_default();
         messages.push(ExpectedMessage {
             message: Message { trip, kind },
             may_be_late,
+            is_optional,
             trip_event,
         });
     }
@@ -136,6 +138,7 @@ impl ExpectedPayments {
                 })
                 .cloned()
                 .partition(|(_, message)| KINDS.contains(&&*message.kind));
+            drop_unsent_optional(expected, &of_payment);
             catch_up::move_late_messages(expected, &of_payment);
             let detail = difference(expected, &of_payment, log.deleted, self.has_deleted_events)
                 .or_else(|| {
@@ -157,6 +160,27 @@ impl ExpectedPayments {
     }
 }
 
+/// Whether the amount was too small for any card.
+fn is_below_minimum_charge(event: &PaymentEvent) -> bool {
+    let code = match &event.event {
+        Some(Event::CaptureFailed(failed)) => &failed.code,
+        Some(Event::RestDeclined(declined)) => &declined.code,
+        _ => return false,
+    };
+    code == "amount_too_small"
+}
+
+/// Drops optional messages as long as fewer of their kind were found than are expected.
+fn drop_unsent_optional(expected: &mut Vec<ExpectedMessage>, found: &[(i64, Message)]) {
+    while let Some(unsent) = expected.iter().position(|one| {
+        let wanted = expected.iter().filter(|it| it.message == one.message);
+        let sent = found.iter().filter(|(_, it)| *it == one.message);
+        one.is_optional && sent.count() < wanted.count()
+    }) {
+        expected.remove(unsent);
+    }
+}
+
 fn is_checked(kind: &str) -> bool {
     KINDS.contains(&kind) || NOTIFIED.iter().any(|(_, message)| *message == kind)
 }
@@ -174,4 +198,46 @@ fn overtaking(
         "message {seq}, {} of trip {}, must follow message {overtaken}, {kind}",
         message.kind, message.trip
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use hexcab_proto::payment::v1::RestDeclined;
+
+    use super::*;
+
+    #[test]
+    fn the_refusal_of_an_amount_below_the_minimum_charge_may_be_missing() {
+        let trip = Uuid::from_u128(1);
+        for (code, messages, violations) in [
+            ("amount_too_small", "RECEIPT_ISSUED", 0),
+            ("amount_too_small", "PAYMENT_REFUSED RECEIPT_ISSUED", 0),
+            ("amount_too_small", "RECEIPT_ISSUED PAYMENT_REFUSED", 1),
+            ("amount_too_small", "PAYMENT_REFUSED", 1),
+            ("insufficient_funds", "RECEIPT_ISSUED", 1),
+        ] {
+            let event = |event| PaymentEvent {
+                trip: format!("trips/{trip}"),
+                event,
+                ..PaymentEvent::default()
+            };
+            let declined = Event::RestDeclined(RestDeclined {
+                code: code.to_owned(),
+                owed: None,
+            });
+            let mut expected = ExpectedPayments::default();
+            expected.add(event(Some(declined)), "PAYMENT_REFUSED", false);
+            expected.add(event(None), "RECEIPT_ISSUED", false);
+            let kinds = messages.split(' ').map(str::to_owned);
+            let found = kinds.map(|kind| Message { trip, kind });
+            let log = Log {
+                messages: (1..).zip(found).collect(),
+                ..Log::default()
+            };
+
+            let logs = HashMap::from([(String::new(), log)]);
+            let result = expected.compare(&logs, &TripMessageCounts::default());
+            assert_eq!(result.violations, violations, "{code}: {messages}");
+        }
+    }
 }

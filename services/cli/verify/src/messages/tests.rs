@@ -54,6 +54,7 @@ fn the_newest_difference_is_described() {
             .map(|kind| ExpectedMessage {
                 message: message(kind),
                 may_be_late: false,
+                is_optional: false,
                 trip_event: None,
             })
             .collect();
