@@ -25,9 +25,7 @@ YAML
 
 create_volumes() {
     cp -r "${earlier:-$infra/..}/infra/cities" "$state/cities"
-    # With the fast clock the usual 15 s to answer an offer would be 1.5 s.
-    sed -i 's/^offer_ttl_s = 15$/offer_ttl_s = 60/' "$state/cities/sf/city.toml"
-    grep -qx 'offer_ttl_s = 60' "$state/cities/sf/city.toml" || die "the rules of San Francisco have no line offer_ttl_s = 15"
+    "$infra/check/test-rules" "$state/cities/sf/city.toml"
     # The gateway's user must be able to change prices.
     chown -R 65532 "$state/cities"
     install -d -o 65532 "$state/recording"

@@ -116,25 +116,47 @@ fn the_brokers_of_the_test_cluster_define_the_listeners_that_they_name() {
     }
 }
 
+fn number_after(text: &str, label: &str) -> i64 {
+    let (_, rest) = text.split_once(label).expect(label);
+    let digits: String = rest.chars().take_while(char::is_ascii_digit).collect();
+    digits.parse().unwrap()
+}
+
+/// The speed of the clock that this script gives a test cluster.
+fn clock_speed(script: &str) -> i64 {
+    number_after(&read(script), ",1212192000000,")
+}
+
 /// The store's intervals are in real time, but a position's age is on the city's faster clock.
 #[test]
 fn positions_reach_the_other_replica_of_a_test_cluster_while_they_are_fresh() {
-    let number_after = |path, label| -> i64 {
-        let text = read(path);
-        let (_, rest) = text.split_once(label).expect(label);
-        let digits: String = rest.chars().take_while(char::is_ascii_digit).collect();
-        digits.parse().unwrap()
-    };
     let max_age_ms = hexcab_location::Config::default().supply_max_age_ms;
-    for (clock, settings) in [
+    for (starter, path) in [
         ("infra/offline/compose-test", "infra/compose.test.yaml"),
         ("infra/cluster/release.sh", "infra/cluster/release.sh"),
     ] {
-        let speed = number_after(clock, ",1212192000000,");
-        let way_ms = number_after(settings, "HEXCAB_STORE__FLUSH_MS: \"")
-            + number_after(settings, "HEXCAB_STORE__REFRESH_MS: \"");
+        let settings = read(path);
+        let way_ms = number_after(&settings, "HEXCAB_STORE__FLUSH_MS: \"")
+            + number_after(&settings, "HEXCAB_STORE__REFRESH_MS: \"");
         // The other half is for the time until the driver's next position.
-        assert!(way_ms * speed <= max_age_ms / 2, "{settings}");
+        assert!(way_ms * clock_speed(starter) <= max_age_ms / 2, "{path}");
+    }
+}
+
+/// On a busy machine, a scenario needs that long from its first quote to its last order.
+#[test]
+fn a_quote_of_a_test_cluster_lasts_a_minute_of_real_time() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("city.toml");
+    std::fs::write(&file, read("infra/cities/sf/city.toml")).unwrap();
+    let script = repository().join("infra/check/test-rules");
+    assert!(Command::new(script).arg(&file).status().unwrap().success());
+
+    let rules = std::fs::read_to_string(file).unwrap();
+    let ttl_s = number_after(&rules, "\nquote_ttl_s = ");
+    for starter in ["infra/offline/compose-test", "infra/cluster/release.sh"] {
+        assert!(read(starter).contains("/check/test-rules"), "{starter}");
+        assert!(ttl_s >= 60 * clock_speed(starter), "{starter}");
     }
 }
 
