@@ -16,10 +16,6 @@ use crate::domain::{
     user::User,
 };
 
-/// The decline code of an amount below the minimum charge of cards. Nothing is wrong with the card
-/// then, and the rider cannot pay such an amount alone.
-const BELOW_MINIMUM: &str = "amount_too_small";
-
 /// Reads an event of a payment. Returns `None` if it concerns no rider. `city` is the city's clock,
 /// and `clock` the machine's.
 ///
@@ -37,15 +33,21 @@ pub fn read(
         return Ok(None);
     };
     let rider = User::Rider(name::<RiderId>(&event.rider, "rider")?);
-    Ok(Some(TripNews {
-        trip: name(&event.trip, "trip")?,
-        at: timestamp(event.occur_time, "occur_time")?,
-        messages: vec![NewMessage {
+    // Such an event is still recorded, so that `hexcab verify` can tell it from a lost one.
+    let messages = if is_below_minimum_charge(what) {
+        Vec::new()
+    } else {
+        vec![NewMessage {
             amount: message.amount,
             reason: message.reason,
             expires_at: message.expires_at,
             ..NewMessage::new(rider, message.kind)
-        }],
+        }]
+    };
+    Ok(Some(TripNews {
+        trip: name(&event.trip, "trip")?,
+        at: timestamp(event.occur_time, "occur_time")?,
+        messages,
         ends_offer: false,
         webhook_event: None,
         body: Value::Null,
@@ -100,8 +102,6 @@ fn message(
     let refused = |owed| Some(PaymentMessage::new(Kind::PaymentRefused, owed));
     Ok(match event {
         Event::HoldDeclined(_) | Event::TipDeclined(_) => refused(None),
-        Event::CaptureFailed(failed) if failed.code == BELOW_MINIMUM => None,
-        Event::RestDeclined(declined) if declined.code == BELOW_MINIMUM => None,
         Event::CaptureFailed(failed) => {
             refused(Some(money(failed.owed.clone(), "capture_failed.owed")?))
         }
@@ -164,6 +164,16 @@ fn message(
         | Event::MismatchFound(_)
         | Event::MismatchResolved(_) => None,
     })
+}
+
+/// Nothing is wrong with the card then, and the rider cannot pay such an amount alone.
+fn is_below_minimum_charge(event: &Event) -> bool {
+    let code = match event {
+        Event::CaptureFailed(failed) => &failed.code,
+        Event::RestDeclined(declined) => &declined.code,
+        _ => return false,
+    };
+    code == "amount_too_small"
 }
 
 /// A machine time on the city's clock.

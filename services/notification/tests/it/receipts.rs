@@ -212,4 +212,10 @@ async fn an_amount_below_the_minimum_charge_is_no_refusal_of_the_card() {
     let messages = service.wait_for(&ride.rider, 1).await;
     assert_eq!(messages[0].kind(), MessageKind::PaymentRefused);
     assert_eq!(messages[0].amount, Some(usd(90)));
+    let pg = service.db.connect().await;
+    let recorded: i64 = sqlx::query_scalar("SELECT count(*) FROM inbox")
+        .fetch_one(pg.pool())
+        .await
+        .unwrap();
+    assert_eq!(recorded, 3, "hexcab verify expects each event");
 }
