@@ -4,7 +4,7 @@
 use hexcab_chassis::Clock;
 use hexcab_proto::{
     convert::{FieldError, money, name, timestamp},
-    payment::v1::{PaymentEvent, payment_event::Event},
+    payment::v1::{CaptureFailed, PaymentEvent, RestDeclined, payment_event::Event},
 };
 use hexcab_types::{EventId, Money, RiderId, Timestamp};
 use serde_json::Value;
@@ -168,12 +168,11 @@ fn message(
 
 /// Nothing is wrong with the card then, and the rider cannot pay such an amount alone.
 fn is_below_minimum_charge(event: &Event) -> bool {
-    let code = match event {
-        Event::CaptureFailed(failed) => &failed.code,
-        Event::RestDeclined(declined) => &declined.code,
-        _ => return false,
-    };
-    code == "amount_too_small"
+    matches!(
+        event,
+        Event::CaptureFailed(CaptureFailed { code, .. })
+        | Event::RestDeclined(RestDeclined { code, .. }) if code == "amount_too_small"
+    )
 }
 
 /// A machine time on the city's clock.
