@@ -38,9 +38,9 @@ chart() {
 check() {
     setup test
     say "format";  cargo fmt --all --check
-    say "clippy";  cargo clippy --locked --workspace --features hexcab-chassis/crash-points --all-targets -- -D warnings
+    say "clippy";  cargo clippy --locked --keep-going --workspace --features hexcab-chassis/crash-points --all-targets -- -D warnings
     # Module comments also link to private items.
-    say "docs";    RUSTDOCFLAGS="-D warnings -A rustdoc::private_intra_doc_links" cargo doc --locked --workspace --no-deps --quiet
+    say "docs";    RUSTDOCFLAGS="-D warnings -A rustdoc::private_intra_doc_links" cargo doc --locked --keep-going --workspace --no-deps --quiet
     say "protos"; protos
     say "helm chart"; chart
     say "compose files"; infra/check/compose

@@ -347,7 +347,7 @@ pub struct Moved {
     pub operator: Option<OperatorId>,
     /// The driver whose open offer ends. They can get the trip again.
     pub offered_driver: Option<DriverId>,
-    /// See [`Trip::held_since`].
+    /// See [`Trip::held_since`](super::Trip::held_since).
     pub held_since: Option<Timestamp>,
     pub order: Order,
     /// The planned last instant of the search.
