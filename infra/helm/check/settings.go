@@ -11,16 +11,16 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 )
 
-// Names of binaries that differ from the service's.
-var binaryOf = map[string]string{"sandbox": "hexcab-payment-sandbox"}
+// Names for `hexcab service` that differ from the container's.
+var serviceOf = map[string]string{"sandbox": "payment-sandbox"}
 
 // readSettings runs the service's binary with the variables of the Deployment and --print-config. Secrets and mounted files have
 // any content.
 func readSettings(deployment *appsv1.Deployment, binaries string) error {
 	container := deployment.Spec.Template.Spec.Containers[0]
-	binary, known := binaryOf[container.Name]
+	service, known := serviceOf[container.Name]
 	if !known {
-		binary = "hexcab-" + container.Name
+		service = container.Name
 	}
 	files, err := os.MkdirTemp("", "hexcab-settings.")
 	if err != nil {
@@ -28,7 +28,7 @@ func readSettings(deployment *appsv1.Deployment, binaries string) error {
 	}
 	defer os.RemoveAll(files)
 
-	command := exec.Command(filepath.Join(binaries, binary), "--print-config")
+	command := exec.Command(filepath.Join(binaries, "hexcab"), "service", service, "--print-config")
 	for _, variable := range container.Env {
 		value := variable.Value
 		if variable.ValueFrom != nil {
@@ -46,7 +46,7 @@ func readSettings(deployment *appsv1.Deployment, binaries string) error {
 		command.Env = append(command.Env, variable.Name+"="+value)
 	}
 	if output, err := command.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s --print-config: %w: %s", binary, err, strings.TrimSpace(string(output)))
+		return fmt.Errorf("hexcab service %s --print-config: %w: %s", service, err, strings.TrimSpace(string(output)))
 	}
 	return nil
 }
