@@ -1,5 +1,5 @@
 // Reads rendered manifests from standard input and decodes each into Kubernetes' own type of its kind. An unknown field, a wrong
-// type and an unknown kind are errors. With an argument, the folder of hexcab's binaries, services also read their settings.
+// type and an unknown kind are errors. With an argument, the folder with the program hexcab, services also read their settings.
 package main
 
 import (

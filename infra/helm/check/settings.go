@@ -14,7 +14,7 @@ import (
 // Names for `hexcab service` that differ from the container's.
 var serviceOf = map[string]string{"sandbox": "payment-sandbox"}
 
-// readSettings runs the service's binary with the variables of the Deployment and --print-config. Secrets and mounted files have
+// readSettings runs the service with the variables of the Deployment and --print-config. Secrets and mounted files have
 // any content.
 func readSettings(deployment *appsv1.Deployment, binaries string) error {
 	container := deployment.Spec.Template.Spec.Containers[0]
