@@ -9,10 +9,11 @@ use hexcab_e2e::{
     collector::{Span, Trace},
     within,
 };
+use hexcab_proto::trip::v1::{GetFairSharesRequest, queue_service_client::QueueServiceClient};
 use opentelemetry_proto::tonic::trace::v1::span::SpanKind;
 use parking_lot::Mutex;
 
-use crate::accepted_trip;
+use crate::{accepted_trip, service_channel};
 
 /// The services that take part in every ride.
 const SERVICES: [&str; 7] = [
@@ -134,6 +135,15 @@ pub async fn has_reads_and_writes_of_the_position_store(city: Arc<City>) {
     }
     ride.finish(&city).await;
     ride.driver.go_offline(&city).await;
+    await_fair_shares(&city).await;
+    // The trip service exports its spans in order.
+    let is_lookup = |span: &Span| span.service == "trip" && span.name.ends_with("/GetTrip");
+    let lookups = collector.traces_with(is_lookup).len();
+    hexcab_e2e::eventually("a later span of the trip service arrives", || async {
+        ride.rider.trip(&ride.trip).await.ok();
+        (collector.traces_with(is_lookup).len() > lookups).then_some(())
+    })
+    .await;
     for span in collector
         .traces_with(|_| true)
         .iter()
@@ -147,7 +157,23 @@ pub async fn has_reads_and_writes_of_the_position_store(city: Arc<City>) {
             !is_read || !span.parent.is_empty() || span.service == "gateway",
             "a poll has started a trace: {span:?}"
         );
+        assert!(
+            !span.name.contains("/Save") || !span.parent.is_empty() || span.service == "gateway",
+            "a periodic save has started a trace: {span:?}"
+        );
     }
+}
+
+/// Dispatch saves them within a minute of the city's first ride.
+async fn await_fair_shares(city: &City) {
+    let queues = QueueServiceClient::new(service_channel(city, "trip"));
+    let expected = || "dispatch has saved the fair shares".to_owned();
+    within(TEST_TIMEOUT, expected, || async {
+        let request = GetFairSharesRequest { city: "sf".into() };
+        let saved = queues.clone().get_fair_shares(request).await.ok()?;
+        saved.into_inner().save_time
+    })
+    .await;
 }
 
 /// Describes everything that the trace of a ride must contain but does not yet.

@@ -104,6 +104,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         readiness.clone(),
         hexcab_proto::FILE_DESCRIPTOR_SET,
     )
+    .quiet("SaveFairShares")
     .quiet("SaveQueues")
     .quiet("SaveTracks")
     .add(TripServiceServer::new(TripApi::new(
