@@ -158,7 +158,7 @@ pub async fn has_reads_and_writes_of_the_position_store(city: Arc<City>) {
             "a poll has started a trace: {span:?}"
         );
         assert!(
-            !span.name.contains("/Save") || !span.parent.is_empty() || span.service == "gateway",
+            !span.name.contains("QueueService/Save") || !span.parent.is_empty(),
             "a periodic save has started a trace: {span:?}"
         );
     }
