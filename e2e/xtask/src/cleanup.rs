@@ -12,7 +12,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use nix::{
     sys::signal::{SigSet, Signal, kill, killpg},
     unistd::Pid,
@@ -21,9 +21,9 @@ use nix::{
 use crate::{environment, process, terminal, workspace::Workspace};
 
 /// The task of the watchdog. Its arguments are a process id, which is negative for a process group,
-/// and folders.
+/// the seconds between SIGTERM and SIGKILL, and folders.
 pub const TASK: &str = "watchdog";
-/// The time between SIGTERM and SIGKILL.
+/// The usual time between SIGTERM and SIGKILL.
 const STOP_TIMEOUT: Duration = Duration::from_secs(20);
 const STOP_POLL: Duration = Duration::from_millis(50);
 
@@ -79,7 +79,8 @@ impl Background {
             watchdog: None,
         };
         let group = -pid(&background.leader).as_raw();
-        background.watchdog = Some(Watchdog::start(workspace, group, &background.folders.0)?);
+        let watchdog = Watchdog::start(workspace, group, STOP_TIMEOUT, &background.folders.0)?;
+        background.watchdog = Some(watchdog);
         Ok(background)
     }
 
@@ -107,6 +108,7 @@ impl Drop for Background {
 #[derive(Debug)]
 pub struct Session {
     pub leader: Child,
+    stop_timeout: Duration,
     _watchdog: Watchdog,
 }
 
@@ -120,11 +122,31 @@ impl Session {
 
     /// `command` comes from [`Self::command`].
     pub fn start(workspace: &Workspace, command: &mut Command) -> anyhow::Result<Self> {
+        Self::with_stop_timeout(workspace, command, STOP_TIMEOUT)
+    }
+
+    /// Like [`Self::start`], for a program that needs this time to clean up after SIGTERM.
+    pub(crate) fn with_stop_timeout(
+        workspace: &Workspace,
+        command: &mut Command,
+        stop_timeout: Duration,
+    ) -> anyhow::Result<Self> {
         let leader = process::spawn(command)?;
         Ok(Self {
-            _watchdog: Watchdog::start(workspace, -pid(&leader).as_raw(), &[])?,
+            _watchdog: Watchdog::start(workspace, -pid(&leader).as_raw(), stop_timeout, &[])?,
+            stop_timeout,
             leader,
         })
+    }
+
+    /// Stops the program and what it has started, and waits for the program.
+    pub(crate) fn stop(&mut self) -> io::Result<()> {
+        let group = pid(&self.leader);
+        let _has_ended = killpg(group, Signal::SIGTERM);
+        if process::wait_for(&mut self.leader, self.stop_timeout)?.is_none() {
+            let _has_ended = killpg(group, Signal::SIGKILL);
+        }
+        self.leader.wait().map(drop)
     }
 }
 
@@ -140,13 +162,19 @@ pub struct Watchdog(Child);
 
 impl Watchdog {
     pub fn for_process(workspace: &Workspace, child: &Child) -> anyhow::Result<Self> {
-        Self::start(workspace, pid(child).as_raw(), &[])
+        Self::start(workspace, pid(child).as_raw(), STOP_TIMEOUT, &[])
     }
 
-    fn start(workspace: &Workspace, target: i32, folders: &[PathBuf]) -> anyhow::Result<Self> {
+    fn start(
+        workspace: &Workspace,
+        target: i32,
+        stop_timeout: Duration,
+        folders: &[PathBuf],
+    ) -> anyhow::Result<Self> {
         let mut command = environment::command(&workspace.xtask);
         command
             .args([TASK, &target.to_string()])
+            .arg(stop_timeout.as_secs().to_string())
             .args(folders)
             .stdin(Stdio::piped())
             // Ctrl-C and the timeouts of CI signal the whole process group of xtask.
@@ -165,20 +193,23 @@ impl Drop for Watchdog {
 
 /// The watchdog's process.
 pub fn after_parent(arguments: &[&str]) -> anyhow::Result<()> {
-    let (target, folders) = arguments.split_first().context("a process id is missing")?;
+    let [target, seconds, folders @ ..] = arguments else {
+        bail!("a process id or a timeout is missing");
+    };
+    let timeout = Duration::from_secs(seconds.parse().context("the timeout is not a number")?);
     let target = Pid::from_raw(target.parse().context("the process id is not a number")?);
     // Some supervisors send SIGTERM to every descendant of a job.
     SigSet::from_iter([Signal::SIGTERM, Signal::SIGINT, Signal::SIGHUP]).thread_block()?;
     io::copy(&mut io::stdin(), &mut io::sink())?;
-    stop(target);
+    stop(target, timeout);
     Folders(folders.iter().map(PathBuf::from).collect()).remove();
     Ok(())
 }
 
-fn stop(target: Pid) {
+fn stop(target: Pid, timeout: Duration) {
     let began = Instant::now();
     let mut exists = kill(target, Signal::SIGTERM).is_ok();
-    while exists && began.elapsed() < STOP_TIMEOUT {
+    while exists && began.elapsed() < timeout {
         std::thread::sleep(STOP_POLL);
         exists = kill(target, None).is_ok();
     }

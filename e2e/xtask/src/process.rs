@@ -5,11 +5,14 @@ use std::{
     os::unix::process::{CommandExt as _, ExitStatusExt as _},
     path::Path,
     process::{Child, Command, ExitStatus, Stdio},
+    time::{Duration, Instant},
 };
 
 use anyhow::{Context as _, ensure};
 
 use crate::{cleanup::Watchdog, environment, workspace::Workspace};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A program has failed and has said why. xtask ends with the same code and adds no message.
 #[derive(Debug)]
@@ -45,6 +48,15 @@ pub fn run(workspace: &Workspace, command: &mut Command) -> anyhow::Result<()> {
     let exit_code = exit_code(child.wait()?);
     ensure!(exit_code == 0, Failed { exit_code });
     Ok(())
+}
+
+/// `None` if the program still runs after this time.
+pub(crate) fn wait_for(child: &mut Child, time: Duration) -> std::io::Result<Option<ExitStatus>> {
+    let deadline = Instant::now() + time;
+    while child.try_wait()?.is_none() && Instant::now() < deadline {
+        std::thread::sleep(POLL_INTERVAL);
+    }
+    child.try_wait()
 }
 
 /// Runs a short program and returns what it has printed.

@@ -5,23 +5,23 @@ use std::{
     fs::File,
     io::{self, Write as _},
     path::{Path, PathBuf},
-    process::{Command, Stdio},
+    process::Stdio,
     time::{Duration, Instant},
 };
 
 use anyhow::{Context as _, ensure};
 
 use crate::{
-    environment,
+    cleanup::Session,
     long_suites::{self, Suite},
-    process::{self, Failed},
-    terminal, upgrade,
+    process, terminal, upgrade,
     workspace::{Workspace, create_folder},
 };
 
 const LOGS: &str = "target/release-test";
-/// Options of `timeout`. A cluster needs some minutes to stop, and Ctrl-C must reach the suite.
-const TIME_LIMIT: [&str; 4] = ["--foreground", "--verbose", "--kill-after=10m", "3h"];
+const TIME_LIMIT: Duration = Duration::from_hours(3);
+/// A cluster needs some minutes to stop.
+const STOP_TIMEOUT: Duration = Duration::from_mins(10);
 
 #[derive(Debug)]
 struct Row<'a> {
@@ -32,7 +32,7 @@ struct Row<'a> {
 }
 
 pub(crate) fn run(workspace: &Workspace, names: &[&str]) -> anyhow::Result<()> {
-    if names.contains(&"--help") {
+    if names.iter().any(|name| matches!(*name, "--help" | "-h")) {
         return Ok(io::stdout().write_all(help().as_bytes())?);
     }
     let suites = select(names)?;
@@ -44,11 +44,10 @@ pub(crate) fn run(workspace: &Workspace, names: &[&str]) -> anyhow::Result<()> {
             let log = log_file(command);
             terminal::step(format_args!("./dev {command} > {}", log.display()));
             let began = Instant::now();
-            let mut dev = logged(Path::new("./dev"), command, &log)?;
             let row = Row {
                 suite: suite.name,
                 command,
-                has_passed: has_passed(process::run(workspace, &mut dev))?,
+                has_passed: passes(workspace, command, &log, TIME_LIMIT)?,
                 took: began.elapsed(),
             };
             terminal::line(format_args!("    {} after {}", row.result(), row.time()));
@@ -76,7 +75,7 @@ fn help() -> String {
     format!(
         "usage: ./dev release-test [SUITE…]\n\n\
          Runs these suites, by default all, and keeps their output in {LOGS}. Those for Compose,\n\
-         packages and Kubernetes need root.\n\n{suites}"
+         packages and Kubernetes need root. A suite has no terminal, so sudo cannot ask for a password.\n\n{suites}"
     )
 }
 
@@ -97,21 +96,18 @@ fn log_file(command: &str) -> PathBuf {
     Path::new(LOGS).join(format!("{name}.log"))
 }
 
-/// A command's exit code is a result. Any other error ends the run.
-fn has_passed(run: anyhow::Result<()>) -> anyhow::Result<bool> {
-    match run {
-        Ok(()) => Ok(true),
-        Err(error) if error.is::<Failed>() => Ok(false),
-        Err(error) => Err(error),
-    }
-}
-
-fn logged(dev: &Path, arguments: &str, log: &Path) -> anyhow::Result<Command> {
-    let output = File::create(log).with_context(|| format!("cannot write {}", log.display()))?;
-    let mut command = environment::command("timeout");
+/// Runs a command of `./dev`. In a session of its own, it gets one signal to stop, together with all
+/// that it has started. A second signal, such as the terminal's, would abort its cleanup.
+fn passes(
+    workspace: &Workspace,
+    arguments: &str,
+    log: &Path,
+    limit: Duration,
+) -> anyhow::Result<bool> {
+    let mut output =
+        File::create(log).with_context(|| format!("cannot write {}", log.display()))?;
+    let mut command = Session::command(&workspace.root.join("dev"));
     command
-        .args(TIME_LIMIT)
-        .arg(dev)
         .args(arguments.split(' '))
         // With this variable, a test that lacks a tool fails instead of being skipped.
         .env("CI", "true")
@@ -119,8 +115,21 @@ fn logged(dev: &Path, arguments: &str, log: &Path) -> anyhow::Result<Command> {
         .env_remove(upgrade::OLD_RELEASE)
         .stdin(Stdio::null())
         .stdout(output.try_clone()?)
-        .stderr(output);
-    Ok(command)
+        .stderr(output.try_clone()?);
+    let mut dev = Session::with_stop_timeout(workspace, &mut command, STOP_TIMEOUT)?;
+    match process::wait_for(&mut dev.leader, limit)? {
+        Some(status) if status.success() => return Ok(true),
+        Some(status) => writeln!(output, "./dev {arguments} ended with {status}")?,
+        None => {
+            dev.stop()?;
+            let minutes = limit.as_secs() / 60;
+            writeln!(
+                output,
+                "./dev {arguments} was stopped after {minutes} minutes"
+            )?;
+        }
+    }
+    Ok(false)
 }
 
 impl Row<'_> {
@@ -173,23 +182,30 @@ mod tests {
     }
 
     #[test]
-    fn a_command_that_fails_or_is_missing_has_not_passed() {
-        let folder = unique_folder(&temporary(), "release-test").unwrap();
-        let log = folder.join("log");
-        for (command, expected, output) in [
-            ("false", false, ""),
-            ("no-such-program", false, "no-such-program"),
-            ("printenv CI", true, "true"),
-        ] {
-            // `env` runs its arguments.
-            let mut env = logged(Path::new("env"), command, &log).unwrap();
-            let run = match process::exit_code(env.status().unwrap()) {
-                0 => Ok(()),
-                exit_code => Err(anyhow::anyhow!(Failed { exit_code })),
-            };
-            assert_eq!(has_passed(run).unwrap(), expected, "{command}");
-            assert!(fs::read_to_string(&log).unwrap().contains(output));
-        }
-        process::remove(&folder).unwrap();
+    fn a_command_that_is_too_slow_is_stopped_with_its_children() {
+        let root = unique_folder(&temporary(), "release-test").unwrap();
+        // The shell runs its trap only after the child has ended.
+        let dev = root.join("dev");
+        fs::write(
+            root.join("slow"),
+            "trap 'echo cleaned up' TERM; sleep 1000; true",
+        )
+        .unwrap();
+        std::os::unix::fs::symlink("/bin/sh", dev).unwrap();
+        let log = root.join("log");
+        let workspace = Workspace {
+            root: root.clone(),
+            cache: root.clone(),
+            xtask: "true".into(),
+        };
+        let slow = root.join("slow").display().to_string();
+        assert!(!passes(&workspace, &slow, &log, Duration::from_secs(5)).unwrap());
+        let output = fs::read_to_string(&log).unwrap();
+        assert!(output.contains("cleaned up\n./dev "), "{output}");
+        assert!(
+            output.ends_with("was stopped after 0 minutes\n"),
+            "{output}"
+        );
+        process::remove(&root).unwrap();
     }
 }

@@ -10,14 +10,13 @@ use std::{
 
 use anyhow::Context as _;
 
-use crate::{environment::variable, terminal};
+use crate::{environment::variable, process, terminal};
 
 const LIMIT_VARIABLE: &str = "HEXCAB_TEST_LIMIT_S";
 /// Longer than the limit of a scenario, whose own report has the logs of its city.
 const DEFAULT_LIMIT: Duration = Duration::from_mins(35);
 const REPORT_INTERVAL: Duration = Duration::from_mins(1);
 const READ_INTERVAL: Duration = Duration::from_secs(2);
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// How long a binary may run without finishing a test. A limit for its whole run would depend on
 /// the machine's speed and on the number of tests.
@@ -42,7 +41,7 @@ pub(super) fn wait(
     let mut reported_at = began;
     let mut finished = 0;
     loop {
-        if let Some(status) = wait_for(binary, READ_INTERVAL)? {
+        if let Some(status) = process::wait_for(binary, READ_INTERVAL)? {
             return Ok(status);
         }
         let progress = Progress::parse(&String::from_utf8_lossy(&fs::read(log)?));
@@ -75,14 +74,6 @@ pub(super) fn passed(output: &str) -> Option<usize> {
         .rev()
         .find_map(|line| line.strip_prefix("test result: "))?;
     result.split(' ').nth(1)?.parse().ok()
-}
-
-fn wait_for(child: &mut Child, time: Duration) -> std::io::Result<Option<ExitStatus>> {
-    let deadline = Instant::now() + time;
-    while child.try_wait()?.is_none() && Instant::now() < deadline {
-        std::thread::sleep(POLL_INTERVAL);
-    }
-    child.try_wait()
 }
 
 #[derive(Debug, Default)]
