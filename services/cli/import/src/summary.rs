@@ -281,6 +281,7 @@ impl Summary {
             f,
             "next     edit {out}/city.toml: its fares and rules are only examples"
         )?;
+        let out = shlex::try_quote(out).map_err(|_| fmt::Error)?;
         match (&self.rides, &self.shifts) {
             (Some(_), Some(_)) => writeln!(
                 f,

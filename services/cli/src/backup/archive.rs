@@ -143,9 +143,10 @@ impl Archive {
             .collect();
         ensure!(
             cities.len() <= 1,
-            "{0} has backups of several cities, or of one that has started over; name one of those \
-             that `hexcab backup --list --to {0}` shows",
-            path.display()
+            "{} has backups of several cities, or of one that has started over; name one of those \
+             that `hexcab backup --list --to {}` shows",
+            path.display(),
+            shlex::try_quote(&path.to_string_lossy())?
         );
         Ok(archives.pop().filter(|archive| {
             backup.is_none_or(|backup| {

@@ -15,5 +15,6 @@ mod recordings;
 mod region;
 mod roads;
 mod san_francisco;
+mod summary;
 mod town;
 mod turns;

@@ -176,12 +176,13 @@ async fn open_stopped(dir: &Path, rules: Option<&Path>) -> anyhow::Result<Origin
         dir.display()
     );
     let remembered = OptionsFile::read(dir)?.and_then(|options| options.city);
+    let shown = dir.to_string_lossy();
+    let quoted = shlex::try_quote(&shown)?;
     let city = CityFile {
         city: remembered.with_context(|| {
             format!(
-                "the city in {0} is stopped, and the directory does not remember its rules; start it \
-                 with `hexcab up --dir {0}` and its options, and repeat the backup",
-                dir.display()
+                "the city in {shown} is stopped, and the directory does not remember its rules; start it \
+                 with `hexcab up --dir {quoted}` and its options, and repeat the backup"
             )
         })?,
         clock: ClockConfig::default().to_string(),

@@ -131,12 +131,12 @@ impl CityFile {
             Some(_) => bail!(
                 "the city in {} is not running (it was killed, or the machine was restarted); {}",
                 dir.display(),
-                how_to_start(&dir)
+                how_to_start(&dir)?
             ),
             None if dir.join(OPTIONS_FILE).exists() => bail!(
                 "no city is running in {}; {}",
                 dir.display(),
-                how_to_start(&dir)
+                how_to_start(&dir)?
             ),
             None => bail!(
                 "no city is running in {} (it has no {CITY_FILE})",
@@ -183,10 +183,10 @@ impl CityFile {
     }
 }
 
-fn how_to_start(dir: &Path) -> String {
-    let by_hand = format!("hexcab up --dir {}", dir.display());
+fn how_to_start(dir: &Path) -> anyhow::Result<String> {
+    let by_hand = shlex::try_join(["hexcab", "up", "--dir", &dir.to_string_lossy()])?;
     // sd_booted(3) names this folder as the sign of a running systemd.
-    if dir != Path::new(SERVER_DIR) {
+    Ok(if dir != Path::new(SERVER_DIR) {
         format!("start it with `{by_hand}`")
     } else if Path::new("/run/systemd/system").exists() {
         "start it with `sudo systemctl start hexcab`; `sudo journalctl -u hexcab` says why it has stopped".to_owned()
@@ -195,7 +195,7 @@ fn how_to_start(dir: &Path) -> String {
             "start it as root with `runuser -u {} -- {by_hand}`",
             owner::name(dir)
         )
-    }
+    })
 }
 
 /// Whether this machine is a fleet's server. Other users cannot look into the parent of its folder.

@@ -34,7 +34,7 @@ pub(super) fn check_for(dir: &Path, user: Uid) -> anyhow::Result<()> {
         "{} belongs to the user {owner}, but hexcab runs as {me}; run it as {owner} (`sudo -u {owner} hexcab …`), \
          or take the directory over with `sudo chown -R {me}: {}`",
         foreign.display(),
-        dir.display(),
+        shlex::try_quote(&dir.to_string_lossy())?,
         owner = name(&foreign),
         me = user_name(user),
     )

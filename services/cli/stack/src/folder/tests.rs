@@ -65,6 +65,17 @@ fn a_running_city_is_found_after_another_one_has_ended() {
 }
 
 #[test]
+fn the_command_that_starts_a_stopped_city_is_quoted_for_a_shell() {
+    let outer = tempfile::tempdir().unwrap();
+    let dir = outer.path().join("Klein Pöchlarn");
+    std::fs::create_dir(&dir).unwrap();
+    std::fs::write(dir.join(OPTIONS_FILE), "").unwrap();
+    let problem = CityFile::find(Some(&dir)).unwrap_err().to_string();
+    assert!(problem.contains("`hexcab up --dir '/"), "{problem}");
+    assert!(problem.ends_with("/Klein Pöchlarn'`"), "{problem}");
+}
+
+#[test]
 fn a_folder_without_a_city_file_has_no_running_city() {
     let outer = tempfile::tempdir().unwrap();
     let error = CityFile::find(Some(outer.path())).unwrap_err();
