@@ -32,9 +32,11 @@ fn release_test(root: &Path, dev: &str, suites: &[&str]) -> Command {
             .success()
     );
     fs::set_permissions(root.join("dev"), Permissions::from_mode(0o755)).unwrap();
-    let mut xtask = Command::new(env!("CARGO_BIN_EXE_xtask"));
+    let mut xtask = Command::new("env");
     xtask
-        .arg("release-test")
+        // Tests that a script has started in the background inherit an ignored SIGINT.
+        .arg("--default-signal=INT")
+        .args([env!("CARGO_BIN_EXE_xtask"), "release-test"])
         .args(suites)
         .env("CARGO_MANIFEST_DIR", root.join("e2e/xtask"))
         .env_remove("CI")
