@@ -6,8 +6,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use crate::rustdoc::{list, text};
-
 /// The keywords of JSON Schema that [`Field::keywords`] keeps.
 const KEYWORDS: [&str; 9] = [
     "default",
@@ -218,4 +216,12 @@ fn child(path: &[String], name: &str) -> Vec<String> {
 
 fn entries(value: &Value) -> impl Iterator<Item = (&String, &Value)> {
     value.as_object().into_iter().flatten()
+}
+
+fn list(value: &Value) -> impl Iterator<Item = &Value> {
+    value.as_array().into_iter().flatten()
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
 }

@@ -5,10 +5,10 @@ use serde_json::Value;
 
 use crate::fields::{Field, Fields};
 
-/// Describes each broken rule.
-pub(crate) fn breaks(released: &Fields, present: &Fields) -> Vec<String> {
+/// Describes each broken rule for which the release's `notes` have no upgrade step.
+pub(crate) fn breaks(released: &Fields, present: &Fields, notes: &str) -> Vec<String> {
     let mut breaks = Vec::new();
-    for (path, before) in released {
+    for (path, before) in released.iter().filter(|(path, _)| !is_named(path, notes)) {
         let changes = match present.get(path) {
             Some(now) if before.is_input => input_changes(before, now),
             Some(now) => output_changes(before, now),
@@ -19,7 +19,7 @@ pub(crate) fn breaks(released: &Fields, present: &Fields) -> Vec<String> {
             breaks.push(format!("{} {change}; restore it", path.join(" > ")));
         }
     }
-    for (path, now) in present {
+    for (path, now) in present.iter().filter(|(path, _)| !is_named(path, notes)) {
         let was_required = released.get(path).is_some_and(|before| before.is_required);
         if now.is_input && now.is_required && !was_required && has_parent(released, path) {
             breaks.push(format!(
@@ -29,6 +29,14 @@ pub(crate) fn breaks(released: &Fields, present: &Fields) -> Vec<String> {
         }
     }
     breaks
+}
+
+/// Whether one line names both the route and the field.
+fn is_named(path: &[String], notes: &str) -> bool {
+    let names = [path.first(), path.last()].map(|name| name.map(|name| format!("`{name}`")));
+    notes
+        .lines()
+        .any(|line| names.iter().flatten().all(|name| line.contains(name)) && path.len() > 1)
 }
 
 fn has_parent(fields: &Fields, path: &[String]) -> bool {
@@ -133,12 +141,12 @@ mod tests {
     }"##;
 
     /// The arguments have single quotes in place of JSON's double ones.
-    fn breaks_after(from: &str, to: &str) -> Vec<String> {
+    fn breaks_after(from: &str, to: &str, notes: &str) -> Vec<String> {
         let changed = RELEASED.replace(&from.replace('\'', "\""), &to.replace('\'', "\""));
         assert_ne!(changed, RELEASED, "{from}");
         let [released, present] =
             [RELEASED, &changed].map(|json| fields::read(&serde_json::from_str(json).unwrap()));
-        breaks(&released, &present)
+        breaks(&released, &present, notes)
     }
 
     #[test]
@@ -166,12 +174,20 @@ mod tests {
             ("'ping'", "'position'", "/ws receives ping was removed"),
             ("[]", "['lat']", "ping > lat is required"),
         ] {
-            let found = breaks_after(from, to);
+            let found = breaks_after(from, to, "");
             assert!(
                 found.len() == 1 && found[0].contains(expected),
                 "{to}: {found:?}"
             );
         }
+    }
+
+    #[test]
+    fn an_upgrade_step_excuses_only_the_field_that_it_names() {
+        let notes = "- `POST /v1/trips` needs `key`.\n- `note` is unchanged.";
+        assert_eq!(breaks_after("['pay']", "['pay', 'key']", notes), [""; 0]);
+        assert_eq!(breaks_after("['pay']", "['pay', 'note']", notes).len(), 1);
+        assert_eq!(breaks_after("'post'", "'put'", notes).len(), 1);
     }
 
     #[test]
@@ -190,7 +206,7 @@ mod tests {
                 "'oneOf': [{'const': 'QUOTE_USED'}]",
             ),
         ] {
-            assert_eq!(breaks_after(from, to), [""; 0], "{to}");
+            assert_eq!(breaks_after(from, to, ""), [""; 0], "{to}");
         }
     }
 }

@@ -88,10 +88,6 @@ fn guards(workspace: &Workspace, options: &[&str]) -> anyhow::Result<()> {
 }
 
 fn api(workspace: &Workspace, options: &[&str]) -> anyhow::Result<()> {
-    // The check reads the list of built libraries that this leaves in the target folder.
-    compile::targets(
-        workspace,
-        &["--lib", "--bin", "api-check", "--test", "errors"],
-    )?;
-    process::exec(environment::command(workspace.binary("api-check")).args(options))
+    let check = compile::binary(workspace, "api-check")?;
+    process::exec(environment::command(check).args(options))
 }
