@@ -13,7 +13,7 @@ use hexcab_types::Point;
 use super::{
     app::{App, rpc},
     faults::Faults,
-    file::{Line, Story, fail_on},
+    file::{Line, MISTAKES_MAX, Story, fail_on},
     sentence::suggest,
     step::{Fact, Fault, Mention, RiderAction, RiderFact, Step},
 };
@@ -35,6 +35,7 @@ pub fn find_mistakes(story: &Story) -> Vec<anyhow::Error> {
         .lines
         .iter()
         .filter_map(|line| Some(story.mistake(line.number, plot.add(line).err()?)))
+        .take(MISTAKES_MAX)
         .collect()
 }
 

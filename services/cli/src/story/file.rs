@@ -14,6 +14,9 @@ use super::{
     step::{Mention, Step},
 };
 
+/// Each mistake costs a search for similar words, so reading ends after this many.
+pub(super) const MISTAKES_MAX: usize = 50;
+
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Document {
@@ -115,9 +118,13 @@ impl Story {
                 "the story has no steps; write steps = [\"…\"] above any [table]"
             )
         );
+        let line_ends: Vec<usize> = story.text.match_indices('\n').map(|(at, _)| at).collect();
         let mut mistakes = Vec::new();
         for step in document.steps {
-            let number = story.text[..step.span().start].matches('\n').count() + 1;
+            if mistakes.len() == MISTAKES_MAX {
+                break;
+            }
+            let number = line_ends.partition_point(|&end| end < step.span().start) + 1;
             let text = step.into_inner();
             match sentence::parse(&text) {
                 Ok((step, mentions)) => story.lines.push(Line {

@@ -18,7 +18,8 @@ use crate::{
 
 /// The maximum number of tariffs of a city. Each quote compares all of them.
 const TARIFFS_MAX: usize = 1_000;
-const CORNERS_MAX: usize = 1_000;
+/// Enough for a town's border as maps have it. Each quote passes all sides of the zones.
+const CORNERS_MAX: usize = 20_000;
 /// The maximum length of names, characters. Longer ones do not fit on a receipt.
 const NAME_MAX: usize = 60;
 /// The highest surcharge: ten times the fare.
@@ -64,9 +65,11 @@ fn zones(city: &City) -> CheckResult {
         } = zone;
         let circle = [lat.is_some(), lon.is_some(), radius_m.is_some()];
         let is_circle = circle == [true; 3] && corners.is_empty();
-        let is_polygon = circle == [false; 3] && (3..=CORNERS_MAX).contains(&corners.len());
+        let is_polygon = circle == [false; 3] && corners.len() >= 3;
         let rule = "must have either lat, lon and radius_m, or at least 3 corners";
         require(&field, is_circle || is_polygon, rule, &"neither or both")?;
+        let rule = format!("must have at most {CORNERS_MAX} corners, so simplify its border");
+        require(&field, corners.len() <= CORNERS_MAX, &rule, &corners.len())?;
         let center = lat.zip(*lon).map(|(lat, lon)| [lat, lon]);
         for [lat, lon] in corners.iter().copied().chain(center) {
             let is_on_earth = Point::from_degrees(lat, lon).is_ok();
@@ -216,13 +219,10 @@ fn steps(tariff: &Tariff, city: &City) -> CheckResult {
 }
 
 pub(in crate::city) fn known_zone(field: &str, zone: &str, city: &City) -> CheckResult {
-    let is_known = city.zones.contains_key(zone);
-    require(
-        field,
-        is_known,
-        &known(&city.zones),
-        &format_args!("{zone:?}"),
-    )
+    if city.zones.contains_key(zone) {
+        return Ok(());
+    }
+    require(field, false, &known(&city.zones), &format_args!("{zone:?}"))
 }
 
 fn known(zones: &BTreeMap<String, TariffZone>) -> String {
@@ -234,39 +234,36 @@ fn known(zones: &BTreeMap<String, TariffZone>) -> String {
 
 /// Checks two tariffs, of which the first is above the other in the file.
 fn pair(above: &Tariff, below: &Tariff) -> CheckResult {
-    let field = format!("tariffs.{}", below.name);
     // Of tariffs that replace a price only the first one applies. Surcharges add up.
     let replaces_same = matches!(
         (above.effect(), below.effect()),
         (Effect::Rates(_), Effect::Rates(_)) | (Effect::FixedPrice(_), Effect::FixedPrice(_))
     );
-    let rule = format!(
-        "can never apply, because {:?} is above it and applies to the same rides; move the more specific one up",
-        above.name
-    );
-    let is_hidden = replaces_same && covers(above, below);
-    require(&field, !is_hidden, &rule, &"below")?;
-    let is_ambiguous = above.name == below.name && !replaces_same && can_meet(above, below);
-    let rule =
-        "has the name of another tariff that can apply to the same ride; give them different names";
-    require(&field, !is_ambiguous, rule, &"the same")
+    // All pairs are compared, so only a pair that fails may cost a message.
+    let refuse =
+        |rule: &str, given: &str| require(&format!("tariffs.{}", below.name), false, rule, &given);
+    if replaces_same && covers(above, below) {
+        let rule = format!(
+            "can never apply, because {:?} is above it and applies to the same rides; move the more specific one up",
+            above.name
+        );
+        return refuse(&rule, "below");
+    }
+    if above.name == below.name && !replaces_same && can_meet(above, below) {
+        let rule = "has the name of another tariff that can apply to the same ride; give them different names";
+        return refuse(rule, "the same");
+    }
+    Ok(())
 }
 
 /// Whether the first tariff holds whenever the second one does. It can miss combinations of several
 /// tariffs, but is never wrong.
 fn covers(above: &Tariff, below: &Tariff) -> bool {
-    let ways = |tariff: &Tariff| {
-        let back = tariff
-            .both_ways
-            .then(|| (tariff.dropoff.clone(), tariff.pickup.clone()));
-        let there = (tariff.pickup.clone(), tariff.dropoff.clone());
-        std::iter::once(there).chain(back).collect::<Vec<_>>()
-    };
-    let ways_above = ways(above);
-    let covers_way = |(pickup, dropoff): &(Vec<String>, Vec<String>)| {
-        ways_above
-            .iter()
-            .any(|(from, to)| includes(from, pickup) && includes(to, dropoff))
+    let covers_way = |pickup: &[String], dropoff: &[String]| {
+        (includes(&above.pickup, pickup) && includes(&above.dropoff, dropoff))
+            || (above.both_ways
+                && includes(&above.dropoff, pickup)
+                && includes(&above.pickup, dropoff))
     };
     let begins = above
         .from
@@ -278,7 +275,8 @@ fn covers(above: &Tariff, below: &Tariff) -> bool {
         && ends
         && includes(&above.products, &below.products)
         && includes(&above.needs, &below.needs)
-        && ways(below).iter().all(covers_way)
+        && covers_way(&below.pickup, &below.dropoff)
+        && (!below.both_ways || covers_way(&below.dropoff, &below.pickup))
         && covers_times(above, below)
 }
 
@@ -289,9 +287,8 @@ fn includes<T: PartialEq>(above: &[T], below: &[T]) -> bool {
 
 fn covers_times(above: &Tariff, below: &Tariff) -> bool {
     if above.days.is_empty() {
-        let above = minutes(&above.hours);
-        let mut minutes = minutes(&below.hours).into_iter().zip(above);
-        return minutes.all(|(below, above)| above || !below);
+        return edges(above, below)
+            .all(|minute| is_within(&above.hours, minute) || !is_within(&below.hours, minute));
     }
     let periods = |hours: &[Hours]| match hours {
         [] => vec![Hours::ALL_DAY.minutes()],
@@ -320,24 +317,27 @@ fn can_meet(one: &Tariff, other: &Tariff) -> bool {
             .zip(other.from)
             .is_some_and(|(until, from)| until < from)
     };
-    let mut shared_minutes = minutes(&one.hours).into_iter().zip(minutes(&other.hours));
     share_value
         && !is_before(one, other)
         && !is_before(other, one)
-        && shared_minutes.any(|(one, other)| one && other)
+        && edges(one, other)
+            .any(|minute| is_within(&one.hours, minute) && is_within(&other.hours, minute))
 }
 
-/// For each minute of a day whether it is within the hours.
-fn minutes(hours: &[Hours]) -> Vec<bool> {
-    let is_in = |minute: u16| {
-        hours
-            .iter()
-            .map(|hours| hours.minutes())
-            .any(|(from, until)| {
-                (from..until).contains(&minute) || (from..until).contains(&(minute + 1_440))
-            })
-    };
-    (0..1_440)
-        .map(|minute| hours.is_empty() || is_in(minute))
-        .collect()
+/// Midnight, and each minute of a day at which one of the tariffs begins or ends.
+fn edges(one: &Tariff, other: &Tariff) -> impl Iterator<Item = u16> {
+    one.hours
+        .iter()
+        .chain(&other.hours)
+        .flat_map(|hours| <[u16; 2]>::from(hours.minutes()))
+        .map(|minute| minute % 1_440)
+        .chain([0])
+}
+
+fn is_within(hours: &[Hours], minute: u16) -> bool {
+    hours.is_empty()
+        || hours.iter().any(|hours| {
+            let (from, until) = hours.minutes();
+            (from..until).contains(&minute) || (from..until).contains(&(minute + 1_440))
+        })
 }

@@ -419,6 +419,13 @@ fn the_error_for_a_wrong_tariff_says_what_to_do() {
             "at least 3 corners",
         ),
         (
+            format!(
+                "[zones.coast]\ncorners = {:?}",
+                vec![[37.7, -122.4]; 20_001]
+            ),
+            "at most 20000 corners",
+        ),
+        (
             "[holidays]\nChristmas = \"25.12.\"".to_owned(),
             "write 12-25",
         ),

@@ -18,7 +18,8 @@ pub struct TariffZone {
     /// Its radius, in metres.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub radius_m: Option<u32>,
-    /// The corners of a polygon along its border, latitude first: `[[37.78, -122.42], …]`.
+    /// The corners of a polygon along its border, latitude first: `[[37.78, -122.42], …]`. At most
+    /// 20,000.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub corners: Vec<[f64; 2]>,
     /// How long drivers wait without a charge for riders who are picked up here, seconds. Without
