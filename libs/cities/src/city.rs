@@ -30,6 +30,7 @@ mod prices;
 mod problem;
 mod queues;
 mod reposition;
+mod retired;
 mod rules;
 mod safety;
 pub mod setup;
@@ -47,7 +48,7 @@ pub use extras::Extra;
 pub use fairness::FairnessRules;
 pub use needs::{Need, NeedError};
 pub use pickup_area::PickupArea;
-pub use prices::{FarePolicy, MeterRules, Product, SurgeRule, SurgeRules};
+pub use prices::{FarePolicy, MeterRules, Product, SurgeRules};
 pub use queues::{Circle, QueueRules};
 pub use reposition::{RepositionPolicy, RepositionRules};
 pub use rules::Rule;
@@ -259,7 +260,7 @@ impl City {
     }
 
     fn checked(text: &str) -> Result<Self, Problem> {
-        let city: Self = toml::from_str(text).map_err(|error| Problem::of_toml(text, &error))?;
+        let city = retired::parse_without(text).map_err(|error| Problem::of_toml(text, &error))?;
         check::city(&city).map_err(|invalid| Problem::of_rule(text, &invalid))?;
         Ok(city)
     }

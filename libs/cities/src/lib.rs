@@ -51,7 +51,7 @@ pub use city::{
     Area, BookAccount, BooksRules, Brand, Chart, Circle, City, CityError, Company, DispatchPolicy,
     DispatchRules, ExchangeRules, ExperimentRules, Extra, FarePolicy, MeterRules, Need, NeedError,
     PickupArea, Product, QueueRules, RepositionPolicy, RepositionRules, Rule, SafetyRules,
-    ShiftLimit, ShiftRules, StartCodeRule, SurgeRule, SurgeRules, TripRules, WorkLeft, WorkSpan,
+    ShiftLimit, ShiftRules, StartCodeRule, SurgeRules, TripRules, WorkLeft, WorkSpan,
 };
 pub use current::{CityRoads, CurrentRoads, CurrentRules, RULES_HEALTH};
 pub use folder::BUILT_IN;

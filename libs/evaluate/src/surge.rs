@@ -139,7 +139,6 @@ impl Evaluator {
             seed,
         };
         let mut fixed_prices = self.city.clone();
-        fixed_prices.surge.floor = BasisPoints::ONE;
         fixed_prices.surge.cap = BasisPoints::ONE;
         let assumptions = self.assumptions.unwrap_or_default();
         let surging = Choice::Surge

@@ -1,18 +1,16 @@
 //! Computes a surge multiplier for each H3 cell of resolution 8.
 //!
-//! 1. The city's rule gives each cell a target: [`pickup_time`] or `demand_ratio`.
+//! 1. [`pickup_time`] gives each cell a target.
 //! 2. The multiplier approaches the target over time.
 //! 3. It is rounded to steps, with hysteresis, so that the displayed multiplier does not change all
 //!    the time.
 //!
 //! Invariants:
-//! - Displayed multipliers are between the floor and the cap, and differ from 1 by a whole number
-//!   of steps.
+//! - Displayed multipliers are between 1 and the cap, and differ from 1 by a whole number of steps.
 //! - Without demand each cell returns to exactly 1 and is removed.
 //!
 //! The caller decides whether a supply count is too old to be used.
 
-mod demand_ratio;
 pub mod pickup_time;
 
 use std::{borrow::Cow, collections::BTreeMap};
@@ -24,25 +22,16 @@ use serde::{Deserialize, Serialize};
 /// The H3 resolution of surge cells.
 pub const SURGE_RESOLUTION: u8 = 8;
 
-/// 1 in basis points, as `u64`: sums of weighted counts need more than 32 bits.
-const ONE_BP: u64 = BasisPoints::ONE.0 as u64;
+const ONE_BP: i64 = BasisPoints::ONE.0 as i64;
 /// The smoothed multiplier is stored in thousandths of a basis point, so that small changes are not
 /// lost by rounding.
 const SMOOTH_PER_BP: i64 = 1_000;
-const SMOOTH_ONE: i64 = ONE_BP as i64 * SMOOTH_PER_BP;
+const SMOOTH_ONE: i64 = ONE_BP * SMOOTH_PER_BP;
 /// Shares in the smoothing are expressed in millionths.
 const MILLION: i64 = 1_000_000;
 
 /// The number of riders or drivers per cell.
 pub type Counts = BTreeMap<Cell, u32>;
-
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct DemandAndSupply {
-    /// Riders who asked for a quote or a trip in the time window. Each rider is counted once per
-    /// cell.
-    pub demand: Counts,
-    pub supply: Counts,
-}
 
 /// One cell of a snapshot: the displayed multiplier, and the values from which the next computation
 /// continues.
@@ -54,9 +43,9 @@ pub struct CellSurge {
     pub shown: BasisPoints,
     /// The smoothed multiplier, in thousandths of a basis point.
     pub smooth: i64,
-    /// The riders that the city's rule has counted for this cell.
+    /// The waiting riders who count for this cell.
     pub demand: u32,
-    /// The available drivers that it has counted.
+    /// The available drivers in it.
     pub supply: u32,
 }
 
@@ -86,7 +75,7 @@ impl Snapshot {
     }
 }
 
-/// The multipliers that a rule aims at. Cells without one return to 1.
+/// The multipliers that the cells approach. Cells without one return to 1.
 #[derive(Debug, Clone, Default)]
 pub struct Targets(
     /// In ascending order of the cells.
@@ -102,7 +91,7 @@ struct Target {
 
 impl Target {
     const REST: Self = Self {
-        bp: ONE_BP as i64,
+        bp: ONE_BP,
         demand: 0,
         supply: 0,
     };
@@ -112,22 +101,6 @@ pub fn surge_cell(point: Point) -> Cell {
     point
         .cell(SURGE_RESOLUTION)
         .expect("every point on earth has a cell of every resolution")
-}
-
-/// Computes the cells of the next snapshot by the rule `demand_ratio`. `elapsed_s` is the time since
-/// the previous one in seconds.
-pub fn next_cells(
-    rules: &SurgeRules,
-    before: &[CellSurge],
-    elapsed_s: f64,
-    market: &DemandAndSupply,
-) -> Vec<CellSurge> {
-    approach(
-        rules,
-        before,
-        elapsed_s,
-        &demand_ratio::targets(rules, before, market),
-    )
 }
 
 /// Moves each cell towards its target.
@@ -205,7 +178,6 @@ fn remaining_share(half_life_s: u32, elapsed_s: f64) -> i64 {
 /// The multipliers that can be displayed, in basis points.
 struct Steps {
     step: i64,
-    lowest: i64,
     highest: i64,
     /// At most one step, because the displayed multiplier could otherwise stay wrong for ever.
     hysteresis: i64,
@@ -213,12 +185,10 @@ struct Steps {
 
 impl Steps {
     fn new(rules: &SurgeRules) -> Self {
-        let one = ONE_BP as i64;
         let step = i64::from(rules.step.0);
         Self {
             step,
-            lowest: one - (one - i64::from(rules.floor.0)) / step * step,
-            highest: one + (i64::from(rules.cap.0) - one) / step * step,
+            highest: ONE_BP + (i64::from(rules.cap.0) - ONE_BP) / step * step,
             hysteresis: i64::from(rules.hysteresis.0).min(step),
         }
     }
@@ -226,16 +196,14 @@ impl Steps {
     /// Returns the multiplier to display. The previous one stays while the smoothed one is close to
     /// it. Otherwise it is the step nearest to the smoothed one.
     fn shown(&self, previous: BasisPoints, smooth: i64) -> BasisPoints {
-        let one = ONE_BP as i64;
         let bp = smooth / SMOOTH_PER_BP;
         let previous_bp = i64::from(previous.0);
-        let is_allowed = (self.lowest..=self.highest).contains(&previous_bp);
+        let is_allowed = (ONE_BP..=self.highest).contains(&previous_bp);
         if is_allowed && (bp - previous_bp).abs() < self.hysteresis {
             return previous;
         }
-        let nearest = one + (bp - one + self.step / 2).div_euclid(self.step) * self.step;
-        u32::try_from(nearest.clamp(self.lowest, self.highest))
-            .map_or(BasisPoints::ONE, BasisPoints)
+        let nearest = ONE_BP + (bp - ONE_BP + self.step / 2).div_euclid(self.step) * self.step;
+        u32::try_from(nearest.clamp(ONE_BP, self.highest)).map_or(BasisPoints::ONE, BasisPoints)
     }
 }
 

@@ -26,8 +26,7 @@ use sqlx::PgConnection;
 use tokio::sync::Mutex;
 use uuid::Uuid;
 
-pub(crate) use surge::PickupTimes;
-pub use surge::{ComputedSurge, DemandCounts, RequestedTrip, SurgeRun};
+pub use surge::{ComputedSurge, DemandCounts, PickupTimes, RequestedTrip, SurgeRun};
 pub use surge_report::SurgeLevel;
 pub(crate) use waiting::{StartedWait, WaitChanges};
 

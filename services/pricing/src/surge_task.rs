@@ -7,7 +7,6 @@
 use std::sync::Arc;
 
 use hexcab_chassis::Clock;
-use hexcab_cities::SurgeRule;
 use hexcab_pg::PgError;
 use hexcab_telemetry::metrics::{Gauge, KeyValue};
 use hexcab_types::{BasisPoints, CityId, Timestamp};
@@ -88,10 +87,9 @@ impl SurgeTask {
             city_state.update_surge(stored);
             return Ok(());
         }
-        let supply = city_state.fresh_supply(now);
-        let pickup_times = match &supply {
-            Some(supply) if rules.city.surge.rule == SurgeRule::PickupTime => {
-                Some(self.pickup_times(city_state, supply.clone(), now).await?)
+        let pickup_times = match city_state.fresh_supply(now) {
+            Some(supply) if rules.city.has_surge() => {
+                Some(self.pickup_times(city_state, supply, now).await?)
             }
             Some(_) | None => None,
         };
@@ -100,11 +98,11 @@ impl SurgeTask {
             rules: &rules.city.surge,
             now,
             id: Uuid::now_v7().into(),
-            supply: supply.as_ref().map(|supply| &supply.available),
+            pickup_times: pickup_times.as_ref(),
         };
         let computed = self
             .store
-            .compute_surge_by(run, pickup_times.as_ref(), |snapshot, observed| {
+            .compute_surge(run, |snapshot, observed| {
                 [
                     events::surge_computed(city, snapshot),
                     events::demand_observed(city, snapshot.created_at, observed),

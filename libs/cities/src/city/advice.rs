@@ -2,7 +2,7 @@
 
 use hexcab_types::{BasisPoints, Point};
 
-use super::{City, DispatchPolicy, SurgeRule};
+use super::{City, DispatchPolicy};
 
 /// The largest radius that location searches.
 const RADIUS_MAX_M: f64 = 200_000.0;
@@ -33,13 +33,8 @@ impl City {
             ));
         }
         if self.has_surge() {
-            let rule = if self.surge.rule == SurgeRule::PickupTime {
-                ""
-            } else {
-                ", even while cars are free"
-            };
             advice.push(format!(
-                "surge.cap = {} earns more per ride, but deters riders{rule}; `hexcab evaluate surge` shows how many, and 10000 turns it off",
+                "surge.cap = {} earns more per ride, but deters riders; `hexcab evaluate surge` shows how many, and 10000 turns it off",
                 self.surge.cap.0
             ));
         }

@@ -164,9 +164,7 @@ pub(super) fn fare(name: &str, fare: &FarePolicy, city: &City) -> CheckResult {
 fn surge(surge: &SurgeRules) -> CheckResult {
     within("surge.interval_s", surge.interval_s, 1, DAY_S)?;
     within("surge.good_pickup_s", surge.good_pickup_s, 30, 3_600)?;
-    within("surge.window_s", surge.window_s, surge.interval_s, DAY_S)?;
     within("surge.half_life_s", surge.half_life_s, 1, DAY_S)?;
-    within("surge.floor", surge.floor.0, 1, BasisPoints::ONE.0)?;
     within(
         "surge.cap",
         surge.cap.0,
@@ -180,7 +178,6 @@ fn surge(surge: &SurgeRules) -> CheckResult {
         0,
         BasisPoints::ONE.0,
     )?;
-    share("surge.neighbour_weight", surge.neighbour_weight)?;
     within(
         "surge.stale_after_s",
         surge.stale_after_s,

@@ -127,25 +127,15 @@ fn is_one<T: From<u8> + PartialEq>(value: &T) -> bool {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SurgeRules {
-    /// `pickup_time`: the price rises where free cars are far away and riders wait. `demand_ratio`:
-    /// it follows the ratio of recent quotes and requests to free cars.
-    #[serde(default)]
-    pub rule: SurgeRule,
-    /// For `pickup_time`: the drive to a pickup up to which there is no surge, in seconds. Raise it
-    /// where long drives are usual.
+    /// The drive to a pickup up to which there is no surge, in seconds. Raise it where long drives
+    /// are usual.
     #[serde(default = "good_pickup_s")]
     pub good_pickup_s: u32,
     /// The interval at which multipliers are computed, in seconds.
     pub interval_s: u32,
-    /// For `demand_ratio`: how long a quote or a request counts as demand, in seconds.
-    pub window_s: u32,
     /// The half-life of the smoothing: the time in which half of a change in demand or supply takes
     /// effect, in seconds.
     pub half_life_s: u32,
-    /// For `demand_ratio`: the minimum demand in the window for a cell to have surge.
-    pub minimum_samples: u32,
-    /// The lowest multiplier. 10,000 means 1. Only `demand_ratio` goes below 1.
-    pub floor: BasisPoints,
     /// The highest multiplier. 10000 turns surge off.
     pub cap: BasisPoints,
     /// Multipliers are rounded to multiples of this value.
@@ -153,21 +143,8 @@ pub struct SurgeRules {
     /// The present multiplier is kept while the computed one differs from it by less than this
     /// value.
     pub hysteresis: BasisPoints,
-    /// For `demand_ratio`: the weight of each neighbouring cell's demand and supply. A cell's own
-    /// weight is 10,000.
-    pub neighbour_weight: BasisPoints,
     /// A multiplier that is older than this becomes 1, in seconds.
     pub stale_after_s: u32,
-}
-
-/// The rules are implemented in `hexcab-market`.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-#[non_exhaustive]
-pub enum SurgeRule {
-    #[default]
-    DemandRatio,
-    PickupTime,
 }
 
 const fn good_pickup_s() -> u32 {

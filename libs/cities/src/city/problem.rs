@@ -13,14 +13,13 @@ use toml::{
 use super::{CityError, check::InvalidRule, percent};
 
 /// Multipliers, which are in basis points.
-const MULTIPLIERS: [&str; 6] = ["floor", "cap", "step", "hysteresis", "detour", "limit"];
+const MULTIPLIERS: [&str; 5] = ["cap", "step", "hysteresis", "detour", "limit"];
 /// Shares, which are in basis points.
-const SHARES: [&str; 8] = [
+const SHARES: [&str; 7] = [
     "tax",
     "driver_share",
     "surcharge",
     "reserve",
-    "neighbour_weight",
     "waiting_credit",
     "ride_weight",
     "assumed_follow",

@@ -87,14 +87,7 @@ fn the_error_for_an_invalid_rule_names_its_field() {
             "assumed_follow = 10001",
             "reposition.assumed_follow",
         ),
-        ("window_s = 300", "window_s = 14", "surge.window_s"),
-        ("floor = 10000", "floor = 10001", "surge.floor"),
         ("cap = 25000", "cap = 9999", "surge.cap"),
-        (
-            "neighbour_weight = 3000",
-            "neighbour_weight = 10001",
-            "surge.neighbour_weight",
-        ),
         (
             "stale_after_s = 120",
             "stale_after_s = 14",

@@ -1,7 +1,7 @@
 //! Surge and swaps help some and cost others, so the owner decides. This shows what each would have
 //! changed on the city's last days.
 
-use hexcab_cities::{City, DispatchPolicy, SurgeRule};
+use hexcab_cities::{City, DispatchPolicy};
 use hexcab_market::people::Assumptions;
 use hexcab_types::BasisPoints;
 use serde::{Deserialize, Serialize};
@@ -40,7 +40,6 @@ impl Choice {
         let mut changed = city.clone();
         match self {
             Self::Surge => {
-                changed.surge.rule = SurgeRule::PickupTime;
                 changed.surge.cap = BasisPoints(25_000);
                 (!city.has_surge() && changed.has_surge()).then_some(changed)
             }

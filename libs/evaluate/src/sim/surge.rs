@@ -4,9 +4,9 @@ use std::{borrow::Cow, cmp::Reverse, collections::HashMap};
 
 use chrono::TimeDelta;
 use foldhash::fast::FixedState;
-use hexcab_cities::{SurgeRule, SurgeRules};
+use hexcab_cities::SurgeRules;
 use hexcab_market::surge::{
-    self, CellSurge, Counts, DemandAndSupply, Targets,
+    CellSurge, Counts, Targets,
     pickup_time::{self, CellRoads},
     surge_cell,
 };
@@ -28,7 +28,7 @@ pub(super) struct Surge<'a> {
     targets: Targets,
 }
 
-/// All that the targets of the rule `pickup_time` depend on.
+/// All that the targets depend on.
 #[derive(Default, PartialEq)]
 struct Inputs {
     waiting: Counts,
@@ -57,7 +57,7 @@ struct Streets<'a> {
 impl<'a> Surge<'a> {
     /// `None` if the rules turn surge off.
     pub fn new(rules: &'a SurgeRules, network: &'a RoadNetwork, trips: &[Trip]) -> Option<Self> {
-        (rules.floor != rules.cap).then(|| Self {
+        (rules.cap > BasisPoints::ONE).then(|| Self {
             rules,
             cells: Vec::new(),
             cell_of_trip: trips
@@ -82,7 +82,7 @@ impl<'a> Surge<'a> {
         })
     }
 
-    fn next_cells_by_pickup_time(&mut self, inputs: Inputs, elapsed_s: f64) -> Vec<CellSurge> {
+    fn next_cells(&mut self, inputs: Inputs, elapsed_s: f64) -> Vec<CellSurge> {
         let roads = &mut self.roads;
         if inputs != self.last_inputs {
             roads.traffic_factor = inputs.traffic_factor;
@@ -176,35 +176,19 @@ impl Sim<'_> {
             let node = from.starts()[0].node as usize;
             *state.cell_of_node[node].get_or_insert_with(|| surge_cell(nodes[node].point))
         }));
-        state.cells = if rules.rule == SurgeRule::PickupTime {
-            let ordered =
-                self.looks_until(self.now - pickup_time::WAITING_AFTER.num_milliseconds());
-            let waiting = count(
-                self.waiting
-                    .range(..ordered)
-                    .filter(|&&trip| !self.has_timely_cab(trip, rules))
-                    .map(|&trip| state.cell_of_trip[trip]),
-            );
-            let inputs = Inputs {
-                waiting,
-                supply,
-                traffic_factor: self.scenario.factor(self.now),
-            };
-            state.next_cells_by_pickup_time(inputs, elapsed_s)
-        } else {
-            let first = self.looks_until(self.now - i64::from(rules.window_s) * 1_000);
-            let demand = count(
-                state.cell_of_trip[first..self.looks_until(self.now)]
-                    .iter()
-                    .copied(),
-            );
-            surge::next_cells(
-                rules,
-                &state.cells,
-                elapsed_s,
-                &DemandAndSupply { demand, supply },
-            )
+        let ordered = self.looks_until(self.now - pickup_time::WAITING_AFTER.num_milliseconds());
+        let waiting = count(
+            self.waiting
+                .range(..ordered)
+                .filter(|&&trip| !self.has_timely_cab(trip, rules))
+                .map(|&trip| state.cell_of_trip[trip]),
+        );
+        let inputs = Inputs {
+            waiting,
+            supply,
+            traffic_factor: self.scenario.factor(self.now),
         };
+        state.cells = state.next_cells(inputs, elapsed_s);
         self.surge = Some(state);
         let next = self.now + i64::from(rules.interval_s) * 1_000;
         if next < self.scenario.length_ms {

@@ -1,4 +1,4 @@
-//! The rule `pickup_time`: the price rises where free cars are far away and riders really wait.
+//! The targets of surge: the price rises where free cars are far away and riders really wait.
 //!
 //! Long drives to pickups use up the cars that are already scarce. Fewer orders shorten them again.
 //!
@@ -128,7 +128,7 @@ pub fn targets(
         let rise_bp = (scarcity * RISE_MAX_BP) as i64;
         if rise_bp > 0 {
             let target = Target {
-                bp: (ONE_BP as i64 + rise_bp).min(rules.cap.0.into()),
+                bp: (ONE_BP + rise_bp).min(rules.cap.0.into()),
                 demand: riders,
                 supply: supply.get(&cell).copied().unwrap_or(0),
             };

@@ -141,16 +141,11 @@ tax = 0
 # prices_include_tax = true   # the amounts above are what riders pay; otherwise the tax, such as "10 %", is added to them
 
 [surge]
-rule = "pickup_time"
 interval_s = 15
-window_s = 300
 half_life_s = 60
-minimum_samples = 8
-floor = 10000
 cap = 10000   # fixed prices; with 25000, fares rise up to 2.5 times while cars are scarce
 step = 1000
 hysteresis = 700
-neighbour_weight = 3000
 stale_after_s = 120
 
 [dispatch]
@@ -178,7 +173,7 @@ boarding_s = 60
 cash = true
 # terminal = true           # if your cars have card terminals
 start_code = "app"          # people who order by phone need no code
-show_caller_number = true   # the driver of an order by phone sees the number of the passenger or the caller
+# show_caller_number = true # the driver of an order by phone sees the number of the passenger or the caller
 
 # What drivers can add to a ride, up to which amount. Without this list they can add a toll.
 # [[extras]]
@@ -262,7 +257,7 @@ mod tests {
         let written = text(&request, AREA, None);
         let city = City::parse("city.toml", &written).unwrap();
         assert_eq!(city.country.as_deref(), Some("DE"));
-        assert!(city.trip.cash && city.trip.show_caller_number);
+        assert!(city.trip.cash && !city.trip.show_caller_number);
         assert_eq!(city.trip.start_code, hexcab_cities::StartCodeRule::App);
 
         let uncommented = [

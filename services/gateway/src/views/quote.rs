@@ -167,7 +167,7 @@ pub struct SurgeCellView {
     /// The surge multiplier in basis points; 10000 means no surge.
     #[schemars(example = 12_000)]
     pub surge_bp: i32,
-    /// The riders who wait nearby; under the rule `demand_ratio`, the weighted quotes and requests.
+    /// The riders who wait nearby.
     #[schemars(example = 14)]
     pub demand: i32,
     /// The number of available drivers with a recent position.

@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 
 use hexcab_bus::{Incoming, Outgoing, inbox, outbox};
 use hexcab_cities::SurgeRules;
-use hexcab_pg::{PgError, Tx};
+use hexcab_pg::PgError;
 use hexcab_types::{Cell, CityId, RiderId, SnapshotId, Timestamp, TripId};
 use sqlx::{PgConnection, types::Json};
 use uuid::Uuid;
 
 use super::{DemandRecord, Store, add_demand, invalid_row};
 use crate::domain::surge::{
-    CellSurge, Counts, DemandAndSupply, Snapshot, Targets, next_cells,
+    CellSurge, Snapshot, Targets,
     pickup_time::{self, RoadsAt},
 };
 
@@ -40,19 +40,19 @@ pub struct RequestedTrip {
     pub at: Timestamp,
 }
 
-#[derive(Debug, Clone, Copy)]
+#[derive(Clone, Copy)]
 pub struct SurgeRun<'a> {
     pub city: &'a CityId,
     pub rules: &'a SurgeRules,
     /// The time by the city's clock.
     pub now: Timestamp,
     pub id: SnapshotId,
-    /// The available drivers per cell, or `None` when there is no fresh count.
-    pub supply: Option<&'a Counts>,
+    /// `None` makes the multiplier of every cell 1.
+    pub pickup_times: Option<&'a PickupTimes<'a>>,
 }
 
-/// The input of the rule `pickup_time`. Its routes are computed before the transaction begins.
-pub(crate) struct PickupTimes<'a> {
+/// These need routes, which are computed before the transaction begins.
+pub struct PickupTimes<'a> {
     pub targets: Targets,
     pub roads: RoadsAt<'a>,
 }
@@ -130,20 +130,10 @@ impl Store {
 
     /// Computes the snapshot of an interval. Stores it in one transaction with the events that
     /// `events_of` builds from it and from the new demand. If the interval already has a snapshot,
-    /// returns that one. The rule is `demand_ratio`.
+    /// returns that one.
     pub async fn compute_surge(
         &self,
         run: SurgeRun<'_>,
-        events_of: impl Fn(&Snapshot, &DemandCounts) -> [Outgoing; 2] + Sync,
-    ) -> Result<ComputedSurge, PgError> {
-        self.compute_surge_by(run, None, events_of).await
-    }
-
-    /// Without `pickup_times`, the rule is `demand_ratio`.
-    pub(crate) async fn compute_surge_by(
-        &self,
-        run: SurgeRun<'_>,
-        pickup_times: Option<&PickupTimes<'_>>,
         events_of: impl Fn(&Snapshot, &DemandCounts) -> [Outgoing; 2] + Sync,
     ) -> Result<ComputedSurge, PgError> {
         let events_of = &events_of;
@@ -162,7 +152,7 @@ impl Store {
                         is_new: false,
                     });
                 }
-                let snapshot = compute(&mut tx, &run, pickup_times, before).await?;
+                let snapshot = compute(&run, before);
                 insert(&mut tx, &run, &snapshot).await?;
                 let observed = mark_demand_published(&mut tx, &run).await?;
                 for event in events_of(&snapshot, &observed) {
@@ -196,14 +186,8 @@ async fn wait_for_other_replicas(connection: &mut PgConnection) -> Result<(), Pg
     Ok(())
 }
 
-/// Computes the new snapshot. Without a fresh supply count the multiplier of every cell is 1. If
-/// the previous snapshot is stale, the computation starts without it.
-async fn compute(
-    tx: &mut Tx,
-    run: &SurgeRun<'_>,
-    pickup_times: Option<&PickupTimes<'_>>,
-    before: Option<Snapshot>,
-) -> Result<Snapshot, PgError> {
+/// If the previous snapshot is stale, the computation starts without it.
+fn compute(run: &SurgeRun<'_>, before: Option<Snapshot>) -> Snapshot {
     let start = before.filter(|snapshot| snapshot.is_fresh(run.rules, run.now));
     let elapsed_s = start
         .as_ref()
@@ -211,48 +195,15 @@ async fn compute(
             (run.now - start.created_at).as_seconds_f64()
         });
     let before = start.map(|start| start.cells).unwrap_or_default();
-    let cells = match (run.supply, pickup_times) {
-        (None, _) => Vec::new(),
-        (Some(_), Some(times)) => {
-            let mut roads = times.roads;
-            pickup_time::next_cells(run.rules, &before, elapsed_s, &times.targets, &mut roads)
-        }
-        (Some(supply), None) => {
-            let market = DemandAndSupply {
-                demand: demand(tx, run).await?,
-                supply: supply.clone(),
-            };
-            next_cells(run.rules, &before, elapsed_s, &market)
-        }
-    };
-    Ok(Snapshot {
+    let cells = run.pickup_times.map_or_else(Vec::new, |times| {
+        let mut roads = times.roads;
+        pickup_time::next_cells(run.rules, &before, elapsed_s, &times.targets, &mut roads)
+    });
+    Snapshot {
         id: run.id,
         created_at: run.now,
         cells,
-    })
-}
-
-/// Reads the number of riders per cell in the time window. Each rider is counted once per cell.
-async fn demand(connection: &mut PgConnection, run: &SurgeRun<'_>) -> Result<Counts, PgError> {
-    // DISTINCT, so that a rider who asks for many quotes does not raise the price.
-    let counts: Vec<(i64, i64)> = sqlx::query_as(
-        "SELECT cell, count(DISTINCT rider_id) FROM demand WHERE city = $1 AND occur_time > $2 AND occur_time <= $3 \
-         GROUP BY cell",
-    )
-    .bind(run.city.as_str())
-    .bind(run.now - chrono::TimeDelta::seconds(run.rules.window_s.into()))
-    .bind(run.now)
-    .fetch_all(connection)
-    .await?;
-    counts
-        .into_iter()
-        .map(|(cell, riders)| {
-            Ok((
-                cell_from_column(cell)?,
-                u32::try_from(riders).unwrap_or(u32::MAX),
-            ))
-        })
-        .collect()
+    }
 }
 
 /// Marks all new demand as published with this snapshot, and returns its counts.

@@ -11,7 +11,7 @@ use hexcab_types::{QUOTE_TOKEN_TYPE, QuoteClaims};
 use uuid::Uuid;
 
 use crate::{
-    surge::{demand_ratio_rules, raise_demand},
+    scarcity::rush,
     test_service::{DROPOFF, PICKUP, TestService, quote_request},
 };
 
@@ -95,7 +95,7 @@ fn orders(service: &TestService) -> Vec<CreateQuoteRequest> {
 
 /// A service with every kind of order. A surge has begun since they were quoted.
 async fn ordered_before_a_surge() -> (TestService, Vec<(CreateQuoteRequest, Quote)>) {
-    let mut service = TestService::start_with_city(&demand_ratio_rules()).await;
+    let mut service = TestService::start().await;
     let mut quoted = Vec::new();
     for order in orders(&service) {
         let quote = service.quote(order.clone()).await.unwrap();
@@ -107,7 +107,7 @@ async fn ordered_before_a_surge() -> (TestService, Vec<(CreateQuoteRequest, Quot
             quote,
         ));
     }
-    raise_demand(&mut service).await;
+    rush(&mut service).await;
     (service, quoted)
 }
 

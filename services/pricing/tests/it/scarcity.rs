@@ -1,4 +1,4 @@
-//! The surge rule `pickup_time`, through the whole service.
+//! Which riders raise the price, through the whole service.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// Publishes an event for each of five trips, and waits until the service has them.
-async fn set_trips(service: &TestService, state: State) {
+pub async fn set_trips(service: &TestService, state: State) {
     let now = service.clock.now();
     for number in 1..=5 {
         let mut event = trip_requested(Uuid::from_u128(number).into(), now);
@@ -53,8 +53,8 @@ async fn set_trips(service: &TestService, state: State) {
     .await;
 }
 
-/// Lets riders wait without a free car until the multiplier is above 1.5.
-async fn rush(service: &mut TestService) {
+/// Lets riders wait without a free car until the multiplier is above 1.5, and returns it.
+pub async fn rush(service: &mut TestService) -> i32 {
     let service = Mutex::new(service);
     // The service misses the supply until its consumer has started.
     eventually(async || {
@@ -62,13 +62,14 @@ async fn rush(service: &mut TestService) {
         service.publish_supply(0).await;
         set_trips(service, State::Requested).await;
         for _ in 0..20 {
-            if next_surge(service).await > 15_000 {
-                return Some(());
+            let surge_bp = next_surge(service).await;
+            if surge_bp > 15_000 {
+                return Some(surge_bp);
             }
         }
         None
     })
-    .await;
+    .await
 }
 
 #[tokio::test]

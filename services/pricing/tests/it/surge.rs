@@ -1,4 +1,4 @@
-//! Surge rises with demand and falls again. These tests use the whole service.
+//! Surge rises while riders wait, and falls again. These tests use the whole service.
 
 use std::{sync::Arc, time::Duration};
 
@@ -19,7 +19,7 @@ use hexcab_proto::{
         CreateQuoteRequest, DemandObserved, GetQuoteRequest, GetSurgeReportRequest,
         GetSurgeResponse, SurgeComputed, SurgeLevel,
     },
-    trip::v1::{Trip, TripEvent, trip_event::Event},
+    trip::v1::{State, Trip, TripEvent, trip_event::Event},
 };
 use hexcab_testkit::{TestDb, eventually};
 use hexcab_types::{BasisPoints, Cell, CityId, QuoteId, Timestamp};
@@ -28,19 +28,13 @@ use prost::Message as _;
 use tonic::Code;
 use uuid::Uuid;
 
-use crate::test_service::{SUPPLY_FRESH, TestService, pickup_cell, quote_request, trip_requested};
+use crate::{
+    scarcity::{rush, set_trips},
+    test_service::{SUPPLY_FRESH, TestService, pickup_cell, quote_request, trip_requested},
+};
 
 /// The time between two surge computations.
 const INTERVAL: Duration = Duration::from_secs(15);
-
-/// The rules as a city has them that names no surge rule.
-pub fn demand_ratio_rules() -> String {
-    include_str!("../../../../infra/cities/sf/city.toml").replace("rule = \"pickup_time\"", "")
-}
-
-async fn start_with_demand_ratio() -> TestService {
-    TestService::start_with_city(&demand_ratio_rules()).await
-}
 
 async fn create_quotes(service: &mut TestService, quotes: i32) {
     for _ in 0..quotes {
@@ -70,28 +64,11 @@ async fn current_surge(service: &mut TestService) -> GetSurgeResponse {
     .await
 }
 
-/// Creates demand in each interval, with only one available driver, until the multiplier rises.
-/// Returns the multiplier and the number of quotes.
-pub async fn raise_demand(service: &mut TestService) -> (i32, i32) {
-    let state = tokio::sync::Mutex::new((service, 0));
-    eventually(async || {
-        let (service, quotes_created) = &mut *state.lock().await;
-        // Publish the supply each time. The clock may have advanced by hours before the service's
-        // consumer joins its group.
-        service.publish_supply(1).await;
-        create_quotes(service, 10).await;
-        *quotes_created += 10;
-        let surge_bp = next_surge(service).await;
-        (surge_bp > 12_000).then_some((surge_bp, *quotes_created))
-    })
-    .await
-}
-
 #[tokio::test]
-async fn surge_rises_with_demand_and_falls_again() {
-    let mut service = start_with_demand_ratio().await;
+async fn surge_rises_while_riders_wait_and_falls_again() {
+    let mut service = TestService::start().await;
     let normal = service.quote(quote_request()).await.unwrap();
-    let (high, _) = raise_demand(&mut service).await;
+    let high = rush(&mut service).await;
     assert!(high <= 25_000, "{high}");
     let surged = service.quote(quote_request()).await.unwrap();
     assert!(
@@ -106,7 +83,7 @@ async fn surge_rises_with_demand_and_falls_again() {
         "{:?}",
         surged.lines
     );
-    // Without new quotes the surge ends after the time window and a few half-lives.
+    set_trips(&service, State::Cancelled).await;
     let mut intervals = 0;
     while next_surge(&mut service).await > 10_000 {
         intervals += 1;
@@ -118,7 +95,7 @@ async fn surge_rises_with_demand_and_falls_again() {
 
 #[tokio::test]
 async fn a_street_hail_has_no_surge() {
-    let mut service = start_with_demand_ratio().await;
+    let mut service = TestService::start().await;
     let open_ride = |is_street_hail| CreateQuoteRequest {
         is_street_hail,
         has_no_destination: true,
@@ -126,7 +103,7 @@ async fn a_street_hail_has_no_surge() {
         ..quote_request()
     };
     let usual = service.quote(open_ride(true)).await.unwrap();
-    raise_demand(&mut service).await;
+    rush(&mut service).await;
     let ordered = service.quote(open_ride(false)).await.unwrap();
     assert!(ordered.surge_bp > 10_000, "{ordered:?}");
     let hailed = service.quote(open_ride(true)).await.unwrap();
@@ -136,24 +113,23 @@ async fn a_street_hail_has_no_surge() {
 
 #[tokio::test]
 async fn without_fresh_supply_the_multiplier_is_one() {
-    let mut service = start_with_demand_ratio().await;
-    raise_demand(&mut service).await;
-    // No more supply is published, but demand continues.
+    let mut service = TestService::start().await;
+    rush(&mut service).await;
+    // No more supply is published, but the riders still wait.
     service
         .manual_clock
         .advance(SUPPLY_FRESH + Duration::from_secs(121));
     let quote = service.quote(quote_request()).await.unwrap();
     assert_eq!(quote.surge_bp, 10_000);
     for _ in 0..3 {
-        create_quotes(&mut service, 10).await;
         assert_eq!(next_surge(&mut service).await, 10_000);
     }
 }
 
 #[tokio::test]
 async fn surge_continues_after_a_restart() {
-    let mut service = start_with_demand_ratio().await;
-    raise_demand(&mut service).await;
+    let mut service = TestService::start().await;
+    rush(&mut service).await;
     let before = current_surge(&mut service).await;
     service.restart().await;
     assert_eq!(service.surge().await.cells, before.cells);
@@ -162,9 +138,9 @@ async fn surge_continues_after_a_restart() {
 
 #[tokio::test]
 async fn surge_continues_after_a_clock_that_was_ahead_is_corrected() {
-    let mut service = start_with_demand_ratio().await;
+    let mut service = TestService::start().await;
     // This calls the service before the clock changes, so the surge task has started.
-    raise_demand(&mut service).await;
+    rush(&mut service).await;
     let correct = service.clock.now() + INTERVAL;
     service.manual_clock.advance(20 * INTERVAL);
     current_surge(&mut service).await;
@@ -184,11 +160,11 @@ async fn surge_continues_if_a_process_starts_shortly_before_the_next_computation
     let (clock, manual_clock) = Clock::manual(Timestamp::from_timestamp(1_212_192_000, 0).unwrap());
     let cell = Cell::from_u64(pickup_cell()).unwrap();
     sqlx::query(
-        "INSERT INTO demand (kind, subject_id, city, cell, rider_id, occur_time) \
-         SELECT 'quote', gen_random_uuid(), 'sf', $1, gen_random_uuid(), $2 FROM generate_series(1, 50)",
+        "INSERT INTO waiting_trips (trip_id, city, cell, rider, start_time) \
+         SELECT gen_random_uuid(), 'sf', $1, gen_random_uuid(), $2 FROM generate_series(1, 5)",
     )
     .bind(pickup_cell().cast_signed())
-    .bind(clock.now())
+    .bind(clock.now() - chrono::TimeDelta::minutes(3))
     .execute(pg.pool())
     .await
     .unwrap();
@@ -196,14 +172,14 @@ async fn surge_continues_if_a_process_starts_shortly_before_the_next_computation
     // Each process computes once. The second one has no supply count yet.
     let mut multipliers = Vec::new();
     for has_supply in [true, false, true] {
-        let rules = CityRules::new(City::parse("sf", &demand_ratio_rules()).unwrap());
+        let rules = CityRules::new(City::built_in("sf").unwrap());
         let roads = road_times(&Profile::built_in("sf").unwrap(), None).unwrap();
         let state = CityState::new(rules.into(), roads, "sf");
         let city = state.id.clone();
         if has_supply {
             state.update_supply(Supply {
                 counted_at: clock.now(),
-                available: Counts::from([(cell, 1)]),
+                available: Counts::new(),
             });
         }
         let task = SurgeTask {
@@ -239,7 +215,7 @@ impl Handler for ReceivedEvents {
 
 #[tokio::test]
 async fn surge_and_demand_events_are_published() {
-    let mut service = start_with_demand_ratio().await;
+    let mut service = TestService::start().await;
     let received = Arc::new(ReceivedEvents::default());
     let topics = [topic::SURGE, topic::DEMAND];
     let consumer = Consumer::new(
@@ -252,7 +228,9 @@ async fn surge_and_demand_events_are_published() {
     service
         .tasks
         .spawn("consumer", consumer.run(service.tasks.shutdown()));
-    let (_, quotes_created) = raise_demand(&mut service).await;
+    let quotes_created = 10;
+    create_quotes(&mut service, quotes_created).await;
+    rush(&mut service).await;
     let (surge, observed) = eventually(async || {
         let events = received.0.lock();
         let surge = events
@@ -299,7 +277,7 @@ async fn surge_continues_when_the_length_of_its_interval_changes() {
             rules: &surge,
             now: Timestamp::from_timestamp(1_212_192_000 + second, 0).unwrap(),
             id: Uuid::now_v7().into(),
-            supply: None,
+            pickup_times: None,
         };
         let computed = store.compute_surge(run, |snapshot, observed| {
             [
@@ -324,7 +302,7 @@ async fn the_surge_of_ten_cities_is_computed_without_a_conflict() {
             rules: &rules,
             now: Timestamp::from_timestamp(1_212_192_000, 0).unwrap(),
             id: Uuid::now_v7().into(),
-            supply: None,
+            pickup_times: None,
         };
         let computed = store.compute_surge(run, |snapshot, observed| {
             *attempts.lock() += 1;
@@ -357,7 +335,7 @@ async fn only_one_of_two_replicas_computes_an_interval_and_both_get_its_snapshot
                 rules: &surge,
                 now: Timestamp::from_timestamp(1_212_192_000 + minute * 60, 0).unwrap(),
                 id: Uuid::now_v7().into(),
-                supply: None,
+                pickup_times: None,
             };
             let computed = store.compute_surge(run, |snapshot, observed| {
                 [
@@ -380,7 +358,7 @@ async fn only_one_of_two_replicas_computes_an_interval_and_both_get_its_snapshot
 
 #[tokio::test]
 async fn a_quote_that_nobody_has_booked_is_deleted_after_a_month() {
-    let mut service = start_with_demand_ratio().await;
+    let mut service = TestService::start().await;
     let booked = service.quote(quote_request()).await.unwrap();
     let unbooked = service.quote(quote_request()).await.unwrap();
     let trip = trip_requested(Uuid::now_v7().into(), service.clock.now());
@@ -450,7 +428,7 @@ async fn old_demand_is_deleted_faster_than_new_demand_arrives() {
         rules: &surge,
         now,
         id: Uuid::now_v7().into(),
-        supply: None,
+        pickup_times: None,
     };
     let store = Store::new(pg.clone());
     let computed = store.compute_surge(run, |snapshot, observed| {
@@ -469,13 +447,12 @@ async fn old_demand_is_deleted_faster_than_new_demand_arrives() {
 
 #[tokio::test]
 async fn drivers_who_have_just_gone_offline_still_count_as_supply() {
-    let mut service = start_with_demand_ratio().await;
-    let (high, _) = raise_demand(&mut service).await;
+    let mut service = TestService::start().await;
+    let high = rush(&mut service).await;
     let service = tokio::sync::Mutex::new(service);
     eventually(async || {
         let service = &mut *service.lock().await;
         service.publish_recent_supply(0, 10_000).await;
-        create_quotes(service, 10).await;
         (next_surge(service).await < high).then_some(())
     })
     .await;
@@ -483,7 +460,7 @@ async fn drivers_who_have_just_gone_offline_still_count_as_supply() {
 
 #[tokio::test]
 async fn the_report_counts_each_look_once() {
-    let mut service = start_with_demand_ratio().await;
+    let mut service = TestService::start().await;
     let start = service.clock.now();
     let mut quotes = Vec::new();
     for rider in [(); 3].map(|()| quote_request().rider) {

@@ -39,20 +39,12 @@ const FARE: Record<string, Plain> = {
 };
 
 const RULES: Record<string, Plain> = {
-  'surge.rule': rule(t('Surge follows', 'Der Zuschlag folgt'), undefined, {
-    pickup_time: t('pickup times', 'den Anfahrtszeiten'),
-    demand_ratio: t('requests per car', 'den Anfragen je Wagen'),
-  }),
   'surge.good_pickup_s': rule(t('No surge up to a pickup time of', 'Kein Zuschlag bis zu einer Anfahrt von')),
-  'surge.floor': rule(t('Minimum multiplier', 'Kleinster Faktor')),
   'surge.cap': rule(t('Maximum multiplier', 'Größter Faktor'), undefined, { 10000: t('no surge', 'kein Zuschlag') }),
   'surge.step': rule(t('Rounded to', 'Gerundet auf')),
   'surge.hysteresis': rule(t('Minimum change', 'Ändert sich um mindestens')),
   'surge.interval_s': rule(t('Update interval', 'Berechnet alle')),
-  'surge.window_s': rule(t('Demand window', 'Nachfrage zählt für'), t('how long a quote or request counts as demand', 'so lange zählt eine Preis- oder Fahrtanfrage')),
   'surge.half_life_s': rule(t('Smoothing half-life', 'Die Hälfte einer Änderung wirkt nach')),
-  'surge.minimum_samples': rule(t('Minimum demand for surge', 'Mindestnachfrage für einen Zuschlag'), t('requests per H3 cell', 'Anfragen je H3-Zelle')),
-  'surge.neighbour_weight': rule(t('Weight of neighbouring cells', 'Nachbarzellen zählen mit')),
   'surge.stale_after_s': rule(t('Expires without updates after', 'Endet ohne neue Zahlen nach')),
   'dispatch.policy': rule(t('Matching policy', 'Vermittlungsverfahren'), t('batching minimises the total wait', 'die Planung ergibt die kürzeste Wartezeit für alle'), {
     nearest: t('nearest driver', 'der nächste Fahrer'),
