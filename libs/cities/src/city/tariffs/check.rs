@@ -325,7 +325,7 @@ fn can_meet(one: &Tariff, other: &Tariff) -> bool {
 }
 
 /// Midnight, and each minute of a day at which one of the tariffs begins or ends.
-fn edges(one: &Tariff, other: &Tariff) -> impl Iterator<Item = u16> {
+fn edges<'a>(one: &'a Tariff, other: &'a Tariff) -> impl Iterator<Item = u16> {
     one.hours
         .iter()
         .chain(&other.hours)
