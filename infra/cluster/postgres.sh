@@ -4,7 +4,8 @@
 
 declare -A POSTGRES_ADDRESSES=([default-primary]=10.251.0.2 [default-standby]=10.251.0.3 [north-primary]=10.251.0.4
     [north-standby]=10.251.0.5 [west-primary]=10.251.0.6 [west-standby]=10.251.0.7)
-export PGPASSWORD=hexcab
+# The servers' certificates are self-signed.
+export PGPASSWORD=hexcab PGSSLMODE=require
 postgres_home=$state/postgres
 postgres_programs=$(printf '%s\n' /usr/lib/postgresql/*/bin | sort --version-sort | tail -n 1)
 

@@ -45,12 +45,12 @@ write_values() {
     local database='HEXCAB_POSTGRES__ACQUIRE_TIMEOUT_MS: "10000", HEXCAB_POSTGRES__STATEMENT_TIMEOUT_MS: "10000"'
     # Frequent counts of the drivers would keep the stores busy. With the fast clock, the usual delay between replicas would be 16 s.
     local positions='HEXCAB_SUPPLY_INTERVAL_MS: "60000", HEXCAB_STORE__FLUSH_MS: "250", HEXCAB_STORE__REFRESH_MS: "250"'
-    local layout=log credentials=own
-    # An upgrade keeps the layout and the credentials of the earlier release.
-    [ -z "$earlier" ] || layout=cells credentials=shared
+    local layout=log
+    # An upgrade keeps the layout of the earlier release, and replaces the shared token that its chart may have.
+    [ -z "$earlier" ] || layout=cells
     cat >"$state/values.yaml" <<YAML
+trial: true
 keysSecret: hexcab-keys
-serviceCredentials: $credentials
 postgres: { address: "$(postgres_address default)", passwordSecret: { name: hexcab-postgres } }
 kafka: { brokers: "$BROKERS" }
 store: { nodes: "$CASSANDRA", layout: $layout, replication: "{'class': 'SimpleStrategy', 'replication_factor': 1}" }

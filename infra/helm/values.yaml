@@ -1,4 +1,9 @@
 # Values that are empty and needed make helm fail with a message that names them.
+
+# A trial sells at example fares, and the sandbox pretends its card payments. It needs neither `proxies` nor TLS to its stores, and makes
+# no backups by itself. Never give one a public address.
+trial: false
+
 image:
   registry: hexcab
   tag: "" # the chart's appVersion if empty
@@ -9,13 +14,13 @@ postgres:
   address: "" # host:port of a server with the databases trip, pricing, payment and notification (and sandbox, identity)
   user: hexcab
   passwordSecret: { name: "", key: password }
-  # Encrypts connections. To check the server's certificate too: "?sslmode=verify-full", and with certificatesSecret
-  # "&sslrootcert=/certificates/postgres.pem" if the server's authority is not public.
-  parameters: "?sslmode=require"
+  # The server's certificate is verified. If its authority is not public, name it as a file of certificatesSecret.
+  caFile: "" # /certificates/postgres.pem
+  parameters: "" # of the URL, such as "?sslmode=disable" behind a local proxy that encrypts
 kafka:
   brokers: "" # host:port, several separated by commas
   replicas: 3 # copies of each partition, for new topics
-  securityProtocol: plaintext # ssl encrypts connections; sasl_ssl also authenticates with a username and password
+  securityProtocol: "" # if empty, ssl, or sasl_ssl with a username; plaintext and sasl_plaintext are not encrypted
   saslMechanism: SCRAM-SHA-512 # or SCRAM-SHA-256, PLAIN
   username: ""
   passwordSecret: { name: "", key: password }
@@ -32,7 +37,7 @@ store:
   layout: cells # or log, for more than 5,000 cars in a cell (docs/operate/databases.md)
   user: "" # if empty, location connects without authentication
   passwordSecret: { name: "", key: password }
-  tls: "" # verify-ca or verify-full; if empty, connections are not encrypted
+  tls: "" # verify-ca, verify-full or off; if empty, verify-ca, which needs caFile
   # Files of certificatesSecret, such as /certificates/ca.pem. The last two are for a store that requires client certificates.
   caFile: ""
   certificateFile: ""
@@ -46,22 +51,18 @@ certificatesSecret: ""
 
 # A secret with these files: user-public.pem, quote-private.pem, quote-public.pem, service-token, processor-key, webhook-secret,
 # notification-secret.
-# With sandbox=false also NAME-processor-key and NAME-webhook-secret for each named cell.
+# With processorUrl also NAME-processor-key and NAME-webhook-secret for each named cell.
 # For signIn.sender also user-private.pem, identity-secret, sender-secret. `hexcab cluster keys --dir DIR` makes them. Each service can
 # read only the files that it needs.
 keysSecret: ""
 
-# How services authenticate to each other (docs/operate/trust.md). Set `own` for a new installation: each service has a credential
-# of its own, for which keysSecret needs caller-hashes, cell-key and the files NAME-credential. With `shared`, all use service-token.
-# `both` is the step between the two.
-serviceCredentials: shared
-# Whether a service accepts connections only from its callers, and from pods with the label hexcab/operator-tool=true. If empty,
-# it does with serviceCredentials=own.
-networkPolicy: ""
+# Whether a service accepts connections only from its callers, and from pods with the label hexcab/operator-tool=true. Turn it off if
+# policies of your own do that.
+networkPolicy: true
 
 # Sign-in of riders and drivers by phone. Without a sender the service identity does not run, and apps get their tokens elsewhere.
 signIn:
-  sender: "" # http, smtp, webhook, or for trials log: everyone who can read the log of identity can sign in as anyone
+  sender: "" # http, smtp, webhook, or log, which sends nothing: `hexcab codes` shows the codes
   url: "" # for webhook: receives the codes, in requests that are signed with sender-secret; for http: the provider
   body: "" # for http: the fields of a request, as in docs/operate/messaging.md
   format: json # for http: json, form or query
@@ -79,11 +80,14 @@ singleSignOn:
   redirectUrl: "" # https://ops.example/v1/operator/sign-in/single-sign-on/callback
   label: Single sign-on
   domain: "" # everybody with an address of this domain is an operator; if empty, operators are invited
+  domainRole: "" # their role, such as viewer; `domain` needs this or roleClaim
+  roleClaim: "" # the claim of the provider's token that names an operator's role
 
 # The server for e-mail to operators, for signIn.sender=smtp (docs/operate/messaging.md), and for receipts (notification.publicUrl).
 mail:
   url: "" # smtp://mail.example:587
   user: "" # its password is the file mail-password in keysSecret
+  caFile: "" # the authority of the server's certificate, if it is not public: a file of certificatesSecret
   from: "" # hexcab <no-reply@example.com>
   operatorLink: "" # https://ops.example/v1/operator/link
 
@@ -111,14 +115,16 @@ notification:
 
 # Backups of the databases, the keys and the folders of the cities (docs/operate/backup.md).
 backup:
-  claim: "" # a PersistentVolumeClaim for them; if empty, none are made
+  claim: "" # a PersistentVolumeClaim for them; if empty, the chart claims `volume` for each cell, and keeps it when it is uninstalled
+  volume: { size: 20Gi, storageClassName: "" } # 0 if you archive PostgreSQL's log yourself
   schedule: "15 * * * *" # every hour
   keepDays: 14
   deadlineSeconds: 21600 # after which a backup that hangs is ended; no other backup begins while one runs
 
 # The proxies before the gateway that append their caller's address to X-Forwarded-For: 1 for an ingress, 2 with a CDN before it.
 # With too few, all riders share the limits of one address, such as 50 sign-in codes an hour. With too many, clients choose theirs.
-proxies: 0
+# No default fits all, so it is required.
+proxies: ""
 
 # The time after which Kubernetes ends a hook that migrates tables. Give Helm as long: helm upgrade --timeout 1h.
 migrationDeadlineSeconds: 3600
@@ -135,12 +141,13 @@ dryRun:
   claim: "" # with recorded days and streets, to try changed rules on; if empty, that is not possible
   memory: 1Gi # the limit of the gateway's pods, in which the simulations run
 
-otlpEndpoint: "" # http://collector:4317
+otlpEndpoint: "" # https://collector.example:4317, whose certificate is verified; http:// is not encrypted
 log: info
 
 city: sf # the id of the city, if cities.list is empty
 cities:
-  # A PersistentVolumeClaim with the folder of each city (docs/operate/cities.md), named by its id; if empty, the city is a built-in one.
+  # A PersistentVolumeClaim with the folder of each city (docs/operate/cities.md), named by its id; if empty, the city is a built-in one,
+  # which takes orders only in a trial.
   claim: ""
   # Several cities (docs/operate/kubernetes.md). Those with the same cell share services and databases. At least one has no cell.
   # A city that is added at the end restarts no pod.
@@ -151,11 +158,10 @@ cities:
 #   europe: { postgres: { address: pg-europe.example:5432 }, services: { gateway: { replicas: 4 } } }
 cells: {}
 
-# The payment processor. The sandbox moves no money.
-sandbox: true
-# Where riders' browsers reach its pages: kubectl port-forward service/hexcab-sandbox 7080:7000
+# The payment processor (docs/operate/stripe.md). If empty, riders pay in the car, and a trial has the sandbox.
+processorUrl: "" # https://api.stripe.com
+# Where riders' browsers reach the sandbox's pages: kubectl port-forward service/hexcab-sandbox 7080:7000
 sandboxUrl: http://127.0.0.1:7080
-processorUrl: https://api.stripe.com
 
 # The account that pays drivers by SEPA (docs/fleet/payouts.md).
 payouts:
@@ -168,7 +174,8 @@ payouts:
   debtorCountry: "" # such as DE
 
 # Settings of each service beside those that all have (templates/services.yaml). `keys` are files of keysSecret, in /keys; values of
-# `env` are templates. `volumes` are claims by their path, with variables that are set only if there is a claim.
+# `env` are templates, and so are those of `optionalEnv`, which are left out if they are empty. `volumes` are claims by their path, with
+# variables that are set only if there is a claim.
 defaults:
   replicas: 2
   autoscale: { max: 0, cpu: 70 } # autoscaling is off unless the maximum is above `replicas`
@@ -187,7 +194,6 @@ services:
     single: "{{ empty .Values.store.nodes }}"
     autoscale: { max: 6, cpu: 70 }
     resources: { limits: { memory: 512Mi } } # grows with the drivers (docs/operate/sizing.md)
-    keys: [service-token]
     store: true
     migrates: "{{ not (empty .Values.store.nodes) }}"
     env:
@@ -196,7 +202,7 @@ services:
   trip:
     autoscale: { max: 6, cpu: 70 }
     database: trip
-    keys: [service-token, quote-public.pem]
+    keys: [quote-public.pem]
     migrates: "true"
     env:
       HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
@@ -204,33 +210,34 @@ services:
   pricing:
     resources: { limits: { memory: 512Mi } } # grows with the cities' streets (docs/operate/sizing.md)
     database: pricing
-    keys: [service-token, quote-private.pem]
+    keys: [quote-private.pem]
     migrates: "true"
     env:
       HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
       HEXCAB_QUOTE_PRIVATE_KEY_FILE: /keys/quote-private.pem
+      HEXCAB_TRIAL: "{{ .Values.trial }}"
   payment:
     database: payment
-    keys: [service-token, processor-key, webhook-secret]
+    keys:
+      - '{{ if include "hexcab.takesCards" . }}processor-key{{ end }}'
+      - '{{ if include "hexcab.takesCards" . }}webhook-secret{{ end }}'
     migrates: "true"
     webhook: true
     env:
-      HEXCAB_PROCESSOR__URL: '{{ if .Values.sandbox }}http://{{ include "hexcab.name" . }}-sandbox:7000{{ else }}{{ .Values.processorUrl }}{{ end }}'
+      HEXCAB_PROCESSOR__URL: '{{ if include "hexcab.sandbox" . }}http://{{ include "hexcab.name" . }}-sandbox:7000{{ else }}{{ include "hexcab.processorUrl" . }}{{ end }}'
       # Stripe's own libraries wait 80 s, which is longer than Stripe works on any request. A shorter limit leaves payments in doubt
       # that Stripe completes. The lease must be longer than the timeout.
-      HEXCAB_PROCESSOR__TIMEOUT_MS: '{{ if .Values.sandbox }}2000{{ else }}80000{{ end }}'
-      HEXCAB_LEASE_S: '{{ if .Values.sandbox }}60{{ else }}120{{ end }}'
-      HEXCAB_INVOICES__REQUIRE_COMPANY: '{{ not .Values.sandbox }}'
-      HEXCAB_PROCESSOR__API_KEY_FILE: /keys/processor-key
+      HEXCAB_PROCESSOR__TIMEOUT_MS: '{{ if include "hexcab.sandbox" . }}2000{{ else }}80000{{ end }}'
+      HEXCAB_LEASE_S: '{{ if include "hexcab.sandbox" . }}60{{ else }}120{{ end }}'
+      HEXCAB_TRIAL: "{{ .Values.trial }}"
       HEXCAB_WEBHOOK__LISTEN: 0.0.0.0:7001
-      HEXCAB_WEBHOOK__SECRETS_FILE: /keys/webhook-secret
       # For receipts and invoices.
       HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
       HEXCAB_PEERS__TRIP: 'http://{{ include "hexcab.name" . }}-trip:7000'
       HEXCAB_PEERS__PRICING: 'http://{{ include "hexcab.name" . }}-pricing:7000'
       HEXCAB_PEERS__LOCATION: 'http://{{ include "hexcab.name" . }}-location:7000'
       HEXCAB_PEERS__IDENTITY: '{{ if .Values.signIn.sender }}http://{{ include "hexcab.release" . }}-identity:7000{{ end }}'
-      HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
+      HEXCAB_PEERS_TOKEN_FILE: /credentials/credential
       HEXCAB_PAYOUTS__DEBTOR_NAME: '{{ .Values.payouts.debtorName }}'
       HEXCAB_PAYOUTS__DEBTOR_IBAN: '{{ .Values.payouts.debtorIban }}'
       HEXCAB_PAYOUTS__DEBTOR_BIC: '{{ .Values.payouts.debtorBic }}'
@@ -238,23 +245,25 @@ services:
       HEXCAB_PAYOUTS__DEBTOR_POSTCODE: '{{ .Values.payouts.debtorPostcode }}'
       HEXCAB_PAYOUTS__DEBTOR_TOWN: '{{ .Values.payouts.debtorTown }}'
       HEXCAB_PAYOUTS__DEBTOR_COUNTRY: '{{ .Values.payouts.debtorCountry }}'
+    optionalEnv:
+      HEXCAB_PROCESSOR__API_KEY_FILE: '{{ if include "hexcab.takesCards" . }}/keys/processor-key{{ end }}'
+      HEXCAB_WEBHOOK__SECRETS_FILE: '{{ if include "hexcab.takesCards" . }}/keys/webhook-secret{{ end }}'
+      HEXCAB_PROCESSOR__PAYMENT_METHOD: "{{ if .Values.trial }}pm_card_visa{{ end }}"
   # Kafka's consumer group assigns each city to one replica. With one city the other replica is a standby, which forwards requests
   # about that city.
   dispatch:
     resources: { limits: { memory: 1Gi } } # grows with the cities' streets (docs/operate/sizing.md)
     headless: true # the Service's name resolves to the addresses of all replicas
-    keys: [service-token]
     env:
       HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
       HEXCAB_PEERS__TRIP: 'http://{{ include "hexcab.name" . }}-trip:7000'
       HEXCAB_PEERS__LOCATION: 'http://{{ include "hexcab.name" . }}-location:7000'
       HEXCAB_PEERS__DISPATCH: 'http://{{ include "hexcab.name" . }}-dispatch:7000'
-      HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
+      HEXCAB_PEERS_TOKEN_FILE: /credentials/credential
   identity:
     runs: "{{ not (empty .Values.signIn.sender) }}"
     database: identity
     keys:
-      - service-token
       - user-private.pem
       - identity-secret
       - sender-secret
@@ -285,11 +294,14 @@ services:
       HEXCAB_MAIL__PASSWORD_FILE: "{{ if .Values.mail.user }}/keys/mail-password{{ else }}/dev/null{{ end }}"
       HEXCAB_MAIL__FROM: "{{ .Values.mail.from }}"
       HEXCAB_MAIL__OPERATOR_LINK: "{{ .Values.mail.operatorLink }}"
+    optionalEnv:
+      HEXCAB_SINGLE_SIGN_ON__DOMAIN_ROLE: "{{ .Values.singleSignOn.domainRole }}"
+      HEXCAB_SINGLE_SIGN_ON__ROLE_CLAIM: "{{ .Values.singleSignOn.roleClaim }}"
+      HEXCAB_MAIL__CA_FILE: "{{ .Values.mail.caFile }}"
   notification:
     runs: '{{ include "hexcab.notification" . }}'
     database: notification
     keys:
-      - service-token
       - notification-secret
       - '{{ if eq .Values.notification.sms.sender "webhook" }}sender-secret{{ end }}'
       - "{{ if .Values.notification.sms.headers }}sms-headers{{ end }}"
@@ -306,7 +318,7 @@ services:
       HEXCAB_PEERS__PAYMENT: 'http://{{ include "hexcab.name" . }}-payment:7000'
       HEXCAB_PEERS__TRIP: 'http://{{ include "hexcab.name" . }}-trip:7000'
       HEXCAB_PEERS__LOCATION: 'http://{{ include "hexcab.name" . }}-location:7000'
-      HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
+      HEXCAB_PEERS_TOKEN_FILE: /credentials/credential
       HEXCAB_SMS__KIND: "{{ .Values.notification.sms.sender }}"
       HEXCAB_SMS__URL: "{{ .Values.notification.sms.url }}"
       HEXCAB_SMS__SECRET_FILE: '{{ if eq .Values.notification.sms.sender "webhook" }}/keys/sender-secret{{ else }}/dev/null{{ end }}'
@@ -323,11 +335,13 @@ services:
       HEXCAB_MAIL__USER: "{{ .Values.mail.user }}"
       HEXCAB_MAIL__PASSWORD_FILE: "{{ if .Values.mail.user }}/keys/mail-password{{ else }}/dev/null{{ end }}"
       HEXCAB_MAIL__FROM: "{{ .Values.mail.from }}"
+    optionalEnv:
+      HEXCAB_MAIL__CA_FILE: "{{ .Values.mail.caFile }}"
   gateway:
     autoscale: { max: 8, cpu: 60 }
     resources: { limits: { memory: 1Gi } } # grows with the open sessions and the cities (docs/operate/sizing.md)
-    keys: [service-token, user-public.pem]
-    open: true # for users, who authenticate with their own tokens instead of the services' token
+    keys: [user-public.pem]
+    open: true # for users, who authenticate with their own tokens instead of a service's credential
     volumes:
       /recording:
         claim: "{{ .Values.recording.claim }}"
@@ -346,6 +360,9 @@ services:
       HEXCAB_CITIES: '["{{ first .Cell.cities }}"]'
       HEXCAB_CELL__NAME: "{{ .Cell.name }}"
       HEXCAB_CELL__DIRECTORY: /cells/cells.json
+      HEXCAB_CELL__KEY_FILE: /credentials/cell-key
+      HEXCAB_TRIAL: "{{ .Values.trial }}"
+      HEXCAB_TAKES_CARDS: '{{ default "false" (include "hexcab.takesCards" .) }}'
       # A Service chooses a replica for each connection, not for each call.
       HEXCAB_PEERS_CONNECTIONS: "8"
       HEXCAB_WEB__CITIES: '["{{ include "hexcab.city" . }}"]'
@@ -361,4 +378,4 @@ services:
       HEXCAB_PEERS__PAYMENT: 'http://{{ include "hexcab.name" . }}-payment:7000'
       HEXCAB_PEERS__IDENTITY: '{{ if .Values.signIn.sender }}http://{{ include "hexcab.release" . }}-identity:7000{{ end }}'
       HEXCAB_PEERS__NOTIFICATION: '{{ if eq (include "hexcab.notification" .) "true" }}http://{{ include "hexcab.name" . }}-notification:7000{{ end }}'
-      HEXCAB_PEERS_TOKEN_FILE: /keys/service-token
+      HEXCAB_PEERS_TOKEN_FILE: /credentials/credential

@@ -3,11 +3,14 @@
 {{- define "hexcab.cells" -}}
 {{- $root := .root }}
 {{- $into := .into }}
+{{- if not (hasKey $root.Values.services.pricing.env "HEXCAB_TRIAL") }}
+{{- fail "--reuse-values has kept the defaults of an earlier chart; use --reset-then-reuse-values" }}
+{{- end }}
 {{- $cities := dict }}
 {{- include "hexcab.citiesByCell" (dict "root" $root "into" $cities) }}
 {{- $overrides := default dict $root.Values.cells }}
 {{- range $name, $own := $overrides }}
-{{- range $common, $_ := pick (default dict $own) "kafka" "keysSecret" "signIn" "city" "cells" }}
+{{- range $common, $_ := pick (default dict $own) "kafka" "keysSecret" "trial" "signIn" "city" "cells" }}
 {{- fail (printf "cells.%s.%s: all cells share this value; set %s outside of `cells`" $name $common $common) }}
 {{- end }}
 {{- if not (hasKey $cities $name) }}
@@ -37,9 +40,6 @@
 {{- define "hexcab.citiesByCell" -}}
 {{- $root := .root }}
 {{- $into := .into }}
-{{- if and $root.Values.cities.list (not (hasKey $root.Values.services.gateway.env "HEXCAB_CELL__NAME")) }}
-{{- fail "cities.list: --reuse-values has kept the defaults of a chart without cells; use --reset-then-reuse-values" }}
-{{- end }}
 {{- $ids := list }}
 {{- range default (list (dict "id" $root.Values.city)) $root.Values.cities.list }}
 {{- if or (not (kindIs "map" .)) (not .id) (omit . "id" "cell") }}
@@ -68,7 +68,7 @@
 {{/* The entry of keysSecret for a file in /keys. Each cell has its own account at the processor, because payment compares all
 payments of the account with its own. */}}
 {{- define "hexcab.key" -}}
-{{- if and .root.Cell.name (not .root.Values.sandbox) (has .file (list "processor-key" "webhook-secret")) }}
+{{- if and .root.Cell.name (not (include "hexcab.sandbox" .root)) (has .file (list "processor-key" "webhook-secret")) }}
 {{- .root.Cell.name }}-
 {{- end }}
 {{- .file }}

@@ -1,26 +1,21 @@
-{{/* Changes the keys and variables of the service `it` as `serviceCredentials` says. */}}
+{{/* The init container that gives a service its credential and the hashes of its callers. Only it can read service-token. A caller's
+pod waits there until its servers are upgraded, so that none refuses its credential. */}}
 {{- define "hexcab.credentials" -}}
-{{- $mode := default "shared" .root.Values.serviceCredentials }}
-{{- if not (has $mode (list "shared" "both" "own")) }}
-{{- fail (printf "serviceCredentials: %v is not one of own, both and shared" $mode) }}
-{{- end }}
-{{- $keys := .it.keys }}
-{{- $env := deepCopy .it.env }}
-{{- if and (ne $mode "shared") (not .it.open) (not .it.http) }}
-{{- $keys = append $keys "caller-hashes" }}
-{{- $_ := set $env "HEXCAB_SERVER__CALLER_HASHES_FILE" "/keys/caller-hashes" }}
-{{- end }}
-{{- if eq $mode "own" }}
-{{- $keys = without $keys "service-token" }}
-{{- if hasKey $env "HEXCAB_PEERS_TOKEN_FILE" }}
-{{- $keys = append $keys (printf "%s-credential" .service) }}
-{{- $_ := set $env "HEXCAB_PEERS_TOKEN_FILE" (printf "/keys/%s-credential" .service) }}
-{{- end }}
-{{- if .it.open }}
-{{- $keys = append $keys "cell-key" }}
-{{- $_ := set $env "HEXCAB_CELL__KEY_FILE" "/keys/cell-key" }}
+{{- $args := list "cluster" "pod-credentials" "--service" .service "--dir" "/keys" "--to" "/credentials" }}
+{{- range $key, $value := .env }}
+{{- if and (hasPrefix "HEXCAB_PEERS__" $key) (ne $key (print "HEXCAB_PEERS__" (upper $.service))) }}
+{{- with tpl $value $.root }}
+{{- $args = append $args (print "--server=" .) }}
 {{- end }}
 {{- end }}
-{{- $_ := set .it "keys" $keys }}
-{{- $_ := set .it "env" $env }}
+{{- end -}}
+- name: credentials
+  image: {{ include "hexcab.image" (dict "root" .root "image" "cli") | quote }}
+  imagePullPolicy: {{ .root.Values.image.pullPolicy }}
+  args: {{ toJson $args }}
+  securityContext: {{- include "hexcab.containerSecurity" .root | nindent 4 }}
+  volumeMounts:
+    - { name: all-keys, mountPath: /keys, readOnly: true }
+    - { name: credentials, mountPath: /credentials }
+  resources: {{- toYaml .root.Values.defaults.resources | nindent 4 }}
 {{- end }}

@@ -57,6 +57,35 @@ readOnlyRootFilesystem: true
 capabilities: { drop: [ALL] }
 {{- end }}
 
+{{/* The URL of a real payment processor, if there is one. Values of earlier charts choose Stripe with sandbox=false. */}}
+{{- define "hexcab.processorUrl" -}}
+{{ .Values.processorUrl | default (ternary "https://api.stripe.com" "" (eq (toString .Values.sandbox) "false")) }}
+{{- end }}
+
+{{/* Not empty if the sandbox stands for the payment processor. */}}
+{{- define "hexcab.sandbox" -}}
+{{ if and .Values.trial (not (include "hexcab.processorUrl" .)) }}true{{ end }}
+{{- end }}
+
+{{/* Not empty if riders can pay by card. */}}
+{{- define "hexcab.takesCards" -}}
+{{ if or .Values.trial (include "hexcab.processorUrl" .) }}true{{ end }}
+{{- end }}
+
+{{/* The end of a database's URL. */}}
+{{- define "hexcab.postgresParameters" -}}
+{{- with .Values.postgres }}
+{{- $parameters := list (trimPrefix "?" .parameters) }}
+{{- if not (contains "sslmode=" .parameters) }}
+{{- $parameters = append $parameters (ternary "sslmode=prefer" "sslmode=verify-full" (and $.Values.trial (empty .caFile))) }}
+{{- end }}
+{{- with .caFile }}
+{{- $parameters = append $parameters (print "sslrootcert=" .) }}
+{{- end }}
+{{- print "?" (join "&" (compact $parameters)) }}
+{{- end }}
+{{- end }}
+
 {{/* The address of a database. The password is not part of the URL, because some characters would have to be escaped there. */}}
 {{- define "hexcab.database" -}}
 - name: PGPASSWORD
@@ -65,7 +94,7 @@ capabilities: { drop: [ALL] }
       name: {{ required "postgres.passwordSecret.name: the secret with the password of Postgres" .root.Values.postgres.passwordSecret.name }}
       key: {{ .root.Values.postgres.passwordSecret.key }}
 - name: HEXCAB_POSTGRES__URL
-  value: {{ printf "postgres://%s@%s/%s%s" (urlquery .root.Values.postgres.user) .root.Values.postgres.address .database .root.Values.postgres.parameters | quote }}
+  value: {{ printf "postgres://%s@%s/%s%s" (urlquery .root.Values.postgres.user) .root.Values.postgres.address .database (include "hexcab.postgresParameters" .root) | quote }}
 {{- end }}
 
 {{/* The prefix of the cell's topics and groups, and the security of connections to Kafka. */}}
@@ -74,8 +103,10 @@ capabilities: { drop: [ALL] }
 - { name: HEXCAB_KAFKA__PREFIX, value: {{ quote . }} }
 {{ end }}
 {{- with .root.Values.kafka -}}
-- { name: HEXCAB_KAFKA__SECURITY_PROTOCOL, value: {{ lower .securityProtocol | quote }} }
-{{- if hasPrefix "sasl" (lower .securityProtocol) }}
+{{- $default := print (ternary "" "sasl_" (empty .username)) (ternary "plaintext" "ssl" (and $.root.Values.trial (empty .caFile))) }}
+{{- $protocol := lower (default $default .securityProtocol) -}}
+- { name: HEXCAB_KAFKA__SECURITY_PROTOCOL, value: {{ $protocol | quote }} }
+{{- if hasPrefix "sasl" $protocol }}
 - { name: HEXCAB_KAFKA__SASL_MECHANISM, value: {{ .saslMechanism | quote }} }
 - { name: HEXCAB_KAFKA__SASL_USERNAME, value: {{ required "kafka.username: the user for kafka.securityProtocol" .username | quote }} }
 - name: HEXCAB_KAFKA__SASL_PASSWORD
@@ -92,6 +123,13 @@ capabilities: { drop: [ALL] }
 {{- end }}
 {{- end }}
 
+{{/* The value of store.tls, or `off` for a trial that has none. YAML reads `off` without quotes as false. */}}
+{{- define "hexcab.storeTls" -}}
+{{- with .Values.store }}
+{{- if or (eq (toString .tls) "false") (and $.Values.trial (not .tls) (not .caFile)) }}off{{ else }}{{ .tls }}{{ end }}
+{{- end }}
+{{- end }}
+
 {{/* The store of positions, for location and its migration. */}}
 {{- define "hexcab.store" -}}
 {{- with .root.Cell.name -}}
@@ -101,8 +139,8 @@ capabilities: { drop: [ALL] }
 - { name: HEXCAB_STORE__NODES, value: {{ .nodes | quote }} }
 - { name: HEXCAB_STORE__REPLICATION, value: {{ .replication | quote }} }
 - { name: HEXCAB_STORE__LAYOUT, value: {{ default "cells" .layout | quote }} }
-{{- range $key, $value := dict "TLS" .tls "TLS_CA" .caFile "TLS_CERT" .certificateFile "TLS_KEY" .keyFile }}
-{{- if and $value (not (hasKey $.root.Values.services.location.env (print "HEXCAB_STORE__" $key))) }}
+{{- range $key, $value := dict "TLS" (default "verify-ca" (include "hexcab.storeTls" $.root)) "TLS_CA" .caFile "TLS_CERT" .certificateFile "TLS_KEY" .keyFile }}
+{{- if and $value $.root.Values.store.nodes (not (hasKey $.root.Values.services.location.env (print "HEXCAB_STORE__" $key))) }}
 - { name: HEXCAB_STORE__{{ $key }}, value: {{ $value | quote }} }
 {{- end }}
 {{- end }}

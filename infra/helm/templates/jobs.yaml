@@ -8,12 +8,17 @@
 {{- $_ := set $jobs (printf "%s-migrate" $service) (dict "image" $service "args" (list "migrate") "database" $own.database "store" (not $own.database) "env" $own.env) }}
 {{- end }}
 {{- end }}
-{{- if .Values.sandbox }}
+{{- if include "hexcab.sandbox" $root }}
 {{- $_ := set $jobs "sandbox-migrate" (dict "image" "sandbox" "args" (list "migrate") "database" "sandbox") }}
 {{- end }}
-{{- if .Values.cities.list }}
+{{- $becomesReal := and (not .Values.trial) (include "hexcab.earlierSettings" $root) }}
+{{- if or .Values.cities.list $becomesReal }}
 {{- /* No pod restarts for a new city, so without this Helm would report success for one that services refuse. */}}
 {{- $check := list "city" "check" "--all-files" "--named-by-id" (print "--language=" (default "" .Values.notification.language)) }}
+{{- if $becomesReal }}
+{{- /* The upgraded services would refuse all orders of a city without its company, fares or tax. */}}
+{{- $check = append $check "--real" }}
+{{- end }}
 {{- $check = concat $check (include "hexcab.cities" $root | fromJsonArray) }}
 {{- /* It reads the same streets as dispatch. */}}
 {{- $_ := set $jobs "check-cities" (dict "image" "cli" "args" $check "claim" .Values.cities.claim "resources" .Values.services.dispatch.resources) }}
@@ -28,6 +33,8 @@ metadata:
   labels: {{- $labels | nindent 4 }}
   annotations:
     helm.sh/hook: pre-install,pre-upgrade
+    # What can refuse the values runs before any table changes.
+    helm.sh/hook-weight: {{ ternary "0" "-1" (hasSuffix "-migrate" $job) | quote }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-failed
 spec:

@@ -1,6 +1,5 @@
 {{- /* A service accepts connections from those that have its address, which are those of proto/calls.toml. */}}
-{{- $wanted := toString .Values.networkPolicy }}
-{{- if or (eq $wanted "true") (and (ne $wanted "false") (eq (toString .Values.serviceCredentials) "own")) }}
+{{- if ne (toString .Values.networkPolicy) "false" }}
 {{- $cells := dict }}
 {{- include "hexcab.cells" (dict "root" . "into" $cells) }}
 {{- range $root := $cells }}

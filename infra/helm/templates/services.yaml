@@ -1,8 +1,9 @@
 {{- $cells := dict }}
 {{- include "hexcab.cells" (dict "root" . "into" $cells) }}
 {{- range $root := $cells }}
+{{- include "hexcab.checks" $root }}
 {{- $services := deepCopy .Values.services }}
-{{- if .Values.sandbox }}
+{{- if include "hexcab.sandbox" $root }}
 {{- $_ := set $services "sandbox" (dict "replicas" 1 "database" "sandbox" "keys" (list "processor-key" "webhook-secret") "http" true "migrates" "true" "env" (dict
       "HEXCAB_LISTEN" "0.0.0.0:7000"
       "HEXCAB_API_KEY_FILE" "/keys/processor-key"
@@ -21,10 +22,13 @@
 {{- $it = mergeOverwrite $it (dict "replicas" 1 "autoscale" (dict "max" 0)) }}
 {{- end }}
 {{- $keepsTracks := and $it.store (not $root.Values.store.nodes) }}
-{{- /* `helm upgrade --reuse-values` from 0.1.5 has no store.volume. */}}
-{{- $tracksVolume := default (dict "size" "8Gi") $root.Values.store.volume }}
+{{- $tracksVolume := $root.Values.store.volume }}
 {{- $claimsTracks := and $keepsTracks (ne (toString $tracksVolume.size) "0") }}
-{{- include "hexcab.credentials" (dict "root" $root "service" $service "it" $it) }}
+{{- $keys := list }}
+{{- range $it.keys }}
+{{- $keys = append $keys (tpl . $root) }}
+{{- end }}
+{{- $keys = without (compact $keys) "service-token" }}
 {{- $volumes := dict }}
 {{- range $path, $volume := $it.volumes }}
 {{- with tpl $volume.claim $root }}
@@ -93,8 +97,11 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- $labels | nindent 14 }}
-      {{- if $program }}
+      {{- if not $it.http }}
       initContainers:
+        {{- include "hexcab.credentials" (dict "root" $root "service" $service "env" $it.env) | nindent 8 }}
+      {{- end }}
+      {{- if $program }}
         - name: program
           image: {{ include "hexcab.image" (dict "root" $root "image" "cli") | quote }}
           imagePullPolicy: {{ $root.Values.image.pullPolicy }}
@@ -130,8 +137,8 @@ spec:
             - { name: HEXCAB_KAFKA__FETCH_WAIT_MS, value: "500" }
             {{- include "hexcab.kafka" (dict "root" $root) | nindent 12 }}
             - { name: HEXCAB_SERVER__MAX_CONNECTION_AGE_S, value: {{ $it.maxConnectionAgeSeconds | quote }} }
-            {{- if and (not $it.open) (ne (toString $root.Values.serviceCredentials) "own") }}
-            - { name: HEXCAB_SERVER__SERVICE_TOKEN_FILE, value: /keys/service-token }
+            {{- if not $it.open }}
+            - { name: HEXCAB_SERVER__CALLER_HASHES_FILE, value: /credentials/caller-hashes }
             {{- end }}
             {{- end }}
             {{- with $it.database }}
@@ -150,13 +157,23 @@ spec:
             {{- range $key, $value := $it.env }}
             - { name: {{ $key }}, value: {{ tpl $value $root | quote }} }
             {{- end }}
+            {{- range $key, $value := $it.optionalEnv }}
+            {{- with and (not (hasKey $it.env $key)) (tpl $value $root) }}
+            - { name: {{ $key }}, value: {{ . | quote }} }
+            {{- end }}
+            {{- end }}
             {{- range $volumes }}
             {{- range $key, $value := .env }}
             - { name: {{ $key }}, value: {{ tpl $value $root | quote }} }
             {{- end }}
             {{- end }}
           volumeMounts:
+            {{- if $keys }}
             - { name: keys, mountPath: /keys, readOnly: true }
+            {{- end }}
+            {{- if not $it.http }}
+            - { name: credentials, mountPath: /credentials, readOnly: true }
+            {{- end }}
             - { name: state, mountPath: /state }
             {{- if $learns }}
             - { name: learning, mountPath: /learning }
@@ -196,7 +213,7 @@ spec:
           volumeMounts: [{ name: learning, mountPath: /learning }, { name: cities, readOnly: true, mountPath: /cities }]
           resources:
             requests: { cpu: 10m, memory: 32Mi }
-            limits: { memory: {{ default "1Gi" ($root.Values.learning).memory }} }
+            limits: { memory: {{ $root.Values.learning.memory }} }
         {{- end }}
       volumes:
         {{- if $claimsTracks }}
@@ -219,16 +236,22 @@ spec:
         {{- if $program }}
         - { name: tmp, emptyDir: {} }
         {{- end }}
+        {{- $secret := required "keysSecret: the secret with keys and tokens" $root.Values.keysSecret }}
+        {{- if not $it.http }}
+        - { name: all-keys, secret: { secretName: {{ $secret }}, defaultMode: 0440 } }
+        - { name: credentials, emptyDir: { medium: Memory, sizeLimit: 1Mi } }
+        {{- end }}
+        {{- /* Without items, the volume would have all keys. */}}
+        {{- if $keys }}
         - name: keys
           secret:
-            secretName: {{ required "keysSecret: the secret with keys and tokens" $root.Values.keysSecret }}
+            secretName: {{ $secret }}
             defaultMode: 0440
             items:
-              {{- range $it.keys }}
-              {{- with tpl . $root }}
+              {{- range $keys }}
               - { key: {{ include "hexcab.key" (dict "root" $root "file" .) }}, path: {{ . }} }
               {{- end }}
-              {{- end }}
+        {{- end }}
         {{- with $root.Values.certificatesSecret }}
         - { name: certificates, secret: { secretName: {{ . }}, defaultMode: 0440 } }
         {{- end }}
