@@ -28,6 +28,10 @@ services:
   # Also runs the commands of trial.sh, which then need no second image.
   sign-in:
     ports: ["127.0.0.1:${SIGN_IN_PORT}:7000"]
-    environment: { PGPASSWORD: "${POSTGRES_PASSWORD}", HEXCAB_CITY_DIR: /city }
+    environment:
+      PGPASSWORD: ${POSTGRES_PASSWORD}
+      PGSSLMODE: disable
+      HEXCAB_CITY_DIR: /city
+      HEXCAB_KAFKA__SECURITY_PROTOCOL: plaintext
     volumes: ["./tools:/city:ro", "${CITIES}/${CITY}:/rules:ro"]
     mem_limit: 512m

@@ -56,7 +56,12 @@ x-log: &log
   HEXCAB_TELEMETRY__LOG: ${LOG}
   HEXCAB_TELEMETRY__LOG_FORMAT: json
 
+# Connections to the stores stay on this machine, so they need no TLS.
+x-plaintext: &plaintext
+  HEXCAB_KAFKA__SECURITY_PROTOCOL: plaintext
+
 x-kafka: &kafka
+  <<: *plaintext
   HEXCAB_KAFKA__BROKERS: kafka:9092
   # A broker answers a fetch when there are events, or after this time.
   HEXCAB_KAFKA__FETCH_WAIT_MS: "500"
@@ -259,6 +264,7 @@ services:
   topics:
     <<: *job
     command: [cluster, topics, --brokers, "kafka:9092"]
+    environment: *plaintext
     depends_on: { kafka: { condition: service_healthy } }
 
   # The image creates databases only when the volume is new.
@@ -280,43 +286,43 @@ services:
   trip-migrate:
     <<: *job
     command: [migrate]
-    environment: { <<: *postgres, IMAGE_BINARY: hexcab-trip, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/trip" }
+    environment: { <<: *postgres, IMAGE_BINARY: hexcab-trip, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/trip?sslmode=disable" }
     depends_on: &databases { databases: { condition: service_completed_successfully } }
 
   pricing-migrate:
     <<: *job
     command: [migrate]
-    environment: { <<: *postgres, IMAGE_BINARY: hexcab-pricing, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/pricing" }
+    environment: { <<: *postgres, IMAGE_BINARY: hexcab-pricing, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/pricing?sslmode=disable" }
     depends_on: *databases
 
   payment-migrate:
     <<: *job
     command: [migrate]
-    environment: { <<: *postgres, IMAGE_BINARY: hexcab-payment, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/payment" }
+    environment: { <<: *postgres, IMAGE_BINARY: hexcab-payment, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/payment?sslmode=disable" }
     depends_on: *databases
 
   sandbox-migrate:
     <<: *job
     command: [migrate]
-    environment: { <<: *postgres, IMAGE_BINARY: hexcab-payment-sandbox, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/sandbox" }
+    environment: { <<: *postgres, IMAGE_BINARY: hexcab-payment-sandbox, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/sandbox?sslmode=disable" }
     depends_on: *databases
 
   identity-migrate:
     <<: *job
     command: [migrate]
-    environment: { <<: *postgres, IMAGE_BINARY: hexcab-identity, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/identity" }
+    environment: { <<: *postgres, IMAGE_BINARY: hexcab-identity, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/identity?sslmode=disable" }
     depends_on: *databases
 
   notification-migrate:
     <<: *job
     command: [migrate]
-    environment: { <<: *postgres, IMAGE_BINARY: hexcab-notification, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/notification" }
+    environment: { <<: *postgres, IMAGE_BINARY: hexcab-notification, HEXCAB_POSTGRES__URL: "postgres://hexcab@postgres:5432/notification?sslmode=disable" }
     depends_on: *databases
 
   location-migrate:
     <<: *job
     command: [migrate]
-    environment: { IMAGE_BINARY: hexcab-location, HEXCAB_STORE__NODES: "store:9042" }
+    environment: { IMAGE_BINARY: hexcab-location, HEXCAB_STORE__NODES: "store:9042", HEXCAB_STORE__TLS: "off" }
     networks: [default, store]
     depends_on:
       scylla: { condition: service_healthy, required: false }
@@ -331,7 +337,7 @@ services:
       <<: [*log, *postgres]
       IMAGE_BINARY: hexcab-payment-sandbox
       HEXCAB_LISTEN: 0.0.0.0:7000
-      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/sandbox
+      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/sandbox?sslmode=disable
       HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
       HEXCAB_API_KEY_FILE: /keys/processor-key
       HEXCAB_WEBHOOKS__URL: http://payment:7001/webhooks
@@ -352,6 +358,7 @@ services:
       <<: [*log, *kafka, *peer, *city]
       IMAGE_BINARY: hexcab-location
       HEXCAB_STORE__NODES: store:9042
+      HEXCAB_STORE__TLS: "off"
       HEXCAB_STORE__MAKE_TABLES: "false"
     depends_on:
       <<: *after
@@ -363,7 +370,7 @@ services:
     environment:
       <<: [*log, *kafka, *peer, *city, *postgres]
       IMAGE_BINARY: hexcab-trip
-      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/trip
+      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/trip?sslmode=disable
       HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
       HEXCAB_QUOTE_PUBLIC_KEY_FILE: /keys/quote-public.pem
     depends_on:
@@ -377,7 +384,8 @@ services:
     environment:
       <<: [*log, *kafka, *peer, *city, *postgres]
       IMAGE_BINARY: hexcab-pricing
-      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/pricing
+      HEXCAB_TRIAL: "true"
+      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/pricing?sslmode=disable
       HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
       HEXCAB_QUOTE_PRIVATE_KEY_FILE: /keys/quote-private.pem
     depends_on:
@@ -394,9 +402,11 @@ services:
     environment:
       <<: [*log, *kafka, *peer, *city, *postgres]
       IMAGE_BINARY: hexcab-payment
-      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/payment
+      HEXCAB_TRIAL: "true"
+      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/payment?sslmode=disable
       HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
-      HEXCAB_PROCESSOR__URL: ${PROCESSOR_URL}
+      HEXCAB_PROCESSOR__URL: ${PROCESSOR_URL:-http://sandbox:7000}
+      HEXCAB_PROCESSOR__PAYMENT_METHOD: pm_card_visa
       HEXCAB_PROCESSOR__API_KEY_FILE: /processor/processor-key
       HEXCAB_PROCESSOR__TIMEOUT_MS: ${PROCESSOR_TIMEOUT_MS}
       HEXCAB_PROCESSOR__INCREMENTAL_AUTHORIZATION:
@@ -436,7 +446,7 @@ services:
       HEXCAB_PEERS_TOKEN_FILE: /keys/dispatch-credential
     depends_on: *after
 
-  # Writes the codes for signing in to its log. docs/operate/compose.md says how to send them to phones.
+  # `docker compose run --rm hexcab codes` shows the sign-in codes. docs/operate/compose.md says how to send them to phones.
   identity: &identity
     <<: *service
     volumes: ["keys-identity:/keys:ro", "${CITIES}:/cities:ro", "${SECRETS:-keys-identity}:/secrets:ro", /state]
@@ -445,7 +455,7 @@ services:
       IMAGE_BINARY: hexcab-identity
       HEXCAB_SERVER__LISTEN: 0.0.0.0:7000
       HEXCAB_SERVER__CALLER_HASHES_FILE: /keys/caller-hashes
-      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/identity
+      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/identity?sslmode=disable
       HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
       HEXCAB_USER_PRIVATE_KEY_FILE: /keys/user-private.pem
       HEXCAB_SECRET_FILE: /keys/identity-secret
@@ -461,7 +471,7 @@ services:
     environment:
       <<: [*log, *kafka, *peer, *city, *postgres, *texts, *mail, *calls]
       IMAGE_BINARY: hexcab-notification
-      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/notification
+      HEXCAB_POSTGRES__URL: postgres://hexcab@postgres:5432/notification?sslmode=disable
       HEXCAB_POSTGRES__MIGRATE_AT_START: "false"
       HEXCAB_SECRET_FILE: /keys/notification-secret
       HEXCAB_PUBLIC_URL: http://127.0.0.1:${GATEWAY_PORT}
@@ -487,6 +497,7 @@ services:
     environment:
       <<: [*log, *kafka]
       IMAGE_BINARY: hexcab-gateway
+      HEXCAB_TRIAL: "true"
       STATE_DIRECTORY: /state
       HEXCAB_CLOCK: ${CITY_CLOCK}
       # Apps name the city by its id. The console also shows its rules.
@@ -543,7 +554,7 @@ services:
     profiles: [tools]
     image: ${HEXCAB_IMAGE}/tools:${HEXCAB_VERSION}
     build: { <<: *build, args: { <<: *arguments, BASE_IMAGE: "${POSTGRES_IMAGE}" } }
-    environment: { <<: *postgres, HEXCAB_CITY_DIR: /city, HEXCAB_CLOCK: "${CITY_CLOCK}" }
+    environment: { <<: [*postgres, *plaintext], PGSSLMODE: disable, HEXCAB_CITY_DIR: /city, HEXCAB_CLOCK: "${CITY_CLOCK}" }
     volumes:
       - keys:/keys
       - ./tools:/city:ro
@@ -566,6 +577,7 @@ services:
     entrypoint: [bash, /nightly]
     environment:
       <<: *postgres
+      PGSSLMODE: disable
       HEXCAB_CITY_DIR: /city
       HEXCAB_CLOCK: ${CITY_CLOCK}
       BACKUP_HOUR: ${BACKUP_HOUR}

@@ -29,8 +29,19 @@ func fleetProblems(project *types.Project) []string {
 		require(service.Restart == "unless-stopped" || isJob(project, name) || slices.Contains(service.Profiles, "tools"),
 			"does not start after a reboot")
 		for key, value := range service.Environment {
-			// The sandbox has pages, to which no rider is sent.
-			require(name == "sandbox" || value == nil || !strings.Contains(*value, "://127.0.0.1"), "has a loopback address in "+key)
+			if value == nil {
+				continue
+			}
+			require(!strings.Contains(*value, "://127.0.0.1"), "has a loopback address in "+key)
+			require(!strings.Contains(*value, "sandbox"), "has the sandbox in "+key)
+			require(key != "HEXCAB_TRIAL" || *value == "false", "is a trial")
+			require(!strings.HasSuffix(key, "PASSWORD") || *value != "hexcab", "has a known password in "+key)
+			if key == "HEXCAB_KAFKA__SECURITY_PROTOCOL" {
+				hasPassword := slices.ContainsFunc(service.Volumes, func(volume types.ServiceVolumeConfig) bool {
+					return volume.Source == "kafka-login"
+				})
+				require(*value == "sasl_plaintext" && hasPassword, "has no login for Kafka")
+			}
 		}
 	}
 	for _, setting := range [][3]string{
@@ -38,6 +49,7 @@ func fleetProblems(project *types.Project) []string {
 		{"gateway", "HEXCAB_HTTP__PROXIES", "1"},
 		{"payment", "HEXCAB_PROCESSOR__PAYMENT_METHOD", ""},
 		{"kafka", "KAFKA_LOG_FLUSH_INTERVAL_MESSAGES", "1"},
+		{"kafka", "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "CLIENTS:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT"},
 	} {
 		if value := project.Services[setting[0]].Environment[setting[1]]; value == nil || *value != setting[2] {
 			problems = append(problems, fmt.Sprintf("%s needs %s=%q", setting[0], setting[1], setting[2]))

@@ -50,6 +50,8 @@ pub async fn find(project: &str) -> anyhow::Result<CityFile> {
     let mut server = Url::parse(&postgres.url("postgres", 5432)?)?;
     server
         .query_pairs_mut()
+        // The container's own address is on this machine.
+        .append_pair("sslmode", "disable")
         .append_pair("user", postgres.variable("POSTGRES_USER"))
         .append_pair("password", postgres.variable("POSTGRES_PASSWORD"));
     Ok(CityFile {

@@ -64,7 +64,7 @@ fn a_fleet_makes_a_release_build_of_every_image() {
     let fleet = read("infra/compose.fleet.yaml");
     assert!(fleet.contains("&release\n  build: { args: { PROFILE: release } }\n"));
     assert_eq!(
-        fleet.matches(": *release\n").count(),
+        fleet.matches("*release").count(),
         read("infra/compose.yaml").matches("\n    build: ").count()
     );
 }
@@ -295,7 +295,8 @@ fn a_fleet_with_a_wrong_setting_does_not_start() {
         ("CITY", "sf"),
         ("POSTGRES_PASSWORD", "0123456789abcdef"),
         ("TAKES_CARDS", "false"),
-        ("PROCESSOR_URL", "http://sandbox:7000"),
+        ("PROCESSOR_URL", ""),
+        ("GRAFANA_PASSWORD", ""),
     ];
     let check = |changed: &[(&str, &str)]| {
         let variables = [&valid[..], changed].concat();
@@ -322,7 +323,9 @@ fn a_fleet_with_a_wrong_setting_does_not_start() {
         ("DOMAIN", "taxi.local", "CERTIFICATES=local"),
         ("CERTIFICATES", "yes", "set it to public"),
         ("POSTGRES_PASSWORD", "hexcab", "fewer than 16"),
-        ("TAKES_CARDS", "true", "only pretends"),
+        ("GRAFANA_PASSWORD", "hexcab", "a known one"),
+        ("PROCESSOR_URL", "http://sandbox:7000", "has no sandbox"),
+        ("TAKES_CARDS", "true", "there is no processor"),
         ("TAKES_CARDS", "no", "true or false"),
         ("CITY", "../cities/sf", "write only the name"),
         ("CITY", "berlin", "berlin/city.toml does not exist"),
@@ -334,6 +337,41 @@ fn a_fleet_with_a_wrong_setting_does_not_start() {
         assert!(!output.status.success(), "{name}={value}");
         assert!(message.contains(remedy), "{name}={value}: {message}");
     }
+}
+
+// The script needs GNU sync, which its image has.
+#[cfg(target_os = "linux")]
+#[test]
+fn each_fleet_gets_its_own_password_for_kafka_and_keeps_it() {
+    let password = |volume: &tempfile::TempDir| {
+        let variables = [("VOLUME", volume.path().to_str().unwrap())];
+        let line = "create_kafka_login \"$VOLUME\"";
+        let output = call("infra/fleet/prepare", line, &variables);
+        assert!(output.status.success(), "{output:?}");
+        let file = |name| std::fs::read_to_string(volume.path().join(name)).unwrap();
+        let password = file("password");
+        assert!(file("jaas.conf").contains(&format!("user_hexcab=\"{password}\";")));
+        password
+    };
+    let [one, other] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    assert_eq!(password(&one), password(&one));
+    assert_ne!(password(&one), password(&other));
+}
+
+// The script needs GNU date, which its image has.
+#[cfg(target_os = "linux")]
+#[test]
+fn a_damaged_backup_is_not_the_newest_one_and_fails_the_health_check() {
+    let folder = tempfile::tempdir().unwrap();
+    let backup = folder.path().join("hexcab-20261222T120030Z");
+    std::fs::create_dir(&backup).unwrap();
+    std::fs::write(backup.join("damage.txt"), "trip.dump is missing").unwrap();
+    let variables = [("BACKUPS_DIR", folder.path().to_str().unwrap())];
+    let output = call("infra/backup/nightly", "newest 9999999999", &variables);
+    assert_eq!(output.stdout, b"0\n");
+    let output = call("infra/backup/nightly", "main --healthcheck", &variables);
+    let said = String::from_utf8_lossy(&output.stdout);
+    assert!(!output.status.success() && said.contains("is damaged"), "{said}");
 }
 
 // The script needs GNU date, which its image has.
@@ -366,4 +404,38 @@ fn a_nightly_backup_is_due_once_a_day_from_its_hour_in_the_city() {
     assert!(holds("is_due", "2026-12-25T09:00Z"));
     assert!(holds("is_recent", "2026-12-23T14:00Z"));
     assert!(!holds("is_recent", "2026-12-23T14:01Z"));
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn an_archive_with_a_missing_or_damaged_segment_is_not_whole() {
+    const BASE: &str = "base-20261222T120030Z-0000000100000000000000FE.tar.gz";
+    let find_damage = |change: &str| {
+        let folder = tempfile::tempdir().unwrap();
+        let line = format!(
+            "cd \"$ARCHIVE\"
+            for file in {BASE} 00000001{{00000000000000F{{A,E,F}}.gz,0000000100000000.gz,0000000100000001.gz.partial}}; do
+                gzip <<<content >$file
+            done
+            {change}
+            find_damage ./{BASE}"
+        );
+        let variables = [("ARCHIVE", folder.path().to_str().unwrap())];
+        let output = call("infra/backup/log-archive", &line, &variables);
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    };
+    assert_eq!(find_damage(""), "");
+    assert_eq!(find_damage("rm *.partial"), "");
+    for (change, report) in [
+        ("rm *FE.gz", "FE.gz is missing"),
+        ("rm *FF.gz", "FF.gz is missing"),
+        ("rm *00.gz", "0100000000.gz is missing"),
+        ("rm 0*", "FE.gz is missing"),
+        ("truncate --size=20 *FF.gz", "FF.gz is damaged"),
+        ("truncate --size=20 base*", "tar.gz is damaged"),
+    ] {
+        let found = find_damage(change);
+        assert!(found.contains(report), "{change}: {found}");
+    }
 }
