@@ -1,6 +1,6 @@
 //! Encodes the events of topic `hexcab.trip.v1`, and consumes the events of payment and identity. A
 //! declined hold usually cancels its trip, an erased account removes personal data from its trips
-//! ([`erasure`]), and drivers move between fleets.
+//! ([`erasure`]), drivers move between fleets, and a suspended driver loses their bookings.
 //!
 //! An event and its effect are one transaction, so a repeated event has no effect. An event that
 //! cannot be decoded goes to the dead letters. An event that fails because Postgres is not
@@ -46,6 +46,7 @@ impl Handler for PaymentEvents {
     async fn handle(&self, event: &Incoming) -> Result<(), Failure> {
         if event.topic == topic::IDENTITY {
             move_driver(&self.trips, event).await?;
+            suspend_driver(&self.trips, event).await?;
             return erasure::handle(&self.trips, event).await;
         }
         let payment: PaymentEvent = event.decode()?;
@@ -87,6 +88,16 @@ async fn move_driver(trips: &TripStore, event: &Incoming) -> Result<(), Failure>
     let fleet = optional_name(&moved.fleet, "fleet").map_err(invalid)?;
     let stored = trips.move_driver(driver, fleet.as_ref()).await;
     stored.map_err(to_failure)
+}
+
+async fn suspend_driver(trips: &TripStore, event: &Incoming) -> Result<(), Failure> {
+    let identity: IdentityEvent = event.decode()?;
+    let Some(AccountEvent::DriverSuspended(_)) = identity.event else {
+        return Ok(());
+    };
+    let driver =
+        name(&identity.account, "account").map_err(|error| Failure::Poison(error.to_string()))?;
+    trips.end_promises(event, driver).await.map_err(to_failure)
 }
 
 /// The command that follows from an event of payment, if any.

@@ -6,3 +6,4 @@ mod call;
 pub(crate) mod changes;
 mod edit;
 mod replace;
+mod suspension;

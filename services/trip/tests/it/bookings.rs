@@ -2,13 +2,16 @@
 //! time comes.
 
 use chrono::TimeDelta;
+use hexcab_bus::Handler as _;
+use hexcab_proto::identity::v1::{DriverSuspended, identity_event};
 use hexcab_trip::{
     domain::{Command, Intervention, NewPromise, NewTime, PromiseEnd, State, Trip, decide},
+    events::PaymentEvents,
     store::{BookingFilter, ExecuteError},
 };
 use hexcab_types::{DriverId, Page, QuoteClaims, TripId};
 
-use crate::{deadlines::sweep, fixture::*};
+use crate::{deadlines::sweep, erasure::of_account, fixture::*};
 
 const MINUTE: u64 = 60;
 
@@ -165,6 +168,30 @@ async fn two_promises_at_the_same_moment_do_not_overlap() {
     let mut answers = [state_or_reason(&first), state_or_reason(&second)];
     answers.sort();
     assert_eq!(answers, ["PROMISE_OVERLAPS", "SCHEDULED"]);
+}
+
+#[tokio::test]
+async fn a_suspended_driver_loses_their_bookings() {
+    let store = Store::new().await;
+    let mut trips = Vec::new();
+    for (n, promiser) in [(1, 1), (2, 1), (3, 2)] {
+        let trip = store.book(n, 7_200 * n as i64).await;
+        store.promise(&trip, promiser).await.unwrap();
+        trips.push(trip);
+    }
+    let driver_of = async |trip: &Trip| promised_driver(&store.trips.get(trip.id).await.unwrap());
+    let suspended = identity_event::Event::DriverSuspended(DriverSuspended::default());
+    let event = of_account(driver(1).name(), "DriverSuspended", suspended);
+    let handler = PaymentEvents::new(store.trips.0.clone());
+    handler.handle(&event).await.unwrap();
+    for (trip, expected) in trips.iter().zip([None, None, Some(driver(2))]) {
+        assert_eq!(driver_of(trip).await, expected);
+    }
+
+    // They are approved again before the event is repeated.
+    store.promise(&trips[0], 1).await.unwrap();
+    handler.handle(&event).await.unwrap();
+    assert_eq!(driver_of(&trips[0]).await, Some(driver(1)));
 }
 
 #[tokio::test]

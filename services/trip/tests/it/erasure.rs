@@ -16,10 +16,18 @@ use uuid::Uuid;
 use crate::fixture::*;
 
 fn erased(account: String) -> Incoming {
+    of_account(
+        account,
+        "AccountErased",
+        identity_event::Event::AccountErased(AccountErased {}),
+    )
+}
+
+pub fn of_account(account: String, kind: &str, event: identity_event::Event) -> Incoming {
     let event = IdentityEvent {
         account: account.clone(),
         occur_time: None,
-        event: Some(identity_event::Event::AccountErased(AccountErased {})),
+        event: Some(event),
     };
     Incoming {
         topic: topic::IDENTITY.to_owned(),
@@ -27,7 +35,7 @@ fn erased(account: String) -> Incoming {
         offset: 0,
         key: account.clone(),
         id: EventId::from(Uuid::new_v4()),
-        kind: "hexcab.identity.v1.AccountErased".into(),
+        kind: format!("hexcab.identity.v1.{kind}"),
         source: "identity".into(),
         subject: account,
         time: start(),
