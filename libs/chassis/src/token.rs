@@ -49,6 +49,28 @@ pub struct UserClaims {
     /// The user's session in identity: `sessions/…`. Tokens of other issuers have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sid: Option<String>,
+    /// Identity adds this for a driver who may go online at the time of issue.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub approval: Option<DriverApproval>,
+}
+
+/// What a driver may do. The gateway relies on it while it has no answer from identity.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct DriverApproval {
+    /// The products of the vehicle in use. An empty list means no restriction.
+    pub products: Vec<String>,
+    /// What driver and vehicle offer, such as `wheelchair`.
+    pub features: Vec<String>,
+    /// The required document that expires first.
+    pub next_to_expire: Option<ExpiringDocument>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExpiringDocument {
+    pub kind: String,
+    /// The last valid day, such as `2027-05-30`.
+    pub expire_date: String,
 }
 
 /// Creates the claims for a user, issued at `now_s` (machine time, seconds since 1970) and valid
@@ -62,6 +84,7 @@ pub fn user_claims(sub: String, now_s: i64, ttl_s: i64) -> UserClaims {
         exp: now_s + ttl_s,
         jti: format!("{:032x}", rand::random::<u128>()),
         sid: None,
+        approval: None,
     }
 }
 

@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct SenderConfig {
-    /// How messages are sent: `log`, `http`, `smtp`, `webhook` or `log_and_webhook`.
+    /// How messages are sent: `http`, `smtp` or `webhook`. `log` sends and logs nothing. With it
+    /// and with `log_and_webhook`, `hexcab codes` shows the sign-in codes.
     pub kind: SenderKind,
     /// For `webhook`, `log_and_webhook` and `http`: the URL that receives messages.
     pub url: String,
@@ -61,8 +62,7 @@ impl Default for SenderConfig {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SenderKind {
-    /// Sends nothing. Identity writes codes to its log, and everyone who can read it can sign in as
-    /// anyone.
+    /// Sends nothing, and logs no message. `hexcab codes` shows the sign-in codes.
     Log,
     /// Sends messages to a URL in a signed request (Standard Webhooks).
     Webhook,
@@ -70,8 +70,8 @@ pub enum SenderKind {
     Http,
     /// Sends messages by e-mail to a provider that forwards them as SMS.
     Smtp,
-    /// Both `log` and `webhook`. Test cities use it: people read the log, and programs get their
-    /// codes from the URL.
+    /// Like `webhook`, and `hexcab codes` shows the sign-in codes. Cities without a provider use
+    /// it, with the URL of their sign-in endpoint.
     LogAndWebhook,
 }
 

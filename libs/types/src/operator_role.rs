@@ -7,11 +7,10 @@ use crate::text_enum;
 text_enum! {
     /// What an operator does. Who has several roles at the provider of the single sign-on gets the
     /// first of these.
-    #[derive(Default, Serialize, Deserialize)]
+    #[derive(Serialize, Deserialize)]
     #[serde(rename_all = "lowercase")]
     pub enum OperatorRole {
         /// May do everything.
-        #[default]
         Administrator = "ADMINISTRATOR",
         /// Refunds riders and pays drivers.
         Accountant = "ACCOUNTANT",

@@ -34,6 +34,7 @@ use crate::{
         position_keys::PositionKeys,
         quote_token::QuoteVerifier,
         user_keys::UserKeys,
+        withdrawals::Withdrawals,
     },
     cells::Cells,
     cities::ShownCities,
@@ -44,7 +45,7 @@ use crate::{
         recording::Recorder,
         traces::Traces,
     },
-    events::TripEvents,
+    events::{self, TripEvents},
     gateway::Gateway,
     grpc,
     pages::{street_map::StreetMap, web::WebApps},
@@ -83,6 +84,10 @@ pub const SERVICE: Service<Config> = Service {
     name: "gateway",
     about: "the public API for apps: REST, WebSocket and gRPC",
     common: |config| (config.telemetry.clone(), config.clock.clock()),
+    // Its own callers are users, whose tokens it verifies.
+    check_credentials: |config| {
+        hexcab_chassis::credentials::require_own("gateway", config.peers_token.as_ref())
+    },
     build: |config, clock| Box::pin(async move { Ok(build(config, clock).await?.0) }),
     migrate: None,
 };
@@ -181,6 +186,10 @@ pub async fn build(config: Config, clock: Clock) -> anyhow::Result<(App, SocketA
             .clone()
             .follow(gateway.peers.clone(), interval, shutdown.clone()),
     );
+    tasks.spawn(
+        "access-changes",
+        events::access::follow(gateway.clone(), shutdown.clone()),
+    );
     let quote_verifier = gateway.quote_verifier.clone();
     tasks.spawn(
         "quote-key",
@@ -216,6 +225,9 @@ fn connect(
     let limits = Arc::new(RateLimits::new(&config.rate));
     let expected = Duration::from_millis(config.http.expected_ms);
     let load = LoadLimit::new("http", config.http.max_concurrent, expected);
+
+    let user_keys = Arc::new(UserKeys::new(public_key));
+    let withdrawals = Arc::new(Withdrawals::new(&config.auth));
 
     let riders = Arc::new(Sessions::new(&config.session));
     let drivers = Arc::new(Sessions::new(&config.session));
@@ -257,6 +269,8 @@ fn connect(
         limits: limits.clone(),
     });
     let driver_context = Arc::new(DriverContext {
+        user_keys: user_keys.clone(),
+        withdrawals: withdrawals.clone(),
         stops: Default::default(),
         drivers: drivers.clone(),
         snapshots: snapshots.clone(),
@@ -292,7 +306,8 @@ fn connect(
     });
 
     Ok(Gateway {
-        user_keys: Arc::new(UserKeys::new(public_key)),
+        user_keys,
+        withdrawals,
         api_keys: ApiKeys::new(Duration::from_millis(config.auth.api_key_cache_ms)),
         browsers: BrowserSessions::new(Duration::from_millis(config.auth.session_cache_ms)),
         position_keys: PositionKeys::default(),

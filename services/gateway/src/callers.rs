@@ -3,6 +3,7 @@
 //! - [`auth`]: users with a token, which [`user_keys`] verify
 //! - [`browser`], [`api_keys`], [`position_keys`]: browsers, other programs, and apps that only
 //!   report positions
+//! - [`withdrawals`]: what identity has withdrawn from all of these
 //! - [`access`]: who may call what; [`fleet_access`]: the same for partner fleets
 //! - [`quote_token`]: the signed quotes that they order with
 //! - [`limits`]: rate limits; [`request_ids`]: idempotency keys per user
@@ -20,3 +21,4 @@ pub mod position_keys;
 pub mod quote_token;
 pub mod request_ids;
 pub mod user_keys;
+pub mod withdrawals;

@@ -46,7 +46,7 @@ pub struct Config {
     pub pings: PingConfig,
     /// Endpoints of the other services.
     pub peers: PeersConfig,
-    /// The gateway's credential for calls to other services, or the shared service token.
+    /// The gateway's credential for calls to other services.
     pub peers_token: Option<Secret>,
     /// Timeout of a call to another service, milliseconds.
     pub peers_timeout_ms: u64,
@@ -59,6 +59,9 @@ pub struct Config {
     pub telemetry: TelemetryConfig,
     /// The city's clock.
     pub clock: ClockConfig,
+    /// Whether this installation is a trial. Set the same value as for pricing, so that the console
+    /// says whether orders are refused.
+    pub trial: bool,
     /// Ids of the cities that this gateway serves.
     pub cities: Vec<String>,
     /// A file with a JSON array of more cities, each the id of a built-in one or a directory. A
@@ -99,6 +102,7 @@ impl Default for Config {
             kafka: BusConfig::default(),
             telemetry: TelemetryConfig::default(),
             clock: ClockConfig::default(),
+            trial: false,
             cities: vec!["sf".to_owned()],
             city_list: None,
             data: None,
@@ -237,11 +241,11 @@ pub struct WebConfig {
 pub struct AuthConfig {
     /// Ed25519 public key in PEM. It is usually given as `public_key_file`.
     pub public_key: Secret,
-    /// How long an API key is accepted without asking identity again, milliseconds. A key that has
-    /// ended works for this time at most.
+    /// How long an API key is accepted without asking identity again, milliseconds. It works for
+    /// this time while identity is down. A revocation takes effect within seconds.
     pub api_key_cache_ms: u64,
-    /// How long a browser's session is accepted without asking identity again, milliseconds. A
-    /// session that has ended works for this time at most.
+    /// How long a browser's session is accepted without asking identity again, milliseconds. It
+    /// works for this time while identity is down. A sign-out takes effect within seconds.
     pub session_cache_ms: u64,
     /// How often the gateway asks identity for new keys of access tokens, milliseconds. A key is
     /// published 10 minutes before it signs.

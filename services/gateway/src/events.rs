@@ -3,6 +3,7 @@
 //! Every replica reads every event from the time it joined. Users without a session here are
 //! notified by another replica, or get a snapshot when they connect.
 
+pub(crate) mod access;
 mod in_order;
 
 use std::sync::Arc;

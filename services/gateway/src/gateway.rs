@@ -10,6 +10,7 @@ use crate::{
     callers::{
         api_keys::ApiKeys, audit::AuditLog, browser::BrowserSessions, limits::RateLimits,
         position_keys::PositionKeys, quote_token::QuoteVerifier, user_keys::UserKeys,
+        withdrawals::Withdrawals,
     },
     cells::Cells,
     cities::ShownCities,
@@ -56,6 +57,7 @@ pub struct Gateway {
     pub api_keys: ApiKeys,
     pub browsers: BrowserSessions,
     pub position_keys: PositionKeys,
+    pub withdrawals: Arc<Withdrawals>,
     pub quote_verifier: Arc<QuoteVerifier>,
     pub limits: Arc<RateLimits>,
     pub audit: Arc<AuditLog>,

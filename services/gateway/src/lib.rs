@@ -7,7 +7,7 @@
 //! - [`grpc`]: the public RPCs, which share the admission and the handlers of the routes
 //! - [`server`]: HTTP connections, and the middleware of every request
 //! - [`routes`]: the REST routes and their handlers; begin here to follow a request
-//! - [`events`]: the consumer of trip events
+//! - [`events`]: the consumer of trip events, and of identity's changes of access
 //! - [`workflows`]: changes that need several services, such as an order
 //! - [`lookups`]: what several routes read
 //! - [`rest`]: how a route is declared, and the arguments and results of handlers

@@ -33,8 +33,8 @@ use crate::{
 /// Maximum size of an answer of a watch. The first one has all drivers of a city, about 74 bytes
 /// each, and the default of 4 MiB would end at 56,000 drivers.
 const WATCH_ANSWER_MAX_BYTES: usize = 64 << 20;
-/// The time for the books of a period. A quarter of 500 cars takes half a minute, and the console
-/// gives up after 90 s.
+/// The time for the books of a period, and for a bank statement. A quarter of 500 cars takes half a
+/// minute, and the console gives up after 90 s.
 pub const REPORT_DEADLINE: Duration = Duration::from_secs(80);
 
 #[derive(Clone)]
@@ -132,11 +132,16 @@ impl Peers {
         let dispatch = open("dispatch", &peers.dispatch)?;
         let payment = open("payment", &peers.payment)?;
         let processor = channel(&peers.payment, &patient)?;
+        let back_office = channel(&peers.payment, &for_reports)?;
         let identity = match peers.identity.as_str() {
             "" => None,
             endpoint => {
                 let opened = open("identity", endpoint)?;
-                Some(IdentityPeers::new(&opened, &pool(endpoint, &patient)?))
+                Some(IdentityPeers::new(
+                    &opened,
+                    &pool(endpoint, &patient)?,
+                    channel(endpoint, &endless)?,
+                ))
             }
         };
         let notification = match peers.notification.as_str() {
@@ -177,8 +182,8 @@ impl Peers {
             credit: Peer::new(&payment),
             cards: Peer::new(&processor),
             debts: Peer::new(&processor),
-            invoices: Peer::new(&processor),
-            books: Peer::new(&channel(&peers.payment, &for_reports)?),
+            invoices: Peer::new(&back_office),
+            books: Peer::new(&back_office),
             identity,
             notification,
             watches: Location::new(channel(&peers.location, &endless)?)

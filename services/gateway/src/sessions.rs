@@ -22,7 +22,7 @@ pub mod driver;
 pub mod driver_trips;
 pub mod heartbeat;
 pub mod message_feed;
-mod offline;
+pub(crate) mod offline;
 mod per_driver;
 pub mod pings;
 pub mod positions;

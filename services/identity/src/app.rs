@@ -10,7 +10,7 @@ use hexcab_proto::FILE_DESCRIPTOR_SET;
 use hexcab_sender::mail::Mailer;
 
 use crate::{
-    cleanup,
+    access, cleanup,
     config::Config,
     context::Context,
     customers,
@@ -19,7 +19,7 @@ use crate::{
     domain::hash_key::HashKey,
     drivers::{self, Drivers, grpc::drivers::DriverApi},
     operators::{self, invitation_mail::InvitationMail, openid::Provider, webauthn::RelyingParty},
-    privacy,
+    privacy, restores,
     sign_in::{
         self, phone_notice::PhoneNotice, sender::CodeSender, sessions::Sessions,
         signing_keys::SigningKeys,
@@ -31,6 +31,7 @@ pub const SERVICE: Service<Config> = Service {
     name: "identity",
     about: "accounts of riders and drivers, sign-in by phone, sessions",
     common: |config| (config.telemetry.clone(), Clock::system()),
+    check_credentials: |config| config.server.require_callers(),
     build,
     migrate: Some(|config| {
         Box::pin(async move {
@@ -76,6 +77,9 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         .await
         .context("cannot use the database in postgres.url")?;
     let store = Database::new(pg.clone()).with_unused_number_days(config.riders.unused_number_days);
+    operators::replace_assumed_roles(&store, &config.single_sign_on, clock.now())
+        .await
+        .context("cannot apply single_sign_on.domain_role")?;
 
     let keys = SigningKeys::new(
         store.clone(),
@@ -88,12 +92,16 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         clock: clock.clone(),
         hash_key: hash_key.clone(),
         signing_keys: keys.clone(),
+        drivers: config.drivers.clone(),
     };
     let drivers = DriverApi(Drivers {
         store: store.clone(),
         clock: clock.clone(),
         config: config.drivers.clone(),
     });
+    restores::repeat_withdrawals(&drivers.0)
+        .await
+        .context("cannot repeat what was withdrawn after the restored backup")?;
     let context = &Context {
         config,
         db: store.clone(),
@@ -124,9 +132,10 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     let server = drivers::start(context, server, drivers.clone());
     let server = customers::start(context, server);
     let server = directory::start(context, server);
+    let tasks = Tasks::new();
+    let server = access::start(context, server, drivers.clone(), &tasks);
     let server = privacy::start(context, server, drivers).bind().await?;
 
-    let tasks = Tasks::new();
     let shutdown = tasks.shutdown();
     Relay::new(pg.clone(), &config.kafka).start(&tasks);
     tasks.spawn(

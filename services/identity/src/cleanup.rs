@@ -10,6 +10,7 @@ use hexcab_types::Timestamp;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
+    access,
     database::Database,
     drivers::store::DriverStore,
     operators::store::OperatorStore,
@@ -121,6 +122,7 @@ impl Database {
                     .bind(now - LINKS_KEPT)
             })
             .await?;
+        access::store::delete_old_changes(self).await?;
         let operators = OperatorStore::new(self.clone());
         let drivers = DriverStore::new(self.clone());
         operators.delete_old_tries(now).await?;

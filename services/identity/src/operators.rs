@@ -26,7 +26,7 @@ use hexcab_proto::identity::v1::{
     recovery_code_service_server::RecoveryCodeServiceServer,
     single_sign_on_service_server::SingleSignOnServiceServer,
 };
-use hexcab_types::{OperatorRole, RequestId, Timestamp, id::FleetId};
+use hexcab_types::{OperatorId, OperatorRole, RequestId, Timestamp, id::FleetId};
 use uuid::Uuid;
 
 pub use self::config::OperatorsConfig;
@@ -36,7 +36,7 @@ use self::{
         recovery_codes::RecoveryCodeApi, single_sign_on::SingleSignOnApi,
     },
     invitation_mail::InvitationMail,
-    openid::Provider,
+    openid::{Provider, SingleSignOnConfig},
     passkeys::Passkeys,
     recovery_codes::RecoveryCodes,
     single_sign_on::SingleSignOns,
@@ -60,7 +60,7 @@ use crate::{
         passwords::Passwords,
         store::{
             actions::Action,
-            operator_links::{NewLink, SetUp},
+            operator_links::{CreatedLink, NewLink, SetUp},
             operators::{EnteredFactor, OperatorSignIn},
             tries::NewTry,
         },
@@ -144,6 +144,25 @@ pub(crate) fn start(
         }))
 }
 
+/// Gives `domain_role` to the administrators whom the single sign-on admitted without a named role.
+pub(crate) async fn replace_assumed_roles(
+    db: &Database,
+    config: &SingleSignOnConfig,
+    now: Timestamp,
+) -> Result<(), hexcab_pg::PgError> {
+    // With a claim, each sign-in sets the role.
+    let Some(role) = config.domain_role.filter(|_| config.role_claim.is_empty()) else {
+        return Ok(());
+    };
+    for operator in OperatorStore::new(db.clone())
+        .replace_assumed_roles(role, now)
+        .await?
+    {
+        tracing::info!(%operator, role = role.as_str(), "an administrator whom nobody had named has the role of their domain");
+    }
+    Ok(())
+}
+
 #[derive(Debug, Clone)]
 pub struct Invitation {
     pub request: RequestId,
@@ -151,9 +170,10 @@ pub struct Invitation {
     pub email: Option<Email>,
     /// The fleet for which they will work; none for the house.
     pub fleet: Option<FleetId>,
-    pub role: OperatorRole,
-    /// Whether an operator asked for it, so that the gateway records it.
-    pub by_operator: bool,
+    /// It may be missing for the first operator, and for somebody who is an operator.
+    pub role: Option<OperatorRole>,
+    /// The gateway records the invitation of an operator.
+    pub invited_by: Option<OperatorId>,
 }
 
 /// What an operator enters after they have opened their link.
@@ -200,8 +220,8 @@ impl Operators {
     /// link.
     ///
     /// # Errors
-    /// Returns an error when the link is for the first operator and there is one, or the database
-    /// is not available.
+    /// Returns an error when the link is for the first operator and there is one, a new operator
+    /// has no role, or the database is not available.
     pub async fn invite(&self, invitation: Invitation) -> Result<(String, Timestamp), Failure> {
         let now = self.clock.now();
         let new = NewLink {
@@ -209,16 +229,20 @@ impl Operators {
             request: invitation.request,
             created_at: now,
             expires_at: now + LINK_TTL,
-            action: (!invitation.by_operator).then(|| service_action(&invitation, now)),
+            action: invitation
+                .invited_by
+                .is_none()
+                .then(|| service_action(&invitation, now)),
             email: invitation.email,
             fleet: invitation.fleet,
             role: invitation.role,
+            invited_by: invitation.invited_by,
         };
-        let link = self
-            .store()
-            .create_link(&new)
-            .await?
-            .ok_or(Failure::OperatorExists)?;
+        let link = match self.store().create_link(&new).await? {
+            CreatedLink::Link(link) => link,
+            CreatedLink::OperatorExists => return Err(Failure::OperatorExists),
+            CreatedLink::RoleMissing => return Err(Failure::RoleMissing),
+        };
         let secret = operator_link::encode(link.id, &self.hash_key);
         Ok((secret, link.expires_at))
     }

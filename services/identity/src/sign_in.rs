@@ -44,14 +44,17 @@ use crate::{
     domain::{account::Role, hash_key::HashKey},
     sign_in::{
         domain::{
-            code::{CODE_TTL, CODES, Code},
+            code::{CODE_TTL, Code},
             installation::Installation,
             limits::{CodeLimits, LimitReached, Scope},
             rider_id,
             session::Session,
         },
         sender::{CodeMessage, Sender},
-        store::code_requests::{NewCode, Requested},
+        store::{
+            code_requests::{NewCode, Requested},
+            valid_codes::ValidCode,
+        },
     },
     status::Failure,
 };
@@ -134,8 +137,8 @@ impl SignIn {
     /// Returns an error when a limit is reached, the code could not be sent, or the database is not
     /// available.
     pub async fn send_code(&self, request: CodeRequest) -> Result<Timestamp, Failure> {
-        let code = Code::new(rand::random_range(0..CODES));
         let id = Uuid::now_v7();
+        let code = Code::derive(id, &self.hash_key);
         let now = self.clock.now();
         let new = NewCode {
             id,
@@ -163,6 +166,20 @@ impl SignIn {
         let sent = self.sender.send(&message).await;
         self.record(id, sent).await?;
         Ok(new.expires_at)
+    }
+
+    /// The newest valid code of each phone number and role, the newest first.
+    ///
+    /// # Errors
+    /// Returns an error when a provider sends the codes, or the database is not available.
+    pub async fn valid_codes(&self) -> Result<Vec<ValidCode>, Failure> {
+        if !self.sender.shows_codes() {
+            return Err(Failure::CodesNotShown);
+        }
+        Ok(self
+            .store()
+            .valid_codes(&self.hash_key, self.clock.now())
+            .await?)
     }
 
     /// Stores whether a code was sent.

@@ -32,6 +32,8 @@ pub enum Failure {
     CodesLimited(#[from] LimitReached),
     #[error("the code could not be sent; retry")]
     CodeNotSent,
+    #[error("a provider sends the codes (sender.kind), so only the phones have them")]
+    CodesNotShown,
     /// The sender says that this number gets no messages: it does not exist, is no mobile phone, or
     /// its owner has answered STOP.
     #[error(
@@ -66,6 +68,9 @@ pub enum Failure {
     OperatorExists,
     #[error("the first operator must choose an e-mail address")]
     EmailMissing,
+    /// An invitation of somebody who is not an operator names no role.
+    #[error("is required for a new operator: administrator, accountant, dispatcher or viewer")]
+    RoleMissing,
     /// The address, the password or the code of an operator is wrong.
     #[error("the e-mail address, the password or the code is wrong; each code works once")]
     PasswordOrCodeWrong,
@@ -84,6 +89,10 @@ pub enum Failure {
          remove operators"
     )]
     LastAdministrator,
+    #[error(
+        "your account is paused after a restore; ask the owner of the installation to run `hexcab paused`"
+    )]
+    AccessPaused,
     /// An operator without a password needs no recovery codes.
     #[error(
         "you have no password, and recovery codes work only together with one; another operator can make a one-time link \
@@ -142,6 +151,7 @@ impl From<Failure> for Status {
                 return with_retry(&status, reached.retry_after);
             }
             Failure::CodeNotSent => (Code::Unavailable, "CODE_NOT_SENT"),
+            Failure::CodesNotShown => (Code::FailedPrecondition, "CODES_NOT_SHOWN"),
             Failure::PhoneRefused => (Code::FailedPrecondition, "PHONE_REFUSED"),
             Failure::CodeWrong => (Code::Unauthenticated, "CODE_WRONG"),
             Failure::ExportsLimited { retry_after } => {
@@ -156,6 +166,7 @@ impl From<Failure> for Status {
             Failure::LinkInvalid => (Code::Unauthenticated, "LINK_INVALID"),
             Failure::OperatorExists => (Code::FailedPrecondition, "OPERATOR_EXISTS"),
             Failure::EmailMissing => return email_invalid(EmailInvalid),
+            Failure::RoleMissing => return FieldError::new("role", failure.to_string()).into(),
             Failure::PasswordOrCodeWrong => (Code::Unauthenticated, "PASSWORD_OR_CODE_WRONG"),
             Failure::SignInLimited { retry_after } => {
                 let code = Code::ResourceExhausted;
@@ -165,6 +176,7 @@ impl From<Failure> for Status {
             }
             Failure::OperatorNotFound => (Code::NotFound, "OPERATOR_NOT_FOUND"),
             Failure::LastAdministrator => (Code::FailedPrecondition, "LAST_ADMINISTRATOR"),
+            Failure::AccessPaused => (Code::FailedPrecondition, "ACCESS_PAUSED"),
             Failure::PasswordMissing => (Code::FailedPrecondition, "PASSWORD_MISSING"),
             Failure::KeyInvalid => (Code::Unauthenticated, "KEY_INVALID"),
             Failure::KeyNotFound => (Code::NotFound, "KEY_NOT_FOUND"),

@@ -277,8 +277,11 @@ impl Access {
         if self.objects(login.role()).is_none() {
             return Err(wrong_role(self.callers()));
         }
-        if login.role() == Role::Operator && !self.allows_role(login.operator_role) {
-            return Err(self.wrong_operator_role(login.operator_role));
+        if login.role() == Role::Operator {
+            let role = login.operator_role.ok_or_else(Problem::internal)?;
+            if !self.allows_role(role) {
+                return Err(self.wrong_operator_role(role));
+            }
         }
         match (self.scope(), login.scopes) {
             (Some(needed), Some(scopes)) if !scopes.contains(needed) => {
@@ -327,7 +330,10 @@ impl Login {
     /// number, on a route that has them. A person needs `trips:write`. For an API key, the scope of
     /// the route decides.
     pub fn may_read_rider_details(&self) -> bool {
-        self.scopes.is_some() || Scopes::of_role(self.operator_role).contains(Scope::TripsWrite)
+        self.scopes.is_some()
+            || self
+                .operator_role
+                .is_some_and(|role| Scopes::of_role(role).contains(Scope::TripsWrite))
     }
 
     pub const fn role(&self) -> Role {
@@ -363,7 +369,8 @@ mod tests {
         Ok(Login {
             user,
             fleet: None,
-            operator_role: OperatorRole::default(),
+            operator_role: None,
+            approval: None,
             scopes,
             session: None,
             until,
@@ -393,7 +400,10 @@ mod tests {
         }
         let all = key(&Scope::ALL);
         assert_eq!(reason(Access::OperatorInPerson.check(&all)), "WRONG_ROLE");
-        let person = login(User::Operator(id), None);
+        let person = login(User::Operator(id), None).map(|login| Login {
+            operator_role: Some(OperatorRole::Administrator),
+            ..login
+        });
         for access in [
             access,
             Access::UsersAndKeys(Scope::TripsWrite),
@@ -410,7 +420,7 @@ mod tests {
         let of_role = |role| {
             let login = login(User::Operator(id), None);
             login.map(|login| Login {
-                operator_role: role,
+                operator_role: Some(role),
                 ..login
             })
         };

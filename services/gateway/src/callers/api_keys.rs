@@ -1,8 +1,8 @@
 //! Authenticates other programs by their API key.
 //!
 //! Identity knows the keys. The gateway asks it about a key at most once per
-//! `auth.api_key_cache_ms`, so a key that has ended works for this time at most, and a key that is
-//! in use works for this time while identity is away.
+//! `auth.api_key_cache_ms`, so a key that is in use works for this time while identity is away.
+//! [`super::withdrawals`] has the keys that are revoked in between.
 //!
 //! In the other services, a key acts as the operator with the key's id.
 
@@ -10,7 +10,7 @@ use std::{net::IpAddr, time::Duration};
 
 use hexcab_proto::identity::v1::{ApiKey, FindApiKeyRequest};
 use hexcab_types::{
-    ApiKeyId, OperatorId, OperatorRole,
+    ApiKeyId, OperatorId,
     id::{FleetId, Named as _},
 };
 use moka::sync::Cache;
@@ -81,7 +81,8 @@ impl ApiKeys {
         Ok(Login {
             user: User::Operator(id),
             fleet,
-            operator_role: OperatorRole::default(),
+            operator_role: None,
+            approval: None,
             scopes: Some(scopes),
             session: None,
             until: Instant::now() + self.cached_for,

@@ -4,9 +4,12 @@
 //! Invariant: the role is part of the user's name in the token, so a rider's token is never
 //! accepted as a driver's. Whether a user may see a trip is checked where the trip is loaded.
 
-use std::{borrow::Cow, fmt, time::Duration};
+use std::{borrow::Cow, fmt, sync::Arc, time::Duration};
 
-use hexcab_chassis::{Clock, status, token::TokenError};
+use hexcab_chassis::{
+    Clock, status,
+    token::{DriverApproval, TokenError},
+};
 use hexcab_types::{DriverId, OperatorId, OperatorRole, RiderId, SessionId, id::FleetId};
 use http::{
     HeaderMap, Uri,
@@ -29,8 +32,10 @@ pub struct Login {
     /// The partner fleet to which an operator or API key is limited; none for the house
     /// ([`super::fleet_access`]).
     pub fleet: Option<FleetId>,
-    /// The role of an operator who signed in.
-    pub operator_role: OperatorRole,
+    /// The role of an operator who signed in; `None` for all other callers.
+    pub operator_role: Option<OperatorRole>,
+    /// What the token of a driver says about their approval.
+    pub approval: Option<Arc<DriverApproval>>,
     /// The scopes of an API key, and none for a position key, which is a login of its driver;
     /// `None` for a person.
     pub scopes: Option<Scopes>,
@@ -54,7 +59,7 @@ pub struct Account {
     pub user: User,
     /// The partner fleet to which an operator is limited; none for the house.
     pub fleet: Option<FleetId>,
-    pub operator_role: OperatorRole,
+    pub operator_role: Option<OperatorRole>,
 }
 
 impl Account {
@@ -72,8 +77,11 @@ impl Account {
             user,
             fleet: fleet.map(FleetId::new).transpose().ok()?,
             operator_role: match role {
-                Some(role) => OperatorRole::parse(&role.to_uppercase())?,
-                None => OperatorRole::default(),
+                Some(role) => Some(OperatorRole::parse(&role.to_uppercase())?),
+                None => user
+                    .operator()
+                    .is_ok()
+                    .then_some(OperatorRole::Administrator),
             },
         })
     }
@@ -182,6 +190,7 @@ pub fn login(keys: &UserKeys, token: Option<&str>) -> Result<Login, Problem> {
         user,
         fleet,
         operator_role,
+        approval: claims.approval.map(Arc::new),
         scopes: None,
         session: claims.sid.and_then(|name| {
             let id = SessionId::from_name(&name).ok()?;
@@ -274,7 +283,7 @@ mod tests {
             let account = Account::from_name(&name).unwrap();
             assert_eq!(
                 (account.fleet, account.operator_role),
-                (fleet, operator_role),
+                (fleet, Some(operator_role)),
                 "{name}"
             );
             // A gateway that does not know fleets or roles refuses them.

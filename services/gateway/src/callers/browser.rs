@@ -1,7 +1,7 @@
 //! Authenticates browsers by a cookie, so that their scripts hold no token.
 //!
 //! The cookie has a secret, and identity knows whose it is. The gateway asks it at most once per
-//! `auth.session_cache_ms`, so a session that has ended works for this time at most.
+//! `auth.session_cache_ms`. [`super::withdrawals`] has the sessions that end in between.
 //!
 //! Pages of other websites can make a browser send requests with its cookies. Three things protect
 //! from them:
@@ -94,6 +94,7 @@ impl BrowserSessions {
             user: account.user,
             fleet: account.fleet,
             operator_role: account.operator_role,
+            approval: None,
             scopes: None,
             session: Some(LoginSession {
                 id,
@@ -103,6 +104,7 @@ impl BrowserSessions {
         })
     }
 
+    /// Waits until a session is over. Identity does not report one that expires.
     pub async fn ended(&self, peers: &Peers, session: SessionId) {
         sleep(self.cached_for).await;
         while is_open(peers, session).await {
@@ -110,8 +112,8 @@ impl BrowserSessions {
         }
     }
 
-    /// Forgets a session that has ended, or all sessions of the user. Other gateways forget it when
-    /// it expires in their cache.
+    /// Forgets a session that has ended, or all sessions of the user. The user's next request can
+    /// arrive before identity's report.
     pub fn forget(&self, user: User, session: Option<SessionId>) {
         let is_over = move |_: &[u8; 32], known: &KnownSession| {
             known.account.user == user && session.is_none_or(|session| session == known.id)

@@ -4,14 +4,14 @@
 //! `Authorization: Bearer …` too.
 //!
 //! Identity knows the keys. The gateway asks it about a key at most once per [`REPLACED_AFTER`].
-//! While identity is away, the last answer counts, so that no position is lost. A key that has
-//! ended works for this time at most.
+//! While identity is away, the last answer counts, so that no position is lost. Identity reports
+//! revoked keys immediately.
 
 use std::{net::IpAddr, sync::Arc, time::Duration};
 
 use axum::extract::{FromRequestParts, Request};
 use hexcab_proto::identity::v1::{FindPositionKeyRequest, PositionKey};
-use hexcab_types::{DriverId, OperatorRole};
+use hexcab_types::{DriverId, PositionKeyId};
 use http::request::Parts;
 use moka::sync::Cache;
 use sha2::{Digest as _, Sha256};
@@ -52,6 +52,7 @@ pub fn in_path(route: &str, request: &Request) -> Option<String> {
 /// What a key says about the driver who has it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KnownKey {
+    id: PositionKeyId,
     /// The driver whose position it can write.
     pub driver: DriverId,
     /// Where the driver works.
@@ -96,7 +97,8 @@ impl PositionKeys {
         let login = Login {
             user: User::Driver(key.driver),
             fleet: None,
-            operator_role: OperatorRole::default(),
+            operator_role: None,
+            approval: None,
             scopes: Some(Scopes::default()),
             session: None,
             until: Instant::now() + REPLACED_AFTER,
@@ -137,6 +139,15 @@ impl PositionKeys {
         Ok(key)
     }
 
+    pub fn revoke(&self, keys: Vec<PositionKeyId>) {
+        if keys.is_empty() {
+            return;
+        }
+        self.0
+            .invalidate_entries_if(move |_, answer| keys.contains(&answer.key.id))
+            .expect("the cache supports invalidation closures");
+    }
+
     /// Forgets the keys of a driver, because they have changed. Other gateways ask identity again
     /// when their answer is too old.
     pub fn forget(&self, driver: DriverId) {
@@ -167,6 +178,7 @@ async fn ask(peers: &Peers, secret: &str) -> Result<KnownKey, Problem> {
 
 fn read(key: &PositionKey) -> Option<KnownKey> {
     Some(KnownKey {
+        id: PositionKeyId::from_name(&key.name).ok()?,
         driver: DriverId::from_name(&key.driver).ok()?,
         city: key.city.clone(),
         available: key.available,

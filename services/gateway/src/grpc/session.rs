@@ -45,22 +45,28 @@ impl DriverAppService for DriverApp {
         &self,
         request: Request<Streaming<OpenSessionRequest>>,
     ) -> Result<Response<Self::OpenSessionStream>, Status> {
-        let (driver, until) = self
+        let (driver, login) = self
             .caller(OPEN_SESSION, &request)
-            .and_then(|login| Ok((login.user.driver()?, login.until)))
+            .and_then(|login| Ok((login.user.driver()?, login)))
             .map_err(|problem| problem.grpc())?;
         let city = self
             .city(request.metadata())
             .map_err(|problem| problem.grpc())?;
-        let opened = DriverSession::open(self.0.driver_context.clone(), driver, until, &city).await;
-        let (mut session, messages) = opened.map_err(|problem| problem.grpc())?;
-        session.allow_renewal(self.0.user_keys.clone());
+        let opened =
+            DriverSession::open(self.0.driver_context.clone(), driver, login.until, &city).await;
+        let (session, messages) = opened.map_err(|problem| problem.grpc())?;
         let close_signal = session.close_signal();
         let incoming = incoming_messages(request.into_inner(), close_signal.clone());
         // Commands that have arrived before are completed: the driver may be in a car without a
         // network.
         let closed = close_signal.clone();
-        let incoming = incoming.take_until(async move { closed.closed().await });
+        let withdrawals = self.0.withdrawals.clone();
+        let incoming = incoming.take_until(async move {
+            tokio::select! {
+                _ = closed.closed() => {}
+                () = withdrawals.outdated(&login) => closed.close(CloseReason::TokenExpired),
+            }
+        });
         // In a task, because tonic drops the response stream when the app leaves.
         self.0.tasks.spawn("driver-session", async move {
             session.handle_received(incoming.boxed()).await;
@@ -84,7 +90,9 @@ impl DriverApp {
     /// caller may make it.
     fn caller<T>(&self, rpc: &str, request: &Request<T>) -> Result<Login, Problem> {
         let headers = request.metadata().as_ref();
-        let login = auth::login(&self.0.user_keys, auth::bearer(headers));
+        let login = auth::login(&self.0.user_keys, auth::bearer(headers))
+            .and_then(|login| self.0.withdrawals.apply(login))
+            .inspect(|login| self.0.profiles.note_token(login));
         match &login {
             Ok(login) => self.0.limits.count(login.user)?,
             Err(_) => {
@@ -145,6 +153,7 @@ fn incoming_messages(
             }
         },
     )
+    .filter_map(std::future::ready)
 }
 
 /// The messages to the app, followed by an error status unless the app closed the session.

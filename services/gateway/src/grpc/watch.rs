@@ -32,7 +32,8 @@ use crate::{
     views::trip::{OperatorTripView, TripView},
 };
 
-/// How often the API key of a stream is checked. Most checks read the cache of keys.
+/// How often the API key of a stream is checked, in case identity's report of a revocation is
+/// lost. Most checks read the cache of keys.
 const KEY_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// An API key does not expire, and no trip is booked so far ahead.
 const KEY_STREAM_MAX: Duration = Duration::from_secs(2 * 365 * 24 * 60 * 60);
@@ -66,7 +67,7 @@ pub(super) async fn open(
         .await?;
     gateway.tasks.spawn(
         "watch",
-        keep_registered(guard, gateway.clone(), key, address),
+        keep_registered(guard, gateway.clone(), login.clone(), key, address),
     );
     let viewer = Box::new(Viewer {
         gateway,
@@ -85,12 +86,14 @@ pub(super) async fn open(
 async fn keep_registered(
     guard: SessionGuard<TripId, Update>,
     gateway: Arc<Gateway>,
+    login: Login,
     key: Option<String>,
     address: IpAddr,
 ) -> anyhow::Result<()> {
     let close_signal = guard.close_signal();
     tokio::select! {
         _ = close_signal.closed() => {}
+        () = gateway.withdrawals.outdated(&login) => close_signal.close(CloseReason::TokenExpired),
         () = revoked(&gateway, key, address) => close_signal.close(CloseReason::TokenExpired),
     }
     Ok(())

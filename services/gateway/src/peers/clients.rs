@@ -24,6 +24,7 @@ macro_rules! clients {
 }
 
 clients! {
+    AccessChanges = identity::access_service_client::AccessServiceClient;
     Accounts = identity::identity_service_client::IdentityServiceClient;
     Alerts = notification::alert_service_client::AlertServiceClient;
     ApiKeys = identity::api_key_service_client::ApiKeyServiceClient;
@@ -79,6 +80,8 @@ clients! {
 
 #[derive(Clone)]
 pub struct IdentityPeers {
+    /// Without a timeout, for a stream that stays open.
+    pub(crate) access_changes: AccessChanges,
     /// Codes, sign-in and sessions of riders and drivers.
     pub accounts: Peer<Accounts>,
     pub api_keys: Peer<ApiKeys>,
@@ -117,8 +120,9 @@ pub struct IdentityPeers {
 
 impl IdentityPeers {
     /// `patient` is for calls that wait for a provider or hash a password.
-    pub(super) fn new(channel: &Channel, patient: &Channel) -> Self {
+    pub(super) fn new(channel: &Channel, patient: &Channel, endless: Channel) -> Self {
         Self {
+            access_changes: Client::through(endless),
             accounts: Peer::new(patient),
             api_keys: Peer::new(channel),
             audit: Peer::new(channel),

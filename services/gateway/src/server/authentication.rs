@@ -22,7 +22,7 @@ pub(super) async fn authenticate(
     client: IpAddr,
 ) -> Result<Login, Problem> {
     let Gateway { peers, limits, .. } = gateway;
-    match credentials(gateway, request, route, needs_token) {
+    let login = match credentials(gateway, request, route, needs_token) {
         Credentials::PositionKey(key) => {
             let found = gateway
                 .position_keys
@@ -35,8 +35,9 @@ pub(super) async fn authenticate(
         }
         Credentials::ApiKey(key) => gateway.api_keys.login(peers, limits, &key, client).await,
         Credentials::Browser(secret) => gateway.browsers.login(peers, limits, secret, client).await,
-        Credentials::Checked(login) => login,
-    }
+        Credentials::Checked(login) => login.inspect(|login| gateway.profiles.note_token(login)),
+    };
+    gateway.withdrawals.apply(login?)
 }
 
 /// How the caller authenticates.

@@ -25,7 +25,7 @@ impl CloseReason {
             ),
             Self::TokenExpired => problem(
                 StatusCode::UNAUTHORIZED,
-                "the token has expired; open another stream with a new token",
+                "the token has expired or was withdrawn; open another stream with a new token",
             ),
             Self::MessageTooLong => problem(
                 StatusCode::BAD_REQUEST,

@@ -54,6 +54,7 @@ use crate::{
         limits::RateLimits,
         request_ids,
         user_keys::UserKeys,
+        withdrawals::Withdrawals,
     },
     cities::ShownCities,
     peers::Peers,
@@ -72,6 +73,8 @@ const BUSY_PING_INTERVAL_S: u32 = 8;
 
 /// What the sessions of all drivers share.
 pub struct DriverContext {
+    pub user_keys: Arc<UserKeys>,
+    pub withdrawals: Arc<Withdrawals>,
     pub drivers: Arc<DriverSessions>,
     pub snapshots: Arc<Snapshots>,
     pub messages: Arc<MessageFeed>,
@@ -112,8 +115,6 @@ pub struct DriverSession {
     ping_queue: Arc<PingQueue>,
     /// How often the app sends positions, as far as it knows.
     ping_interval_s: AtomicU32,
-    /// Without them, the token cannot be renewed.
-    user_keys: Option<Arc<UserKeys>>,
 }
 
 impl DriverSession {
@@ -144,15 +145,9 @@ impl DriverSession {
                 guard: connected.guard,
                 ping_queue,
                 ping_interval_s: AtomicU32::new(PING_INTERVAL_S),
-                user_keys: None,
             },
             connected.messages,
         ))
-    }
-
-    /// Lets the app send newer tokens, which are verified with these keys.
-    pub(crate) fn allow_renewal(&mut self, keys: Arc<UserKeys>) {
-        self.user_keys = Some(keys);
     }
 
     pub fn close_signal(&self) -> CloseSignal {
@@ -293,14 +288,13 @@ impl DriverSession {
     /// A new connection would cost a snapshot, and on another replica all checks of the driver.
     fn renew(&self, token: &str) -> Result<(), Problem> {
         self.context.limits.count(self.user())?;
-        let keys = self.user_keys.as_deref().ok_or_else(|| {
-            message::invalid("this session cannot be renewed; connect again with the new token")
-        })?;
-        let login = auth::login(keys, Some(token))?;
+        let login = auth::login(&self.context.user_keys, Some(token))?;
+        let login = self.context.withdrawals.apply(login)?;
         if login.user != self.user() {
             let detail = "the token is that of another user; connect again with it";
             return Err(Problem::unauthenticated("TOKEN_INVALID", detail));
         }
+        self.context.profiles.note_token(&login);
         self.guard.close_signal().extend(login.until);
         Ok(())
     }

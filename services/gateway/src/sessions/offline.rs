@@ -9,7 +9,7 @@ use hexcab_types::DriverId;
 
 use crate::{api::problem::Problem, call, peers::Peers};
 
-pub(super) async fn set_offline(peers: &Peers, driver: DriverId) -> Result<(), Problem> {
+pub(crate) async fn set_offline(peers: &Peers, driver: DriverId) -> Result<(), Problem> {
     let last = peers.driver_position(driver).await?;
     let Some(ping) = offline_ping(driver, &last) else {
         return Ok(());

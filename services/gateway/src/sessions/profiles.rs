@@ -1,10 +1,10 @@
 //! What identity knows about drivers: whether they may go online, which products their vehicle
 //! serves, and what their riders see.
 //!
-//! An answer is used for at most a minute. While identity is unavailable or busy, the last answer
-//! counts, and drivers without one may go online: a fleet that cannot drive costs more than an
-//! expired document. Drivers without an account, whose tokens come from another sign-in service,
-//! are never restricted.
+//! Identity reports changes immediately, and an answer is used for at most a minute. While identity
+//! is unavailable or busy, the last answer counts, or else the approval in the driver's access token
+//! (`tokens`). A driver with neither may not go online. Drivers without an account, whose tokens
+//! come from another sign-in service, are never restricted.
 //!
 //! Invariant: no position waits for identity. A session asks in the background, and `refresh`
 //! renews the answers about drivers who stay online.
@@ -12,7 +12,7 @@
 use std::{sync::Arc, time::Duration};
 
 use chrono::{NaiveDate, NaiveTime, TimeDelta};
-use hexcab_chassis::{Clock, Tasks};
+use hexcab_chassis::{Clock, Tasks, status};
 use hexcab_proto::{
     identity::v1::Driver,
     location::v1::{DriverStatus, Ping},
@@ -24,10 +24,14 @@ use parking_lot::Mutex;
 use tokio::{sync::Semaphore, time::Instant};
 use tonic::{Code, Status};
 
-use self::{expiry::Expiry, vehicles::Vehicles};
+use self::{expiry::Expiry, tokens::Tokens, vehicles::Vehicles};
 use super::{attention::Attention, per_driver::PerDriver, shifts::Shifts, trip_state::is_driven};
 use crate::{
-    api::{problem::Problem, text::non_empty},
+    api::{
+        problem::{DOMAIN, Problem},
+        text::non_empty,
+    },
+    callers::auth::Login,
     peers::Peers,
     views::driver::DriverProfileView,
 };
@@ -35,6 +39,7 @@ pub(crate) use refresh::REFRESH_INTERVAL;
 
 mod expiry;
 mod refresh;
+mod tokens;
 mod vehicles;
 
 /// Age after which an answer is replaced. Positions arrive every few seconds, so no answer is used
@@ -72,9 +77,24 @@ pub struct Profile {
     expired_at: Option<Timestamp>,
     next_expiry: Option<Expiry>,
     seen_by_riders: Option<DriverProfileView>,
+    /// That of the driver's application; 0 without one.
+    version: i32,
 }
 
 impl Profile {
+    /// A driver of whose approval there is no evidence.
+    fn unknown() -> Self {
+        let detail = "the driver's approval cannot be checked at the moment; try again";
+        Self {
+            refusal: Some(status::unavailable(DOMAIN, detail).into()),
+            ..Self::default()
+        }
+    }
+
+    fn has_account(&self) -> bool {
+        self.features.is_some()
+    }
+
     /// Whether the vehicle serves the product, and offers everything that a trip needs.
     pub fn serves(&self, product: &str, needs: &[String]) -> bool {
         let has = |need: &String| {
@@ -89,9 +109,10 @@ impl Profile {
     /// Checks that the driver may go online, now or later.
     ///
     /// # Errors
-    /// 403 MAY_NOT_DRIVE, with all reasons in words.
+    /// 403 MAY_NOT_DRIVE, with all reasons in words, or 503 while the approval is unknown.
     pub fn check_approved(&self) -> Result<(), Problem> {
         match &self.refusal {
+            Some(unknown) if unknown.status.is_server_error() => Err(unknown.clone()),
             Some(refusal) => Err(refused("MAY_NOT_DRIVE", refusal.detail.clone())),
             None => Ok(()),
         }
@@ -112,7 +133,8 @@ impl Profile {
     /// begins. `shift_start` returns when the current shift began.
     ///
     /// # Errors
-    /// 403 with the reason why the driver may not go online, or PRODUCT_NOT_ALLOWED.
+    /// 403 with the reason why the driver may not go online, or PRODUCT_NOT_ALLOWED. 503 while the
+    /// approval is unknown.
     pub fn check(
         &self,
         ping: &mut Ping,
@@ -168,7 +190,11 @@ impl From<&Driver> for Profile {
         Self {
             refusal: first.map(|first| refused(&first.reason, details.join("; "))),
             expired_at,
-            next_expiry: driver.next_to_expire.as_ref().and_then(Expiry::new),
+            next_expiry: driver
+                .next_to_expire
+                .as_ref()
+                .and_then(|document| Expiry::new(&document.kind, &document.expire_date)),
+            version: driver.version,
             plate: vehicle
                 .filter(|_| may_drive)
                 .map(|vehicle| vehicle.plate.clone()),
@@ -199,6 +225,7 @@ fn expired_at(driver: &Driver) -> Option<Timestamp> {
 #[derive(Debug)]
 struct Answers {
     known: PerDriver<Known>,
+    tokens: Tokens,
     /// Identity is not called before this time.
     unavailable_until: Mutex<Option<Instant>>,
     questions: Semaphore,
@@ -225,6 +252,7 @@ impl Default for Answers {
     fn default() -> Self {
         Self {
             known: PerDriver::new(KEPT_IDLE),
+            tokens: Tokens::default(),
             unavailable_until: Mutex::default(),
             questions: Semaphore::new(QUESTIONS_MAX),
         }
@@ -237,6 +265,34 @@ impl Answers {
         self.known
             .read(driver, |known| known.profile.clone())
             .unwrap_or_default()
+    }
+
+    /// The profile that decides whether a driver may work.
+    fn current(&self, driver: DriverId) -> Arc<Profile> {
+        match self.known.read(driver, |known| known.profile.clone()) {
+            Some(answer) if answer.has_account() => answer,
+            answer => self
+                .tokens
+                .profile(driver)
+                .or(answer)
+                .unwrap_or_else(|| Arc::new(Profile::unknown())),
+        }
+    }
+
+    /// Does not postpone the next question, which also exchanges the driver's hours of work.
+    fn update_from_stream(&self, driver: DriverId, profile: Profile) {
+        let known = self.known.peek(driver);
+        // The response to a later change can overtake the stream. An erased driver has version 0.
+        if known
+            .as_ref()
+            .is_some_and(|known| (1..known.profile.version).contains(&profile.version))
+        {
+            return;
+        }
+        let due = known.map_or_else(Instant::now, |known| {
+            known.replace_at.min(replace_at(&profile))
+        });
+        self.put(driver, Arc::new(profile), due);
     }
 
     fn store(&self, driver: DriverId, profile: Profile) {
@@ -300,7 +356,7 @@ impl Answers {
             }
             Err(status) => {
                 let error = status.message();
-                tracing::warn!(code = ?status.code(), error, "identity does not answer; drivers can go online without it");
+                tracing::warn!(code = ?status.code(), error, "identity does not answer; its last answers and the approvals in tokens count");
                 *self.unavailable_until.lock() = Some(Instant::now() + OUTAGE_PAUSE);
             }
         }
@@ -332,6 +388,30 @@ impl Profiles {
         self.answers.store(driver, profile);
     }
 
+    /// Stores a profile that identity has reported.
+    pub fn update_from_stream(&self, driver: DriverId, profile: Profile) {
+        self.answers.update_from_stream(driver, profile);
+    }
+
+    /// Keeps what an access token says about its driver.
+    pub fn note_token(&self, login: &Login) {
+        self.answers.tokens.note(login);
+    }
+
+    /// Checks that a driver has not lost their approval since they got an offer. The offer shows
+    /// that they had one, so no answer from identity is needed.
+    ///
+    /// # Errors
+    /// 403 MAY_NOT_DRIVE.
+    pub fn check_may_accept(&self, driver: DriverId) -> Result<(), Problem> {
+        let profile = self.answers.last(driver);
+        // An expired document does not end a shift.
+        if profile.expired_at.is_some() {
+            return Ok(());
+        }
+        profile.check_approved()
+    }
+
     /// Checks a position of a driver, and counts it for their shift. Returns what the driver
     /// offers.
     ///
@@ -343,7 +423,7 @@ impl Profiles {
         city: &str,
         ping: &mut Ping,
     ) -> Result<Arc<[String]>, Problem> {
-        let profile = self.answers.last(driver);
+        let profile = self.answers.current(driver);
         profile.check(ping, || self.shifts.start(driver, city))?;
         if ping.status() == DriverStatus::Available
             && let Some(expiry) = &profile.next_expiry
@@ -375,10 +455,14 @@ impl Profiles {
         // A caller who needs the first answer about a driver also asks without a permit.
         let permit = self.answers.questions.try_acquire().ok();
         async move {
+            let before = self.answers.last(driver).version;
             let asked = self.peers.driver(driver);
             // Work is reported as often as the profile is replaced, and so needs no timer.
             let (answer, ()) = tokio::join!(asked, self.shifts.report_work(driver));
-            self.answers.handle(driver, answer);
+            // A change that has arrived meanwhile can be newer than the answer.
+            if answer.is_err() || self.answers.last(driver).version == before {
+                self.answers.handle(driver, answer);
+            }
             drop(permit);
         }
     }
@@ -387,7 +471,7 @@ impl Profiles {
         if self.answers.is_due(driver) {
             self.ask(driver).await;
         }
-        self.answers.last(driver)
+        self.answers.current(driver)
     }
 
     /// Asks identity about the driver of a trip, so that [`Self::seen_driver`] has the answer.
@@ -549,7 +633,7 @@ mod tests {
             !profiles.is_due(other),
             "identity is not called in an outage"
         );
-        assert_eq!(*profiles.last(other), Profile::default());
+        assert_eq!(*profiles.current(other), Profile::unknown());
         pass(10).await;
         assert!(profiles.is_due(id) && profiles.is_due(other));
         profiles.handle(id, Err(Status::not_found("no account")));

@@ -52,7 +52,8 @@ hexcab_types::text_enum! {
         MessageTooLong = "MESSAGE_TOO_LONG",
         /// The app sent data that breaks the WebSocket or gRPC protocol.
         MessageBroken = "MESSAGE_BROKEN",
-        /// The token of the session expired. The app can connect again with a new one.
+        /// The token of the session expired, or its access was withdrawn. The app can connect again
+        /// with a new one.
         TokenExpired = "TOKEN_EXPIRED",
         /// The gateway is shutting down. The app can connect again.
         ShuttingDown = "SHUTTING_DOWN",

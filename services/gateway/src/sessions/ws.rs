@@ -30,7 +30,7 @@ use super::{
     registry::{CloseReason, CloseSignal},
 };
 use crate::{
-    callers::{auth::LoginSession, browser::BrowserSessions},
+    callers::{auth::Login, browser::BrowserSessions, withdrawals::Withdrawals},
     config::SessionConfig,
     peers::Peers,
 };
@@ -218,21 +218,28 @@ fn close_code(reason: CloseReason) -> u16 {
     }
 }
 
-/// Runs a WebSocket, and closes it when the browser's session has ended.
+/// Runs a WebSocket, and closes it when its session has ended or its operator has another role.
 pub async fn run_until_signed_out(
+    withdrawals: &Withdrawals,
     browsers: &BrowserSessions,
     peers: &Peers,
-    session: Option<LoginSession>,
+    login: &Login,
     close_signal: CloseSignal,
     socket: impl Future<Output = ()>,
 ) {
-    let Some(session) = session.filter(|session| session.is_browser) else {
-        return socket.await;
+    let expired = async {
+        match login.session.filter(|session| session.is_browser) {
+            Some(session) => Box::pin(browsers.ended(peers, session.id)).await,
+            None => pending().await,
+        }
     };
-    let ended = async {
-        browsers.ended(peers, session.id).await;
+    let ended = with_own_waker(async {
+        tokio::select! {
+            () = withdrawals.outdated(login) => {}
+            () = expired => {}
+        }
         close_signal.close(CloseReason::TokenExpired);
-    };
+    });
     futures::pin_mut!(ended, socket);
     // After the signal, the socket still has to send its close frame.
     if let Either::Left(((), socket)) = select(ended, socket).await {

@@ -109,7 +109,7 @@ impl DriverService for FakeServer {
 }
 
 /// An approved driver with a large white car.
-fn ana(name: &str) -> Driver {
+pub fn ana(name: &str) -> Driver {
     let vehicle = Vehicle {
         plate: "7ABC123".to_owned(),
         make: "Toyota".to_owned(),
@@ -133,7 +133,7 @@ fn ana(name: &str) -> Driver {
     }
 }
 
-fn suspended(name: &str) -> Driver {
+pub fn suspended(name: &str) -> Driver {
     Driver {
         state: DriverState::Suspended.into(),
         suspension_reason: "fraud".to_owned(),
@@ -150,7 +150,7 @@ fn position(status: &str) -> Value {
 }
 
 impl Harness {
-    fn put_driver(&self, driver: Driver) {
+    pub fn put_driver(&self, driver: Driver) {
         let name = driver.name.clone();
         self.peers.drivers.lock().insert(name, driver);
     }
@@ -376,4 +376,35 @@ async fn a_decision_of_an_operator_counts_at_once() {
         let call = harness.peers.calls(method).remove(0);
         assert!(call.body.contains(&operator), "{call:?}");
     }
+}
+
+#[tokio::test]
+async fn a_file_of_drivers_gets_a_response_of_limited_size() {
+    let harness = Harness::open().await;
+    let operator = harness.user(&format!("operators/{}", uuid::Uuid::new_v4()));
+    let read = async |file: String| {
+        let response = harness
+            .client
+            .post(harness.url("/v1/operator/driver-files"))
+            .bearer_auth(&operator.token)
+            .body(file)
+            .send()
+            .await
+            .unwrap();
+        response.json::<serde_json::Value>().await.unwrap()
+    };
+    let wrong = format!("{},Ana\n", "x".repeat(1_000)).repeat(150);
+    let file = read(format!("phone,first_name\n{wrong}+14155550100,Ana")).await;
+    assert_eq!(file["problem_count"], 150);
+    assert_eq!(file["problems"].as_array().unwrap().len(), 100);
+    assert_eq!(file["lines"][0]["line"], 152);
+    assert!(file.to_string().len() < 60_000);
+
+    let wide = read(format!("phone,first_name{}", ",x".repeat(999))).await;
+    assert!(
+        wide["detail"]
+            .as_str()
+            .unwrap()
+            .contains("the limit is 1000")
+    );
 }

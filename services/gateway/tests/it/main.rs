@@ -68,4 +68,5 @@ mod trip_details;
 mod trip_search;
 mod waiting;
 mod web_api;
+mod withdrawals;
 mod work;

@@ -177,6 +177,20 @@ impl ApiKeyService for FakeServer {
         Ok(Response::new(pb::EndApiKeyResponse {}))
     }
 
+    async fn set_api_key_customers(
+        &self,
+        request: Request<pb::SetApiKeyCustomersRequest>,
+    ) -> GrpcResult<pb::SetApiKeyCustomersResponse> {
+        let request = self.0.record("set_api_key_customers", request)?;
+        let key = pb::ApiKey {
+            customers: request.customers,
+            ..key("hexcab_key_orders:write")
+        };
+        Ok(Response::new(pb::SetApiKeyCustomersResponse {
+            key: Some(key),
+        }))
+    }
+
     async fn find_api_key(
         &self,
         request: Request<pb::FindApiKeyRequest>,
@@ -328,7 +342,9 @@ async fn operators_manage_each_other_and_api_keys() {
     let listed = ana.get("/v1/operator/operators").await;
     assert_eq!(listed.body["operators"][0]["email"], "ana@example.com");
     let path = "/v1/operator/operators";
-    let invited = ana.post(path, json!({"email": "bo@example.com"})).await;
+    let invited = ana
+        .post(path, json!({"email": "bo@example.com", "role": "viewer"}))
+        .await;
     assert_eq!(invited.status, 201, "{invited:?}");
     assert_eq!(invited.body["link"], "/v1/operator/link#s3cret");
     let call = harness.peers.calls("invite_operator").remove(0);
@@ -514,6 +530,39 @@ async fn an_operator_can_act_while_the_audit_log_is_away() {
     let method = "POST /v1/operator/trips/{id}/end";
     let later = eventually(async || recorded(&harness).pop()).await;
     assert_eq!(later, action(OPERATOR, method, &ride.name, 200, ""));
+}
+
+#[tokio::test]
+async fn no_money_moves_while_the_audit_log_is_away() {
+    let ride = trip(State::Completed, 1);
+    for (path, method) in [
+        (
+            format!("trips/{}/refund", id(&ride.name)),
+            "trips/{id}/refund",
+        ),
+        (
+            format!("trips/{}/settle", id(&ride.name)),
+            "trips/{id}/settle",
+        ),
+        ("payouts".to_owned(), "payouts"),
+        ("rules/changes".to_owned(), "rules/changes"),
+    ] {
+        let harness = Harness::open().await;
+        harness.peers.put(&ride);
+        for _ in 0..3 {
+            let away = refuse(Code::Unavailable, "DEPENDENCY_UNAVAILABLE");
+            harness.peers.fail_next("record_action", away);
+        }
+        let operator = harness.user(OPERATOR);
+        let refused = operator
+            .post(&format!("/v1/operator/{path}"), json!({"note": "test"}))
+            .await;
+        let detail = refused.body["detail"].to_string();
+        refused.refused(503, "DEPENDENCY_UNAVAILABLE");
+        assert!(detail.contains("audit log"), "{detail}");
+        let attempt = eventually(async || recorded(&harness).pop()).await;
+        assert_eq!(attempt.1, format!("POST /v1/operator/{method}"));
+    }
 }
 
 #[tokio::test]

@@ -20,7 +20,8 @@ use hexcab_chassis::{Tasks, status};
 use hexcab_proto::{
     dispatch::v1::{SuggestionMade, dispatch_service_server::DispatchServiceServer},
     identity::v1::{
-        Action, Driver, SigningKey, WorkSpan, api_key_service_server::ApiKeyServiceServer,
+        Action, Driver, SigningKey, WatchAccessResponse, WorkSpan,
+        access_service_server::AccessServiceServer, api_key_service_server::ApiKeyServiceServer,
         audit_service_server::AuditServiceServer, contact_service_server::ContactServiceServer,
         customer_service_server::CustomerServiceServer,
         directory_service_server::DirectoryServiceServer,
@@ -143,6 +144,9 @@ pub struct Peers {
     pub handed: Mutex<HashSet<(String, String)>>,
     /// When drivers were at work.
     pub work: Mutex<Vec<WorkSpan>>,
+    /// The first call of `WatchAccess` takes this stream.
+    pub access_changes:
+        Mutex<Option<futures::channel::mpsc::UnboundedReceiver<WatchAccessResponse>>>,
     /// Who owns which object, in tests of access.
     pub owners: Owners,
     calls: Mutex<Vec<Call>>,
@@ -247,6 +251,7 @@ pub async fn serve_on(peers: Arc<Peers>, tasks: &Tasks, listener: TcpListener) -
         .add_service(SingleSignOnServiceServer::new(server.clone()))
         .add_service(FleetServiceServer::new(server.clone()))
         .add_service(HandoverServiceServer::new(server.clone()))
+        .add_service(AccessServiceServer::new(server.clone()))
         .add_service(ApiKeyServiceServer::new(server.clone()))
         .add_service(PositionKeyServiceServer::new(server.clone()))
         .add_service(PrivacyServiceServer::new(server.clone()))

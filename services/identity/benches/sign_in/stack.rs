@@ -139,6 +139,7 @@ impl Stack {
                 hash_key.clone(),
                 &Secret::new(private.clone()),
             )?,
+            drivers: hexcab_identity::drivers::DriversConfig::default(),
         };
         let sign_in = SignIn {
             store,

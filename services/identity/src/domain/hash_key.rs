@@ -16,6 +16,8 @@ const ID: usize = 16;
 pub enum Purpose {
     /// A sign-in code.
     Code,
+    /// What a sign-in code is made from.
+    CodeDigits,
     RefreshToken,
     /// The secret of an operator's one-time link.
     OperatorLink,
@@ -114,6 +116,7 @@ impl HashKey {
             Purpose::Installation => 14,
             Purpose::DeskKey => 15,
             Purpose::NewRider => 16,
+            Purpose::CodeDigits => 17,
         };
         let mut hmac = self.0.clone();
         hmac.update(&[purpose]);

@@ -15,7 +15,10 @@ use hexcab_types::{OperatorRole, Timestamp};
 use jsonwebtoken::jwk::Jwk;
 use parking_lot::Mutex;
 use reqwest::{Client, RequestBuilder, Url, redirect};
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde::{
+    Deserialize, Deserializer, Serialize,
+    de::{DeserializeOwned, IntoDeserializer as _},
+};
 use serde_json::Value;
 
 use self::signature::verify;
@@ -50,13 +53,15 @@ pub struct SingleSignOnConfig {
     /// The label of the button.
     pub label: String,
     /// Everybody whose verified address is in this domain is an operator, such as `rides.example`.
-    /// Without it, operators are invited.
+    /// It needs `domain_role` or `role_claim`. Without it, operators are invited.
     pub domain: String,
     /// The claim of the ID token that must contain `domain`, in addition to the address. By
     /// default, this is `hd` for Google, and the address is enough for other providers.
     pub domain_claim: String,
-    /// The role of everybody who becomes an operator because of `domain`.
-    pub domain_role: OperatorRole,
+    /// The role of everybody who becomes an operator because of `domain`: `administrator`,
+    /// `accountant`, `dispatcher` or `viewer`.
+    #[serde(deserialize_with = "optional_role")]
+    pub domain_role: Option<OperatorRole>,
     /// The claim of the ID token that has the roles of a user: `administrator`, `accountant`,
     /// `dispatcher` or `viewer`, alone or in a list. Each sign-in gives them the first of these,
     /// and who has none is refused. Without a claim, administrators choose the roles in the
@@ -83,13 +88,21 @@ impl Default for SingleSignOnConfig {
             label: "Single sign-on".to_owned(),
             domain: String::new(),
             domain_claim: String::new(),
-            domain_role: OperatorRole::default(),
+            domain_role: None,
             role_claim: String::new(),
             trust_email: false,
             session_hours: NonZeroU32::new(12).expect("it is not 0"),
             timeout_ms: 5_000,
         }
     }
+}
+
+/// The chart sets a variable without a value to an empty text.
+fn optional_role<'de, D: Deserializer<'de>>(setting: D) -> Result<Option<OperatorRole>, D::Error> {
+    Option::<String>::deserialize(setting)?
+        .filter(|text| !text.is_empty())
+        .map(|text| OperatorRole::deserialize(text.to_lowercase().into_deserializer()))
+        .transpose()
 }
 
 impl SingleSignOnConfig {
@@ -210,6 +223,14 @@ impl Provider {
     /// If a setting is missing or invalid.
     pub fn new(config: SingleSignOnConfig, clock: Clock) -> anyhow::Result<Self> {
         ensure!(!config.client_id.is_empty(), "client_id is missing");
+        ensure!(
+            config.domain.is_empty()
+                || config.domain_role.is_some()
+                || !config.role_claim.is_empty(),
+            "domain makes everybody with an address at {} an operator, and nothing names their role; set domain_role \
+             (viewer, dispatcher, accountant or administrator) or role_claim, or remove domain and invite operators",
+            config.domain
+        );
         ensure_encrypted(&config.issuer).context("issuer")?;
         ensure_encrypted(&config.redirect_url).context("redirect_url")?;
         let client = Client::builder()

@@ -238,10 +238,11 @@ impl SingleSignOns {
             single_sign_on,
             issuer: config.issuer.clone(),
             client_id: config.client_id.clone(),
-            is_of_company: config.is_of_company(&email, &token),
+            role_of_company: role
+                .or(config.domain_role)
+                .filter(|_| config.is_of_company(&email, &token)),
             subject: token.sub,
             role,
-            role_of_company: config.domain_role,
             email,
             new_account: Uuid::now_v7(),
             new_session: Uuid::now_v7().into(),

@@ -6,8 +6,8 @@ use chrono::NaiveDate;
 use hexcab_pg::PgError;
 use hexcab_phone::Phone;
 use hexcab_types::{
-    ApiKeyId, DriverId, Email, OperatorId, OperatorRole, Page, PageToken, PasskeyId, PositionKeyId,
-    RequestId, RequestKey, RiderId, SessionId, Timestamp,
+    ApiKeyId, DriverId, Email, OperatorId, Page, PageToken, PasskeyId, PositionKeyId, RequestId,
+    RequestKey, RiderId, SessionId, Timestamp,
     id::{CustomerId, DeskId, FleetId, VoucherId},
 };
 use uuid::Uuid;
@@ -61,8 +61,8 @@ use crate::{
             actions::{Action, ActionFilter},
             api_keys::NewKey,
             challenges::Challenge,
-            operator_links::{NewLink, SetUp},
-            operators::{Changed, Credentials, Operator, OperatorSignIn, Profile},
+            operator_links::SetUp,
+            operators::{Credentials, Operator, OperatorSignIn, Profile},
             passkeys::{AddedPasskey, NewPasskey, Passkey, PasskeyKey, PasskeySignIn},
             recovery_codes::{NewCodes, Unused},
             single_sign_on::{ProviderSignIn, ProviderSignedIn, SingleSignOn},
@@ -169,7 +169,6 @@ forward! {
         fn end_key(id: ApiKeyId, now: Timestamp) -> Result<bool, PgError>;
         fn create_challenge(new: &Challenge) -> Result<(), PgError>;
         fn challenge(id: Uuid) -> Result<Option<Challenge>, PgError>;
-        fn create_link(new: &NewLink) -> Result<Option<OperatorLink>, PgError>;
         fn link(id: Uuid) -> Result<Option<OperatorLink>, PgError>;
         fn use_link(set_up: &SetUp, now: Timestamp) -> Result<Option<Session>, PgError>;
         fn credentials(email: &hexcab_types::email::Email) -> Result<Option<Credentials>, PgError>;
@@ -179,11 +178,6 @@ forward! {
             now: Timestamp,
         ) -> Result<Option<Session>, PgError>;
         fn operators(page: &Page) -> Result<(Vec<Operator>, Option<PageToken>), PgError>;
-        fn set_operator_role(
-            operator: OperatorId,
-            role: OperatorRole,
-        ) -> Result<Changed<Operator>, PgError>;
-        fn remove_operator(operator: OperatorId) -> Result<Changed<()>, PgError>;
         fn credential_ids(operator: OperatorId) -> Result<Vec<Vec<u8>>, PgError>;
         fn add_passkey(new: &NewPasskey, now: Timestamp) -> Result<AddedPasskey, PgError>;
         fn passkeys(

@@ -15,9 +15,10 @@ use tonic::{Request, Response, Status};
 use super::{
     domain::session::Session,
     sessions::{Sessions, Tokens},
-    store::attempt::Attempt,
+    store::{attempt::Attempt, valid_codes::ValidCode},
 };
 use crate::{
+    domain::account::Role,
     fields::{account, device, phone_owner},
     sign_in::{CodeRequest, SignIn},
 };
@@ -51,6 +52,16 @@ impl IdentityService for IdentityApi {
         let expires_at = self.sign_in.send_code(request).await?;
         Ok(Response::new(pb::SendCodeResponse {
             expire_time: Some(to_timestamp(expires_at)),
+        }))
+    }
+
+    async fn list_codes(
+        &self,
+        _: Request<pb::ListCodesRequest>,
+    ) -> Result<Response<pb::ListCodesResponse>, Status> {
+        let codes = self.sign_in.valid_codes().await?;
+        Ok(Response::new(pb::ListCodesResponse {
+            codes: codes.into_iter().map(Into::into).collect(),
         }))
     }
 
@@ -135,6 +146,22 @@ impl From<Session> for pb::Session {
             device: session.device,
             create_time: Some(to_timestamp(session.created_at)),
             refresh_time: Some(to_timestamp(session.refreshed_at)),
+        }
+    }
+}
+
+impl From<ValidCode> for pb::ValidCode {
+    fn from(valid: ValidCode) -> Self {
+        let role = match valid.role {
+            Role::Rider => pb::Role::Rider,
+            Role::Driver => pb::Role::Driver,
+            Role::Operator => pb::Role::Unspecified,
+        };
+        Self {
+            phone: valid.phone,
+            role: role.into(),
+            code: valid.code.as_str().to_owned(),
+            expire_time: Some(to_timestamp(valid.expires_at)),
         }
     }
 }

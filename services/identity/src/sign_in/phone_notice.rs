@@ -6,7 +6,7 @@ use std::sync::Arc;
 use hexcab_chassis::Clock;
 use hexcab_phone::Phone;
 use hexcab_sender::{
-    config::{SenderConfig, SenderKind},
+    config::SenderConfig,
     mail::Mailer,
     text::{self, Purpose, TextMessage, TextSender},
 };
@@ -27,7 +27,6 @@ const TEXT: &str =
 #[derive(Clone)]
 pub struct PhoneNotice {
     text: String,
-    is_logged: bool,
     sender: Option<Arc<dyn TextSender>>,
 }
 
@@ -52,7 +51,6 @@ impl PhoneNotice {
                 "" => TEXT.to_owned(),
                 text => text.to_owned(),
             },
-            is_logged: [SenderKind::Log, SenderKind::LogAndWebhook].contains(&config.kind),
             sender: text::sender(&config, PURPOSE, clock, mailer)?,
         })
     }
@@ -62,9 +60,6 @@ impl PhoneNotice {
     pub async fn send(&self, to: &Phone) {
         let phone = to.as_str();
         let text = self.text.as_str();
-        if self.is_logged {
-            tracing::info!(phone, text, "message to the earlier number of an account");
-        }
         let Some(sender) = &self.sender else {
             return;
         };

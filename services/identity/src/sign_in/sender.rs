@@ -1,7 +1,6 @@
 //! Sends sign-in codes to phones.
 //!
-//! `hexcab_sender` has the ways to send them. In addition, a code can be written to the service's
-//! log, for a city on one's own machine: everyone who can read that log can sign in as anyone.
+//! `hexcab_sender` has the ways to send them. No code is ever logged: whoever has one can sign in.
 //!
 //! Nothing is retried here. The app is told to request the code again, and the limits count a code
 //! that may have been sent.
@@ -46,10 +45,15 @@ pub trait Sender: Send + Sync {
     /// # Errors
     /// If it was not sent, or if this is unknown.
     async fn send(&self, message: &CodeMessage) -> Result<(), SendError>;
+
+    /// Whether codes reach no phone, so that `hexcab codes` may show them.
+    fn shows_codes(&self) -> bool {
+        false
+    }
 }
 
 pub struct CodeSender {
-    is_logged: bool,
+    shows_codes: bool,
     text: Option<Arc<dyn TextSender>>,
 }
 
@@ -64,7 +68,7 @@ impl CodeSender {
         mailer: Option<Arc<Mailer>>,
     ) -> anyhow::Result<Self> {
         Ok(Self {
-            is_logged: [SenderKind::Log, SenderKind::LogAndWebhook].contains(&config.kind),
+            shows_codes: [SenderKind::Log, SenderKind::LogAndWebhook].contains(&config.kind),
             text: text::sender(config, PURPOSE, clock, mailer)?,
         })
     }
@@ -76,9 +80,6 @@ impl Sender for CodeSender {
         let phone = message.phone.as_str();
         let role = message.role.as_str();
         let code = message.code.as_str();
-        if self.is_logged {
-            tracing::info!(phone, role, code, "sign-in code");
-        }
         let Some(sender) = &self.text else {
             return Ok(());
         };
@@ -92,5 +93,9 @@ impl Sender for CodeSender {
             }),
         };
         sender.send(&message).await
+    }
+
+    fn shows_codes(&self) -> bool {
+        self.shows_codes
     }
 }

@@ -19,6 +19,8 @@ use crate::{
         account::AccountId,
         hash_key::{HashKey, Purpose},
     },
+    drivers::hooks::{DriversConfig, approval},
+    restores,
     sign_in::store::sessions::Contact,
     status::Failure,
 };
@@ -45,6 +47,8 @@ pub struct Sessions {
     pub clock: Clock,
     pub hash_key: HashKey,
     pub signing_keys: SigningKeys,
+    /// Decides which drivers get an approval in their token.
+    pub drivers: DriversConfig,
 }
 
 impl Sessions {
@@ -56,8 +60,16 @@ impl Sessions {
     /// the same.
     ///
     /// # Errors
-    /// Returns an error when the access token cannot be signed.
+    /// Returns an error when the access token cannot be signed, or a restore has paused the
+    /// operator.
     pub async fn first_tokens(&self, session: &Session) -> Result<Tokens, Failure> {
+        // Every way to sign in ends here.
+        if matches!(session.account, AccountId::Operator(_))
+            && restores::is_paused(&self.store, session.account).await?
+        {
+            self.end(session.account, Some(session.id)).await?;
+            return Err(Failure::AccessPaused);
+        }
         let id = session.id.uuid();
         Ok(Tokens {
             browser_secret: self.hash_key.secret_of(Purpose::BrowserSession, id),
@@ -149,9 +161,16 @@ impl Sessions {
 
     async fn tokens(&self, session: &Session, generation: i32) -> Result<Tokens, Failure> {
         let now = self.clock.now();
-        let ttl_s = ACCESS_TTL.as_secs().cast_signed();
+        // No gateway is told when a session expires.
+        let expires_at = session.expires_at.min(now + ACCESS_TTL);
+        let ttl_s = expires_at.timestamp() - now.timestamp();
+        let approval = match session.account {
+            AccountId::Driver(driver) => approval(&self.store, driver, &self.drivers, now).await?,
+            AccountId::Rider(_) | AccountId::Operator(_) => None,
+        };
         let claims = UserClaims {
             sid: Some(session.id.name()),
+            approval,
             ..user_claims(session.user(), now.timestamp(), ttl_s)
         };
         let refresh = RefreshToken {
@@ -164,7 +183,7 @@ impl Sessions {
                 .signer()
                 .await?
                 .sign(USER_TOKEN_TYPE, &claims)?,
-            access_expires_at: now + ACCESS_TTL,
+            access_expires_at: expires_at,
             refresh: refresh.encode(&self.hash_key),
             refresh_expires_at: session.expires_at,
             browser_secret: String::new(),

@@ -17,6 +17,7 @@ pub mod phones;
 pub mod sessions;
 pub mod signing_keys;
 mod unused_numbers;
+pub mod valid_codes;
 
 use hexcab_pg::invalid_row;
 

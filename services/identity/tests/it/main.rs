@@ -4,6 +4,7 @@
 #![allow(deprecated, reason = "the tests use the released `Store`")]
 #![expect(clippy::unwrap_used, reason = "all of this is a test")]
 
+mod access;
 mod api_keys;
 mod audit;
 mod authenticator;
@@ -32,6 +33,7 @@ mod privacy;
 mod providers;
 mod recovery_codes;
 mod replicas;
+mod restores;
 mod riders;
 mod roles;
 mod secrets;

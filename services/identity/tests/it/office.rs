@@ -3,8 +3,8 @@
 use hexcab_chassis::client::Channel;
 use hexcab_identity::domain::{hash_key::HashKey, operator_link, totp::TotpKey};
 use hexcab_proto::identity::v1::{
-    GetOperatorLinkRequest, GetOperatorLinkResponse, InviteOperatorRequest, SetUpOperatorRequest,
-    SetUpOperatorResponse, SignInOperatorRequest, SignInOperatorResponse,
+    GetOperatorLinkRequest, GetOperatorLinkResponse, InviteOperatorRequest, OperatorRole,
+    SetUpOperatorRequest, SetUpOperatorResponse, SignInOperatorRequest, SignInOperatorResponse,
     operator_service_client::OperatorServiceClient,
 };
 use tonic::Status;
@@ -107,6 +107,7 @@ pub fn invitation(email: &str) -> InviteOperatorRequest {
     InviteOperatorRequest {
         request_id: Uuid::new_v4().to_string(),
         email: email.to_owned(),
+        role: OperatorRole::Administrator.into(),
         ..InviteOperatorRequest::default()
     }
 }

@@ -6,6 +6,7 @@ use hexcab_identity::{
     domain::{account::Role, code, limits::CodeLimits},
     sender::{CodeMessage, CodeSender, Sender as _},
 };
+use hexcab_proto::identity::v1::ListCodesRequest;
 use hexcab_sender::config::{SenderConfig, SenderKind};
 use hexcab_testkit::{Log, TEST_TIMEOUT, eventually};
 use hmac::{Hmac, KeyInit as _, Mac as _};
@@ -103,32 +104,69 @@ async fn a_code_without_an_answer_of_the_receiver_is_valid_and_counts() {
 }
 
 #[tokio::test]
-async fn a_test_city_gets_each_code_in_its_log_and_by_webhook() {
+async fn no_kind_of_sender_logs_a_code() {
     let tasks = Tasks::new();
     let sms = SmsReceiver::start(&tasks).await;
-    let config = SenderConfig {
-        kind: SenderKind::LogAndWebhook,
-        url: sms.url(),
-        secret: Secret::new(WEBHOOK_SECRET),
-        timeout_ms: TEST_TIMEOUT.as_millis() as u64,
-        ..SenderConfig::default()
-    };
     let clock = Clock::system();
     let message = CodeMessage {
         id: Uuid::nil(),
         phone: PHONE.parse().unwrap(),
         role: Role::Driver,
-        code: code::Code::new(1_234),
+        code: code::Code::new(918_273),
         expires_at: clock.now(),
     };
-    let log = Log::default();
-    let sender = CodeSender::new(&config, &clock, None).unwrap();
-    let sent = log.capture(Level::INFO, sender.send(&message)).await;
-    sent.unwrap();
-    let line = log.until("sign-in code").await;
-    assert!(
-        line.contains("001234") && line.contains(PHONE) && line.contains("DRIVER"),
-        "{line}"
-    );
-    assert_eq!(sms.messages().remove(0).code(), "001234");
+    for kind in [
+        SenderKind::Log,
+        SenderKind::LogAndWebhook,
+        SenderKind::Webhook,
+    ] {
+        let config = SenderConfig {
+            kind,
+            url: sms.url(),
+            secret: Secret::new(WEBHOOK_SECRET),
+            timeout_ms: TEST_TIMEOUT.as_millis() as u64,
+            ..SenderConfig::default()
+        };
+        let log = Log::default();
+        let sender = CodeSender::new(&config, &clock, None).unwrap();
+        log.capture(Level::TRACE, sender.send(&message))
+            .await
+            .unwrap();
+        let text = log.lines().join("\n");
+        assert!(!text.contains("918273"), "{text}");
+    }
+    assert_eq!(sms.messages().len(), 2);
+}
+
+#[tokio::test]
+async fn codes_are_listed_only_without_a_provider() {
+    let mut service = TestService::start().await;
+    let refused = service.client.list_codes(ListCodesRequest {}).await;
+    assert_eq!(refusal(refused).0, "CODES_NOT_SHOWN");
+
+    service.config.sender.kind = SenderKind::Log;
+    service.restart().await;
+    for phone in [PHONE, PHONE, "+14155550101"] {
+        service.send_code(code_request(phone)).await.unwrap();
+        service.pass(1);
+    }
+    let mut client = service.client.clone();
+    let mut list = async || {
+        client
+            .list_codes(ListCodesRequest {})
+            .await
+            .unwrap()
+            .into_inner()
+            .codes
+    };
+    let codes = list().await;
+    let phones: Vec<&str> = codes.iter().map(|valid| valid.phone.as_str()).collect();
+    assert_eq!(phones, ["+14155550101", PHONE]);
+    service
+        .enter(sign_in_request(PHONE, &codes[1].code))
+        .await
+        .unwrap();
+    assert_eq!(list().await, codes[..1]);
+    service.pass(300);
+    assert_eq!(list().await, []);
 }

@@ -36,6 +36,7 @@ impl Company {
         let tasks = Tasks::new();
         let provider = OpenIdProvider::start(&tasks, service.clock.clone()).await;
         service.config.single_sign_on = provider.config();
+        service.config.single_sign_on.domain_role = Some(hexcab_types::OperatorRole::Administrator);
         change(&mut service.config.single_sign_on);
         service.restart().await;
         let client = OperatorServiceClient::new(service.channel.clone());

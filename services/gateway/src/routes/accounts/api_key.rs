@@ -3,10 +3,14 @@
 use std::borrow::Cow;
 
 use axum::{Json, extract::State, response::NoContent};
-use hexcab_proto::identity::v1::{CreateApiKeyRequest, EndApiKeyRequest, ListApiKeysRequest};
-use hexcab_types::id::FleetId;
+use hexcab_proto::identity::v1::{
+    CreateApiKeyRequest, EndApiKeyRequest, ListApiKeysRequest, SetApiKeyCustomersRequest,
+};
+use hexcab_types::id::{CustomerId, FleetId};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
+use uuid::Uuid;
 
 use crate::{
     api::{
@@ -25,7 +29,7 @@ use crate::{
         input::{Body, IdempotencyKey, KeyInPath, Operator, Query},
         output::Created,
         paging::PageQuery,
-        route::{Route, delete, get, post},
+        route::{Route, delete, get, post, put},
     },
     views::accounts::account::{ApiKeyView, NewApiKeyView},
 };
@@ -44,8 +48,12 @@ pub fn routes() -> Vec<Route> {
             )
             .calls(&["ApiKeyService/CreateApiKey"])
             .fails(NOT_CONFIGURED),
+        put("/v1/operator/keys/{id}/customers", ACCESS, set_customers, "Name the customers that an API key may bill")
+            .details("The list replaces the former one, and applies to the key's next order. Rides that it has ordered stay.")
+            .calls(&["ApiKeyService/SetApiKeyCustomers"])
+            .fails(NOT_CONFIGURED),
         delete("/v1/operator/keys/{id}", ACCESS, end, "End an API key")
-            .details("The key stops working within a minute.")
+            .details("The key stops working within seconds.")
             .calls(&["ApiKeyService/EndApiKey"])
             .fails(NOT_CONFIGURED),
     ]
@@ -88,6 +96,11 @@ pub struct NewKeyBody {
     #[serde(default)]
     #[schemars(with = "Option<String>", example = &"acme")]
     fleet: Option<FleetId>,
+    /// The ids of the customers that a key with `orders:write` may bill, at most 1000. Without
+    /// them, its rides are paid in the car.
+    #[serde(default)]
+    #[schemars(with = "Vec<Uuid>", example = json!([]))]
+    customers: Vec<CustomerId>,
 }
 
 /// The name of a scope, such as `trips:read`.
@@ -157,6 +170,7 @@ pub async fn create(
         title: body.title.into(),
         scopes: scopes.map(str::to_owned).collect(),
         fleet: fleet_access::name(body.fleet.as_ref()),
+        customers: audited_names(&body.customers, &details),
     };
     let keys = &gateway.peers.identity()?.api_keys;
     let response = call!(keys, create_api_key(request)).await?;
@@ -166,6 +180,39 @@ pub async fn create(
         secret: response.secret,
         key: key.into(),
     }))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct KeyCustomersBody {
+    /// The ids of all customers that the key may bill, at most 1000. It needs `orders:write`.
+    #[schemars(with = "Vec<Uuid>")]
+    customers: Vec<CustomerId>,
+}
+
+/// `PUT /v1/operator/keys/{id}/customers`
+pub async fn set_customers(
+    State(gateway): Shared,
+    KeyInPath(id): KeyInPath,
+    key: IdempotencyKey,
+    details: ActionDetails,
+    Body(body): Body<KeyCustomersBody>,
+) -> Result<Json<ApiKeyView>, Problem> {
+    let request = SetApiKeyCustomersRequest {
+        request_id: key.or_generate().to_string(),
+        key: id.name(),
+        customers: audited_names(&body.customers, &details),
+    };
+    let keys = &gateway.peers.identity()?.api_keys;
+    let response = call!(keys, set_api_key_customers(request)).await?;
+    Ok(Json(response.key.ok_or_else(Problem::internal)?.into()))
+}
+
+/// The resource names of a key's customers, which the audit log gets as the action's note.
+fn audited_names(customers: &[CustomerId], details: &ActionDetails) -> Vec<String> {
+    let names: Vec<String> = customers.iter().map(|id| id.name()).collect();
+    details.set_note(&names.join(", "));
+    names
 }
 
 /// `DELETE /v1/operator/keys/{id}`

@@ -66,11 +66,13 @@ pub fn routes() -> Vec<Route> {
             .calls(&["OperatorService/InviteOperator"])
             .fails(NOT_CONFIGURED),
         put("/v1/operator/operators/{id}/role", Access::OperatorInPerson, set_role, "Give an operator another role")
-            .details("It holds within 10 minutes. One administrator always remains.")
+            .details("It applies within seconds. An administrator who gets another role loses the API keys and open invitations that they have \
+                 created. One administrator always remains.")
             .calls(&["OperatorService/SetOperatorRole"])
             .fails(NOT_CONFIGURED),
         delete("/v1/operator/operators/{id}", Access::OperatorInPerson, remove, "Remove an operator")
-            .details("They are signed out within 10 minutes, and can be invited again.")
+            .details("They are signed out within seconds, and the API keys and open invitations that they have created are revoked. They \
+                 can be invited again.")
             .calls(&["OperatorService/RemoveOperator"])
             .fails(NOT_CONFIGURED),
     ]
@@ -242,14 +244,11 @@ pub struct InvitationBody {
     #[serde(default)]
     #[schemars(with = "Option<String>", example = &"acme")]
     fleet: Option<FleetId>,
-    /// What the operator may do. Somebody who is an operator already keeps their role.
-    #[serde(default = "administrator", deserialize_with = "enum_value")]
-    #[schemars(with = "EnumName<OperatorRole>")]
+    /// What the operator may do. It is required, unless they are an operator already, and so keep
+    /// their role.
+    #[serde(default, deserialize_with = "enum_value")]
+    #[schemars(with = "Option<EnumName<OperatorRole>>")]
     role: OperatorRole,
-}
-
-fn administrator() -> OperatorRole {
-    OperatorRole::Administrator
 }
 
 /// `POST /v1/operator/operators`

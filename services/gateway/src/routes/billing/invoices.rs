@@ -356,7 +356,8 @@ mod tests {
             let caller = Login {
                 user: User::Operator(OperatorId::from(Uuid::nil())),
                 fleet: None,
-                operator_role,
+                operator_role: Some(operator_role),
+                approval: None,
                 scopes: None,
                 session: None,
                 until: Instant::now(),

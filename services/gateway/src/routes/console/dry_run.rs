@@ -105,9 +105,10 @@ pub async fn dry_run(
             },
         );
         ws::run_until_signed_out(
+            &gateway.withdrawals,
             &gateway.browsers,
             &gateway.peers,
-            login.session,
+            &login,
             close_signal,
             running,
         )

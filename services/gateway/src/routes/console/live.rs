@@ -110,9 +110,10 @@ pub async fn live(
             },
         );
         ws::run_until_signed_out(
+            &gateway.withdrawals,
             &gateway.browsers,
             &gateway.peers,
-            login.session,
+            &login,
             close_signal,
             running,
         )

@@ -59,7 +59,7 @@ pub fn routes() -> Vec<Route> {
             .calls(&["PositionKeyService/SetPositionKeysAvailable"])
             .fails(NOT_CONFIGURED),
         delete("/v1/driver/position-keys/{id}", Access::Driver, end, "Revoke your position key")
-            .details("The key stops working within 15 seconds.")
+            .details("The key stops working within seconds.")
             .calls(&["PositionKeyService/EndPositionKey"])
             .fails(NOT_CONFIGURED),
         get(OF_DRIVER, READ, list_of_driver, "List the position keys of a driver")

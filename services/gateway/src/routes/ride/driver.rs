@@ -61,7 +61,7 @@ pub fn routes() -> Vec<Route> {
         post("/v1/trips/{id}/accept", DRIVER, accept, "Accept an offer")
             .details("If a swap needs another driver's answer, too, the response is `SWAP_PENDING`. The trip then arrives as a message.")
             .calls(&["TripService/AcceptOffer"])
-            .fails(&[(http::StatusCode::CONFLICT, "SWAP_PENDING")]),
+            .fails(&[(http::StatusCode::CONFLICT, "SWAP_PENDING"), (http::StatusCode::FORBIDDEN, "MAY_NOT_DRIVE")]),
         post("/v1/trips/{id}/decline", DRIVER, decline, "Decline an offer")
             .calls(&["TripService/DeclineOffer"]),
         post("/v1/trips/{id}/arrive", DRIVER, arrive, "Report the arrival at the pickup")
@@ -404,14 +404,13 @@ pub async fn ws(
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
 ) -> Result<Upgraded, Problem> {
     let upgrade = sized(upgrade, &gateway)?;
-    let (mut session, messages) = DriverSession::open(
+    let (session, messages) = DriverSession::open(
         gateway.driver_context.clone(),
         driver,
         login.until,
         &query.city,
     )
     .await?;
-    session.allow_renewal(gateway.user_keys.clone());
     let close_signal = session.close_signal();
     let upgraded = upgrade.on_upgrade(async move |socket| {
         let config = &gateway.config.session;
@@ -419,9 +418,10 @@ pub async fn ws(
             session.handle_received(frames.map(parse_frame))
         });
         ws::run_until_signed_out(
+            &gateway.withdrawals,
             &gateway.browsers,
             &gateway.peers,
-            login.session,
+            &login,
             close_signal,
             running,
         )

@@ -105,7 +105,8 @@ pub fn routes() -> Vec<Route> {
                 "TripService/CompleteTrip",
                 "TripService/ReleaseTrip",
                 "TripService/ReportNoShow",
-            ]),
+            ])
+            .fails(&[(http::StatusCode::FORBIDDEN, "MAY_NOT_DRIVE")]),
     ]
 }
 

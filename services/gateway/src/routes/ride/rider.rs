@@ -371,9 +371,10 @@ pub async fn ws(
             session.handle_messages(frames)
         });
         ws::run_until_signed_out(
+            &gateway.withdrawals,
             &gateway.browsers,
             &gateway.peers,
-            login.session,
+            &login,
             close_signal,
             running,
         )

@@ -142,7 +142,13 @@ fn check_may_work(
         ..Ping::default()
     };
     let admitted = gateway.profiles.admit_ping(driver, city, &mut ping);
-    admitted.map_err(|problem| refused(problem.detail))?;
+    admitted.map_err(|problem| {
+        if problem.status.is_server_error() {
+            problem
+        } else {
+            refused(problem.detail)
+        }
+    })?;
     if ping.status() == DriverStatus::Offline {
         let detail = "you have reached a limit of your working time; rest before the next ride";
         return Err(refused(detail.to_owned()));

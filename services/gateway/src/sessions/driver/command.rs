@@ -122,6 +122,9 @@ pub(super) async fn execute_at(
     tapped_at: Option<Timestamp>,
     remarks: Remarks,
 ) -> Result<Trip, Problem> {
+    if matches!(command.step, Step::Accept { .. }) {
+        context.profiles.check_may_accept(driver)?;
+    }
     context.profiles.attention.note_command(driver);
     if let Some(offered) = context.swaps.answered_by(driver, &command) {
         return swap::answer(context, driver, command, offered).await;

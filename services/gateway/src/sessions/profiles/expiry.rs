@@ -3,7 +3,6 @@
 
 use chrono::NaiveDate;
 use hexcab_cities::Calendar;
-use hexcab_proto::identity::v1::Document;
 use hexcab_types::Timestamp;
 
 use super::{DOCUMENT_EXPIRED, refused};
@@ -16,10 +15,10 @@ pub(super) struct Expiry {
 }
 
 impl Expiry {
-    pub(super) fn new(document: &Document) -> Option<Self> {
+    pub(super) fn new(kind: &str, last_day: &str) -> Option<Self> {
         Some(Self {
-            kind: document.kind.clone(),
-            last_day: document.expire_date.parse().ok()?,
+            kind: kind.to_owned(),
+            last_day: last_day.parse().ok()?,
         })
     }
 

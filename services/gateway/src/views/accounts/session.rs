@@ -73,7 +73,7 @@ impl CurrentSessionView {
             User::Driver(_) => AccountRole::Driver,
             User::Operator(_) => AccountRole::Operator,
         };
-        let operator_role = user.operator().ok().map(|_| login.operator_role);
+        let operator_role = login.operator_role;
         let scopes = Scope::ALL
             .into_iter()
             .filter(|scope| {

@@ -38,7 +38,12 @@ use crate::{
 };
 
 /// Calls that are not about an object, or whose request never ends.
-const NOT_CHECKED: [&str; 3] = ["/RecordAction", "/StreamPings", "/WatchArea"];
+const NOT_CHECKED: [&str; 4] = [
+    "/RecordAction",
+    "/StreamPings",
+    "/WatchAccess",
+    "/WatchArea",
+];
 /// These routes for own objects ask no service with the example request of the API reference.
 const WITHOUT_CALLS: [&str; 8] = [
     // The session of the token. Tokens of tests have none.

@@ -3,23 +3,26 @@
 
 use hexcab_types::{Feature, FeatureSet};
 
-use super::driver::Driver;
+use super::{driver::Driver, vehicle::Vehicle};
 
 /// The feature of vehicles into which a wheelchair fits.
 pub const WHEELCHAIR: &str = "wheelchair";
 
+/// The approved version of the vehicle in use.
+pub(crate) fn vehicle_in_use(driver: &Driver) -> Option<&Vehicle> {
+    let application = driver.application.as_ref()?;
+    let in_use = application.vehicle_in_use.as_ref();
+    application
+        .vehicles
+        .iter()
+        .find(|known| known.approved && Some(&known.item.plate) == in_use)
+        .map(|known| &known.item)
+}
+
 /// The features of the approved vehicle in use, and the partner fleet of the driver, such as
 /// `fleet:acme`.
 pub fn features(driver: &Driver) -> FeatureSet {
-    let application = driver.application.as_ref();
-    let vehicle = application.and_then(|application| {
-        let in_use = application.vehicle_in_use.as_ref();
-        application
-            .vehicles
-            .iter()
-            .find(|known| known.approved && Some(&known.item.plate) == in_use)
-    });
-    let of_vehicle = vehicle.map(|vehicle| vehicle.item.features.clone());
+    let of_vehicle = vehicle_in_use(driver).map(|vehicle| vehicle.features.clone());
     let mut features = of_vehicle.unwrap_or_default();
     let fleet = driver
         .fleet

@@ -192,6 +192,26 @@ impl DriverApi {
         Ok(drivers)
     }
 
+    /// The drivers with these ids, each of which has or had an account.
+    pub(crate) async fn current_or_erased(
+        &self,
+        ids: &[uuid::Uuid],
+    ) -> Result<Vec<pb::Driver>, hexcab_pg::PgError> {
+        let found = self.0.store().drivers_among(ids).await?;
+        let describe = |id: DriverId| {
+            found
+                .iter()
+                .find(|driver| driver.id == id)
+                .map_or_else(|| erased(id), |driver| self.driver(driver))
+        };
+        Ok(ids
+            .iter()
+            .copied()
+            .map(DriverId::from)
+            .map(describe)
+            .collect())
+    }
+
     pub(crate) fn driver(&self, driver: &Driver) -> pb::Driver {
         let obstacles = self
             .0

@@ -143,7 +143,8 @@ impl DriverStore {
         Ok(rows.into_iter().map(Into::into).collect())
     }
 
-    /// Finds the key with the hash of a secret, unless it has ended, and stores that it was used.
+    /// Finds the key with the hash of a secret, unless it has ended or is paused, and stores that
+    /// it was used.
     pub async fn find_position_key(
         &self,
         secret_hash: [u8; 32],
@@ -152,7 +153,7 @@ impl DriverStore {
         let row: Option<KeyRow> = sqlx::query_as(concat!(
             "SELECT ",
             columns!(),
-            " FROM position_keys WHERE secret_hash = $1 AND end_time IS NULL"
+            " FROM position_keys WHERE secret_hash = $1 AND end_time IS NULL AND NOT EXISTS (SELECT FROM paused_access WHERE id = key_id)"
         ))
         .bind(secret_hash.as_slice())
         .fetch_optional(self.db.pg.pool())
@@ -233,4 +234,20 @@ impl DriverStore {
             .fetch_one(self.db.pg.pool())
             .await?)
     }
+}
+
+/// Revokes all keys of a driver, because one of them may be on a lost phone.
+pub(crate) async fn revoke_position_keys(
+    connection: &mut sqlx::PgConnection,
+    driver: DriverId,
+    now: Timestamp,
+) -> Result<(), PgError> {
+    sqlx::query(
+        "UPDATE position_keys SET end_time = $2 WHERE account_id = $1 AND end_time IS NULL",
+    )
+    .bind(driver.uuid())
+    .bind(now)
+    .execute(connection)
+    .await?;
+    Ok(())
 }

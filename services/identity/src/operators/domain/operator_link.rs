@@ -77,7 +77,7 @@ mod tests {
             id: Uuid::from_u128(7),
             email: None,
             fleet: None,
-            role: OperatorRole::default(),
+            role: OperatorRole::Viewer,
             expires_at: at(100),
             used_by: used_by.map(|by| UsedBy {
                 request: request(by),

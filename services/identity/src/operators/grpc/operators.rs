@@ -5,7 +5,7 @@ use hexcab_proto::{
     convert::{FieldError, enum_text, name, optional_name, page, parsed, to_timestamp},
     identity::v1::{self as pb, operator_service_server::OperatorService},
 };
-use hexcab_types::{OperatorId, OperatorRole, RequestId, id::FleetId};
+use hexcab_types::{OperatorRole, RequestId, id::FleetId};
 use tonic::{Request, Response, Status};
 
 use crate::{
@@ -37,17 +37,14 @@ impl OperatorService for OperatorApi {
         request: Request<pb::InviteOperatorRequest>,
     ) -> Result<Response<pb::InviteOperatorResponse>, Status> {
         let request = request.into_inner();
-        let invited_by: Option<OperatorId> = optional_name(&request.invited_by, "invited_by")?;
         let invitation = Invitation {
             request: parsed(&request.request_id, "request_id")?,
             email: email(&request.email)?,
             fleet: optional_name(&request.fleet, "fleet")?,
-            // Callers that do not know roles invite administrators.
-            role: match request.role {
-                0 => OperatorRole::Administrator,
-                role => read_role(role)?,
-            },
-            by_operator: invited_by.is_some(),
+            role: (request.role != 0)
+                .then(|| read_role(request.role))
+                .transpose()?,
+            invited_by: optional_name(&request.invited_by, "invited_by")?,
         };
         let id = invitation.request;
         let email = invitation.email.clone();
@@ -149,7 +146,7 @@ impl OperatorService for OperatorApi {
         let changed = self
             .operators
             .store()
-            .set_operator_role(operator, role)
+            .set_operator_role(operator, role, self.operators.clock.now())
             .await;
         let operator = done(changed.map_err(Failure::from)?)?;
         Ok(Response::new(pb::SetOperatorRoleResponse {
@@ -165,7 +162,11 @@ impl OperatorService for OperatorApi {
         // Removing an operator twice has the effect of once, so the id is only checked.
         let _: RequestId = parsed(&request.request_id, "request_id")?;
         let operator = name(&request.operator, "operator")?;
-        let removed = self.operators.store().remove_operator(operator).await;
+        let removed = self
+            .operators
+            .store()
+            .remove_operator(operator, self.operators.clock.now())
+            .await;
         done(removed.map_err(Failure::from)?)?;
         Ok(Response::new(pb::RemoveOperatorResponse {}))
     }

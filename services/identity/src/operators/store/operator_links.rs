@@ -32,11 +32,20 @@ pub struct NewLink {
     pub email: Option<Email>,
     /// The fleet for which the operator will work; none for the house.
     pub fleet: Option<FleetId>,
-    pub role: OperatorRole,
+    /// It may be missing for the first operator, and for somebody who is an operator.
+    pub role: Option<OperatorRole>,
+    pub invited_by: Option<OperatorId>,
     pub created_at: Timestamp,
     pub expires_at: Timestamp,
     /// What the audit log says, if the gateway does not record the request.
     pub action: Option<Action>,
+}
+
+pub enum CreatedLink {
+    Link(OperatorLink),
+    /// The link is for the first operator, and there is one.
+    OperatorExists,
+    RoleMissing,
 }
 
 pub struct SetUp {
@@ -91,32 +100,35 @@ macro_rules! select {
 }
 
 impl OperatorStore {
-    /// Stores a link. A repeated request gets the same one. Returns none for a link to the first
-    /// operator if there is an operator.
+    /// Stores a link. A repeated request gets the same one.
     ///
     /// # Errors
     /// [`PgError::RequestIdReused`] if the request was for another address, or the error of
     /// Postgres.
-    pub async fn create_link(&self, new: &NewLink) -> Result<Option<OperatorLink>, PgError> {
+    pub async fn create_link(&self, new: &NewLink) -> Result<CreatedLink, PgError> {
         self.db
             .pg
             .idempotent("identity.create_link", |mut tx| async move {
                 if let Some(link) = find_by_request(&mut *tx, new.request).await? {
                     let is_same =
-                        (&link.email, &link.fleet, link.role) == (&new.email, &new.fleet, new.role);
+                        (&link.email, &link.fleet) == (&new.email, &new.fleet) && new.role.is_none_or(|role| role == link.role);
                     return if is_same {
-                        Ok(Some(link))
+                        Ok(CreatedLink::Link(link))
                     } else {
                         Err(PgError::RequestIdReused)
                     };
                 }
                 if new.email.is_none() && operator_exists(&mut tx).await? {
-                    return Ok(None);
+                    return Ok(CreatedLink::OperatorExists);
                 }
-                sqlx::query(
+                let Some(role) = role_of_link(&mut tx, new).await? else {
+                    return Ok(CreatedLink::RoleMissing);
+                };
+                let row: LinkRow = sqlx::query_as(
                     "INSERT INTO operator_links \
-                     (link_id, request_id, email, create_time, expire_time, fleet, operator_role) \
-                     VALUES ($1, $2, $3, $4, $5, $6, $7)",
+                     (link_id, request_id, email, create_time, expire_time, fleet, operator_role, invited_by) \
+                     VALUES ($1, $2, $3, $4, $5, $6, $7, $8) \
+                     RETURNING link_id, email, fleet, operator_role, expire_time, set_up_id, session_id",
                 )
                 .bind(new.id)
                 .bind(new.request.uuid())
@@ -124,13 +136,14 @@ impl OperatorStore {
                 .bind(new.created_at)
                 .bind(new.expires_at)
                 .bind(new.fleet.as_ref().map(FleetId::as_str))
-                .bind(stored_role(new.role))
-                .execute(&mut *tx)
+                .bind(stored_role(role))
+                .bind(new.invited_by.map(OperatorId::uuid))
+                .fetch_one(&mut *tx)
                 .await?;
                 if let Some(action) = &new.action {
                     actions::insert(&mut *tx, action).await?;
                 }
-                link(&mut *tx, new.id).await
+                row.link().map(CreatedLink::Link)
             })
             .await
     }
@@ -196,6 +209,27 @@ async fn find_by_request(
         .fetch_optional(executor)
         .await?;
     row.map(LinkRow::link).transpose()
+}
+
+async fn role_of_link(
+    connection: &mut PgConnection,
+    new: &NewLink,
+) -> Result<Option<OperatorRole>, PgError> {
+    if new.role.is_some() {
+        return Ok(new.role);
+    }
+    let Some(email) = &new.email else {
+        // The first operator must be able to invite the others.
+        return Ok(Some(OperatorRole::Administrator));
+    };
+    sqlx::query_scalar(
+        "SELECT operator_role FROM operators JOIN accounts USING (account_id) WHERE email = $1",
+    )
+    .bind(email.as_str())
+    .fetch_optional(connection)
+    .await?
+    .map(stored_or_administrator)
+    .transpose()
 }
 
 async fn operator_exists(connection: &mut PgConnection) -> Result<bool, PgError> {

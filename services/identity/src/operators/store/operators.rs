@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use super::{
     OperatorStore, recovery_codes,
-    roles::{stored_or_administrator, stored_role},
+    roles::{revoke_grants, set_role, stored_or_administrator},
     tries,
 };
 use crate::{
@@ -229,6 +229,7 @@ impl OperatorStore {
         &self,
         operator: OperatorId,
         role: OperatorRole,
+        now: Timestamp,
     ) -> Result<Changed<Operator>, PgError> {
         self.db
             .pg
@@ -240,24 +241,20 @@ impl OperatorStore {
                 {
                     return Ok(Changed::LastAdministrator);
                 }
-                let changed: Option<OperatorRow> = sqlx::query_as(
-                    "UPDATE accounts a SET operator_role = $2 FROM operators o \
-                     WHERE o.account_id = a.account_id AND a.account_id = $1 \
-                     RETURNING a.account_id, a.email, a.fleet, a.operator_role, o.create_time",
-                )
-                .bind(operator.uuid())
-                .bind(stored_role(role))
-                .fetch_optional(&mut *tx)
-                .await?;
-                changed.map_or(Ok(Changed::NotFound), |row| {
-                    row.operator().map(Changed::Done)
-                })
+                set_role(&mut tx, operator, role, now).await?;
+                let mut changed = operators_among(&mut *tx, &[operator.uuid()]).await?;
+                Ok(changed.pop().map_or(Changed::NotFound, Changed::Done))
             })
             .await
     }
 
-    /// Ends an operator's sessions and open links, and deletes their credentials.
-    pub async fn remove_operator(&self, operator: OperatorId) -> Result<Changed<()>, PgError> {
+    /// Ends an operator's sessions and open links, deletes their credentials, and revokes the keys
+    /// and links that they have created.
+    pub async fn remove_operator(
+        &self,
+        operator: OperatorId,
+        now: Timestamp,
+    ) -> Result<Changed<()>, PgError> {
         let id = operator.uuid();
         self.db.pg
             .idempotent("identity.remove_operator", |mut tx| async move {
@@ -273,10 +270,26 @@ impl OperatorStore {
                 ] {
                     sqlx::query(statement).bind(id).execute(&mut *tx).await?;
                 }
+                revoke_grants(&mut tx, operator, now).await?;
                 Ok(Changed::Done(()))
             })
             .await
     }
+}
+
+/// Those of these accounts that are operators.
+pub(crate) async fn operators_among(
+    executor: impl PgExecutor<'_>,
+    ids: &[Uuid],
+) -> Result<Vec<Operator>, PgError> {
+    let rows: Vec<OperatorRow> = sqlx::query_as(
+        "SELECT o.account_id, a.email, a.fleet, a.operator_role, o.create_time \
+         FROM operators o JOIN accounts a USING (account_id) WHERE o.account_id = ANY ($1)",
+    )
+    .bind(ids)
+    .fetch_all(executor)
+    .await?;
+    rows.into_iter().map(OperatorRow::operator).collect()
 }
 
 /// Whether this operator is the only administrator of the house, and there are other operators.

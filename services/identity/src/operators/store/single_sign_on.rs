@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::{
     OperatorStore, operator_links,
-    roles::{stored_or_administrator, stored_role},
+    roles::{set_role, stored_or_administrator},
     tries,
 };
 use crate::{
@@ -42,10 +42,8 @@ pub struct ProviderSignIn {
     pub subject: String,
     /// The user's verified address.
     pub email: Email,
-    /// Whether everybody with such an address is an operator.
-    pub is_of_company: bool,
-    /// The role of somebody who becomes an operator because of this.
-    pub role_of_company: OperatorRole,
+    /// The role in which the user becomes an operator without an invitation; none if they need one.
+    pub role_of_company: Option<OperatorRole>,
     /// The role that the provider gives the user; none if it does not decide about roles.
     pub role: Option<OperatorRole>,
     pub new_account: Uuid,
@@ -144,11 +142,7 @@ impl OperatorStore {
                     return Ok(ProviderSignedIn::Another);
                 }
                 if let Some(role) = sign_in.role {
-                    sqlx::query("UPDATE accounts SET operator_role = $2 WHERE account_id = $1")
-                        .bind(operator.uuid())
-                        .bind(stored_role(role))
-                        .execute(&mut *tx)
-                        .await?;
+                    set_role(&mut tx, operator, role, now).await?;
                 }
                 sqlx::query(
                     "UPDATE single_sign_ons SET sign_in_id = $2, session_id = $3 WHERE single_sign_on_id = $1",
@@ -209,11 +203,11 @@ async fn operator(
     .bind(now)
     .fetch_optional(&mut *connection)
     .await?;
-    let is_new_colleague = sign_in.is_of_company && known.is_none();
-    let (fleet, role) = match invitation {
-        Some((fleet, role)) => (stored_or_house(fleet)?, stored_or_administrator(role)?),
-        None if is_new_colleague => (None, sign_in.role_of_company),
-        None => return Ok(None),
+    let role_of_new_colleague = sign_in.role_of_company.filter(|_| known.is_none());
+    let (fleet, role) = match (invitation, role_of_new_colleague) {
+        (Some((fleet, role)), _) => (stored_or_house(fleet)?, stored_or_administrator(role)?),
+        (None, Some(role)) => (None, role),
+        (None, None) => return Ok(None),
     };
     let email = &sign_in.email;
     let new_account = sign_in.new_account;

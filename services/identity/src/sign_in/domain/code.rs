@@ -34,6 +34,16 @@ impl Code {
         Self(format!("{number:0DIGITS$}"))
     }
 
+    /// The code of the request with this id. Only the service's secret reveals it, so
+    /// `hexcab codes` can show a code that is stored nowhere.
+    pub fn derive(id: Uuid, key: &HashKey) -> Self {
+        let number = key
+            .hash(Purpose::CodeDigits, id, &[])
+            .into_iter()
+            .fold(0, |rest, byte| (rest * 256 + u32::from(byte)) % CODES);
+        Self::new(number)
+    }
+
     pub fn as_str(&self) -> &str {
         &self.0
     }

@@ -133,7 +133,7 @@ mod tests {
             id: Uuid::from_u128(1).into(),
             account: AccountId::Rider(Uuid::from_u128(2).into()),
             fleet: None,
-            operator_role: OperatorRole::default(),
+            operator_role: OperatorRole::Viewer,
             device: String::new(),
             generation: 5,
             created_at: at(-1_000),

@@ -8,7 +8,10 @@ use hexcab_types::{RequestKey, SessionId, Timestamp};
 use sqlx::PgConnection;
 
 use super::{invalid_row, sessions};
-use crate::{customers::hooks::DELETE_MEMBERSHIPS, domain::account::AccountId, events};
+use crate::{
+    customers::hooks::DELETE_MEMBERSHIPS, domain::account::AccountId,
+    drivers::hooks::revoke_position_keys, events,
+};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PhoneChange {
@@ -99,6 +102,9 @@ pub async fn change(
     .bind(kept.map(SessionId::uuid))
     .fetch_all(&mut *connection)
     .await?;
+    if let AccountId::Driver(driver) = account {
+        revoke_position_keys(connection, driver, now).await?;
+    }
     // Otherwise `signed_out` says that all have ended.
     if kept.is_some() {
         sessions::publish_end(connection, account, ended, false, now).await?;

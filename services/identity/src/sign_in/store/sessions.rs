@@ -10,7 +10,7 @@ use uuid::Uuid;
 use super::{SignInStore, invalid_row};
 use crate::{
     domain::account::{AccountId, Role},
-    drivers::hooks::stored_or_house,
+    drivers::hooks::{revoke_position_keys, stored_or_house},
     events,
     operators::hooks::stored_or_administrator,
     sign_in::domain::session::{FIRST_GENERATION, RefreshToken, SESSION_TTL, Session},
@@ -186,7 +186,7 @@ impl SignInStore {
         rows.into_iter().map(SessionRow::session).collect()
     }
 
-    /// Ends one session of an account, or all of them.
+    /// Ends one session of an account, or all of them together with its position keys.
     pub async fn end_sessions(
         &self,
         account: AccountId,
@@ -204,6 +204,9 @@ impl SignInStore {
                 .bind(session.map(SessionId::uuid))
                 .fetch_all(&mut *tx)
                 .await?;
+                if let (AccountId::Driver(driver), None) = (account, session) {
+                    revoke_position_keys(&mut tx, driver, now).await?;
+                }
                 publish_end(&mut tx, account, ended, session.is_none(), now).await
             })
             .await
