@@ -108,6 +108,16 @@ impl Api {
         (text("token"), text("id"))
     }
 
+    /// The newest sign-in code that was sent to this phone number.
+    pub async fn sign_in_code(&self, phone: &str) -> String {
+        let url = format!("{}/v1/codes/{phone}", self.sign_in);
+        eventually("the code is sent", || async {
+            let sent: Value = self.http.get(&url).send().await.ok()?.json().await.ok()?;
+            sent["code"].as_str().map(str::to_owned)
+        })
+        .await
+    }
+
     /// Sends a GET request as this user, and repeats it while the error is transient.
     pub async fn get(&self, token: &str, path: &str) -> Response {
         retry(path, || self.get_once(token, path)).await

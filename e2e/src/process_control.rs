@@ -12,7 +12,7 @@ use hexcab_stack::processes::Processes;
 use serde_json::Value;
 use tokio::process::Command;
 
-use crate::{City, Requirement, TEST_TIMEOUT, eventually, within};
+use crate::{City, TEST_TIMEOUT, eventually, within};
 
 /// Every service that a city runs, in the order in which they are started.
 pub const SERVICES: [&str; 9] = [
@@ -360,39 +360,6 @@ impl City {
 
     async fn is_container_healthy(&self, name: &str) -> bool {
         self.inspect(name, "{{.State.Health.Status}}").await == "healthy"
-    }
-
-    /// The sign-in codes that were sent to this phone number, the newest last. Identity writes them
-    /// to its log.
-    pub async fn sign_in_codes(&self, phone: &str) -> Vec<String> {
-        let mut lines: Vec<Value> = Vec::new();
-        for log in self.identity_logs().await {
-            // Parsing the whole log again for each code takes seconds at the end of a run.
-            let of_phone = log.lines().filter(|line| line.contains(phone));
-            lines.extend(of_phone.filter_map(|line| serde_json::from_str(line).ok()));
-        }
-        lines.retain(|line| line["message"] == "sign-in code" && line["phone"] == phone);
-        let text = |line: &Value, field: &str| line[field].as_str().unwrap_or_default().to_owned();
-        lines.sort_by_key(|line| text(line, "time"));
-        lines.iter().map(|line| text(line, "code")).collect()
-    }
-
-    async fn identity_logs(&self) -> Vec<String> {
-        if !matches!(self.process_control, ProcessControl::Compose { .. }) {
-            let log = std::fs::read_to_string(self.dir.join("logs/identity.log"));
-            return vec![log.expect("the log of identity")];
-        }
-        let mut logs = vec![self.container_log("identity").await];
-        if Requirement::TwoReplicas.is_possible() {
-            logs.push(self.container_log("identity-2").await);
-        }
-        logs
-    }
-
-    /// The log lines of a service's container. Services write them to stderr.
-    async fn container_log(&self, name: &str) -> String {
-        let output = self.docker_output(&["logs"], name).await;
-        String::from_utf8_lossy(&output.stderr).into_owned()
     }
 
     async fn inspect(&self, name: &str, format: &str) -> String {

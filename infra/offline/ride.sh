@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# A rider and a driver who use a fleet over HTTPS, for fleet-test. Needs its functions `compose`, `https` and `eventually`.
+# A rider and a driver who use a fleet over HTTPS, for fleet-test. Needs its functions `compose`, `https`, `fail` and `eventually`.
 
 RIDER_PHONE=+14155550188
 DRIVER_PHONE=+14155550100
@@ -17,8 +17,15 @@ post() {
 sign_in() {
     local who="\"phone\": \"$1\", \"role\": \"$2\"" code
     https /v1/sign-in/code --header "content-type: application/json" --data "{$who}" >/dev/null
-    code=$(compose logs --no-log-prefix identity | grep 'sign-in code' | grep -F "$1" | tail -n 1 | grep -o '"code":"[0-9]*"' | tr -dc 0-9)
+    code=$(compose run --rm --no-deps hexcab codes | grep -F "$1" | grep -owE '[0-9]{6}')
     https /v1/sign-in --header "content-type: application/json" --data "{$who, \"code\": \"$code\", \"device\": \"test\"}" | jq -er .access_token
+}
+
+# A restore into empty volumes has ended all sessions, and paused payouts.
+resume_after_restore() {
+    [[ $(compose run --rm hexcab paused resume all) == *payouts:* ]] || fail "the restore has not paused payouts"
+    rider=$(eventually "the rider signs in again" sign_in "$RIDER_PHONE" RIDER)
+    driver=$(sign_in "$DRIVER_PHONE" DRIVER)
 }
 
 import_driver() {

@@ -196,10 +196,7 @@ impl Shell<'_> {
                 Fixture::CompletedRide => self.variables.extend(completed.clone()),
                 Fixture::AppRide => self.variables.extend(self.app_ride.clone()),
                 Fixture::SentCode(phone) => {
-                    let code = eventually("the code is sent", || async {
-                        self.city.sign_in_codes(phone).await.pop()
-                    })
-                    .await;
+                    let code = self.city.api.sign_in_code(phone).await;
                     self.variables.insert("CODE".to_owned(), code);
                 }
                 Fixture::SignedInDriver => {

@@ -186,7 +186,7 @@ async fn wait_for(city: &City, database: &str, condition: &str) {
     .await;
 }
 
-/// As through another replica: the gateway learns of it only from its check of online drivers.
+/// As through another replica: the gateway learns of it only from identity.
 async fn suspend_behind_the_gateway(city: &City, driver: &Driver) {
     let request = SuspendDriverRequest {
         request_id: new_key(),

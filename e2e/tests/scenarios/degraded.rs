@@ -326,7 +326,7 @@ pub async fn without_identity_access_tokens_are_valid(city: Arc<City>) {
     let rider = sign_in::rider(&city, &session);
     rider.quote_token(PICKUP, DROPOFF).await;
     ride.start().await;
-    // A driver about whom the gateway has no answer can go online.
+    // The token of this driver comes from another sign-in service, so they need no approval.
     offers_work(&city).await;
 
     city.start_process("identity").await;

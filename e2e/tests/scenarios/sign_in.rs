@@ -46,13 +46,9 @@ impl Phone {
 
     /// Requests a code, and waits until it is sent.
     pub async fn code(&self, city: &City) -> String {
-        let count = city.sign_in_codes(&self.number).await.len();
         let response = city.api.post_without_token(SEND_CODE, &self.owner()).await;
         response.ok();
-        eventually("the code is sent", || async {
-            city.sign_in_codes(&self.number).await.get(count).cloned()
-        })
-        .await
+        city.api.sign_in_code(&self.number).await
     }
 
     async fn enter(&self, city: &City, code: &str) -> Response {
@@ -124,14 +120,14 @@ pub async fn by_phone_is_enough_for_a_ride(city: Arc<City>) {
     let driver = become_driver(&city, &driver_session).await;
 
     let ride = complete_ride(&city, &rider_session, driver).await;
+    let driver = ride.driver.id.clone();
+    ride.driver.go_offline(&city).await;
     sign_out(&city, &rider_session, "/v1/sessions/current", &ride.trip).await;
     sign_out(&city, &driver_session, "/v1/sessions", &ride.trip).await;
 
     let again = phone.sign_in(&city).await;
     assert_eq!(again["id"], rider_session["id"]);
     assert_eq!(again["created"], false);
-    let driver = ride.driver.id.clone();
-    ride.driver.go_offline(&city).await;
     privacy::export_and_erase(&city, &phone, &again, &ride.trip, &driver).await;
 }
 
@@ -263,4 +259,9 @@ async fn sign_out(city: &City, session: &Value, path: &str, trip: &str) {
     refresh(city, &fresh)
         .await
         .expect_error(401, "SESSION_ENDED");
+    eventually("the access token is rejected", || async {
+        let refused = city.api.get(&token, "/v1/trips").await;
+        (refused.reason() == "SESSION_ENDED").then_some(())
+    })
+    .await;
 }

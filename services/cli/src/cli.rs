@@ -11,6 +11,7 @@ mod import;
 mod ledger;
 mod operator;
 mod overload;
+mod paused;
 mod prices;
 mod recovered;
 mod scenario;
@@ -45,8 +46,11 @@ pub use import::{ImportArguments, bbox};
 pub use ledger::{
     LedgerArguments, LedgerCommand, PostArguments, ReconcileArguments, ReconcileCommand,
 };
-pub use operator::{InviteArguments, OperatorArguments, OperatorCommand};
+pub use operator::{
+    CodesArguments, InviteArguments, InvitedRole, OperatorArguments, OperatorCommand,
+};
 pub use overload::OverloadArguments;
+pub use paused::{PausedArguments, PausedCommand};
 pub use prices::PricesArguments;
 pub use recovered::RecoveredArguments;
 pub(crate) use scenario::ScenarioArguments;
@@ -139,7 +143,7 @@ pub enum Command {
     /// Import the drivers of a fleet from a CSV file
     Drivers(DriversArguments),
     /// Print the sign-in codes of riders and drivers, while no provider sends them by SMS
-    Codes(RunningCity),
+    Codes(CodesArguments),
     /// Invite an operator
     Operator(OperatorArguments),
     /// Show events and dead letters, or publish events again to a broker that lost its data
@@ -150,6 +154,8 @@ pub enum Command {
     Restore(RestoreArguments),
     /// Prepare the databases after pgBackRest or a provider has restored them to a point in time
     Recovered(RecoveredArguments),
+    /// List the operators, keys, payouts and other access that a restore has paused, or resume them
+    Paused(PausedArguments),
     /// Start only a private Postgres and print its URL
     Postgres(PostgresArguments),
     /// Run one service as this process; `hexcab up` starts all services of a city
@@ -226,7 +232,12 @@ pub struct UsageArguments {
 
 /// Arguments of `hexcab chaos`.
 #[derive(Debug, Args)]
-#[command(args_conflicts_with_subcommands = true)]
+#[command(
+    args_conflicts_with_subcommands = true,
+    // The limits are the simulator's, which the crate of `RunArguments` does not link.
+    mut_arg("drivers", |flag| flag.value_parser(hexcab_simulator::config::drivers)),
+    mut_arg("demand_scale", |flag| flag.value_parser(hexcab_simulator::config::scale))
+)]
 pub struct ChaosArguments {
     /// The subcommand; without one faults are injected.
     #[command(subcommand)]

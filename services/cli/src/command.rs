@@ -77,6 +77,7 @@ pub async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
         Command::Backup(arguments) => backup::run(arguments, Stop::listen()?).await,
         Command::Restore(arguments) => restore::run(arguments, Stop::listen()?).await,
         Command::Recovered(arguments) => recovered::run(arguments).await,
+        Command::Paused(arguments) => stores::paused::run(arguments, Stop::listen()?).await,
         Command::Postgres(arguments) => postgres::run(arguments, Stop::listen()?).await,
         // Ctrl-C must not interrupt the doctor, because it cleans up its temporary Postgres at the
         // end.
@@ -96,7 +97,7 @@ pub async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
         Command::Status(arguments) => status::run(arguments).await,
         Command::Usage(arguments) => usage::run(arguments).await,
         Command::Token(arguments) => token::run(arguments).await,
-        Command::Codes(city) => codes::run(city).await,
+        Command::Codes(arguments) => codes::run(arguments).await,
         Command::Env(city) => env::run(city).await,
         Command::Reconcile(arguments) => reconcile::run(arguments).await,
         Command::Ledger(arguments) => ledger::run(arguments).await,

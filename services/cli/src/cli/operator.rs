@@ -1,8 +1,8 @@
-//! The command line of `hexcab operator`.
+//! The command lines of `hexcab operator` and `hexcab codes`.
 
 use std::path::PathBuf;
 
-use clap::{Args, Subcommand};
+use clap::{Args, Subcommand, ValueEnum};
 
 use super::RunningCity;
 
@@ -30,6 +30,10 @@ pub enum OperatorCommand {
 pub struct InviteArguments {
     /// The operator's e-mail address
     pub email: String,
+    /// What a new operator may do. Somebody who is an operator already keeps their role, and needs
+    /// none
+    #[arg(long)]
+    pub role: Option<InvitedRole>,
     /// Invite into a cluster and not a running city: the gateway's address, as operators know it
     #[arg(long, value_name = "URL", conflicts_with = "dir", requires_all = ["identity", "service_token_file"])]
     pub gateway: Option<String>,
@@ -38,5 +42,37 @@ pub struct InviteArguments {
     pub identity: Option<String>,
     /// With --gateway: the file with the token for calls between services
     #[arg(long, value_name = "FILE", requires = "gateway")]
+    pub service_token_file: Option<PathBuf>,
+}
+
+/// The role of an operator.
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub enum InvitedRole {
+    /// May do everything
+    Administrator,
+    /// Refunds riders and pays drivers
+    Accountant,
+    /// Takes orders, and helps riders and drivers
+    Dispatcher,
+    /// Changes nothing
+    Viewer,
+}
+
+/// Arguments of `hexcab codes`.
+#[derive(Debug, Args)]
+pub struct CodesArguments {
+    /// The running city.
+    #[command(flatten)]
+    pub city: RunningCity,
+    /// Ask a cluster and not a running city: the address of the identity service
+    #[arg(
+        long,
+        value_name = "URL",
+        conflicts_with = "dir",
+        requires = "service_token_file"
+    )]
+    pub identity: Option<String>,
+    /// With --identity: the file with the service token
+    #[arg(long, value_name = "FILE", requires = "identity")]
     pub service_token_file: Option<PathBuf>,
 }

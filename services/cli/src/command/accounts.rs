@@ -2,5 +2,6 @@
 
 pub mod codes;
 pub mod drivers;
+mod identity;
 pub mod operator;
 pub mod token;

@@ -12,7 +12,7 @@ use hexcab_cities::{BUILT_IN, Forecast};
 use hexcab_evaluate::PolicyChoice;
 use hexcab_pg::embedded::Durability;
 use hexcab_stack::{
-    DEFAULT_CITY, Options, Stack, fleet,
+    DEFAULT_CITY, Options, Stack, Stores, fleet,
     folder::remembered_options,
     options_file::{OPTIONS_FILE, OptionsFile},
     rules::{self, StartRules},
@@ -84,8 +84,18 @@ fn archiver(options: &Options) -> anyhow::Result<Option<Archiver>> {
 
 /// Prints the link for the first operator, if there is none yet.
 async fn print_first_link(stack: &Stack) {
-    match operator::invite_first(&stack.file()).await {
+    let city = stack.file();
+    match operator::invite_first(&city).await {
         Ok(None) => {}
+        // Whoever reads the log of a server could become its administrator.
+        Ok(Some(_))
+            if city.public_url.is_some()
+                && !std::io::IsTerminal::is_terminal(&std::io::stderr()) =>
+        {
+            terminal::step(
+                "no operator has an account yet; `hexcab operator invite EMAIL --role administrator` prints a link for the first one",
+            )
+        }
         Ok(Some(link)) => {
             terminal::step(
                 "no operator has an account yet; open this link in a browser to set up the first one.",
@@ -94,7 +104,7 @@ async fn print_first_link(stack: &Stack) {
             terminal::step(link);
         }
         Err(error) => terminal::warn(format_args!(
-            "cannot make a link for the first operator: {error:#}; `hexcab operator invite EMAIL` prints one"
+            "cannot make a link for the first operator: {error:#}; `hexcab operator invite EMAIL --role administrator` prints one"
         )),
     }
 }
@@ -115,6 +125,17 @@ fn options_of_up(command: &UpCommand) -> anyhow::Result<Options> {
         public_url: command.public_url.clone(),
         ..flags(arguments)
     });
+    if chosen.public_url.is_some() {
+        ensure!(
+            arguments
+                .stores
+                .is_none_or(|stores| stores == Stores::Kafka),
+            "a public address needs a broker with a password, which only `--stack kafka` has; omit \
+             --stack, and unset HEXCAB_STACK"
+        );
+        chosen.stack = Some(Stores::Kafka);
+        fleet::check_settings(&chosen.settings)?;
+    }
     if is_remembered {
         let file = dir.join(OPTIONS_FILE);
         terminal::title(format_args!(
@@ -248,6 +269,7 @@ fn checked(
         ports: chosen.ports,
         otlp: chosen.otlp.filter(|url| !url.is_empty()),
         clock,
+        from,
         city: rules,
         data,
         forecast,
@@ -267,7 +289,7 @@ fn checked(
 
 #[cfg(test)]
 mod tests {
-    use clap::Parser;
+    use clap::{CommandFactory as _, FromArgMatches as _, Parser};
 
     use super::*;
 
@@ -279,7 +301,9 @@ mod tests {
 
     fn parsed(dir: &Path, flags: &str) -> UpCommand {
         let start = ["up", "--dir", dir.to_str().unwrap()];
-        Line::parse_from(start.into_iter().chain(flags.split_whitespace())).command
+        let line = Line::command().mut_arg("stores", |stack| stack.env(None::<&str>));
+        let matches = line.get_matches_from(start.into_iter().chain(flags.split_whitespace()));
+        Line::from_arg_matches(&matches).unwrap().command
     }
 
     /// Saves the options as a successful start does.
@@ -304,6 +328,22 @@ mod tests {
         start(dir.path(), "--unset policy --unset trip.a");
         let last = start(dir.path(), "");
         assert_eq!((last.policy, last.settings.len()), (None, 1));
+    }
+
+    #[test]
+    fn a_public_address_moves_a_city_to_kafka_and_refuses_an_open_broker() {
+        let dir = tempfile::tempdir().unwrap();
+        start(dir.path(), "--stack embedded");
+        let fleet = start(dir.path(), "--public-url https://taxi.example");
+        assert_eq!(fleet.stores, Stores::Kafka);
+        for (flags, problem) in [
+            ("--stack embedded", "a broker with a password"),
+            ("--stack local", "a broker with a password"),
+            ("--set pricing.trial=true", "--unset pricing.trial"),
+        ] {
+            let error = options_of_up(&parsed(dir.path(), flags)).unwrap_err();
+            assert!(error.to_string().contains(problem), "{error}");
+        }
     }
 
     #[test]

@@ -3,37 +3,36 @@
 
 use std::process::ExitCode;
 
-use anyhow::ensure;
+use anyhow::anyhow;
 use hexcab_chassis::Clock;
-use hexcab_stack::{
-    code_inbox::{self, SentCode},
-    fleet,
-    folder::CityFile,
-    options_file::OptionsFile,
-    terminal,
+use hexcab_proto::{
+    convert::{EnumText as _, timestamp},
+    identity::v1::{ListCodesRequest, ValidCode, identity_service_client::IdentityServiceClient},
 };
+use hexcab_stack::{folder::CityFile, terminal};
 use hexcab_types::Timestamp;
 
-use crate::cli::RunningCity;
+use super::identity;
+use crate::cli::CodesArguments;
 
 /// Prints the codes, the newest first.
 ///
 /// # Errors
 /// Fails when no city is running, or when a provider sends its codes.
-pub async fn run(city: RunningCity) -> anyhow::Result<ExitCode> {
-    let (_, city) = CityFile::find(city.dir.as_deref())?;
-    let options = OptionsFile::from_arguments(&city.city, &city.options);
-    ensure!(
-        !fleet::has_sms_provider(&options.settings),
-        "this city sends its codes by SMS (identity.sender), so only the phones have them"
-    );
-    let codes = code_inbox::recent(&city.sign_in).await?;
-    let rows = rows(codes, Clock::system().now());
+pub async fn run(arguments: CodesArguments) -> anyhow::Result<ExitCode> {
+    let identity = match arguments.identity.zip(arguments.service_token_file) {
+        Some((address, token_file)) => identity::connect(&address, &token_file)?,
+        None => identity::connect_to_city(&CityFile::find(arguments.city.dir.as_deref())?.1)?,
+    };
+    let listed = IdentityServiceClient::new(identity)
+        .list_codes(ListCodesRequest {})
+        .await
+        .map_err(|status| anyhow!("identity: {}", status.message()))?;
+    let rows = rows(listed.into_inner().codes, Clock::system().now());
     if rows.is_empty() {
-        terminal::step(format_args!(
-            "no code is valid now. Enter a phone number at {0}/ride/ or {0}/drive/, and run this command again",
-            city.address()
-        ));
+        terminal::step(
+            "no code is valid now. Enter a phone number in the app at /ride/ or /drive/, and run this command again",
+        );
     } else {
         let header = ["phone", "app", "code", "valid for"];
         println!("{}", crate::table::aligned(header, rows, 3));
@@ -41,11 +40,12 @@ pub async fn run(city: RunningCity) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn rows(codes: Vec<SentCode>, now: Timestamp) -> Vec<[String; 4]> {
-    let row = |sent: SentCode| {
-        let left_s = (sent.expire_time - now).num_seconds();
+fn rows(codes: Vec<ValidCode>, now: Timestamp) -> Vec<[String; 4]> {
+    let row = |valid: ValidCode| {
+        let left_s = (timestamp(valid.expire_time, "expire_time").ok()? - now).num_seconds();
         let left = format!("{}:{:02} min", left_s / 60, left_s % 60);
-        (left_s > 0).then(|| [sent.phone, sent.role.to_lowercase(), sent.code, left])
+        let app = valid.role().text().to_lowercase();
+        (left_s > 0).then_some([valid.phone, app, valid.code, left])
     };
     codes.into_iter().filter_map(row).collect()
 }
@@ -53,17 +53,18 @@ fn rows(codes: Vec<SentCode>, now: Timestamp) -> Vec<[String; 4]> {
 #[cfg(test)]
 mod tests {
     use chrono::TimeDelta;
+    use hexcab_proto::{convert::to_timestamp, identity::v1::Role};
 
     use super::*;
 
     #[test]
     fn an_expired_code_is_not_shown() {
         let now = Timestamp::UNIX_EPOCH;
-        let sent = |left_s| SentCode {
+        let sent = |left_s| ValidCode {
             phone: "+14155550100".to_owned(),
-            role: "DRIVER".to_owned(),
+            role: Role::Driver.into(),
             code: "123456".to_owned(),
-            expire_time: now + TimeDelta::seconds(left_s),
+            expire_time: Some(to_timestamp(now + TimeDelta::seconds(left_s))),
         };
         assert_eq!(
             rows(vec![sent(65), sent(0)], now),

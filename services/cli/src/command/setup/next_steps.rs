@@ -1,6 +1,6 @@
 //! Tells the owner what works, and what they must do next.
 
-use hexcab_cities::city::CITY_FILE;
+use hexcab_cities::{City, city::CITY_FILE};
 use hexcab_stack::fleet;
 
 use super::{
@@ -37,8 +37,11 @@ pub fn text(
     }
     steps.extend(state.and_then(|state| certificate(layout, plan, state)));
     if is_new {
-        steps.push(first_operator(layout, link));
-        steps.extend(first_ride(layout, plan));
+        steps.push(first_operator(link));
+    }
+    steps.extend(missing_setup(layout, plan));
+    if is_new {
+        steps.push(first_ride(plan));
     }
     steps.extend(missing_payment(layout, plan));
     let title = match (city, state) {
@@ -133,35 +136,41 @@ fn local_authority(layout: &Layout, plan: &Plan) -> String {
     )
 }
 
-fn first_operator(layout: &Layout, link: Option<&str>) -> String {
+fn first_operator(link: Option<&str>) -> String {
     let what = "Create your account for the console. You need an authenticator app on your phone.";
     match link {
         Some(link) => format!("{what}\nThis link works once, within 24 hours:\n  {link}"),
         None => format!(
-            "{what}\nWhen hexcab runs, the link is in {}, and this command prints another one:\n  \
-             hexcab operator invite YOUR-E-MAIL-ADDRESS",
-            by_hand::log(layout).display()
+            "{what}\nWhen hexcab runs, this command prints your link:\n  \
+             hexcab operator invite YOUR-E-MAIL-ADDRESS --role administrator"
         ),
     }
 }
 
-fn first_ride(layout: &Layout, plan: &Plan) -> [String; 2] {
+fn missing_setup(layout: &Layout, plan: &Plan) -> Option<String> {
+    let city = City {
+        company: plan.company.clone(),
+        ..plan.town.city.clone()
+    };
+    Some(format!(
+        "Complete the town's rules, in the console ({}/console/) or in {}.\nUntil then, orders are refused, because\n{}",
+        plan.domain.url(),
+        layout.town().join(CITY_FILE).display(),
+        fleet::missing_setup(&city)?
+    ))
+}
+
+fn first_ride(plan: &Plan) -> String {
     let url = plan.domain.url();
     let codes = if fleet::has_sms_provider(&plan.options.settings) {
         ""
     } else {
         "\nUntil you add an SMS provider, `sudo hexcab codes` shows the sign-in codes."
     };
-    [
-        format!(
-            "Check your prices and their tax in the console ({url}/console/), or in\n{}.",
-            layout.town().join(CITY_FILE).display()
-        ),
-        format!(
-            "Add a driver with their car in the console, and take a first ride.\n\
-             Drivers open {url}/drive/ and riders {url}/ride/{codes}"
-        ),
-    ]
+    format!(
+        "Add a driver with their car in the console, and take a first ride.\n\
+         Drivers open {url}/drive/ and riders {url}/ride/{codes}"
+    )
 }
 
 fn missing_payment(layout: &Layout, plan: &Plan) -> Option<String> {

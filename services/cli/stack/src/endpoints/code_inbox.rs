@@ -3,18 +3,13 @@
 //!
 //! ```text
 //! GET /v1/codes/+14155550100   →   {"phone": "+14155550100", "role": "RIDER", "code": "123456", …}
-//! GET /v1/codes                →   the newest code of each phone and role
 //! ```
 //!
 //! Everyone who may use the endpoint can read the codes. They need none, because the same endpoint issues
 //! tokens for any user ([`super::sign_in`]).
 
-use std::{
-    collections::{HashSet, VecDeque},
-    sync::Arc,
-};
+use std::{collections::VecDeque, sync::Arc};
 
-use anyhow::Context as _;
 use axum::{
     Json, Router,
     extract::{Path, State},
@@ -66,7 +61,7 @@ pub fn routes(texts: Texts) -> Router {
         StatusCode::NO_CONTENT
     };
     Router::new()
-        .route(PATH, post(receive).get(newest_of_each))
+        .route(PATH, post(receive))
         .route(&format!("{PATH}/{{phone}}"), get(newest))
         .with_state(codes)
 }
@@ -77,28 +72,6 @@ fn add(codes: &Codes, code: SentCode) {
         codes.pop_front();
     }
     codes.push_back(code);
-}
-
-/// Asks a sign-in endpoint for the newest code of each phone and role, the newest first.
-///
-/// # Errors
-/// Fails when the endpoint does not answer, or refuses the request.
-pub async fn recent(endpoint: &str) -> anyhow::Result<Vec<SentCode>> {
-    let response = reqwest::get(format!("{endpoint}{PATH}"))
-        .await
-        .and_then(reqwest::Response::error_for_status)
-        .context("cannot request the codes from the `hexcab up` process")?;
-    response.json().await.context("cannot read the codes")
-}
-
-async fn newest_of_each(State(codes): State<Codes>) -> Json<Vec<SentCode>> {
-    let codes = codes.lock();
-    let mut listed = HashSet::new();
-    let newest = codes
-        .iter()
-        .rev()
-        .filter(|sent| listed.insert((sent.phone.clone(), sent.role.clone())));
-    Json(newest.cloned().collect())
 }
 
 async fn newest(

@@ -41,6 +41,8 @@ const SANDBOX_SEARCH_LAG_MS: u32 = 2_000;
 /// The sandbox shares the processors with the city. With more requests at once it is not faster,
 /// and on a busy machine they would all time out. The default is for Stripe, which takes a second.
 const SANDBOX_WORKERS: u32 = 8;
+/// In a trial, it pays for riders who have no card.
+const TEST_CARD: &str = "pm_card_visa";
 
 /// Within this time of the city's clock services must answer, because drivers have 15 s for an
 /// offer. On a slow clock the services' own default is shorter.
@@ -101,6 +103,13 @@ pub struct ServiceSpecs<'a> {
 }
 
 impl ServiceSpecs<'_> {
+    /// The services that run, in the order in which they start. Only a trial has the sandbox.
+    pub fn services(&self) -> impl Iterator<Item = Service> {
+        Service::ALL
+            .into_iter()
+            .filter(|service| self.is_trial() || *service != Service::Sandbox)
+    }
+
     /// Returns how to check the health of a service.
     pub fn probe(&self, service: Service) -> Probe {
         match service {
@@ -195,6 +204,12 @@ impl ServiceSpecs<'_> {
         environment.set("TELEMETRY__OTLP_ENDPOINT", &self.otlp);
         environment.set("TELEMETRY__OTLP_LOGS", self.lines.to_string());
         environment.set("TELEMETRY__LOG_FORMAT", "json");
+        if matches!(
+            service,
+            Service::Pricing | Service::Payment | Service::Gateway
+        ) {
+            environment.set("TRIAL", self.is_trial());
+        }
         if service.follows_city() {
             environment.set("CLOCK", &self.clock);
         }
@@ -233,14 +248,9 @@ impl ServiceSpecs<'_> {
             };
             environment.set("CITIES", format!("[\"{name}\"]"));
         }
-        let closed = !matches!(service, Service::Sandbox | Service::Gateway);
-        if closed && let Some(hashes) = self.keys.caller_hashes() {
+        if !matches!(service, Service::Sandbox | Service::Gateway) {
+            let hashes = self.keys.caller_hashes();
             environment.set("SERVER__CALLER_HASHES_FILE", hashes.display());
-        } else if closed {
-            environment.set(
-                "SERVER__SERVICE_TOKEN_FILE",
-                self.keys.service_token.display(),
-            );
         }
     }
 
@@ -273,8 +283,14 @@ impl ServiceSpecs<'_> {
                 self.data(environment);
             }
             Service::Payment => {
-                environment.set("PROCESSOR__URL", self.peer(service, Service::Sandbox));
+                if self.is_trial() {
+                    environment.set("PROCESSOR__URL", self.peer(service, Service::Sandbox));
+                    environment.set("PROCESSOR__PAYMENT_METHOD", TEST_CARD);
+                }
                 environment.set("PROCESSOR__API_KEY_FILE", self.keys.processor_key.display());
+                if self.is_trial() {
+                    environment.set("PROCESSOR__PAYMENT_METHOD", "pm_card_visa");
+                }
                 environment.set("WEBHOOK__LISTEN", listen(self.ports.webhook));
                 environment.set("WEBHOOK__SHARE_PORT", true);
                 environment.set("WEBHOOK__SECRETS_FILE", self.keys.webhook_secret.display());
@@ -288,7 +304,7 @@ impl ServiceSpecs<'_> {
                 ] {
                     environment.set(&peer_key(peer), self.peer(service, peer));
                 }
-                if !fleet::has_processor(&self.settings) {
+                if self.is_trial() && !fleet::has_processor(&self.settings) {
                     environment.set("PROCESSOR__TIMEOUT_MS", SANDBOX_TIMEOUT_MS);
                     environment.set("LEASE_S", PAYMENT_LEASE_S);
                     environment.set("SEARCH_LAG_MS", SANDBOX_SEARCH_LAG_MS);
@@ -363,15 +379,15 @@ impl ServiceSpecs<'_> {
     }
 
     fn set_sender_of_codes(&self, environment: &mut Environment) {
-        // In a trial, people can also read the codes in the log of identity.
-        let kind = if self.is_trial() {
+        let shows_codes = self.is_trial() || !fleet::has_sms_provider(&self.settings);
+        let kind = if shows_codes {
             "log_and_webhook"
         } else {
             "webhook"
         };
         environment.set("SENDER__KIND", kind);
         environment.set("SENDER__SECRET_FILE", self.keys.sender_secret.display());
-        if self.is_trial() || !fleet::has_sms_provider(&self.settings) {
+        if shows_codes {
             let sign_in = self.access.url(self.ports.sign_in);
             environment.set("SENDER__URL", format!("{sign_in}{}", code_inbox::PATH));
         }
@@ -393,14 +409,9 @@ impl ServiceSpecs<'_> {
 
     fn credential(&self, service: Service, environment: &mut Environment) {
         let own = self.keys.credential(service.name());
-        environment.set(
-            "PEERS_TOKEN_FILE",
-            own.as_ref().unwrap_or(&self.keys.service_token).display(),
-        );
-        if service == Service::Gateway
-            && let Some(key) = self.keys.cell_key()
-        {
-            environment.set("CELL__KEY_FILE", key.display());
+        environment.set("PEERS_TOKEN_FILE", own.display());
+        if service == Service::Gateway {
+            environment.set("CELL__KEY_FILE", self.keys.cell_key().display());
         }
     }
 

@@ -106,12 +106,8 @@ async fn a_city_with_a_public_address_wants_the_service_token() {
         id: None,
     };
     request_token(&access.url(port), operator).await.unwrap();
-    assert!(
-        code_inbox::recent(&access.url(port))
-            .await
-            .unwrap()
-            .is_empty()
-    );
+    let code = format!("{}{}/+14155550100", access.url(port), code_inbox::PATH);
+    assert_eq!(reqwest::get(code).await.unwrap().status(), 404);
     for other in [Access::Open, Access::Token("s3cret".to_owned())] {
         let url = other.url(port);
         let error = request_token(&url, operator).await.unwrap_err().to_string();
@@ -199,11 +195,6 @@ async fn the_endpoint_issues_tokens_and_receives_codes() {
     let read = |phone| http.get(format!("{url}/{phone}")).send();
     let sent: serde_json::Value = read("+14155550100").await.unwrap().json().await.unwrap();
     assert_eq!(sent["code"], "222222", "the newest one: {sent}");
-    let recent = code_inbox::recent(&format!("http://127.0.0.1:{port}"))
-        .await
-        .unwrap();
-    assert_eq!(recent.len(), 1, "a new code replaces the earlier one");
-    assert_eq!(recent[0].code, "222222");
     assert_eq!(read("+14155550101").await.unwrap().status(), 404);
 
     // Identity also tells the earlier number of an account that it was changed.

@@ -38,7 +38,7 @@ fn configuration(public_url: Option<&str>, settings: &[&str]) -> BTreeMap<String
         keys: folder.keys().unwrap(),
     };
     let mut all = BTreeMap::new();
-    for service in Service::ALL {
+    for service in specs.services() {
         for (name, value) in specs.spec(service).unwrap().environment {
             let key = name.trim_start_matches("HEXCAB_");
             all.insert(format!("{}.{key}", service.name()), value);
@@ -51,17 +51,22 @@ fn configuration(public_url: Option<&str>, settings: &[&str]) -> BTreeMap<String
 fn a_city_with_a_public_address_pretends_nothing() {
     let trial = configuration(None, &[]);
     let fleet = configuration(Some(URL), &[]);
-    for key in ["gateway.WEB__TEST_CITY", "notification.SMS__KIND"] {
+    for key in [
+        "gateway.WEB__TEST_CITY",
+        "notification.SMS__KIND",
+        "payment.PROCESSOR__PAYMENT_METHOD",
+        "payment.PROCESSOR__URL",
+        "sandbox.LISTEN",
+    ] {
         assert!(trial.contains_key(key) && !fleet.contains_key(key), "{key}");
     }
     for (key, expected) in [
         ("gateway.TAKES_CARDS", "false"),
         ("gateway.HTTP__PROXIES", "1"),
-        ("payment.PROCESSOR__PAYMENT_METHOD", ""),
-        ("payment.INVOICES__REQUIRE_COMPANY", "true"),
+        ("payment.TRIAL", "false"),
+        ("pricing.TRIAL", "false"),
         ("notification.PUBLIC_URL", URL),
         ("notification.REQUESTS__ALLOW_PRIVATE", "false"),
-        ("identity.SENDER__KIND", "webhook"),
         ("identity.PASSKEYS__DOMAIN", "taxi.example"),
     ] {
         assert_eq!(fleet[key], expected, "{key}");

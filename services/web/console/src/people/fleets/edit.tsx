@@ -2,6 +2,7 @@
 import { post, put, type Schemas } from '../../../../shared/src/gateway/api';
 import { Ask, textOf } from '../../parts/ask';
 import { t } from '../../locale/language';
+import { RoleChoice, type Role } from '../operators/role-choice';
 import { percent } from './commission';
 
 interface Props {
@@ -79,7 +80,7 @@ interface InviteProps {
 export function InviteOperator({ fleet, passOn, close }: InviteProps) {
   const submit = async (fields: FormData) => {
     const email = textOf(fields, 'email');
-    const invited = await post('/v1/operator/operators', { email, fleet: fleet.id });
+    const invited = await post('/v1/operator/operators', { email, fleet: fleet.id, role: textOf(fields, 'role') as Role });
     if (invited.email_sent) return t(`${email} will receive a link by e-mail. It is valid for one day.`, `${email} bekommt einen Link per E-Mail. Er gilt einen Tag lang.`);
     // The part after # never reaches a server.
     const link = new URL(invited.link, location.origin).href;
@@ -93,6 +94,7 @@ export function InviteOperator({ fleet, passOn, close }: InviteProps) {
         {t('E-mail address', 'E-Mail-Adresse')}
         <input name="email" type="email" required />
       </label>
+      <RoleChoice chosen="DISPATCHER" />
     </Ask>
   );
 }

@@ -13,19 +13,11 @@ import { useLoaded } from '../../parts/data/load';
 import { say } from '../../parts/notice';
 import { Row } from '../../parts/row';
 import { ApiKeys } from './api-keys';
+import { RoleChoice, ROLES, type Role } from './role-choice';
 import './operators.css';
 
 type Operator = Schemas['OperatorView'];
-type Role = Operator['role'];
 type Dialog = { kind: 'invite' } | { kind: 'role' | 'link' | 'remove'; operator: Operator };
-
-/** The name of each role, and what it allows. */
-const ROLES: Record<Role, readonly [name: string, allows: string]> = {
-  ADMINISTRATOR: [t('Administrator', 'Administrator'), t('everything', 'alles')],
-  DISPATCHER: [t('Dispatcher', 'Disponent'), t('take bookings, assign drivers, help riders and drivers', 'Fahrten annehmen und zuteilen, Fahrgästen und Fahrern helfen')],
-  ACCOUNTANT: [t('Accountant', 'Buchhaltung'), t('refund riders, resolve disputes, pay drivers', 'Fahrgästen Geld erstatten, über Reklamationen entscheiden, Fahrer bezahlen')],
-  VIEWER: [t('Read only', 'Nur lesen'), t('view rides, drivers and payments', 'Fahrten, Fahrer und Zahlungen sehen, nichts ändern')],
-};
 
 export function OperatorsPage({ city }: PageProps) {
   const { value: operators, problem, reload } = useLoaded('', loadAll);
@@ -82,7 +74,7 @@ export function OperatorsPage({ city }: PageProps) {
           </div>
         </Split>
       )}
-      {operators && <ApiKeys />}
+      {operators && <ApiKeys key={operators.map(({ id, role }) => id + role).join()} />}
       {dialog?.kind === 'invite' && <Invite isFirst={operators?.length === 0} passOn={setLink} close={close} />}
       {dialog?.kind === 'role' && <ChangeRole operator={dialog.operator} changed={reload} close={close} />}
       {dialog?.kind === 'link' && <NewLink operator={dialog.operator} passOn={setLink} close={close} />}
@@ -132,22 +124,6 @@ function Roles() {
 async function loadAll(signal: AbortSignal, after = ''): Promise<Operator[]> {
   const { operators, next_page_token: next } = await get('/v1/operator/operators', { query: { page_token: after }, signal });
   return next ? [...operators, ...(await loadAll(signal, next))] : operators;
-}
-
-function RoleChoice({ chosen }: { chosen: Role }) {
-  return (
-    <fieldset class="roles">
-      <legend>{t('Role', 'Rolle')}</legend>
-      {(Object.keys(ROLES) as Role[]).map((role) => (
-        <label key={role} class="choice">
-          <input type="radio" name="role" value={role} defaultChecked={role === chosen} />
-          <span>
-            <b>{ROLES[role][0]}</b>: {ROLES[role][1]}
-          </span>
-        </label>
-      ))}
-    </fieldset>
-  );
 }
 
 /** A one-time link that the operator has to pass on, because no e-mail could be sent. */
@@ -218,11 +194,14 @@ interface ChangeProps {
 function ChangeRole({ operator, changed, close }: ChangeProps) {
   const submit = async (fields: FormData) => {
     await put('/v1/operator/operators/{id}/role', { role: textOf(fields, 'role') as Role }, { id: operator.id }).finally(changed);
-    return t(`The new role of ${operator.email} takes effect within 10 minutes.`, `Die neue Rolle von ${operator.email} gilt in spätestens 10 Minuten.`);
+    return t(`The new role of ${operator.email} is in effect.`, `Die neue Rolle von ${operator.email} gilt ab sofort.`);
   };
   return (
     <Ask title={t(`Role of ${operator.email}`, `Rolle von ${operator.email}`)} action={t('Save', 'Speichern')} submit={submit} close={close}>
       <RoleChoice chosen={operator.role} />
+      {operator.role === 'ADMINISTRATOR' && (
+        <p>{t('Another role revokes the API keys and open invitations that they created.', 'Mit einer anderen Rolle werden die API-Schlüssel und offenen Einladungen der Person widerrufen.')}</p>
+      )}
     </Ask>
   );
 }
@@ -230,11 +209,11 @@ function ChangeRole({ operator, changed, close }: ChangeProps) {
 function Remove({ operator, changed, close }: ChangeProps) {
   const submit = async () => {
     await remove('/v1/operator/operators/{id}', { id: operator.id }).finally(changed);
-    return t(`${operator.email} is removed, and signed out within 10 minutes.`, `${operator.email} ist entfernt und spätestens in 10 Minuten abgemeldet.`);
+    return t(`${operator.email} is removed and signed out.`, `${operator.email} ist entfernt und abgemeldet.`);
   };
   return (
     <Ask title={t(`Remove ${operator.email}`, `${operator.email} entfernen`)} action={t('Remove', 'Entfernen')} submit={submit} close={close}>
-      <p>{t('They cannot sign in, even by single sign-on, until they are invited again. API keys that they created keep working.', 'Die Person kann sich nicht mehr anmelden, auch nicht mit Single Sign-on, bis jemand sie wieder einlädt. Ihre API-Schlüssel gelten weiter.')}</p>
+      <p>{t('They cannot sign in, even by single sign-on, until they are invited again. API keys and open invitations that they created are revoked.', 'Die Person kann sich nicht mehr anmelden, auch nicht mit Single Sign-on, bis jemand sie wieder einlädt. Ihre API-Schlüssel und offenen Einladungen werden widerrufen.')}</p>
     </Ask>
   );
 }
