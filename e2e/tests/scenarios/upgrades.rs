@@ -20,6 +20,14 @@ use crate::{
     offered_trip, restarts::Load, start_code, wait_for_payment,
 };
 
+/// The only order for a release whose services share a token, and so refuse a credential.
+const SERVERS_FIRST: &[&str] = &[
+    "location identity pricing trip",
+    "dispatch payment",
+    "notification",
+    "gateway",
+];
+
 /// What the older release leaves to this one: trips in every state, with their holds, and a payout.
 struct Inheritance {
     paid: String,
@@ -185,6 +193,12 @@ pub async fn of_all_services_at_once_lose_nothing() {
 
 /// Each step names the services that are replaced together.
 async fn upgrade(steps_before_edit: &[&str], steps_after_edit: &[&str]) {
+    let has_credentials = old_release_has("proto/calls.toml", "[gateway.");
+    let (steps_before_edit, steps_after_edit) = if has_credentials {
+        (steps_before_edit, steps_after_edit)
+    } else {
+        (SERVERS_FIRST, [].as_slice())
+    };
     let scratch = tempfile::tempdir().unwrap();
     let [programs, data, rules] =
         ["programs", "data", "rules"].map(|folder| scratch.path().join(folder));

@@ -40,7 +40,7 @@ use crate::{Priority, Secret, credentials, deadline, server::code_name, status};
 pub struct ClientConfig {
     /// Time limit of a call, milliseconds. 0 is for streams that stay open.
     pub timeout_ms: u64,
-    /// The service's own credential, or a token that all services share.
+    /// The service's own credential, or the operator's service token.
     pub service_token: Option<Secret>,
 }
 
@@ -280,6 +280,7 @@ impl Service<Request<Body>> for Channel {
                 };
                 let code = Status::from_header_map(response.headers())
                     .map_or(Code::Ok, |status| status.code());
+                recorded.record("rpc.status_code", code_name(code));
                 recorded.record("rpc.response.status_code", code_name(code));
                 // The semantic conventions of OpenTelemetry for RPC clients count every code but OK
                 // as an error.
@@ -363,6 +364,8 @@ fn span(request: &Request<Body>, server: &Uri) -> Span {
         rpc.method = path,
         server.address = server.host(),
         server.port = server.port_u16().map(i64::from),
+        rpc.status_code = Empty,
+        // The deprecated name, which dashboards may still use.
         rpc.response.status_code = Empty,
     )
 }

@@ -15,7 +15,11 @@ use sha2::{Digest as _, Sha256};
 
 use crate::Secret;
 
-/// Tells a credential from a shared token, which is sent as it is.
+/// The name in the health service of a server that accepts credentials. During a rolling upgrade a
+/// caller waits until its servers know this name.
+pub const HEALTH: &str = "hexcab.credentials";
+
+/// Tells a credential from the service token, which is sent as it is.
 const PREFIX: &str = "hexcab_service_";
 /// The owner of the service token in a list of hashes.
 const OPERATOR: &str = "operator";
@@ -63,6 +67,28 @@ pub fn generate(caller: &str) -> Secret {
     Secret::new(format!("{PREFIX}{caller}_{random}"))
 }
 
+/// Derives a credential from the service token, for keys that have none and cannot be changed. It
+/// reveals neither the token nor another credential.
+pub fn from_service_token(caller: &str, service_token: &Secret) -> Secret {
+    let derived = derive(service_token.expose(), &format!("credential of {caller}"));
+    Secret::new(format!("{PREFIX}{caller}_{derived}"))
+}
+
+/// Checks that a service's `peers_token` is its own credential.
+///
+/// # Errors
+/// If it is missing, another service's, or the service token, which allows every call.
+pub fn require_own(caller: &str, peers_token: Option<&Secret>) -> anyhow::Result<()> {
+    let own = format!("{PREFIX}{caller}_");
+    anyhow::ensure!(
+        peers_token.is_some_and(|token| token.expose().starts_with(&own)),
+        "{caller} needs its own credential for calls to other services: run `hexcab cluster keys \
+         --dir KEYS`, set server.caller_hashes_file of these services to KEYS/caller-hashes, and \
+         set peers_token_file here to KEYS/{caller}-credential"
+    );
+    Ok(())
+}
+
 /// The text for `server.caller_hashes` that accepts these credentials, each with the name of its
 /// service, and the operator's service token.
 pub fn list_hashes(credentials: &[(&str, Secret)], service_token: &Secret) -> String {
@@ -84,7 +110,7 @@ pub fn cell_key(service_token: &Secret) -> Secret {
     Secret::new(STANDARD.encode(hash))
 }
 
-/// The token to send to each server. `None` for a shared token.
+/// The token to send to each server. `None` for the service token.
 pub(crate) fn tokens_by_server(
     secret: &str,
 ) -> Option<impl Iterator<Item = (&'static str, String)>> {
@@ -131,7 +157,8 @@ struct Owner {
 pub(crate) struct KnownCallers(HashMap<[u8; 32], Owner>);
 
 impl KnownCallers {
-    /// Returns `None` if neither is set, and so everybody may call.
+    /// Returns `None` if neither is set, and so everybody may call. Only a server within a test is
+    /// built like that: a process checks [`crate::ServerConfig::require_callers`] first.
     pub(crate) fn new(
         hashes: Option<&str>,
         shared_token: Option<&Secret>,
@@ -152,7 +179,7 @@ impl KnownCallers {
             .filter(|owners| !owners.is_empty())
             .context(
                 "server.caller_hashes must have lines of a caller, a server and a SHA-256 hash; \
-                 `hexcab cluster credentials` writes this file as caller-hashes",
+                 `hexcab cluster keys` writes this file as caller-hashes",
             )?;
         Ok(Some(Self(owners)))
     }
@@ -219,6 +246,17 @@ mod tests {
         let list = list_hashes(&[], &Secret::new("another"));
         let known = KnownCallers::new(Some(&list), Some(&Secret::new("shared")));
         assert_eq!(known.unwrap().unwrap().check("shared", REFUND), Ok(()));
+    }
+
+    #[test]
+    fn a_service_runs_only_with_its_own_credential() {
+        let token = Secret::new("of the operator");
+        for own in [generate("payment"), from_service_token("payment", &token)] {
+            assert!(require_own("payment", Some(&own)).is_ok());
+            assert!(require_own("gateway", Some(&own)).is_err());
+        }
+        assert!(require_own("payment", Some(&token)).is_err());
+        assert!(require_own("payment", None).is_err());
     }
 
     #[test]

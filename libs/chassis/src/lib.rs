@@ -7,6 +7,7 @@
 //! - [`client`] creates channels to other services; [`deadline`] is the remaining time of a call;
 //!   [`status`] creates gRPC errors with a reason.
 //! - [`credentials`] identifies the calling service, and says what it may call.
+//! - [`network`] says which connections leave the machine.
 //! - [`retry`] repeats calls, within a budget.
 //! - [`load`] limits the work in progress; [`Priority`] says what is refused first.
 //! - [`open_files`] raises and reports the limit of open files; [`accept`] stays within it.
@@ -22,6 +23,7 @@ pub mod crash;
 pub mod credentials;
 pub mod deadline;
 pub mod load;
+pub mod network;
 pub mod open_files;
 mod priority;
 mod readiness;

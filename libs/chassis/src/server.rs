@@ -37,7 +37,11 @@ use tonic_reflection::pb::{v1, v1alpha};
 use tower::Service;
 
 use self::{connection::ConnectionLimits, lazy::LazyService, tls::Tls};
-use crate::{DEPENDENCIES_HEALTH, Readiness, Secret, readiness::Availability};
+use crate::{
+    DEPENDENCIES_HEALTH, Readiness, Secret,
+    credentials::{self, KnownCallers},
+    readiness::Availability,
+};
 
 /// Interval of HTTP/2 keepalive pings.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(30);
@@ -69,11 +73,12 @@ pub struct ServerConfig {
     /// are completed. Clients then reconnect, possibly to another replica, which moves load to new
     /// replicas.
     pub max_connection_age_s: u64,
-    /// A token that allows every call, as `authorization: Bearer …`. If it and `caller_hashes` are
-    /// unset, no token is required.
+    /// A token of the operator's tools that allows every call, as `authorization: Bearer …`. It is
+    /// not needed with `caller_hashes`, which has its hash.
     pub service_token: Option<Secret>,
     /// The hashes of the other services' credentials, and of the operator's token. Set
-    /// `caller_hashes_file` to the file `caller-hashes` of the keys.
+    /// `caller_hashes_file` to the file `caller-hashes` of the keys. A service other than the gateway
+    /// does not start without it or `service_token`.
     pub caller_hashes: Option<String>,
     /// The server's certificate chain in PEM. With it, all calls but health checks and reflection
     /// need TLS.
@@ -113,6 +118,19 @@ impl Default for ServerConfig {
 }
 
 impl ServerConfig {
+    /// Checks that the server can tell its callers from strangers.
+    ///
+    /// # Errors
+    /// If it knows no token.
+    pub fn require_callers(&self) -> anyhow::Result<()> {
+        KnownCallers::new(self.caller_hashes.as_deref(), self.service_token.as_ref())?
+            .map(drop)
+            .context(
+                "this service cannot check its callers: run `hexcab cluster keys --dir KEYS`, and \
+                 set server.caller_hashes_file to KEYS/caller-hashes",
+            )
+    }
+
     const fn has_tls(&self) -> bool {
         self.tls_certificate.is_some() || self.tls_certificate_file.is_some()
     }
@@ -140,10 +158,14 @@ impl GrpcServer {
         readiness: Readiness,
         descriptors: &'static [u8],
     ) -> Self {
+        let mut extra_health = vec![(DEPENDENCIES_HEALTH, readiness.clone())];
+        if config.caller_hashes.is_some() {
+            extra_health.push((credentials::HEALTH, Readiness::new()));
+        }
         Self {
             service,
             config: config.clone(),
-            extra_health: vec![(DEPENDENCIES_HEALTH, readiness.clone())],
+            extra_health,
             readiness,
             routes: RoutesBuilder::default(),
             names: Vec::new(),

@@ -27,6 +27,8 @@ pub struct Service<C> {
     /// What the service does, for `--help`.
     pub about: &'static str,
     pub common: fn(&C) -> (TelemetryConfig, Clock),
+    /// Refuses settings that lack a credential. It runs before the service waits for its stores.
+    pub check_credentials: fn(&C) -> anyhow::Result<()>,
     /// Builds the service. This may wait for other processes. The future is boxed so that it is
     /// compiled once, in the service's crate, and not again in each binary and test.
     pub build: fn(C, Clock) -> BoxFuture<'static, anyhow::Result<App>>,
@@ -45,6 +47,9 @@ impl<C: Default + Serialize + DeserializeOwned> Service<C> {
         let Some((job, config)) = config::from_args::<C>(command, arguments)? else {
             return Ok(());
         };
+        if job == Job::Serve {
+            (self.check_credentials)(&config)?;
+        }
         // systemd and container runtimes start a process with a soft limit as low as 1,024.
         open_files::raise_soft_limit(open_files::SERVICE_MAX);
         let (telemetry, clock) = (self.common)(&config);

@@ -35,6 +35,10 @@ pub const SERVICE: Service<Config> = Service {
     name: "dispatch",
     about: "matches riders with drivers",
     common: |config| (config.telemetry.clone(), config.clock.clock()),
+    check_credentials: |config| {
+        config.server.require_callers()?;
+        hexcab_chassis::credentials::require_own("dispatch", config.peers_token.as_ref())
+    },
     build,
     migrate: None,
 };

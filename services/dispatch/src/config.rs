@@ -33,7 +33,7 @@ pub struct Config {
     pub forecast: Option<PathBuf>,
     /// Endpoints of the other services.
     pub peers: Peers,
-    /// The credential of dispatch for calls to other services, or the shared service token.
+    /// The credential of dispatch for calls to other services.
     pub peers_token: Option<Secret>,
     /// Timeout of a call to the trip service, milliseconds of real time.
     pub trip_timeout_ms: u64,

@@ -42,6 +42,7 @@ pub const SERVICE: Service<Config> = Service {
     name: "location",
     about: "tracks the position of every driver and finds drivers near a point",
     common: |config| (config.telemetry(), config.clock.clock()),
+    check_credentials: |config| config.server.require_callers(),
     build,
     migrate: Some(|config| {
         Box::pin(async move {

@@ -53,6 +53,10 @@ pub const SERVICE: Service<Config> = Service {
     name: "notification",
     about: "messages to riders and drivers, push notifications, webhooks",
     common: |config| (config.telemetry.clone(), config.clock.clock()),
+    check_credentials: |config| {
+        config.server.require_callers()?;
+        hexcab_chassis::credentials::require_own("notification", config.peers_token.as_ref())
+    },
     build,
     migrate: Some(|config| {
         Box::pin(async move {
@@ -293,7 +297,8 @@ impl Parts {
         let kafka = readiness.component("kafka");
         let topics = [topic::TRIP, topic::PAYMENT, topic::IDENTITY];
         let consumer = Consumer::new(&config.kafka, CONSUMER, &topics, handler, kafka)
-            .max_together(EVENTS_TOGETHER);
+            .max_together(EVENTS_TOGETHER)
+            .keep_dead_letters(self.store.pg.clone());
         tasks.spawn("consumer", consumer.run(tasks.shutdown()));
         Ok(())
     }

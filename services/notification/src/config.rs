@@ -57,7 +57,7 @@ pub struct Config {
     pub public_url: String,
     /// The services that supply the data for SMS and e-mails.
     pub peers: PeersConfig,
-    /// The credential for calls to other services, or the shared service token. Prefer
+    /// The credential for calls to other services. Prefer
     /// `peers_token_file`, which reads it from a file.
     pub peers_token: Option<Secret>,
     /// The time limit of a call to another service, milliseconds.

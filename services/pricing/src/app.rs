@@ -31,6 +31,7 @@ pub const SERVICE: Service<Config> = Service {
     name: "pricing",
     about: "fares, upfront quotes, surge per cell",
     common: |config| (config.telemetry.clone(), config.clock.clock()),
+    check_credentials: |config| config.server.require_callers(),
     build,
     migrate: Some(|config| {
         Box::pin(async move {
@@ -85,6 +86,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         cities: cities.clone(),
         store: store.clone(),
         clock,
+        is_trial: config.trial,
         signer,
         public_key: key_pair.public_key,
     };
@@ -109,7 +111,8 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         trips,
         readiness.component("trips"),
     )
-    .max_together(EVENTS_TOGETHER);
+    .max_together(EVENTS_TOGETHER)
+    .keep_dead_letters(pg.clone());
     // Every replica needs all supply events, but only new ones. So this consumer stores no offsets.
     let supply_health = readiness.component("supply");
     let supply = Consumer::tail(

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use anyhow::Context as _;
 use futures::future::BoxFuture;
-use hexcab_bus::{Consumer, Relay, ServiceDatabase, topic};
+use hexcab_bus::{Consumer, Reader, Relay, ServiceDatabase, topic};
 use hexcab_chassis::{App, Clock, GrpcServer, Readiness, Service, Tasks, token::Verifier};
 use hexcab_cities::{CityList, RULES_HEALTH};
 use hexcab_proto::trip::v1::{
@@ -43,6 +43,7 @@ pub const SERVICE: Service<Config> = Service {
     // The clock follows the database. Otherwise a replica whose machine is five minutes ahead would
     // store deadlines that are five minutes late, and end the offers of other replicas at once.
     common: |config| (config.telemetry.clone(), config.clock.clock().into_steady()),
+    check_credentials: |config| config.server.require_callers(),
     build,
     migrate: Some(|config| {
         Box::pin(async move {
@@ -141,14 +142,19 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         &[topic::PAYMENT, topic::IDENTITY],
         Arc::new(PaymentEvents::new(trips.clone())),
         readiness.component("kafka"),
-    );
+    )
+    .keep_dead_letters(pg.clone());
     tasks.spawn(
         "postgres",
         pg.clone()
             .watch(readiness.component("postgres"), tasks.shutdown()),
     );
     pg.clone().keep_synchronized(clock.clone(), &tasks);
-    Relay::new(pg, &config.kafka).start(&tasks);
+    let reader = Reader {
+        group: "payment",
+        topic: topic::TRIP,
+    };
+    Relay::new(pg, &config.kafka).keep_for(reader).start(&tasks);
     tasks.spawn("payment events", payment.run(tasks.shutdown()));
     text_offers::start(trips.clone(), &tasks);
     tasks.spawn("months", months::run(trips.clone(), tasks.shutdown()));

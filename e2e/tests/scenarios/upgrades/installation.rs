@@ -7,6 +7,7 @@ use std::{
 };
 
 use hexcab_e2e::{City, SERVICES, binary, eventually, old_release};
+use tokio::process::Command;
 
 /// The launcher. From release 0.1.3 on, this program also runs the services.
 pub const LAUNCHER: &str = "hexcab";
@@ -23,6 +24,26 @@ const TIME_LIMITS: [(&str, &str); 4] = [
 pub fn old_release_has(file: &str, text: &str) -> bool {
     fs::read_to_string(old_release().join("../..").join(file))
         .is_ok_and(|source| source.contains(text))
+}
+
+/// Shell commands that set what this release's launcher sets for a trial, and older ones do not.
+const TRIAL_SETTINGS: &str = r#"case $service in pricing | payment | gateway) export HEXCAB_TRIAL=true ;; esac
+[ "$service" != payment ] || export HEXCAB_PROCESSOR__PAYMENT_METHOD=pm_card_visa
+"#;
+
+fn keys(city: &City) -> &Path {
+    let token = city.file["service_token_file"].as_str().unwrap();
+    Path::new(token).parent().unwrap()
+}
+
+/// Shell commands that also give each service its credential, as the release notes ask.
+fn new_settings(city: &City) -> String {
+    let keys = keys(city).display();
+    format!(
+        r#"{TRIAL_SETTINGS}[ ! -e "{keys}/$service-credential" ] || export HEXCAB_PEERS_TOKEN_FILE="{keys}/$service-credential"
+[ -z "$HEXCAB_SERVER__SERVICE_TOKEN_FILE" ] || export HEXCAB_SERVER__CALLER_HASHES_FILE="{keys}/caller-hashes"
+"#
+    )
 }
 
 pub struct Installation {
@@ -42,7 +63,7 @@ impl Installation {
         installation.install_launcher(&old_release().join(LAUNCHER));
         if !is_one_program {
             for service in SERVICES {
-                installation.install_service(service, &old_release().join(program(service)));
+                installation.install_service(service, &old_release().join(program(service)), "");
             }
         }
         installation
@@ -56,8 +77,20 @@ impl Installation {
             options.extend(limits.iter().map(String::as_str));
         }
         let city = City::start_in(data, &self.folder.join(LAUNCHER), &options).await;
+        let created = Command::new(binary(LAUNCHER))
+            .args(["cluster", "keys", "--dir"])
+            .arg(keys(&city))
+            .output()
+            .await
+            .unwrap();
+        assert!(created.status.success(), "{created:?}");
         if self.is_one_program {
-            self.install_launcher(&binary(LAUNCHER));
+            let script = self.folder.join("script");
+            let program = binary(LAUNCHER);
+            let run = format!("exec '{}' \"$@\"", program.display());
+            let settings = new_settings(&city);
+            write_script(&script, &format!("service=$2\n{settings}{run}"));
+            self.install_launcher(&script);
         }
         city
     }
@@ -68,10 +101,10 @@ impl Installation {
             return;
         }
         let expected = if self.is_one_program {
-            self.folder.join(LAUNCHER)
+            binary(LAUNCHER)
         } else {
             let program = binary(&program(service));
-            self.install_service(service, &program);
+            self.install_service(service, &program, &new_settings(city));
             program
         };
         let older = PathBuf::from(format!("/proc/{}", city.pid(service).await));
@@ -92,21 +125,24 @@ impl Installation {
     }
 
     /// Installs a script that sets the time limits, for which these launchers have no option.
-    fn install_service(&self, service: &str, target: &Path) {
+    fn install_service(&self, service: &str, target: &Path, commands: &str) {
         let variables: Vec<_> = TIME_LIMITS
             .iter()
             .filter(|(limited, _)| *limited == service)
             .map(|(_, limit)| format!("HEXCAB_{}", limit.replace('.', "__").to_uppercase()))
             .collect();
         let script = format!(
-            "#!/bin/sh\nexec env {} '{}' \"$@\"\n",
+            "service={service}\n{commands}exec env {} '{}' \"$@\"",
             variables.join(" "),
             target.display()
         );
-        let file = self.folder.join(program(service));
-        fs::write(&file, script).unwrap();
-        fs::set_permissions(file, Permissions::from_mode(0o755)).unwrap();
+        write_script(&self.folder.join(program(service)), &script);
     }
+}
+
+fn write_script(file: &Path, commands: &str) {
+    fs::write(file, format!("#!/bin/sh\n{commands}\n")).unwrap();
+    fs::set_permissions(file, Permissions::from_mode(0o755)).unwrap();
 }
 
 fn program(service: &str) -> String {

@@ -8,14 +8,14 @@ use clap::{Subcommand, value_parser};
 /// `infra/helm`.
 #[derive(Debug, Subcommand)]
 pub enum ClusterCommand {
-    /// Create missing keys and secrets: for user tokens, sign-in, quotes, service tokens and the
-    /// payment processor
+    /// Create missing keys and secrets: for user tokens, sign-in, quotes, the services' credentials
+    /// and the payment processor
     Keys {
         /// Directory for the keys
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
     },
-    /// Like `keys`, but also give the services of an existing installation their own credentials
+    /// Like `keys`, but can also give each service a directory with only its own keys
     Credentials {
         /// Directory for the keys
         #[arg(long, value_name = "DIR")]
@@ -23,6 +23,21 @@ pub enum ClusterCommand {
         /// Directory with a subdirectory for each service, which gets a copy of that service's keys
         #[arg(long, value_name = "DIR")]
         share_to: Option<PathBuf>,
+    },
+    /// Write the credentials of one service. The Helm chart runs this before each pod's service
+    PodCredentials {
+        /// Name of the service
+        #[arg(long, value_name = "NAME")]
+        service: String,
+        /// Directory with all keys
+        #[arg(long, value_name = "DIR")]
+        dir: PathBuf,
+        /// Directory that the service reads
+        #[arg(long, value_name = "DIR")]
+        to: PathBuf,
+        /// Wait while this service has replicas of a release that may refuse the credential
+        #[arg(long, value_name = "URL")]
+        server: Vec<String>,
     },
     /// Create missing Kafka topics. For a cell, set HEXCAB_KAFKA__PREFIX to its name
     Topics {

@@ -1,6 +1,8 @@
 //! `hexcab cluster`: creates what a cluster needs before its services start. Every subcommand can
 //! be repeated safely.
 
+mod pod;
+
 use std::{net::SocketAddr, path::Path, process::ExitCode, time::Duration};
 
 use anyhow::{Context as _, ensure};
@@ -41,7 +43,7 @@ pub async fn run(command: ClusterCommand, stop: Stop) -> anyhow::Result<ExitCode
                 "{} is no directory; name the one with your keys",
                 dir.display()
             );
-            credentials::add(&dir)?;
+            Keys::create_missing(&dir)?;
             if let Some(shares) = share_to {
                 credentials::share(&dir, &shares)?;
             }
@@ -49,6 +51,18 @@ pub async fn run(command: ClusterCommand, stop: Stop) -> anyhow::Result<ExitCode
                 "{}: all keys and credentials exist",
                 dir.display()
             ));
+        }
+        ClusterCommand::PodCredentials {
+            service,
+            dir,
+            to,
+            server,
+        } => {
+            pod::write_credentials(&service, &dir, &to)?;
+            let upgraded = pod::wait_for_servers(&server);
+            stop.or("the other services were upgraded", upgraded)
+                .await?;
+            terminal::step(format_args!("{}: the credentials exist", to.display()));
         }
         ClusterCommand::Topics {
             brokers,

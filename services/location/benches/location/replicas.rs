@@ -13,7 +13,10 @@ use std::{
 
 use anyhow::{Context as _, ensure};
 use hdrhistogram::Histogram;
-use hexcab_chassis::Clock;
+use hexcab_chassis::{
+    Clock, Secret,
+    client::{Channel, ClientConfig, channel},
+};
 use hexcab_location::store::{StoreConfig, migrate};
 use hexcab_proto::location::v1::{
     CountCellsRequest, DriverStatus, FindNearbyRequest, Ping, ReportPingsRequest,
@@ -25,7 +28,6 @@ use tokio::{
     task::spawn_blocking,
     time::{MissedTickBehavior, interval, sleep},
 };
-use tonic::transport::Channel;
 use uuid::Uuid;
 
 use super::{
@@ -82,9 +84,13 @@ pub async fn run(options: &Options, length: Duration) -> anyhow::Result<()> {
         Hexcab::start_with(&settings).await?,
         Hexcab::start_with(&settings).await?,
     ];
+    let config = ClientConfig {
+        timeout_ms: 0,
+        service_token: Some(Secret::new(super::rpc::SERVICE_TOKEN)),
+    };
     let clients = [
-        Client::connect(replicas[0].server.url()).await?,
-        Client::connect(replicas[1].server.url()).await?,
+        Client::new(channel(&replicas[0].server.url(), &config)?),
+        Client::new(channel(&replicas[1].server.url(), &config)?),
     ];
     println!(
         "{drivers} drivers in {CITIES} cities, {} pings/s, 100 searches/s; {}",

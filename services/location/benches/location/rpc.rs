@@ -15,11 +15,14 @@ use prost::Message as _;
 use tonic::{
     Request, Status,
     codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder},
+    metadata::MetadataValue,
     transport::{Channel, Endpoint},
 };
 
 use super::{BATCH, LIMIT, QUERIES, RADIUS_M, fleet::Fleet};
 
+pub const SERVICE_TOKEN: &str = "benchmark";
+const AUTHORIZATION: &str = "Bearer benchmark";
 const CALLS: usize = 32;
 const CONNECTIONS: usize = 2;
 /// Maximum number of batches that wait to be sent.
@@ -99,7 +102,7 @@ impl Client {
         grpc.ready().await?;
         let path = format!("{SERVICE}StreamPings").try_into()?;
         let stream = tokio_stream::wrappers::ReceiverStream::new(receiver);
-        let answers = grpc.streaming(Request::new(stream), path, Raw);
+        let answers = grpc.streaming(authorized(stream), path, Raw);
         let clock = Clock::system();
         let sending = async {
             let mut sent = 0;
@@ -159,9 +162,16 @@ impl Client {
         let mut grpc = tonic::client::Grpc::new(self.channels[number % CONNECTIONS].clone());
         grpc.ready().await?;
         let path = format!("{SERVICE}{method}").try_into()?;
-        let answer = grpc.unary(Request::new(message), path, Raw).await?;
+        let answer = grpc.unary(authorized(message), path, Raw).await?;
         Ok(answer.into_inner())
     }
+}
+
+fn authorized<T>(message: T) -> Request<T> {
+    let mut request = Request::new(message);
+    let value = MetadataValue::from_static(AUTHORIZATION);
+    request.metadata_mut().insert("authorization", value);
+    request
 }
 
 /// An encoded `StreamPingsRequest` with the fleet's next pings.

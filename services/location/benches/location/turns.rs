@@ -18,7 +18,7 @@ use super::{
     process::{Server, free_port},
     report::{Figures, Report},
     resp::Peer,
-    rpc::{self, Client},
+    rpc::{self, Client, SERVICE_TOKEN},
 };
 
 /// The fleet size at which latencies are measured.
@@ -101,7 +101,7 @@ impl Hexcab {
         std::fs::write(
             &config,
             format!(
-                "{}{}[server]\nlisten = \"127.0.0.1:{port}\"\n[kafka]\nbrokers = {:?}\n[store]\nnodes = {:?}\n{}",
+                "{}{}[server]\nlisten = \"127.0.0.1:{port}\"\nservice_token = {SERVICE_TOKEN:?}\n[kafka]\nbrokers = {:?}\n[store]\nnodes = {:?}\n{}",
                 clock.unwrap_or_default(),
                 cities.unwrap_or_default(),
                 broker.brokers(),

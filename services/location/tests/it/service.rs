@@ -126,13 +126,19 @@ impl Service {
     }
 }
 
+/// What a process of the service accepts.
+pub const SERVICE_TOKEN: &str = "of the operator";
+
 pub fn connect(endpoint: &str) -> Client {
     Client::new(channel_to(endpoint))
 }
 
 /// Creates a channel with a time limit that no call reaches on a slow machine.
 pub fn channel_to(endpoint: &str) -> Channel {
-    let config = ClientConfig::default().with_timeout(TEST_TIMEOUT);
+    let config = ClientConfig {
+        service_token: Some(hexcab_chassis::Secret::new(SERVICE_TOKEN)),
+        ..ClientConfig::default().with_timeout(TEST_TIMEOUT)
+    };
     channel(endpoint, &config).unwrap()
 }
 

@@ -26,6 +26,8 @@ pub const SERVICE: Service<Config> = Service {
     name: NAME,
     about: "simulates a payment processor for cities without real money",
     common: |config| (config.telemetry.clone(), Clock::system()),
+    // It holds no money, and is not part of a real installation.
+    check_credentials: |_| Ok(()),
     build,
     migrate: Some(|config| Box::pin(migrate_database(config))),
 };

@@ -26,6 +26,7 @@ const DATABASE: &str = "trip";
 const CHANNELS: usize = 4;
 /// The maximum time until the service answers.
 const START_TIMEOUT: Duration = Duration::from_secs(30);
+const SERVICE_TOKEN: &str = "of the operator";
 
 pub struct Stack {
     pub server: Server,
@@ -79,6 +80,7 @@ impl Stack {
         let child = Command::new(env!("CARGO_BIN_EXE_hexcab-trip"))
             .arg("--config")
             .arg(&config)
+            .env("HEXCAB_SERVER__SERVICE_TOKEN", SERVICE_TOKEN)
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(log)
@@ -105,7 +107,7 @@ impl Stack {
         let (_, port) = self.service.as_ref().context("nothing is served")?;
         let config = client::ClientConfig {
             timeout_ms: 10_000,
-            ..client::ClientConfig::default()
+            service_token: Some(hexcab_chassis::Secret::new(SERVICE_TOKEN)),
         };
         let channels = (0..CHANNELS)
             .map(|_| client::channel(&format!("http://127.0.0.1:{port}"), &config))

@@ -40,6 +40,7 @@ impl ServiceSettings {
             ("HEXCAB_POSTGRES__MIGRATE_AT_START", "false".to_owned()),
             ("HEXCAB_KAFKA__BROKERS", broker.brokers()),
             ("HEXCAB_QUOTE_PUBLIC_KEY", public),
+            ("HEXCAB_SERVER__SERVICE_TOKEN", "of the operator".to_owned()),
             ("HEXCAB_SERVER__LISTEN", port.addr().to_string()),
             (
                 "HEXCAB_POSTGRES__ACQUIRE_TIMEOUT_MS",
@@ -146,6 +147,17 @@ async fn a_service_that_does_not_migrate_waits_for_its_tables() {
     );
     assert_eq!(tables().await, made);
     assert!(running.stop().await.success());
+}
+
+#[test]
+fn a_service_that_cannot_check_its_callers_does_not_start() {
+    let output = Command::new(env!("CARGO_BIN_EXE_hexcab-trip"))
+        .env_clear()
+        .output()
+        .unwrap();
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success());
+    assert!(error.contains("server.caller_hashes_file"), "{error}");
 }
 
 /// An earlier release had no deadline for these states. The migration adds one to existing trips.

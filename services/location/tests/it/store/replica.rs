@@ -48,6 +48,7 @@ impl Replica {
             format!("store.count_refresh_ms={}", store.count_refresh_ms),
             format!("store.shard_aware_port={}", store.shard_aware_port),
             "supply_interval_ms=0".to_owned(),
+            format!("server.service_token={}", crate::service::SERVICE_TOKEN),
             // The launcher also uses this format.
             "telemetry.log_format=json".to_owned(),
         ];

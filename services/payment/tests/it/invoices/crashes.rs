@@ -7,7 +7,11 @@ use std::{
 };
 
 use hexcab_bus::topic;
-use hexcab_chassis::{ClockConfig, Tasks, crash};
+use hexcab_chassis::{
+    ClockConfig, Secret, Tasks,
+    client::{ClientConfig, channel},
+    crash, credentials,
+};
 use hexcab_payment::invoices::directory::Customers as _;
 use hexcab_proto::{
     convert::name,
@@ -29,6 +33,7 @@ use tonic::{
 
 use super::{IN_MAY, InvoiceRig, JUNE, KnownCustomers, OPERATOR, new_id, payments, time};
 
+const SERVICE_TOKEN: &str = "of the operator";
 const SIGKILL: i32 = 9;
 
 struct Identity(Arc<KnownCustomers>);
@@ -103,6 +108,8 @@ impl<'a> Launcher<'a> {
             "PROCESSOR__BALANCE_INTERVAL_S": 0,
             "RECONCILER__INTERVAL_S": 0,
             "SERVER__LISTEN": self.port.addr(),
+            "SERVER__SERVICE_TOKEN": SERVICE_TOKEN,
+            "PEERS_TOKEN": credentials::generate("payment").expose(),
         });
         let mut command = Command::new(env!("CARGO_BIN_EXE_hexcab-payment"));
         command.env_clear().stdin(Stdio::null());
@@ -123,8 +130,12 @@ impl<'a> Launcher<'a> {
     /// Sends a statement again and again, as a client does that gets no answer.
     async fn keep_importing(&self, request: &ImportBankStatementRequest) {
         let url = format!("http://{}", self.port.addr());
+        let config = ClientConfig {
+            service_token: Some(Secret::new(SERVICE_TOKEN)),
+            ..ClientConfig::default().with_timeout(hexcab_testkit::TEST_TIMEOUT)
+        };
         eventually(|| async {
-            let mut client = InvoiceServiceClient::connect(url.clone()).await.ok()?;
+            let mut client = InvoiceServiceClient::new(channel(&url, &config).unwrap());
             client.import_bank_statement(request.clone()).await.ok()
         })
         .await;
@@ -168,10 +179,11 @@ async fn a_process_that_is_killed_at_each_crash_point_loses_and_repeats_nothing(
     let numbers: Vec<&str> = invoices.iter().map(|one| one.number.as_str()).collect();
     assert_eq!(numbers, ["SF-INV-2008-000001", "SF-INV-2008-000002"]);
 
-    let transfers = [
-        ("R1", 20, "CRDT", numbers[0]),
-        ("R2", 20, "CRDT", numbers[1]),
-    ];
+    // The last transfer is in the second transaction.
+    let others: Vec<String> = (0..99).map(|at| format!("X{at}")).collect();
+    let mut transfers = vec![("R1", 20, "CRDT", numbers[0])];
+    transfers.extend(others.iter().map(|it| (it.as_str(), 1, "CRDT", "")));
+    transfers.push(("R2", 20, "CRDT", numbers[1]));
     let request = ImportBankStatementRequest {
         request_id: new_id(),
         content: payments::statement(&transfers).into_bytes(),
@@ -184,7 +196,7 @@ async fn a_process_that_is_killed_at_each_crash_point_loses_and_repeats_nothing(
     }
     assert_eq!(rig.balance("bank").await, -2_000);
     let repeated = rig.import(&transfers, &request.request_id).await;
-    assert_eq!(repeated.entries.len(), 2);
+    assert_eq!(repeated.entries.len(), 101);
     assert_eq!(rig.balance("bank").await, -4_000);
     rig.assert_ledger_agrees().await;
 }
