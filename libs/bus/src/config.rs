@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::ensure;
-use hexcab_chassis::Secret;
+use hexcab_chassis::{Secret, network};
 use rdkafka::ClientConfig;
 use serde::{Deserialize, Serialize};
 
@@ -23,7 +23,8 @@ pub struct BusConfig {
     /// groups begin with `north.`, except the topic of identity. Empty: no prefix.
     pub prefix: Prefix,
     /// `plaintext`, `ssl`, `sasl_plaintext` or `sasl_ssl`. The `ssl` values encrypt connections;
-    /// the `sasl` values authenticate with a user name and password.
+    /// the `sasl` values authenticate with a user name and password. `auto` is `plaintext` for
+    /// brokers on this machine, and otherwise `ssl`, or `sasl_ssl` with a user name.
     pub security_protocol: SecurityProtocol,
     /// `PLAIN`, `SCRAM-SHA-256` or `SCRAM-SHA-512`.
     pub sasl_mechanism: SaslMechanism,
@@ -62,10 +63,11 @@ pub struct BusConfig {
     /// them and `stands_still_ms`.
     pub measure_ms: u32,
     /// Hours that published events stay in the outbox. `republish` can send these events again.
+    /// Events of trips and payments also stay until payment and the trip service have read them.
     pub outbox_keep_hours: u32,
-    /// Hours that the inbox remembers a handled event, counted from the event's creation. Older
-    /// events go to the dead letters, because nobody knows whether they had their effect. Must be
-    /// longer than the outbox, the Kafka topics and the dead letters are kept.
+    /// Hours that the inbox remembers a handled event, counted from the event's creation, and longer
+    /// while a dead letter needs it. Older events go to the dead letters, because nobody knows
+    /// whether they had their effect. Must be longer than the outbox and the Kafka topics are kept.
     pub inbox_keep_hours: u32,
     /// Milliseconds within which the broker must acknowledge an event. Not a configuration key,
     /// because only tests change it.
@@ -76,6 +78,10 @@ pub struct BusConfig {
     /// key, because only tests change it.
     #[serde(skip)]
     pub poll_timeout_ms: u32,
+    /// Milliseconds between two checks for open dead letters and unread events, which are kept
+    /// beyond their retention. Not a configuration key, because only tests change it.
+    #[serde(skip)]
+    pub keep_interval_ms: u32,
 }
 
 impl Default for BusConfig {
@@ -83,7 +89,7 @@ impl Default for BusConfig {
         Self {
             brokers: "127.0.0.1:9092".to_owned(),
             prefix: Prefix::default(),
-            security_protocol: SecurityProtocol::Plaintext,
+            security_protocol: SecurityProtocol::Auto,
             sasl_mechanism: SaslMechanism::Plain,
             sasl_username: String::new(),
             sasl_password: Secret::default(),
@@ -102,6 +108,7 @@ impl Default for BusConfig {
             inbox_keep_hours: 45 * 24,
             acknowledge_timeout_ms: 10_000,
             poll_timeout_ms: 300_000,
+            keep_interval_ms: 60_000,
         }
     }
 }
@@ -111,6 +118,8 @@ impl Default for BusConfig {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SecurityProtocol {
+    /// Connections that leave this machine are encrypted and verified.
+    Auto,
     /// No encryption and no authentication.
     #[serde(alias = "PLAINTEXT")]
     Plaintext,
@@ -225,6 +234,10 @@ impl BusConfig {
         }
     }
 
+    pub(crate) fn keep_interval(&self) -> Duration {
+        Duration::from_millis(self.keep_interval_ms.into())
+    }
+
     /// The pauses of a partition whose dependency is unavailable.
     pub(crate) fn backoff(&self) -> Backoff {
         Backoff {
@@ -236,6 +249,9 @@ impl BusConfig {
     /// Settings that all clients share: the brokers, encryption and authentication.
     pub fn client(&self) -> ClientConfig {
         let (protocol, has_sasl) = match self.security_protocol {
+            SecurityProtocol::Auto if network::are_loopback(&self.brokers) => ("plaintext", false),
+            SecurityProtocol::Auto if self.sasl_username.is_empty() => ("ssl", false),
+            SecurityProtocol::Auto => ("sasl_ssl", true),
             SecurityProtocol::Plaintext => ("plaintext", false),
             SecurityProtocol::Ssl => ("ssl", false),
             SecurityProtocol::SaslPlaintext => ("sasl_plaintext", true),
@@ -313,6 +329,8 @@ impl BusConfig {
             .set("enable.auto.offset.store", "false")
             .set("auto.offset.reset", "earliest")
             .set("allow.auto.create.topics", "true")
+            // librdkafka announces `consumer` (KIP-848) as its default, which rejects the next three.
+            .set("group.protocol", "classic")
             .set("partition.assignment.strategy", "cooperative-sticky")
             .set("session.timeout.ms", self.session_timeout_ms.to_string())
             .set(
@@ -322,6 +340,8 @@ impl BusConfig {
             .set("max.poll.interval.ms", self.poll_timeout_ms.to_string())
             .set("fetch.wait.max.ms", self.fetch_wait_ms.to_string())
             .set("fetch.error.backoff.ms", "50")
+            // By default the client pauses for a second whenever its queue is full, as in a catch-up.
+            .set("fetch.queue.backoff.ms", "20")
             .set("statistics.interval.ms", self.measure_ms.to_string())
             .set("queued.max.messages.kbytes", "8192");
         client
@@ -374,6 +394,18 @@ mod tests {
         assert_eq!(plain.get("security.protocol"), Some("plaintext"));
         assert_eq!(plain.get("sasl.password"), None);
         assert!(!format!("{config:?}").contains("a#b"));
+    }
+
+    #[test]
+    fn brokers_on_another_machine_are_verified_by_default() {
+        for (user, protocol) in [("", "ssl"), ("hexcab", "sasl_ssl")] {
+            let config = BusConfig {
+                brokers: "kafka.example:9093".to_owned(),
+                sasl_username: user.to_owned(),
+                ..BusConfig::default()
+            };
+            assert_eq!(config.client().get("security.protocol"), Some(protocol));
+        }
     }
 
     #[test]

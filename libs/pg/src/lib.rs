@@ -48,6 +48,7 @@ pub use page::push_page;
 pub use schema::MIGRATION_SESSION;
 pub use statement::column;
 pub use tx::Tx;
+pub use url::verified_url;
 
 static CONNECTIONS: Gauge = Gauge::new(
     "db.client.connection.count",
@@ -63,9 +64,9 @@ const WATCH_INTERVAL: Duration = Duration::from_secs(1);
 #[serde(default, deny_unknown_fields)]
 pub struct PgConfig {
     /// `postgres://user:password@host:port/database`. Special characters of the password may be
-    /// percent-encoded or not. `?sslmode=` is `prefer` (TLS if the server supports it), `disable`,
-    /// `require`, `verify-ca` or `verify-full`; `&sslrootcert=` is the certificate file of the
-    /// authority that signed the server's certificate.
+    /// percent-encoded or not. `?sslmode=` is `verify-full`, which is the default for a server on
+    /// another machine, `verify-ca`, `require`, `prefer` or `disable`; `sslrootcert=` is the
+    /// certificate file of the authority that signed the server's certificate.
     pub url: Secret,
     /// Maximum number of connections for transactions and reads.
     pub max_connections: u32,

@@ -7,7 +7,8 @@
 
 use std::{borrow::Cow, fmt::Write as _, str::FromStr as _};
 
-use sqlx::postgres::PgConnectOptions;
+use hexcab_chassis::network;
+use sqlx::postgres::{PgConnectOptions, PgSslMode};
 
 /// Parameters whose value may contain an `@`.
 const MAY_CONTAIN_AT: [&str; 5] = ["application_name", "dbname", "options", "password", "user"];
@@ -17,6 +18,38 @@ const MAY_CONTAIN_AT: [&str; 5] = ["application_name", "dbname", "options", "pas
 /// # Errors
 /// If it is not the URL of a Postgres database.
 pub fn options(url: &str) -> Result<PgConnectOptions, sqlx::Error> {
+    parse(&verified_url(url))
+}
+
+/// Adds `sslmode=verify-full` to the URL of a server on another machine, unless the URL or
+/// `PGSSLMODE` names a mode. PostgreSQL's own default, `prefer`, verifies nothing.
+pub fn verified_url(url: &str) -> Cow<'_, str> {
+    let encoded = encoded(url);
+    let parameters = encoded.split_once('?').map(|(_, parameters)| parameters);
+    let names_mode = parameters
+        .into_iter()
+        .flat_map(|parameters| parameters.split('&'))
+        .any(|parameter| parameter.starts_with("sslmode=") || parameter.starts_with("ssl-mode="));
+    let is_unverified = parse(url).is_ok_and(|options| {
+        matches!(options.get_ssl_mode(), PgSslMode::Prefer) && !is_on_this_machine(&options)
+    });
+    if names_mode || !is_unverified {
+        return url.into();
+    }
+    let separator = match parameters {
+        None => "?",
+        Some("") => "",
+        Some(_) => "&",
+    };
+    format!("{encoded}{separator}sslmode=verify-full").into()
+}
+
+fn is_on_this_machine(options: &PgConnectOptions) -> bool {
+    let host = options.get_host();
+    options.get_socket().is_some() || host.starts_with('/') || network::is_loopback(host)
+}
+
+fn parse(url: &str) -> Result<PgConnectOptions, sqlx::Error> {
     if !url.contains("://") {
         return Err(unreadable("it does not contain ://"));
     }
@@ -92,6 +125,22 @@ mod tests {
     /// The options that sqlx parsed. Only their debug output shows the password.
     fn read(url: &str) -> String {
         format!("{:?}", options(url).unwrap())
+    }
+
+    #[test]
+    fn a_server_on_another_machine_is_verified_unless_the_url_names_a_mode() {
+        for (url, mode) in [
+            ("postgres://hexcab@pg.example/trip", "VerifyFull"),
+            ("postgres://hexcab:a?b@10.0.0.7:5432/trip", "VerifyFull"),
+            ("postgres://pg.example?application_name=a", "VerifyFull"),
+            ("postgres://pg.example/trip?sslmode=prefer", "Prefer"),
+            ("postgres://pg.example/trip?sslmode=disable", "Disable"),
+            ("postgres://hexcab@127.0.0.1:5432/trip", "Prefer"),
+            ("postgres://hexcab@localhost/trip", "Prefer"),
+            ("postgres:///trip?host=/run/postgresql", "Prefer"),
+        ] {
+            assert!(read(url).contains(&format!("ssl_mode: {mode}")), "{url}");
+        }
     }
 
     #[test]

@@ -97,7 +97,8 @@ pub struct StoreConfig {
     /// The user's password.
     pub password: Option<Secret>,
     /// Encryption of connections: `off`, `verify-ca` (the store's certificate must be signed by
-    /// `tls_ca`) or `verify-full` (the certificate must also name the node's IP address).
+    /// `tls_ca`) or `verify-full` (the certificate must also name the node's IP address). `auto`
+    /// is `off` for nodes on this machine, and otherwise `verify-ca`.
     pub tls: TlsMode,
     /// A PEM file with the certificates of the authorities that sign the store's certificates.
     pub tls_ca: Option<PathBuf>,
@@ -134,7 +135,7 @@ impl Default for StoreConfig {
             replication: "{'class': 'NetworkTopologyStrategy', 'replication_factor': 1}".to_owned(),
             user: String::new(),
             password: None,
-            tls: TlsMode::Off,
+            tls: TlsMode::Auto,
             tls_ca: None,
             tls_cert: None,
             tls_key: None,

@@ -19,6 +19,10 @@
 //! a check without data is visible. Events between services get a limited time to arrive before
 //! they count as missing. Nothing is repaired.
 
+// Replaces the standard macro, so that no command prints users' text unfiltered.
+#[macro_use(println)]
+extern crate hexcab_text;
+
 pub mod across;
 mod credit;
 pub mod funnel;
@@ -144,7 +148,9 @@ async fn has_table(database: &mut PgConnection, table: &str) -> anyhow::Result<b
 /// # Errors
 /// Fails when the database cannot be reached.
 pub async fn open(url: &str) -> anyhow::Result<PgConnection> {
-    let options: PgConnectOptions = url.parse().context("cannot parse the database URL")?;
+    let options: PgConnectOptions = hexcab_pg::verified_url(url)
+        .parse()
+        .context("cannot parse the database URL")?;
     let name = options.get_database().unwrap_or_default().to_owned();
     let options = options.options([
         ("default_transaction_read_only", "on"),

@@ -7,6 +7,7 @@
 
 use std::{path::Path, sync::Arc};
 
+use hexcab_chassis::network;
 use rustls::{
     CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
     client::{
@@ -27,8 +28,10 @@ use super::StoreConfig;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum TlsMode {
-    /// Connections are not encrypted.
+    /// `Off` for nodes on this machine, and otherwise `VerifyCa`.
     #[default]
+    Auto,
+    /// Connections are not encrypted.
     Off,
     /// The certificate must be signed by `store.tls_ca`.
     VerifyCa,
@@ -41,7 +44,7 @@ pub enum TlsMode {
 pub enum TlsError {
     /// TLS is on, but no authority is configured.
     #[error(
-        "store.tls_ca is required with this store.tls: set it to a PEM file with the certificate of the authority that signed the store's certificate"
+        "store.tls_ca is required with this store.tls: set it to a PEM file with the certificate of the authority that signed the store's certificate, or set store.tls=off for a store without TLS"
     )]
     CaMissing,
     #[error("only one of store.tls_cert and store.tls_key is set: set both or neither")]
@@ -66,7 +69,8 @@ pub enum TlsError {
 /// # Errors
 /// When the settings are invalid.
 pub fn client(config: &StoreConfig) -> Result<Option<Arc<ClientConfig>>, TlsError> {
-    if config.tls == TlsMode::Off {
+    let is_local = config.tls == TlsMode::Auto && network::are_loopback(&config.nodes);
+    if is_local || config.tls == TlsMode::Off {
         return Ok(None);
     }
     let path = config.tls_ca.as_deref().ok_or(TlsError::CaMissing)?;
@@ -102,7 +106,7 @@ fn verifier(
         .build()
         .map_err(|error| TlsError::Authority(error.to_string()))?;
     Ok(match mode {
-        TlsMode::VerifyCa => Arc::new(AnyName(full)),
+        TlsMode::Auto | TlsMode::VerifyCa => Arc::new(AnyName(full)),
         TlsMode::Off | TlsMode::VerifyFull => full,
     })
 }
@@ -246,6 +250,13 @@ mod tests {
         };
         assert!(client(&identified("node.pem", "node.key")).is_ok());
         for (config, named) in [
+            (
+                StoreConfig {
+                    nodes: "store.example:9042".to_owned(),
+                    ..StoreConfig::default()
+                },
+                "store.tls_ca is required",
+            ),
             (
                 StoreConfig {
                     tls_ca: None,
