@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use anyhow::Context as _;
 use futures::future::BoxFuture;
-use hexcab_bus::{Consumer, Relay, topic};
+use hexcab_bus::{Consumer, Reader, Relay, topic};
 use hexcab_chassis::{App, Clock, GrpcServer, Readiness, Service, Tasks};
 use hexcab_cities::{CityList, RULES_HEALTH};
 use hexcab_pg::{Pg, PgConfig};
@@ -84,6 +84,10 @@ pub const SERVICE: Service<Config> = Service {
     name: "payment",
     about: "takes payments for trips and keeps the ledger",
     common: |config| (config.telemetry.clone(), config.clock.clock()),
+    check_credentials: |config| {
+        config.server.require_callers()?;
+        hexcab_chassis::credentials::require_own("payment", config.peers_token.as_ref())
+    },
     build,
     migrate: Some(|config| Box::pin(migrate_database(config))),
 };
@@ -118,7 +122,9 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     backups::start(pg.clone(), &tasks);
     let currency = cities.values().next().map(|city| city.get().currency);
     let context = &Context {
-        processor: Arc::new(HttpProcessor::new(&config.processor)?.with_setup_currency(currency)),
+        processor: Arc::new(
+            HttpProcessor::new(&config.processor_in_use())?.with_setup_currency(currency),
+        ),
         db: Database::new(pg, clock, config.rules()),
         config,
         cities,
@@ -206,8 +212,14 @@ fn exchange_events(context: &Context, owner: Pg, wake: Arc<Notify>, readiness: &
         Arc::new(listener),
         readiness.component("kafka"),
     )
-    .max_together(EVENTS_TOGETHER);
+    .max_together(EVENTS_TOGETHER)
+    .keep_dead_letters(owner.clone());
     tasks.spawn("consumer", consumer.run(tasks.shutdown()));
-    let relay = Relay::new(owner, &config.kafka);
-    relay.start(tasks);
+    let reader = Reader {
+        group: "trip",
+        topic: topic::PAYMENT,
+    };
+    Relay::new(owner, &config.kafka)
+        .keep_for(reader)
+        .start(tasks);
 }

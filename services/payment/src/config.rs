@@ -20,6 +20,8 @@ use crate::{
 
 /// How much longer a worker's lease lasts than the processor's request timeout.
 const LEASE_MARGIN: Duration = Duration::from_secs(10);
+/// The prefix of Stripe's test payment methods. Stripe refuses them with a live key.
+pub(crate) const TEST_METHODS: &str = "pm_card_";
 
 /// The configuration of `hexcab-payment`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -35,6 +37,9 @@ pub struct Config {
     pub telemetry: TelemetryConfig,
     /// The city's clock.
     pub clock: ClockConfig,
+    /// Whether this installation is a trial, which issues receipts and invoices in the name of the
+    /// city. Otherwise they wait until the city's rules have the company's name and address.
+    pub trial: bool,
     /// The payment processor.
     pub processor: ProcessorConfig,
     /// The endpoint for the processor's webhooks.
@@ -54,7 +59,7 @@ pub struct Config {
     pub city_list: Option<PathBuf>,
     /// Endpoints of the services that know what a receipt shows.
     pub peers: PeersConfig,
-    /// The credential of payment for calls to these services, or the shared service token.
+    /// The credential of payment for calls to these services.
     pub peers_token: Option<Secret>,
     /// Number of workers, which is the maximum number of payment steps in progress. A worker has no
     /// connection to Postgres while it waits for the processor.
@@ -89,6 +94,7 @@ impl Default for Config {
             kafka: BusConfig::default(),
             telemetry: TelemetryConfig::default(),
             clock: ClockConfig::default(),
+            trial: false,
             processor: ProcessorConfig::default(),
             webhook: WebhookConfig::default(),
             reconciler: ReconcilerConfig::default(),
@@ -111,6 +117,15 @@ impl Default for Config {
 }
 
 impl Config {
+    /// The processor's settings. Only in a trial does a test card pay for riders without a card.
+    pub fn processor_in_use(&self) -> ProcessorConfig {
+        let mut processor = self.processor.clone();
+        if !self.trial && processor.payment_method.starts_with(TEST_METHODS) {
+            processor.payment_method.clear();
+        }
+        processor
+    }
+
     /// The limits that the store applies.
     pub fn rules(&self) -> Rules {
         let answered = Duration::from_millis(self.processor.timeout_ms) + LEASE_MARGIN;
@@ -154,15 +169,16 @@ pub struct PeersConfig {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ProcessorConfig {
-    /// The base URL. All paths below it begin with `/v1`.
+    /// The base URL, such as `https://api.stripe.com`. If it is empty, there is no processor, and
+    /// every payment by card is declined.
     pub url: String,
     /// The secret key, sent as `Authorization: Bearer`. It is usually set with `api_key_file`.
     pub api_key: Secret,
     /// The version of Stripe's API that the requests are written for.
     pub api_version: String,
-    /// The payment method that is charged for riders who have no card of their own. If it is empty,
-    /// or a test payment method with a live key, the trips of these riders are cancelled because
-    /// the payment is declined.
+    /// The payment method that is charged for riders who have no card of their own, such as
+    /// `pm_card_visa` in a trial. If it is empty, or a test payment method outside of a trial or
+    /// with a live key, the payments of these riders are declined.
     pub payment_method: String,
     /// The Stripe customer (`cus_…`) that `payment_method` belongs to. Stripe rejects a saved
     /// payment method without its customer. Leave this empty for Stripe's test payment methods.
@@ -190,16 +206,26 @@ pub struct ProcessorConfig {
 impl Default for ProcessorConfig {
     fn default() -> Self {
         Self {
-            url: "http://127.0.0.1:12111".to_owned(),
+            url: String::new(),
             api_key: Secret::default(),
-            api_version: "2026-08-26.dahlia".to_owned(),
-            payment_method: "pm_card_visa".to_owned(),
+            api_version: "2026-12-16.endive".to_owned(),
+            payment_method: String::new(),
             customer: String::new(),
             timeout_ms: 80_000,
             requests_per_s: 0,
             confirm_within_s: 300,
             balance_interval_s: 3_600,
             incremental_authorization: false,
+        }
+    }
+}
+
+impl ProcessorConfig {
+    /// Settings for a test, in which a test card pays for riders without their own.
+    pub fn for_tests() -> Self {
+        Self {
+            payment_method: "pm_card_visa".to_owned(),
+            ..Self::default()
         }
     }
 }
@@ -311,8 +337,7 @@ impl PayoutsConfig {
 pub struct InvoicesConfig {
     /// The days from the due date of an open invoice to each of its reminders. `[]` sends none.
     pub reminder_days: Vec<u16>,
-    /// Whether invoices wait until the city's rules have the company's name and address. A fleet's
-    /// server sets this; a trial issues them in the name of the city.
+    /// This setting has no effect. It remains so that existing configuration files still load.
     pub require_company: bool,
 }
 

@@ -90,12 +90,13 @@ impl Stack {
             webhook.secrets = Secret::new(WEBHOOK_SECRET);
         }
         let service = Config {
+            trial: true,
             postgres: config(&self.server, DATABASE),
             kafka: self.kafka.clone(),
             processor: ProcessorConfig {
                 url: processor.to_owned(),
                 requests_per_s,
-                ..ProcessorConfig::default()
+                ..ProcessorConfig::for_tests()
             },
             webhook,
             ..Config::default()

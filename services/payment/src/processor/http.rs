@@ -27,7 +27,7 @@ use serde::de::DeserializeOwned;
 use tracing::{Instrument as _, Span, field::Empty};
 
 use super::Failure;
-use crate::config::ProcessorConfig;
+use crate::config::{ProcessorConfig, TEST_METHODS};
 
 mod calls;
 mod checkout;
@@ -47,8 +47,6 @@ const RATE_LIMITED_BACKOFF: Backoff = Backoff {
 };
 /// The prefixes of Stripe's secret keys that move real money.
 const LIVE_KEYS: [&str; 2] = ["sk_live_", "rk_live_"];
-/// The prefix of Stripe's test payment methods. Stripe refuses them with a live key.
-const TEST_METHODS: &str = "pm_card_";
 /// The response header that marks a repeated response to an earlier request.
 const REPLAYED: &str = "idempotent-replayed";
 /// The response header of status 429 that says which limit was exceeded.
@@ -66,7 +64,8 @@ static FAILURES: Counter = Counter::new(
 #[derive(Debug)]
 pub struct HttpProcessor {
     client: Client,
-    base: Url,
+    /// `None` if the fleet has no processor.
+    base: Option<Url>,
     api_key: Secret,
     api_version: ApiVersion,
     timeout: Duration,
@@ -105,12 +104,14 @@ impl HttpProcessor {
     /// # Errors
     /// Fails if the URL is invalid, or if a live key would be sent without TLS.
     pub fn new(config: &ProcessorConfig) -> anyhow::Result<Self> {
-        let base = Url::parse(&config.url)
+        let base = (!config.url.is_empty())
+            .then(|| Url::parse(&config.url))
+            .transpose()
             .with_context(|| format!("processor.url {:?} is not a valid URL", config.url))?;
         let live = LIVE_KEYS
             .iter()
             .any(|prefix| config.api_key.expose().starts_with(prefix));
-        if live && base.scheme() != "https" {
+        if live && base.as_ref().is_none_or(|base| base.scheme() != "https") {
             bail!(
                 "processor.url {:?} must use https because processor.api_key is a live key",
                 config.url
@@ -127,7 +128,7 @@ impl HttpProcessor {
         Ok(Self {
             client,
             timeout: Duration::from_millis(config.timeout_ms),
-            rate_limit: RateLimit::new(config.requests_per_s, &base),
+            rate_limit: RateLimit::new(config.requests_per_s, base.as_ref()),
             base,
             api_key: config.api_key.clone(),
             api_version: ApiVersion(config.api_version.clone()),
@@ -230,6 +231,8 @@ impl HttpProcessor {
     async fn send_once(&self, call: &ApiRequest<'_>, span: &Span) -> Result<Response, Failure> {
         let url = self
             .base
+            .as_ref()
+            .ok_or_else(|| Failure::Blocked("processor.url is not set".to_owned()))?
             .join(&call.path)
             .map_err(|error| Failure::Rejected(error.to_string()))?;
         let mut request = self
@@ -264,18 +267,18 @@ impl HttpProcessor {
 
     fn span(&self, call: &ApiRequest<'_>) -> Span {
         // Polls start no trace.
-        if tracing::Span::current().is_none() {
-            return tracing::Span::none();
-        }
+        let Some(base) = self.base.as_ref().filter(|_| !Span::current().is_none()) else {
+            return Span::none();
+        };
         tracing::info_span!(
             "processor.call",
             otel.name = %format!("{} {}", call.method, call.route),
             otel.kind = "client",
             http.request.method = %call.method,
             url.template = call.route,
-            url.full = %format!("{}{}", self.base.as_str().trim_end_matches('/'), call.path),
-            server.address = self.base.host_str().unwrap_or_default(),
-            server.port = self.base.port_or_known_default().map(i64::from),
+            url.full = %format!("{}{}", base.as_str().trim_end_matches('/'), call.path),
+            server.address = base.host_str().unwrap_or_default(),
+            server.port = base.port_or_known_default().map(i64::from),
             http.response.status_code = Empty,
             error.type = Empty,
             otel.status_code = Empty,
@@ -291,6 +294,7 @@ fn header(response: &Response, name: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::config::Config;
 
     fn client(url: &str, key: &str) -> anyhow::Result<HttpProcessor> {
         HttpProcessor::new(&ProcessorConfig {
@@ -308,6 +312,19 @@ mod tests {
             assert!(!format!("{refused:#}").contains(key), "{refused:#}");
         }
         assert!(client("http://127.0.0.1:1", "sk_test_x").is_ok());
+    }
+
+    #[test]
+    fn a_test_card_pays_only_in_a_trial() {
+        for trial in [true, false] {
+            let config = Config {
+                trial,
+                processor: ProcessorConfig::for_tests(),
+                ..Config::default()
+            };
+            let processor = HttpProcessor::new(&config.processor_in_use()).unwrap();
+            assert_eq!(processor.shared_method.is_some(), trial);
+        }
     }
 
     #[test]

@@ -61,9 +61,10 @@ impl Service {
         let processor = ProcessorConfig {
             url: sandbox.url(),
             timeout_ms: TIMEOUT_MS,
-            ..ProcessorConfig::default()
+            ..ProcessorConfig::for_tests()
         };
         let config = Config {
+            trial: true,
             postgres: with_long_timeouts(&db),
             kafka: bus.clone(),
             processor,

@@ -234,7 +234,6 @@ async fn a_trip_without_a_usable_card_is_declined() {
     let config = ProcessorConfig {
         url: rig.sandbox.url(),
         timeout_ms: TIMEOUT_MS,
-        payment_method: String::new(),
         ..ProcessorConfig::default()
     };
     let worker = rig.worker_with(Arc::new(HttpProcessor::new(&config).unwrap()));
@@ -249,6 +248,18 @@ async fn a_trip_without_a_usable_card_is_declined() {
         assert_eq!(rig.published_kinds(&ride).await, ["HoldDeclined"]);
     }
     rig.assert_settled().await;
+}
+
+#[tokio::test]
+async fn without_a_processor_no_card_pays() {
+    let rig = Rig::start().await;
+    let ride = Ride::new();
+    rig.add_card(ride.rider, VISA).await;
+    let processor = HttpProcessor::new(&ProcessorConfig::default()).unwrap();
+    let worker = rig.worker_with(Arc::new(processor));
+    rig.deliver(&ride.requested()).await;
+    while worker.work_once().await.unwrap() {}
+    assert_eq!(rig.published_kinds(&ride).await, ["HoldDeclined"]);
 }
 
 /// The same event for a trip for which the rider chose this card.

@@ -208,7 +208,7 @@ async fn an_unavailable_processor_only_delays_a_hold() {
     let closed = ReservedPort::reserve();
     let nowhere = hexcab_payment::config::ProcessorConfig {
         url: format!("http://{}", closed.addr()),
-        ..hexcab_payment::config::ProcessorConfig::default()
+        ..hexcab_payment::config::ProcessorConfig::for_tests()
     };
     let worker = rig.worker_with(Arc::new(HttpProcessor::new(&nowhere).unwrap()));
     assert!(worker.work_once().await.unwrap());

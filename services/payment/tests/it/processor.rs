@@ -248,7 +248,7 @@ async fn a_saved_payment_method_needs_its_customer() {
             url: sandbox.url(),
             payment_method: "pm_1AbC".into(),
             customer: customer.into(),
-            ..ProcessorConfig::default()
+            ..ProcessorConfig::for_tests()
         };
         HttpProcessor::new(&config).unwrap()
     };
@@ -284,7 +284,7 @@ async fn after_a_timeout_the_result_is_unknown() {
     let config = ProcessorConfig {
         url: format!("http://{}", silent.local_addr().unwrap()),
         timeout_ms: 50,
-        ..ProcessorConfig::default()
+        ..ProcessorConfig::for_tests()
     };
     let processor = HttpProcessor::new(&config).unwrap();
     let failure = processor.hold("k", &request(2_000)).await.unwrap_err();
@@ -431,7 +431,7 @@ async fn the_api_key_is_sent_only_to_the_processor_and_never_logged() {
     let config = ProcessorConfig {
         url: format!("http://{addr}"),
         api_key: Secret::new(KEY),
-        ..ProcessorConfig::default()
+        ..ProcessorConfig::for_tests()
     };
     let processor = HttpProcessor::new(&config).unwrap();
     let mut texts = vec![format!("{processor:?} {config:?}")];

@@ -47,7 +47,7 @@ async fn a_request_that_is_always_refused_for_the_rate_ends_with_an_unknown_resu
     let routes = Router::new().fallback(async || StatusCode::TOO_MANY_REQUESTS);
     let config = ProcessorConfig {
         timeout_ms: 300,
-        ..ProcessorConfig::default()
+        ..ProcessorConfig::for_tests()
     };
     let processor = client_for(routes, config).await;
     let found = processor.find("k", Timestamp::UNIX_EPOCH, None).await;
@@ -60,7 +60,7 @@ async fn requests_wait_for_the_configured_rate() {
     let config = ProcessorConfig {
         requests_per_s: 4,
         timeout_ms: TIMEOUT_MS,
-        ..ProcessorConfig::default()
+        ..ProcessorConfig::for_tests()
     };
     let processor = client_for(Router::new().fallback(empty), config).await;
     let began = tokio::time::Instant::now();
@@ -135,7 +135,7 @@ async fn a_hold_without_an_answer_is_searched_only_among_the_payments_of_its_rid
     };
     let payments = get(list).post(async || StatusCode::BAD_GATEWAY);
     let routes = Router::new().route("/v1/payment_intents", payments);
-    let processor = client_for(routes, ProcessorConfig::default()).await;
+    let processor = client_for(routes, ProcessorConfig::for_tests()).await;
     let worker = rig.worker_with(Arc::new(processor));
     rig.deliver(&ride.requested()).await;
     for _ in 0..2 {

@@ -294,7 +294,7 @@ impl Sandbox {
             url: running.url(),
             incremental_authorization,
             timeout_ms: TIMEOUT_MS,
-            ..ProcessorConfig::default()
+            ..ProcessorConfig::for_tests()
         };
         let processor = Arc::new(HttpProcessor::new(&config).unwrap());
         Self { running, processor }

@@ -349,7 +349,7 @@ async fn a_hold_that_asks_for_a_missing_feature_is_not_declined_and_waits_for_th
 
     let repaired = HttpProcessor::new(&ProcessorConfig {
         url: rig.sandbox.url(),
-        ..ProcessorConfig::default()
+        ..ProcessorConfig::for_tests()
     });
     let worker = rig.worker_with(Arc::new(repaired.unwrap()));
     assert!(worker.work_once().await.unwrap());

@@ -46,6 +46,10 @@ impl HttpProcessor {
         request: &PaymentRequest,
         kind: Fields,
     ) -> Result<Payment, Failure> {
+        if self.base.is_none() {
+            let code = NO_CARD.to_owned();
+            return Err(Failure::Declined { code });
+        }
         let (payment_method, customer) = match (&request.card, &self.shared_method) {
             (Some(card), _) => (&card.payment_method, &card.customer),
             (
@@ -205,6 +209,13 @@ impl HttpProcessor {
     where
         W: DeserializeOwned + wire::Listed<T>,
     {
+        // The reconciler still compares the intents with the ledger.
+        if self.base.is_none() {
+            return Ok(Page {
+                items: Vec::new(),
+                next: None,
+            });
+        }
         let mut fields = vec![
             ("limit", PAGE.to_owned()),
             ("created[gte]", within.from.timestamp().to_string()),

@@ -28,9 +28,9 @@ pub(super) struct RateLimit {
 
 impl RateLimit {
     /// With a `requests_per_s` of 0, Stripe has its usual limit, and other processors have none.
-    pub(super) fn new(requests_per_s: u32, processor: &Url) -> Self {
+    pub(super) fn new(requests_per_s: u32, processor: Option<&Url>) -> Self {
         let limit = match requests_per_s {
-            0 if processor.host_str() == Some(STRIPE_HOST) => STRIPE_REQUESTS_PER_S,
+            0 if processor.and_then(Url::host_str) == Some(STRIPE_HOST) => STRIPE_REQUESTS_PER_S,
             configured => configured,
         };
         Self {
@@ -70,7 +70,7 @@ mod tests {
 
     /// The milliseconds after which these requests may be sent, if they all arrive at once.
     async fn waits_ms(requests_per_s: u32, processor: &str, routes: &[&'static str]) -> Vec<u128> {
-        let limit = &RateLimit::new(requests_per_s, &processor.parse().unwrap());
+        let limit = &RateLimit::new(requests_per_s, Some(&processor.parse().unwrap()));
         let began = Instant::now();
         join_all(routes.iter().map(|route| async move {
             limit.wait(&Method::POST, route).await;
@@ -95,7 +95,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_pause_allows_no_burst() {
-        let limit = RateLimit::new(10, &SANDBOX.parse().unwrap());
+        let limit = RateLimit::new(10, Some(&SANDBOX.parse().unwrap()));
         limit.wait(&Method::POST, "hold").await;
         tokio::time::sleep(Duration::from_secs(60)).await;
         let began = Instant::now();
