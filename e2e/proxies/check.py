@@ -20,6 +20,8 @@ import streams
 # The ends after which docs/api/README.md tells a client to reconnect.
 LOST_GATEWAY = {"Unknown", "Internal", "Unavailable", "no close frame"}
 END_LIMIT_S = 60
+POSITION_EVERY_S = 4
+HEARTBEAT_EVERY_S = 30
 RIDE = {"city": "sf", "pickup": {"lat": 37.7130, "lon": -122.4080}, "dropoff": {"lat": 37.7950, "lon": -122.3950}}
 
 
@@ -53,9 +55,14 @@ def clients(proxy: proxies.Proxy, hexcab: str, city: Path) -> dict[str, Coroutin
     signed_in = subprocess.check_output([hexcab, "env", "--dir", city], text=True)
     tokens = dict(re.findall(r"(\w+)_TOKEN='?([^'\s]+)", signed_in))
     trip = book_for_tomorrow(tokens["RIDER"])
+    signed_in = subprocess.check_output([hexcab, "env", "--dir", city], text=True)
+    offline_driver = dict(re.findall(r"(\w+)_TOKEN='?([^'\s]+)", signed_in))["DRIVER"]
     return {
-        "gRPC session": streams.grpc(proxy.grpc_port, "DriverAppService/OpenSession", tokens["DRIVER"], position, repeats=True),
-        "gRPC watch": streams.grpc(proxy.grpc_port, "RiderAppService/WatchTrip", tokens["RIDER"], lambda: {"name": f"trips/{trip}"}, repeats=False),
+        "gRPC session": streams.grpc(proxy.grpc_port, "DriverAppService/OpenSession", tokens["DRIVER"], position, every_s=POSITION_EVERY_S),
+        "gRPC session without positions": streams.grpc(
+            proxy.grpc_port, "DriverAppService/OpenSession", offline_driver, lambda: {"heartbeat": {}}, every_s=HEARTBEAT_EVERY_S
+        ),
+        "gRPC watch": streams.grpc(proxy.grpc_port, "RiderAppService/WatchTrip", tokens["RIDER"], lambda: {"name": f"trips/{trip}"}, every_s=None),
         "rider's WebSocket": streams.websocket(proxy.rest_port, "/v1/rider/ws", tokens["RIDER"]),
         "driver's WebSocket": streams.websocket(proxy.rest_port, "/v1/driver/ws?city=sf", tokens["DRIVER"]),
         "live map": streams.websocket(proxy.rest_port, "/v1/operator/live?city=sf", tokens["OPERATOR"]),

@@ -9,7 +9,6 @@ import re
 from collections.abc import Callable
 from typing import Any
 
-POSITION_EVERY_S = 4
 PING, PONG, CLOSE = 9, 10, 8
 FINAL = 0x80
 MASKED = 0x80
@@ -39,8 +38,8 @@ async def websocket(port: int, path: str, token: str) -> str:
     return "no close frame"
 
 
-async def grpc(port: int, method: str, token: str, message: Callable[[], Any], repeats: bool) -> str:
-    """Sends `message` once, or as often as an app sends positions."""
+async def grpc(port: int, method: str, token: str, message: Callable[[], Any], every_s: int | None) -> str:
+    """Sends `message` once, or at this interval."""
     process = await asyncio.create_subprocess_exec(
         *["grpcurl", "-plaintext", "-H", f"authorization: Bearer {token}", "-d", "@", f"127.0.0.1:{port}", f"hexcab.gateway.v1.{method}"],
         stdin=asyncio.subprocess.PIPE,
@@ -52,9 +51,9 @@ async def grpc(port: int, method: str, token: str, message: Callable[[], Any], r
     try:
         while not ended.done():
             process.stdin.write(json.dumps(message()).encode())
-            if not repeats:
+            if every_s is None:
                 process.stdin.close()
-            await asyncio.wait([ended], timeout=POSITION_EVERY_S if repeats else None)
+            await asyncio.wait([ended], timeout=every_s)
     finally:
         if not ended.done() and process.returncode is None:
             process.kill()

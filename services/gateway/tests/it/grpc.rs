@@ -143,6 +143,8 @@ async fn pings_and_errors_are_the_same_as_over_a_websocket() {
         record_time_ms: 5,
         ..DriverPing::default()
     };
+    // A heartbeat has no response, so the next one is that of the ping.
+    app.send(Up::Heartbeat(Default::default())).await;
     app.send(Up::Ping(ping.clone())).await;
     let Down::Error(error) = app.receive().await else {
         panic!("no error")

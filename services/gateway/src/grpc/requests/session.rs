@@ -26,7 +26,8 @@ use crate::{
     views::PointView,
 };
 
-pub(crate) fn parse(request: OpenSessionRequest) -> Received {
+/// `None` for a heartbeat, which is meant for the proxies on its way.
+pub(crate) fn parse(request: OpenSessionRequest) -> Option<Received> {
     let mut remarks = Remarks::default();
     let request_id = match &request.message {
         Some(Up::Answer(answer)) => answer.request_id.clone(),
@@ -41,13 +42,14 @@ pub(crate) fn parse(request: OpenSessionRequest) -> Received {
         Some(Up::SuggestionAnswer(answer)) => answer.request_id.clone(),
         Some(Up::Renew(renew)) => renew.request_id.clone(),
         Some(Up::Ping(_) | Up::Listen(_) | Up::Acknowledge(_)) | None => {
-            return parse_input(request).into();
+            return Some(parse_input(request).into());
         }
+        Some(Up::Heartbeat(_)) => return None,
     };
     let mut received = Received::from(parse_input(request));
     received.set_request_id(request_id);
     received.remarks = remarks;
-    received
+    Some(received)
 }
 
 fn parse_input(request: OpenSessionRequest) -> DriverInput {
@@ -77,7 +79,9 @@ fn parse_input(request: OpenSessionRequest) -> DriverInput {
                 token: Secret::new(renew.token),
             })
         }
-        None => Err(invalid("the message is empty; set one of its fields")),
+        Some(Up::Heartbeat(_)) | None => {
+            Err(invalid("the message is empty; set one of its fields"))
+        }
     };
     read.unwrap_or_else(DriverInput::Invalid)
 }
