@@ -53,6 +53,7 @@ pub use queues::{Circle, QueueRules};
 pub use reposition::{RepositionPolicy, RepositionRules};
 pub use rules::Rule;
 pub use safety::SafetyRules;
+pub use setup::{Confirmed, MissingSetup};
 pub use shifts::{ShiftLimit, ShiftRules, WorkLeft, WorkSpan};
 pub use trip::{StartCodeRule, TripRules};
 
@@ -128,10 +129,14 @@ pub struct City {
     /// city learns every night. Without this table, there are none.
     #[serde(default)]
     pub reposition: Option<RepositionRules>,
-    /// What receipts and invoices show about your company. Without it, they show the city's name.
-    /// Most countries require name, address and tax id.
+    /// What receipts and invoices show about your company. A real installation takes no orders
+    /// without its name and address. Most countries also require the tax id.
     #[serde(default)]
     pub company: Company,
+    /// A real installation takes no orders at an example fare, or without tax, until you confirm
+    /// that here or on the console's first page.
+    #[serde(default, skip_serializing_if = "Confirmed::is_empty")]
+    pub confirmed: Confirmed,
     /// The name and colour of the apps for riders and drivers. Their logo is `logo.png` beside this
     /// file. With several cities, the first one's brand counts.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -14,10 +14,10 @@
 
 use std::{slice, sync::Arc, time::Duration};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, stream};
 use hexcab_chassis::{Clock, GrpcServer};
-use hexcab_cities::{City, CurrentRules};
+use hexcab_cities::{City, CurrentRules, city::MissingSetup};
 use hexcab_pg::leased::{Backoff, LeasedWork, Round, Runner};
 use hexcab_proto::payment::v1::receipt_service_server::ReceiptServiceServer;
 use hexcab_types::{BasisPoints, CityId, Money, Timestamp};
@@ -66,7 +66,8 @@ pub(crate) fn start(
     let Context { db, tasks, .. } = context;
     match rides {
         Some(rides) => {
-            let issuer = ReceiptIssuer::new(db.clone(), rides, context.cities.clone());
+            let issuer = ReceiptIssuer::new(db.clone(), rides, context.cities.clone())
+                .requiring_company(!context.config.trial);
             tasks.spawn("receipts", issuer.run(tasks.shutdown()));
         }
         None => tracing::warn!("no receipts are issued, because peers.trip is not set"),
@@ -80,6 +81,7 @@ pub struct ReceiptIssuer {
     store: ReceiptStore,
     rides: Arc<dyn Rides>,
     cities: Cities,
+    requires_company: bool,
 }
 
 impl ReceiptIssuer {
@@ -88,6 +90,16 @@ impl ReceiptIssuer {
             store: ReceiptStore::new(store),
             rides,
             cities,
+            requires_company: false,
+        }
+    }
+
+    /// Lets receipts wait while their city has no company, because a receipt never changes.
+    #[must_use]
+    pub fn requiring_company(self, requires_company: bool) -> Self {
+        Self {
+            requires_company,
+            ..self
         }
     }
 
@@ -219,11 +231,16 @@ impl ReceiptIssuer {
     }
 
     fn city(&self, id: &CityId) -> anyhow::Result<Arc<City>> {
-        self.cities.get(id.as_str()).map(CurrentRules::get).with_context(|| {
+        let city = self.cities.get(id.as_str()).map(CurrentRules::get).with_context(|| {
             format!(
                 "the city {id} is not in the setting `cities` of payment, so its company is unknown"
             )
-        })
+        })?;
+        ensure!(
+            !self.requires_company || city.company.can_issue_receipts(),
+            MissingSetup::Company
+        );
+        Ok(city)
     }
 }
 

@@ -22,6 +22,9 @@ pub struct Config {
     pub telemetry: TelemetryConfig,
     /// The clock of the city.
     pub clock: ClockConfig,
+    /// Whether this installation is a trial, which also sells rides without a company and at example
+    /// fares.
+    pub trial: bool,
     /// The cities that this process prices: built-in ids or directories.
     pub cities: Vec<String>,
     /// A file with a JSON array of more cities, each the id of a built-in one or a directory. A
@@ -43,6 +46,7 @@ impl Default for Config {
             kafka: BusConfig::default(),
             telemetry: TelemetryConfig::default(),
             clock: ClockConfig::default(),
+            trial: false,
             cities: vec!["sf".to_owned()],
             city_list: None,
             data: None,

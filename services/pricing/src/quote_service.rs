@@ -1,7 +1,8 @@
 //! Creates quotes, stores them and signs them.
 //!
 //! Invariant: a quote is stored before it is returned. So every token that a client sends back
-//! belongs to a stored quote.
+//! belongs to a stored quote. Every order needs one, so a real installation that refuses quotes
+//! until its setup is complete takes no orders.
 
 mod change;
 
@@ -57,6 +58,7 @@ pub struct QuoteService {
     pub store: Store,
     /// The clock of the city.
     pub clock: Clock,
+    pub is_trial: bool,
     pub signer: Signer,
     /// The Ed25519 key that verifies the tokens of `signer`.
     pub public_key: [u8; 32],
@@ -100,6 +102,9 @@ impl QuoteService {
         let rules = city_state.rules();
         let now = self.clock.now();
         let (pickup_at, is_ahead) = request.begins(&rules.city, now)?;
+        if !self.is_trial {
+            request.check_setup(&rules.city, pickup_at)?;
+        }
         // Nobody knows the demand of another day, so a ride that is booked ahead is no demand.
         // A passenger who hails a car sees no multiplier, and so cannot agree to one.
         let is_street_hail = request.price_terms.is_street_hail;

@@ -41,6 +41,7 @@ pub fn refused(refusal: &Refusal) -> Status {
         Refusal::OutOfPickupArea(_) => {
             return out_of_area("OUT_OF_PICKUP_AREA", RouteEnd::Pickup, refusal);
         }
+        Refusal::SetupIncomplete(..) => (Code::FailedPrecondition, "SETUP_INCOMPLETE"),
         Refusal::NoRoute => (Code::FailedPrecondition, "NO_ROUTE"),
         Refusal::PickupTimePassed => (Code::FailedPrecondition, "PICKUP_TIME_PASSED"),
         Refusal::ScheduleTooFar => (Code::FailedPrecondition, "SCHEDULE_TOO_FAR"),

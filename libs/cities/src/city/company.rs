@@ -16,12 +16,11 @@ const ADDRESS_MAX: usize = 6;
 /// The maximum length of the prefix of receipt numbers.
 const PREFIX_MAX: usize = 12;
 
-/// The company that issues receipts. Everything is optional, but most countries require the name,
-/// the address and the tax id.
+/// The company that issues receipts. A trial needs none of its fields.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Company {
-    /// The registered name. If it is empty, receipts show the name of the city.
+    /// The registered name. If it is empty, the receipts of a trial show the name of the city.
     pub name: String,
     /// Up to 6 lines.
     pub address: Vec<String>,
@@ -58,6 +57,16 @@ pub struct Company {
 }
 
 impl Company {
+    /// Whether it has what no receipt may lack: a name and an address.
+    pub fn can_issue_receipts(&self) -> bool {
+        let has_address = self
+            .address
+            .iter()
+            .chain([&self.street])
+            .any(|line| !line.trim().is_empty());
+        !self.name.trim().is_empty() && has_address
+    }
+
     /// Whether it has what no invoice may lack: a name, a street and a town.
     pub fn is_complete(&self) -> bool {
         let has_street = !self.street.is_empty() || !self.address.is_empty();

@@ -194,7 +194,7 @@ impl Tariff {
         fits(Some(pickup), dropoff) || (self.both_ways && fits(dropoff, Some(pickup)))
     }
 
-    fn is_for(&self, product: &ProductId) -> bool {
+    pub(super) fn is_for(&self, product: &ProductId) -> bool {
         self.products.is_empty() || self.products.contains(product)
     }
 

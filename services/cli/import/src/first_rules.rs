@@ -5,13 +5,14 @@ use std::path::Path;
 
 use hexcab_cities::{
     Area, City,
-    city::{CITY_FILE, country_of_time_zone, setup::EXAMPLE_FARE_CENTS},
+    city::{
+        CITY_FILE, country_of_time_zone,
+        setup::{EXAMPLE_FARE_CENTS, example_amount},
+    },
 };
 use hexcab_types::CityId;
 
 use crate::{ImportError, ImportRequest};
-
-mod exchange_rates;
 
 /// Writes `city.toml` into the output folder, unless the file exists already, because the user may
 /// have edited it. Returns true if it was written.
@@ -78,7 +79,7 @@ fn text(request: &ImportRequest, area: Area, reach_km: Option<u32>) -> String {
         north,
         east,
     } = area;
-    let amount = |cents: i64| cents * exchange_rates::cent(request.currency) / 100;
+    let amount = |cents| example_amount(cents, request.currency);
     let id = &request.id;
     let name = quoted(&request.name);
     let zone = request.time_zone.name();
@@ -120,6 +121,11 @@ south = {south:?}
 west = {west:?}
 north = {north:?}
 east = {east:?}
+
+# A real installation takes no orders at the example fare below, or without tax, unless you confirm that they are right.
+[confirmed]
+fares = false
+tax = false
 
 [[products]]
 id = "standard"
@@ -181,7 +187,7 @@ start_code = "app"          # people who order by phone need no code
 # name = "Toll"
 # max_minor = {toll}
 
-# Who issues the receipts. Most countries require these fields.
+# Who issues the receipts. A real installation takes no orders without name and address.
 # [company]
 # name = "Example Cabs Ltd"
 # address = ["1 Station Road", "12345 Exampletown"]
@@ -243,11 +249,9 @@ mod tests {
             assert_eq!(city.currency, request.currency);
             assert_eq!(city.name, "Berlin \"Mitte\" \\  ");
             assert!(city.products[0].fare.minimum_minor > 0, "{code}");
-            assert_eq!(
-                city.missing_setup(),
-                ["COMPANY", "FARES", "TAX", "SOS_CONTACT"],
-                "{code}"
-            );
+            let missing = city.missing_setup(hexcab_types::Timestamp::UNIX_EPOCH);
+            let names: Vec<_> = missing.iter().map(|missing| missing.name()).collect();
+            assert_eq!(names, ["COMPANY", "FARES", "TAX"], "{code}");
         }
     }
 

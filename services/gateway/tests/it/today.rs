@@ -124,7 +124,8 @@ async fn a_dispatcher_sees_no_money() {
     assert!(!report.to_string().contains("amount_minor"), "{report}");
     let expected = json!({
         "applications": 3, "expiring_papers": 2, "objections": null, "payouts": null,
-        "rules_refused": false, "missing_setup": ["COMPANY", "SOS_CONTACT"], "complete": true,
+        "rules_refused": false, "missing_setup": ["COMPANY", "FARES", "SOS_CONTACT"],
+        "refuses_orders": true, "complete": true,
     });
     assert_eq!(dispatcher.get(PENDING).await.body, expected);
 }

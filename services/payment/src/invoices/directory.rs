@@ -80,7 +80,7 @@ impl Directory {
         };
         let identity = CustomerServiceClient::new(channel(&config.peers.identity, &client)?);
         Ok(Self {
-            requires_company: config.invoices.require_company,
+            requires_company: !config.trial,
             ..Self::new(Some(Arc::new(identity)), cities)
         })
     }

@@ -439,6 +439,26 @@ async fn a_receipt_waits_for_the_other_services_and_does_not_hold_up_others() {
 }
 
 #[tokio::test]
+async fn a_receipt_of_a_real_installation_waits_for_the_company() {
+    let rig = Rig::start().await;
+    let ride = cash_ride(&rig).await;
+    let issuer = issuer(&rig, Arc::default()).requiring_company(true);
+    assert_eq!(issuer.issue_due().await.unwrap(), 1);
+    assert_eq!(receipt_of(&rig, &ride).await, None);
+
+    let folder = tempfile::tempdir().unwrap();
+    let sf = include_str!("../../../../infra/cities/sf/city.toml");
+    let rules = format!("{sf}\n[company]\nname = 'Cabs'\naddress = ['1 Road, Town']");
+    std::fs::write(folder.path().join("city.toml"), rules).unwrap();
+    let cities = cities::load(&[folder.path().display().to_string()], &Prefix::default()).unwrap();
+    let issuer = ReceiptIssuer::new(rig.store.clone(), Arc::new(KnownRides::default()), cities)
+        .requiring_company(true);
+    make_due(&rig).await;
+    issuer.issue_due().await.unwrap();
+    assert_eq!(numbers(&rig).await, [1]);
+}
+
+#[tokio::test]
 async fn a_receipt_that_cannot_be_read_does_not_stop_others() {
     let rig = Rig::start().await;
     let refunded = rig.completed_ride(2_000).await;

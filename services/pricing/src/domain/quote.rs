@@ -3,7 +3,7 @@
 //! Invariants: repeating a request with the same content returns the same quote. A request with the
 //! same id and different content is refused.
 
-use hexcab_cities::{City, NeedError, Product, fare::Prices};
+use hexcab_cities::{City, NeedError, Product, city::MissingSetup, fare::Prices};
 use hexcab_types::{
     BasisPoints, CityId, FeatureSet, Journey, MeterTerms, Money, MoneyError, Point, PriceTerms,
     ProductId, QuoteClaims, QuoteId, RequestId, RiderId, SnapshotId, Stop, Timestamp, WaitingTerms,
@@ -123,6 +123,8 @@ pub enum Refusal {
     /// This process does not price the city.
     #[error("city {0} is not served; GET /v1/cities lists the cities")]
     CityUnknown(CityId),
+    #[error("city {0} takes no such order yet, because {lacks}", lacks = list(.1))]
+    SetupIncomplete(CityId, Vec<MissingSetup>),
     /// The city does not offer the product.
     #[error("city {0} has no product {1}; GET /v1/cities lists the products")]
     ProductUnknown(CityId, ProductId),
@@ -155,7 +157,23 @@ pub enum Refusal {
     QuoteUnknown(QuoteId),
 }
 
+fn list(missing: &[MissingSetup]) -> String {
+    let texts: Vec<String> = missing.iter().map(ToString::to_string).collect();
+    texts.join("; ")
+}
+
 impl QuoteRequest {
+    /// # Errors
+    /// If the owner has not entered or confirmed the company, or the fare and tax of this ride.
+    pub fn check_setup(&self, city: &City, pickup_at: Timestamp) -> Result<(), Refusal> {
+        let product = std::slice::from_ref(self.product_in(city)?);
+        let missing = city.missing_setup_for(product, pickup_at);
+        if missing.is_empty() {
+            return Ok(());
+        }
+        Err(Refusal::SetupIncomplete(self.city.clone(), missing))
+    }
+
     /// Returns the requested product when the city can serve the request.
     ///
     /// # Errors

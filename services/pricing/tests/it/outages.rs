@@ -27,6 +27,7 @@ fn api(pg: Pg) -> PricingApi {
     let state = CityState::new(rules.into(), roads, "sf");
     let (private_key, _) = generate_keys().unwrap();
     PricingApi::new(QuoteService {
+        is_trial: true,
         cities: Cities::from_iter([(state.id.clone(), state)]),
         store: Store::new(pg),
         clock: Clock::system(),

@@ -217,3 +217,34 @@ async fn a_saved_change_counts_for_new_quotes_only() {
     .await;
     assert_eq!(price(&new_quote().await), price(&next));
 }
+
+#[tokio::test]
+async fn a_real_installation_sells_a_product_once_its_company_and_fare_are_entered() {
+    let mut service = service("", "").await;
+    service.config.trial = false;
+    service.restart().await;
+    let (reason, _, message) = refusal(service.quote(quote_request()).await);
+    assert_eq!(reason, "SETUP_INCOMPLETE");
+    for place in ["under City, Company", "under Tariffs"] {
+        assert!(message.contains(place), "{message}");
+    }
+
+    let file = service.city.as_ref().unwrap().path().join("city.toml");
+    let rules =
+        std::fs::read_to_string(&file)
+            .unwrap()
+            .replacen("base_minor = 220", "base_minor = 300", 1);
+    let company = "[company]\nname = 'Cabs'\naddress = ['1 Road, Town']";
+    std::fs::write(&file, format!("{rules}\n{company}")).unwrap();
+    let client = service.client.clone();
+    eventually(async || client.clone().create_quote(quote_request()).await.ok()).await;
+    let xl = CreateQuoteRequest {
+        product: "xl".to_owned(),
+        ..quote_request()
+    };
+    let (_, _, message) = refusal(service.quote(xl).await);
+    assert!(
+        message.contains("the fare of xl is the example"),
+        "{message}"
+    );
+}

@@ -100,6 +100,7 @@ impl TestService {
         let kafka = BusConfig::for_tests(broker.brokers());
         let (private, public) = generate_keys().unwrap();
         let config = Config {
+            trial: true,
             postgres: db.config(),
             kafka: kafka.clone(),
             quote_private_key: Secret::new(private),

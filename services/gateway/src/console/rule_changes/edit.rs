@@ -80,8 +80,8 @@ pub enum Edit {
 #[serde(deny_unknown_fields)]
 pub struct NewValue {
     /// Its place in `city.toml`: a name, the seats, the fare or the meter of a product,
-    /// `quote_ttl_s`, or a rule of `surge`, `dispatch`, `fairness`, `trip`, `shifts`, `reposition`
-    /// or `company`.
+    /// `quote_ttl_s`, or a rule of `surge`, `dispatch`, `fairness`, `trip`, `shifts`, `reposition`,
+    /// `company` or `confirmed`.
     /// `company.address` has one line of the address on each line.
     #[schemars(example = &"products.standard.fare.base_minor")]
     pub key: String,

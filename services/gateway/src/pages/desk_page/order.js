@@ -12,6 +12,7 @@ const REASONS = {
   PHONE_INVALID: ['Please check the phone number.', 'Bitte prüfen Sie die Telefonnummer.'],
   PICKUP_TIME_PASSED: ['This time has passed.', 'Diese Zeit ist schon vorbei.'],
   SCHEDULE_TOO_FAR: ['This time is too far ahead.', 'Diese Zeit liegt zu weit in der Zukunft.'],
+  SETUP_INCOMPLETE: ['This ride cannot be ordered yet. Please call the office.', 'Diese Fahrt kann noch nicht bestellt werden. Bitte rufen Sie die Zentrale an.'],
   TRIP_STARTED: ['The ride has already begun.', 'Die Fahrt hat schon begonnen.'],
 };
 

@@ -1,8 +1,10 @@
 //! The route that counts what waits for an operator's decision, for the console's navigation.
 
+use std::collections::BTreeSet;
+
 use axum::{Json, extract::State};
 use chrono::{NaiveDate, TimeDelta};
-use hexcab_cities::TzExt as _;
+use hexcab_cities::{TzExt as _, city::MissingSetup};
 use hexcab_proto::{
     identity::v1::{GetPendingDriverCountsRequest, GetPendingDriverCountsResponse},
     payment::v1::{ListPayoutBatchesRequest, PayoutState},
@@ -77,7 +79,8 @@ pub async fn pending(
         objections: None,
         payouts: None,
         rules_refused: false,
-        missing_setup: Vec::new(),
+        missing_setup: BTreeSet::new(),
+        refuses_orders: false,
         complete: drivers.is_some(),
     };
     if sees_money {
@@ -86,7 +89,13 @@ pub async fn pending(
         view.complete &= view.objections.is_some() && view.payouts.is_some();
     }
     if house_may(Scope::StatusRead) {
-        view.missing_setup = city.rules().missing_setup();
+        let rules = city.rules();
+        let missing = rules.missing_setup(gateway.clock.now());
+        view.refuses_orders = !gateway.config.trial && !missing.is_empty();
+        view.missing_setup = missing.iter().map(MissingSetup::name).collect();
+        if rules.safety.phones.is_empty() && rules.safety.emails.is_empty() {
+            view.missing_setup.insert("SOS_CONTACT");
+        }
         let is_refused_here = city.current_rules().refused().is_some();
         view.rules_refused = is_refused_here || !peers.refusing_rules().await.is_empty();
     }

@@ -1,5 +1,7 @@
 //! The figures of a day, and what waits for a decision.
 
+use std::collections::BTreeSet;
+
 use chrono::NaiveDate;
 use hexcab_proto::trip::v1::TripFigures;
 use hexcab_types::Timestamp;
@@ -120,10 +122,13 @@ pub struct PendingWorkView {
     pub payouts: Option<usize>,
     /// Whether a service rejects the city's changed rules. Always false for partner fleets.
     pub rules_refused: bool,
-    /// What the rules lack before the first real ride: COMPANY, FARES while they are the import's
-    /// examples, TAX and SOS_CONTACT. Empty for partner fleets.
+    /// What the rules lack before the first real ride: COMPANY, FARES while one is an unconfirmed
+    /// example, TAX and SOS_CONTACT. Empty for partner fleets.
     #[schemars(example = ["COMPANY"])]
-    pub missing_setup: Vec<&'static str>,
+    pub missing_setup: BTreeSet<&'static str>,
+    /// Whether orders fail with `SETUP_INCOMPLETE` until company, fares and tax are entered or
+    /// confirmed. Always false in a trial, and for partner fleets.
+    pub refuses_orders: bool,
     /// Whether all services have responded.
     pub complete: bool,
 }

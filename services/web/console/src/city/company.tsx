@@ -55,7 +55,7 @@ function CompanyForm({ rules, saved }: { rules: SavedRules; saved: () => void })
   const optional = (label: string) => t(`${label} (optional)`, `${label} (optional)`);
   return (
     <form class="card part stack" onSubmit={(event) => void save(event)}>
-      <p>{t('These details are printed on receipts and invoices. Invoices require the name and address.', 'Diese Angaben stehen auf Quittungen und Rechnungen. Ohne Namen und Anschrift wird keine Rechnung ausgestellt.')}</p>
+      <p>{t('These details are printed on receipts and invoices. Real orders require the name and address.', 'Diese Angaben stehen auf Quittungen und Rechnungen. Ohne Namen und Anschrift werden keine echten Bestellungen angenommen.')}</p>
       <div class="form-grid">
         <PrintedNameField name="name" label={t('Registered name', 'Firma')} value={known('name')} />
         <TextField name="street" label={t('Street and number', 'Straße und Hausnummer')} value={known('street')} required />

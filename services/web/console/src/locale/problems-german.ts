@@ -59,6 +59,7 @@ export const PROBLEMS: Record<string, string> = {
   // Signing in
   PASSWORD_OR_CODE_WRONG: 'Die E-Mail-Adresse, das Passwort oder der Code ist falsch. Jeder Code gilt nur einmal.',
   SIGN_IN_LIMITED: 'Das waren zu viele falsche Versuche. Versuchen Sie es später noch einmal.',
+  ACCESS_PAUSED: 'Ihr Konto ist nach einer Wiederherstellung angehalten. Bitten Sie den Betreiber, „hexcab paused“ auszuführen.',
   SESSION_ENDED: 'Ihre Sitzung ist beendet. Melden Sie sich noch einmal an.',
   LINK_INVALID: 'Dieser Link ist falsch oder gilt nicht mehr. Bitten Sie die Zentrale um einen neuen.',
   OPERATOR_EXISTS: 'Das erste Konto gibt es schon. Es kann weitere Personen einladen.',
@@ -83,6 +84,7 @@ export const PROBLEMS: Record<string, string> = {
   QUOTE_USED: 'Mit diesem Preis wurde schon eine Fahrt bestellt. Prüfen Sie, ob es sie gibt, und bestellen Sie sonst neu.',
   RIDER_BUSY: 'Der Fahrgast hat schon eine Fahrt. Warten Sie, bis sie endet, oder stornieren Sie sie.',
   PICKUP_TIME_PASSED: 'Diese Zeit ist vorbei. Wählen Sie eine spätere.',
+  SETUP_INCOMPLETE: 'Unternehmen, Fahrpreise oder Steuer fehlen noch. Die Seite Heute zeigt, wo Sie sie eintragen.',
   SCHEDULE_TOO_FAR: 'Das ist zu weit im Voraus. Wählen Sie eine frühere Zeit.',
   CARDS_NOT_TAKEN: 'Kartenzahlung in der App ist nicht eingerichtet. Wählen Sie eine Zahlung im Wagen.',
   CASH_NOT_TAKEN: 'In dieser Stadt kann man nicht bar zahlen.',
@@ -141,6 +143,7 @@ export const PROBLEMS: Record<string, string> = {
   UNSETTLED: 'Die Abbuchung ist noch nicht fertig. Versuchen Sie es später noch einmal.',
   PROCESSOR_UNAVAILABLE: 'Der Zahlungsdienst antwortet gerade nicht. Versuchen Sie es später noch einmal.',
   NOTHING_TO_PAY_OUT: 'Kein Fahrer hat so viel Guthaben. Wählen Sie einen kleineren Mindestbetrag.',
+  PAYOUTS_PAUSED: 'Auszahlungen sind nach einer Wiederherstellung angehalten. Prüfen Sie spätere Auszahlungen und geänderte Bankkonten, und führen Sie „hexcab paused resume payouts“ aus.',
   NO_PAYABLE_ACCOUNT: 'Fahrer haben Guthaben, aber keiner hat ein Bankkonto, auf das Sie zahlen können.',
   PAYOUT_CLOSED: 'Diese Auszahlung ist schon bestätigt.',
   DEBTOR_NOT_CONFIGURED: 'Das Bankkonto des Unternehmens fehlt. Setzen Sie payouts.debtor_name und payouts.debtor_iban im Zahlungsdienst.',

@@ -2,12 +2,14 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { get } from '../../../shared/src/gateway/api';
+import { ChangeDialog } from '../city/change/change-dialog';
+import { canChange, useRules } from '../city/use-rules';
 import type { LiveCity } from '../live/feed';
 import { t } from '../locale/language';
 import { useLoaded } from '../parts/data/load';
 import { Part } from '../parts/layout';
 import { isOfHouse, me } from '../people/fleets/me';
-import { queues } from './queues';
+import { queues, refreshQueues } from './queues';
 import { TaskLink, type Task } from './task-link';
 
 const STEPS: readonly (Task & { id: string })[] = [
@@ -22,7 +24,7 @@ const STEPS: readonly (Task & { id: string })[] = [
     id: 'FARES',
     icon: 'tariffs',
     title: t('Set your fares', 'Fahrpreise festlegen'),
-    note: t('The present ones are only examples.', 'Die jetzigen sind nur Beispiele.'),
+    note: t('At least one vehicle type still has an example fare.', 'Mindestens eine Fahrzeugklasse hat noch einen Beispielpreis.'),
     href: '/console/tariffs',
   },
   {
@@ -48,11 +50,17 @@ const STEPS: readonly (Task & { id: string })[] = [
   },
 ];
 
+/** Values that look as if nobody had entered them, and can be right. */
+const CONFIRMATIONS = [
+  { id: 'FARES', key: 'confirmed.fares', title: t('Keep the example fares', 'Beispielpreise übernehmen') },
+  { id: 'TAX', key: 'confirmed.tax', title: t('No tax is due', 'Es fällt keine Steuer an') },
+] as const;
+
 export function FirstSteps({ city: { city } }: { city: LiveCity }): JSX.Element | null {
-  // Some towns really have no tax.
   const hiddenKey = `hexcab.first-steps-hidden.${city.id}`;
   const [isHidden, setHidden] = useState(() => !!localStorage.getItem(hiddenKey));
-  const isShown = !isHidden && !!me.value && isOfHouse();
+  const refusesOrders = !!queues.value?.refuses_orders;
+  const isShown = (refusesOrders || !isHidden) && !!me.value && isOfHouse();
   const { value: approved } = useLoaded(isShown ? city.id : undefined, (signal) => get('/v1/operator/drivers', { query: { state: 'APPROVED' }, signal }));
   const steps = STEPS.filter(({ id }) => (id === 'DRIVER' ? approved?.drivers.length === 0 : queues.value?.missing_setup.includes(id)));
   if (!isShown || steps.length === 0) return null;
@@ -62,14 +70,42 @@ export function FirstSteps({ city: { city } }: { city: LiveCity }): JSX.Element 
   };
   return (
     <Part title={t('Before the first real ride', 'Vor der ersten echten Fahrt')}>
+      {refusesOrders && <p role="alert">{t('Orders are refused until the company, the fares and the tax are entered or confirmed.', 'Bestellungen werden abgelehnt, bis Unternehmen, Fahrpreise und Steuer eingetragen oder bestätigt sind.')}</p>}
       <ul class="decisions">
         {steps.map(({ id, ...task }) => (
           <TaskLink key={id} level={1} {...task} />
         ))}
       </ul>
-      <p>
-        <button onClick={hide}>{t('Hide this list', 'Diese Liste ausblenden')}</button>
-      </p>
+      {refusesOrders ? (
+        <Confirmations city={city.id} />
+      ) : (
+        <p>
+          <button onClick={hide}>{t('Hide this list', 'Diese Liste ausblenden')}</button>
+        </p>
+      )}
     </Part>
+  );
+}
+
+function Confirmations({ city }: { city: string }): JSX.Element | null {
+  const [chosen, setChosen] = useState<(typeof CONFIRMATIONS)[number]>();
+  const { value, reload } = useRules(city);
+  const rules = value?.saved;
+  if (!rules || !canChange(rules)) return null;
+  // The saved file has a confirmation some seconds before the services use it.
+  const open = CONFIRMATIONS.filter(({ id, key }) => queues.value?.missing_setup.includes(id) && rules.values.get(key) !== 'true');
+  const saved = (): void => {
+    reload();
+    refreshQueues();
+  };
+  return (
+    <div class="buttons">
+      {open.map((confirmation) => (
+        <button key={confirmation.id} onClick={() => setChosen(confirmation)}>
+          {confirmation.title}…
+        </button>
+      ))}
+      {chosen && <ChangeDialog title={chosen.title} action={t('Confirm', 'Bestätigen')} edit={{ type: 'set_values', values: [{ key: chosen.key, value: 'true' }] }} rules={rules} saved={saved} close={() => setChosen(undefined)} />}
+    </div>
   );
 }

@@ -31,7 +31,8 @@ pub(super) fn set(file: &mut DocumentMut, new: &NewValue, start: Start) -> Resul
             (tables::table(dispatch, "exchange")?, name)
         }
         [
-            group @ ("surge" | "dispatch" | "fairness" | "trip" | "shifts" | "reposition"),
+            group @ ("surge" | "dispatch" | "fairness" | "trip" | "shifts" | "reposition"
+            | "confirmed"),
             name,
         ] => (tables::table(file.as_table_mut(), group)?, name),
         [name @ "quote_ttl_s"] => (file.as_table_mut(), name),
