@@ -22,7 +22,6 @@ pub mod town;
 pub mod units;
 
 pub use account::{Account, is_root};
-pub use broker::Broker;
 pub use caddy::Https;
 pub use domain::Domain;
 pub use files::write_file;

@@ -12,6 +12,9 @@ use hexcab_types::Timestamp;
 
 use crate::random::{OfferAnswerRates, RiderRates};
 
+/// More than twice the largest city that was measured.
+const DRIVERS_MAX: usize = 200_000;
+
 /// Simulates the riders and drivers of a city through the platform's public API.
 ///
 /// Requests and drivers are drawn at random from the city's profile. With --data they are the
@@ -51,7 +54,7 @@ pub struct Flags {
     /// Id of a built-in city, or the directory that contains its city.toml
     #[arg(long, default_value = "sf")]
     pub city: String,
-    /// Length of the simulated window in city time, such as 90s, 60m or 2h
+    /// Length of the simulated window in city time, such as 90s, 60m or 2h, at most 168h
     #[arg(long = "for", value_name = "TIME", default_value = "60m")]
     pub window: CityDuration,
     /// Start of the window in the city's local time. It selects the hour of the week and, with
@@ -59,10 +62,10 @@ pub struct Flags {
     #[arg(long, value_name = "YYYY-MM-DDTHH:MM", default_value = "2008-05-30T17:00", value_parser = local_time)]
     pub from: NaiveDateTime,
     /// Number of drivers at the start. Default: the usual number for that hour or, with --data, all
-    /// recorded shifts. With --data, shifts are left out or copied to reach this number
-    #[arg(long, value_name = "N")]
+    /// recorded shifts. With --data, shifts are left out or copied to reach this number. At most 200000
+    #[arg(long, value_name = "N", value_parser = drivers)]
     pub drivers: Option<usize>,
-    /// Number of requests as a multiple of the usual (or recorded) number
+    /// Number of requests as a multiple of the usual (or recorded) number, at most 100
     #[arg(long, value_name = "X", default_value_t = 1.0, value_parser = scale)]
     pub demand_scale: f64,
     /// Demand that changes: each number is the demand in an equal part of the window, as a multiple
@@ -247,7 +250,22 @@ fn share(text: &str) -> Result<f64, String> {
     number(text, 0.0, 1.0)
 }
 
-fn scale(text: &str) -> Result<f64, String> {
+/// Parses a number of drivers.
+///
+/// # Errors
+/// Names the limit.
+pub fn drivers(text: &str) -> Result<usize, String> {
+    text.parse()
+        .ok()
+        .filter(|count| *count <= DRIVERS_MAX)
+        .ok_or_else(|| format!("expected a whole number from 0 to {DRIVERS_MAX}"))
+}
+
+/// Parses a multiple of the usual demand.
+///
+/// # Errors
+/// Names the limit.
+pub fn scale(text: &str) -> Result<f64, String> {
     number(text, 0.0, 100.0)
 }
 

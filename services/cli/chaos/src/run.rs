@@ -62,11 +62,11 @@ pub struct RunArguments {
     /// value on a busy machine
     #[arg(long, value_name = "TIME", default_value = "60s", value_parser = duration)]
     pub converge_within: Duration,
-    /// Number of drivers at the start [default: the usual number at that hour; with --data, the
-    /// recorded shifts]
+    /// Number of drivers at the start, at most 200000 [default: the usual number at that hour; with
+    /// --data, the recorded shifts]
     #[arg(long, value_name = "N")]
     pub drivers: Option<usize>,
-    /// Demand as a multiple of the usual demand, or of the recorded demand with --data
+    /// Demand as a multiple of the usual demand, or of the recorded demand with --data, at most 100
     #[arg(long, value_name = "X", default_value_t = 1.0)]
     pub demand_scale: f64,
     /// Write the report as JSON to this file

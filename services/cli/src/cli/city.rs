@@ -3,11 +3,12 @@
 use std::{path::PathBuf, time::Duration};
 
 use clap::{Args, Subcommand};
+use hexcab_simulator::config::{drivers, scale};
 use hexcab_stack::settings::duration;
 
 use super::{
     ImportArguments, PricesArguments, UpArguments, import,
-    values::{DaySpan, days, share},
+    values::{DaySpan, days, share, window},
 };
 
 /// Arguments of `hexcab city`.
@@ -77,6 +78,10 @@ pub struct CheckArguments {
     /// Files with the rules of cities, or directories with a city.toml
     #[arg(value_name = "FILE", required = true)]
     pub files: Vec<String>,
+    /// Fail if a real installation would refuse orders, because the company, a fare or the tax is
+    /// missing
+    #[arg(long)]
+    pub real: bool,
     /// Also read the streets, forecast and texts in each directory, as the services do when they
     /// start. Use it with all cities of a cell before you add one
     #[arg(long)]
@@ -155,20 +160,20 @@ pub struct EveningArguments {
     /// The city to start.
     #[command(flatten)]
     pub up: UpArguments,
-    /// How long riders send requests, in city time, such as 90s, 60m or 2h. Rides that are open at
-    /// the end are completed
-    #[arg(long = "for", value_name = "TIME", default_value = "60m")]
+    /// How long riders send requests, in city time, such as 90s, 60m or 2h, at most 168h. Rides that
+    /// are open at the end are completed
+    #[arg(long = "for", value_name = "TIME", default_value = "60m", value_parser = window)]
     pub window: String,
-    /// Number of drivers at the start [default: the usual number at that hour; with --data, the
-    /// recorded shifts]
-    #[arg(long, value_name = "N")]
+    /// Number of drivers at the start, at most 200000 [default: the usual number at that hour; with
+    /// --data, the recorded shifts]
+    #[arg(long, value_name = "N", value_parser = drivers)]
     pub drivers: Option<usize>,
     /// Number of gateway processes, up to 4 [default: as many as the limit of open files requires
     /// for --drivers]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=i64::from(hexcab_stack::open_files::GATEWAYS_MAX)))]
     pub gateways: Option<u8>,
-    /// Demand as a multiple of the usual demand, or of the recorded demand with --data
-    #[arg(long, value_name = "X", default_value_t = 1.0)]
+    /// Demand as a multiple of the usual demand, or of the recorded demand with --data, at most 100
+    #[arg(long, value_name = "X", default_value_t = 1.0, value_parser = scale)]
     pub demand_scale: f64,
     /// Random seed for the requests and for the decisions of riders and drivers
     #[arg(long, value_name = "N", default_value_t = 7)]

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use clap::Args;
+use hexcab_simulator::config::{drivers, scale};
 use hexcab_stack::settings::duration;
 
 use super::UpArguments;
@@ -13,14 +14,15 @@ pub struct OverloadArguments {
     /// The city to start.
     #[command(flatten)]
     pub up: UpArguments,
-    /// Number of drivers
-    #[arg(long, value_name = "N", default_value_t = 500)]
+    /// Number of drivers, at most 200000
+    #[arg(long, value_name = "N", default_value_t = 500, value_parser = drivers)]
     pub drivers: usize,
-    /// Demand in each phase, as a multiple of the usual demand
+    /// Demand in each phase, as a multiple of the usual demand, at most 100
     #[arg(
         long,
         value_name = "X,X…",
         value_delimiter = ',',
+        value_parser = scale,
         default_values_t = [1.0, 1.5, 2.0, 6.0, 6.0, 1.0, 1.0]
     )]
     pub demand: Vec<f64>,

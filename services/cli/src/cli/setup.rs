@@ -9,13 +9,13 @@ use hexcab_stack::settings::ServiceSetting;
 use hexcab_types::Currency;
 
 use super::bbox;
-use crate::server::{Broker, Domain, Https};
+use crate::server::{Domain, Https};
 
 /// The examples at the end of `hexcab setup --help`.
 pub(super) const EXAMPLES: &str = "\
 Examples:
   sudo hexcab setup
-  sudo hexcab setup --yes --town sf --domain taxi.test --company \"Example Cabs\"
+  sudo hexcab setup --yes --town sf --domain taxi.test --company \"Example Cabs\" --address \"1 Market Street; San Francisco\"
   sudo hexcab setup --domain taxi.example.com
 
 The first asks its questions, the second is a trial for a script, and the third changes only the domain.
@@ -38,10 +38,9 @@ pub struct SetupArguments {
     /// taxi.test, otherwise lets-encrypt]
     #[arg(long, value_name = "SOURCE", value_enum)]
     pub https: Option<Https>,
-    /// The event broker. Changing it loses no events [default for a new server:
-    /// kafka, if its package is installed]
-    #[arg(long, value_name = "BROKER", value_enum)]
-    pub broker: Option<Broker>,
+    /// A server always runs Apache Kafka. Scripts may still say so
+    #[arg(long, value_name = "BROKER", value_parser = ["kafka"], hide = true)]
+    pub broker: Option<String>,
     /// Set a configuration value of one service, such as identity.sender.kind=http. Repeat the flag
     /// for several values
     #[arg(long = "set", value_name = "SERVICE.KEY=VALUE")]

@@ -8,6 +8,8 @@ use hexcab_stack::{
     Stores, public_url::PublicUrl, services::RequestedPorts, settings::ServiceSetting,
 };
 
+use super::values::speed;
+
 /// Arguments of `hexcab up`.
 #[derive(Debug, Clone, Args)]
 #[command(
@@ -31,7 +33,7 @@ pub struct UpCommand {
 /// Arguments for starting a city.
 #[derive(Debug, Clone, Args)]
 pub struct UpArguments {
-    /// Which broker and position store to run [default: embedded]
+    /// Which broker and position store to run [default: embedded; with a public address: kafka]
     #[arg(long = "stack", value_name = "STACK", value_enum, env = "HEXCAB_STACK")]
     pub stores: Option<Stores>,
     /// Keep all data, logs, keys and city.json in this directory [default: a temporary directory,
@@ -41,12 +43,13 @@ pub struct UpArguments {
     /// City: a built-in city, or a directory with a city.toml [default: the city of --dir, or sf]
     #[arg(long, value_name = "CITY")]
     pub city: Option<String>,
-    /// Speed of the city's clock, in city seconds per real second [default: 1; in `hexcab city`:
-    /// 20]
-    #[arg(long, value_name = "N")]
+    /// Speed of the city's clock, in city seconds per real second, from 0.01 to 1000 [default: 1;
+    /// in `hexcab city`: 20]
+    #[arg(long, value_name = "N", value_parser = speed)]
     pub speed: Option<f64>,
     /// Start time of the city's clock, such as 2008-05-30T17:00 in the city's time zone, or an RFC
-    /// 3339 time [default: now]
+    /// 3339 time. It cannot be before the last trip in --dir [default: now, or the end of the last
+    /// run if that is later]
     #[arg(long, value_name = "TIME")]
     pub from: Option<String>,
     /// Directory with recorded rides and shifts and the street graph of the city

@@ -26,8 +26,9 @@ pub async fn run(arguments: ChaosArguments) -> anyhow::Result<ExitCode> {
     }
     let stop = Stop::listen()?;
     let city = city_options(&up, adaptive_clock)?;
-    let from = up.from.as_deref().unwrap_or(evening::DEFAULT_FROM);
-    hexcab_chaos::run(run, city, from, stop).await
+    evening::city_window("--for", run.window, city.clock.speed())?;
+    let from = evening::local_start(&city)?;
+    hexcab_chaos::run(run, city, &from, stop).await
 }
 
 fn city_options(up: &UpArguments, adaptive_clock: bool) -> anyhow::Result<Options> {

@@ -16,7 +16,7 @@ mod time_zone;
 use std::process::ExitCode;
 
 use anyhow::ensure;
-use hexcab_stack::{folder::CityFile, options_file::OptionsFile};
+use hexcab_stack::{folder::CityFile, options_file::OptionsFile, rules};
 
 use crate::{
     cli::DoctorArguments,
@@ -41,8 +41,13 @@ pub async fn run(arguments: DoctorArguments) -> anyhow::Result<ExitCode> {
         check_server(&layout).await
     } else {
         let mut findings = machine::check(&arguments).await;
-        if let Ok((_, city)) = CityFile::find(named) {
-            findings.extend(time_zone::check(&city).await);
+        if let Ok((dir, running)) = CityFile::find(named) {
+            findings.extend(time_zone::check(&running).await);
+            if running.public_url.is_some()
+                && let Ok(rules) = rules::present(&running.city, &dir)
+            {
+                findings.push(city::orders(&rules));
+            }
         }
         findings
     };

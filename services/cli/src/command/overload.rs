@@ -15,7 +15,7 @@ use serde_json::Value;
 use sqlx::FromRow;
 
 use super::city::{
-    evening::{DEFAULT_FROM, DEFAULT_SPEED, city_options},
+    evening::{DEFAULT_SPEED, city_options, city_window, local_start},
     settle::settle,
 };
 use crate::{cli::OverloadArguments, report::simulated};
@@ -52,8 +52,11 @@ pub async fn run(arguments: OverloadArguments, stop: Stop) -> anyhow::Result<Exi
         keeps_pace: false,
         ..city_options(&arguments.up, speed)?
     };
+    let length = arguments.phase * u32::try_from(arguments.demand.len())?;
+    let window = city_window("--phase, --demand", length, speed)?;
+    let from = local_start(&options)?;
     let stack = Stack::start(options, &stop).await?;
-    let measured = measure(&arguments, &stack, speed, &stop).await;
+    let measured = measure(&arguments, &stack, &from, &window, speed, &stop).await;
     stack.stop().await;
     measured
 }
@@ -61,17 +64,17 @@ pub async fn run(arguments: OverloadArguments, stop: Stop) -> anyhow::Result<Exi
 async fn measure(
     arguments: &OverloadArguments,
     stack: &Stack,
+    from: &str,
+    window: &str,
     speed: f64,
     stop: &Stop,
 ) -> anyhow::Result<ExitCode> {
     let phase = arguments.phase.mul_f64(speed);
     let steps: Vec<String> = arguments.demand.iter().map(ToString::to_string).collect();
-    let whole = phase * u32::try_from(steps.len())?;
-    let window = format!("{}s", whole.as_secs());
     let report = tempfile::NamedTempFile::new().context("cannot create a file for a report")?;
     let load = Load {
-        from: DEFAULT_FROM,
-        window: &window,
+        from,
+        window,
         drain: None,
         seed: arguments.seed,
         demand_scale: 1.0,

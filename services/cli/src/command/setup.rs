@@ -26,7 +26,7 @@ use hexcab_stack::terminal;
 use super::exit_code;
 use crate::{
     cli::SetupArguments,
-    server::{Account, Layout, is_root, postgres},
+    server::{Account, Layout, broker, is_root, postgres},
 };
 use dialogue::Dialogue;
 use plan::Plan;
@@ -42,6 +42,7 @@ pub async fn run(arguments: SetupArguments) -> anyhow::Result<ExitCode> {
         bail!("`hexcab setup` changes this machine, so it needs root: run `sudo hexcab setup`");
     }
     Binaries::find(None)?;
+    broker::ensure_installed(&layout)?;
     let Some(plan) = agree_on_plan(&layout, &arguments)? else {
         terminal::title("Nothing was changed.");
         return Ok(exit_code(arguments.dry_run));

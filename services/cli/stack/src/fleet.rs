@@ -1,12 +1,16 @@
 //! The configuration of a real fleet: what follows from its public address, and what is off while it
 //! has no provider of text messages or no payment processor.
 //!
-//! Invariant: nothing is pretended. Without a processor no trip is paid by card, and without a
-//! provider no text message counts as sent.
+//! Invariant: nothing is pretended. No sandbox runs, so without a processor no trip is paid by
+//! card. Without a provider no text message counts as sent.
 
 pub mod options_file;
 pub mod public_url;
 pub mod systemd;
+
+use anyhow::bail;
+use hexcab_chassis::Clock;
+use hexcab_cities::City;
 
 use crate::{fleet::public_url::PublicUrl, services::Service, settings::ServiceSetting};
 
@@ -18,9 +22,29 @@ pub fn has_sms_provider(settings: &[ServiceSetting]) -> bool {
     sends(settings, Service::Identity, "SENDER")
 }
 
-/// Whether payments go to another processor than the sandbox.
+/// Whether the settings name a payment processor.
 pub fn has_processor(settings: &[ServiceSetting]) -> bool {
     value(settings, Service::Payment, "PROCESSOR__URL").is_some()
+}
+
+/// # Errors
+/// Fails when a setting would make a service act as in a trial.
+pub fn check_settings(settings: &[ServiceSetting]) -> anyhow::Result<()> {
+    if let Some(setting) = settings.iter().find(|it| it.variable == "TRIAL") {
+        let key = setting.key();
+        bail!("a city with a public address is no trial; remove the setting with --unset {key}");
+    }
+    Ok(())
+}
+
+/// What the owner must enter before a real installation takes orders, one item on each line.
+pub fn missing_setup(city: &City) -> Option<String> {
+    let lines: Vec<String> = city
+        .missing_setup(Clock::system().now())
+        .iter()
+        .map(|missing| format!("- {missing}"))
+        .collect();
+    (!lines.is_empty()).then(|| lines.join("\n"))
 }
 
 /// What a fleet with these settings cannot do yet, and how to change that.
@@ -51,7 +75,7 @@ pub fn notices(settings: &[ServiceSetting]) -> Vec<String> {
 
 /// The settings that follow from the public address. Those of the user, `own`, override them.
 pub(crate) fn settings(url: &PublicUrl, own: &[ServiceSetting]) -> Vec<ServiceSetting> {
-    use Service::{Gateway, Identity, Notification, Payment};
+    use Service::{Gateway, Identity, Notification};
     let mut all = vec![
         // The gateway listens on loopback only, so every request of the public has passed the
         // proxy.
@@ -60,9 +84,6 @@ pub(crate) fn settings(url: &PublicUrl, own: &[ServiceSetting]) -> Vec<ServiceSe
         (Gateway, "TAKES_CARDS", has_processor(own).to_string()),
         (Notification, "PUBLIC_URL", url.to_string()),
         (Notification, "PUSH__CONTACT", url.to_string()),
-        // The default is a test card, which would pay for every rider without a card.
-        (Payment, "PROCESSOR__PAYMENT_METHOD", String::new()),
-        (Payment, "INVOICES__REQUIRE_COMPANY", "true".to_owned()),
         (
             Identity,
             "MAIL__OPERATOR_LINK",

@@ -6,6 +6,7 @@
 //! city has ended; a folder that the user named is kept.
 
 mod city_file;
+pub(crate) mod clock;
 pub mod keys;
 mod lock;
 mod owner;

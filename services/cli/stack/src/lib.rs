@@ -52,6 +52,7 @@ use std::{
 use futures::future::join_all;
 use hexcab_chassis::ClockConfig;
 use hexcab_pg::embedded::Durability;
+use hexcab_types::Timestamp;
 use hexcab_verify::trace_index::TraceIndex;
 use parking_lot::Mutex;
 
@@ -90,10 +91,10 @@ pub enum Stores {
     /// and the services publish it again
     #[default]
     Embedded,
-    /// Apache Kafka and Apache Cassandra on this machine, as in production (a checkout of hexcab
+    /// Apache Kafka and Apache Cassandra without passwords, for development (a checkout of hexcab
     /// installs them)
     Local,
-    /// Apache Kafka with a password, as on a fleet's server (the package hexcab-kafka installs it)
+    /// Apache Kafka with a password, which a public address needs (the package hexcab-kafka installs it)
     Kafka,
 }
 
@@ -119,6 +120,8 @@ pub struct Options {
     /// An OpenTelemetry collector that also receives all spans.
     pub otlp: Option<String>,
     pub clock: ClockConfig,
+    /// The start time that was asked for. Without one, the clock continues from the city's last run.
+    pub from: Option<Timestamp>,
     /// The id of a built-in city, or the folder of a city.
     pub city: String,
     pub data: Option<PathBuf>,
@@ -150,6 +153,7 @@ impl Default for Options {
             ports: RequestedPorts::default(),
             otlp: None,
             clock: ClockConfig::default(),
+            from: None,
             city: DEFAULT_CITY.to_owned(),
             data: None,
             forecast: None,
@@ -234,8 +238,14 @@ impl Stack {
             .map(|_| ports.take(None))
             .collect::<anyhow::Result<_>>()?;
         terminal::step("preparing postgres");
-        let started =
-            start_database(&options, &folder, plan.postgres, postgres_settings, stop).await;
+        let started = start_database(
+            &mut options,
+            &folder,
+            plan.postgres,
+            postgres_settings,
+            stop,
+        )
+        .await;
         let database = match started {
             Ok(database) => Arc::new(database),
             Err(error) => {
@@ -336,28 +346,27 @@ impl Stack {
     }
 }
 
-/// Starts Postgres and prepares its outboxes for the broker. Stops it again if that fails, or if it
-/// has the data of another city.
+/// Starts Postgres, sets the clock after its trips, and prepares its outboxes for the broker. Stops
+/// it again if that fails, or if it has the data of another city.
 async fn start_database(
-    options: &Options,
+    options: &mut Options,
     folder: &Folder,
     port: u16,
     settings: Vec<String>,
     stop: &Stop,
 ) -> anyhow::Result<Database> {
-    let id = rules::load(&options.city, Some(folder.path()))?
-        .city
-        .id
-        .to_string();
+    let city = rules::load(&options.city, Some(folder.path()))?.city;
     let home = folder.path().join("postgres");
     let database =
         Database::start_with_settings(home, port, options.durability, settings, stop).await?;
     let wanted = stored_city::Wanted {
-        id: &id,
+        id: city.id.as_str(),
         is_default: options.is_default_city,
     };
     let prepare = async {
         stored_city::check(database.url(), folder.path(), wanted).await?;
+        options.clock =
+            folder::clock::resume(options, &city, folder.path(), database.url()).await?;
         change::prepare(options.stores, folder, database.url()).await
     };
     if let Err(error) = stop.or("postgres was ready", prepare).await {

@@ -228,7 +228,7 @@ async fn prepare(
     file.options = flags::arguments(options);
     file.program = hexcab(binaries)?;
     let mut services = Vec::new();
-    for service in Service::ALL {
+    for service in specs.services() {
         let child = Arc::new(Child::new(specs.spec(service)?));
         services.push(child.clone());
         members.push(Member {
@@ -287,9 +287,10 @@ fn city_file(specs: &ServiceSpecs<'_>, stores: BTreeMap<String, StoreEntry>) -> 
         pid: std::process::id(),
         stack: specs.stores.name().to_owned(),
         stores,
-        services: Service::ALL
+        services: specs
+            .services()
             .map(|service| (service.name().to_owned(), entry(service)))
-            .into(),
+            .collect(),
         service_token_file: specs.keys.service_token.clone(),
         public_url: specs.public_url.as_ref().map(ToString::to_string),
         version: env!("CARGO_PKG_VERSION").to_owned(),

@@ -6,9 +6,16 @@
 
 use std::path::Path;
 
-use hexcab_cities::{City, current::CurrentRules};
+use hexcab_cities::{
+    BUILT_IN, City,
+    city::CITY_FILE,
+    current::{CurrentRules, RulesFile},
+};
 
-use crate::{folder::state_of, services::Service};
+use crate::{
+    folder::{CHANGED_RULES, state_of},
+    services::Service,
+};
 
 pub struct StartRules {
     pub city: City,
@@ -36,6 +43,21 @@ pub fn load(city: &str, dir: Option<&Path>) -> anyhow::Result<StartRules> {
             problem: Some(format!("{error:#}")),
         }),
         None => Err(error),
+    }
+}
+
+/// Like [`load`], with the changes that the console has made to a built-in city.
+///
+/// # Errors
+/// Fails when the rules cannot be read.
+pub fn present(city: &str, dir: &Path) -> anyhow::Result<City> {
+    let file = RulesFile::new(city, Some(&dir.join(CHANGED_RULES)));
+    match file
+        .folder()
+        .filter(|folder| folder.join(CITY_FILE).is_file())
+    {
+        Some(folder) if BUILT_IN.contains(&city) => Ok(City::read(folder)?),
+        Some(_) | None => Ok(load(city, Some(dir))?.city),
     }
 }
 

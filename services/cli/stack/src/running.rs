@@ -20,6 +20,7 @@ use crate::{
     fleet,
     folder::{CityFile, Folder},
     machine::{disk, ports::Ports},
+    rules,
     services::{PortPlan, replacement},
     stores::RunningStores,
 };
@@ -61,7 +62,8 @@ impl Running {
     pub(crate) fn notices(&self) -> Vec<String> {
         let mut notices = Vec::new();
         if self.options.public_url.is_some() {
-            notices = fleet::notices(&self.options.settings);
+            notices.extend(self.refusal_of_orders());
+            notices.extend(fleet::notices(&self.options.settings));
         }
         notices.extend(disk::fullness(self.folder.path()));
         notices.extend(replacement().map(|program| {
@@ -72,6 +74,12 @@ impl Running {
             )
         }));
         notices
+    }
+
+    fn refusal_of_orders(&self) -> Option<String> {
+        let city = rules::present(&self.options.city, self.folder.path()).ok()?;
+        let missing = fleet::missing_setup(&city)?;
+        Some(format!("orders are refused, because\n{missing}"))
     }
 
     pub(crate) fn update_process_ids(&self) -> CityFile {

@@ -63,6 +63,8 @@ impl fmt::Display for ServiceSetting {
     }
 }
 
+const DURATION_MAX_H: u64 = 8_760;
+
 /// Parses a duration in real time, such as `90s` or `5m`.
 ///
 /// # Errors
@@ -77,7 +79,13 @@ pub fn duration(text: &str) -> Result<Duration, String> {
         _ => return Err(wrong()),
     };
     let count: u32 = digits.parse().map_err(|_| wrong())?;
-    Ok(Duration::from_secs(u64::from(count) * unit_s))
+    let duration = Duration::from_secs(u64::from(count) * unit_s);
+    if duration > Duration::from_hours(DURATION_MAX_H) {
+        return Err(format!(
+            "{text} is too long; write at most {DURATION_MAX_H}h, which is a year"
+        ));
+    }
+    Ok(duration)
 }
 
 /// The value of a limit that no simulation reaches.

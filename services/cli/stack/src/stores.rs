@@ -50,8 +50,8 @@ impl Programs {
     }
 
     pub(crate) fn only_kafka() -> anyhow::Result<Self> {
-        const NEEDS: &str = "this city runs Apache Kafka: install the package hexcab-kafka, or choose \
-            the built-in broker with `--stack embedded` (on a fleet's server: `sudo hexcab setup --broker built-in`)";
+        const NEEDS: &str = "this city's broker is Apache Kafka: install the package hexcab-kafka. \
+            Only a city without a public address can use the built-in broker, with `--stack embedded`";
         Ok(Self {
             kafka: kafka::local::Installed::find().context(NEEDS)?,
             cassandra: None,

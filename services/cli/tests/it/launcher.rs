@@ -33,10 +33,6 @@ pub async fn run(dir: &Path, line: &str) -> Output {
     command.output().await.unwrap()
 }
 
-pub async fn start(program: &Path, dir: &Path, line: &str) -> (Child, CityFile) {
-    wait_until_started(command(program, dir, line), dir).await
-}
-
 /// `hexcab up` has its own time limit, and ends when it is over.
 pub async fn wait_until_started(mut up: Command, dir: &Path) -> (Child, CityFile) {
     let mut launcher = up.spawn().unwrap();

@@ -6,9 +6,9 @@ use std::{
     process::Output,
 };
 
-use hexcab_stack::{options_file::OptionsFile, services::url};
+use hexcab_stack::{kafka::local::Installed, options_file::OptionsFile, services::url};
 
-use crate::launcher::{HEXCAB, command, run, start};
+use crate::launcher::{HEXCAB, command, run, wait_until_started};
 
 /// Reserves the ports to which a killed city comes back, as `Ports` does. Otherwise a city of
 /// another test could take one of them meanwhile.
@@ -31,13 +31,23 @@ fn assert_fails_with(output: &Output, expected: &str) {
 
 #[tokio::test]
 async fn a_killed_city_comes_back_with_its_address_and_refuses_another_city() {
+    let kafka = match Installed::find() {
+        Ok(installed) => installed,
+        Err(missing) => return hexcab_fixtures::skip(format_args!("{missing:#}")),
+    };
     let data = tempfile::tempdir().unwrap();
     let dir = data.path();
     let installed = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let program = installed.path().join("taxi");
     std::fs::hard_link(HEXCAB, &program).unwrap();
+    let up = |line| {
+        let mut up = command(&program, dir, line);
+        up.env("HEXCAB_CACHE", kafka.jars().folder().parent().unwrap());
+        up
+    };
     let flags = "up --no-fsync --public-url https://taxi.example";
-    let (mut launcher, first) = start(&program, dir, flags).await;
+    let (mut launcher, first) = wait_until_started(up(flags), dir).await;
+    assert!(first.kafka_password.is_some() && !first.services.contains_key("sandbox"));
     launcher.kill().await.unwrap();
     let _reserved = reserve_kept_ports(dir);
     assert_fails_with(&run(dir, "status").await, "is not running");
@@ -47,11 +57,11 @@ async fn a_killed_city_comes_back_with_its_address_and_refuses_another_city() {
     let of_sf = include_str!("../../../../infra/cities/sf/city.toml");
     let rules = of_sf.replace("id = \"sf\"", "id = \"other\"");
     std::fs::write(other.join("city.toml"), rules).unwrap();
-    let mut wrong = command(&program, dir, "up --no-fsync");
+    let mut wrong = up("up --no-fsync");
     let refused = wrong.arg("--city").arg(&other).output().await.unwrap();
     assert_fails_with(&refused, "has the data of the city sf");
 
-    let (mut launcher, again) = start(&program, dir, "up --no-fsync").await;
+    let (mut launcher, again) = wait_until_started(up("up --no-fsync"), dir).await;
     assert_eq!(again.gateway, first.gateway);
     assert_eq!(again.address(), "https://taxi.example");
     assert!(run(dir, "token --role operator").await.status.success());

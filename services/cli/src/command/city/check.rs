@@ -5,12 +5,13 @@ mod folders;
 
 use std::{collections::HashMap, path::Path, process::ExitCode};
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, bail, ensure};
+use hexcab_chassis::Clock;
 use hexcab_cities::{BUILT_IN, City, city::CITY_FILE};
 
 use crate::cli::CheckArguments;
 
-/// Says that the files are valid.
+/// Says that the files are valid, and what they lack for real orders.
 ///
 /// # Errors
 /// Fails when one cannot be read, or has a mistake. The error names the line and the right form.
@@ -31,6 +32,7 @@ pub fn run(arguments: &CheckArguments) -> anyhow::Result<ExitCode> {
     if arguments.all_files {
         folders::check(&cities, arguments)?;
     }
+    let mut is_complete = true;
     for (file, city) in cities {
         let products: Vec<&str> = city.products.iter().map(|product| &*product.name).collect();
         println!(
@@ -39,10 +41,18 @@ pub fn run(arguments: &CheckArguments) -> anyhow::Result<ExitCode> {
             products.join(", "),
             city.tariffs.len()
         );
+        for missing in city.missing_setup(Clock::system().now()) {
+            println!("  only a trial takes orders, because {missing}");
+            is_complete = false;
+        }
         for advice in city.advice() {
             println!("  note: {advice}");
         }
     }
+    ensure!(
+        is_complete || !arguments.real,
+        "a real installation would refuse orders; enter or confirm what is listed above"
+    );
     Ok(ExitCode::SUCCESS)
 }
 
@@ -98,6 +108,18 @@ mod tests {
         assert!(error.contains("have the same id sf"), "{error}");
         std::fs::write(&file, rules.replacen("id = \"sf\"", "id = \"bay\"", 1)).unwrap();
         assert_eq!(run(&arguments).unwrap(), ExitCode::SUCCESS);
+    }
+
+    #[test]
+    fn example_fares_fail_only_the_check_for_a_real_installation() {
+        for real in [false, true] {
+            let arguments = CheckArguments {
+                files: vec!["sf".to_owned()],
+                real,
+                ..CheckArguments::default()
+            };
+            assert_eq!(run(&arguments).is_err(), real);
+        }
     }
 
     #[test]

@@ -15,10 +15,11 @@ use std::{
 use anyhow::Context as _;
 use hexcab_chassis::ClockConfig;
 use hexcab_cities::Profile;
+use hexcab_simulator::config::CityDuration;
 use hexcab_stack::{
     Options, Stack,
     load::{self, Load},
-    open_files,
+    open_files, rules,
     stop::Stop,
     terminal,
 };
@@ -52,8 +53,9 @@ pub async fn run(arguments: EveningArguments, stop: Stop) -> anyhow::Result<Exit
     let needed = || open_files::gateways_needed(arguments.drivers.unwrap_or_default());
     let gateways = arguments.gateways.unwrap_or_else(needed);
     let options = city_options(&arguments.up, speed)?;
+    let from = local_start(&options)?;
     let stack = Stack::start_with_gateways(options, gateways, &stop).await?;
-    let result = evening(&arguments, &stack, speed, started, &stop).await;
+    let result = evening(&arguments, &stack, &from, speed, started, &stop).await;
     if arguments.stay && result.is_ok() && !stop.is_cancelled() {
         stack.fix_clock()?;
         print_ready_lines(&stack).await;
@@ -105,9 +107,33 @@ pub fn city_options(arguments: &UpArguments, speed: f64) -> anyhow::Result<Optio
     })
 }
 
+/// The start of the evening as the simulator takes it, in the city's time zone.
+///
+/// # Errors
+/// Fails when the city's rules cannot be read.
+pub fn local_start(options: &Options) -> anyhow::Result<String> {
+    let city = rules::load(&options.city, options.dir.as_deref())?.city;
+    let from = options.from.context("an evening has a start time")?;
+    let local = from.with_timezone(&city.calendar());
+    Ok(local.format("%Y-%m-%dT%H:%M:%S").to_string())
+}
+
+/// The length of a simulation that takes this much real time, as the simulator takes it.
+///
+/// # Errors
+/// Fails when the simulator would refuse it. `flags` names what the length follows from.
+pub fn city_window(flags: &str, real: Duration, speed: f64) -> anyhow::Result<String> {
+    let window = format!("{}s", real.mul_f64(speed).as_secs());
+    window
+        .parse::<CityDuration>()
+        .with_context(|| format!("{flags} and --speed give {window} of city time"))?;
+    Ok(window)
+}
+
 async fn evening(
     arguments: &EveningArguments,
     stack: &Stack,
+    from: &str,
     speed: f64,
     started: Instant,
     stop: &Stop,
@@ -127,7 +153,7 @@ async fn evening(
         )
         .collect();
     let load = Load {
-        from: arguments.up.from.as_deref().unwrap_or(DEFAULT_FROM),
+        from,
         window: &arguments.window,
         drain: None,
         seed: arguments.seed,

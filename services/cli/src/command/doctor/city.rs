@@ -2,6 +2,7 @@
 
 use std::process::Command;
 
+use hexcab_cities::City;
 use hexcab_stack::{
     fleet,
     folder::{self, CityFile},
@@ -12,7 +13,7 @@ use super::{finding::Finding, machine, postgres, stuck, time_zone};
 use crate::{
     backup::age,
     command::city::check::rules_in,
-    server::{Broker, Layout, SERVICE, broker, by_hand, units::Program},
+    server::{Layout, SERVICE, broker, by_hand, units::Program},
     supervision::{self, unit_property},
 };
 
@@ -74,41 +75,43 @@ fn settings(layout: &Layout, options: &anyhow::Result<Option<OptionsFile>>) -> V
         }
         Err(error) => return vec![Finding::fault(SUBJECT, format!("{error:#}"))],
     };
-    let mut findings: Vec<Finding> = options.city.as_deref().map(rules).into_iter().collect();
-    findings.push(broker(layout, options));
+    let mut findings = options.city.as_deref().map(rules).unwrap_or_default();
+    findings.push(broker(layout));
     let notices = fleet::notices(&options.settings).into_iter();
     findings.extend(notices.map(|notice| Finding::note(SUBJECT, notice)));
     findings
 }
 
-fn broker(layout: &Layout, options: &OptionsFile) -> Finding {
+fn broker(layout: &Layout) -> Finding {
     const SUBJECT: &str = "broker";
-    if let Err(error) = broker::ensure_installed(layout, options) {
-        return Finding::fault(SUBJECT, format!("{error:#}"));
+    match broker::ensure_installed(layout) {
+        Ok(()) => Finding::good(SUBJECT, "Apache Kafka"),
+        Err(error) => Finding::fault(SUBJECT, format!("{error:#}")),
     }
-    if Broker::chosen(options) == Broker::Kafka {
-        return Finding::good(SUBJECT, "Apache Kafka");
-    }
-    let missing = broker::find_kafka(layout).err();
-    let first = missing.map(|error| format!("\nFirst, {error:#}"));
-    let message = format!(
-        "the built-in one keeps events in memory, and every local user can read and publish them.\n\
-         Move to Apache Kafka: sudo hexcab setup --broker kafka{}",
-        first.unwrap_or_default()
-    );
-    Finding::note(SUBJECT, message)
 }
 
-fn rules(folder_or_id: &str) -> Finding {
+fn rules(folder_or_id: &str) -> Vec<Finding> {
     const SUBJECT: &str = "city.toml";
     match rules_in(folder_or_id) {
-        Ok(city) => Finding::good(SUBJECT, format!("valid, for {}", city.name)),
-        Err(error) => Finding::fault(
+        Ok(city) => vec![
+            Finding::good(SUBJECT, format!("valid, for {}", city.name)),
+            orders(&city),
+        ],
+        Err(error) => vec![Finding::fault(
             SUBJECT,
             format!(
                 "{error:#}\nUntil you correct it, hexcab uses the last valid rules, if it has any"
             ),
-        ),
+        )],
+    }
+}
+
+/// Whether a city with a public address takes orders.
+pub fn orders(city: &City) -> Finding {
+    const SUBJECT: &str = "orders";
+    match fleet::missing_setup(city) {
+        Some(missing) => Finding::fault(SUBJECT, format!("are refused, because\n{missing}")),
+        None => Finding::good(SUBJECT, "the company, the fares and the tax are set"),
     }
 }
 
@@ -191,9 +194,16 @@ mod tests {
     fn a_mistake_in_the_rules_is_a_fault_with_its_line() {
         let town = tempfile::tempdir().unwrap();
         std::fs::write(town.path().join("city.toml"), "id = krems").unwrap();
-        let finding = rules(town.path().to_str().unwrap());
+        let finding = rules(town.path().to_str().unwrap()).remove(0);
         assert_eq!(finding.severity, Severity::Fault);
         assert!(finding.message.contains("line 1"), "{finding}");
-        assert_eq!(rules("sf").severity, Severity::Good);
+    }
+
+    #[test]
+    fn valid_rules_with_example_fares_are_a_fault() {
+        let [valid, orders] = rules("sf").try_into().unwrap();
+        assert_eq!(valid.severity, Severity::Good);
+        assert_eq!(orders.severity, Severity::Fault);
+        assert!(orders.message.contains("the fare of xl"), "{orders}");
     }
 }

@@ -9,7 +9,7 @@ use hexcab_stack::{
 };
 
 use crate::server::{
-    BACKUP_TIMER, Broker, Domain, Https, Layout, SERVICE, USER,
+    BACKUP_TIMER, Domain, Https, Layout, SERVICE, USER,
     caddy::{self, Site},
     town::Town,
     units::{BACKUP_TIME, Program},
@@ -61,19 +61,12 @@ impl Plan {
             Https::Local => "with a certificate of a local authority, for a trial",
             Https::OwnProxy => "behind your own proxy",
         };
-        let broker = match Broker::chosen(&self.options) {
-            Broker::Kafka => "Apache Kafka",
-            Broker::BuiltIn => {
-                "the built-in one, for trials; a fleet needs the package hexcab-kafka and --broker kafka"
-            }
-        };
         let steps = self.steps(layout).join("\n  - ");
         format!(
             "
 Town      {} ({}, {})
 Company   {}
 Address   {}, {certificate}
-Broker    {broker}
 
 The steps:
   - {steps}
@@ -154,7 +147,7 @@ The steps:
             .as_ref()
             .is_some_and(|old| old.stack != self.options.stack)
         {
-            names.push("the broker".to_owned());
+            names.push("the broker to Apache Kafka".to_owned());
         }
         let what = if names.is_empty() {
             "the address and the ports".to_owned()

@@ -9,7 +9,7 @@ use std::{
 
 use anyhow::{Context as _, ensure};
 use hexcab_cities::{City, Company, city::CITY_FILE};
-use hexcab_stack::options_file::OptionsFile;
+use hexcab_stack::{Stores, fleet, options_file::OptionsFile};
 
 use super::{
     dialogue::{Dialogue, Question},
@@ -18,7 +18,7 @@ use super::{
 use crate::{
     cli::SetupArguments,
     server::{
-        Broker, Domain, Https, Layout, broker,
+        Domain, Https, Layout,
         town::{Town, rules_with_company},
         units::Program,
     },
@@ -31,7 +31,7 @@ const DOMAIN_HELP: &str = "\
 Under which name do phones reach this machine? Its DNS record must point here, as in taxi.example.com.
 For a trial in your own network, enter this machine's IP address, or a name such as taxi.test.";
 const COMPANY_HELP: &str = "\
-Who issues the receipts? Most countries require name, address and tax number, and a receipt never changes.";
+Who issues the receipts? Orders need its name and address, and most countries also require the tax number.";
 
 /// The sources of the plan's values.
 struct Interview<'a, 'b> {
@@ -51,14 +51,8 @@ pub fn plan(
     let old_options = OptionsFile::read(&layout.data())?;
     let mut options = old_options.clone().unwrap_or_default();
     change_settings(&mut options, arguments)?;
-    let is_new_with_kafka = old_options.is_none() && broker::find_kafka(layout).is_ok();
-    if let Some(chosen) = arguments
-        .broker
-        .or(is_new_with_kafka.then_some(Broker::Kafka))
-    {
-        options.stack = chosen.stack();
-    }
-    broker::ensure_installed(layout, &options)?;
+    fleet::check_settings(&options.settings)?;
+    options.stack = Some(Stores::Kafka);
     let mut interview = Interview {
         layout,
         arguments,

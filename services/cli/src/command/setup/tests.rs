@@ -1,14 +1,10 @@
 //! Sets servers up in a temporary folder, from the answers to the written files.
 
-use std::{
-    fs,
-    os::unix::fs::{MetadataExt as _, symlink},
-    path::Path,
-};
+use std::{fs, os::unix::fs::MetadataExt as _, path::Path};
 
 use clap::Parser as _;
 use hexcab_cities::City;
-use hexcab_stack::{Stores, kafka::local::Installed, options_file::OptionsFile};
+use hexcab_stack::{Stores, options_file::OptionsFile};
 use hexcab_types::Timestamp;
 use tempfile::TempDir;
 
@@ -212,32 +208,16 @@ fn another_run_changes_only_what_is_given() {
 }
 
 #[test]
-fn only_a_new_server_gets_kafka_without_being_told() {
-    let installed = match Installed::find() {
-        Ok(installed) => installed,
-        Err(missing) => return hexcab_fixtures::skip(format_args!("{missing:#}")),
+fn a_server_with_the_built_in_broker_moves_to_kafka() {
+    let machine = Machine::with_trial();
+    assert_eq!(machine.set_up("--broker kafka"), Changes::InEffect);
+    let built_in = OptionsFile {
+        stack: None,
+        ..machine.options()
     };
-    let install_package = |machine: &Machine| {
-        let folder = machine.layout.path("usr/share/hexcab");
-        fs::create_dir_all(&folder).unwrap();
-        symlink(installed.jars().folder(), folder.join(installed.name())).unwrap();
-    };
-    let old = Machine::with_trial();
-    assert!(old.refusal("--broker kafka").contains("apt install"));
-    install_package(&old);
-    assert_eq!(old.set_up(TRIAL), Changes::InEffect);
-    assert_eq!(old.options().stack, None);
-    assert_eq!(old.set_up("--broker kafka"), Changes::NeedRestart);
-    assert_eq!(old.options().stack, Some(Stores::Kafka));
-
-    let new = Machine::new();
-    install_package(&new);
-    new.set_up(TRIAL);
-    assert_eq!(new.options().stack, Some(Stores::Kafka));
-    fs::remove_file(new.layout.path("usr/share/hexcab").join(installed.name())).unwrap();
-    assert!(new.refusal("--tax-id 1").contains("--broker built-in"));
-    new.set_up("--broker built-in");
-    assert_eq!(new.options().stack, None);
+    built_in.write(&machine.layout.data()).unwrap();
+    assert_eq!(machine.set_up(TRIAL), Changes::NeedRestart);
+    assert_eq!(machine.options().stack, Some(Stores::Kafka));
 }
 
 #[test]

@@ -5,8 +5,8 @@
 
 use std::{path::Path, process::ExitCode};
 
-use anyhow::{Context as _, anyhow, ensure};
-use hexcab_stack::{folder::CityFile, options_file::OptionsFile, terminal};
+use anyhow::{Context as _, anyhow, bail, ensure};
+use hexcab_stack::{fleet, folder::CityFile, options_file::OptionsFile, rules, terminal};
 
 use crate::{
     backup::manifest,
@@ -54,7 +54,8 @@ pub async fn run(arguments: UpgradeArguments) -> anyhow::Result<ExitCode> {
     }
     // A mistake in the options is reported by the start, with the way back.
     if let Ok(Some(options)) = OptionsFile::read(&layout.data()) {
-        broker::ensure_installed(&layout, &options).context("hexcab was not restarted")?;
+        ensure_ready(&layout, &options, running.is_some())
+            .context("hexcab was not restarted. Remove the cause, and run `sudo hexcab upgrade`")?;
     }
     let notes = documentation("operate/upgrades.md");
     terminal::step(format_args!("the notes for each version are in {notes}"));
@@ -93,6 +94,18 @@ pub async fn run(arguments: UpgradeArguments) -> anyhow::Result<ExitCode> {
         ));
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Checks that this version can start, and that a running city does not lose its orders with it.
+fn ensure_ready(layout: &Layout, options: &OptionsFile, is_running: bool) -> anyhow::Result<()> {
+    if is_running
+        && let Some(name) = &options.city
+        && let Ok(city) = rules::present(name, &layout.data())
+        && let Some(missing) = fleet::missing_setup(&city)
+    {
+        bail!("this version would refuse orders, because\n{missing}");
+    }
+    broker::ensure_installed(layout)
 }
 
 /// Returns the folder of the new backup.
@@ -139,6 +152,23 @@ fn way_back(program: &Program, backup: Option<&str>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_upgrade_stops_for_example_fares_and_for_a_missing_kafka() {
+        let root = tempfile::tempdir().unwrap();
+        let layout = Layout::under(root.path());
+        let options = OptionsFile {
+            city: Some("sf".to_owned()),
+            ..OptionsFile::default()
+        };
+        for (is_running, step) in [
+            (true, "under Tariffs"),
+            (false, "apt install ./hexcab-kafka"),
+        ] {
+            let error = ensure_ready(&layout, &options, is_running).unwrap_err();
+            assert!(format!("{error:#}").contains(step), "{error:#}");
+        }
+    }
 
     #[test]
     fn the_way_back_fits_the_installation_and_names_the_backup() {

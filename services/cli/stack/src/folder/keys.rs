@@ -18,7 +18,7 @@ const SERVICE_TOKEN: &str = "service-token";
 pub struct Keys {
     pub user: KeyFiles,
     pub quote: KeyFiles,
-    /// The token of the operator's tools. Services without [`credentials`] share it.
+    /// The token of the operator's tools. Services call with their [`credentials`].
     pub service_token: PathBuf,
     pub processor_key: PathBuf,
     /// The secret with which the processor signs its webhooks.
@@ -40,15 +40,11 @@ pub struct KeyFiles {
 }
 
 impl Keys {
-    /// Returns the keys in this folder, and creates the missing ones. Only a new installation gets
-    /// credentials by itself, because running services of an existing one would refuse them.
+    /// Returns the keys in this folder, and creates the missing ones.
     ///
     /// # Errors
     /// Fails when a file cannot be written.
     pub fn create_missing(dir: &Path) -> anyhow::Result<Self> {
-        if !dir.join(SERVICE_TOKEN).exists() {
-            credentials::create_missing(dir)?;
-        }
         let keys = Self {
             user: pair(dir, "user")?,
             quote: pair(dir, "quote")?,
@@ -59,10 +55,8 @@ impl Keys {
             notification_secret: secret(dir, "notification-secret", &random())?,
             sender_secret: secret(dir, "sender-secret", &format!("whsec_{}", random()))?,
         };
-        if keys.caller_hashes().is_some() || keys.credential("gateway").is_some() {
-            credentials::create_missing(dir)?;
-            credentials::write_hashes(dir)?;
-        }
+        credentials::create_missing(dir)?;
+        credentials::write_hashes(dir)?;
         Ok(keys)
     }
 }

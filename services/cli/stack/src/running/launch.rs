@@ -3,7 +3,11 @@
 use super::Running;
 use super::member::{Member, wait_until_member_healthy};
 use crate::{
-    endpoints::control, folder::CityFile, machine::logs, services::url, stores::RunningStores,
+    endpoints::control,
+    folder::{CityFile, clock},
+    machine::logs,
+    services::url,
+    stores::RunningStores,
     terminal,
 };
 use futures::future::join_all;
@@ -24,6 +28,7 @@ impl Running {
         if let Some(cassandra) = cassandra {
             terminal::step(format_args!("cassandra on {}", cassandra.address()));
         }
+        clock::save_in_task(self);
         for child in &self.services {
             child.run_in_task("child", &self.supervisors);
         }

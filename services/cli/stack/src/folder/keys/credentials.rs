@@ -29,30 +29,17 @@ const READERS: [(&str, &[&str]); 9] = [
 ];
 
 impl Keys {
-    pub(crate) fn credential(&self, caller: &str) -> Option<PathBuf> {
-        self.existing(&file_name(caller))
+    pub(crate) fn credential(&self, caller: &str) -> PathBuf {
+        self.service_token.with_file_name(file_name(caller))
     }
 
-    pub(crate) fn caller_hashes(&self) -> Option<PathBuf> {
-        self.existing(HASHES)
+    pub(crate) fn caller_hashes(&self) -> PathBuf {
+        self.service_token.with_file_name(HASHES)
     }
 
-    pub(crate) fn cell_key(&self) -> Option<PathBuf> {
-        self.existing(CELL_KEY)
+    pub(crate) fn cell_key(&self) -> PathBuf {
+        self.service_token.with_file_name(CELL_KEY)
     }
-
-    fn existing(&self, name: &str) -> Option<PathBuf> {
-        Some(self.service_token.with_file_name(name)).filter(|path| path.exists())
-    }
-}
-
-/// Creates all missing keys, and credentials even for an existing installation.
-///
-/// # Errors
-/// Fails when a file cannot be read or written.
-pub fn add(dir: &Path) -> anyhow::Result<()> {
-    create_missing(dir)?;
-    Keys::create_missing(dir).map(drop)
 }
 
 /// Copies into each folder of `shares` the keys of the service whose name it has.
@@ -136,21 +123,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_existing_installation_keeps_its_shared_token_until_it_asks_for_credentials() {
+    fn an_installation_with_a_shared_token_gets_credentials_and_keeps_the_token() {
         let dir = tempfile::tempdir().unwrap();
         fs::write(dir.path().join(SERVICE_TOKEN), "shared").unwrap();
         let keys = Keys::create_missing(dir.path()).unwrap();
-        assert_eq!(
-            (keys.credential("dispatch"), keys.caller_hashes()),
-            (None, None)
-        );
-        add(dir.path()).unwrap();
-        let hashes = read(&keys.caller_hashes().unwrap()).unwrap();
+        assert_eq!(read(&keys.service_token).unwrap(), "shared");
+        let hashes = read(&keys.caller_hashes()).unwrap();
 
-        fs::remove_file(keys.credential("gateway").unwrap()).unwrap();
+        fs::remove_file(keys.credential("gateway")).unwrap();
         Keys::create_missing(dir.path()).unwrap();
-        assert!(keys.credential("gateway").is_some());
-        assert_ne!(read(&keys.caller_hashes().unwrap()).unwrap(), hashes);
+        assert!(keys.credential("gateway").exists());
+        assert_ne!(read(&keys.caller_hashes()).unwrap(), hashes);
     }
 
     #[test]
