@@ -19,7 +19,7 @@
 //! When a broker comes back without its data, the consumer reads the new log from its beginning
 //! (`origins`). A consumer that makes no progress although a broker is available gets a new
 //! client (`watchdog`, `outage`). After an upgrade, it first handles the events whose kind the older version
-//! did not know (`catch_up`).
+//! did not know (`catch_up`). Open dead letters outlast Kafka's retention (`keeper`).
 
 mod batch;
 mod broker_health;
@@ -28,6 +28,7 @@ mod client;
 mod depth;
 mod disconnection;
 mod handling;
+mod keeper;
 mod kinds;
 mod lag;
 mod origins;
@@ -39,7 +40,7 @@ mod span;
 mod tail;
 mod watchdog;
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use anyhow::Context as _;
 use async_trait::async_trait;
@@ -48,6 +49,7 @@ use futures::{
     future::{BoxFuture, try_join_all},
 };
 use hexcab_chassis::{Component, crash};
+use hexcab_pg::Pg;
 use rdkafka::{
     Message as _, consumer::Consumer as _, error::KafkaError, message::BorrowedMessage,
     types::RDKafkaErrorCode,
@@ -58,6 +60,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{BusConfig, Incoming, Producer, config::Backoff, event};
 use batch::{Batch, RecordResult};
 use broker_health::BrokerHealth;
+use catch_up::Backlog;
 use client::{Change, Client, Partition};
 use origins::Origins;
 use paused::PausedPartitions;
@@ -128,9 +131,12 @@ pub struct Consumer {
     component: Component,
     max_concurrent: usize,
     max_together: usize,
+    /// Has the copies of the open dead letters.
+    database: Option<Pg>,
 }
 
 struct State {
+    backlogs: HashMap<Partition, Backlog>,
     paused: PausedPartitions,
     positions: Positions,
     origins: Origins,
@@ -190,6 +196,7 @@ impl Consumer {
             component,
             max_concurrent: 1,
             max_together: 1,
+            database: None,
         }
     }
 
@@ -209,6 +216,14 @@ impl Consumer {
         self
     }
 
+    /// Keeps open dead letters in the service's database, however long Kafka keeps them. For a
+    /// handler whose effects are in that database, which `pg` must own.
+    #[must_use]
+    pub fn keep_dead_letters(mut self, pg: Pg) -> Self {
+        self.database = Some(pg);
+        self
+    }
+
     /// Consumes until shutdown.
     ///
     /// # Errors
@@ -216,10 +231,15 @@ impl Consumer {
     /// events. A restarted consumer continues at the stored offsets.
     pub fn run(self, shutdown: CancellationToken) -> BoxFuture<'static, anyhow::Result<()>> {
         // A boxed future is compiled once, in this crate, and not again in each service.
-        Box::pin(self.run_until(shutdown))
+        Box::pin(async move {
+            tokio::select! {
+                result = self.run_until(shutdown) => result,
+                never = self.keep_letters() => match never {},
+            }
+        })
     }
 
-    async fn run_until(self, shutdown: CancellationToken) -> anyhow::Result<()> {
+    async fn run_until(&self, shutdown: CancellationToken) -> anyhow::Result<()> {
         loop {
             self.run_client(shutdown.clone()).await?;
             if shutdown.is_cancelled() {
@@ -282,6 +302,7 @@ impl Consumer {
     ) -> anyhow::Result<()> {
         let producer = Producer::connect(&self.config)?;
         let mut state = State {
+            backlogs: HashMap::new(),
             paused: PausedPartitions::new(&self.name, self.backoff()),
             positions: Positions::default(),
             origins: Origins::default(),
@@ -355,13 +376,15 @@ impl Consumer {
                 state.paused.assigned(&partitions);
                 let accepted = self.accept(client, &partitions, &state.watchdog);
                 // After shutdown no event of these partitions is handled.
-                if shutdown.run_until_cancelled(accepted).await.is_some() {
+                if let Some(backlogs) = shutdown.run_until_cancelled(accepted).await {
+                    state.backlogs.extend(backlogs);
                     state.broker_health.mark_up();
                 }
             }
             Change::Revoked(partitions) => {
                 tracing::info!(consumer = self.name, ?partitions, "partitions revoked");
                 state.positions.forget(&partitions);
+                state.backlogs.retain(|key, _| !partitions.contains(key));
                 state.origins.revoked(&partitions);
                 state.paused.revoked(&partitions);
                 lag::forget(&self.name, &partitions);
@@ -372,17 +395,26 @@ impl Consumer {
         state.paused.resume_due(client);
     }
 
-    /// Prepares the handler for newly assigned partitions, and retries until that succeeds.
-    async fn accept(&self, client: &Client, partitions: &[Partition], watchdog: &Watchdog) {
+    /// Prepares the handler for newly assigned partitions, and retries until that succeeds. Returns
+    /// their backlogs.
+    async fn accept(
+        &self,
+        client: &Client,
+        partitions: &[Partition],
+        watchdog: &Watchdog,
+    ) -> HashMap<Partition, Backlog> {
         let mut wait = self.backoff().after(None);
         loop {
             let attempt = async {
                 self.handler
                     .assigned(&self.without_prefix(partitions))
                     .await?;
-                self.catch_up(client, partitions, watchdog).await
+                self.begin_catch_up(client, partitions).await
             };
-            let Err(error) = attempt.await else { return };
+            let error = match attempt.await {
+                Ok(backlogs) => return backlogs,
+                Err(error) => error,
+            };
             tracing::warn!(
                 consumer = self.name,
                 error = format!("{error:#}"),
@@ -436,7 +468,11 @@ impl Consumer {
             }
             // Skip a record that was fetched before the pause took effect: the seek delivers it
             // again.
-            if !state.paused.is_paused(&partition) {
+            if !state.paused.is_paused(&partition)
+                && !self
+                    .catch_up(client, producer, &partition, &record, state)
+                    .await?
+            {
                 // Events that are handled together share one queue for their partition.
                 let subject =
                     (self.max_together == 1).then(|| event::header(&record, event::SUBJECT));
@@ -471,6 +507,7 @@ impl Consumer {
             "a different Kafka cluster answers; reading the partition from the beginning"
         );
         state.positions.forget(std::slice::from_ref(partition));
+        state.backlogs.remove(partition);
         state.paused.forget(partition);
         // If the log begins later, the client continues there.
         state.paused.pause(client, partition, 0, false).await?;
@@ -493,7 +530,8 @@ impl Consumer {
             Ok(()) => {
                 state.paused.forget(partition);
                 state.positions.handled(partition, record.offset());
-                let stored = kinds::offset_after(partition, record.offset())
+                let stored = kinds::Progress::complete()
+                    .at(partition, record.offset() + 1)
                     .and_then(|offset| client.store_offsets(&offset));
                 if let Err(error) = stored {
                     // The partition was reassigned in the meantime: its new owner handles the event
@@ -502,19 +540,26 @@ impl Consumer {
                 }
                 crash::point("consumer.stored");
             }
-            Err(cause) => {
-                let wait = state
-                    .paused
-                    .pause(
-                        client,
-                        partition,
-                        record.offset(),
-                        is_constraint_violation(&cause),
-                    )
-                    .await?;
-                tracing::warn!(consumer = self.name, topic = record.topic(), partition = record.partition(), %cause, ?wait, "partition paused");
-            }
+            Err(cause) => self.pause(client, partition, record, &cause, state).await?,
         }
+        Ok(())
+    }
+
+    /// Pauses the partition, which resumes with this record.
+    async fn pause(
+        &self,
+        client: &Client,
+        partition: &Partition,
+        record: &BorrowedMessage<'_>,
+        cause: &anyhow::Error,
+        state: &mut State,
+    ) -> anyhow::Result<()> {
+        let is_refused = is_constraint_violation(cause);
+        let wait = state
+            .paused
+            .pause(client, partition, record.offset(), is_refused)
+            .await?;
+        tracing::warn!(consumer = self.name, topic = record.topic(), partition = record.partition(), %cause, ?wait, "partition paused");
         Ok(())
     }
 

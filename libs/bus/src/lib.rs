@@ -40,7 +40,7 @@ pub use detached::Detached;
 pub use event::{Incoming, Outgoing};
 pub use prefix::{InvalidPrefix, Prefix};
 pub use producer::{BusError, Producer};
-pub use relay::{Relay, recall, republish};
+pub use relay::{Reader, Relay, recall, republish};
 
 /// Creates the outbox and inbox tables in a service's database, and their current partitions. These
 /// migrations are numbered separately from the service's own.

@@ -17,7 +17,7 @@ pub static OUTBOX_WAITING: Gauge = Gauge::new(
 pub static OUTBOX_HELD: Gauge = Gauge::new(
     "hexcab.outbox.held",
     "{partition}",
-    "1 while an expired partition is kept because it has unpublished events",
+    "1 while expired events are kept because they are unpublished, or unread by payment or the trip service",
 );
 pub static RELAY_PUBLISHED: Counter = Counter::new(
     "hexcab.relay.published",

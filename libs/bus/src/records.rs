@@ -70,8 +70,8 @@ impl Record {
 pub struct Partition {
     pub topic: String,
     pub number: i32,
-    first: i64,
-    next: i64,
+    pub(crate) first: i64,
+    pub(crate) next: i64,
 }
 
 impl Partition {

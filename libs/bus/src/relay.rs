@@ -11,10 +11,12 @@
 //!   after those of the next relay, or after a [`recall()`].
 //! - A relay that ends before it stores the cursor publishes events twice. The inbox ignores the
 //!   repetitions.
-//! - The active relay also maintains the partitions ([`retention`]).
+//! - The active relay also maintains the partitions ([`retention`]), and follows the group that
+//!   must read every event ([`Reader`]).
 
 mod cursor;
 mod polling;
+mod reader;
 mod recall;
 mod watch;
 
@@ -42,6 +44,7 @@ use crate::{
 pub use cursor::republish;
 use cursor::{Cursor, Position};
 use polling::Polling;
+pub use reader::Reader;
 pub use recall::recall;
 
 /// The key of the relay's advisory lock, the same in every database: "hexrelay" in ASCII.
@@ -89,6 +92,7 @@ const NEXT_EVENTS: &str = "
 pub struct Relay {
     pg: Pg,
     config: BusConfig,
+    reader: Option<Reader>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -144,7 +148,15 @@ impl Relay {
         Self {
             pg,
             config: config.clone(),
+            reader: None,
         }
+    }
+
+    /// Keeps events until this group has read them, however long Kafka keeps them.
+    #[must_use]
+    pub fn keep_for(mut self, reader: Reader) -> Self {
+        self.reader = Some(reader);
+        self
     }
 
     /// Publishes, and measures the outbox. Retries after failures of Postgres and Kafka. The task
@@ -225,9 +237,10 @@ impl Relay {
             );
         }
         let mut cursor = Cursor::new();
-        let ended = self
-            .publish(&mut connection, &mut cursor, producer, shutdown, pause)
-            .await;
+        let ended = tokio::select! {
+            ended = self.publish(&mut connection, &mut cursor, producer, shutdown, pause) => ended,
+            never = reader::follow(self.reader, &self.pg, &self.config) => match never {},
+        };
         // Also after an error of Kafka, so that the next relay repeats no acknowledged event.
         let stored = cursor.store(&mut connection).await;
         ended?;
@@ -375,7 +388,7 @@ impl Relay {
         };
         match report.await {
             Ok(report) => {
-                let held = if report.held.is_some() { 1.0 } else { 0.0 };
+                let held = f64::from(report.held.is_some() || report.has_unread);
                 OUTBOX_HELD.set(held, &[measures::database_attribute(self.pg.database())]);
                 if let Some(partition) = &report.held {
                     tracing::warn!(

@@ -7,6 +7,8 @@
 //! - A partition of the outbox is never dropped while it has an unpublished event.
 //! - The inbox rejects an event that is older than its records, instead of treating it as new.
 //! - An insert never fails because a partition is missing.
+//!
+//! Rows that an unhandled event needs outlast their retention (`bus_tables.needed_from`).
 
 use std::time::Duration;
 
@@ -64,6 +66,8 @@ pub struct MaintenanceReport {
     pub dropped: Vec<String>,
     /// An expired partition of the outbox that was kept because it has unpublished events.
     pub held: Option<String>,
+    /// Whether the outbox keeps expired events because their reader has not read them.
+    pub has_unread: bool,
     /// Number of deleted rows that were in no regular partition.
     pub swept: i64,
 }
@@ -92,7 +96,11 @@ pub async fn maintain(
         ..MaintenanceReport::default()
     };
     for (table, keep) in [(Table::Outbox, keep.outbox), (Table::Inbox, keep.inbox)] {
-        let before = now - keep;
+        let expired = now - keep;
+        let before = needed_from(pg, table)
+            .await?
+            .map_or(expired, |needed| needed.min(expired));
+        report.has_unread |= table == Table::Outbox && before < expired;
         drop_old(pg, table, before, &mut report).await?;
         report.swept += sweep(pg, table, before).await?;
     }
@@ -153,8 +161,14 @@ pub async fn complete_since(pg: &Pg, table: Table) -> Result<Option<Timestamp>, 
     Ok(creation_time(kept_from).filter(|at| *at > Timestamp::UNIX_EPOCH))
 }
 
+/// The time (machine time) from which rows are kept regardless of their age.
+pub(crate) async fn needed_from(pg: &Pg, table: Table) -> Result<Option<Timestamp>, PgError> {
+    let needed = sqlx::query_scalar("SELECT needed_from FROM bus_tables WHERE name = $1");
+    Ok(needed.bind(table.name()).fetch_one(pg.pool()).await?)
+}
+
 /// The creation time in an event's id: its first 48 bits, in milliseconds.
-fn creation_time(id: Uuid) -> Option<Timestamp> {
+pub(crate) fn creation_time(id: Uuid) -> Option<Timestamp> {
     let ms = i64::try_from(id.as_u128() >> 80).ok()?;
     Timestamp::from_timestamp_millis(ms)
 }

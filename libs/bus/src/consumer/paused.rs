@@ -19,7 +19,7 @@ use crate::{
     measures::{self, CONSUMER_PAUSED},
 };
 
-const SEEK_WAIT: Duration = Duration::from_secs(5);
+pub const SEEK_WAIT: Duration = Duration::from_secs(5);
 
 /// The latest pause of each partition, and the time at which it ends.
 pub struct PausedPartitions {
@@ -167,7 +167,10 @@ fn move_back(
     Ok(false)
 }
 
-fn is_ours(client: &StreamConsumer<Rebalances>, partition: &Partition) -> Result<bool, KafkaError> {
+pub fn is_ours(
+    client: &StreamConsumer<Rebalances>,
+    partition: &Partition,
+) -> Result<bool, KafkaError> {
     let assigned = client.assignment()?;
     Ok(assigned.find_partition(&partition.0, partition.1).is_some())
 }

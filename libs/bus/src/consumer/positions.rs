@@ -1,8 +1,8 @@
 //! Tracks the next expected offset of each partition, and logs an error when the broker deleted
 //! events before the consumer read them.
 //!
-//! hexcab's topics are neither compacted nor transactional, so their offsets have no gaps. Missing
-//! events can be sent again with [`crate::republish`].
+//! hexcab's topics are neither compacted nor transactional, so their offsets have no gaps. The
+//! relay sends missing events again for a [`crate::Reader`], and [`crate::republish`] for others.
 
 use std::collections::HashMap;
 

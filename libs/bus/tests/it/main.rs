@@ -19,6 +19,7 @@ mod relaying;
 mod retention;
 mod stalled;
 mod together;
+mod unhandled;
 mod upgrades;
 
 use std::sync::Arc;

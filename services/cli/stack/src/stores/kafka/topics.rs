@@ -26,7 +26,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(200);
 const RETENTION: &str = "retention.ms";
 /// 14 days: longer than outboxes keep events, and shorter than inboxes remember them.
 const EVENTS_KEPT_MS: &str = "1209600000";
-/// 45 days, as long as inboxes remember events. An older dead letter could not be replayed.
+/// 45 days, as long as inboxes remember events. Services publish older open letters again.
 const DEAD_LETTERS_KEPT_MS: &str = "3888000000";
 
 /// Trip events are keyed by city. With a second partition, two cities can be processed in parallel.
