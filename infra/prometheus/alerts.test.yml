@@ -214,11 +214,11 @@ tests:
   - name: 10 % of failed calls page, 1 % does not
     interval: 1m
     input_series:
-      - { series: 'rpc_server_call_duration_seconds_count{service_name="trip",rpc_response_status_code="UNAVAILABLE"}', values: "0+10x20" }
-      - { series: 'rpc_server_call_duration_seconds_count{service_name="trip",rpc_response_status_code="OK"}', values: "0+90x20" }
-      - { series: 'rpc_server_call_duration_seconds_count{service_name="pricing",rpc_response_status_code="INTERNAL"}', values: "0+1x20" }
-      - { series: 'rpc_server_call_duration_seconds_count{service_name="pricing",rpc_response_status_code="OK"}', values: "0+49x20" }
-      - { series: 'rpc_server_call_duration_seconds_count{service_name="pricing",rpc_response_status_code="FAILED_PRECONDITION"}', values: "0+50x20" }
+      - { series: 'rpc_server_call_duration_seconds_count{service_name="trip",rpc_status_code="UNAVAILABLE"}', values: "0+10x20" }
+      - { series: 'rpc_server_call_duration_seconds_count{service_name="trip",rpc_status_code="OK"}', values: "0+90x20" }
+      - { series: 'rpc_server_call_duration_seconds_count{service_name="pricing",rpc_status_code="INTERNAL"}', values: "0+1x20" }
+      - { series: 'rpc_server_call_duration_seconds_count{service_name="pricing",rpc_status_code="OK"}', values: "0+49x20" }
+      - { series: 'rpc_server_call_duration_seconds_count{service_name="pricing",rpc_status_code="FAILED_PRECONDITION"}', values: "0+50x20" }
     alert_rule_test:
       - eval_time: 10m
         alertname: calls-fail
@@ -309,6 +309,19 @@ tests:
           - exp_labels: { severity: ticket }
             exp_annotations: { summary: "the newest backup is 1d 3h 0m 0s old", runbook: docs/runbooks/backup-too-old.md }
       - { eval_time: 30m, alertname: backup-too-old, exp_alerts: [] }
+
+  - name: a damaged backup fires, until a later backup finds none
+    interval: 1m
+    input_series:
+      - { series: 'hexcab_backup_damaged{service_name="payment"}', values: "0x5 2x10 0x10" }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: backup-damaged, exp_alerts: [] }
+      - eval_time: 10m
+        alertname: backup-damaged
+        exp_alerts:
+          - exp_labels: { severity: ticket }
+            exp_annotations: { summary: "2 of the kept backups cannot be restored", runbook: docs/runbooks/backup-damaged.md }
+      - { eval_time: 20m, alertname: backup-damaged, exp_alerts: [] }
 
   - name: a disk with little space fires
     interval: 1m

@@ -178,7 +178,7 @@ groups:
           runbook: docs/runbooks/service-gone.md
       - alert: calls-fail
         expr: >
-          sum by (service_name) (rate(rpc_server_call_duration_seconds_count{rpc_response_status_code=~"INTERNAL|UNAVAILABLE|UNKNOWN|DATA_LOSS|DEADLINE_EXCEEDED|RESOURCE_EXHAUSTED"}[5m]))
+          sum by (service_name) (rate(rpc_server_call_duration_seconds_count{rpc_status_code=~"INTERNAL|UNAVAILABLE|UNKNOWN|DATA_LOSS|DEADLINE_EXCEEDED|RESOURCE_EXHAUSTED"}[5m]))
           / sum by (service_name) (rate(rpc_server_call_duration_seconds_count[5m])) > 0.05
         for: 2m
         labels: { severity: page }
@@ -227,6 +227,12 @@ groups:
         annotations:
           summary: "the newest backup is {{ $value | humanizeDuration }} old"
           runbook: docs/runbooks/backup-too-old.md
+      - alert: backup-damaged
+        expr: max(hexcab_backup_damaged) > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $value }} of the kept backups cannot be restored"
+          runbook: docs/runbooks/backup-damaged.md
       - alert: disk-full
         expr: min(hexcab_disk_free_ratio) < 0.1
         for: 5m

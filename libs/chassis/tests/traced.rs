@@ -66,7 +66,7 @@ async fn only_failed_calls_are_errors_and_apps_cannot_add_to_a_trace() {
     let mut found: Vec<[Option<&str>; 3]> = spans
         .filter(|span| span.name == "grpc.health.v1.Health/Check")
         .map(|span| {
-            ["rpc.response.status_code", "otel.status_code", "error.type"]
+            ["rpc.status_code", "otel.status_code", "error.type"]
                 .map(|name| span.attributes.get(name).map(String::as_str))
         })
         .collect();

@@ -34,7 +34,7 @@ const REQUIRED: [(&str, SpanKind, &[&str]); 8] = [
         &["db.system.name", "db.collection.name"],
     ),
     (
-        "messaging.system",
+        "messaging.system.name",
         Producer,
         &[
             "messaging.operation.name",
@@ -43,14 +43,14 @@ const REQUIRED: [(&str, SpanKind, &[&str]); 8] = [
         ],
     ),
     (
-        "messaging.system",
+        "messaging.system.name",
         Consumer,
         &[
             "messaging.operation.name",
             "messaging.operation.type",
             "messaging.destination.name",
             "messaging.destination.partition.id",
-            "messaging.kafka.offset:int",
+            "kafka.offset:int",
         ],
     ),
 ];

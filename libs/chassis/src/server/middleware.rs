@@ -189,6 +189,7 @@ impl CallPolicy {
         let response = priority.scope(handled).instrument(span.clone()).await;
         let response = self.with_error_info(response);
         let code = code_of(&response);
+        span.record("rpc.status_code", code_name(code));
         span.record("rpc.response.status_code", code_name(code));
         if is_server_error(code) {
             span.record("otel.status_code", "ERROR");
@@ -282,6 +283,8 @@ impl CallPolicy {
             otel.status_code = Empty,
             rpc.system.name = "grpc",
             rpc.method = path,
+            rpc.status_code = Empty,
+            // The deprecated name, which dashboards may still use.
             rpc.response.status_code = Empty,
             error.type = Empty,
         );
@@ -376,6 +379,7 @@ fn count(method: Option<String>, code: Code, took: Duration) {
         &[
             KeyValue::new("rpc.system.name", "grpc"),
             KeyValue::new("rpc.method", metric_name(method, code)),
+            KeyValue::new("rpc.status_code", code_name(code)),
             KeyValue::new("rpc.response.status_code", code_name(code)),
         ],
     );

@@ -80,6 +80,8 @@ pub(crate) fn rpc(name: &'static str, info: &RequestInfo<'_>, ride: Option<&str>
         otel.status_code = Empty,
         rpc.system.name = "grpc",
         rpc.method = name,
+        rpc.status_code = Empty,
+        // The deprecated name, which dashboards may still use.
         rpc.response.status_code = Empty,
         error.type = Empty,
         hexcab.user = Empty,
@@ -114,10 +116,9 @@ pub(crate) fn unsampled_context() -> String {
 pub(crate) fn record_response(span: &Span, status: http::StatusCode, problem: Option<&Problem>) {
     let code = problem.map_or(tonic::Code::Ok, Problem::grpc_code);
     span.record("http.response.status_code", i64::from(status.as_u16()));
-    span.record(
-        "rpc.response.status_code",
-        hexcab_proto::errors::CODES[code as usize],
-    );
+    let name = hexcab_proto::errors::CODES[code as usize];
+    span.record("rpc.status_code", name);
+    span.record("rpc.response.status_code", name);
     record_error(span, problem);
 }
 
