@@ -65,9 +65,10 @@ const MINUTE_MS: i64 = 60_000;
 pub const TABLE_OPTIONS: &str = "default_time_to_live = 180 AND gc_grace_seconds = 120 \
      AND compaction = {'class': 'TimeWindowCompactionStrategy', 'compaction_window_unit': 'MINUTES', 'compaction_window_size': 5}";
 /// Lets ScyllaDB drop expired rows as soon as it compacts them. By default it waits for a repair
-/// when there are several replicas, and the disk fills up. Waiting protects deletes, and the only
-/// ones here erase tracks that expire within a day anyway.
+/// when there are several replicas, and the disk fills up. Waiting only protects deletes.
 const DROP_EXPIRED: &str = "tombstone_gc = {'mode': 'immediate'}";
+/// The same for tracks, which are deleted. Only this mode respects `gc_grace_seconds`.
+const DROP_AFTER_GRACE: &str = "tombstone_gc = {'mode': 'timeout'}";
 /// The columns that both tables have besides their keys.
 const COLUMN_DEFINITIONS: &str = "lat_e7 int, lon_e7 int, recorded_ms bigint, status tinyint, product text, heading_deg smallint, \
      inaccurate boolean";
@@ -190,16 +191,20 @@ impl Cql {
             let statements = create_tables(keyspace)
                 .into_iter()
                 .chain(log::cql::create_tables(keyspace))
-                .chain([tracks::create_table(keyspace)]);
+                .chain([
+                    tracks::create_table(keyspace),
+                    tracks::keep_tombstones(keyspace),
+                ]);
             for statement in statements {
                 session.query_unpaged(statement, ()).await?;
             }
-            for table in TABLES
+            for (table, option) in TABLES
                 .into_iter()
                 .chain(log::cql::TABLES)
-                .chain([tracks::TABLE])
+                .map(|table| (table, DROP_EXPIRED))
+                .chain([(tracks::TABLE, DROP_AFTER_GRACE)])
             {
-                let statement = format!("ALTER TABLE {keyspace}.{table} WITH {DROP_EXPIRED}");
+                let statement = format!("ALTER TABLE {keyspace}.{table} WITH {option}");
                 let altered = session.query_unpaged(statement, ()).await;
                 if let Err(error) = altered
                     && !is_syntax_error(&error)

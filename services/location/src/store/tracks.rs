@@ -30,16 +30,22 @@ const PAGE_ROWS: i32 = 5_000;
 pub(super) const TABLE: &str = "track_chunks";
 
 /// Chunks that end at the same time differ in their checksum, and a repeated write replaces itself.
-/// The grace period is the window of hints, which carry an erasure to a node that has missed it.
 pub(super) fn create_table(keyspace: &str) -> String {
     format!(
         "CREATE TABLE IF NOT EXISTS {keyspace}.{TABLE} (driver uuid, newest_ms bigint, checksum int, \
          count int, positions blob, PRIMARY KEY (driver, newest_ms, checksum)) \
-         WITH default_time_to_live = {} AND gc_grace_seconds = 10800 \
+         WITH default_time_to_live = {} \
          AND compaction = {{'class': 'TimeWindowCompactionStrategy', \
          'compaction_window_unit': 'HOURS', 'compaction_window_size': 1}}",
         RETENTION.as_secs()
     )
+}
+
+/// Keeps the tombstone of an erasure until the erased rows have expired. Otherwise a node that has
+/// missed the erasure would bring them back.
+pub(super) fn keep_tombstones(keyspace: &str) -> String {
+    let grace_s = RETENTION.as_secs();
+    format!("ALTER TABLE {keyspace}.{TABLE} WITH gc_grace_seconds = {grace_s}")
 }
 
 pub(super) struct TrackStatements {

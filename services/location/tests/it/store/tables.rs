@@ -27,15 +27,20 @@ pub async fn session(nodes: &str) -> Session {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn rows_expire_and_tombstones_are_dropped_earlier() {
+async fn rows_expire_and_an_erasure_outlasts_its_tracks() {
     let Some(store) = keyspace().await else {
         return;
     };
     hexcab_location::store::migrate(&store).await.unwrap();
-    // A second migration changes nothing and succeeds.
+    let session = session(&store.nodes).await;
+    // The migration also corrects a table that exists.
+    let shorten = format!(
+        "ALTER TABLE {}.track_chunks WITH gc_grace_seconds = 10800",
+        store.keyspace
+    );
+    session.query_unpaged(shorten, ()).await.unwrap();
     hexcab_location::store::migrate(&store).await.unwrap();
     let cql = "SELECT table_name, default_time_to_live, gc_grace_seconds FROM system_schema.tables WHERE keyspace_name = ?";
-    let session = session(&store.nodes).await;
     let answer = session
         .query_unpaged(cql, (&store.keyspace,))
         .await
@@ -50,7 +55,7 @@ async fn rows_expire_and_tombstones_are_dropped_earlier() {
             ("driver_last".to_owned(), 180, 120),
             ("position_chunks".to_owned(), 180, 120),
             ("position_logs".to_owned(), 180, 120),
-            ("track_chunks".to_owned(), 86_400, 10_800)
+            ("track_chunks".to_owned(), 86_400, 86_400)
         ]
     );
     if is_scylla(&session).await {
@@ -74,7 +79,12 @@ async fn assert_tombstones_need_no_repair(session: &Session, keyspace: &str) {
         let (table, extensions) = row.unwrap();
         // ScyllaDB serializes the option as strings with their lengths.
         let option = String::from_utf8_lossy(&extensions["tombstone_gc"]);
-        assert!(option.contains("immediate"), "{table}: {option:?}");
+        let mode = if table == "track_chunks" {
+            "timeout"
+        } else {
+            "immediate"
+        };
+        assert!(option.contains(mode), "{table}: {option:?}");
     }
 }
 
