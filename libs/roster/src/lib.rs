@@ -57,8 +57,10 @@ pub struct DocumentFields {
 #[derive(Debug, Default)]
 pub struct Roster {
     pub drivers: Vec<DriverLine>,
-    /// The lines that cannot be read.
+    /// The lines that cannot be read, up to [`Limits::problems`].
     pub problems: Vec<ReadError>,
+    /// The number of all lines that cannot be read.
+    pub problem_count: usize,
     pub unused_columns: Vec<String>,
     /// The first line that is not UTF-8. Such lines were read as Windows-1252.
     pub not_utf8: Option<u64>,
@@ -81,6 +83,16 @@ pub struct Options {
     pub country: Option<String>,
     /// Whether errors name the options of the command line as their remedy.
     pub is_command_line: bool,
+    pub limits: Option<Limits>,
+}
+
+/// Bounds the memory that a file of somebody else can take.
+#[derive(Debug, Clone, Copy)]
+pub struct Limits {
+    /// A file with more drivers is refused.
+    pub drivers: usize,
+    /// Further problems are only counted.
+    pub problems: usize,
 }
 
 /// The names of the columns that are not about a document.
@@ -96,8 +108,8 @@ pub fn is_document_column(name: &str) -> bool {
 /// Reads a file. `open` gets the names by which the header is found, and is called twice.
 ///
 /// # Errors
-/// If the file cannot be read, lacks a required column, has an unknown one that looks important, or
-/// does not show the order of its dates.
+/// If the file cannot be read, lacks a required column, has an unknown one that looks important,
+/// does not show the order of its dates, or has too many drivers.
 pub fn read(
     open: impl Fn(&[&str]) -> Result<Rows, ReadError>,
     options: &Options,
@@ -115,6 +127,10 @@ pub fn read(
         None => date_order(open(&names)?, &columns, options)?,
     };
     let mut lines: HashMap<Phone, u64> = HashMap::new();
+    let limits = options.limits.unwrap_or(Limits {
+        drivers: usize::MAX,
+        problems: usize::MAX,
+    });
     loop {
         let read = match rows.next_row() {
             Ok(None) => break,
@@ -123,8 +139,17 @@ pub fn read(
             Err(error) => return Err(error),
         };
         match read {
+            Ok(_) if roster.drivers.len() == limits.drivers => {
+                let problem = format!("has more than {} drivers; split it", limits.drivers);
+                return Err(rows.file_error(problem));
+            }
             Ok(driver) => roster.drivers.push(driver),
-            Err(error) => roster.problems.push(error),
+            Err(error) => {
+                roster.problem_count += 1;
+                if roster.problems.len() < limits.problems {
+                    roster.problems.push(error);
+                }
+            }
         }
     }
     roster.not_utf8 = rows.not_utf8();

@@ -27,6 +27,9 @@ pub use date_order::DateOrders;
 use records::{Fields, RecordResult, Records};
 pub use values::yes_or_no;
 
+/// Maximum number of columns. Their names are compared with each other, and shown to the user.
+const COLUMNS_MAX: usize = 1_000;
+
 /// A file, row or field that cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
@@ -185,6 +188,15 @@ impl Rows {
                 problem: "the file is empty; it needs a header and rows".to_owned(),
             });
         };
+        if header.names.len() > COLUMNS_MAX {
+            let count = header.names.len();
+            return Err(ReadError::Incomplete {
+                file,
+                problem: format!(
+                    "the header has {count} columns, and the limit is {COLUMNS_MAX}; remove those that do not matter"
+                ),
+            });
+        }
         Ok(Self {
             file,
             used: vec![Cell::new(false); header.names.len()],

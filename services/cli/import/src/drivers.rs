@@ -68,6 +68,7 @@ pub fn read(path: &Path, options: &ReadOptions) -> Result<DriverFile, ReadError>
             dates: options.dates,
             country: options.country.clone(),
             is_command_line: true,
+            limits: None,
         },
     )?;
     match roster.not_utf8 {

@@ -6,6 +6,10 @@ use serde::{Deserialize, Serialize};
 
 /// What errors call an uploaded file.
 pub const FILE_NAME: &str = "the file";
+/// How many problems of a file a response names.
+pub const PROBLEMS_MAX: usize = 100;
+/// A problem repeats its field, which can be as long as the file.
+const PROBLEM_CHARS_MAX: usize = 500;
 
 /// The order of day, month and year in a date such as 05/06/27.
 #[derive(Clone, Copy, Serialize, Deserialize, JsonSchema)]
@@ -58,7 +62,7 @@ impl From<LineProblem> for LineProblemView {
         Self {
             line: problem.line,
             column: problem.column,
-            problem: problem.problem,
+            problem: problem.problem.chars().take(PROBLEM_CHARS_MAX).collect(),
         }
     }
 }

@@ -91,7 +91,7 @@ async fn an_import_with_a_problem_saves_nothing_and_names_every_line() {
     assert_eq!(answer["is_saved"], false);
 
     let answer = import("title;payment_days\nSchool;\nBay Clinic;7\n").await;
-    let expected = json!({"is_saved": true, "created": 1, "changed": 1, "unchanged": 0, "problems": [], "unused_columns": [],
+    let expected = json!({"is_saved": true, "created": 1, "changed": 1, "unchanged": 0, "problems": [], "problem_count": 0, "unused_columns": [],
             "changes": [{"line": 3, "title_before": "Bay Clinic", "title": "Bay Clinic", "columns": ["payment_days"]}]});
     assert_eq!(answer, expected);
     let calls = harness.peers.calls("import_customers");

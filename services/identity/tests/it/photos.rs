@@ -19,7 +19,7 @@ use crate::{
     test_service::{PHONE, refusal},
 };
 
-const JPEG: &[u8] = b"\xff\xd8\xff\xe0 and the rest of the file";
+const JPEG: &[u8] = b"\xff\xd8\xff\xc0\0\x11\x08\x03\0\x04\0 and the rest of the file";
 const DAY: Duration = Duration::from_secs(24 * 3_600);
 
 struct Applicant {

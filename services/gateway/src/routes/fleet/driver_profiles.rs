@@ -86,7 +86,7 @@ pub fn routes() -> Vec<Route> {
         )
         .calls(&["DriverService/ImportDrivers", "DriverService/CheckDriverImport"]),
         post("/v1/operator/driver-files", WRITE, file::read, "Read the drivers in a CSV file")
-            .details("The body is the file. Nothing is saved: send the drivers of its lines to `POST /v1/operator/drivers`.")
+            .details("The body is the file, with at most 20,000 drivers. Nothing is saved: send the drivers of its lines to `POST /v1/operator/drivers`.")
             .takes_upload(),
         get(
             "/v1/operator/drivers/{id}",

@@ -48,7 +48,7 @@ impl PhotoService for PhotoApi {
         let new = NewPhoto {
             id: Uuid::now_v7(),
             subject: subject(&request)?,
-            image: Image::new(request.content).map_err(image_invalid)?,
+            image: Image::uploaded(request.content).map_err(image_invalid)?,
         };
         let store = self.drivers().store();
         let clock = &self.drivers().clock;
@@ -144,7 +144,9 @@ fn image_invalid(invalid: InvalidImage) -> Status {
     let message = invalid.to_string();
     match invalid {
         InvalidImage::Format => error(Code::InvalidArgument, "PHOTO_NOT_AN_IMAGE", DOMAIN, message),
-        InvalidImage::TooLarge => FieldError::new("content", message).into(),
+        InvalidImage::TooLarge | InvalidImage::TooManyPixels { .. } => {
+            FieldError::new("content", message).into()
+        }
     }
 }
 

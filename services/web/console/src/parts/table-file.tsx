@@ -10,6 +10,12 @@ export function UnusedColumns({ names }: { names: readonly string[] }) {
   );
 }
 
+/** The gateway names only the first problems of a file, and counts all of them. */
+export function FurtherProblems({ count }: { count: number }) {
+  if (count === 0) return null;
+  return <p>{t(`Further lines with an error, which are not listed: ${count}`, `Weitere Zeilen mit einem Fehler, die hier fehlen: ${count}`)}</p>;
+}
+
 export function DateOrderField({ value = '' }: { value?: string | null | undefined }) {
   const orders = [
     ['', t('As in the file', 'Wie in der Datei')],

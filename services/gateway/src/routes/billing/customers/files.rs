@@ -7,6 +7,7 @@ use axum::{
 };
 use hexcab_proto::identity::v1::{Customer, ImportCustomersRequest, ListCustomersRequest};
 use hexcab_table::LineProblem;
+use hexcab_text::csv::Separator;
 use http::header;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -30,7 +31,7 @@ use crate::{
         input::{Body, Query},
         route::{Route, get, post},
     },
-    views::table::LineProblemView,
+    views::table::{LineProblemView, PROBLEMS_MAX},
 };
 
 /// Maximum number of lines of a file. Each is compared with all customers.
@@ -94,7 +95,11 @@ pub async fn export(
     Query(query): Query<CustomerExportQuery>,
 ) -> Result<CustomerFile, Problem> {
     let customers = all(&gateway, query.city.into()).await?;
-    let separator = if query.semicolons { ';' } else { ',' };
+    let separator = if query.semicolons {
+        Separator::Semicolon
+    } else {
+        Separator::Comma
+    };
     Ok(CustomerFile(table::write(&customers, separator)))
 }
 
@@ -142,8 +147,10 @@ pub struct CustomerImportView {
     changed: usize,
     /// The number of lines that change nothing.
     unchanged: usize,
-    /// The first problem of each line that has one.
+    /// The first problem of each line that has one, for the first 100 of them.
     problems: Vec<LineProblemView>,
+    /// The number of all lines that have a problem.
+    problem_count: usize,
     /// The existing customers that change.
     changes: Vec<CustomerChangeView>,
     /// The columns that were not read.
@@ -217,7 +224,13 @@ pub async fn import(
         created: count - changed.len(),
         changed: changed.len(),
         unchanged: changes.unchanged,
-        problems: changes.mistakes.into_iter().map(Into::into).collect(),
+        problem_count: changes.mistakes.len(),
+        problems: changes
+            .mistakes
+            .into_iter()
+            .take(PROBLEMS_MAX)
+            .map(Into::into)
+            .collect(),
         changes: changed,
         unused_columns: changes.unused_columns,
     }))

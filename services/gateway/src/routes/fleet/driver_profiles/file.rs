@@ -2,7 +2,7 @@
 
 use axum::{Json, extract::State};
 use chrono::NaiveDate;
-use hexcab_roster::{DriverLine, Options};
+use hexcab_roster::{DriverLine, Limits, Options};
 use hexcab_table::Rows;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,12 @@ use crate::{
         input::{Operator, Query},
         route::Upload,
     },
-    views::table::{DateOrderParam, FILE_NAME, LineProblemView},
+    views::table::{DateOrderParam, FILE_NAME, LineProblemView, PROBLEMS_MAX},
+};
+
+const LIMITS: Limits = Limits {
+    drivers: 20_000,
+    problems: PROBLEMS_MAX,
 };
 
 #[derive(Deserialize, JsonSchema)]
@@ -34,8 +39,10 @@ pub struct DriverFileQuery {
 pub struct DriverFileView {
     /// The lines that can be read.
     lines: Vec<DriverLineView>,
-    /// The first problem of each other line.
+    /// The first problem of each other line, for the first 100 of them.
     problems: Vec<LineProblemView>,
+    /// The number of all lines that have a problem.
+    problem_count: usize,
     /// The columns that were not read.
     unused_columns: Vec<String>,
 }
@@ -139,6 +146,7 @@ pub async fn read(
     let options = Options {
         dates: query.dates.map(Into::into),
         country: gateway.shown_cities.country(city),
+        limits: Some(LIMITS),
         ..Options::default()
     };
     // A file of 3 MB takes too long for an async thread.
@@ -158,6 +166,7 @@ pub async fn read(
     Ok(Json(DriverFileView {
         lines: roster.drivers.into_iter().map(Into::into).collect(),
         problems: problems.map(Into::into).collect(),
+        problem_count: roster.problem_count,
         unused_columns: roster.unused_columns,
     }))
 }

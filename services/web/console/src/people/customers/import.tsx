@@ -7,7 +7,7 @@ import { Ask } from '../../parts/ask';
 import { decode } from '../../parts/data/file';
 import { useLoaded } from '../../parts/data/load';
 import { Waiting } from '../../parts/layout';
-import { UnusedColumns } from '../../parts/table-file';
+import { FurtherProblems, UnusedColumns } from '../../parts/table-file';
 
 type Result = Schemas['CustomerImportView'];
 
@@ -56,6 +56,7 @@ function Changes({ result }: { result: Result }) {
             </li>
           ))}
       </ul>
+      <FurtherProblems count={result.problem_count - problems.length} />
     </>
   );
 }

@@ -5,7 +5,7 @@ import { t } from '../../locale/language';
 import type { LiveCity } from '../../live/feed';
 import { problemText } from '../../locale/problems';
 import { textOf } from '../../parts/ask';
-import { DateOrderField, UnusedColumns } from '../../parts/table-file';
+import { DateOrderField, FurtherProblems, UnusedColumns } from '../../parts/table-file';
 import { obstacleText } from './obstacle';
 import './drivers.css';
 
@@ -71,6 +71,7 @@ export function ImportPage({ city }: { city: LiveCity }) {
   const [problem, setProblem] = useState<string>();
   const [isBusy, setBusy] = useState(false);
   const [unused, setUnused] = useState<readonly string[]>([]);
+  const [unlisted, setUnlisted] = useState(0);
   const [isDry, setDry] = useState(false);
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
@@ -87,6 +88,7 @@ export function ImportPage({ city }: { city: LiveCity }) {
         ...file.problems.map(({ line, column, problem: text }) => ({ number: line, name: '', problem: `${column ?? ''} ${text}`.trim() })),
       ];
       setUnused(file.unused_columns);
+      setUnlisted(file.problem_count - file.problems.length);
       await importAll(lines, city.city.id, setResults, isCheck);
     } catch (error) {
       setProblem(problemText(error));
@@ -125,14 +127,14 @@ export function ImportPage({ city }: { city: LiveCity }) {
       </form>
       {problem && <p role="alert">{problem}</p>}
       {results && <UnusedColumns names={unused} />}
-      {results && <Results results={results} isBusy={isBusy} isDry={isDry} />}
+      {results && <Results results={results} unlisted={unlisted} isBusy={isBusy} isDry={isDry} />}
     </main>
   );
 }
 
-function Results({ results, isBusy, isDry }: { results: readonly Result[]; isBusy: boolean; isDry: boolean }) {
+function Results({ results, unlisted, isBusy, isDry }: { results: readonly Result[]; unlisted: number; isBusy: boolean; isDry: boolean }) {
   const count = (outcome: Result['outcome']) => results.filter((one) => one.outcome === outcome).length;
-  const refused = count('refused');
+  const refused = count('refused') + unlisted;
   return (
     <>
       <p role="status" class="import-summary">
@@ -140,6 +142,7 @@ function Results({ results, isBusy, isDry }: { results: readonly Result[]; isBus
         <b>{isDry ? t(`Nothing has changed yet: ${count('imported')} new, ${count('existed')} existing, ${refused} with errors.`, `Noch ist nichts geändert: ${count('imported')} neu, ${count('existed')} schon da, ${refused} mit einem Fehler.`) : t(`${count('imported')} imported, ${count('existed')} existing, ${refused} not imported.`, `${count('imported')} importiert, ${count('existed')} schon da, ${refused} nicht importiert.`)}</b>{' '}
         {refused > 0 && !isBusy && t('Correct these lines, and import the same file again.', 'Korrigieren Sie diese Zeilen, und importieren Sie dieselbe Datei noch einmal.')}
       </p>
+      <FurtherProblems count={unlisted} />
       <div class="scrolls card">
         <table class="trips">
           <thead>
