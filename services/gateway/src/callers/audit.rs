@@ -3,9 +3,9 @@
 //! Each request that changes something is recorded before it is carried out, and again with its
 //! result. If the gateway stops in between, the result stays unknown.
 //!
-//! Operators must be able to act while identity is away. So a request waits for the audit log for
-//! [`WAIT_MAX`] at most. The action is then written to this process's log, and recorded when
-//! identity is back.
+//! An action that moves money is refused unless it is recorded. Dispatching and SOS must go on
+//! while identity is away, so other requests wait for the audit log for [`WAIT_MAX`] at most. The
+//! action is then written to this process's log, and recorded when identity is back.
 
 use std::{collections::VecDeque, net::IpAddr, sync::Arc, time::Duration};
 
@@ -16,7 +16,7 @@ use hexcab_proto::{
     identity::v1::{Action, RecordActionRequest},
 };
 use hexcab_types::ApiKeyId;
-use http::{Extensions, Method, request::Parts};
+use http::{Extensions, Method, StatusCode, request::Parts};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 use tracing::Span;
@@ -34,6 +34,8 @@ use crate::{
 
 /// The longest time that a request waits for the audit log, before and after its action.
 const WAIT_MAX: Duration = Duration::from_secs(1);
+/// How long an action that moves money waits for its record, so that a busy identity refuses none.
+const MONEY_WAIT_MAX: Duration = Duration::from_secs(5);
 /// Pause between two attempts to record what could not be recorded at once.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum number of actions that wait. Further ones are only in this process's log.
@@ -168,10 +170,29 @@ impl Recording {
 
     /// Records the action before it is carried out. A caller without a token is not recorded until
     /// they have signed in.
-    pub async fn begin(&mut self, log: &AuditLog) {
-        if !self.action.actor.is_empty() {
-            self.is_available = log.record(&self.request()).await;
+    ///
+    /// # Errors
+    /// 503 DEPENDENCY_UNAVAILABLE if the action moves money and could not be recorded.
+    pub async fn begin(&mut self, log: &AuditLog, moves_money: bool) -> Result<(), Problem> {
+        if self.action.actor.is_empty() {
+            return Ok(());
         }
+        let wait = if moves_money {
+            MONEY_WAIT_MAX
+        } else {
+            WAIT_MAX
+        };
+        self.is_available = log.record(&self.request(), wait).await;
+        if self.is_available || !moves_money {
+            return Ok(());
+        }
+        let detail = "the audit log is not available, and money moves only with an entry in it; nothing was changed, so retry when the identity service is back";
+        let problem = Problem::new(
+            StatusCode::SERVICE_UNAVAILABLE,
+            "DEPENDENCY_UNAVAILABLE",
+            detail,
+        );
+        Err(problem.retry_after(RETRY_INTERVAL))
     }
 
     pub fn set_result(&mut self, response: &axum::response::Response) {
@@ -197,7 +218,7 @@ impl Recording {
         }
         let request = self.request();
         // If the audit log was away a moment ago, the request does not wait again.
-        if !(self.is_available && log.record(&request).await) {
+        if !(self.is_available && log.record(&request, WAIT_MAX).await) {
             log.record_later(request);
         }
     }
@@ -238,7 +259,7 @@ impl AuditLog {
     }
 
     /// Records an action. Returns false if this has to be done later.
-    async fn record(&self, request: &RecordActionRequest) -> bool {
+    async fn record(&self, request: &RecordActionRequest, wait: Duration) -> bool {
         let Ok(peers) = self.peers.identity() else {
             // Identity has the audit log. Without it, the action is written to the log of this
             // process.
@@ -246,7 +267,7 @@ impl AuditLog {
             return true;
         };
         let call = call!(peers.audit, record_action(request.clone()));
-        let recorded = tokio::time::timeout(WAIT_MAX, call).await;
+        let recorded = tokio::time::timeout(wait, call).await;
         matches!(recorded, Ok(Ok(_)))
     }
 
@@ -259,7 +280,7 @@ impl AuditLog {
             // At shutdown, the waiting actions get one more attempt.
             let is_last = shutdown.run_until_cancelled(pause).await.is_none();
             while let Some(request) = self.first() {
-                if !self.record(&request).await {
+                if !self.record(&request, WAIT_MAX).await {
                     break;
                 }
                 // Removed only after it is recorded. Only this task removes, so the first one is

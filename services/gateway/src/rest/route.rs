@@ -54,7 +54,7 @@ use crate::{
         problem::Problem,
     },
     callers::{
-        access::Access,
+        access::{Access, Scope},
         auth::Authentication,
         browser,
         fleet_access::{self, FleetRule},
@@ -87,6 +87,8 @@ pub struct Route {
     pub takes_upload: bool,
     /// Whether it may take [`crate::peers::REPORT_DEADLINE`], even if `http.deadline_ms` is shorter.
     pub is_long_report: bool,
+    /// Whether it is refused while its action cannot be written to the audit log.
+    pub moves_money: bool,
     pub errors: &'static [(StatusCode, &'static str)],
     /// Describes the arguments and the result of the handler.
     pub describe: fn(&mut Operation<'_>),
@@ -156,6 +158,7 @@ fn route(
         needs_session,
         takes_upload: false,
         is_long_report: false,
+        moves_money: access.scope_of_role() == Some(Scope::PaymentsWrite),
         errors: &[],
         describe,
         ride_step: is_command.then_some(RideStep::Command),
@@ -202,10 +205,19 @@ impl Route {
         self
     }
 
-    /// Gives the handler [`crate::peers::REPORT_DEADLINE`], because it reads all rides of a period.
+    /// Gives the handler [`crate::peers::REPORT_DEADLINE`], because it reads all rides of a period,
+    /// or imports a whole file.
     #[must_use]
     pub fn long_report(mut self) -> Self {
         self.is_long_report = true;
+        self
+    }
+
+    /// Refuses the action while it cannot be written to the audit log. Routes that need
+    /// `payments:write` always do this.
+    #[must_use]
+    pub fn moves_money(mut self) -> Self {
+        self.moves_money = true;
         self
     }
 

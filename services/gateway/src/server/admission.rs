@@ -99,6 +99,7 @@ struct Declared {
     gate: Gate,
     ride_step: Option<RideStep>,
     takes_upload: bool,
+    moves_money: bool,
     deadline: Duration,
 }
 
@@ -121,6 +122,7 @@ impl MiddlewareState {
                 gate: route.gate(),
                 ride_step: route.ride_step,
                 takes_upload: route.takes_upload,
+                moves_money: route.moves_money,
                 deadline: if route.is_long_report {
                     usual.max(REPORT_DEADLINE)
                 } else {
@@ -242,12 +244,19 @@ async fn process(
     request
         .extensions_mut()
         .insert(Authentication(authentication));
+    let mut begun = Ok(());
     if let Some(recording) = &mut recording {
-        recording.begin(&gateway.audit).await;
+        let moves_money = is_allowed && declared.is_some_and(|declared| declared.moves_money);
+        begun = recording.begin(&gateway.audit, moves_money).await;
         hexcab_chassis::crash::point("gateway.action.begun");
     }
-    let handled = capacity.scope(handle(late, request, handler));
-    let response = handled.instrument(span.clone()).await;
+    let response = match begun {
+        Ok(()) => {
+            let handled = capacity.scope(handle(late, request, handler));
+            handled.instrument(span.clone()).await
+        }
+        Err(problem) => problem.into_response(),
+    };
     let response = finish(&span, response);
     if let Some(mut recording) = recording {
         hexcab_chassis::crash::point("gateway.action.done");

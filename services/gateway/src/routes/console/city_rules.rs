@@ -71,6 +71,7 @@ pub fn routes() -> Vec<Route> {
             changes::change_rules,
             "Change the rules of a city",
         )
+        .moves_money()
         .details("Replaces `city.toml` if it still has this version. Services use it within seconds. Booked rides keep their price.")
         .fails(&[
             (StatusCode::BAD_REQUEST, "CITY_UNKNOWN"),

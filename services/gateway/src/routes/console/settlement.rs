@@ -38,6 +38,7 @@ use crate::{
 pub fn routes() -> Vec<Route> {
     vec![
         post("/v1/operator/trips/{id}/settle", Access::Operator(Scope::TripsWrite), settle, "Settle a trip: its driver, fare and payment")
+            .moves_money()
             .details(
                 "An open trip is completed. One that has ended keeps its state, and its payment is corrected: what is unpaid becomes the \
                  rider's debt, and what a card has paid too much is refunded. That needs `payments:write` if the trip had a charge.",
