@@ -14,6 +14,7 @@ mod archiving;
 mod backups;
 mod bookings;
 mod browser;
+mod caller_orders;
 mod cancellations;
 mod cards;
 mod cells;
@@ -199,6 +200,9 @@ fn in_the_shared_city() -> Vec<Scenario> {
         Pickup Services Embedded settlements::turn_unpaid_cash_into_a_debt_that_the_office_can_correct,
         Pickup Services Embedded settlements::record_a_ride_whose_trip_was_ended,
         Pickup Services Embedded edits::are_closed_to_a_key_that_has_only_its_own_orders,
+        Nothing Services Embedded caller_orders::of_a_key_bill_only_its_customers_and_rename_nobody,
+        Nothing Services Embedded caller_orders::of_a_key_never_fall_back_to_a_card,
+        Nothing Services Embedded caller_orders::that_replace_a_trip_inherit_what_they_do_not_name,
         Nothing Services Embedded edits::leave_a_retried_move_its_first_result,
         Pickup Services Embedded edits::use_a_voucher_once_and_give_it_back,
         Pickup Services Embedded edits::keep_an_agreed_price_which_the_audit_log_records,

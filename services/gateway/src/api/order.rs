@@ -2,7 +2,7 @@
 
 use hexcab_proto::trip::v1::{Passenger, Place};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 
 use super::{
     phone,
@@ -80,6 +80,13 @@ impl PassengerBody {
         };
         Ok(Passenger { name, phone })
     }
+}
+
+/// Tells a field that is `null` from one that is left out.
+pub fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
+    field: D,
+) -> Result<Option<T>, D::Error> {
+    T::deserialize(field).map(Some)
 }
 
 #[cfg(test)]

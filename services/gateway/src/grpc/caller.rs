@@ -31,12 +31,10 @@ impl CallerService for PublicApi {
     ) -> Reply<proto::CreateCallerQuoteResponse> {
         self.serve(request, |mut call, sent| async move {
             let body = Body(order::caller_quote(sent)?);
-            let fleet = call.argument()?;
-            let Created(quote) = phone_bookings::audited_quote(
+            let Created(quote) = phone_bookings::quote(
                 call.state(),
                 call.operator()?,
                 call.argument()?,
-                fleet,
                 call.key()?,
                 call.argument()?,
                 body,
@@ -55,13 +53,11 @@ impl CallerService for PublicApi {
     ) -> Reply<proto::CreateCallerTripResponse> {
         self.serve(request, |mut call, sent| async move {
             let body = call.quoted(order::caller_trip(sent)?)?;
-            let fleet = call.argument()?;
             let audit = call.argument()?;
             let Created(view) = phone_bookings::book(
                 call.state(),
                 call.operator()?,
                 call.argument()?,
-                fleet,
                 call.required_key()?,
                 audit,
                 body,

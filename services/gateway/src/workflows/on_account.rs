@@ -20,7 +20,7 @@ use hexcab_proto::{
     trip::v1::PaymentMethod,
 };
 use hexcab_types::{
-    CardId, RiderId,
+    ApiKeyId, CardId, RiderId,
     id::{CustomerId, FleetId},
 };
 use http::StatusCode;
@@ -32,6 +32,7 @@ use crate::{
         text::Line,
     },
     call,
+    callers::auth::{Login, User},
     lookups::memberships::confirmed_email,
     peers::Peers,
 };
@@ -47,6 +48,22 @@ pub enum OrderedBy<'a> {
     Rider(RiderId),
     /// An operator or an API key, of the house or of this partner fleet.
     Operator(Option<&'a FleetId>),
+    /// An API key of the house that is limited to its own orders. Identity knows its customers.
+    LimitedKey(ApiKeyId),
+}
+
+impl<'a> OrderedBy<'a> {
+    /// The operator or API key that orders for a caller.
+    pub fn office(login: &'a Login) -> Self {
+        if let User::Operator(key) = login.user
+            && login.has_only_own_orders()
+            && login.fleet.is_none()
+        {
+            Self::LimitedKey(key.uuid().into())
+        } else {
+            Self::Operator(login.fleet.as_ref())
+        }
+    }
 }
 
 /// Who orders on which account, and what they have entered for the invoice.
@@ -175,6 +192,10 @@ impl AccountOrder {
             },
             OrderedBy::Operator(None) => Orderer {
                 is_operator: true,
+                ..named
+            },
+            OrderedBy::LimitedKey(key) => Orderer {
+                key: key.name(),
                 ..named
             },
             OrderedBy::Operator(Some(_)) => {

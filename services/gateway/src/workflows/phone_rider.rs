@@ -5,7 +5,7 @@ use hexcab_proto::{
     identity::v1::{AddRiderRequest, FindRiderRequest, FindRiderResponse},
     trip::v1::ListTripsRequest,
 };
-use hexcab_types::{RequestId, RiderId, id::FleetId};
+use hexcab_types::{RequestId, RiderId};
 use http::StatusCode;
 
 use super::trip_payment::DEBTS_OPEN;
@@ -16,7 +16,7 @@ use crate::{
         text::{FreeText, Label},
     },
     call,
-    callers::{fleet_access, quote_token::VerifiedQuote},
+    callers::{auth::Login, fleet_access, quote_token::VerifiedQuote},
     gateway::Gateway,
     views::MoneyView,
 };
@@ -89,13 +89,13 @@ pub async fn rider_of(
     gateway: &Gateway,
     caller: &PhoneRider,
     quote: &VerifiedQuote,
-    fleet: Option<&FleetId>,
+    login: &Login,
     request_id: &str,
 ) -> Result<RiderId, Problem> {
     let quoted_rider = quote.claims().rider;
     // A fleet books only trips for its own cars.
     let quoted_needs = quote.claims().needs.names();
-    if !fleet_access::needs(fleet)
+    if !fleet_access::needs(login.fleet.as_ref())
         .iter()
         .all(|need| quoted_needs.contains(need))
     {
@@ -115,7 +115,7 @@ pub async fn rider_of(
     let request = AddRiderRequest {
         request_id: request_id.to_owned(),
         phone: caller.phone.clone(),
-        full_name: new_name(gateway, caller, known, fleet).await?,
+        full_name: new_name(gateway, caller, known, login).await?,
         new_rider: quoted_rider.name(),
     };
     let riders = &gateway.peers.identity()?.riders;
@@ -146,20 +146,38 @@ fn not_your_quote() -> Problem {
     Problem::new(StatusCode::FORBIDDEN, "NOT_YOUR_QUOTE", detail)
 }
 
-/// The caller's name, if the operator may replace the known one: a fleet names only new riders and
-/// those of its own rides.
+/// The caller's name, if it may replace the known one. A key that is limited to its orders names
+/// only new riders, and a fleet also those of its own rides.
 async fn new_name(
     gateway: &Gateway,
     caller: &PhoneRider,
     known: Option<RiderId>,
-    fleet: Option<&FleetId>,
+    login: &Login,
 ) -> Result<String, Problem> {
     let name = String::from(caller.name.clone());
-    let Some((fleet, known)) = fleet.zip(known).filter(|_| !name.is_empty()) else {
+    let Some(known) = known.filter(|_| !name.is_empty()) else {
         return Ok(name);
     };
-    let is_own = fleet_access::is_rider_of_fleet(&gateway.peers, fleet, known).await?;
-    Ok(if is_own { name } else { String::new() })
+    let may_rename = match &login.fleet {
+        _ if login.has_only_own_orders() => false,
+        Some(fleet) => fleet_access::is_rider_of_fleet(&gateway.peers, fleet, known).await?,
+        None => true,
+    };
+    Ok(if may_rename { name } else { String::new() })
+}
+
+/// Refuses an API key's order that does not say how it is paid. The default is the caller's card,
+/// which no program may charge by omission. A key that is limited to its orders never charges one.
+///
+/// # Errors
+/// 400 FIELD_INVALID.
+pub fn require_payment(login: &Login, is_named: bool, field: &str) -> Result<(), Problem> {
+    if is_named || login.scopes.is_none() || login.has_only_own_orders() {
+        return Ok(());
+    }
+    let problem =
+        "is required with an API key; send cash, terminal or card, or order with `billing`";
+    Err(Problem::field(field, problem))
 }
 
 /// Words an error for the operator, whose caller owes money.

@@ -17,6 +17,10 @@ pub enum CustomerFailure {
     /// A rider cannot tell the two causes apart, so that nobody learns which customers exist.
     #[error("there is no such customer, or you are not one of its members")]
     NotFound,
+    #[error(
+        "this API key does not name this customer; pay in the car, or ask an administrator to add the customer to the key"
+    )]
+    NotNamedByKey,
     #[error("somebody else has changed the customer; load it again, and repeat your change")]
     Changed,
     #[error("another customer has the number {0}; choose another one, or none for the next")]
@@ -60,7 +64,7 @@ impl From<CustomerFailure> for Status {
     fn from(failure: CustomerFailure) -> Self {
         use CustomerFailure as F;
         let (code, reason) = match &failure {
-            F::NotFound => (Code::NotFound, "CUSTOMER_NOT_FOUND"),
+            F::NotFound | F::NotNamedByKey => (Code::NotFound, "CUSTOMER_NOT_FOUND"),
             F::Changed => (Code::FailedPrecondition, "CUSTOMER_CHANGED"),
             F::NumberTaken(_) => (Code::FailedPrecondition, "CUSTOMER_NUMBER_TAKEN"),
             F::NumbersUsedUp => (Code::FailedPrecondition, "CUSTOMERS_LIMITED"),

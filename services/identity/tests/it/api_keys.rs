@@ -23,7 +23,7 @@ fn new_key(title: &str) -> CreateApiKeyRequest {
         created_by: OPERATOR.to_owned(),
         title: title.to_owned(),
         scopes: vec!["trips:read".into(), "payments:read".into()],
-        fleet: String::new(),
+        ..CreateApiKeyRequest::default()
     }
 }
 
@@ -79,6 +79,17 @@ async fn a_key_works_until_it_is_ended() {
     let unknown = format!("keys/{}", Uuid::new_v4());
     let answer = refusal(end(&mut client, &unknown).await);
     assert_eq!(answer, ("KEY_NOT_FOUND".to_owned(), Code::NotFound));
+}
+
+#[tokio::test]
+async fn a_key_does_not_work_while_a_restore_has_paused_it() {
+    let service = TestService::start().await;
+    let mut client = Client::new(service.channel.clone());
+    let (_, secret) = create(&mut client, new_key("accounting")).await.unwrap();
+    service.pause("SELECT key_id FROM api_keys").await;
+    assert_eq!(refusal(find(&mut client, &secret).await), key_invalid());
+    service.resume().await;
+    find(&mut client, &secret).await.unwrap();
 }
 
 #[tokio::test]

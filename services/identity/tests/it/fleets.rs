@@ -271,6 +271,7 @@ async fn a_caller_that_does_not_know_fleets_finds_no_key_of_a_fleet() {
         title: "phone system".into(),
         scopes: vec!["trips:write".into()],
         fleet: ACME.to_owned(),
+        customers: Vec::new(),
     };
     assert_eq!(refusal(keys.create_api_key(new.clone()).await), not_found());
     save(&service.channel, fleet(ACME)).await.unwrap();

@@ -5,8 +5,8 @@ use hexcab_proto::{
     common::v1::{Billing, BillingField},
     identity::v1::{
         self as pb, AuthorizeOrderResponse, Member, Orderer, Voucher,
-        contact_service_client::ContactServiceClient, orderer_service_client::OrdererServiceClient,
-        privacy_service_client::PrivacyServiceClient,
+        api_key_service_client::ApiKeyServiceClient, contact_service_client::ContactServiceClient,
+        orderer_service_client::OrdererServiceClient, privacy_service_client::PrivacyServiceClient,
     },
 };
 use tonic::Status;
@@ -178,6 +178,9 @@ async fn a_member_is_known_by_their_phone_or_their_confirmed_address() {
         .save_members(&[["+1 415 555 0100", "A"]])
         .await
         .unwrap();
+    scene.service.pause("SELECT customer_id FROM customers").await;
+    assert_eq!(refusal(scene.order(&ana).await).0, "CUSTOMER_NOT_FOUND");
+    scene.service.resume().await;
     let authorized = scene.order(&ana).await.unwrap();
     let expected = Billing {
         customer: ana.customer.clone(),
@@ -322,6 +325,9 @@ async fn a_desk_orders_with_its_key_until_it_is_removed() {
         desk_key: created.key,
         ..Orderer::default()
     };
+    scene.service.pause("SELECT desk_id FROM customer_desks").await;
+    assert_eq!(refusal(scene.order(&orderer).await).0, "DESK_NOT_FOUND");
+    scene.service.resume().await;
     let billing = scene.order(&orderer).await.unwrap().billing.unwrap();
     assert_eq!((&billing.desk, &*billing.cost_centre), (&desk.name, "B"));
     let for_other = Orderer {
@@ -394,6 +400,81 @@ async fn a_changed_ride_keeps_to_the_limits_of_the_voucher_that_its_trip_names()
 }
 
 #[tokio::test]
+async fn a_key_bills_only_the_customers_that_it_names() {
+    let scene = Scene::start().await;
+    let keys = || ApiKeyServiceClient::new(scene.service.channel.clone());
+    let create = async |scope: &str, customers: &[&String]| {
+        let request = pb::CreateApiKeyRequest {
+            request_id: new_id(),
+            created_by: OPERATOR.to_owned(),
+            title: "hotel".into(),
+            scopes: vec![scope.to_owned()],
+            customers: customers.iter().map(ToString::to_string).collect(),
+            fleet: String::new(),
+        };
+        let created = keys().create_api_key(request).await?;
+        Ok::<_, Status>(created.into_inner().key.unwrap())
+    };
+    let set = async |key: &str, customers: &[&String]| {
+        let request = pb::SetApiKeyCustomersRequest {
+            request_id: new_id(),
+            key: key.to_owned(),
+            customers: customers.iter().map(ToString::to_string).collect(),
+        };
+        keys().set_api_key_customers(request).await
+    };
+    let customer = &scene.customer.name;
+    let unknown = format!("customers/{}", new_id());
+    let party = Voucher {
+        title: "Party".into(),
+        cost_centre: "B".into(),
+        ..Voucher::default()
+    };
+    let code = scene.create_voucher(&new_id(), party).await.unwrap().code;
+    let key = create("orders:write", &[&scene.other]).await.unwrap();
+    assert_eq!(key.customers, [&*scene.other]);
+    let bill = async |customer: &str, voucher_code: &str| {
+        let orderer = Orderer {
+            customer: customer.to_owned(),
+            voucher_code: voucher_code.to_owned(),
+            key: key.name.clone(),
+            ..Orderer::default()
+        };
+        scene.change(&orderer, "2026-05-29T08:30", 2_000).await
+    };
+
+    bill(&scene.other, "").await.unwrap();
+    let unnamed = bill(customer, "").await.unwrap_err();
+    assert_eq!(
+        bill(&unknown, "").await.unwrap_err().message(),
+        unnamed.message()
+    );
+    assert_eq!(refusal(bill("", &code).await).0, "CUSTOMER_NOT_FOUND");
+
+    set(&key.name, &[customer, customer]).await.unwrap();
+    bill(customer, "").await.unwrap();
+    bill("", &code).await.unwrap();
+    assert_eq!(
+        refusal(bill(&scene.other, "").await).0,
+        "CUSTOMER_NOT_FOUND"
+    );
+
+    assert_eq!(
+        refusal(set(&key.name, &[&unknown]).await).0,
+        "FIELD_INVALID"
+    );
+    assert_eq!(
+        refusal(create("trips:write", &[customer]).await).0,
+        "FIELD_INVALID"
+    );
+    let unlimited = create("trips:write", &[]).await.unwrap();
+    assert_eq!(
+        refusal(set(&unlimited.name, &[customer]).await).0,
+        "FIELD_INVALID"
+    );
+}
+
+#[tokio::test]
 async fn a_change_needs_no_details_for_the_invoice() {
     let scene = Scene::start().await;
     let office = Orderer {
@@ -448,6 +529,9 @@ async fn a_voucher_has_a_limit_and_its_code_is_free_when_it_has_ended() {
         voucher_code: "Gala2026".into(),
         ..Orderer::default()
     };
+    scene.service.pause("SELECT voucher_id FROM vouchers").await;
+    assert_eq!(refusal(scene.order(&guest).await).0, "VOUCHER_NOT_FOUND");
+    scene.service.resume().await;
     let authorized = scene.order(&guest).await.unwrap();
     assert_eq!(
         (authorized.voucher_max_uses, authorized.voucher_budget_minor),

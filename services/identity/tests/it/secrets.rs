@@ -105,7 +105,7 @@ async fn no_secret_gets_into_a_log_or_an_error() {
         created_by: ana.operator,
         title: "accounting".into(),
         scopes: vec!["trips:read".into()],
-        fleet: String::new(),
+        ..CreateApiKeyRequest::default()
     });
     let secret = key.await.unwrap().into_inner().secret;
     for found in [secret.clone(), format!("{secret}x")] {

@@ -1,18 +1,17 @@
 //! Reads the requests that change a trip.
 
-use hexcab_proto::{
-    common::v1::LatLng,
-    gateway::v1 as proto,
-    trip::v1::{Passenger, Place},
-};
+use hexcab_proto::{common::v1::LatLng, gateway::v1 as proto};
 
 use super::{
     choice, each, optional_text,
-    order::{amount, billing, count, optional_name, passenger, pickup_time, place, stop},
+    order::{
+        amount, billing, count, named_place, optional_name, passenger_or_caller, pickup_time,
+        place, stop,
+    },
     point, required_text, text,
 };
 use crate::{
-    api::{order::PlaceBody, problem::Problem},
+    api::problem::Problem,
     routes::{
         booking::pickup::CorrectedPickup,
         ride::destination::{DestinationQuoteRequest, DestinationRequest},
@@ -86,24 +85,15 @@ pub(crate) fn edit_quote(sent: proto::QuoteCallerEditRequest) -> Result<RideChan
 }
 
 pub(crate) fn edit(sent: proto::EditCallerTripRequest) -> Result<EditBody, Problem> {
-    let words = |sent: Option<Place>, field| -> Result<Option<PlaceBody>, Problem> {
-        sent.map(|sent| Ok(place(sent, field)?.unwrap_or_default()))
-            .transpose()
-    };
-    let rides = |sent: Passenger| {
-        (sent != Passenger::default())
-            .then(|| passenger(sent))
-            .transpose()
-    };
     Ok(EditBody {
         version: sent.version,
         quote_token: optional_text(sent.quote_token, "quote_token")?,
         is_for_now: sent.is_for_now,
         waits_for_call: sent.waits_for_call,
         note: sent.note.map(Into::into),
-        passenger: sent.passenger.map(rides).transpose()?,
-        pickup_place: words(sent.pickup_place, "pickup_place")?,
-        dropoff_place: words(sent.dropoff_place, "dropoff_place")?,
+        passenger: sent.passenger.map(passenger_or_caller).transpose()?,
+        pickup_place: named_place(sent.pickup_place, "pickup_place")?,
+        dropoff_place: named_place(sent.dropoff_place, "dropoff_place")?,
         stop_places: each(sent.stop_places, "stop_places", place)?,
         payment_method: choice(sent.payment_method, "payment_method")?,
         card: optional_name(&sent.card, "card")?,

@@ -14,6 +14,7 @@ use crate::{
         billing::{BillingBody, BillingFieldBody},
         order::{PassengerBody, PlaceBody},
         problem::Problem,
+        text::non_empty,
     },
     routes::{
         booking::phone_bookings::{PhoneOrder, PhoneQuote},
@@ -98,12 +99,12 @@ pub(crate) fn caller_trip(sent: proto::CreateCallerTripRequest) -> Result<PhoneO
         payment_method: choice(sent.payment_method, "payment_method")?,
         billing: sent.billing.map(billing).transpose()?,
         card: optional_name(&sent.card, "card")?,
-        note: sent.note.into(),
-        passenger: sent.passenger.map(passenger).transpose()?,
-        pickup_place: place(sent.pickup_place.unwrap_or_default(), "pickup_place")?,
-        dropoff_place: place(sent.dropoff_place.unwrap_or_default(), "dropoff_place")?,
+        note: non_empty(sent.note).map(Into::into),
+        passenger: sent.passenger.map(passenger_or_caller).transpose()?,
+        pickup_place: named_place(sent.pickup_place, "pickup_place")?,
+        dropoff_place: named_place(sent.dropoff_place, "dropoff_place")?,
         stop_places: each(sent.stop_places, "stop_places", place)?,
-        waits_for_call: sent.waits_for_call,
+        waits_for_call: sent.waits_for_call.then_some(true),
     })
 }
 
@@ -127,7 +128,20 @@ pub(super) fn place(sent: Place, field: &str) -> Result<Option<PlaceBody>, Probl
     Ok((place != PlaceBody::default()).then_some(place))
 }
 
-pub(super) fn passenger(sent: Passenger) -> Result<PassengerBody, Problem> {
+/// A place of a change: an unset one stays, and an empty one is removed.
+pub(super) fn named_place(sent: Option<Place>, field: &str) -> Result<Option<PlaceBody>, Problem> {
+    sent.map(|sent| Ok(place(sent, field)?.unwrap_or_default()))
+        .transpose()
+}
+
+/// An empty passenger means that the caller rides.
+pub(super) fn passenger_or_caller(sent: Passenger) -> Result<Option<PassengerBody>, Problem> {
+    (sent != Passenger::default())
+        .then(|| passenger(sent))
+        .transpose()
+}
+
+fn passenger(sent: Passenger) -> Result<PassengerBody, Problem> {
     Ok(PassengerBody {
         name: text(sent.name, "passenger.name")?,
         phone: optional_text(sent.phone, "passenger.phone")?,

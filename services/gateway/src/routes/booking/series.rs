@@ -26,7 +26,7 @@ use crate::{
     rest::{
         Shared,
         errors::NOT_CONFIGURED,
-        input::{Body, IdempotencyKey, Operator, Rider},
+        input::{Body, IdempotencyKey, LoggedIn, Operator, Rider},
         output::Created,
         route::{Route, post},
     },
@@ -264,13 +264,14 @@ pub struct PhoneSeriesRequest {
 pub async fn quote_for_caller(
     State(gateway): Shared,
     Operator(_): Operator,
+    LoggedIn(login): LoggedIn,
     key: IdempotencyKey,
     Body(body): Body<PhoneSeriesRequest>,
 ) -> Result<Created<PricedSeries>, Problem> {
     let id = key.or_generate();
     let phone = caller_phone(&gateway, &body.phone, Some(body.series.city.as_str()))?;
     let rider = rider_to_quote(&gateway, phone, id).await?;
-    priced(&gateway, rider, OrderedBy::Operator(None), id, body.series)
+    priced(&gateway, rider, OrderedBy::office(&login), id, body.series)
         .await
         .map(Created)
 }

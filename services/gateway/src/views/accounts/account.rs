@@ -143,6 +143,9 @@ pub struct ApiKeyView {
     /// The partner fleet to which it is limited; null for the host fleet.
     #[schemars(example = &"acme")]
     pub fleet: Option<String>,
+    /// The ids of the customers that a key with `orders:write` may bill.
+    #[schemars(with = "Vec<Uuid>")]
+    pub customers: Vec<String>,
     /// The id of the operator who created it.
     #[schemars(with = "Uuid")]
     pub created_by: String,
@@ -160,6 +163,7 @@ impl From<ApiKey> for ApiKeyView {
             id: resource_id(&key.name),
             title: key.title,
             scopes: key.scopes,
+            customers: key.customers.iter().map(|name| resource_id(name)).collect(),
             fleet: optional_resource_id(&key.fleet),
             created_by: resource_id(&key.created_by),
             created_at: instant(key.create_time),

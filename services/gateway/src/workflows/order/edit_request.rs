@@ -3,13 +3,13 @@
 use hexcab_proto::trip::v1::PaymentMethod;
 use hexcab_types::{CardId, Timestamp};
 use schemars::JsonSchema;
-use serde::{Deserialize, Deserializer};
+use serde::Deserialize;
 use uuid::Uuid;
 
 use crate::{
     api::{
         billing::BillingBody,
-        order::{PassengerBody, PlaceBody},
+        order::{PassengerBody, PlaceBody, present},
         text::{EnumName, FreeText, Label, optional_enum_value},
     },
     views::{PointView, money::AmountParam, quote::QuotedStop},
@@ -105,11 +105,4 @@ pub struct EditBody {
     /// only the cost centre or the fields change.
     #[serde(default)]
     pub billing: Option<BillingBody>,
-}
-
-/// Tells a field that is `null` from one that is left out.
-fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
-    field: D,
-) -> Result<Option<T>, D::Error> {
-    T::deserialize(field).map(Some)
 }

@@ -1,11 +1,14 @@
 //! Books a trip instead of another one. The trip service does both in one transaction.
 
+mod inherit;
+
 use hexcab_proto::trip::v1::{
     CreateTripRequest, ListTripEventsRequest, ReplaceTripRequest, State, Trip,
 };
 use hexcab_types::TripId;
 use http::StatusCode;
 
+pub use self::inherit::inherited;
 use crate::{
     api::problem::Problem,
     call,
@@ -14,7 +17,7 @@ use crate::{
     peers::required_trip,
     views::instant,
     workflows::on_account::{
-        AccountOrder,
+        AccountOrder, addresses,
         change::ChangedOrder,
         credit::{self, Reservation},
         ordered_ride::OrderedRide,
@@ -72,6 +75,7 @@ pub async fn replace(
 ) -> Result<Trip, Problem> {
     let mut reservation = Reservation::default();
     if let Some(order) = account {
+        addresses::add_to_order(gateway, &mut new, quote.claims()).await;
         let pickup_at = instant(new.pickup_time)
             .or(quote.claims().pickup_at)
             .unwrap_or_else(|| gateway.clock.now());

@@ -55,7 +55,8 @@ struct RideToBook {
 pub struct SeriesOrder {
     /// The rides, at most 200.
     rides: Vec<RideToBook>,
-    /// How the rider pays. The default is by card, or on account with `billing`.
+    /// How the rider pays. The default is by card, or on account with `billing`. An API key must
+    /// send this, `card` or `billing`.
     #[serde(default, deserialize_with = "optional_enum_value")]
     #[schemars(with = "Option<EnumName<PaymentMethod>>")]
     payment_method: Option<PaymentMethod>,
@@ -115,6 +116,10 @@ struct FailedRide {
 }
 
 impl SeriesOrder {
+    pub const fn names_payment(&self) -> bool {
+        self.payment_method.is_some() || self.card.is_some() || self.billing.is_some()
+    }
+
     pub fn payment_method(&self) -> Result<PaymentMethod, Problem> {
         on_account::payment_method(self.payment_method, self.card, self.billing.as_ref())
     }

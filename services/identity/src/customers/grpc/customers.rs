@@ -11,7 +11,7 @@ use hexcab_proto::{
     identity::v1::{self as pb, customer_service_server::CustomerService},
 };
 use hexcab_types::{
-    Billing, BillingField, Email,
+    ApiKeyId, Billing, BillingField, Email,
     id::{CustomerId, DeskId},
 };
 use tonic::{Request, Response, Status};
@@ -28,6 +28,7 @@ use crate::{
     },
     database::Database,
     fields::{optional, text},
+    operators::hooks::may_key_bill,
     status::Failure,
 };
 
@@ -52,6 +53,7 @@ impl CustomerApi {
     async fn payer(&self, orderer: Option<&pb::Orderer>) -> Result<Payer, CustomerFailure> {
         let orderer = required(orderer, "orderer")?;
         let named: Option<CustomerId> = optional_name(&orderer.customer, "customer")?;
+        let key: Option<ApiKeyId> = optional_name(&orderer.key, "key")?;
         let is_named = |id: &CustomerId| named.is_none_or(|named| named == *id);
         let (id, orderer) = if !orderer.desk_key.is_empty() {
             let found = self
@@ -85,13 +87,19 @@ impl CustomerApi {
             let found = self.store().active_voucher(id, wanted).await?;
             let voucher = found.ok_or(CustomerFailure::VoucherNotFound)?;
             (id, Orderer::Voucher(voucher))
-        } else if orderer.is_operator {
+        } else if orderer.is_operator || key.is_some() {
             (required(named, "customer")?, Orderer::Operator)
         } else {
             return self
                 .payer_of_member(orderer, required(named, "customer")?)
                 .await;
         };
+        // Before the customer is read, so that the key does not learn which ones exist.
+        if let Some(key) = key
+            && !may_key_bill(self.store.pg.pool(), key, id).await?
+        {
+            return Err(CustomerFailure::NotNamedByKey);
+        }
         let customer = self.store().customer(id).await?;
         Ok(Payer { customer, orderer })
     }

@@ -1,6 +1,6 @@
 //! Customers, with their numbers for the books.
 
-use hexcab_pg::{PgError, PgFailure, Tx, invalid_row, requests};
+use hexcab_pg::{PgError, PgFailure, Tx, invalid_row, requests, statement::column};
 use hexcab_proto::convert::FieldError;
 use hexcab_types::{CityId, RequestId, RequestKey, Timestamp, id::CustomerId};
 use sqlx::{PgConnection, PgExecutor, types::Json};
@@ -315,4 +315,18 @@ pub(super) fn check_cost_centre(
         return Err(FieldError::new(field, problem));
     }
     Ok(())
+}
+
+/// The first of these ids that no customer has.
+pub(crate) async fn first_unknown(
+    executor: impl PgExecutor<'_>,
+    ids: &[CustomerId],
+) -> Result<Option<CustomerId>, PgError> {
+    let unknown: Option<Uuid> = sqlx::query_scalar(
+        "SELECT id FROM unnest($1::uuid[]) AS id WHERE NOT EXISTS (SELECT FROM customers WHERE customer_id = id) LIMIT 1",
+    )
+    .bind(column(ids, |id| id.uuid()))
+    .fetch_optional(executor)
+    .await?;
+    Ok(unknown.map(Into::into))
 }

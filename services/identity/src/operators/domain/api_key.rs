@@ -1,12 +1,17 @@
 //! API keys: random secrets with a prefix, by which people and scanners recognise them in files.
 //!
-//! This service does not interpret the scopes of a key. The gateway does.
+//! The gateway interprets the scopes of a key. This service only knows which keys name customers.
 
-use hexcab_types::{ApiKeyId, OperatorId, Timestamp, id::FleetId};
+use hexcab_types::{
+    ApiKeyId, OperatorId, Timestamp,
+    id::{CustomerId, FleetId},
+};
 use sha2::{Digest as _, Sha256};
 
 /// How each secret begins. The gateway recognises keys by it.
 const PREFIX: &str = "hexcab_key_";
+/// Maximum number of customers that a key names.
+pub const CUSTOMERS_MAX: usize = 1_000;
 
 /// An API key without its secret.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -17,11 +22,19 @@ pub struct ApiKey {
     pub scopes: Vec<String>,
     /// The fleet to which it is limited; none for the house.
     pub fleet: Option<FleetId>,
+    /// The only customers that it may bill, if it is one that [`names_customers`].
+    pub customers: Vec<CustomerId>,
     pub created_by: OperatorId,
     pub created_at: Timestamp,
     /// When it was used last, up to a minute late.
     pub last_used_at: Option<Timestamp>,
     pub ended_at: Option<Timestamp>,
+}
+
+/// Whether a key is limited to named customers. One with `trips:write` bills all of them, and one of
+/// a partner fleet none, so a list would only mislead.
+pub fn names_customers(scopes: &[String], fleet: Option<&FleetId>) -> bool {
+    fleet.is_none() && scopes.iter().any(|scope| scope == "orders:write")
 }
 
 /// The secret of a key. It has no `Debug`, so that it gets into no log by mistake.

@@ -7,15 +7,19 @@ use hexcab_proto::{
     convert::{FieldError, name, optional_name, page, parsed, to_timestamp},
     identity::v1::{self as pb, api_key_service_server::ApiKeyService},
 };
-use hexcab_types::{RequestId, id::FleetId};
+use hexcab_types::{
+    RequestId,
+    id::{CustomerId, FleetId},
+};
 use tonic::{Request, Response, Status};
 use uuid::Uuid;
 
 use crate::{
+    customers::hooks::first_unknown_customer,
     database::Database,
     domain::line::Line,
     operators::{
-        domain::api_key::{ApiKey, KeySecret},
+        domain::api_key::{ApiKey, CUSTOMERS_MAX, KeySecret, names_customers},
         store::{OperatorStore, api_keys::NewKey},
     },
     status::Failure,
@@ -33,6 +37,32 @@ impl ApiKeyApi {
     fn store(&self) -> OperatorStore {
         OperatorStore::new(self.store.clone())
     }
+
+    /// Reads the customers for a key with these scopes, each once.
+    async fn customers(
+        &self,
+        names: &[String],
+        scopes: &[String],
+        fleet: Option<&FleetId>,
+    ) -> Result<Vec<CustomerId>, Status> {
+        let invalid = |problem: String| Err(FieldError::new("customers", problem).into());
+        if !names.is_empty() && !names_customers(scopes, fleet) {
+            return invalid("is only for a key of the host fleet with orders:write".to_owned());
+        }
+        if names.len() > CUSTOMERS_MAX {
+            return invalid(format!("can have at most {CUSTOMERS_MAX} entries"));
+        }
+        let ids: BTreeSet<CustomerId> = names
+            .iter()
+            .map(|customer| name(customer, "customers"))
+            .collect::<Result<_, _>>()?;
+        let ids = Vec::from_iter(ids);
+        let unknown = first_unknown_customer(self.store.pg.pool(), &ids).await;
+        match unknown.map_err(Failure::from)? {
+            Some(id) => invalid(format!("has {id}, which is not the id of a customer")),
+            None => Ok(ids),
+        }
+    }
 }
 
 #[tonic::async_trait]
@@ -44,12 +74,18 @@ impl ApiKeyService for ApiKeyApi {
         let request = request.into_inner();
         let secret = KeySecret::new(rand::random());
         let title: Line = parsed(&request.title, "title")?;
+        let scopes = scopes(request.scopes)?;
+        let fleet = optional_name(&request.fleet, "fleet")?;
+        let customers = self
+            .customers(&request.customers, &scopes, fleet.as_ref())
+            .await?;
         let new = NewKey {
             id: Uuid::now_v7().into(),
             request: parsed(&request.request_id, "request_id")?,
             title: title.to_string(),
-            scopes: scopes(request.scopes)?,
-            fleet: optional_name(&request.fleet, "fleet")?,
+            scopes,
+            fleet,
+            customers,
             secret_hash: secret.hash(),
             created_by: name(&request.created_by, "created_by")?,
             created_at: self.clock.now(),
@@ -88,6 +124,32 @@ impl ApiKeyService for ApiKeyApi {
         } else {
             Err(Failure::KeyNotFound.into())
         }
+    }
+
+    async fn set_api_key_customers(
+        &self,
+        request: Request<pb::SetApiKeyCustomersRequest>,
+    ) -> Result<Response<pb::SetApiKeyCustomersResponse>, Status> {
+        let request = request.get_ref();
+        // Setting the same list twice has the effect of once, so the id is only checked.
+        let _: RequestId = parsed(&request.request_id, "request_id")?;
+        let store = self.store();
+        let key = store
+            .open_key(name(&request.key, "key")?)
+            .await
+            .map_err(Failure::from)?
+            .ok_or(Failure::KeyNotFound)?;
+        let customers = self
+            .customers(&request.customers, &key.scopes, key.fleet.as_ref())
+            .await?;
+        let changed = store
+            .set_key_customers(key.id, &customers)
+            .await
+            .map_err(Failure::from)?
+            .ok_or(Failure::KeyNotFound)?;
+        Ok(Response::new(pb::SetApiKeyCustomersResponse {
+            key: Some(changed.into()),
+        }))
     }
 
     async fn find_api_key(
@@ -133,6 +195,7 @@ impl From<ApiKey> for pb::ApiKey {
             name: key.id.name(),
             title: key.title,
             scopes: key.scopes,
+            customers: key.customers.into_iter().map(CustomerId::name).collect(),
             created_by: key.created_by.name(),
             create_time: Some(to_timestamp(key.created_at)),
             last_use_time: key.last_used_at.map(to_timestamp),

@@ -2,9 +2,12 @@
 
 use std::time::Duration;
 
-use hexcab_pg::{PgError, push_page};
-use hexcab_types::{ApiKeyId, OperatorId, Page, PageToken, RequestId, Timestamp, id::FleetId};
-use sqlx::{FromRow as _, Postgres, QueryBuilder};
+use hexcab_pg::{PgError, named, push_page, statement::column};
+use hexcab_types::{
+    ApiKeyId, OperatorId, Page, PageToken, RequestId, Timestamp,
+    id::{CustomerId, FleetId},
+};
+use sqlx::{FromRow as _, PgExecutor, Postgres, QueryBuilder};
 use uuid::Uuid;
 
 use super::OperatorStore;
@@ -22,6 +25,7 @@ pub struct NewKey {
     pub scopes: Vec<String>,
     /// The fleet to which it is limited; none for the house.
     pub fleet: Option<FleetId>,
+    pub customers: Vec<CustomerId>,
     pub secret_hash: [u8; 32],
     pub created_by: OperatorId,
     pub created_at: Timestamp,
@@ -29,7 +33,7 @@ pub struct NewKey {
 
 macro_rules! columns {
     () => {
-        "key_id, title, scopes, fleet, created_by, create_time, last_use_time, end_time"
+        "key_id, title, scopes, fleet, customers, created_by, create_time, last_use_time, end_time"
     };
 }
 
@@ -39,6 +43,7 @@ struct KeyRow {
     title: String,
     scopes: Vec<String>,
     fleet: Option<String>,
+    customers: Vec<Uuid>,
     created_by: Uuid,
     create_time: Timestamp,
     last_use_time: Option<Timestamp>,
@@ -52,6 +57,7 @@ impl KeyRow {
             title: self.title,
             scopes: self.scopes,
             fleet: stored_or_house(self.fleet)?,
+            customers: self.customers.into_iter().map(Into::into).collect(),
             created_by: self.created_by.into(),
             created_at: self.create_time,
             last_used_at: self.last_use_time,
@@ -68,32 +74,41 @@ impl OperatorStore {
     /// [`PgError::RequestIdReused`] if the request was for another key, or the key was used.
     /// Otherwise the error of Postgres.
     pub async fn create_key(&self, new: &NewKey) -> Result<ApiKey, PgError> {
-        let row = self.db
-            .pg
-            .single_statement("identity.create_key", || {
-                sqlx::query(concat!(
-                    "INSERT INTO api_keys AS k (key_id, request_id, title, scopes, secret_hash, created_by, create_time, \
-                     fleet) VALUES ($1, $2, $3, $4, $5, $6, $7, $8) ON CONFLICT ON CONSTRAINT api_keys_request_once \
-                     DO UPDATE SET secret_hash = excluded.secret_hash \
-                     WHERE k.title = excluded.title AND k.scopes = excluded.scopes \
-                     AND k.fleet IS NOT DISTINCT FROM excluded.fleet AND k.created_by = excluded.created_by AND k.last_use_time IS NULL AND k.end_time IS NULL \
+        let insert = || {
+            named!(
+                query,
+                concat!(
+                    "INSERT INTO api_keys AS k (key_id, request_id, title, scopes, secret_hash, created_by, create_time, fleet, customers)
+                     VALUES ($key, $request, $title, $scopes, $secret_hash, $created_by, $created_at, $fleet, $customers)
+                     ON CONFLICT ON CONSTRAINT api_keys_request_once DO UPDATE SET secret_hash = excluded.secret_hash
+                     WHERE (k.title, k.scopes, k.fleet, k.customers, k.created_by)
+                           IS NOT DISTINCT FROM (excluded.title, excluded.scopes, excluded.fleet, excluded.customers, excluded.created_by)
+                       AND k.last_use_time IS NULL AND k.end_time IS NULL
                      RETURNING ",
                     columns!()
-                ))
-                .bind(new.id.uuid())
-                .bind(new.request.uuid())
-                .bind(&new.title)
-                .bind(&new.scopes)
-                .bind(new.secret_hash.as_slice())
-                .bind(new.created_by.uuid())
-                .bind(new.created_at)
-                .bind(new.fleet.as_ref().map(FleetId::as_str))
-            })
-            .await?.ok_or(PgError::RequestIdReused)?;
+                ),
+                key = new.id.uuid(),
+                request = new.request.uuid(),
+                title = &new.title,
+                scopes = &new.scopes,
+                secret_hash = new.secret_hash.as_slice(),
+                created_by = new.created_by.uuid(),
+                created_at = new.created_at,
+                fleet = new.fleet.as_ref().map(FleetId::as_str),
+                customers = column(&new.customers, |id| id.uuid()),
+            )
+        };
+        let row = self
+            .db
+            .pg
+            .single_statement("identity.create_key", insert)
+            .await?
+            .ok_or(PgError::RequestIdReused)?;
         KeyRow::from_row(&row)?.key()
     }
 
-    /// Finds the key with the hash of a secret, unless it has ended, and stores that it was used.
+    /// Finds the key with the hash of a secret, unless it has ended or is paused, and stores that
+    /// it was used.
     pub async fn find_key(
         &self,
         secret_hash: [u8; 32],
@@ -102,7 +117,7 @@ impl OperatorStore {
         let row: Option<KeyRow> = sqlx::query_as(concat!(
             "SELECT ",
             columns!(),
-            " FROM api_keys WHERE secret_hash = $1 AND end_time IS NULL"
+            " FROM api_keys WHERE secret_hash = $1 AND end_time IS NULL AND NOT EXISTS (SELECT FROM paused_access WHERE id = key_id)"
         ))
         .bind(secret_hash.as_slice())
         .fetch_optional(self.db.pg.pool())
@@ -143,6 +158,41 @@ impl OperatorStore {
         Ok((keys, next))
     }
 
+    /// Reads a key, unless it has ended.
+    pub async fn open_key(&self, id: ApiKeyId) -> Result<Option<ApiKey>, PgError> {
+        let row: Option<KeyRow> = sqlx::query_as(concat!(
+            "SELECT ",
+            columns!(),
+            " FROM api_keys WHERE key_id = $1 AND end_time IS NULL"
+        ))
+        .bind(id.uuid())
+        .fetch_optional(self.db.pg.pool())
+        .await?;
+        row.map(KeyRow::key).transpose()
+    }
+
+    /// Replaces the customers of a key. Returns none if the key has ended.
+    pub async fn set_key_customers(
+        &self,
+        id: ApiKeyId,
+        customers: &[CustomerId],
+    ) -> Result<Option<ApiKey>, PgError> {
+        let update = || {
+            sqlx::query(concat!(
+                "UPDATE api_keys SET customers = $2 WHERE key_id = $1 AND end_time IS NULL RETURNING ",
+                columns!()
+            ))
+            .bind(id.uuid())
+            .bind(column(customers, |id| id.uuid()))
+        };
+        let row = self
+            .db
+            .pg
+            .single_statement("identity.set_key_customers", update)
+            .await?;
+        row.map(|row| KeyRow::from_row(&row)?.key()).transpose()
+    }
+
     /// Ends a key. Returns whether it exists.
     pub async fn end_key(&self, id: ApiKeyId, now: Timestamp) -> Result<bool, PgError> {
         self.db
@@ -162,4 +212,19 @@ impl OperatorStore {
                 .await?,
         )
     }
+}
+
+/// Whether a key that has not ended names this customer.
+pub(crate) async fn may_key_bill(
+    executor: impl PgExecutor<'_>,
+    key: ApiKeyId,
+    customer: CustomerId,
+) -> Result<bool, sqlx::Error> {
+    sqlx::query_scalar(
+        "SELECT EXISTS (SELECT FROM api_keys WHERE key_id = $1 AND end_time IS NULL AND $2 = ANY (customers))",
+    )
+    .bind(key.uuid())
+    .bind(customer.uuid())
+    .fetch_one(executor)
+    .await
 }

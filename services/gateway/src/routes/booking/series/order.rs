@@ -14,13 +14,13 @@ use crate::{
     callers::audit::ActionDetails,
     rest::{
         Shared,
-        input::{Body, Operator, RequiredKey, Rider},
+        input::{Body, LoggedIn, Operator, RequiredKey, Rider},
         output::Created,
     },
     views::trip::{OperatorTripView, TripView},
     workflows::{
         on_account::OrderedBy,
-        phone_rider::{PhoneRider, caller_phone, for_operator, rider_of},
+        phone_rider::{PhoneRider, caller_phone, for_operator, require_payment, rider_of},
         series::booking::{BookedSeries, SeriesOrder, booked, first_quote, verified_quotes},
         trip_payment,
     },
@@ -72,10 +72,12 @@ pub struct PhoneSeriesOrder {
 pub async fn book_for_caller(
     State(gateway): Shared,
     Operator(operator): Operator,
+    LoggedIn(login): LoggedIn,
     key: RequiredKey,
     details: ActionDetails,
     Body(body): Body<PhoneSeriesOrder>,
 ) -> Result<Created<BookedSeries<OperatorTripView>>, Problem> {
+    require_payment(&login, body.series.names_payment(), "series.payment_method")?;
     let quotes = verified_quotes(&gateway, &body.series).await?;
     let first = first_quote(&quotes)?;
     let id = key.id()?;
@@ -86,7 +88,7 @@ pub async fn book_for_caller(
     let card = body.series.card;
     let method = body.series.payment_method()?;
     let mut there = body.series.way_there(&gateway, first, method)?;
-    let rider = rider_of(&gateway, &caller, first, None, &id.to_string()).await?;
+    let rider = rider_of(&gateway, &caller, first, &login, &id.to_string()).await?;
     there.rider = rider.name();
     there.booked_by = operator.name();
     let checked = trip_payment::check(&gateway, rider, method, card, first).await;
@@ -94,7 +96,7 @@ pub async fn book_for_caller(
     let booked = booked(
         &gateway,
         id,
-        OrderedBy::Operator(None),
+        OrderedBy::office(&login),
         body.series,
         &quotes,
         there,
