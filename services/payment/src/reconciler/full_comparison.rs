@@ -38,8 +38,11 @@ impl Reconciler {
         tally: &mut RunCounts,
     ) -> Result<(), ReconcileError> {
         let now = self.clock.now();
+        // A restore has lost the comparisons since its backup, too. One that covers them is enough,
+        // because its mismatches are compared again whatever their age.
+        let backup = self.runs.oldest_uncompared_backup().await?;
         let within = TimeRange {
-            from: now - self.window(),
+            from: backup.map_or(now, |backup| backup.min(now)) - self.window(),
             // Payments that are created while the lists are read are left for the next comparison.
             until: now + std::time::Duration::from_secs(1),
         };

@@ -145,6 +145,16 @@ impl Runs {
             .await?)
     }
 
+    /// The time of the oldest restored backup after whose restore no comparison has succeeded.
+    pub async fn oldest_uncompared_backup(&self) -> Result<Option<Timestamp>, PgError> {
+        Ok(sqlx::query_scalar(
+            "SELECT min(backup_time) FROM restores WHERE NOT EXISTS (
+                 SELECT FROM reconciliations WHERE started_at > restore_time AND ended_at IS NOT NULL AND error IS NULL)",
+        )
+        .fetch_one(self.pg.pool())
+        .await?)
+    }
+
     /// Whether any process started a comparison within this time.
     pub async fn began_within(&self, time: Duration) -> Result<bool, PgError> {
         Ok(sqlx::query_scalar(

@@ -5,7 +5,10 @@ use hexcab_payment::reconciler::mismatches::ResolveRequest;
 use hexcab_types::{Currency, Money};
 use uuid::Uuid;
 
-use crate::rig::{Ride, Rig, migrated_database, refund_terms, request_key};
+use crate::{
+    reconcile::without_triggers,
+    rig::{Ride, Rig, migrated_database, refund_terms, request_key},
+};
 
 /// The backup is older than the first event of every trip, as it is for a pre-booking.
 async fn restore(lost: Rig) -> Rig {
@@ -140,4 +143,21 @@ async fn an_adopted_payment_is_in_the_ledger_once_even_if_its_trip_returns() {
         "its refund now belongs to the trip"
     );
     assert_processor_and_ledger_have(&rig, 3_500).await;
+}
+
+#[tokio::test]
+async fn the_first_comparison_reaches_back_to_the_backup_whatever_the_window() {
+    let lost = Rig::start().await;
+    drive(&lost, &Ride::new(), 3_000).await;
+    let age = "UPDATE payment_intents SET created_at = now() - interval '20 days'";
+    without_triggers(&lost.sandbox.pg, age).await;
+    let rig = restore(lost).await;
+    sqlx::query("UPDATE restores SET backup_time = now() - interval '21 days'")
+        .execute(rig.pg.pool())
+        .await
+        .unwrap();
+    let first = rig.reconcile().await;
+    assert_eq!((first.tally.payments, first.open), (1, 1));
+    let second = rig.reconcile().await;
+    assert_eq!((second.tally.payments, second.open), (0, 1));
 }
