@@ -170,6 +170,8 @@ pub async fn bring_back_a_city_whose_machine_was_lost() {
         listed.contains(&trip) && !listed.contains(&paid_trip),
         "{listed}"
     );
+    let (exit, output) = city.hexcab(&["paused", "resume", "all"]).await;
+    assert!(exit == 0 && output.contains("payouts:"), "{output}");
     let waiting_rider = again(&waiting_rider).await;
     let waiting = waiting_rider.trip(&waiting_trip).await.ok();
     // On a slow machine, its search has ended before the backup.

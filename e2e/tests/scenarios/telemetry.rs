@@ -23,9 +23,10 @@ const SERVICES: [(&str, &str); 8] = [
 ];
 
 /// Metrics that are emitted only after an error, for rare events or with some settings.
-const RARE: [&str; 24] = [
+const RARE: [&str; 25] = [
     "hexcab.load.refused",
     "hexcab.backup.age",
+    "hexcab.backup.damaged",
     "hexcab.certificate.left",
     "hexcab.dispatch.suggestions",
     "hexcab.dispatch.suggestions.ended",

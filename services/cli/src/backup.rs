@@ -7,19 +7,22 @@
 //! - [`take`] makes a backup: [`snapshot`] lets all dumps show the databases at the same moment.
 //! - [`restore`] writes it into a new folder or server, and [`continuation`] changes what must not
 //!   simply continue where the backup ends, such as the numbers of receipts.
+//! - [`access`] keeps a restore from bringing withdrawn access back.
 //! - [`fleet_server`] puts a restored city in the place of that of a fleet's server.
 //! - `archive` has what happened on that server between two backups.
 //! - `failure` remembers a failed backup of that server.
 //! - `practice` restores a backup into a temporary place, and `drill` does so monthly on a server.
 //! - `open_trips` marks the trips that a restore puts in doubt.
+//! - [`integrity`] finds the kept backups that are damaged.
 //! - [`retention`] decides which old backups are deleted. [`installation`] makes sure that they are
 //!   of the same city.
-//! - [`server`] runs PostgreSQL's own programs, which copy the data.
+//! - [`server`] runs PostgreSQL's own programs, which copy the data. `stopped` starts the
+//!   PostgreSQL of a city that does not run.
 //!
 //! Invariants: a backup has its final name only when all of it was read again and is on the disk.
 //! Only the owner of its files can read them. A restore never replaces data unless it was told to.
 
-pub(crate) mod access;
+pub mod access;
 pub(crate) mod archive;
 pub mod continuation;
 pub(crate) mod drill;
@@ -27,6 +30,7 @@ pub(crate) mod failure;
 pub mod files;
 pub mod fleet_server;
 pub mod installation;
+pub mod integrity;
 pub mod manifest;
 pub(crate) mod named_files;
 mod open_trips;
@@ -35,6 +39,7 @@ pub mod restore;
 pub mod retention;
 pub mod server;
 pub mod snapshot;
+pub(crate) mod stopped;
 pub mod take;
 pub(crate) mod work_folder;
 

@@ -1,97 +1,101 @@
-//! A restore brings back every access that was withdrawn after the backup, and nothing says which
-//! that was. So operators are signed out, and the owner gets a list to confirm.
+//! Keeps a restore from bringing back access that was withdrawn after the backup.
+//!
+//! A backup cannot say what that was. So every restore first assumes the worst: it ends all
+//! sessions, and [`paused`] pauses everything else that can read data or move money. If the data
+//! that it replaces is readable, [`former`] then repeats its withdrawals, and resumes the rest.
+//! Otherwise the owner does, with `hexcab paused`. The services enforce the pause.
+//!
+//! The backup can be of any release, and is not migrated yet. So each statement names the table that
+//! it needs, and reads later columns through `to_jsonb`.
+
+pub mod former;
+pub mod paused;
+
+use std::path::Path;
 
 use anyhow::Context as _;
 use sqlx::Connection as _;
 
 use super::{
+    files,
+    manifest::Manifest,
     open_trips,
     server::{Server, has_table},
 };
 
 /// The checklist in the directory of a restored city.
 pub const CHECKLIST_FILE: &str = "after-restore.txt";
+/// `hexcab paused` lists all of them.
+const LISTED_OF_A_KIND_MAX: usize = 20;
 
-/// Each statement with the table that it needs, which the backup of an earlier release can lack.
-const SIGN_OUT: [(&str, &str); 2] = [
+/// What people can get again by themselves, as database, table and statement.
+const SIGN_OUT: [(&str, &str, &str); 4] = [
+    ("identity", "sessions", "DELETE FROM sessions"),
     (
-        "sessions",
-        "DELETE FROM sessions s USING accounts a WHERE a.account_id = s.account_id AND a.role = 'OPERATOR'",
+        "identity",
+        "codes",
+        "UPDATE codes SET expire_time = now() WHERE expire_time > now()",
     ),
-    // An invitation that was used or withdrawn since would work again.
     (
+        "identity",
         "operator_links",
         "DELETE FROM operator_links WHERE set_up_id IS NULL",
     ),
-];
-
-const ACCESS: [(&str, &str); 4] = [
-    (
-        "operators",
-        "SELECT 'operator', email FROM accounts WHERE role = 'OPERATOR' ORDER BY email",
-    ),
-    (
-        "api_keys",
-        "SELECT 'API key', title FROM api_keys WHERE end_time IS NULL ORDER BY title",
-    ),
-    (
-        "customer_desks",
-        "SELECT 'desk', title FROM customer_desks ORDER BY title",
-    ),
-    (
-        "position_keys",
-        "SELECT 'tracker key', title FROM position_keys WHERE end_time IS NULL ORDER BY title",
-    ),
+    // A lost phone would get push notifications. An app adds its device again after a sign-in.
+    ("notification", "devices", "DELETE FROM devices"),
 ];
 
 const LOST: &str = "\
 These are lost if they are newer than the backup:
   pre-bookings, and their edits and cancellations; those callers still expect a car
   rides in cash, at the terminal and on account, with their receipts and invoices
-  card payments and refunds; `hexcab reconcile` lists and adopts them
-  suspensions of drivers, their new bank accounts, changed passwords and revoked vouchers";
+  card payments and refunds; `hexcab reconcile` lists and adopts them";
 
+/// Ends the sessions and pauses the access in one database of this backup.
+///
 /// # Errors
-/// Fails when the database of identity refuses a change.
-pub async fn sign_out_operators(server: &Server) -> anyhow::Result<()> {
-    let mut identity = server.connect("identity").await?;
-    for (table, statement) in SIGN_OUT {
-        if has_table(&mut identity, table).await? {
+/// Fails when the database refuses a change.
+pub async fn lock(server: &Server, database: &str, manifest: &Manifest) -> anyhow::Result<()> {
+    // A cell with a name has no sessions, and repeats identity's events about their devices.
+    let has_sessions = manifest.databases.iter().any(|name| name == "identity");
+    let mut connection = server.connect(database).await?;
+    let mut transaction = connection.begin().await?;
+    for (owner, table, statement) in SIGN_OUT {
+        if has_sessions && owner == database && has_table(&mut transaction, table).await? {
             sqlx::query(statement)
-                .execute(&mut identity)
+                .execute(&mut *transaction)
                 .await
-                .context("cannot end the sessions of operators")?;
+                .with_context(|| format!("cannot end the restored {table}"))?;
         }
     }
-    Ok(identity.close().await?)
+    paused::pause_all(&mut transaction, database).await?;
+    transaction.commit().await?;
+    Ok(connection.close().await?)
 }
 
 /// What the owner has to confirm, and what may be lost.
 ///
 /// # Errors
-/// Fails when the database of identity does not answer.
+/// Fails when a database does not answer.
 pub async fn checklist(server: &Server) -> anyhow::Result<String> {
-    let mut lines = Vec::new();
-    if server.databases().await?.contains(&"identity") {
-        let mut identity = server.connect("identity").await?;
-        for (table, query) in ACCESS {
-            if has_table(&mut identity, table).await? {
-                let rows: Vec<(String, String)> =
-                    sqlx::query_as(query).fetch_all(&mut identity).await?;
-                lines.extend(
-                    rows.iter()
-                        .map(|(kind, name)| format!("  {kind} {name:?}\n")),
-                );
-            }
-        }
-        identity.close().await?;
-    }
+    let paused = paused::list(server).await?;
     let trips = open_trips::list(server).await?;
-    if lines.is_empty() {
+    if paused.is_empty() {
         return Ok(trips + LOST);
     }
     Ok(format!(
-        "Operators are signed out. These have access; remove again what you removed after the backup:\n{}{trips}{LOST}",
-        lines.concat()
+        "These are paused, because they may have been withdrawn or changed after the backup. Rides from the apps go on.\n\
+         {}{}\n{trips}{LOST}",
+        paused::describe(&paused, LISTED_OF_A_KIND_MAX),
+        paused::HOW_TO_RESUME
     ))
+}
+
+/// # Errors
+/// Fails when the file cannot be written.
+pub fn write_checklist(folder: &Path, checklist: &str) -> anyhow::Result<()> {
+    let file = folder.join(CHECKLIST_FILE);
+    std::fs::write(&file, format!("{checklist}\n"))
+        .with_context(|| format!("cannot write {}", file.display()))?;
+    files::make_private(&file)
 }

@@ -7,8 +7,8 @@
 //!   hexcab-TIME/   keys, town and options after each change: a backup without dumps
 //!   password       that of the cluster
 //!   range.json     the times that can be restored
-//!   whole-from     the time since which the log has no gap
-//!   damage.json    only while a part cannot be read back
+//!   whole-from     the time since which archiving was not interrupted
+//!   damage.json    only while a part is missing or cannot be read back
 //! ```
 //!
 //! [`Archiver`] writes it while the city runs. [`recovery`] turns it into an ordinary backup, so
@@ -18,6 +18,7 @@
 
 mod archiver;
 mod city_files;
+mod continuity;
 mod pgbackrest;
 pub mod recovery;
 #[cfg(test)]
@@ -153,6 +154,27 @@ impl Archive {
                 backup.time < archive.range.until && archive.files_at(None).is_ok()
             })
         }))
+    }
+
+    /// What is missing, and what the last verification has found. It reads no checksums.
+    pub fn known_damage(&self) -> BTreeSet<String> {
+        let mut parts = self.missing_parts();
+        parts.extend(
+            Damage::read(&self.folder)
+                .into_iter()
+                .flat_map(|it| it.parts),
+        );
+        parts
+    }
+
+    fn missing_parts(&self) -> BTreeSet<String> {
+        let find = || continuity::find_missing(&self.folder.join(REPOSITORY));
+        // A running city can add segments or delete expired ones while they are listed.
+        if find().is_empty() {
+            BTreeSet::new()
+        } else {
+            find()
+        }
     }
 
     fn manifest(&self) -> anyhow::Result<Manifest> {

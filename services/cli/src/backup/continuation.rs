@@ -24,6 +24,7 @@ const ADD_LOGS: &str =
 const ACCOUNTS: &str = "SELECT lower(role) || 's/' || account_id FROM accounts";
 
 /// Changes what must not continue where the backup ends, and prints what the owner has to check.
+/// [`access::lock`] must have run.
 ///
 /// # Errors
 /// Fails when a database refuses a change.
@@ -43,9 +44,6 @@ pub async fn prepare(server: &Server, manifest: &Manifest) -> anyhow::Result<()>
     }
     if has("trip") {
         open_trips::mark(server).await?;
-    }
-    if has("identity") {
-        access::sign_out_operators(server).await?;
     }
     if has("payment") {
         begin_number_series(server, manifest, now).await?;

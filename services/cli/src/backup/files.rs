@@ -154,7 +154,7 @@ fn add_sums(
     Ok(())
 }
 
-fn sum(path: &Path) -> anyhow::Result<FileSum> {
+pub(super) fn sum(path: &Path) -> anyhow::Result<FileSum> {
     let cannot_read = || format!("cannot read {}", path.display());
     let mut file = File::open(path).with_context(cannot_read)?;
     let mut hash = Sha256::new();

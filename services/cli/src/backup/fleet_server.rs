@@ -14,7 +14,7 @@ use hexcab_chassis::Clock;
 use hexcab_stack::{folder, options_file::OptionsFile, stop::Stop, terminal};
 use hexcab_types::Timestamp;
 
-use super::{files, manifest::Manifest, restore::CITY};
+use super::{access::former, files, manifest::Manifest, restore::CITY, stopped};
 use crate::{
     server::{Account, Layout, SERVICE, by_hand, systemctl},
     supervision,
@@ -81,6 +81,15 @@ pub(crate) async fn restore_copy(
         systemctl(&["stop", SERVICE])?;
     }
     ensure_stopped(layout)?;
+    if stopped::is_stopped(&layout.data()) {
+        // Only after the stop, because access can be withdrawn until then.
+        let mut command = supervision::as_user(account, supervision::THIS_PROGRAM);
+        command.args(["paused", "carry-over"]).arg(layout.data());
+        command.arg("--dir").arg(&restored);
+        if let Err(error) = supervision::output(command).await {
+            terminal::warn(former::unusable(&error).trim_end());
+        }
+    }
     if let Some(aside) = exchange(layout, &restored)? {
         terminal::step(format_args!(
             "the former data is in {}; delete it when you no longer need it",

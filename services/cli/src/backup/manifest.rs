@@ -2,6 +2,7 @@
 
 use std::{
     collections::BTreeMap,
+    io::ErrorKind,
     path::{Path, PathBuf},
 };
 
@@ -120,22 +121,36 @@ impl Manifest {
             backup.display(),
             manifest.hexcab
         );
-        let found = files::sums(backup)?;
-        for (name, expected) in &manifest.files {
-            match found.get(name) {
-                Some(sum) if sum == expected => {}
-                Some(_) => bail!(
-                    "{} has changed since the backup was made; use another copy of the backup",
-                    backup.join(name).display()
-                ),
-                None => bail!(
-                    "{} is missing; use another copy of the backup",
-                    backup.join(name).display()
-                ),
-            }
-        }
+        manifest.check_sums(backup)?;
         Ok(manifest)
     }
+
+    pub(super) fn check_sums(&self, backup: &Path) -> anyhow::Result<()> {
+        self.check_sizes(backup)?;
+        for (name, expected) in &self.files {
+            let file = backup.join(name);
+            ensure!(files::sum(&file)? == *expected, changed(&file));
+        }
+        Ok(())
+    }
+
+    pub(super) fn check_sizes(&self, backup: &Path) -> anyhow::Result<()> {
+        for (name, expected) in &self.files {
+            let file = backup.join(name);
+            let found = match file.metadata() {
+                Err(error) if error.kind() == ErrorKind::NotFound => {
+                    bail!("{} is missing", file.display())
+                }
+                found => found.with_context(|| format!("cannot read {}", file.display()))?,
+            };
+            ensure!(found.len() == expected.bytes, changed(&file));
+        }
+        Ok(())
+    }
+}
+
+fn changed(file: &Path) -> String {
+    format!("{} has changed since the backup was made", file.display())
 }
 
 pub fn name(time: Timestamp) -> String {

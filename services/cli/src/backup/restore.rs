@@ -9,6 +9,7 @@ use hexcab_stack::{
     options_file::{OPTIONS_FILE, OptionsFile},
     services::Service,
     stop::Stop,
+    terminal,
 };
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
@@ -52,10 +53,7 @@ pub async fn into_folder(
         })
         .await;
     postgres.stop().await;
-    let checklist = folder.join(access::CHECKLIST_FILE);
-    std::fs::write(&checklist, restored? + "\n")
-        .with_context(|| format!("cannot write {}", checklist.display()))?;
-    files::make_private(&checklist)?;
+    access::write_checklist(&folder, &restored?)?;
     for name in [KEYS, CHANGED_RULES] {
         if backup.join(name).is_dir() {
             files::copy(&backup.join(name), &folder.join(name))?;
@@ -113,7 +111,7 @@ pub async fn into_server(
     continuation::prepare(server, manifest).await
 }
 
-/// Restores the databases exactly as they were.
+/// Restores the databases as they were, except for the access in them.
 pub(super) async fn load(
     backup: &Path,
     manifest: &Manifest,
@@ -159,33 +157,47 @@ pub(super) async fn load(
             .with_context(|| format!("cannot create the role {role}"))?;
     }
     // With `replace`, what is there stays until all databases are restored beside it.
-    let beside = |database: &str| {
-        (replace && existing.contains(&database)).then(|| format!("{database}_restored"))
+    let target = if replace {
+        server.staged()
+    } else {
+        server.clone()
     };
-    for database in &databases {
-        let beside = beside(database);
-        let target = beside.as_deref().unwrap_or(database);
-        if beside.is_some() {
-            // An earlier attempt may have left it.
-            let delete = format!("DROP DATABASE IF EXISTS {target} WITH (FORCE)");
-            change(&mut admin, delete).await?;
+    if replace {
+        // An earlier attempt may have left them.
+        for database in target.databases().await? {
+            drop_database(&mut admin, &target.name(database)).await?;
         }
-        if beside.is_some() || !existing.contains(database) {
-            change(&mut admin, format!("CREATE DATABASE {target}")).await?;
-        }
-        let dump = backup.join(format!("{database}.dump"));
-        restore_dump(server, &dump.display().to_string(), target)
-            .await
-            .with_context(|| format!("cannot restore the database {database}"))?;
     }
     for database in &databases {
-        if let Some(restored) = beside(database) {
-            change(&mut admin, format!("DROP DATABASE {database} WITH (FORCE)")).await?;
-            let rename = format!("ALTER DATABASE {restored} RENAME TO {database}");
+        if replace || !existing.contains(database) {
+            let create = format!("CREATE DATABASE {}", target.name(database));
+            change(&mut admin, create).await?;
+        }
+        let dump = backup.join(format!("{database}.dump"));
+        restore_dump(&target, &dump.display().to_string(), database)
+            .await
+            .with_context(|| format!("cannot restore the database {database}"))?;
+        // Immediately, or a retry with `replace` would take this copy for data that knows better.
+        access::lock(&target, database, manifest).await?;
+    }
+    if replace {
+        terminal::warn(access::former::carry_over(server, &target).await.trim_end());
+        for database in &databases {
+            drop_database(&mut admin, database).await?;
+            let staged = target.name(database);
+            let rename = format!("ALTER DATABASE {staged} RENAME TO {database}");
             change(&mut admin, rename).await?;
         }
     }
     Ok(admin.close().await?)
+}
+
+async fn drop_database(admin: &mut PgConnection, name: &str) -> anyhow::Result<()> {
+    change(
+        admin,
+        format!("DROP DATABASE IF EXISTS {name} WITH (FORCE)"),
+    )
+    .await
 }
 
 /// Restores a dump into an empty database.

@@ -17,6 +17,10 @@ pub fn is_kept_after_upgrade(backup: Timestamp, now: Timestamp) -> bool {
     now - backup <= KEPT_AFTER_UPGRADE
 }
 
+pub fn is_too_old(backup: Timestamp, now: Timestamp, keep_days: u32) -> bool {
+    now - backup > TimeDelta::days(keep_days.into())
+}
+
 /// Returns the backups that are deleted: those older than `keep_days`, and all but the newest of
 /// each day if they are older than [`ALL_KEPT_FOR`]. The newest backup always stays, however old it
 /// is.
@@ -29,8 +33,7 @@ pub fn expired(backups: &[Timestamp], now: Timestamp, keep_days: u32) -> Vec<Tim
         let age = now - time;
         let is_newest_of_day = days_kept.insert(time.with_timezone(&Utc).date_naive());
         let is_recent = age <= ALL_KEPT_FOR;
-        let is_too_old = age > TimeDelta::days(keep_days.into());
-        if position > 0 && (is_too_old || !(is_recent || is_newest_of_day)) {
+        if position > 0 && (is_too_old(time, now, keep_days) || !(is_recent || is_newest_of_day)) {
             expired.push(time);
         }
     }

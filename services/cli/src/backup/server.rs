@@ -28,6 +28,8 @@ pub struct Server {
     url: Url,
     /// The major version, such as 17.
     major: u32,
+    /// What the names of the services' databases end with.
+    suffix: &'static str,
 }
 
 impl Server {
@@ -37,11 +39,15 @@ impl Server {
     /// # Errors
     /// Fails when the URL is invalid or the server does not answer.
     pub async fn open(url: &str) -> anyhow::Result<Self> {
-        let url: Url = url.parse().context(
+        let url: Url = hexcab_pg::verified_url(url).parse().context(
             "the URL of the server is invalid; write postgres://user:password@host:port, and in the password \
              write / ? # @ % as %2F %3F %23 %40 %25",
         )?;
-        let mut server = Self { url, major: 0 };
+        let mut server = Self {
+            url,
+            major: 0,
+            suffix: "",
+        };
         let mut connection = server.connect("postgres").await?;
         let version: i32 =
             sqlx::query_scalar("SELECT current_setting('server_version_num')::integer")
@@ -49,6 +55,25 @@ impl Server {
                 .await?;
         server.major = u32::try_from(version / 10_000)?;
         Ok(server)
+    }
+
+    /// The same server with a second set of databases, into which a backup is restored while the
+    /// first one is still there.
+    pub(super) fn staged(&self) -> Self {
+        Self {
+            suffix: "_restored",
+            ..self.clone()
+        }
+    }
+
+    /// What the server calls this database.
+    pub(super) fn name(&self, database: &str) -> String {
+        let suffix = if database == "postgres" {
+            ""
+        } else {
+            self.suffix
+        };
+        format!("{database}{suffix}")
     }
 
     /// The URL of the server, with the password and the parameters.
@@ -59,7 +84,7 @@ impl Server {
     /// The URL of a database, with the password.
     pub fn database(&self, name: &str) -> Url {
         let mut url = self.url.clone();
-        url.set_path(&format!("/{name}"));
+        url.set_path(&format!("/{}", self.name(name)));
         url
     }
 
@@ -91,7 +116,7 @@ impl Server {
         Ok(Service::ALL
             .into_iter()
             .filter_map(Service::database)
-            .filter(|name| existing.iter().any(|other| other == name))
+            .filter(|name| existing.contains(&self.name(name)))
             .collect())
     }
 

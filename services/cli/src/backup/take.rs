@@ -22,6 +22,7 @@ use super::{
     archive::Verified,
     files,
     installation::Installation,
+    integrity::{self, Depth},
     manifest::{self, CityStart, FILE, Manifest},
     named_files, retention,
     server::{Server, has_table},
@@ -42,6 +43,10 @@ const NAME_LATER_MAX: TimeDelta = TimeDelta::minutes(1);
 /// The roles of services. Dumps mention them, but do not create them.
 const ROLES: &str =
     "SELECT rolname::text FROM pg_roles WHERE rolname LIKE 'hexcab\\_%' ORDER BY rolname";
+
+/// The services can be of an earlier release.
+const HAS_DAMAGED_BACKUPS: &str = "SELECT EXISTS (SELECT FROM pg_attribute
+    WHERE attrelid = to_regclass('backups') AND attname = 'damaged_backups')";
 
 /// What a backup contains besides the databases.
 #[derive(Debug, Clone, Default)]
@@ -269,6 +274,30 @@ async fn record(server: &Server, manifest: &Manifest) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Stores how many kept backups were damaged when this one was made, for an alert.
+pub(crate) async fn record_damaged(
+    server: &Server,
+    manifest: &Manifest,
+    count: usize,
+) -> anyhow::Result<()> {
+    if !manifest.databases.iter().any(|name| name == "payment") {
+        return Ok(());
+    }
+    let mut payment = server.connect("payment").await?;
+    let has_column: bool = sqlx::query_scalar(HAS_DAMAGED_BACKUPS)
+        .fetch_one(&mut payment)
+        .await?;
+    if has_column {
+        sqlx::query("UPDATE backups SET damaged_backups = $2 WHERE backup_time = $1")
+            .bind(manifest.time)
+            .bind(i32::try_from(count)?)
+            .execute(&mut payment)
+            .await
+            .context("cannot store the number of damaged backups in the database payment")?;
+    }
+    Ok(payment.close().await?)
+}
+
 /// Deletes the backups that [`retention`] does not keep. Returns how many there are afterwards, and
 /// how many were deleted. Only backups of the same installation as `newest` count, because several
 /// cities can use the folder.
@@ -291,16 +320,15 @@ pub fn delete_expired(
         retention::is_kept_after_upgrade(time, now)
             && Manifest::read(backup).is_ok_and(|manifest| manifest.is_before_upgrade)
     };
-    let mut times: Vec<_> = backups
+    let (damaged, whole): (Vec<_>, Vec<_>) = backups
         .iter()
         .filter(|(time, backup)| !is_held(*time, backup))
-        .map(|(time, _)| *time)
-        .collect();
+        .partition(|(_, backup)| integrity::damage(backup, Depth::Sizes).is_some());
+    let times: Vec<Timestamp> = whole.iter().map(|(time, _)| *time).collect();
     let mut expired = retention::expired(&times, now, keep_days);
-    while let Some(damaged) = find_damaged_successor(folder, &times, &expired) {
-        times.retain(|time| *time != damaged);
-        expired = retention::expired(&times, now, keep_days);
-    }
+    // A damaged backup replaces no other one, and its remaining files can still help.
+    let damaged = damaged.iter().map(|(time, _)| *time);
+    expired.extend(damaged.filter(|time| retention::is_too_old(*time, now, keep_days)));
     for (time, backup) in &backups {
         if expired.contains(time) {
             std::fs::remove_dir_all(backup)
@@ -308,26 +336,6 @@ pub fn delete_expired(
         }
     }
     Ok((backups.len() - expired.len(), expired.len()))
-}
-
-/// Reads each backup for which others of its day would be deleted. `times` is in ascending order.
-fn find_damaged_successor(
-    folder: &Path,
-    times: &[Timestamp],
-    expired: &[Timestamp],
-) -> Option<Timestamp> {
-    times
-        .chunk_by(|a, b| a.date_naive() == b.date_naive())
-        .filter_map(<[Timestamp]>::split_last)
-        .filter(|(newest, others)| {
-            !expired.contains(newest) && others.iter().any(|other| expired.contains(other))
-        })
-        .map(|(newest, _)| *newest)
-        .find(|newest| {
-            Manifest::open(&folder.join(manifest::name(*newest)))
-                .inspect_err(|error| terminal::warn(format_args!("{error:#}")))
-                .is_err()
-        })
 }
 
 /// Deletes the backups of earlier days that this archive can restore, too. Returns their number.
@@ -413,7 +421,9 @@ mod tests {
 
         let newest = write_backup(folder.path(), 0, Timestamp::UNIX_EPOCH);
         delete_expired(folder.path(), &newest, 14).unwrap();
-        assert!(path(&intact).exists() && !path(&older).exists());
+        assert!(path(&intact).exists() && backup.exists() && !path(&older).exists());
+        delete_expired(folder.path(), &newest, 1).unwrap();
+        assert!(!backup.exists());
     }
 
     #[test]

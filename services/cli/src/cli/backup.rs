@@ -37,7 +37,7 @@ pub struct BackupArguments {
     /// Keep this backup for at least 30 days; `hexcab upgrade` uses this
     #[arg(long, hide = true)]
     pub before_upgrade: bool,
-    /// Only list the backups
+    /// Only list the backups, and which of them are damaged
     #[arg(long, conflicts_with_all = ["postgres", "dir"])]
     pub list: bool,
 }
@@ -71,11 +71,12 @@ pub struct RestoreArguments {
     #[arg(long, value_name = "URL", requires = "postgres")]
     pub identity: Option<String>,
     /// Replace the data that is there, when the new data is complete; the disk needs room for both.
-    /// A fleet's server keeps the former data in another directory; with --postgres it is deleted
+    /// Access that was withdrawn in it stays withdrawn. A fleet's server keeps the former data in
+    /// another directory; with --postgres it is deleted
     #[arg(long, conflicts_with = "dir")]
     pub replace: bool,
-    /// Only practise: restore into a temporary directory in TMPDIR or /var/tmp, check the data, and
-    /// delete it. No service starts, so nobody is called, charged or written to
+    /// Only practise: verify all backups, restore into a temporary directory in TMPDIR or /var/tmp,
+    /// check the data, and delete it. No service starts, so nobody is called, charged or written to
     #[arg(long, group = "target", conflicts_with = "replace")]
     pub check: bool,
 }

@@ -2,6 +2,7 @@
 
 pub mod backup;
 pub mod broker;
+pub mod paused;
 pub mod postgres;
 pub mod recovered;
 pub mod restore;

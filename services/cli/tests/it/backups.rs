@@ -256,24 +256,3 @@ async fn a_cell_continues_the_messages_of_the_common_accounts(
         .unwrap();
     assert_eq!(logs, [("riders/1".to_owned(), 200)]);
 }
-
-#[tokio::test]
-async fn a_restore_signs_out_operators_but_not_riders() {
-    let folder = tempfile::tempdir().unwrap();
-    let database = start(folder.path(), &mut Ports::default()).await;
-    let mut identity = connect(&database, "identity").await;
-    let tables = "CREATE TABLE accounts (account_id, role) AS VALUES (1, 'OPERATOR'), (2, 'RIDER');
-        CREATE TABLE sessions (account_id) AS VALUES (1), (2)";
-    sqlx::raw_sql(tables).execute(&mut identity).await.unwrap();
-    let mut manifest = Manifest::new(hexcab_types::Timestamp::UNIX_EPOCH);
-    manifest.databases.push("identity".to_owned());
-
-    let server = Server::open(database.url()).await.unwrap();
-    continuation::prepare(&server, &manifest).await.unwrap();
-    let signed_in: Vec<i32> = sqlx::query_scalar("TABLE sessions")
-        .fetch_all(&mut identity)
-        .await
-        .unwrap();
-    assert_eq!(signed_in, [2]);
-    database.stop().await;
-}

@@ -371,7 +371,10 @@ fn a_damaged_backup_is_not_the_newest_one_and_fails_the_health_check() {
     assert_eq!(output.stdout, b"0\n");
     let output = call("infra/backup/nightly", "main --healthcheck", &variables);
     let said = String::from_utf8_lossy(&output.stdout);
-    assert!(!output.status.success() && said.contains("is damaged"), "{said}");
+    assert!(
+        !output.status.success() && said.contains("is damaged"),
+        "{said}"
+    );
 }
 
 // The script needs GNU date, which its image has.

@@ -15,5 +15,6 @@ mod local;
 mod package;
 mod pipes;
 mod power_cut;
+mod restored_access;
 mod schemas;
 mod stores;

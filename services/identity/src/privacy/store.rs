@@ -62,6 +62,8 @@ pub enum ErasedBy<'a> {
     /// Its owner, with a code that was sent to their phone.
     Owner(&'a Code, &'a HashKey),
     Operator(OperatorId),
+    /// A restore, which has found the erasure in the data that it replaced.
+    Restore,
 }
 
 /// The store of exports and erasures.
@@ -196,6 +198,7 @@ impl PrivacyStore {
                     None
                 }
                 ErasedBy::Operator(operator) => Some(operator.uuid()),
+                ErasedBy::Restore => None,
             };
             delete_account(&mut tx, account).await?;
             delete_memberships_by_email(&mut tx, emails).await?;

@@ -8,6 +8,7 @@ pub(crate) use super::store::{
     accounts::{PhoneOwner, find_or_create as find_or_create_account_of_phone, stored_account},
     attempt::Attempt,
     codes::enter as enter_code,
+    phone_history::change as change_phone,
     sessions::{NewSession, insert as insert_session, session},
 };
 use super::{domain::session::Session, store::SignInStore};

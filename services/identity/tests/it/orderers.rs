@@ -178,7 +178,10 @@ async fn a_member_is_known_by_their_phone_or_their_confirmed_address() {
         .save_members(&[["+1 415 555 0100", "A"]])
         .await
         .unwrap();
-    scene.service.pause("SELECT customer_id FROM customers").await;
+    scene
+        .service
+        .pause("SELECT customer_id FROM customers")
+        .await;
     assert_eq!(refusal(scene.order(&ana).await).0, "CUSTOMER_NOT_FOUND");
     scene.service.resume().await;
     let authorized = scene.order(&ana).await.unwrap();
@@ -325,7 +328,10 @@ async fn a_desk_orders_with_its_key_until_it_is_removed() {
         desk_key: created.key,
         ..Orderer::default()
     };
-    scene.service.pause("SELECT desk_id FROM customer_desks").await;
+    scene
+        .service
+        .pause("SELECT desk_id FROM customer_desks")
+        .await;
     assert_eq!(refusal(scene.order(&orderer).await).0, "DESK_NOT_FOUND");
     scene.service.resume().await;
     let billing = scene.order(&orderer).await.unwrap().billing.unwrap();

@@ -232,3 +232,18 @@ async fn the_database_refuses_invalid_keys() {
     let again = "UPDATE position_keys SET end_time = NULL";
     assert_eq!(refused_by(&pg, again).await, "position_keys_end_for_ever");
 }
+
+#[tokio::test]
+async fn a_position_key_does_not_work_while_a_restore_has_paused_it() {
+    let mut fleet = Fleet::start().await;
+    let driver = fleet.sign_in(PHONE).await;
+    let mut keys = Keys::new(&fleet);
+    let (_, secret) = keys.create(new_key(&driver)).await.unwrap();
+    fleet
+        .service
+        .pause("SELECT key_id FROM position_keys")
+        .await;
+    keys.find(&secret).await.unwrap_err();
+    fleet.service.resume().await;
+    keys.find(&secret).await.unwrap();
+}

@@ -143,7 +143,7 @@ impl Store {
             let attempts = sqlx::query_as(
                 "WITH free AS MATERIALIZED (SELECT webhook_id, url, $3 - \
                  (SELECT count(*) FROM unnest($4::uuid[]) AS busy (id) WHERE busy.id = webhook_id) AS many \
-                 FROM webhooks WHERE end_time IS NULL), \
+                 FROM webhooks WHERE end_time IS NULL AND webhook_id NOT IN (TABLE paused_access)), \
                  taken AS MATERIALIZED (SELECT due.delivery_id, free.url FROM free CROSS JOIN LATERAL (\
                  SELECT delivery_id FROM deliveries WHERE webhook_id = free.webhook_id AND state = 'PENDING' \
                  AND next_attempt_time <= $1 ORDER BY next_attempt_time LIMIT free.many FOR UPDATE SKIP LOCKED) due) \
@@ -202,7 +202,7 @@ impl Store {
         let next = sqlx::query_scalar(
             "SELECT min(next_attempt_time) FROM webhooks w CROSS JOIN LATERAL (\
              SELECT next_attempt_time FROM deliveries WHERE webhook_id = w.webhook_id AND state = 'PENDING' \
-             ORDER BY next_attempt_time LIMIT 1) next WHERE w.end_time IS NULL \
+             ORDER BY next_attempt_time LIMIT 1) next WHERE w.end_time IS NULL AND w.webhook_id NOT IN (TABLE paused_access) \
              AND (SELECT count(*) FROM unnest($1::uuid[]) AS busy (id) WHERE busy.id = w.webhook_id) < $2",
         );
         Ok(next.bind(busy).bind(many).fetch_one(self.pg.pool()).await?)

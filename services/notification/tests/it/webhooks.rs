@@ -250,6 +250,14 @@ async fn an_event_that_is_replayed_during_its_last_attempt_is_sent_again() {
     sqlx::raw_sql(rows).execute(pg.pool()).await.unwrap();
     let claim = async || store.claim_deliveries(now, lease, 1, &[]).await.unwrap();
 
+    // A restore has paused the webhook, so its deliveries wait.
+    let pause = sqlx::raw_sql("INSERT INTO paused_access SELECT webhook_id FROM webhooks");
+    pause.execute(pg.pool()).await.unwrap();
+    assert!(claim().await.is_empty());
+    assert_eq!(store.next_delivery(1, &[]).await.unwrap(), None);
+    let resume = sqlx::raw_sql("DELETE FROM paused_access");
+    resume.execute(pg.pool()).await.unwrap();
+
     let last = claim().await.remove(0);
     let replay = store.replay(last.delivery_id.into(), Uuid::new_v4().into(), now);
     assert!(matches!(replay.await.unwrap(), Replay::Started(_)));

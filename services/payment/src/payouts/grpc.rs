@@ -55,6 +55,7 @@ pub async fn create_payout_batch(
     if terms.accounts == Some(AccountRule::Sepa) {
         required(debtor)?;
     }
+    ensure_not_paused(store).await?;
     let batch = store.pay_out(&key, terms).await?;
     Ok(Response::new(CreatePayoutBatchResponse {
         batch: Some(view::batch(&batch)?),
@@ -105,11 +106,8 @@ pub async fn get_payout_file(
 ) -> Result<Response<GetPayoutFileResponse>, Status> {
     let request = request.into_inner();
     let format = parse::file_format(request.format)?;
+    ensure_not_paused(store).await?;
     let batch = find_batch(store, &request.name).await?;
-    let mut accounts = batch.lines.iter().filter_map(|line| line.account.as_ref());
-    if accounts.any(|saved| saved.account.is_erased()) {
-        return Err(status::file_erased());
-    }
     let file = match format {
         PayoutFileFormat::Unspecified | PayoutFileFormat::Csv => csv(&batch)?,
         PayoutFileFormat::Pain001 => {
@@ -182,20 +180,34 @@ async fn find_batch(store: &PayoutStore, name: &str) -> Result<Batch, Status> {
     batch.ok_or_else(|| status::payout_not_found(name))
 }
 
+async fn ensure_not_paused(store: &PayoutStore) -> Result<(), Status> {
+    if store.is_paused().await? {
+        return Err(status::payouts_paused());
+    }
+    Ok(())
+}
+
 fn required(debtor: Option<&Debtor>) -> Result<&Debtor, Status> {
     debtor.ok_or_else(status::debtor_not_configured)
 }
 
-/// The CSV file of a batch, if it is still the file that the batch was created with.
+/// The CSV file of a batch, if it is still the file that the batch was created with. An erasure
+/// masks a line, and so changes the hash.
 fn csv(batch: &Batch) -> Result<GetPayoutFileResponse, Status> {
     let content = batch.file().map_err(StoreError::from)?.into_bytes();
-    if Sha256::digest(&content).as_slice() != batch.sha256 {
+    let sha256 = Sha256::digest(&content);
+    let is_masked = batch
+        .lines
+        .iter()
+        .filter_map(|line| line.account.as_ref())
+        .any(|saved| saved.account.is_erased());
+    if sha256.as_slice() != batch.sha256 && !is_masked {
         return Err(status::file_changed(&batch.id.name()));
     }
     Ok(GetPayoutFileResponse {
         filename: batch.filename(),
         content,
-        sha256: hex::encode(batch.sha256),
+        sha256: hex::encode(sha256),
         media_type: "text/csv; charset=utf-8".to_owned(),
     })
 }

@@ -2,7 +2,7 @@
 
 use hexcab_types::Timestamp;
 
-use crate::database::Database;
+use crate::database::{Database, StoreError};
 
 mod compensations;
 pub(crate) mod driver_payments;
@@ -24,5 +24,11 @@ impl PayoutStore {
     /// The city's time.
     pub fn now(&self) -> Timestamp {
         self.db.now()
+    }
+
+    /// After a restore, a bank account can be out of date, and a driver can have been paid already.
+    pub(crate) async fn is_paused(&self) -> Result<bool, StoreError> {
+        let paused = sqlx::query_scalar("SELECT EXISTS (SELECT FROM paused_access)");
+        Ok(paused.fetch_one(self.db.pg.pool()).await?)
     }
 }

@@ -222,13 +222,13 @@ pub fn statement_too_long() -> Status {
     )
 }
 
-/// The batch pays to a bank account that was erased.
-pub fn file_erased() -> Status {
+pub fn payouts_paused() -> Status {
     status::error(
         Code::FailedPrecondition,
-        "FILE_ERASED",
+        "PAYOUTS_PAUSED",
         DOMAIN,
-        "the account of a driver in this batch was erased; use the copy of the file that the bank got",
+        "payouts are paused after a restore; check your bank for later payouts, and drivers' accounts for later changes, \
+         then run `hexcab paused resume payouts`",
     )
 }
 

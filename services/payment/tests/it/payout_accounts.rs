@@ -371,3 +371,21 @@ async fn only_the_driver_or_an_operator_changes_an_account() {
     let missing = refusal(&missing.unwrap_err());
     assert_eq!(missing, (Code::NotFound, "PAYOUT_ACCOUNT_NOT_FOUND".into()));
 }
+
+#[tokio::test]
+async fn paused_payouts_give_neither_a_batch_nor_a_file() {
+    let rig = Rig::start().await;
+    let payments = payments(&rig);
+    driver_with_pay(&rig).await;
+    let new_batch = || create(&payments, batch_for(PayoutAccounts::Unspecified));
+    let batch = new_batch().await.unwrap();
+    driver_with_pay(&rig).await;
+    sqlx::query("INSERT INTO paused_access VALUES (gen_random_uuid())")
+        .execute(rig.pg.pool())
+        .await
+        .unwrap();
+    let paused = (Code::FailedPrecondition, "PAYOUTS_PAUSED".to_owned());
+    assert_eq!(refusal(&new_batch().await.unwrap_err()), paused);
+    let refused = file(&payments, &batch, PayoutFileFormat::Csv).await;
+    assert_eq!(refusal(&refused.unwrap_err()), paused);
+}

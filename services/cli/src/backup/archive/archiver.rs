@@ -121,6 +121,10 @@ impl Archiver {
             self.pgbackrest.create_repository(&server).await?;
             // Without the log, a base backup would fail only at its end.
             self.pgbackrest.flush_log(&server).await?;
+            if !bases.is_empty() {
+                // Before the base backup, which then also counts as the one after this gap.
+                self.find_damage()?;
+            }
             self.pgbackrest.back_up(&server, BaseKind::Full).await?;
             // The range begins with the next whole second.
             tokio::time::sleep(Duration::from_secs(1)).await;
@@ -128,7 +132,7 @@ impl Archiver {
             return self.extend_range(city).await;
         }
         self.extend_range(city).await?;
-        let damaged_at = Damage::read(&self.folder).map(|damage| damage.found_at);
+        let damaged_at = self.find_damage()?.map(|damage| damage.found_at);
         let Some(kind) = due(&bases, damaged_at, Clock::system().now()) else {
             return Ok(());
         };
@@ -142,6 +146,12 @@ impl Archiver {
             result = self.pgbackrest.back_up(&server, kind) => result,
             failure = meanwhile => failure,
         }
+    }
+
+    /// Nothing after a missing segment can be restored, so this does not wait for the night.
+    fn find_damage(&self) -> anyhow::Result<Option<Damage>> {
+        let parts = Archive::open(&self.folder).map(|archive| archive.known_damage());
+        Damage::record(&self.folder, parts.unwrap_or_default())
     }
 
     /// The two times differ if the log went elsewhere, as it does while a disk is not mounted.

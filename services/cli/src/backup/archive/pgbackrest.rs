@@ -136,9 +136,9 @@ pg1-user={USER}
         run(command, COPY_TIMEOUT).await.map(drop)
     }
 
-    /// Compares all base backups and the log with their checksums, and returns the report if one
-    /// differs. Version 2.45 exits with 0 either way.
-    pub async fn find_damage(&self) -> anyhow::Result<Option<String>> {
+    /// Compares all base backups and the log with their checksums, and returns a sentence about
+    /// each that differs. Version 2.45 exits with 0 either way.
+    pub async fn find_damage(&self) -> anyhow::Result<Vec<String>> {
         let mut command = self.command("verify")?;
         command.args(["--output=text", "--verbose"]);
         let printed = run(command, COPY_TIMEOUT).await?;
@@ -147,7 +147,10 @@ pg1-user={USER}
             .lines()
             .find_map(|line| line.strip_prefix("status: "));
         let status = status.with_context(|| format!("pgBackRest reports no status: {report}"))?;
-        Ok((status != "ok").then(|| report.split_whitespace().collect::<Vec<_>>().join(" ")))
+        if status == "ok" {
+            return Ok(Vec::new());
+        }
+        Ok(invalid_parts(&report))
     }
 
     /// The oldest is the first.
@@ -198,6 +201,23 @@ pg1-user={USER}
         }
         Ok(command)
     }
+}
+
+/// The report has two lines about each part: its name with totals, which grow every minute and are
+/// left out, and its numbers of errors.
+fn invalid_parts(report: &str) -> Vec<String> {
+    let lines: Vec<&str> = report.lines().map(str::trim).collect();
+    let mut parts: Vec<String> = lines
+        .array_windows()
+        .filter(|[_, errors]| {
+            errors.starts_with("missing:") && errors.contains(|c| ('1'..='9').contains(&c))
+        })
+        .map(|[part, errors]| format!("{} ({errors})", part.split(',').next().unwrap_or(part)))
+        .collect();
+    if parts.is_empty() {
+        parts.push("`pgbackrest verify` reports an error".to_owned());
+    }
+    parts
 }
 
 async fn run(mut command: Command, timeout: Duration) -> anyhow::Result<Vec<u8>> {

@@ -90,12 +90,21 @@ fn open_layout(root: &Path) -> Layout {
     layout
 }
 
+fn full_backups(archive: &Archive) -> Vec<PathBuf> {
+    let bases = fs::read_dir(archive.folder.join("repository/backup/hexcab")).unwrap();
+    bases
+        .map(|base| base.unwrap().path())
+        .filter(|path| path.to_string_lossy().ends_with('F'))
+        .collect()
+}
+
 fn newest_file(folder: &Path) -> PathBuf {
     let entries = fs::read_dir(folder)
         .unwrap()
         .map(|entry| entry.unwrap().path());
     let newest = entries
         .filter(|path| !path.to_string_lossy().contains("archive.info"))
+        .filter(|path| path.extension().is_none_or(|ending| ending != "backup"))
         .max()
         .unwrap();
     if newest.is_dir() {
@@ -187,11 +196,6 @@ async fn damage_or_a_file_that_cannot_be_copied_costs_at_most_one_full_backup() 
     city.archive().await;
     assert!(verify(&layout).await.unwrap().is_some());
     let archive = Archiver::archive(&layout).unwrap();
-    let full_backups = || {
-        let bases = fs::read_dir(archive.folder.join("repository/backup/hexcab")).unwrap();
-        let paths = bases.map(|base| base.unwrap().path());
-        Vec::from_iter(paths.filter(|path| path.to_string_lossy().ends_with('F')))
-    };
 
     let broken_link = layout.town().join("gone");
     std::os::unix::fs::symlink("nowhere", &broken_link).unwrap();
@@ -199,14 +203,55 @@ async fn damage_or_a_file_that_cannot_be_copied_costs_at_most_one_full_backup() 
     assert!(Archiver::archive(&layout).unwrap().range.until > archive.range.until);
     fs::remove_file(broken_link).unwrap();
 
-    fs::remove_file(full_backups()[0].join("pg_data/global/1262.zst")).unwrap();
+    fs::remove_file(full_backups(&archive)[0].join("pg_data/global/1262.zst")).unwrap();
     for _night in 0..2 {
         let error = verify(&layout).await.unwrap_err().to_string();
         assert!(error.contains("is damaged"), "{error}");
         city.archive().await;
-        assert_eq!(full_backups().len(), 2);
+        assert_eq!(full_backups(&archive).len(), 2);
     }
     city.postgres.stop().await;
+}
+
+/// `pgbackrest verify` reports "ok" for each of these losses.
+#[tokio::test]
+async fn each_lost_segment_or_base_backup_is_damage_and_causes_one_full_backup() {
+    if programs::find(PROGRAM).is_none() {
+        return hexcab_fixtures::skip("pgBackRest is not installed (./dev setup)");
+    }
+    let root = tempfile::tempdir().unwrap();
+    let layout = open_layout(root.path());
+    let city = ArchivedCity::start(&layout).await;
+    city.archive().await;
+    city.archive().await;
+    let archive = Archiver::archive(&layout).unwrap();
+    let lost = newest_file(&archive.folder.join("repository/archive"));
+    city.archive().await;
+    assert!(verify(&layout).await.unwrap().is_some());
+
+    fs::remove_file(&lost).unwrap();
+    let error = verify(&layout).await.unwrap_err().to_string();
+    let name = lost.file_name().unwrap().to_str().unwrap();
+    assert!(error.contains(&name[..24]), "{error}");
+    for _round in 0..2 {
+        city.archive().await;
+        assert_eq!(full_backups(&archive).len(), 2);
+    }
+    verify(&layout).await.unwrap_err();
+
+    // The archiver finds further damage by itself, while the first has not expired.
+    let newest = full_backups(&archive).into_iter().max().unwrap();
+    fs::remove_dir_all(&newest).unwrap();
+    // A base backup counts from the whole second after its end.
+    tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+    city.archive().await;
+    let damage = Damage::read(&archive.folder).unwrap().to_string();
+    assert!(damage.contains("the base backup"), "{damage}");
+    assert!(full_backups(&archive).into_iter().any(|base| base > newest));
+    city.postgres.stop().await;
+
+    fs::remove_dir_all(archive.folder.join("repository/archive")).unwrap();
+    assert_eq!(archive.missing_parts().len(), 1);
 }
 
 #[test]

@@ -3,11 +3,11 @@
 //! Invariant: only a [`Verified`] archive lets other backups be deleted.
 
 use std::{
+    collections::BTreeSet,
     fs,
     path::{Path, PathBuf},
 };
 
-use anyhow::Context as _;
 use hexcab_chassis::Clock;
 use hexcab_stack::private_file;
 use hexcab_types::Timestamp;
@@ -19,7 +19,7 @@ use crate::{
     server::Layout,
 };
 
-/// An archive of which every file has just matched its checksum.
+/// An archive that lacks nothing, and of which every file has just matched its checksum.
 #[derive(Debug)]
 pub struct Verified(Archive);
 
@@ -41,17 +41,40 @@ impl Verified {
     }
 }
 
-/// It lasts until the damaged part expires, because the other times around it can be restored.
+/// It lasts until the damaged parts expire, because the other times around them can be restored.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Damage {
-    /// When it was first found. The archiver makes one full backup after that.
+    /// When the latest part was first found. The archiver makes one full backup after that.
     pub found_at: Timestamp,
-    pub report: String,
+    /// A sentence about each, which is the same in every verification.
+    #[serde(default)]
+    pub parts: BTreeSet<String>,
 }
 
 impl Damage {
     pub fn read(archive: &Path) -> Option<Self> {
         serde_json::from_slice(&fs::read(path(archive)).ok()?).ok()
+    }
+
+    /// Replaces the record by these parts.
+    pub(super) fn record(archive: &Path, parts: BTreeSet<String>) -> anyhow::Result<Option<Self>> {
+        if parts.is_empty() {
+            let _absent = fs::remove_file(path(archive));
+            return Ok(None);
+        }
+        let known = Self::read(archive).filter(|known| known.parts.is_superset(&parts));
+        let damage = Self {
+            found_at: known.map_or_else(|| Clock::system().now(), |known| known.found_at),
+            parts,
+        };
+        private_file::write(&path(archive), &serde_json::to_string(&damage)?)?;
+        Ok(Some(damage))
+    }
+}
+
+impl std::fmt::Display for Damage {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&Vec::from_iter(self.parts.iter().map(String::as_str)).join("; "))
     }
 }
 
@@ -68,33 +91,34 @@ pub async fn verify(layout: &Layout) -> anyhow::Result<Option<Verified>> {
         return Ok(None);
     };
     let pgbackrest = PgBackRest::configured(&archiver::cluster(layout));
-    let mut report = find_damage(&archive, &pgbackrest).await?;
-    if report.is_some() {
+    let mut parts = find_damage(&archive, &pgbackrest).await?;
+    if !parts.is_empty() {
         // The archiver can have deleted an expired part during the first reading.
-        report = find_damage(&archive, &pgbackrest).await?;
+        parts = find_damage(&archive, &pgbackrest).await?;
     }
-    let Some(report) = report else {
-        let _absent = fs::remove_file(path(&archive.folder));
-        return Ok(Some(Verified(archive)));
-    };
-    let damage = Damage {
-        found_at: Damage::read(&archive.folder)
-            .map_or_else(|| Clock::system().now(), |known| known.found_at),
-        report,
-    };
-    private_file::write(&path(&archive.folder), &serde_json::to_string(&damage)?)?;
-    anyhow::bail!("{} is damaged: {}", archive.folder.display(), damage.report)
+    match Damage::record(&archive.folder, parts)? {
+        Some(damage) => anyhow::bail!("{} is damaged: {damage}", archive.folder.display()),
+        None => Ok(Some(Verified(archive))),
+    }
 }
 
-async fn find_damage(archive: &Archive, pgbackrest: &PgBackRest) -> anyhow::Result<Option<String>> {
-    let of_files = manifest::list(&archive.folder)?
-        .iter()
-        .find_map(|(_, copy)| Manifest::open(copy).err());
-    match of_files {
-        Some(error) => Ok(Some(format!("{error:#}"))),
-        None => pgbackrest
-            .find_damage()
-            .await
-            .context("cannot read the archive back"),
+async fn find_damage(
+    archive: &Archive,
+    pgbackrest: &PgBackRest,
+) -> anyhow::Result<BTreeSet<String>> {
+    let mut parts = archive.missing_parts();
+    let copies = manifest::list(&archive.folder)?;
+    parts.extend(
+        copies
+            .iter()
+            .filter_map(|(_, copy)| Manifest::open(copy).err())
+            .map(|error| format!("{error:#}")),
+    );
+    match pgbackrest.find_damage().await {
+        Ok(invalid) => parts.extend(invalid),
+        Err(error) if parts.is_empty() => return Err(error.context("cannot read the archive back")),
+        // What was found is the likely cause, and needs a new base backup.
+        Err(_) => {}
     }
+    Ok(parts)
 }

@@ -46,9 +46,8 @@ fn judge_damage(damage: &Damage, now: Timestamp) -> Finding {
         Severity::Note
     };
     let message = format!(
-        "a part is damaged: {}\nhexcab makes a new base backup, and keeps all nightly ones until that part has expired. Check the \
-         disk of the backups, and run: sudo hexcab restore /var/backups/hexcab --check",
-        damage.report
+        "a part is damaged: {damage}\nhexcab makes a new base backup, and keeps all nightly ones until that part has expired. Check the \
+         disk of the backups, and run: sudo hexcab restore /var/backups/hexcab --check"
     );
     Finding::new(severity, SUBJECT, message)
 }

@@ -14,7 +14,12 @@ use hexcab_types::Timestamp;
 
 use super::{finding::Finding, machine::gib};
 use crate::{
-    backup::{age, failure, fleet_server::REPLACED, manifest, take::next_backup_bytes},
+    backup::{
+        age, failure,
+        fleet_server::REPLACED,
+        integrity::{self, Depth},
+        take::next_backup_bytes,
+    },
     server::{
         Account, BACKUP_SERVICE, BACKUP_TIMER, Layout, SERVICE, USER, postgres::data_version,
     },
@@ -188,14 +193,13 @@ fn postgres(of_data: Option<u32>, installed: &[u32]) -> Finding {
 }
 
 pub fn check_backups(layout: &Layout) -> Vec<Finding> {
-    let backups = manifest::list(&layout.backups()).unwrap_or_default();
     let now = Clock::system().now();
     let set_up_at = layout
         .unit(SERVICE)
         .metadata()
         .and_then(|unit| unit.modified())
         .map_or(now, Timestamp::from);
-    let newest = backups.last().map(|(time, _)| *time);
+    let newest = integrity::newest_whole(&layout.backups()).map(|(time, _)| time);
     let failed = failure::read(layout).map(|cause| {
         let message = format!(
             "the last one has failed: {cause}\nCorrect that, and retry: sudo hexcab backup"
@@ -206,7 +210,23 @@ pub fn check_backups(layout: &Layout) -> Vec<Finding> {
     vec![
         last.unwrap_or_else(|| newest_backup(newest, set_up_at, now)),
         timer(layout),
+        kept_backups(layout),
     ]
+}
+
+/// The nightly backup reads them, and marks the damaged ones.
+fn kept_backups(layout: &Layout) -> Finding {
+    const SUBJECT: &str = "kept backups";
+    let damaged = integrity::find_damaged(&layout.backups(), Depth::Sizes);
+    if damaged.is_empty() {
+        return Finding::good(SUBJECT, "none is damaged");
+    }
+    let mut lines: Vec<String> = damaged.iter().map(ToString::to_string).collect();
+    lines.push(format!(
+        "Check the disk. Then replace them with your copy or delete them: {}",
+        documentation("runbooks/backup-damaged.md")
+    ));
+    Finding::fault(SUBJECT, lines.join("\n"))
 }
 
 /// Looks at owner and mode, because the unit of the city may not write there.
@@ -318,6 +338,19 @@ mod tests {
         assert!(backup().message.contains("has failed: no space left"));
         failure::record(&layout, None);
         assert_eq!(backup().severity, Note);
+    }
+
+    #[test]
+    fn a_damaged_backup_is_a_fault_and_not_the_newest_one() {
+        let root = tempfile::tempdir().unwrap();
+        let layout = Layout::under(root.path());
+        let name = crate::backup::manifest::name(Clock::system().now());
+        fs::create_dir_all(layout.data()).unwrap();
+        fs::create_dir_all(layout.backups().join(&name)).unwrap();
+        let findings = check_backups(&layout);
+        assert!(findings[0].message.contains("none yet"), "{}", findings[0]);
+        assert_eq!(findings[2].severity, Fault);
+        assert!(findings[2].message.contains(&name), "{}", findings[2]);
     }
 
     #[test]

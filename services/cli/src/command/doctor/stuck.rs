@@ -1,21 +1,25 @@
-//! Checks whether payments or events wait for a person.
+//! Checks whether payments, events or paused access wait for a person.
 
 use std::time::Duration;
 
 use hexcab_stack::{folder::CityFile, metrics::Series};
 
 use super::finding::Finding;
-use crate::{backup::server::Server, supervision::documentation};
+use crate::{
+    backup::{access::paused, server::Server},
+    supervision::documentation,
+};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A check that gets no answer has no finding, because other checks report the cause.
 pub async fn check(city: &CityFile) -> Vec<Finding> {
-    let (payments, letters) = tokio::join!(
+    let (payments, access, letters) = tokio::join!(
         tokio::time::timeout(TIMEOUT, payments(city)),
+        tokio::time::timeout(TIMEOUT, paused_access(city)),
         tokio::time::timeout(TIMEOUT, dead_letters(city))
     );
-    [payments, letters]
+    [payments, access, letters]
         .into_iter()
         .flatten()
         .flatten()
@@ -41,6 +45,22 @@ async fn payments(city: &CityFile) -> Option<Finding> {
         "card payments that are not complete after an hour: {count}{cause}. hexcab keeps retrying; \
          check the processor's status page and your key: {}",
         documentation("operate/stripe.md")
+    );
+    Some(Finding::fault(SUBJECT, message))
+}
+
+async fn paused_access(city: &CityFile) -> Option<Finding> {
+    const SUBJECT: &str = "paused access";
+    let server = Server::open(&city.postgres).await.ok()?;
+    let paused = paused::list(&server).await.ok()?;
+    if paused.is_empty() {
+        return Some(Finding::good(SUBJECT, "none"));
+    }
+    let mut kinds: Vec<&str> = paused.iter().map(|one| one.kind.name).collect();
+    kinds.dedup();
+    let message = format!(
+        "a restore has paused these until you confirm them: {}. `sudo hexcab paused` lists them",
+        kinds.join(", ")
     );
     Some(Finding::fault(SUBJECT, message))
 }

@@ -1,10 +1,10 @@
 //! `hexcab backup`: copies everything that a city needs into a folder, and deletes old copies.
 
-use std::{os::unix::fs::MetadataExt as _, path::Path, process::ExitCode, time::Instant};
+use std::{path::Path, process::ExitCode, time::Instant};
 
-use anyhow::{Context as _, ensure};
+use anyhow::Context as _;
 use hexcab_chassis::{Clock, ClockConfig};
-use hexcab_pg::embedded::{Options, Postgres};
+use hexcab_pg::embedded::Postgres;
 use hexcab_stack::{
     folder::{self, CityFile},
     options_file::OptionsFile,
@@ -17,10 +17,11 @@ use crate::{
         age,
         archive::{self, Archive},
         failure,
+        integrity::{self, Depth},
         manifest::{self, Manifest},
         retention::KEEP_DAYS,
         server::Server,
-        size,
+        size, stopped,
         take::{self, Sources},
     },
     cli::BackupArguments,
@@ -82,7 +83,14 @@ async fn back_up(arguments: &BackupArguments, to: &Path, stop: &Stop) -> anyhow:
     origin.sources.is_before_upgrade = arguments.before_upgrade;
     let work = async {
         let server = Server::open(&origin.postgres_url).await?;
-        take::run(&server, &origin.sources, to).await
+        let (backup, manifest) = take::run(&server, &origin.sources, to).await?;
+        // An upgrade must not wait for it.
+        if !arguments.before_upgrade
+            && let Err(error) = verify_kept(&server, &manifest, to).await
+        {
+            terminal::warn(format_args!("{error:#}"));
+        }
+        anyhow::Ok((backup, manifest))
     };
     let made = stop.or("the backup was complete", work).await;
     if let Some(postgres) = origin.started {
@@ -115,6 +123,12 @@ async fn back_up(arguments: &BackupArguments, to: &Path, stop: &Stop) -> anyhow:
         covered + deleted,
     );
     Ok(())
+}
+
+async fn verify_kept(server: &Server, newest: &Manifest, to: &Path) -> anyhow::Result<()> {
+    let damaged = integrity::verify(to, Depth::Due).await?;
+    damaged.iter().for_each(terminal::warn);
+    take::record_damaged(server, newest, damaged.len()).await
 }
 
 fn is_for_server(arguments: &BackupArguments, layout: &Layout) -> bool {
@@ -161,20 +175,13 @@ async fn origin(arguments: &BackupArguments) -> anyhow::Result<Origin> {
             started: None,
         }),
         Err(error) => {
-            let stopped =
-                named.filter(|dir| dir.join("postgres").is_dir() && !folder::is_in_use(dir));
+            let stopped = named.filter(|dir| stopped::is_stopped(dir));
             open_stopped(stopped.ok_or(error)?, rules).await
         }
     }
 }
 
 async fn open_stopped(dir: &Path, rules: Option<&Path>) -> anyhow::Result<Origin> {
-    // A Postgres that another user starts would change the owner of its files.
-    ensure!(
-        dir.metadata()?.uid() == nix::unistd::geteuid().as_raw(),
-        "the city in {} is stopped, and another user owns it; make the backup as that user",
-        dir.display()
-    );
     let remembered = OptionsFile::read(dir)?.and_then(|options| options.city);
     let shown = dir.to_string_lossy();
     let quoted = shlex::try_quote(&shown)?;
@@ -188,9 +195,7 @@ async fn open_stopped(dir: &Path, rules: Option<&Path>) -> anyhow::Result<Origin
         clock: ClockConfig::default().to_string(),
         ..CityFile::default()
     };
-    let postgres = Postgres::start(Options::new(dir.join("postgres")))
-        .await
-        .context("cannot start the Postgres of the stopped city")?;
+    let postgres = stopped::start_postgres(dir).await?;
     Ok(Origin {
         postgres_url: postgres.url("postgres"),
         sources: Sources {
@@ -204,6 +209,10 @@ async fn open_stopped(dir: &Path, rules: Option<&Path>) -> anyhow::Result<Origin
 fn list(folder: &Path) -> anyhow::Result<()> {
     let now = Clock::system().now();
     for (time, backup) in manifest::list(folder)? {
+        if let Some(cause) = integrity::damage(&backup, Depth::Sizes) {
+            println!("{}  damaged: {cause}", backup.display());
+            continue;
+        }
         let manifest = Manifest::read(&backup)?;
         println!(
             "{}  {:>9}  {} ago  {}{}",
@@ -220,6 +229,9 @@ fn list(folder: &Path) -> anyhow::Result<()> {
     }
     for archive in Archive::list(folder) {
         println!("{}  any --time {}", archive.folder.display(), archive.range);
+        for part in archive.known_damage() {
+            println!("  damaged: {part}");
+        }
     }
     Ok(())
 }

@@ -10,13 +10,13 @@ use hexcab_stack::terminal;
 use sqlx::Connection as _;
 
 use crate::{
-    backup::{continuation, manifest::Manifest, server::Server},
+    backup::{access, continuation, manifest::Manifest, server::Server},
     cli::RecoveredArguments,
     supervision::documentation,
 };
 
-/// Begins new series of numbers, and lets the relays publish the newest events again. Repeating it
-/// before the services start does no harm.
+/// Pauses access, begins new series of numbers, and lets the relays publish the newest events again.
+/// Repeating it before the services start does no harm.
 ///
 /// # Errors
 /// Fails when the server is still recovering, or has no database of hexcab.
@@ -42,6 +42,9 @@ pub async fn run(arguments: RecoveredArguments) -> anyhow::Result<ExitCode> {
         ..Manifest::new(arguments.time)
     };
     let accounts = continuation::common_accounts(arguments.identity.as_deref()).await?;
+    for database in &databases {
+        access::lock(&server, database, &manifest).await?;
+    }
     continuation::prepare(&server, &manifest).await?;
     continuation::add_accounts(&server, &accounts).await?;
     terminal::step(format_args!(

@@ -21,6 +21,7 @@ use crate::{
         continuation,
         drill::{Drills, Setback},
         files, fleet_server,
+        integrity::{self, Depth},
         manifest::{self, CityStart, Manifest},
         named_files, practice, restore,
         server::Server,
@@ -49,7 +50,7 @@ pub async fn run(arguments: RestoreArguments, stop: Stop) -> anyhow::Result<Exit
         let work = work_folder(arguments.dir.as_deref())?;
         let (backup, manifest) = recovery::to_backup(&archive, arguments.time, work.path(), &stop)
             .await
-            .map_err(|error| with_fallback(error, &archive))?;
+            .map_err(|error| with_fallback(error, &archive.folder))?;
         let city_files = archive.files_at(arguments.time)?;
         restore_elsewhere(&arguments, &backup, &manifest, &stop).await?;
         print_next_steps(&arguments, &city_files, &manifest)?;
@@ -83,6 +84,13 @@ async fn check_and_record(arguments: &RestoreArguments, stop: &Stop) -> anyhow::
 async fn check(arguments: &RestoreArguments, stop: &Stop) -> anyhow::Result<()> {
     let started_at = Instant::now();
     let work = work_folder(None)?;
+    let verified = integrity::verify(&arguments.from, Depth::All);
+    let damaged = stop.or("the backups were verified", verified).await?;
+    damaged.iter().for_each(terminal::warn);
+    let named = Archive::open(&arguments.from);
+    for archive in Archive::list(&arguments.from).iter().chain(&named) {
+        warn_about_damage(archive);
+    }
     let (backup, manifest) = match Archive::choose(&arguments.from, arguments.time)? {
         Some(archive) => {
             announce(
@@ -90,7 +98,7 @@ async fn check(arguments: &RestoreArguments, stop: &Stop) -> anyhow::Result<()> 
                 arguments.time.unwrap_or(archive.range.until),
             );
             let recovered = recovery::to_backup(&archive, arguments.time, work.path(), stop).await;
-            recovered.map_err(|error| with_fallback(error, &archive))?
+            recovered.map_err(|error| with_fallback(error, &archive.folder))?
         }
         None => open_backup(&arguments.from)?,
     };
@@ -101,26 +109,53 @@ async fn check(arguments: &RestoreArguments, stop: &Stop) -> anyhow::Result<()> 
         "the backup can be restored, but its data has violations; run `hexcab verify` in the city itself"
     );
     print_summary(&manifest, started_at);
+    ensure!(
+        damaged.is_empty(),
+        "this state can be restored, but other backups are damaged: {}. Check their disk, and \
+         replace them with another copy, or delete them",
+        damaged
+            .iter()
+            .map(|one| one.backup.display().to_string())
+            .collect::<Vec<_>>()
+            .join(", ")
+    );
     terminal::step("the backup is whole; its copy is deleted, and no service was started");
     Ok(())
 }
 
 /// Names what can be restored instead. That loses more, so it is the owner's choice.
-fn with_fallback(error: anyhow::Error, archive: &Archive) -> anyhow::Error {
-    match archive.folder.parent().map(manifest::find) {
-        Some(Ok(backup)) => anyhow!(
-            "{error:#}\nIf the archive cannot be restored, name the newest backup instead: {}",
+fn with_fallback(error: anyhow::Error, failed: &Path) -> anyhow::Error {
+    let folder = failed.parent().unwrap_or(failed);
+    // In a directory of several cities, the newest backup can be that of another one.
+    match manifest::find(folder)
+        .ok()
+        .and(integrity::newest_whole(folder))
+    {
+        Some((_, backup)) if backup != failed => anyhow!(
+            "{error:#}\nIf that cannot be restored, name the newest whole backup instead: {}",
             backup.display()
         ),
-        Some(Err(_)) | None => error,
+        Some(_) | None => error,
     }
 }
 
 fn open_backup(from: &Path) -> anyhow::Result<(PathBuf, Manifest)> {
     let backup = manifest::find(from)?;
-    let manifest = Manifest::open(&backup)?;
+    let manifest = Manifest::open(&backup).map_err(|error| {
+        let error = anyhow!("{error:#}; use another copy of the backup");
+        with_fallback(error, &backup)
+    })?;
     announce(&backup, manifest.time);
     Ok((backup, manifest))
+}
+
+fn warn_about_damage(archive: &Archive) {
+    for part in archive.known_damage() {
+        terminal::warn(format_args!(
+            "{} is damaged, so not all of its times can be restored: {part}",
+            archive.folder.display()
+        ));
+    }
 }
 
 fn announce(source: &Path, time: Timestamp) {
@@ -164,7 +199,7 @@ async fn restore_fleet_server(arguments: &RestoreArguments, stop: &Stop) -> anyh
         let copy = |to: &Path| archive.copy_to(to, arguments.time);
         fleet_server::restore_copy(&layout, copy, arguments.time, arguments.replace, stop)
             .await
-            .map_err(|error| with_fallback(error, &archive))?;
+            .map_err(|error| with_fallback(error, &archive.folder))?;
         terminal::step(format_args!(
             "restored in {:.1} s",
             started_at.elapsed().as_secs_f64()
@@ -176,9 +211,11 @@ async fn restore_fleet_server(arguments: &RestoreArguments, stop: &Stop) -> anyh
         print_summary(&manifest, started_at);
         warn_about_losses(&backup, manifest.time);
     }
+    let checklist = layout.data().join(access::CHECKLIST_FILE);
+    let text = std::fs::read_to_string(&checklist).unwrap_or_default();
     terminal::warn(format_args!(
-        "confirm the operators, API keys and desks in {}",
-        layout.data().join(access::CHECKLIST_FILE).display()
+        "{text}This is also in {}",
+        checklist.display()
     ));
     fleet_server::start(&layout).await
 }

@@ -114,7 +114,7 @@ impl CustomerStore {
         let row: Option<DeskRow> = sqlx::query_as(concat!(
             "SELECT ",
             columns!(),
-            " FROM customer_desks WHERE key_hash = $1"
+            " FROM customer_desks WHERE key_hash = $1 AND NOT EXISTS (SELECT FROM paused_access WHERE id = desk_id)"
         ))
         .bind(key_hash.as_slice())
         .fetch_optional(self.db.pg.pool())

@@ -161,7 +161,8 @@ impl CustomerStore {
             customer_columns!(),
             " FROM customer_members m JOIN customers c USING (customer_id) \
              WHERE m.contact IN ($2, (SELECT phone FROM accounts WHERE account_id = $1 AND role = 'RIDER' AND fleet_phone_time IS NULL)) \
-             AND customer_id = coalesce($3, customer_id) ORDER BY c.number, m.contact LIKE '%@%' LIMIT $4"
+             AND customer_id = coalesce($3, customer_id) AND NOT EXISTS (SELECT FROM paused_access WHERE id = customer_id) \
+             ORDER BY c.number, m.contact LIKE '%@%' LIMIT $4"
         ))
         .bind(rider.map(RiderId::uuid))
         .bind(contact)

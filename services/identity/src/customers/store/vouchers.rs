@@ -120,7 +120,7 @@ impl CustomerStore {
         Ok((vouchers?, next))
     }
 
-    /// The voucher with this code, unless it has ended.
+    /// The voucher with this code, unless it has ended or is paused.
     pub async fn find_voucher(
         &self,
         code: &VoucherCode,
@@ -128,7 +128,7 @@ impl CustomerStore {
         let row: Option<VoucherRow> = sqlx::query_as(concat!(
             "SELECT ",
             columns!(),
-            " FROM vouchers WHERE code = $1 AND end_time IS NULL"
+            " FROM vouchers WHERE code = $1 AND end_time IS NULL AND NOT EXISTS (SELECT FROM paused_access WHERE id = voucher_id)"
         ))
         .bind(code.as_str())
         .fetch_optional(self.db.pg.pool())
