@@ -255,7 +255,7 @@ async fn process(
             let handled = capacity.scope(handle(late, request, handler));
             handled.instrument(span.clone()).await
         }
-        Err(problem) => problem.into_response(),
+        Err(problem) => span.in_scope(|| problem.into_response()),
     };
     let response = finish(&span, response);
     if let Some(mut recording) = recording {

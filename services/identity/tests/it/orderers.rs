@@ -434,6 +434,7 @@ async fn a_key_bills_only_the_customers_that_it_names() {
     let party = Voucher {
         title: "Party".into(),
         cost_centre: "B".into(),
+        max_uses: 10,
         ..Voucher::default()
     };
     let code = scene.create_voucher(&new_id(), party).await.unwrap().code;

@@ -83,6 +83,10 @@ impl Owners {
         // So are the members, desks and vouchers of a customer.
         let of_customer = ["members/", "desks/", "vouchers/"];
         names.retain(|name| !of_customer.iter().any(|kind| name.starts_with(kind)));
+        // The customers of a key are in the body. Identity checks that they exist.
+        if names.iter().any(|name| name.starts_with("keys/")) {
+            names.retain(|name| !name.starts_with("customers/"));
+        }
         // Positions have the id of their driver as bytes.
         let drivers = owners.keys().filter(|name| name.starts_with("drivers/"));
         names.extend(drivers.filter(|name| contains_id(request, name)).cloned());
