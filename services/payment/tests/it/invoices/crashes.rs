@@ -108,6 +108,7 @@ impl<'a> Launcher<'a> {
             "PROCESSOR__BALANCE_INTERVAL_S": 0,
             "RECONCILER__INTERVAL_S": 0,
             "SERVER__LISTEN": self.port.addr(),
+            "TRIAL": true,
             "SERVER__SERVICE_TOKEN": SERVICE_TOKEN,
             "PEERS_TOKEN": credentials::generate("payment").expose(),
         });
