@@ -204,9 +204,7 @@ pub(crate) async fn cause(mut response: Response) -> String {
         bytes.extend_from_slice(&more);
     }
     bytes.truncate(ERROR_MAX);
-    let text = String::from_utf8_lossy(&bytes);
-    let words: Vec<&str> = text.split_whitespace().collect();
-    words.join(" ").replace(char::is_control, "")
+    hexcab_text::plain(&String::from_utf8_lossy(&bytes))
 }
 
 #[cfg(test)]

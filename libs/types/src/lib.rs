@@ -11,13 +11,11 @@
 //! - [`quote`] has the claims of a signed quote, which pricing writes and trip reads.
 //! - [`time`] has the [`Timestamp`] in UTC and microseconds.
 //! - [`page`] has the pages of lists, and [`request`] the key of an idempotent request.
-//! - [`html`] escapes text for pages and e-mails.
 //! - [`text_enum!`] declares an enum whose values have a text.
 
 pub mod billing;
 pub mod conventions;
 pub mod email;
-pub mod html;
 pub mod id;
 pub mod money;
 pub mod needs;

@@ -17,6 +17,10 @@
 //! **Invariant:** every process that this command starts ends with it, however it ends.
 //! It does not run a city on several machines.
 
+// Replaces the standard macro, so that no command prints users' text unfiltered.
+#[macro_use(println)]
+extern crate hexcab_text;
+
 pub mod backup;
 pub mod cli;
 pub mod command;

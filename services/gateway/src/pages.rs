@@ -6,10 +6,8 @@
 //!   [`street_map`]: small images of the map for them
 //! - [`desk_page`]: the page on which a reception desk orders rides
 //! - [`language`]: the language that a reader asks for
-//! - [`html`]: escapes text in pages
 
 pub mod desk_page;
-pub mod html;
 pub mod language;
 pub mod link_page;
 pub mod receipt_page;

@@ -63,6 +63,5 @@ pub fn account(name: &str) -> Result<AccountId, FieldError> {
 
 /// Cleans the name of a device. Postgres stores no NUL characters, and others would break a list.
 pub fn device(name: &str) -> String {
-    let characters = name.trim().chars().filter(|one| !one.is_control());
-    characters.take(DEVICE_MAX).collect()
+    hexcab_text::plain(name).chars().take(DEVICE_MAX).collect()
 }

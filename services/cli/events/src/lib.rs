@@ -6,6 +6,10 @@
 //!
 //! Invariant: it joins no consumer group, so it does not affect the services.
 
+// Replaces the standard macro, so that no command prints users' text unfiltered.
+#[macro_use(println)]
+extern crate hexcab_text;
+
 pub mod dead_letters;
 mod decode;
 pub mod kafka;

@@ -2,6 +2,8 @@
 
 use std::{path::PathBuf, time::Duration};
 
+use hexcab_text::printable;
+
 #[derive(Default)]
 pub struct TestCase {
     pub name: String,
@@ -39,10 +41,22 @@ fn to_element(case: &TestCase) -> String {
     )
 }
 
-/// XML 1.0 cannot contain control characters, even escaped ones.
 fn escape(text: &str) -> String {
-    quick_xml::escape::escape(
-        text.replace(|letter: char| letter.is_control() && letter != '\n', " "),
-    )
-    .into_owned()
+    quick_xml::escape::escape(printable(text)).into_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_report_has_no_character_that_xml_forbids() {
+        let xml = to_xml(&[TestCase {
+            name: "A\u{ffff}<B>".to_owned(),
+            failure: Some("one\u{1b}\n  two".to_owned()),
+            ..TestCase::default()
+        }]);
+        assert!(xml.contains(r#"name="A &lt;B&gt;""#), "{xml}");
+        assert!(xml.contains(">one \n  two</failure>"), "{xml}");
+    }
 }

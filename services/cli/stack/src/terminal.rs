@@ -12,6 +12,8 @@ use std::{
     sync::atomic::{AtomicBool, Ordering},
 };
 
+use hexcab_text::printable;
+
 static IS_QUIET: AtomicBool = AtomicBool::new(false);
 
 /// Leaves out all further steps and titles, for a command that reports its own progress.
@@ -42,7 +44,7 @@ pub fn warn(text: impl Display) {
 /// Prints a line, unless nobody can read it.
 fn print(mut to: impl Write, line: impl Display) {
     // One write, so that lines of several processes do not mix.
-    let _nobody_reads = to.write_all(format!("{line}\n").as_bytes());
+    let _nobody_reads = to.write_all(printable(&format!("{line}\n")).as_bytes());
 }
 
 #[cfg(test)]

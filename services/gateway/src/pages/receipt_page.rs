@@ -18,11 +18,11 @@ use hexcab_proto::{
     payment::v1::{PaymentMethod, PricedBy, Receipt, ReceiptCompany, ReceiptKind, ReceiptLine},
     trip::v1::TrackEvidence,
 };
+use hexcab_text::escaped;
 use sha2::{Digest as _, Sha256};
 
 use self::locale::Texts;
 pub use self::{locale::Locale, map::tiles};
-use super::html::escaped;
 
 pub mod evidence;
 mod locale;

@@ -5,6 +5,7 @@ use hexcab_proto::{
     convert::EnumText as _,
     identity::v1::{Document, Driver, DriverState, Obstacle, Vehicle},
 };
+use hexcab_text::plain;
 use hexcab_types::Timestamp;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -44,12 +45,12 @@ impl DriverProfileView {
     /// The view of a driver with this vehicle. None if the driver has not applied.
     pub fn new(driver: &Driver, vehicle: Option<&Vehicle>) -> Option<Self> {
         let vehicle = vehicle.map(|vehicle| RiderVehicleView {
-            plate: vehicle.plate.clone(),
-            make: vehicle.make.clone(),
-            model: vehicle.model.clone(),
-            colour: vehicle.colour.clone(),
+            plate: plain(&vehicle.plate),
+            make: plain(&vehicle.make),
+            model: plain(&vehicle.model),
+            colour: plain(&vehicle.colour),
         });
-        let first_name = driver.first_name.clone();
+        let first_name = plain(&driver.first_name);
         (!first_name.is_empty()).then_some(Self {
             first_name,
             vehicle,

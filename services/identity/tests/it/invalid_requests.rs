@@ -86,6 +86,6 @@ async fn a_strange_name_of_a_device_is_cleaned() {
     let signed_in = service.enter(request).await.unwrap();
     let sessions = service.sessions(&signed_in.account).await;
     let device = &sessions[0].device;
-    assert!(device.starts_with("Ana'sphone é"), "{device}");
+    assert!(device.starts_with("Ana 's phone é"), "{device}");
     assert_eq!(device.chars().count(), 100);
 }

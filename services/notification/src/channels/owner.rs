@@ -10,6 +10,7 @@ use hexcab_sender::{
     mail::{Mail, Mailer},
     text::{self, TextMessage, TextSender},
 };
+use hexcab_text::printable;
 use reqwest::Url;
 use serde_json::json;
 use uuid::Uuid;
@@ -96,7 +97,8 @@ impl Owner {
                 "the owner has another address now".to_owned(),
             ));
         };
-        let content: String = format!("{subject}\n{text}").chars().take(SMS_MAX).collect();
+        let content = format!("{subject}\n{text}");
+        let content: String = printable(&content).chars().take(SMS_MAX).collect();
         let message = TextMessage {
             id,
             phone: phone.clone(),

@@ -1,9 +1,10 @@
 //! Text messages and e-mails: which texts a language has, and how they are filled in.
 //!
-//! **Invariant:** what users have entered stays text. It is on one line, and escaped in HTML.
+//! **Invariant:** what users have entered stays text. It is plain, and escaped in HTML.
 
 use hexcab_sender::template::{Values, fill, placeholders};
-use hexcab_types::{html::escape, text_enum};
+use hexcab_text::{escaped, plain};
+use hexcab_types::text_enum;
 use uuid::Uuid;
 
 use super::{channel::Channel, conversation::Sentence, message::Kind, user::User};
@@ -186,13 +187,13 @@ pub fn slots() -> Vec<TextSlot> {
     slots.push(optional("alert.SOS".to_owned(), ALERT_VALUES, &[]));
     slots.push(optional(CAR_CHANGED.to_owned(), RIDER_VALUES, &[]));
     slots.push(optional(FOR_PASSENGER.to_owned(), &["passenger"], &[]));
-    let plain = OPTIONAL_RECEIPT_LINES
+    let labels = OPTIONAL_RECEIPT_LINES
         .map(|line| format!("receipt.{line}"))
         .into_iter()
         .chain(RECEIPT_HEADINGS.map(|heading| format!("receipt_page.{heading}")))
         .chain(EDITED_PARTS.map(|part| format!("edited.{part}")))
         .chain(Sentence::ALL.map(|sentence| format!("sentence.{}", sentence.as_str())));
-    slots.extend(plain.map(|name| optional(name, &[], &[])));
+    slots.extend(labels.map(|name| optional(name, &[], &[])));
     slots
 }
 
@@ -221,12 +222,6 @@ pub fn place(parts: [&str; 3]) -> String {
     parts.join(", ")
 }
 
-/// A text on one line, without characters that only control a screen.
-pub fn one_line(text: &str) -> String {
-    let text = text.replace(char::is_control, " ");
-    text.split_whitespace().collect::<Vec<_>>().join(" ")
-}
-
 /// Fills in a text message. A value that is not known is empty. A template can have several lines:
 /// one whose placeholders are all empty is left out.
 pub fn message(template: &str, values: &Values<'_>) -> String {
@@ -239,7 +234,9 @@ pub fn message(template: &str, values: &Values<'_>) -> String {
         let names = placeholders(line);
         !has_lines || names.is_empty() || names.into_iter().any(is_known)
     });
-    one_line(&fill(&lines.collect::<Vec<_>>().join(" "), values))
+    let text = fill(&lines.collect::<Vec<_>>().join(" "), values);
+    // One space that the GSM alphabet lacks, such as U+00A0, can double the price of the message.
+    plain(&text.replace(char::is_whitespace, " "))
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -274,7 +271,7 @@ pub fn mail(
 ) -> MailText {
     let values: Vec<(&'static str, String)> = values
         .iter()
-        .map(|(name, value)| (*name, one_line(value)))
+        .map(|(name, value)| (*name, plain(value)))
         .collect();
     let fill_in = |template: &str, lines: &str, link: &str, change: fn(&str) -> String| {
         let changed: Vec<(&'static str, String)> = values
@@ -285,22 +282,27 @@ pub fn mail(
         all.extend(changed.iter().map(|(name, value)| (*name, value.as_str())));
         fill(template, &all)
     };
-    let html_link = format!("<a href=\"{0}\">{0}</a>", escape(link));
-    let mut text_lines = text_table(&lines.amounts);
-    let mut html_lines = html_table(&lines.amounts);
+    let html_link = format!("<a href=\"{0}\">{0}</a>", escaped(link));
+    let amounts: Vec<(String, String)> = lines
+        .amounts
+        .iter()
+        .map(|(label, amount)| (plain(label), amount.clone()))
+        .collect();
+    let mut text_lines = text_table(&amounts);
+    let mut html_lines = html_table(&amounts);
     if !lines.ride.is_empty() {
-        let ride: Vec<String> = lines.ride.iter().map(|line| one_line(line)).collect();
+        let ride: Vec<String> = lines.ride.iter().map(|line| plain(line)).collect();
         let ride = ride.join("\n");
         text_lines = format!("{ride}\n\n{text_lines}");
         html_lines = format!(
             "<p>{}</p>\n{html_lines}",
-            escape(&ride).replace('\n', "<br>\n")
+            escaped(&ride).replace('\n', "<br>\n")
         );
     }
     MailText {
-        subject: one_line(&fill_in(subject, "", "", str::to_owned)),
+        subject: plain(&fill_in(subject, "", "", str::to_owned)),
         text: fill_in(text, &text_lines, link, str::to_owned),
-        html: fill_in(&paragraphs(text), &html_lines, &html_link, escape),
+        html: fill_in(&paragraphs(text), &html_lines, &html_link, escaped),
     }
 }
 
@@ -312,7 +314,7 @@ fn paragraphs(text: &str) -> String {
         if is_table(paragraph) {
             paragraph.to_owned()
         } else {
-            format!("<p>{}</p>", escape(paragraph).replace('\n', "<br>\n"))
+            format!("<p>{}</p>", escaped(paragraph).replace('\n', "<br>\n"))
         }
     });
     let body = html.collect::<Vec<_>>().join("\n");
@@ -340,8 +342,8 @@ fn html_table(lines: &[(String, String)]) -> String {
     let rows = lines
         .iter()
         .map(|(label, amount)| {
-            let label = escape(label);
-            let amount = escape(amount);
+            let label = escaped(label);
+            let amount = escaped(amount);
             format!("<tr><td>{label}</td><td align=\"right\">{amount}</td></tr>")
         })
         .collect::<Vec<_>>()
@@ -365,6 +367,15 @@ mod tests {
     }
 
     #[test]
+    fn a_name_cannot_reverse_the_code_that_follows_it() {
+        let values = [("pickup", "\u{202e}مطعم"), ("code", "6558")];
+        assert_eq!(
+            message("Pickup: {pickup}. Code: {code}.", &values),
+            "Pickup: مطعم. Code: 6558."
+        );
+    }
+
+    #[test]
     fn a_line_without_a_known_value_is_left_out() {
         let template = "Your cab comes.\n{car}.\nCode: {code}, driver: {driver}.\n{link}";
         let filled = |code, link| {
@@ -382,9 +393,9 @@ mod tests {
     fn what_users_have_entered_stays_text() {
         let company = "Fast & <b>Cheap</b>\r\nBcc: x@example.com {link}";
         let lines = ReceiptLines {
-            ride: vec!["From: <Pier>\n39".to_owned()],
+            ride: vec!["From: <Pier>\n\u{202e}39".to_owned()],
             amounts: vec![
-                ("Ride".to_owned(), "9.00 USD".to_owned()),
+                ("Ride\u{2067}".to_owned(), "9.00 USD".to_owned()),
                 ("Waiting".to_owned(), "10.00 USD".to_owned()),
             ],
         };

@@ -9,13 +9,11 @@
 //! of every format.
 
 use chrono::{NaiveDate, NaiveDateTime};
+use hexcab_text::{joined, plain};
 use hexcab_types::{BasisPoints, Currency, Money, MoneyError, TripId};
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    text::{joined, plain},
-    vat,
-};
+use crate::vat;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Language {

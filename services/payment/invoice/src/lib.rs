@@ -19,7 +19,6 @@ mod samples;
 mod sheet;
 mod spelling;
 mod table;
-mod text;
 mod ubl;
 mod vat;
 
@@ -31,5 +30,4 @@ pub use file::{File, Format, file, formats};
 pub use page::{Download, PageOptions, page};
 pub use pdf::printed;
 pub use spelling::{in_windows_1252, windows_1252_byte};
-pub use text::spreadsheet_text;
 pub use ubl::FileError;

@@ -1,6 +1,7 @@
 //! The words, numbers and dates of documents in English and German.
 
 use chrono::{NaiveDate, NaiveDateTime};
+use hexcab_text::csv::Separator;
 use hexcab_types::{
     BasisPoints, Currency,
     conventions::{Conventions, TaxName},
@@ -14,7 +15,7 @@ pub struct Locale {
     group_mark: char,
     date_format: &'static str,
     pub csv_date_format: &'static str,
-    pub csv_delimiter: u8,
+    pub csv_separator: Separator,
     invoice: &'static str,
     credit_note: &'static str,
     pub number: &'static str,
@@ -74,7 +75,7 @@ const ENGLISH: Locale = Locale {
     group_mark: ',',
     date_format: "%-d %b %Y",
     csv_date_format: "%Y-%m-%d",
-    csv_delimiter: b',',
+    csv_separator: Separator::Comma,
     invoice: "Invoice",
     credit_note: "Credit note",
     number: "Number",
@@ -149,7 +150,7 @@ const GERMAN: Locale = Locale {
     group_mark: '.',
     date_format: "%d.%m.%Y",
     csv_date_format: "%d.%m.%Y",
-    csv_delimiter: b';',
+    csv_separator: Separator::Semicolon,
     invoice: "Rechnung",
     // In German VAT law, a "Gutschrift" is an invoice that the buyer issues.
     credit_note: "Rechnungskorrektur",

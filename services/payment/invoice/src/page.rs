@@ -2,10 +2,11 @@
 //!
 //! Invariant: every text from a person or a file goes through [`escaped`].
 
+use hexcab_text::escaped;
+
 use crate::{
     Document, Format, Kind,
     sheet::{Amounts, Group, Labelled, Row, Sheet},
-    text::escaped,
 };
 
 /// The gateway's `Content-Security-Policy` allows only the first `<style>` of the page.

@@ -91,7 +91,7 @@ pub fn write(document: &Document) -> Vec<u8> {
 
 /// A text in the letters with which a PDF prints it.
 pub fn printed(text: &str) -> String {
-    font::Font::regular().spell(&crate::text::plain(text))
+    font::Font::regular().spell(&hexcab_text::plain(text))
 }
 
 fn compressed(bytes: &[u8]) -> Vec<u8> {

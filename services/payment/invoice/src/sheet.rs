@@ -1,12 +1,12 @@
 //! The texts that a person reads on a document. The page and the PDF lay out the same [`Sheet`], so
 //! they cannot differ in what they say.
 
+use hexcab_text::{joined, plain};
 use hexcab_types::conventions::Conventions;
 
 use crate::{
     BankAccount, CostCentre, Document, Header, Item, ItemKind, Kind, Line, Party, Ride,
     locale::Locale,
-    text::{joined, plain},
 };
 
 pub struct Sheet {

@@ -26,7 +26,7 @@ pub fn spelled(text: &str, has: impl Fn(char) -> bool) -> String {
 
 /// The text as a file in Windows-1252 can hold it.
 pub fn in_windows_1252(text: &str) -> String {
-    spelled(&crate::text::plain(text), |character| {
+    spelled(&hexcab_text::plain(text), |character| {
         windows_1252_byte(character).is_some()
     })
 }

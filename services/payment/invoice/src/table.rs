@@ -3,33 +3,25 @@
 //! Delimiter, decimal mark and dates are those that Excel expects in the document's language. The
 //! amounts of a credit note are negative, so that the rows of several files can be added up.
 
+use hexcab_text::{
+    csv::{self, BYTE_ORDER_MARK, Cell},
+    joined,
+};
+
 use crate::{
     Document, Kind, Line,
     locale::{Locale, decimal, percent},
-    text::{joined, plain, spreadsheet_text},
 };
-
-/// Without it, Excel does not read a file as UTF-8.
-const BYTE_ORDER_MARK: &str = "\u{feff}";
 
 pub fn write(document: &Document) -> Vec<u8> {
     let locale = Locale::get(document.header.language);
     let labels = field_labels(document);
-    let mut writer = csv::WriterBuilder::new()
-        .delimiter(locale.csv_delimiter)
-        .terminator(csv::Terminator::CRLF)
-        // A spreadsheet that splits at another delimiter must not find a formula inside a text.
-        .quote_style(csv::QuoteStyle::NonNumeric)
-        .from_writer(BYTE_ORDER_MARK.as_bytes().to_vec());
-    let rows = (1..)
-        .zip(&document.lines)
-        .map(|(position, line)| row(document, position, line, &labels));
-    for record in [headings(locale, &labels)].into_iter().chain(rows) {
-        writer
-            .write_record(record)
-            .expect("every row has the same length");
+    let mut text = BYTE_ORDER_MARK.to_owned();
+    text += &csv::line(headings(locale, &labels), locale.csv_separator);
+    for (position, line) in (1..).zip(&document.lines) {
+        text += &csv::line(row(document, position, line, &labels), locale.csv_separator);
     }
-    writer.into_inner().expect("a vector accepts every write")
+    text.into_bytes()
 }
 
 /// In the order in which they first occur.
@@ -47,11 +39,7 @@ fn field_labels(document: &Document) -> Vec<&str> {
     labels
 }
 
-fn cell(text: &str) -> String {
-    spreadsheet_text(&plain(text)).into_owned()
-}
-
-fn headings(locale: &Locale, labels: &[&str]) -> Vec<String> {
+fn headings(locale: &Locale, labels: &[&str]) -> Vec<Cell> {
     let fixed = [
         locale.number,
         locale.position,
@@ -71,10 +59,15 @@ fn headings(locale: &Locale, labels: &[&str]) -> Vec<String> {
         locale.passenger,
         locale.trip,
     ];
-    fixed.iter().chain(labels).map(|text| cell(text)).collect()
+    fixed
+        .iter()
+        .chain(labels)
+        .copied()
+        .map(Cell::text)
+        .collect()
 }
 
-fn row(document: &Document, position: usize, line: &Line, labels: &[&str]) -> Vec<String> {
+fn row(document: &Document, position: usize, line: &Line, labels: &[&str]) -> Vec<Cell> {
     let header = &document.header;
     let locale = Locale::get(header.language);
     let item = &line.item;
@@ -83,25 +76,26 @@ fn row(document: &Document, position: usize, line: &Line, labels: &[&str]) -> Ve
         Kind::Invoice { .. } => 1,
         Kind::CreditNote { .. } => -1,
     };
-    let amount = |minor: i64| decimal(sign * minor, header.currency, locale.decimal_mark);
+    let amount =
+        |minor: i64| Cell::Value(decimal(sign * minor, header.currency, locale.decimal_mark));
     let mut cells = vec![
-        cell(&header.number),
-        position.to_string(),
-        cell(&item.cost_centre.code),
-        cell(&item.cost_centre.name),
-        cell(locale.item_name(item.kind)),
-        percent(item.tax_rate, locale.decimal_mark),
+        Cell::text(&header.number),
+        Cell::value(position),
+        Cell::text(&item.cost_centre.code),
+        Cell::text(&item.cost_centre.name),
+        Cell::text(locale.item_name(item.kind)),
+        Cell::Value(percent(item.tax_rate, locale.decimal_mark)),
         amount(line.net_minor),
         amount(item.gross_minor - line.net_minor),
         amount(item.gross_minor),
-        header.currency.to_string(),
-        ride.local_time.format(locale.csv_date_format).to_string(),
-        ride.local_time.format("%H:%M").to_string(),
-        cell(&ride.pickup),
-        cell(&joined(&ride.stops, " → ")),
-        cell(&ride.destination),
-        cell(&ride.passenger),
-        ride.trip.to_string(),
+        Cell::value(header.currency),
+        Cell::value(ride.local_time.format(locale.csv_date_format)),
+        Cell::value(ride.local_time.format("%H:%M")),
+        Cell::text(&ride.pickup),
+        Cell::text(joined(&ride.stops, " → ")),
+        Cell::text(&ride.destination),
+        Cell::text(&ride.passenger),
+        Cell::value(ride.trip),
     ];
     cells.extend(labels.iter().map(|label| {
         let values = ride
@@ -109,7 +103,7 @@ fn row(document: &Document, position: usize, line: &Line, labels: &[&str]) -> Ve
             .iter()
             .filter(|field| field.label == *label)
             .map(|field| &field.value);
-        cell(&joined(values, ", "))
+        Cell::text(joined(values, ", "))
     }));
     cells
 }
@@ -155,7 +149,10 @@ mod tests {
         for document in samples::with_every_text("\n=1+1") {
             let text = String::from_utf8(write(&document)).unwrap();
             assert!(
-                text.contains("\"'=1+1\"") && !text.contains("\"="),
+                text.contains("'=1+1")
+                    && !["\"=", ",=", ";=", "\n="]
+                        .iter()
+                        .any(|start| text.contains(start)),
                 "{text}"
             );
         }

@@ -4,6 +4,7 @@
 //! The order of the elements is that of the UBL schema. `BT-…` and `BR-…` name the terms and rules
 //! of the standard. After a change, run `./dev e-invoice`.
 
+use hexcab_text::{joined, plain};
 use hexcab_types::{BasisPoints, Currency};
 
 use self::xml::{Xml, aggregate, basic, basic_with};
@@ -11,7 +12,6 @@ use crate::{
     Document, Header, Kind, Line, Party, Period, RateTotal,
     locale::{Locale, decimal, percent},
     sheet,
-    text::{joined, plain},
 };
 
 mod xml;

@@ -18,7 +18,8 @@ use axum::{
     routing::get,
 };
 use hexcab_pg::PgError;
-use hexcab_types::{Money, Timestamp, html::escape};
+use hexcab_text::escaped;
+use hexcab_types::{Money, Timestamp};
 
 use self::language::{Texts, texts};
 use crate::{
@@ -203,12 +204,12 @@ fn form(session: &Session, typed: &Typed, texts: &Texts) -> String {
             texts.pay[0],
             price(minor, currency),
             texts.pay[1],
-            escape(session.description.as_deref().unwrap_or_default())
+            escaped(session.description.as_deref().unwrap_or_default())
         ),
     };
     let problem = match typed.problem.as_str() {
         "" => String::new(),
-        problem => format!("<p class=error role=alert>{}</p>", escape(problem)),
+        problem => format!("<p class=error role=alert>{}</p>", escaped(problem)),
     };
     let cards = TEST_CARDS.iter().enumerate().map(|(index, card)| {
         // Most people want a card that works, which is the first one.
@@ -216,16 +217,16 @@ fn form(session: &Session, typed: &Typed, texts: &Texts) -> String {
         format!(
             "<button class=\"{class}\" name=card value={}>{} •••• {}<small>{}</small></button>",
             card.number,
-            escape(card.name),
+            escaped(card.name),
             card.last4(),
-            escape(card.effect(texts.code))
+            escaped(card.effect(texts.code))
         )
     });
     let cards: String = cards.collect();
     let back = match &session.cancel_url {
         Some(url) => format!(
             "<a class=button href=\"{}\">{}</a>",
-            escape(url),
+            escaped(url),
             texts.back
         ),
         None => String::new(),
@@ -238,9 +239,9 @@ fn form(session: &Session, typed: &Typed, texts: &Texts) -> String {
         texts.no_money,
         texts.or_type,
         texts.number,
-        escape(&typed.number),
+        escaped(&typed.number),
         texts.expiry,
-        escape(&typed.expiry),
+        escaped(&typed.expiry),
         texts.next,
     )
 }
@@ -262,7 +263,7 @@ fn closed(next: &str, texts: &Texts) -> Response {
         "" => String::new(),
         next => format!(
             "<a class=\"button main\" href=\"{}\">{}</a>",
-            escape(next),
+            escaped(next),
             texts.next
         ),
     };

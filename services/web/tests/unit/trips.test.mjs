@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { load } from './source.mjs';
 
 const { daysOf, fits } = await load('console/src/trips/list/filter.ts');
-const { spreadsheet } = await load('console/src/trips/list/spreadsheet.ts');
+const { spreadsheet } = await load('shared/src/locale/spreadsheet.ts');
 const { operatorsChoice } = await load('console/src/trips/choice.ts');
 
 const NONE = { from: null, to: null };
@@ -30,6 +30,8 @@ test('no text becomes a formula or another cell', () => {
   for (const text of ['=1+1', '+1', '-1', '@SUM(A1)', ' =1']) assert.equal(line(text), `"'${text}"`);
   assert.equal(line('\t=1'), `"' =1"`);
   assert.equal(line('a;=1'), `"a;'=1"`);
+  assert.equal(line('a\u202Eb\uFFFF;＝1'), `"a b ;'＝1"`);
+  assert.equal(line('علی\u200Cرضا'), '"علی\u200Cرضا"');
   assert.equal(line('say "hi",\nAna'), '"say ""hi"", Ana"');
 });
 

@@ -9,6 +9,7 @@ use hexcab_events::{
     view::{self, OutputFormat},
 };
 use hexcab_stack::stop::Stop;
+use hexcab_text::printable;
 
 /// Prints new events until Ctrl-C, or the stored events if `all` is set.
 ///
@@ -62,7 +63,12 @@ fn topics(names: &[String]) -> anyhow::Result<Vec<String>> {
 /// Prints one event. Returns false when the reader of a pipe has ended, as in
 /// `hexcab events tail | head`.
 fn print(record: &Record, format: OutputFormat) -> bool {
-    writeln!(std::io::stdout(), "{}", view::event(record, format)).is_ok()
+    writeln!(
+        std::io::stdout(),
+        "{}",
+        printable(&view::event(record, format))
+    )
+    .is_ok()
 }
 
 #[cfg(test)]

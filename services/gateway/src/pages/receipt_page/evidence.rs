@@ -5,10 +5,11 @@ use std::fmt::Write as _;
 
 use hexcab_cities::{TzExt as _, messages::ReceiptLanguages};
 use hexcab_proto::payment::v1::Receipt;
+use hexcab_text::escaped;
 use hexcab_types::Timestamp;
 
 use super::{Addresses, Locale, document, receipt_content};
-use crate::pages::{html::escaped, language::PreferredLanguages};
+use crate::pages::language::PreferredLanguages;
 
 /// What shows that the ride took place.
 pub struct RideFacts {

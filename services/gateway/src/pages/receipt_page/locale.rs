@@ -8,6 +8,7 @@ use chrono::Datelike as _;
 use chrono_tz::Tz;
 use hexcab_cities::{TzExt as _, messages::ReceiptLanguages};
 use hexcab_proto::common::v1::Money;
+use hexcab_text::escaped;
 use hexcab_types::Currency;
 use hexcab_types::conventions::Conventions;
 use serde::{
@@ -15,10 +16,7 @@ use serde::{
     de::value::{Error, MapDeserializer},
 };
 
-use crate::{
-    pages::{html::escaped, language::PreferredLanguages},
-    views::instant,
-};
+use crate::{pages::language::PreferredLanguages, views::instant};
 
 /// The section `[receipt_page]` of a city's message file.
 #[derive(Deserialize)]

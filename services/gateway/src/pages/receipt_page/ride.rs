@@ -1,9 +1,9 @@
 //! The list on a receipt that says who rode when, from where to where, and in whose car.
 
 use hexcab_proto::payment::v1::{Receipt, ReceiptCompany, ReceiptPlace, ReceiptRide, ReceiptRoute};
+use hexcab_text::escaped;
 
 use super::{Addresses, Locale, locale::Texts};
-use crate::pages::html::escaped;
 
 pub(super) fn details(
     receipt: &Receipt,

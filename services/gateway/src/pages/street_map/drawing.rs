@@ -2,8 +2,9 @@
 
 use std::fmt::Write as _;
 
+use hexcab_text::escaped;
+
 use super::tile::{Area, Line, SIDE, Street, StreetClass, Tile};
-use crate::pages::html::escaped;
 
 /// How streets are drawn. The colours are those of a light map. A page can invert them for a dark
 /// background.

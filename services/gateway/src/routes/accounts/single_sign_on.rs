@@ -16,6 +16,7 @@ use axum::{
 use hexcab_proto::identity::v1::{
     FinishSingleSignOnRequest, GetSingleSignOnRequest, StartSingleSignOnRequest,
 };
+use hexcab_text::escaped;
 use http::{
     HeaderValue, StatusCode,
     header::{ACCEPT, CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, LOCATION, SET_COOKIE},
@@ -39,7 +40,6 @@ use crate::{
         limits::network,
     },
     gateway::Gateway,
-    pages::html::escaped,
     rest::{
         Shared,
         errors::NOT_CONFIGURED,

@@ -5,14 +5,11 @@ use std::path::Path;
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use hexcab_cities::Brand;
+use hexcab_text::escaped;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
-use crate::{
-    cities::ShownCity,
-    gateway::Gateway,
-    pages::{html::escaped, web::WebFile},
-};
+use crate::{cities::ShownCity, gateway::Gateway, pages::web::WebFile};
 
 /// The name in the built files.
 const PRODUCT: &str = "hexcab";

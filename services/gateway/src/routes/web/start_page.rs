@@ -9,6 +9,7 @@ use axum::{
     response::{Html, IntoResponse as _, Response},
 };
 use base64::{Engine as _, engine::general_purpose::STANDARD};
+use hexcab_text::escaped;
 use http::{
     Method,
     header::{
@@ -20,10 +21,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::visit::test_city;
 use crate::{
-    pages::{
-        html::escaped,
-        language::{Language, PreferredLanguages},
-    },
+    pages::language::{Language, PreferredLanguages},
     rest::Shared,
 };
 

@@ -104,8 +104,7 @@ fn actor(name: &str) -> Result<String, FieldError> {
 
 /// Postgres stores no NUL characters.
 fn cut(text: String) -> String {
-    let characters = text.chars().filter(|one| !one.is_control());
-    characters.take(TEXT_MAX).collect()
+    hexcab_text::plain(&text).chars().take(TEXT_MAX).collect()
 }
 
 impl From<Action> for pb::Action {

@@ -5,6 +5,7 @@ use hexcab_proto::{
     identity::v1::Driver,
     trip::v1::{Place, Trip},
 };
+use hexcab_text::joined;
 
 use crate::{
     domain::{
@@ -58,7 +59,7 @@ pub fn for_rider(notice: &Notice, facts: &RideFacts, language: &Language) -> Str
     }
     // Who orders for others can have several trips at once.
     let beginning = text::message(language.text(FOR_PASSENGER), &values);
-    text::one_line(&format!("{beginning} {message}"))
+    joined([beginning, message], " ")
 }
 
 /// What the other side wrote, with a ready sentence in the reader's language, or what an edit has
@@ -106,8 +107,8 @@ pub fn car(driver: &Driver) -> String {
         .iter()
         .find(|vehicle| vehicle.approved && vehicle.plate == driver.vehicle_in_use);
     vehicle.map_or_else(String::new, |vehicle| {
-        let words = [&*vehicle.colour, &vehicle.make, &vehicle.model].join(" ");
-        format!("{}, {}", text::one_line(&words), vehicle.plate)
+        let words = joined([&vehicle.colour, &vehicle.make, &vehicle.model], " ");
+        joined([&words, &vehicle.plate], ", ")
     })
 }
 

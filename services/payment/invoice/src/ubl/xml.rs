@@ -1,7 +1,8 @@
 //! Builds the elements of a UBL file. An element without content is left out, because XRechnung
 //! forbids empty elements.
 
-use crate::text::escaped;
+use hexcab_text::plain;
+use quick_xml::escape::escape;
 
 /// Elements as XML text, one tag on each line. It can be empty.
 #[derive(Default)]
@@ -14,7 +15,7 @@ pub fn basic(name: &str, text: &str) -> Xml {
 
 /// `attributes` is XML, such as ` unitCode="C62"`.
 pub fn basic_with(name: &str, attributes: &str, text: &str) -> Xml {
-    match escaped(text).as_str() {
+    match &*escape(plain(text)) {
         "" => Xml::default(),
         text => Xml(format!("<cbc:{name}{attributes}>{text}</cbc:{name}>\n")),
     }

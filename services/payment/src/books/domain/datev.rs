@@ -5,12 +5,12 @@
 use chrono::{Datelike as _, NaiveDate, NaiveDateTime};
 use hexcab_cities::{BookAccount, BooksRules, Chart};
 use hexcab_invoice::{Language, in_windows_1252, windows_1252_byte};
+use hexcab_text::csv::{Cell, Separator, guarded};
 use hexcab_types::{BasisPoints, Currency};
 
 use super::{
     InvalidPeriod, Period, decimal,
     journal::{Account, Booking},
-    table::quoted,
 };
 
 /// The names of the columns, one on each line.
@@ -97,10 +97,11 @@ impl Batch<'_> {
             // The end of a number tells it from others.
             "Belegfeld 1" => {
                 let excess = document.chars().count().saturating_sub(DOCUMENT_MAX);
-                quoted(&document.chars().skip(excess).collect::<String>())
+                let end: String = document.chars().skip(excess).collect();
+                quoted(end.trim_start_matches('-'))
             }
             "Buchungstext" => {
-                let text = in_windows_1252(&text);
+                let text = guarded(&in_windows_1252(&text), Separator::Semicolon);
                 quoted(&text.chars().take(TEXT_MAX).collect::<String>())
             }
             "Festschreibung" => "0".to_owned(),
@@ -149,6 +150,10 @@ impl Batch<'_> {
             Chart::Skr04 => skr04,
         }
     }
+}
+
+fn quoted(text: &str) -> String {
+    Cell::Quoted(text.to_owned()).write(Separator::Semicolon)
 }
 
 /// The numbers in SKR03 and SKR04.

@@ -1,13 +1,13 @@
 //! Writes the journal for the import of journal entries in QuickBooks Online.
 
 use hexcab_cities::BooksRules;
-use hexcab_invoice::{Language, spreadsheet_text};
+use hexcab_invoice::Language;
+use hexcab_text::csv::{Cell, Separator, line};
 use hexcab_types::Currency;
 
 use super::{
     decimal,
     journal::{Account, Booking},
-    table::line,
 };
 
 const COLUMNS: [&str; 7] = [
@@ -24,7 +24,7 @@ const RECEIVABLES: &str = "Accounts Receivable (A/R)";
 
 /// `bookings` must be sorted by day.
 pub fn file(bookings: &[Booking], rules: &BooksRules, currency: Currency) -> Vec<u8> {
-    let mut text = line(COLUMNS.map(str::to_owned), ",");
+    let mut text = line(COLUMNS.map(Cell::text), Separator::Comma);
     for of_day in bookings.chunk_by(|one, next| one.day == next.day) {
         // The numbers do not depend on the period, so QuickBooks can warn of a day that is
         // imported twice. It does so only if its warning about duplicate numbers is on.
@@ -33,20 +33,16 @@ pub fn file(bookings: &[Booking], rules: &BooksRules, currency: Currency) -> Vec
             let description = format!("{} {}", booking.document, booking.text(Language::English));
             let row = |account: &Account, debit: &str, credit: &str| {
                 let [account, customer] = names(account, rules);
-                let date = booking.day.format("%m/%d/%Y").to_string();
-                let fields: [&str; 7] = [
-                    &entry,
-                    &date,
-                    &account,
-                    debit,
-                    credit,
-                    description.trim(),
-                    &customer,
+                let cells = [
+                    Cell::value(&entry),
+                    Cell::value(booking.day.format("%m/%d/%Y")),
+                    Cell::Text(account),
+                    Cell::value(debit),
+                    Cell::value(credit),
+                    Cell::text(&description),
+                    Cell::Text(customer),
                 ];
-                line(
-                    fields.map(|field| spreadsheet_text(field).into_owned()),
-                    ",",
-                )
+                line(cells, Separator::Comma)
             };
             for part in booking.with_tax_apart() {
                 let amount = decimal(part.amount_minor, currency);

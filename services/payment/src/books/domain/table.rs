@@ -4,13 +4,11 @@
 //! file it shows everything in one column, or takes `12.05` for a date.
 
 use chrono::{NaiveDate, NaiveDateTime};
-use hexcab_invoice::{Language, spreadsheet_text};
+use hexcab_invoice::Language;
+use hexcab_text::csv::{self, BYTE_ORDER_MARK, Separator};
 use hexcab_types::{BasisPoints, Currency};
 
 use super::{Words, decimal, percent, translated};
-
-/// Without this mark, Excel reads the file in the code page of Windows.
-const BYTE_ORDER_MARK: &str = "\u{feff}";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Cell {
@@ -32,58 +30,49 @@ pub trait Row {
 }
 
 impl Cell {
-    fn text(&self, language: Language, currency: Currency) -> String {
-        let number = |text: String| text.replace('.', translated([".", ","], language));
+    fn localized(self, language: Language, currency: Currency) -> csv::Cell {
+        let number =
+            |text: String| csv::Cell::Value(text.replace('.', translated([".", ","], language)));
         let day = translated(["%Y-%m-%d", "%d.%m.%Y"], language);
         match self {
-            Self::Text(text) => spreadsheet_text(text).into_owned(),
-            Self::Label(words) => translated(*words, language).to_owned(),
-            Self::Amount(minor) => number(decimal(*minor, currency)),
-            Self::Count(count) => count.to_string(),
-            Self::Rate(rate) => number(percent(*rate)),
-            Self::Day(date) => date.format(day).to_string(),
-            Self::Time(time) => time.format(&format!("{day} %H:%M")).to_string(),
+            Self::Text(text) => csv::Cell::Text(text),
+            Self::Label(words) => csv::Cell::text(translated(words, language)),
+            Self::Amount(minor) => number(decimal(minor, currency)),
+            Self::Count(count) => csv::Cell::value(count),
+            Self::Rate(rate) => number(percent(rate)),
+            Self::Day(date) => csv::Cell::value(date.format(day)),
+            Self::Time(time) => csv::Cell::value(time.format(&format!("{day} %H:%M"))),
         }
     }
 }
 
 /// The file with a line of names first. Its last column is the currency.
 pub fn file<R: Row>(rows: &[R], language: Language, currency: Currency) -> Vec<u8> {
-    let separator = translated([",", ";"], language);
-    let names = R::COLUMNS.iter().chain([&["Currency", "Währung"]]);
-    let mut text = BYTE_ORDER_MARK.to_owned();
-    text += &line(
-        names.map(|name| translated(*name, language).to_owned()),
-        separator,
-    );
-    [text.into_bytes(), lines(rows, language, currency)].concat()
+    let names = R::COLUMNS
+        .iter()
+        .chain([&["Currency", "Währung"]])
+        .map(|name| csv::Cell::text(translated(*name, language)));
+    let start = BYTE_ORDER_MARK.to_owned() + &csv::line(names, separator(language));
+    [start.into_bytes(), lines(rows, language, currency)].concat()
 }
 
 /// Further lines of a [`file()`].
 pub(crate) fn lines<R: Row>(rows: &[R], language: Language, currency: Currency) -> Vec<u8> {
-    let separator = translated([",", ";"], language);
     let mut text = String::new();
     for row in rows {
-        let cells = row.cells(language);
-        let fields = cells.iter().map(|cell| cell.text(language, currency));
-        text += &line(fields.chain([currency.to_string()]), separator);
+        let cells = row
+            .cells(language)
+            .into_iter()
+            .map(|cell| cell.localized(language, currency))
+            .chain([csv::Cell::value(currency)]);
+        text += &csv::line(cells, separator(language));
     }
     text.into_bytes()
 }
 
-/// A line as in RFC 4180.
-pub(super) fn line(fields: impl IntoIterator<Item = String>, separator: &str) -> String {
-    let field = |text: String| {
-        if text.contains(separator) || text.contains(['"', '\r', '\n']) {
-            quoted(&text)
-        } else {
-            text
-        }
-    };
-    let fields: Vec<String> = fields.into_iter().map(field).collect();
-    fields.join(separator) + "\r\n"
-}
-
-pub(super) fn quoted(text: &str) -> String {
-    format!("\"{}\"", text.replace('"', "\"\""))
+const fn separator(language: Language) -> Separator {
+    match language {
+        Language::English => Separator::Comma,
+        Language::German => Separator::Semicolon,
+    }
 }

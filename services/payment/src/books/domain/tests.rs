@@ -126,7 +126,7 @@ fn a_spreadsheet_gets_the_numbers_and_dates_of_its_language() {
         (
             Language::German,
             "\u{feff}Datum;Belegnummer;Buchungstext;Soll;Haben;Betrag;darin USt;Währung\r\n\
-             05.12.2026;B-INV-2026-000001;\"Rechnungskorrektur =Klinik \"\"Süd\"\"; Łódź\";Erlöse 3,25%;\"10001 =Klinik \"\"Süd\"\"; Łódź\";103,25;3,25;EUR\r\n",
+             05.12.2026;B-INV-2026-000001;\"Rechnungskorrektur =Klinik \"\"Süd\"\"; Łódź\";\"Erlöse 3,25%\";\"10001 =Klinik \"\"Süd\"\"; Łódź\";103,25;3,25;EUR\r\n",
         ),
         (
             Language::English,

@@ -6,10 +6,12 @@
 //! in minor units. A batch that pays to stored accounts has them in further columns; the file of
 //! any other batch contains only the drivers' ids.
 //!
-//! Invariants: a batch has one line per driver, ordered by driver id, and its file never changes.
+//! Invariants: a batch has one line per driver, ordered by driver id, and its file changes only
+//! when an erasure masks the account of a line.
 
 use std::fmt::Write as _;
 
+use hexcab_text::csv::{Cell, Separator};
 use hexcab_types::{Currency, DriverId, Money, MoneyError, PayoutId, Timestamp};
 
 use super::payout_account::{AccountNumber, SavedAccount};
@@ -297,12 +299,11 @@ fn account_cells(saved: &SavedAccount) -> String {
             bank_code, number, ..
         } => (bank_code, number),
     };
-    let holder = &saved.account.holder;
-    let quote = if holder.contains(',') { "\"" } else { "" };
+    let holder = Cell::text(&saved.account.holder).write(Separator::Comma);
     let country = saved.account.country();
     let bank_code = bank_code.as_deref();
     format!(
-        ",{quote}{holder}{quote},{country},{},{number}",
+        ",{holder},{country},{},{number}",
         bank_code.unwrap_or_default()
     )
 }

@@ -173,8 +173,7 @@ function dayName(day: string, byWeek: boolean): string {
 }
 
 function save(text: string, name: string): void {
-  // Excel reads UTF-8 only with this mark.
-  const url = URL.createObjectURL(new Blob(['\ufeff', text], { type: 'text/csv' }));
+  const url = URL.createObjectURL(new Blob([text], { type: 'text/csv' }));
   Object.assign(document.createElement('a'), { href: url, download: name }).click();
   URL.revokeObjectURL(url);
 }

@@ -1,7 +1,7 @@
 /** Groups the entries of a driver's statement by days and weeks of the city. */
 import { get, type Schemas } from '../../../shared/src/gateway/api';
 import type { City } from '../../../shared/src/gateway/cities';
-import { decimalsOf } from '../../../shared/src/locale/currency';
+import { amountCell, spreadsheet } from '../../../shared/src/locale/spreadsheet';
 import { localText } from '../../../shared/src/locale/zone';
 
 export type Statement = Schemas['StatementView'];
@@ -52,19 +52,13 @@ export function countTrips(lines: readonly Line[]): number {
 /** A table for spreadsheets, with local times and amounts as numbers. */
 export function csv(lines: readonly Line[], city: City, kindName: (kind: Line['kind']) => string): string {
   const format = new Intl.DateTimeFormat('sv-SE', { timeZone: city.time_zone, dateStyle: 'short', timeStyle: 'short' });
-  const number = (money: Line['amount']) => {
-    const decimals = money ? decimalsOf(money.currency) : 0;
-    return money ? (money.amount_minor / 10 ** decimals).toFixed(decimals) : '';
-  };
   const rows = lines.map((line) => [
     line.at ? format.format(new Date(line.at)) : '',
     kindName(line.kind),
-    number(line.amount),
-    number(line.balance),
+    amountCell(line.amount),
+    amountCell(line.balance),
     line.amount?.currency ?? '',
     line.trip ?? '',
   ]);
-  // Names of entries can have commas.
-  const cell = (text: string) => (/[",]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
-  return ['time,entry,amount,balance,currency,trip', ...rows.map((row) => row.map(cell).join(','))].join('\r\n');
+  return spreadsheet([['time', 'entry', 'amount', 'balance', 'currency', 'trip'], ...rows], 'en');
 }

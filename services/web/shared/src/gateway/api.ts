@@ -1,5 +1,6 @@
 /** Calls the gateway's REST API. The types come from its OpenAPI document. */
 import type { components, paths } from '../../generated/api';
+import { printable } from '../locale/printable';
 import { inCell } from './cell';
 import { watchRequest } from './gateway-alive';
 import { sessionEnded, token } from './session';
@@ -170,7 +171,7 @@ async function call<T>(method: string, path: string, options: Options, body?: un
     if (!isCellDown || !COMMON.test(path) || inCell(path) === path) throw error;
     return send(method, path, { ...options, cell: '' }, body);
   });
-  return (response.status === 204 ? undefined : await response.json()) as T;
+  return (response.status === 204 ? undefined : JSON.parse(printable(await response.text()))) as T;
 }
 
 /** Sends a request. The response is a success; everything else is an error. */

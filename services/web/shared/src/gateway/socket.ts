@@ -1,4 +1,5 @@
 /** Opens a WebSocket of the gateway as the person who is signed in, and tells its heartbeat from its messages. */
+import { printable } from '../locale/printable';
 import { inCell } from './cell';
 import { token } from './session';
 
@@ -16,6 +17,6 @@ export const isWithoutHeartbeat = (socket: WebSocket) => socket.readyState === W
 
 /** The message of an event; none for a heartbeat. */
 export function messageOf<Incoming>(event: MessageEvent<string>): Incoming | undefined {
-  const message = JSON.parse(event.data) as Incoming & { type?: string };
+  const message = JSON.parse(printable(event.data)) as Incoming & { type?: string };
   return message.type === 'heartbeat' ? undefined : message;
 }

@@ -8,14 +8,10 @@ use hexcab_proto::{
     convert::EnumText as _,
     identity::v1::{Customer, InvoicePeriod},
 };
+use hexcab_text::csv::{self, BYTE_ORDER_MARK, Cell, Separator};
 
 pub use self::import::{Change, Changes, read};
 use super::view::PAYMENT_DAYS;
-
-/// Excel reads a file as UTF-8 only if it begins with this mark.
-const BYTE_ORDER_MARK: char = '\u{feff}';
-/// A spreadsheet runs a cell that begins with one of these as a formula.
-const FORMULA_STARTS: [char; 4] = ['=', '+', '-', '@'];
 
 struct Column {
     name: &'static str,
@@ -126,52 +122,22 @@ static COLUMNS: [Column; 21] = [
     },
 ];
 
-pub fn write(customers: &[Customer], separator: char) -> String {
-    let line = |cells: Vec<String>| cells.join(&separator.to_string()) + "\r\n";
-    let names = line(
-        COLUMNS
+pub fn write(customers: &[Customer], separator: Separator) -> String {
+    let names = COLUMNS.iter().map(|column| Cell::text(column.name));
+    let mut text = BYTE_ORDER_MARK.to_owned() + &csv::line(names, separator);
+    for customer in customers {
+        let cells = COLUMNS
             .iter()
-            .map(|column| column.name.to_owned())
-            .collect(),
-    );
-    let rows = customers.iter().map(|customer| {
-        line(
-            COLUMNS
-                .iter()
-                .map(|column| quoted(&(column.get)(customer)))
-                .collect(),
-        )
-    });
-    [BYTE_ORDER_MARK.to_string(), names]
-        .into_iter()
-        .chain(rows)
-        .collect()
+            .map(|column| Cell::Text((column.get)(customer)));
+        text += &csv::line(cells, separator);
+    }
+    text
 }
 
 /// The column of a field of identity's errors, such as `address.town` or `cost_centres[2].code`.
 pub fn column_of(field: &str) -> Option<String> {
     let is_column = |part: &&str| COLUMNS.iter().any(|column| column.name == *part);
     field.split(['.', '[']).find(is_column).map(str::to_owned)
-}
-
-fn quoted(text: &str) -> String {
-    let mark = if text.starts_with(FORMULA_STARTS) {
-        "'"
-    } else {
-        ""
-    };
-    if text.contains([',', ';', '"']) {
-        format!("\"{mark}{}\"", text.replace('"', "\"\""))
-    } else {
-        format!("{mark}{text}")
-    }
-}
-
-/// Removes the apostrophe that keeps a cell from being a formula.
-fn unquoted(cell: &str) -> &str {
-    cell.strip_prefix('\'')
-        .filter(|rest| rest.starts_with(FORMULA_STARTS))
-        .unwrap_or(cell)
 }
 
 fn put<T>(place: &mut T, value: T) -> Result<(), &'static str> {

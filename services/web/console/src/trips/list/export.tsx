@@ -2,17 +2,15 @@
 import { effect } from '@preact/signals';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { post, saveFile, type Schemas } from '../../../../shared/src/gateway/api';
-import { decimalsOf } from '../../../../shared/src/locale/currency';
-import type { Money } from '../../../../shared/src/locale/format';
 import { stateName } from '../../../../shared/src/trip/trip-states';
 import { localText } from '../../../../shared/src/locale/zone';
+import { amountCell, spreadsheet, spreadsheetLines, type Cell } from '../../../../shared/src/locale/spreadsheet';
 import type { City } from '../../live/feed';
 import { driverName, LOADING } from '../../parts/data/names';
 import { say } from '../../parts/notice';
 import { LOCALE, t, words } from '../../locale/language';
 import { problemText } from '../../locale/problems';
 import type { Search } from './search';
-import { spreadsheet, spreadsheetLines, type Cell } from './spreadsheet';
 import { shortPlace, whoRides } from '../title';
 
 type Trip = Schemas['OperatorTripView'];
@@ -22,12 +20,6 @@ const PAGE_SIZE = 500;
 const NAMES_MS = 30_000;
 
 const time = (at: string | null, city: City) => at && localText(Date.parse(at), city.time_zone).replace('T', ' ');
-
-function amount(money: Money | null): Cell {
-  if (!money) return null;
-  const decimals = decimalsOf(money.currency);
-  return { value: money.amount_minor / 10 ** decimals, decimals };
-}
 
 const COLUMNS: readonly (readonly [name: string, cell: (trip: Trip, city: City) => Cell])[] = [
   [t('Ended', 'Beendet'), (trip, city) => time(trip.ended_at, city)],
@@ -41,8 +33,8 @@ const COLUMNS: readonly (readonly [name: string, cell: (trip: Trip, city: City) 
   [t('Requested', 'Angefragt'), (trip, city) => time(trip.created_at, city)],
   [t('Picked up', 'Abgeholt'), (trip, city) => time(trip.started_at, city)],
   [t('Payment', 'Zahlung'), (trip) => words(trip.payment_method)],
-  [t('Charge', 'Betrag'), (trip) => amount(trip.charge)],
-  [t('Driver’s share', 'Anteil des Fahrers'), (trip) => amount(trip.driver_due)],
+  [t('Charge', 'Betrag'), (trip) => amountCell(trip.charge)],
+  [t('Driver’s share', 'Anteil des Fahrers'), (trip) => amountCell(trip.driver_due)],
   [t('Currency', 'Währung'), (trip) => trip.charge?.currency],
   [t('Id of the trip', 'Kennung der Fahrt'), (trip) => trip.id],
 ];

@@ -4,8 +4,9 @@ use std::collections::HashMap;
 
 use hexcab_proto::identity::v1::Customer;
 use hexcab_table::{Important, LineProblem, ReadError, Row, Rows};
+use hexcab_text::{csv::unguarded, plain};
 
-use super::{COLUMNS, Column, PAYMENT_DAYS, unquoted};
+use super::{COLUMNS, Column, PAYMENT_DAYS};
 use crate::views::table::FILE_NAME;
 
 const LOST_ZEROS: &str =
@@ -227,10 +228,10 @@ fn apply(
 
 fn fill(row: &Row<'_>, columns: &[Found], mut customer: Customer) -> Result<Customer, LineProblem> {
     for (ours, theirs) in columns {
-        let cell = unquoted(row.text(theirs));
+        let cell = &*unguarded(row.text(theirs));
         let keeps_identity = cell.is_empty() && ["number", "city"].contains(&ours.name);
         // An unchanged cell is not read, because a cost centre can contain the separators.
-        if keeps_identity || cell == (ours.get)(&customer) {
+        if keeps_identity || plain(cell) == plain(&(ours.get)(&customer)) {
             continue;
         }
         if let Err(Ok(damaged)) = row.intact(theirs).map_err(ReadError::into_line_problem) {

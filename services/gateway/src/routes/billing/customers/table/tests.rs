@@ -34,7 +34,7 @@ fn known() -> [Customer; 1] {
 
 #[test]
 fn an_exported_file_has_no_formula_and_changes_nothing() {
-    for separator in [',', ';'] {
+    for separator in [Separator::Comma, Separator::Semicolon] {
         let file = write(&known(), separator);
         assert!(file.contains("\"'=Müller; \"\"Bay\"\", Inc.\""), "{file}");
         let changes = read(&file, "", &known()).unwrap();
@@ -98,7 +98,7 @@ fn a_row_sets_rates_and_fields_and_a_field_keeps_its_pattern() {
             .map(|field| (&*field.label, field.is_required, &*field.pattern))
             .eq([("Room", true, ""), ("Patient", false, "P-[0-9]+|none")])
     );
-    let exported = write(&[changed], ',');
+    let exported = write(&[changed], Separator::Comma);
     assert!(exported.contains(",standard=300/180/0/800|van=1/2/3/4,"));
     assert!(exported.contains(",Room*|Patient,"));
 
