@@ -5,15 +5,14 @@
 
 use std::io::{Cursor, Read as _};
 
+use hexcab_text::plain;
 use zip::ZipArchive;
 
-use crate::{
-    camt::{self, Entry, FILE_BYTES_MAX},
-    text::plain,
-};
+use crate::camt::{self, Entry, FILE_BYTES_MAX};
 
 mod amount;
 pub mod csv;
+mod currency;
 mod direction;
 #[cfg(test)]
 mod tests;
@@ -63,7 +62,6 @@ pub struct Upload {
 
 /// The rows of an upload that gave no booking.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct OtherRows {
     /// Debits whose amount is in a column of its own.
     pub debits: usize,
@@ -93,22 +91,12 @@ pub enum ReadError {
     NoStatement(Vec<String>),
 }
 
-/// Reads an uploaded file. A CSV file needs one of `layouts`.
+/// Reads an uploaded file, and returns the rows that gave no booking, too. A CSV file needs one of
+/// `layouts`.
 ///
 /// # Errors
 /// If the file, or each file of an archive, cannot be read.
-pub fn read(file: &[u8], layouts: &[csv::Layout]) -> Result<Upload, ReadError> {
-    read_all_rows(file, layouts).map(|(upload, _)| upload)
-}
-
-/// Like [`read`], with the rows that gave no booking.
-///
-/// # Errors
-/// If the file, or each file of an archive, cannot be read.
-pub fn read_all_rows(
-    file: &[u8],
-    layouts: &[csv::Layout],
-) -> Result<(Upload, OtherRows), ReadError> {
+pub fn read(file: &[u8], layouts: &[csv::Layout]) -> Result<(Upload, OtherRows), ReadError> {
     if is_archive(file) {
         return read_archive(file, layouts);
     }

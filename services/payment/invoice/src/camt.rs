@@ -12,14 +12,12 @@ use std::{
 };
 
 use chrono::NaiveDate;
+use hexcab_text::{joined, plain};
 use hexcab_types::{Currency, Money};
 use sha2::{Digest as _, Sha256};
 
 use self::tree::Element;
-use crate::{
-    bank,
-    text::{joined, plain},
-};
+use crate::bank;
 
 mod tree;
 
@@ -114,6 +112,15 @@ pub fn mentions(remittance: &str, number: &str) -> bool {
             && !before.is_some_and(char::is_ascii_uppercase)
             && !after.is_some_and(char::is_ascii_digit)
     })
+}
+
+/// What [`mentions`] compares. A remittance can mention a number only if it contains it in this
+/// form, which is much faster to test for many numbers.
+pub fn compact(text: &str) -> String {
+    letters_and_digits(text)
+        .into_iter()
+        .map(|(_, character)| character)
+        .collect()
 }
 
 /// In upper case, each with its position in the text.

@@ -8,7 +8,7 @@ use hexcab_types::id::InvoiceId;
 use tonic::{Request, Response, Status};
 
 use super::{
-    domain::{InvoiceRefusal, IssuedInvoice, payment::BankEntry, reminder::ReminderSteps},
+    domain::{InvoiceRefusal, IssuedInvoice, reminder::ReminderSteps},
     events::summary,
     store::{InvoiceKey, InvoiceStore},
 };
@@ -219,15 +219,10 @@ impl InvoiceService for Invoices {
         let operator = name(&request.operator, "operator")?;
         let (upload, mut others) =
             bank::transfers(request.content, self.store.bank_layouts().await?).await?;
-        let mut new: Vec<BankEntry> = Vec::new();
-        for bookings in &upload.statements {
-            let mut imported = self
-                .store
-                .import_bank_statement(id, bookings, operator)
-                .await?;
-            imported.retain(|entry| new.iter().all(|known| known.id != entry.id));
-            new.extend(imported);
-        }
+        let new = self
+            .store
+            .import_bank_statements(id, &upload.statements, operator)
+            .await?;
         let count = |count: usize| i32::try_from(count).unwrap_or(i32::MAX);
         let skipped_count = count(others.skipped.len());
         others.skipped.truncate(bank::SKIPPED_ROWS_MAX);

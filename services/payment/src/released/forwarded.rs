@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use hexcab_bus::Incoming;
 use hexcab_cities::City;
-use hexcab_invoice::{Document, camt::Entry};
+use hexcab_invoice::Document;
 use hexcab_ledger::{Balance, Period};
 use hexcab_pg::PgError;
 use hexcab_types::{
@@ -103,11 +103,6 @@ macro_rules! forward {
 
 forward! {
     InvoiceStore {
-        fn import_bank_entries(
-            request: RequestId,
-            entries: &[Entry],
-            operator: OperatorId,
-        ) -> Result<Vec<BankEntry>, StoreError>;
         fn bank_entry(id: BankEntryId) -> Result<BankEntry, InvoiceError>;
         fn bank_entries(
             only_unmatched: bool,

@@ -2,18 +2,23 @@
 //! are, and the [`Layout`] is remembered for every file with this header.
 
 use hexcab_table::{Column, Row, Rows, times::DateOrder};
+use hexcab_text::joined;
 use hexcab_types::{Currency, Money};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::{Booking, OtherRows, ReadError, amount, direction::Marks};
-use crate::{
-    camt::{Direction, Entry, Keys, limited},
-    text::joined,
+use super::{
+    Booking, OtherRows, ReadError,
+    amount::{Amount, DecimalMark, InvalidAmount},
+    currency,
+    direction::Marks,
 };
+use crate::camt::{Direction, Entry, Keys, limited};
 
 const FILE_NAME: &str = "the file";
 const SAMPLE_ROWS: usize = 3;
+/// How much of a cell the reason for a skipped row repeats.
+const QUOTED_CHARS_MAX: usize = 40;
 
 const DATE: &[&str] = &[
     "booking date",
@@ -76,6 +81,17 @@ const TEXT: &[&str] = &[
     "mededelingen",
 ];
 const CURRENCY: &[&str] = &["currency", "währung", "waehrung"];
+/// These count only without one of [`CURRENCY`], beside which they describe another amount.
+const OTHER_CURRENCY: &[&str] = &[
+    "currency code",
+    "ccy",
+    "wkz",
+    "devise",
+    "divisa",
+    "moneda",
+    "munt",
+    "waluta",
+];
 
 /// The names of a column that has only the amounts of debits.
 const DEBIT: &[&str] = &[
@@ -123,7 +139,8 @@ pub struct Layout {
     pub texts: Vec<String>,
     /// A [`DateOrder::name`], or empty if the dates have only one possible order.
     pub date_order: String,
-    /// The code of the account's currency. A column `Currency` takes precedence.
+    /// The code of the account's currency. A column `Currency` takes precedence, and so does a
+    /// currency in the name of the amount's column.
     pub currency: String,
 }
 
@@ -336,6 +353,12 @@ struct Columns {
     currency: Option<Column>,
     debit: Option<Column>,
     direction: Option<Marks>,
+    /// The currency of the layout.
+    account_currency: Currency,
+    /// The mark on which all amounts agree that show one.
+    decimal_mark: Option<DecimalMark>,
+    /// Whether amounts have a word for credits and no mark for debits, as in `15.00 CR` and `61.00`.
+    marks_only_credits: bool,
     others: Vec<Column>,
 }
 
@@ -354,26 +377,78 @@ impl Columns {
                 .then(|| column(&layout.payer))
                 .transpose()?,
             texts: layout.texts.iter().map(column).collect::<Result<_, _>>()?,
-            currency: rows.find(CURRENCY)?,
+            currency: rows
+                .find(CURRENCY)?
+                .or_else(|| rows.find(OTHER_CURRENCY).ok().flatten()),
             debit: None,
             direction: None,
+            account_currency: layout.currency.parse().map_err(|_| {
+                rows.file_error("its saved layout has no currency; confirm its columns again")
+            })?,
+            decimal_mark: None,
+            marks_only_credits: false,
             others: rows.unused_columns(),
         };
         columns.debit = rows.find(DEBIT).ok().flatten();
         let mut marks: Vec<Marks> = rows.columns().into_iter().map(Marks::new).collect();
+        let mut amounts = Vec::new();
         while let Some(row) = again.next_row()? {
-            if columns.without_movement(&row).is_none() {
-                let minor =
-                    layout.currency.parse().ok().and_then(|currency| {
-                        amount::minor_units(row.text(&columns.amount), currency)
-                    });
+            if columns.without_movement(&row).is_some() {
+                continue;
+            }
+            let Ok((amount, _)) = columns.amount(&row) else {
+                continue;
+            };
+            if !amount.is_zero() {
                 for marks in &mut marks {
-                    marks.add(&row, minor.is_some_and(|minor| minor < 0));
+                    marks.add(&row, amount.direction == Some(Direction::Debit));
                 }
             }
+            amounts.push(amount);
         }
         columns.direction = Marks::best(marks);
+        let mut decimal_marks = amounts.iter().filter_map(Amount::decimal_mark);
+        columns.decimal_mark = decimal_marks
+            .next()
+            .filter(|first| decimal_marks.all(|mark| mark == *first));
+        columns.marks_only_credits = amounts.iter().any(|it| it.has_word)
+            && amounts
+                .iter()
+                .all(|it| it.direction != Some(Direction::Debit));
         Ok(columns)
+    }
+
+    /// The error is the reason to skip the row.
+    fn amount(&self, row: &Row<'_>) -> Result<(Amount, Currency), String> {
+        let name = self
+            .currency
+            .as_ref()
+            .and_then(|column| row.known(column))
+            .or_else(|| currency::of_column(self.amount.name()));
+        let currency = match name {
+            Some(name) => currency::named(name, self.account_currency).ok_or_else(|| {
+                format!("its currency {} is not a code such as USD", quoted(name))
+            })?,
+            None => self.account_currency,
+        };
+        let amount = Amount::parse(row.text(&self.amount), currency)
+            .map_err(|problem| self.reason(row, &problem))?;
+        Ok((amount, currency))
+    }
+
+    fn reason(&self, row: &Row<'_>, problem: &InvalidAmount) -> String {
+        format!("its amount {} {problem}", quoted(row.text(&self.amount)))
+    }
+
+    /// `None` if the file does not say it.
+    fn direction(&self, row: &Row<'_>, amount: &Amount) -> Option<Direction> {
+        let in_word = amount.direction.filter(|_| amount.has_word);
+        match &self.direction {
+            _ if amount.direction == Some(Direction::Debit) => amount.direction,
+            Some(marks) => marks.of_positive(row).or(in_word),
+            None if self.marks_only_credits => amount.direction,
+            None => Some(Direction::Credit),
+        }
     }
 
     /// Lines with sums have no date, and those of debits can have their amount in another column.
@@ -393,7 +468,7 @@ impl Columns {
         } else if self.has_debit(row) {
             return Some(Line::Debit);
         } else {
-            format!("its amount is {:?}", row.text(&self.amount))
+            format!("its amount is {}", quoted(row.text(&self.amount)))
         };
         Some(Line::Skipped(reason))
     }
@@ -414,16 +489,16 @@ impl Columns {
         if let Some(line) = self.without_movement(row) {
             return Ok(line);
         }
-        let code = self.currency.as_ref().and_then(|column| row.known(column));
-        let currency: Currency = code.unwrap_or(&layout.currency).parse().map_err(|_| {
-            row.field_error(
-                self.currency.as_ref().unwrap_or(&self.amount),
-                "a currency such as USD",
-            )
-        })?;
-        let minor = amount::minor_units(row.text(&self.amount), currency).ok_or_else(|| {
-            row.field_error(&self.amount, "an amount such as 1,234.56 or 1.234,56")
-        })?;
+        let (amount, currency) = match self.amount(row) {
+            Ok(read) => read,
+            // Some banks write a dash into the column that a row does not use.
+            Err(_) if self.has_debit(row) => return Ok(Line::Debit),
+            Err(reason) => return Ok(Line::Skipped(reason)),
+        };
+        let minor = match amount.minor(self.decimal_mark) {
+            Ok(minor) => minor,
+            Err(problem) => return Ok(Line::Skipped(self.reason(row, &problem))),
+        };
         let booked_on = hexcab_table::times::read_day(
             row.text(&self.date),
             DateOrder::named(&layout.date_order),
@@ -441,12 +516,7 @@ impl Columns {
                 Line::Skipped("its amount is 0".to_owned())
             });
         }
-        let direction = match &self.direction {
-            _ if minor < 0 => Some(Direction::Debit),
-            Some(marks) => marks.of_positive(row),
-            None => Some(Direction::Credit),
-        };
-        let Some(direction) = direction else {
+        let Some(direction) = self.direction(row, &amount) else {
             return Ok(Line::Skipped(
                 "it is marked neither as a debit nor as a credit".to_owned(),
             ));
@@ -459,18 +529,29 @@ impl Columns {
                 let text = row.text(column).to_lowercase();
                 REVERSAL_WORDS.iter().any(|word| text.contains(word))
             });
+        // Keys are stored, so this text must not change.
+        let sign = if amount.direction == Some(Direction::Debit) {
+            "-"
+        } else {
+            ""
+        };
         let identity = format!(
-            "csv\n{booked_on}\n{is_debit} {minor} {currency}\n{counterparty}\n{remittance}"
+            "csv\n{booked_on}\n{is_debit} {sign}{minor} {currency}\n{counterparty}\n{remittance}"
         );
         Ok(Line::Entry(Entry {
             key: keys.next(&identity),
             account: String::new(),
             booked_on,
-            amount: Money::new(minor.abs(), currency),
+            amount: Money::new(minor, currency),
             direction,
             is_reversal,
             counterparty: limited(&counterparty),
             remittance: limited(&remittance),
         }))
     }
+}
+
+fn quoted(cell: &str) -> String {
+    let start: String = cell.chars().take(QUOTED_CHARS_MAX).collect();
+    format!("{start:?}")
 }

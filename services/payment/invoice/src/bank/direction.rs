@@ -6,8 +6,24 @@ use hexcab_table::{Column, Row};
 
 use crate::camt::Direction;
 
-const CREDIT_MARKS: [&str; 8] = ["h", "haben", "c", "cr", "crdt", "credit", "bij", "in"];
-const DEBIT_MARKS: [&str; 8] = ["s", "soll", "d", "dr", "dbit", "debit", "af", "out"];
+const CREDIT_MARKS: [&str; 11] = [
+    "h", "haben", "c", "cr", "crdt", "credit", "crédit", "bij", "in", "deposit", "eingang",
+];
+const DEBIT_MARKS: [&str; 13] = [
+    "s",
+    "soll",
+    "d",
+    "dr",
+    "db",
+    "dbit",
+    "debit",
+    "débit",
+    "debet",
+    "af",
+    "out",
+    "withdrawal",
+    "ausgang",
+];
 
 /// What a column says in the rows with a movement.
 pub(super) struct Marks {
@@ -56,8 +72,9 @@ impl Marks {
     }
 }
 
-fn mark(text: &str) -> Option<Direction> {
-    let mark = text.to_lowercase();
+/// What a word such as `Dr` says.
+pub(super) fn mark(text: &str) -> Option<Direction> {
+    let mark = text.strip_suffix('.').unwrap_or(text).to_lowercase();
     if CREDIT_MARKS.contains(&mark.as_str()) {
         Some(Direction::Credit)
     } else {

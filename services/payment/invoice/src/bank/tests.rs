@@ -26,7 +26,7 @@ fn rows(file: &str) -> Vec<String> {
         ..csv::describe(file.as_bytes(), &[]).unwrap().layout
     };
     assert_eq!(layout.problem(), None, "{layout:?}");
-    let upload = read(file.as_bytes(), &[layout]).unwrap();
+    let (upload, _) = read(file.as_bytes(), &[layout]).unwrap();
     upload.statements[0]
         .iter()
         .map(|Booking { total, .. }| {
@@ -51,7 +51,7 @@ fn an_archive_is_read_without_the_files_that_are_no_statements() {
         ("__MACOSX/._a.xml", "x"),
         ("b.xml", CAMT),
     ]);
-    let upload = read(&file, &[]).unwrap();
+    let (upload, _) = read(&file, &[]).unwrap();
     assert_eq!(upload.statements.len(), 2);
     let [skipped] = &upload.skipped[..] else {
         panic!("{upload:?}");
@@ -130,7 +130,7 @@ fn each_row_is_a_booking_a_debit_or_skipped_with_a_reason() {
             currency: "EUR".to_owned(),
             ..csv::describe(file.as_bytes(), &[]).unwrap().layout
         };
-        let (upload, others) = read_all_rows(file.as_bytes(), &[layout]).unwrap();
+        let (upload, others) = read(file.as_bytes(), &[layout]).unwrap();
         assert_eq!(
             upload.statements[0].len() + others.debits + others.skipped.len(),
             file.lines().count() - 1
@@ -169,4 +169,69 @@ fn each_row_is_a_booking_a_debit_or_skipped_with_a_reason() {
         read,
         ["2027-04-12 -6100 |Diesel", "2027-04-12 +1500 |Deposit"]
     );
+}
+
+/// The amounts of the credits in a file of a dollar account, and the skipped rows.
+fn credits(header: &str, amounts: &[&str]) -> (Vec<String>, Vec<String>) {
+    let rows = amounts.iter().map(|it| format!("\n2027-04-12;Rides;{it}"));
+    let file = format!("Date;Description;{header}{}", String::from_iter(rows));
+    let suggested = csv::describe(file.as_bytes(), &[]).unwrap().layout;
+    let layout = csv::Layout {
+        currency: "USD".to_owned(),
+        amount: suggested.header[2].clone(),
+        ..suggested
+    };
+    let (upload, others) = read(file.as_bytes(), &[layout]).unwrap();
+    let credits = upload.statements[0]
+        .iter()
+        .filter(|booking| booking.total.direction == Direction::Credit)
+        .map(|booking| booking.total.amount.to_string());
+    (credits.collect(), others.skipped)
+}
+
+#[test]
+fn an_amount_that_is_not_understood_skips_only_its_row() {
+    let (read, skipped) = credits("Amount", &["61.00 Dr", "69.00 EUR", "7 x", "15.00"]);
+    assert_eq!(read, ["15.00 USD"]);
+    assert_eq!(
+        skipped,
+        [
+            "line 3: its amount \"69.00 EUR\" is not in USD, the currency of the account",
+            "line 4: its amount \"7 x\" has a word or sign that is neither USD nor a known mark of a debit or credit"
+        ]
+    );
+}
+
+#[test]
+fn a_row_is_read_in_the_notation_of_its_file() {
+    for (header, amounts, expected) in [
+        (
+            "Amount",
+            &["12.500", "0.500"][..],
+            &["12.50 USD", "0.50 USD"][..],
+        ),
+        ("Amount", &["12.500", "0,50"], &["12500.00 USD", "0.50 USD"]),
+        ("Amount", &["12.500"], &[]),
+        // Where only credits have a mark, the other rows are debits.
+        ("Amount", &["15.00 CR", "61.00"], &["15.00 USD"]),
+        ("Amount", &["15.00", "61.00 DR"], &["15.00 USD"]),
+        ("Amount (EUR)", &["15.00"], &["15.00 EUR"]),
+        (
+            "Amount;Ccy",
+            &["15.00;eur", "16.00;$", "17.00;kr"],
+            &["15.00 EUR", "16.00 USD"],
+        ),
+        (
+            "Amount;Type",
+            &["15.00;Deposit", "61.00;Withdrawal"],
+            &["15.00 USD"],
+        ),
+        (
+            "Paid in;Paid out;Type",
+            &["15.00;0.00;Giro", "0.00;61.00;Debit"],
+            &["15.00 USD"],
+        ),
+    ] {
+        assert_eq!(credits(header, amounts).0, expected, "{header} {amounts:?}");
+    }
 }

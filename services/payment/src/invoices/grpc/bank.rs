@@ -11,7 +11,7 @@ use tonic::{Code, Status};
 use super::files::blocking;
 use crate::wire::status::DOMAIN;
 
-/// The most transfers in an upload. Each needs a transaction within the call's deadline.
+/// The most transfers in an upload. All of them are imported within the call's deadline.
 const TRANSFERS_MAX: usize = 1_000;
 /// The most reasons in a response.
 pub const SKIPPED_ROWS_MAX: usize = 1_000;
@@ -28,7 +28,7 @@ fn invalid(error: impl ToString) -> Status {
 /// The credits of a file and the debits that take one back, and its other rows.
 pub async fn transfers(file: Vec<u8>, layouts: Vec<Layout>) -> Result<(Upload, OtherRows), Status> {
     let (mut upload, mut others) =
-        blocking(move || bank::read_all_rows(&file, &layouts).map_err(invalid)).await?;
+        blocking(move || bank::read(&file, &layouts).map_err(invalid)).await?;
     let payments = count(&upload);
     for bookings in &mut upload.statements {
         bookings.retain_mut(|booking| {

@@ -1,6 +1,6 @@
-//! Imports the incoming transfers and the reversals in bank statements. Each is imported in a
-//! transaction of its own, so that a long statement does not hold up the payments of trips. An
-//! import that was interrupted continues when the file is sent again.
+//! Imports the incoming transfers and the reversals in bank statements. A long statement takes
+//! several transactions, so that it does not hold up the payments of trips. An import that was
+//! interrupted continues when the file is sent again.
 //!
 //! A batch can arrive as its total, as its parts, or as both. The parts count, unless an operator
 //! has already assigned some of the total. The rows that do not count are *covered*.
@@ -10,7 +10,7 @@ use std::collections::HashSet;
 use chrono::NaiveDate;
 use hexcab_invoice::{
     bank::Booking,
-    camt::{Direction, Entry},
+    camt::{Direction, Entry, compact},
 };
 use hexcab_ledger::TransferId;
 use hexcab_pg::named;
@@ -32,19 +32,36 @@ use crate::{
     },
 };
 
-/// One file of a request.
-struct Import<'a> {
+/// The most transfers in one transaction. The payments of trips wait for it.
+const TRANSACTION_TRANSFERS_MAX: usize = 100;
+
+/// What the transfers of one transaction share.
+struct Import {
     request: RequestId,
     operator: OperatorId,
-    keys: HashSet<&'a str>,
-    /// The invoices that were open before it, with their numbers.
-    open: Vec<(InvoiceId, String)>,
+    /// The invoices that were open before it.
+    open: Vec<OpenInvoice>,
     now: Timestamp,
+}
+
+struct OpenInvoice {
+    id: InvoiceId,
+    number: String,
+    compact_number: String,
+}
+
+/// A single transfer, or a part of a batch.
+struct Transfer<'a> {
+    /// The keys of all entries of its file.
+    file_keys: &'a HashSet<&'a str>,
+    booking: &'a Booking,
+    entry: &'a Entry,
 }
 
 #[derive(Clone, Copy)]
 struct Report<'a> {
-    import: &'a Import<'a>,
+    import: &'a Import,
+    file_keys: &'a HashSet<&'a str>,
     source: &'a str,
     entry: &'a Entry,
     /// Whether a new row would be covered.
@@ -63,99 +80,125 @@ struct MovementRow {
 }
 
 impl InvoiceStore {
-    /// Like [`Self::import_bank_statement`], for entries of one camt file without their batches.
-    pub async fn import_bank_entries(
-        &self,
-        request: RequestId,
-        entries: &[Entry],
-        operator: OperatorId,
-    ) -> Result<Vec<BankEntry>, StoreError> {
-        let bookings = entries.iter().map(|entry| Booking {
-            source: "camt".to_owned(),
-            total: entry.clone(),
-            parts: Vec::new(),
-        });
-        self.import_bank_statement(request, &Vec::from_iter(bookings), operator)
-            .await
-    }
-
-    /// Imports the credits and reversals of one file, and records those that pay invoices. Returns
+    /// Imports the credits and reversals of some files, and records those that pay invoices. Returns
     /// those that no other request has imported.
-    pub async fn import_bank_statement(
+    pub async fn import_bank_statements(
         &self,
         request: RequestId,
-        bookings: &[Booking],
+        statements: &[Vec<Booking>],
         operator: OperatorId,
     ) -> Result<Vec<BankEntry>, StoreError> {
-        let entries = bookings
-            .iter()
-            .flat_map(|booking| booking.parts.iter().chain([&booking.total]));
-        let import = &Import {
-            request,
-            operator,
-            keys: entries.map(|entry| entry.key.as_str()).collect(),
-            open: reads::open_numbers(&mut *self.db.pg.pool().acquire().await?).await?,
-            now: self.db.now(),
-        };
-        let mut imported: Vec<BankEntry> = Vec::new();
+        let keys: Vec<HashSet<&str>> = statements.iter().map(|it| file_keys(it)).collect();
+        let transfers = transfers(statements, &keys);
+        // A reversal can reopen an invoice that a later transfer pays, so it ends its transaction.
+        let groups: Vec<&[Transfer<'_>]> = transfers
+            .split_inclusive(|transfer| transfer.entry.direction == Direction::Debit)
+            .flat_map(|group| group.chunks(TRANSACTION_TRANSFERS_MAX))
+            .collect();
+        let mut imported = Vec::new();
+        for group in groups {
+            let import = &Import {
+                request,
+                operator,
+                open: open_invoices(&mut *self.db.pg.pool().acquire().await?).await?,
+                now: self.db.now(),
+            };
+            let new = self
+                .db
+                .in_turn("payment.import_bank_entries", |mut tx| async move {
+                    import_transfers(&mut tx, import, group).await
+                });
+            imported.extend(new.await?);
+            hexcab_chassis::crash::point("payment.bank_entry.recorded");
+        }
+        let mut seen = HashSet::new();
+        imported.retain(|entry| seen.insert(entry.id));
+        Ok(imported)
+    }
+}
+
+fn file_keys(bookings: &[Booking]) -> HashSet<&str> {
+    bookings
+        .iter()
+        .flat_map(|booking| booking.parts.iter().chain([&booking.total]))
+        .map(|entry| entry.key.as_str())
+        .collect()
+}
+
+/// In the order in which they are imported.
+fn transfers<'a>(
+    statements: &'a [Vec<Booking>],
+    keys: &'a [HashSet<&'a str>],
+) -> Vec<Transfer<'a>> {
+    let mut transfers = Vec::new();
+    for (bookings, file_keys) in statements.iter().zip(keys) {
         // The total of a batch has no text, so the others find their rows first.
         let (singles, batches): (Vec<_>, Vec<_>) = bookings
             .iter()
             .partition(|booking| booking.parts.is_empty());
         for booking in singles.into_iter().chain(batches) {
-            let total = Report {
-                import,
-                source: &booking.source,
-                entry: &booking.total,
-                is_covered: true,
-            };
-            let is_covered = !booking.parts.is_empty() && !self.cover_total(total).await?;
-            for entry in booking.payments() {
-                let new = self
-                    .import_payment(Report {
-                        entry,
-                        is_covered,
-                        ..total
-                    })
-                    .await?;
-                let new = new.filter(|new| imported.iter().all(|known| known.id != new.id));
-                imported.extend(new);
-                hexcab_chassis::crash::point("payment.bank_entry.recorded");
-            }
+            transfers.extend(booking.payments().iter().map(|entry| Transfer {
+                file_keys,
+                booking,
+                entry,
+            }));
         }
-        Ok(imported)
     }
+    transfers
+}
 
-    /// Returns false if the total of the batch still counts, because some of it is used.
-    async fn cover_total(&self, total: Report<'_>) -> Result<bool, StoreError> {
-        let covered = self.db.in_turn("payment.import_bank_batch", |mut tx| async move {
-            let id = record(&mut tx, total).await?;
-            let covered = sqlx::query(
-                "UPDATE bank_entries SET closed_as = 'covered', dismissed_by = coalesce(dismissed_by, $2)
-                 WHERE id = $1 AND unassigned_minor = amount_minor AND closed_as IS DISTINCT FROM 'reversed'",
-            )
-            .bind(id.uuid())
-            .bind(total.import.operator.uuid())
-            .execute(&mut *tx)
-            .await?;
-            Ok(covered.rows_affected() > 0)
-        });
-        covered.await
-    }
+async fn open_invoices(conn: &mut PgConnection) -> Result<Vec<OpenInvoice>, StoreError> {
+    let numbers = reads::open_numbers(conn).await?;
+    let invoices = numbers.into_iter().map(|(id, number)| OpenInvoice {
+        id,
+        compact_number: compact(&number),
+        number,
+    });
+    Ok(invoices.collect())
+}
 
-    /// Returns the row if this request has added it, and it counts.
-    async fn import_payment(&self, report: Report<'_>) -> Result<Option<BankEntry>, StoreError> {
-        let imported = self
-            .db
-            .in_turn("payment.import_bank_entry", |mut tx| async move {
-                let id = record(&mut tx, report).await?;
-                if id != report.own_id() || report.is_covered {
-                    return Ok(None);
-                }
-                bank_entries::find(&mut tx, id).await
-            });
-        imported.await
+/// Returns the rows that this request has added, and that count.
+async fn import_transfers(
+    conn: &mut PgConnection,
+    import: &Import,
+    transfers: &[Transfer<'_>],
+) -> Result<Vec<BankEntry>, StoreError> {
+    let mut imported = Vec::new();
+    for transfer in transfers {
+        let booking = transfer.booking;
+        let total = Report {
+            import,
+            file_keys: transfer.file_keys,
+            source: &booking.source,
+            entry: &booking.total,
+            is_covered: true,
+        };
+        let report = Report {
+            entry: transfer.entry,
+            is_covered: !booking.parts.is_empty() && !cover_total(conn, total).await?,
+            ..total
+        };
+        let id = record(conn, report).await?;
+        if id == report.own_id() && !report.is_covered {
+            imported.extend(bank_entries::find(conn, id).await?);
+        }
     }
+    Ok(imported)
+}
+
+/// Returns false if the total of the batch still counts, because some of it is used. Repeating it
+/// for each part has no further effect.
+async fn cover_total(conn: &mut PgConnection, total: Report<'_>) -> Result<bool, StoreError> {
+    let id = record(conn, total).await?;
+    let covered = sqlx::query(
+        "UPDATE bank_entries SET closed_as = 'covered', dismissed_by = coalesce(dismissed_by, $2)
+         WHERE id = $1 AND unassigned_minor = amount_minor AND closed_as IS DISTINCT FROM 'reversed'",
+    )
+    .bind(id.uuid())
+    .bind(total.import.operator.uuid())
+    .execute(conn)
+    .await?;
+    Ok(covered.rows_affected() > 0)
 }
 
 impl Report<'_> {
@@ -186,7 +229,7 @@ async fn record(conn: &mut PgConnection, report: Report<'_>) -> Result<BankEntry
         return Ok(known.into());
     }
     let stored = similar(conn, report).await?;
-    let earlier = movement::reported_again(entry, source, &report.import.keys, &stored);
+    let earlier = movement::reported_again(entry, source, report.file_keys, &stored);
     let id = match earlier {
         Some(id) => id,
         None => add(conn, report).await?,
@@ -204,7 +247,8 @@ async fn record(conn: &mut PgConnection, report: Report<'_>) -> Result<BankEntry
     Ok(id)
 }
 
-/// An entry without a date has that of its file, so the key also finds the rows of other days.
+/// An entry without a date has that of its file, so the key also finds the rows of other days. Rows
+/// that this kind of file has reported are other movements, and can be many.
 async fn similar(
     conn: &mut PgConnection,
     report: Report<'_>,
@@ -216,6 +260,7 @@ async fn similar(
          FROM bank_entries e
          WHERE amount_minor = $1 AND currency = $2 AND is_reversal = $3
            AND (booked_on = $4 OR entry_key = $5 OR id IN (SELECT entry FROM bank_reports WHERE entry_key = $5))
+           AND NOT EXISTS (SELECT FROM bank_reports WHERE entry = e.id AND source = $6)
          ORDER BY imported_at, id",
     )
     .bind(report.entry.amount.minor)
@@ -223,6 +268,7 @@ async fn similar(
     .bind(report.takes_back())
     .bind(report.entry.booked_on)
     .bind(&report.entry.key)
+    .bind(report.source)
     .fetch_all(conn)
     .await?;
     let movements = rows.into_iter().map(|row| StoredMovement {
@@ -278,11 +324,12 @@ async fn add(conn: &mut PgConnection, report: Report<'_>) -> Result<BankEntryId,
 
 async fn pay_named_invoices(conn: &mut PgConnection, report: Report<'_>) -> Result<(), StoreError> {
     let Report { import, entry, .. } = report;
+    let text = compact(&entry.remittance);
     let mut ids: Vec<InvoiceId> = import
         .open
         .iter()
-        .filter(|(_, number)| entry.mentions(number))
-        .map(|(id, _)| *id)
+        .filter(|open| text.contains(&open.compact_number) && entry.mentions(&open.number))
+        .map(|open| open.id)
         .collect();
     // A payer can name both an invoice and the one that it replaces.
     ids.dedup();
@@ -297,6 +344,7 @@ async fn pay_named_invoices(conn: &mut PgConnection, report: Report<'_>) -> Resu
             amount: invoice.open,
             method: InvoicePaymentMethod::Bank,
             bank_entry: Some(report.own_id()),
+            dispute: None,
             note: String::new(),
             operator: Some(import.operator),
             paid_on: default_date(Some(entry.booked_on), invoice, import.now),

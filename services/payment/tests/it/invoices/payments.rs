@@ -194,3 +194,27 @@ async fn transfers_pay_the_invoices_that_they_name_once_and_others_wait_for_an_o
     let other = rig.import_file("a,b\n".to_owned(), &new_id()).await;
     assert_eq!(reason(other), "BANK_STATEMENT_INVALID");
 }
+
+#[tokio::test]
+async fn a_statement_of_the_allowed_size_is_imported_in_ten_transactions() {
+    let rig = InvoiceRig::start().await;
+    let invoice = rig.invoice(1).await;
+    let references: Vec<String> = (1..1_000).map(|at| format!("R{at}")).collect();
+    let mut transfers: Vec<_> = references
+        .iter()
+        .map(|reference| (reference.as_str(), 20, "CRDT", "Rides"))
+        .collect();
+    transfers.push(("R0", 20, "CRDT", &invoice.number));
+    let imported = rig.import(&transfers, &new_id()).await;
+    assert_eq!(imported.entries.len(), 1_000);
+    assert_eq!(rig.open_minor(&invoice).await, 0);
+    let transactions: i64 =
+        sqlx::query_scalar("SELECT count(DISTINCT xmin::text) FROM bank_reports")
+            .fetch_one(rig.rig.pg.pool())
+            .await
+            .unwrap();
+    assert_eq!(transactions, 10);
+    let again = rig.import(&transfers, &new_id()).await;
+    assert_eq!((again.entries.len(), again.known_count), (0, 1_000));
+    rig.assert_ledger_agrees().await;
+}

@@ -35,6 +35,7 @@ pub fn routes() -> Vec<Route> {
              and a reversal reopens them. Each counts once, so files may overlap.",
         )
         .takes_upload()
+        .long_report()
         .calls(&["InvoiceService/ImportBankStatement"]),
         post("/v1/operator/bank-files", WRITE, layout::check, "Get the columns of a bank's CSV export")
             .details("The body is the file. Nothing is imported.")
