@@ -202,7 +202,7 @@ const CHECKS: &[SqlCheck] = &[
     },
     SqlCheck {
         name: "invoices open",
-        rule: "the open amount of an invoice is its total less credit notes and payments, and no bank transfer or card pays more than its amount",
+        rule: "the open amount of an invoice is its total less credit notes and payments, and no bank transfer, card or chargeback moves more than its amount",
         count_sql: "SELECT count(*) FROM invoice_balances",
         violations_sql: "SELECT id::text AS id, format('%s is open, but its balance says %s', expected, b.open_minor) AS detail
               FROM (SELECT id, total_minor - (SELECT coalesce(sum(total_minor), 0) FROM invoices WHERE corrects = i.id)
@@ -216,18 +216,24 @@ const CHECKS: &[SqlCheck] = &[
               UNION ALL
               SELECT id::text, format('a card has paid %s, but %s is recorded for its invoice', coalesce(s.amount_minor, 0), coalesce(p.amount_minor, 0))
               FROM (SELECT * FROM checkout_sessions WHERE invoice IS NOT NULL AND payment IS NOT NULL) s
-              FULL JOIN (SELECT * FROM invoice_payments WHERE method = 'card') p USING (id, invoice)
-              WHERE s.amount_minor IS DISTINCT FROM p.amount_minor",
+              FULL JOIN (SELECT * FROM invoice_payments WHERE method = 'card' AND dispute IS NULL) p USING (id, invoice)
+              WHERE s.amount_minor IS DISTINCT FROM p.amount_minor
+              UNION ALL
+              SELECT p.dispute, format('a chargeback has taken back %s, but %s is lost', -sum(p.amount_minor), coalesce(d.amount_minor, 0))
+              FROM invoice_payments p LEFT JOIN debt_disputes d ON d.id = p.dispute AND d.state = 'LOST' WHERE p.dispute IS NOT NULL
+              GROUP BY p.dispute, d.amount_minor HAVING -sum(p.amount_minor) NOT BETWEEN 0 AND coalesce(d.amount_minor, 0)",
     },
     SqlCheck {
         name: "invoice stories",
-        rule: "every account received the amount that follows from an invoice's rounding of tax, a credit note, a replacement or a payment by transfer",
+        rule: "every account received the amount that follows from an invoice's rounding of tax, a credit note, a replacement, a payment by transfer or a chargeback",
         count_sql: "SELECT (SELECT count(*) FROM invoices) + (SELECT count(*) FROM invoice_payments)",
         // A payment by card is a payment of a debt in the ledger, which has a check of its own.
         violations_sql: "WITH rounding AS (
                   SELECT id, tax_minor - (SELECT coalesce(sum(tax_minor), 0) FROM account_rides WHERE invoice = i.id) AS minor
                   FROM invoices i WHERE corrects IS NULL AND replaces IS NULL),
-              by_bank AS (SELECT p.id, p.amount_minor, i.customer FROM invoice_payments p JOIN invoices i ON i.id = p.invoice WHERE p.method = 'bank'),
+              paid AS (
+                  SELECT p.id, p.amount_minor, i.customer, CASE p.method WHEN 'bank' THEN 'bank' ELSE 'platform:losses' END AS source
+                  FROM invoice_payments p JOIN invoices i ON i.id = p.invoice WHERE p.method = 'bank' OR p.dispute IS NOT NULL),
               due (id, account, minor) AS (
                   SELECT id, 'platform:tax', minor FROM rounding
                   UNION ALL SELECT id, 'platform:revenue', -minor FROM rounding
@@ -237,10 +243,10 @@ const CHECKS: &[SqlCheck] = &[
                   UNION ALL SELECT id, 'customers/' || customer, -total_minor FROM invoices WHERE replaces IS NOT NULL
                   UNION ALL SELECT id, 'platform:tax', tax_minor FROM invoices WHERE replaces IS NOT NULL
                   UNION ALL SELECT id, 'platform:revenue', total_minor - tax_minor FROM invoices WHERE replaces IS NOT NULL
-                  UNION ALL SELECT id, 'customers/' || customer, amount_minor FROM by_bank
-                  UNION ALL SELECT id, 'bank', -amount_minor FROM by_bank),
+                  UNION ALL SELECT id, 'customers/' || customer, amount_minor FROM paid
+                  UNION ALL SELECT id, source, -amount_minor FROM paid),
               posted AS (
-                  SELECT o.id, l.account, l.posted FROM (SELECT id FROM invoices UNION ALL SELECT id FROM by_bank) o CROSS JOIN ledger_story(o.id) l)
+                  SELECT o.id, l.account, l.posted FROM (SELECT id FROM invoices UNION ALL SELECT id FROM paid) o CROSS JOIN ledger_story(o.id) l)
               SELECT id::text AS id, format('%s: the rows give %s, but the ledger has %s', account, coalesce(minor, 0), coalesce(posted, 0)) AS detail
               FROM due FULL JOIN posted USING (id, account) WHERE coalesce(minor, 0) <> coalesce(posted, 0)",
     },

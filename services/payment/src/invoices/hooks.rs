@@ -1,9 +1,13 @@
-//! What other capabilities may use of invoices: a customer can pay one by card.
+//! What other capabilities may use of invoices: a customer can pay one by card, and dispute that
+//! payment.
 
 use super::store::InvoiceStore;
 pub(crate) use super::{
     domain::IssuedInvoice,
-    store::{payments::add_by_card as record_card_payment, reads::InvoiceKey},
+    store::{
+        chargebacks::follow_dispute, payments::add_by_card as record_card_payment,
+        reads::InvoiceKey,
+    },
 };
 use crate::database::{Database, StoreError};
 

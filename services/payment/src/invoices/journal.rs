@@ -56,6 +56,8 @@ pub fn paid(payment: &InvoicePayment, customer: CustomerId) -> Vec<Transfer> {
         debit: match payment.method {
             // A moved payment is a pair of transfers, which leaves the bank's balance unchanged.
             InvoicePaymentMethod::Bank | InvoicePaymentMethod::Moved => Account::Bank,
+            // The dispute has already moved the money between the processor and the losses.
+            InvoicePaymentMethod::Card if payment.dispute.is_some() => Account::Losses,
             InvoicePaymentMethod::Card => Account::Processor,
         },
         credit: Account::Customer(customer),

@@ -3,7 +3,7 @@
 //!
 //! - [`issue`]: invoices; [`credit_notes`]: credit notes; [`numbers`]: their common series
 //! - [`corrections`]: a credit note and a new invoice that replace a wrong one
-//! - [`payments`]: payments by hand
+//! - [`payments`]: payments by hand and by card; [`chargebacks`]: those that a bank takes back
 //! - `bank_import`, `bank_entries`, `reversals`, `bank_layouts`: transfers in bank statements
 //! - [`mails`]: reminders, and sending a document again
 //! - [`reads`]: what requests and lists read
@@ -21,6 +21,7 @@ pub use reads::{InvoiceDetails, InvoiceFilter, InvoiceKey, InvoiceState};
 mod bank_entries;
 mod bank_import;
 mod bank_layouts;
+pub(super) mod chargebacks;
 pub(crate) mod corrections;
 pub(crate) mod credit_notes;
 pub(crate) mod issue;

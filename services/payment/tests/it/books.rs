@@ -165,6 +165,7 @@ async fn invoice_and_settle_a_part(
         amount: Money::new(1_000, Currency::Usd),
         method: InvoicePaymentMethod::Bank,
         bank_entry: None,
+        dispute: None,
         note: String::new(),
         operator: Some(operator),
         paid_on: "2026-06-03".parse().unwrap(),

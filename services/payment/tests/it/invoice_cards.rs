@@ -68,6 +68,7 @@ async fn pay_by_bank(rig: &Rig, invoice: InvoiceId, amount_minor: i64) {
         amount: Money::new(amount_minor, Currency::Usd),
         method: InvoicePaymentMethod::Bank,
         bank_entry: None,
+        dispute: None,
         note: String::new(),
         operator: Some(OperatorId::from(Uuid::now_v7())),
         paid_on: rig.store.now().date_naive(),

@@ -1,6 +1,7 @@
 //! Invoices of customers: their periods, numbers, credit notes and reminders, and the ledger.
 
 mod bank_files;
+mod chargebacks;
 mod corrections;
 mod crashes;
 mod payments;

@@ -176,6 +176,10 @@ async fn violations_in_invoices_are_found() {
             "invoice stories",
             "UPDATE ledger.transfers SET amount_minor = 499 WHERE code = 'invoice_payment'",
         ),
+        (
+            "invoices open",
+            "UPDATE invoice_payments SET dispute = 'dp_1'",
+        ),
         ("ledger references", "DELETE FROM invoice_payments"),
         (
             "invoices paid",

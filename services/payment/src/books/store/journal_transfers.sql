@@ -11,7 +11,8 @@
     FROM asked, account_rides a JOIN ledger.transfers t ON t.reference = a.trip
     WHERE t.currency = asked.currency AND a.moved_at >= since AND a.moved_at < until
     UNION ALL
-    SELECT p.paid_on, CASE WHEN p.is_moved THEN 'moved_payment' ELSE t.code::text END, t.debit, t.credit, t.amount_minor, t.reference, p.id
+    SELECT p.paid_on, CASE WHEN p.is_moved THEN 'moved_payment' WHEN p.dispute IS NOT NULL THEN 'chargeback' ELSE t.code::text END,
+           t.debit, t.credit, t.amount_minor, t.reference, p.id
     FROM asked, invoice_payments p JOIN ledger.transfers t ON t.reference = p.id
     WHERE t.currency = asked.currency AND p.paid_on BETWEEN first_day AND last_day AND t.code = 'invoice_payment'
 ), sums AS (

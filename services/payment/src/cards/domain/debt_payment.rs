@@ -2,7 +2,8 @@
 //! them can be refunded.
 //!
 //! One payment can cover the debts of several trips. The platform therefore bears all of a refund,
-//! and the payer does not owe the amount again. The same holds for a lost chargeback.
+//! and the payer does not owe the amount again. The same holds for a rider's lost chargeback. That
+//! of a customer reopens their invoice.
 
 use hexcab_stripe::card;
 use hexcab_types::{

@@ -13,7 +13,10 @@ use uuid::Uuid;
 
 use super::{CardStore, checkout::PayerColumns};
 use crate::{
-    cards::{domain::debt_payment::DebtPayment, journal},
+    cards::{
+        domain::debt_payment::{DebtPayment, Payer},
+        journal,
+    },
     database::{RequestError, StoreError, requests, submit},
     intents::{
         domain::{
@@ -23,6 +26,7 @@ use crate::{
         },
         hooks::{AnswerTarget, DisputeRow, RefundRow, save_answer},
     },
+    invoices::hooks::follow_dispute,
 };
 
 #[derive(sqlx::FromRow)]
@@ -352,5 +356,9 @@ pub(crate) async fn save_dispute(
         );
         return Err(StoreError::Unreadable(what));
     }
-    submit(conn, &journal::dispute(payment, dispute, now)).await
+    submit(conn, &journal::dispute(payment, dispute, now)).await?;
+    match payment.payer {
+        Payer::Rider(_) => Ok(()),
+        Payer::Customer { invoice, .. } => follow_dispute(conn, invoice, dispute, now).await,
+    }
 }

@@ -24,10 +24,12 @@ hexcab_types::text_enum! {
 pub struct InvoicePayment {
     pub id: Uuid,
     pub invoice: InvoiceId,
-    /// Negative for money that was paid back, or that was recorded by mistake.
+    /// Negative for money that was paid or charged back, or that was recorded by mistake.
     pub amount: Money,
     pub method: InvoicePaymentMethod,
     pub bank_entry: Option<BankEntryId>,
+    /// The processor's id of the chargeback that takes a payment by card back, or restores it.
+    pub dispute: Option<String>,
     pub note: String,
     pub operator: Option<OperatorId>,
     /// When the money arrived. The books have this day, and the ledger has `created_at`.
@@ -170,6 +172,7 @@ mod tests {
             amount: euros(minor),
             method: InvoicePaymentMethod::Bank,
             bank_entry,
+            dispute: None,
             note: String::new(),
             operator: None,
             paid_on: date("2026-06-10"),

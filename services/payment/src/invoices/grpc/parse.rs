@@ -80,6 +80,7 @@ pub fn payment(
         amount,
         method: InvoicePaymentMethod::Bank,
         bank_entry: entry.map(|entry| entry.id),
+        dispute: None,
         note: line(&request.note, "note")?,
         operator: Some(name(&request.operator, "operator")?),
         paid_on,

@@ -134,6 +134,24 @@ async fn remind(
     plan_reminder(conn, &invoice, Some(tomorrow)).await
 }
 
+/// Plans the last reminder again if all were sent before a payment that a bank has taken back.
+pub(super) async fn resume_reminders(
+    conn: &mut PgConnection,
+    invoice: &IssuedInvoice,
+    now: Timestamp,
+) -> Result<(), StoreError> {
+    let tomorrow = local_date(now, invoice.time_zone) + Days::new(1);
+    sqlx::query(
+        "UPDATE invoice_balances SET reminders = reminders - 1, remind_at = $2
+         WHERE invoice = $1 AND open_minor > 0 AND reminders > 0 AND remind_at IS NULL",
+    )
+    .bind(invoice.id.uuid())
+    .bind(reminder::time_on(tomorrow, invoice.time_zone))
+    .execute(conn)
+    .await?;
+    Ok(())
+}
+
 async fn plan_reminder(
     conn: &mut PgConnection,
     invoice: &IssuedInvoice,

@@ -76,6 +76,7 @@ pub async fn add_by_card(
         amount,
         method: InvoicePaymentMethod::Card,
         bank_entry: None,
+        dispute: None,
         note: String::new(),
         operator: None,
         paid_on: payment::default_date(None, &invoice, now),
@@ -106,6 +107,7 @@ pub(super) async fn move_to_replacement(
                     amount: Money::new(amount_minor, to.total.currency),
                     method: InvoicePaymentMethod::Moved,
                     bank_entry,
+                    dispute: None,
                     note: format!("Moved from {} to {}", from.number, to.number),
                     operator,
                     paid_on: payment::default_date(None, &to, now),
@@ -133,14 +135,16 @@ pub(super) async fn add(
     };
     named!(
         query,
-        "INSERT INTO invoice_payments (id, invoice, amount_minor, method, is_moved, bank_entry, note, operator, paid_on, created_at)
-         VALUES ($id, $invoice, $amount_minor, $method, $is_moved, $bank_entry, $note, $operator, $paid_on, $created_at)",
+        "INSERT INTO invoice_payments (id, invoice, amount_minor, method, is_moved, bank_entry, dispute, note, operator, paid_on,
+                                       created_at)
+         VALUES ($id, $invoice, $amount_minor, $method, $is_moved, $bank_entry, $dispute, $note, $operator, $paid_on, $created_at)",
         id = payment.id,
         invoice = payment.invoice.uuid(),
         amount_minor = payment.amount.minor,
         method = method.as_str(),
         is_moved = is_moved,
         bank_entry = payment.bank_entry.map(BankEntryId::uuid),
+        dispute = payment.dispute.as_deref(),
         note = &payment.note,
         operator = payment.operator.map(OperatorId::uuid),
         paid_on = payment.paid_on,

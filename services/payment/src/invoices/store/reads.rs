@@ -123,6 +123,7 @@ struct PaymentRow {
     amount_minor: i64,
     method: String,
     bank_entry: Option<Uuid>,
+    dispute: Option<String>,
     note: String,
     operator: Option<Uuid>,
     paid_on: NaiveDate,
@@ -269,7 +270,8 @@ pub(super) async fn payments(
     invoice: &IssuedInvoice,
 ) -> Result<Vec<InvoicePayment>, StoreError> {
     let rows: Vec<PaymentRow> = sqlx::query_as(
-        "SELECT id, amount_minor, CASE WHEN is_moved THEN 'moved' ELSE method END AS method, bank_entry, note, operator, paid_on, created_at
+        "SELECT id, amount_minor, CASE WHEN is_moved THEN 'moved' ELSE method END AS method, bank_entry, dispute, note, operator,
+                paid_on, created_at
          FROM invoice_payments WHERE invoice = $1 ORDER BY created_at, id",
     )
     .bind(invoice.id.uuid())
@@ -283,6 +285,7 @@ pub(super) async fn payments(
             amount: Money::new(row.amount_minor, invoice.total.currency),
             method: method.ok_or_else(|| unreadable(&row.method))?,
             bank_entry: row.bank_entry.map(Into::into),
+            dispute: row.dispute,
             note: row.note,
             operator: row.operator.map(Into::into),
             paid_on: row.paid_on,

@@ -10,7 +10,7 @@ use hexcab_types::{Money, OperatorId, Timestamp, id::BankEntryId};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::{bank_entries, payments, reads};
+use super::{bank_entries, mails, payments, reads};
 use crate::{
     database::StoreError,
     invoices::domain::{
@@ -85,7 +85,8 @@ async fn is_certain(
         "SELECT EXISTS (SELECT FROM bank_reports r JOIN bank_entries e ON e.id = r.entry
                         WHERE e.id = $2 AND e.dismissed_by IS NULL AND r.source LIKE 'camt%')
             AND NOT EXISTS (SELECT FROM invoice_payments paid JOIN invoice_payments back USING (invoice)
-                            WHERE paid.bank_entry = $1 AND back.bank_entry IS NULL AND back.amount_minor < 0 AND NOT back.is_moved)",
+                            WHERE paid.bank_entry = $1 AND back.bank_entry IS NULL AND back.amount_minor < 0 AND NOT back.is_moved
+                              AND back.dispute IS NULL)",
     )
     .bind(transfer.id.uuid())
     .bind(reversal.id.uuid())
@@ -158,12 +159,14 @@ async fn reopen_invoices(
             amount: Money::new(-minor, transfer.amount.currency),
             method: InvoicePaymentMethod::Bank,
             bank_entry: Some(transfer.id),
+            dispute: None,
             note: "Reversed by the bank".to_owned(),
             operator: Some(operator),
             paid_on: default_date(Some(reversal.booked_on), &invoice, now),
             created_at: now,
         };
         payments::add(conn, &payment).await?;
+        mails::resume_reminders(conn, &invoice, now).await?;
     }
     Ok(())
 }

@@ -33,7 +33,7 @@ impl InvoiceRig {
         Ok(corrected.into_inner().invoice.unwrap())
     }
 
-    async fn move_and_correct(&self, invoice: &Invoice) -> Invoice {
+    pub(super) async fn move_and_correct(&self, invoice: &Invoice) -> Invoice {
         self.move_customers_to(&new_id());
         self.correct(invoice, &[], &new_id()).await.unwrap()
     }

@@ -135,8 +135,11 @@ function Actions({ invoice, live, changed }: { invoice: Invoice; live: LiveCity;
 function Movements({ invoice: { payments, credit_notes: notes }, zone }: { invoice: Invoice; zone: string }) {
   if (payments.length + notes.length === 0) return null;
   const day = (at: string | null) => at && dayText(dayAt(at, zone));
-  const kindOf = ({ method, amount }: Invoice['payments'][number]) =>
-    (amount?.amount_minor ?? 0) < 0 ? t('Repaid', 'Zurückgezahlt') : method === 'CARD' ? t('Paid by card', 'Mit Karte bezahlt') : t('Paid by transfer', 'Überwiesen');
+  const kindOf = ({ method, amount }: Invoice['payments'][number]) => {
+    const isNegative = (amount?.amount_minor ?? 0) < 0;
+    if (method === 'CARD') return isNegative ? t('Charged back', 'Zurückgebucht') : t('Paid by card', 'Mit Karte bezahlt');
+    return isNegative ? t('Repaid', 'Zurückgezahlt') : t('Paid by transfer', 'Überwiesen');
+  };
   return (
     <Part title={t('Payments and credit notes', 'Zahlungen und Gutschriften')}>
       <ul class="invoice-lines">
