@@ -18,7 +18,8 @@ use hexcab_proto::{
 use hexcab_types::{Currency, Money};
 use prost::Message as _;
 use serde_json::json;
-use tonic::{Code, Request};
+use sha2::{Digest as _, Sha256};
+use tonic::Request;
 use uuid::Uuid;
 
 use crate::{
@@ -173,15 +174,16 @@ async fn the_bank_account_of_an_erased_driver_stays_until_the_open_payout_is_mad
         name: batch.id.name(),
         format: 0,
     };
-    let refused = payments
-        .get_payout_file(Request::new(request))
-        .await
-        .unwrap_err();
-    let reason = hexcab_chassis::status::reason(&refused);
-    assert_eq!(
-        (refused.code(), reason.as_deref()),
-        (Code::FailedPrecondition, Some("FILE_ERASED"))
+    let file = payments.get_payout_file(Request::new(request)).await;
+    let file = file.unwrap().into_inner();
+    let before = batch.file().unwrap();
+    let masked = before.replace(
+        &format!("{},DE,,DE89370400440532013000", account.holder),
+        "(erased),DE,,3000",
     );
+    assert_ne!(masked, before);
+    assert_eq!(String::from_utf8(file.content).unwrap(), masked);
+    assert_eq!(file.sha256, hex::encode(Sha256::digest(masked)));
     rig.assert_settled().await;
 }
 

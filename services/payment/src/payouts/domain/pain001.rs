@@ -18,6 +18,10 @@ use super::{
     payout_account::{AccountInput, AccountNumber, GERMAN_SPELLING, PayoutAccount, latin},
 };
 
+/// Stands for the account of an erased driver, because the schema requires one. Its check digits are
+/// right, and no bank has its code.
+const ERASED_IBAN: &str = "DE36000000000000000000";
+
 /// The account from which drivers are paid.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Debtor {
@@ -186,6 +190,13 @@ struct Party {
 
 impl Party {
     fn new(account: &PayoutAccount) -> Result<Self, Pain001Error> {
+        if account.is_erased() {
+            return Ok(Self {
+                name: account.holder.clone(),
+                iban: ERASED_IBAN.parse().map_err(unwritable)?,
+                bic: None,
+            });
+        }
         let AccountNumber::Iban { iban, bic } = &account.number else {
             return Err(Pain001Error::NotSepa);
         };

@@ -5,7 +5,10 @@ use hexcab_types::Money;
 use uuid::Uuid;
 
 use super::*;
-use crate::payouts::domain::{payout::LineState, payout_account::SavedAccount};
+use crate::payouts::domain::{
+    payout::LineState,
+    payout_account::{ERASED_HOLDER, SavedAccount},
+};
 
 const DEBTOR: &str = "FR14 2004 1010 0505 0001 3M02 606";
 
@@ -155,4 +158,21 @@ fn a_file_has_the_address_of_the_payer_if_it_is_configured() {
         }),
         "debtor_street"
     );
+}
+
+#[test]
+fn the_line_of_an_erased_driver_keeps_its_amount_and_names_nobody() {
+    let mut batch = batch();
+    batch.lines[0].account.as_mut().unwrap().account = PayoutAccount {
+        holder: ERASED_HOLDER.to_owned(),
+        number: AccountNumber::Local {
+            country: "DE".to_owned(),
+            bank_code: None,
+            number: "3000".to_owned(),
+        },
+    };
+    let file = file(&batch, &debtor(), batch.created_at).unwrap();
+    for part in ["<Nm>(erased)</Nm>", ERASED_IBAN, ">14.05</InstdAmt>"] {
+        assert!(file.contains(part), "{part}: {file}");
+    }
 }
