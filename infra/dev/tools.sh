@@ -41,19 +41,21 @@ setup_grpcurl() {
 }
 
 # Stripe's mock server checks payment's requests against Stripe's OpenAPI description.
-STRIPE_MOCK=github.com/stripe/stripe-mock@v0.203.0
+STRIPE_MOCK=github.com/stripe/stripe-mock@v0.208.0
 setup_stripe_mock() {
     local module sources=$root/target/tools/stripe-mock
     export PATH="$root/target/tools/bin:$PATH"
-    ! have stripe-mock || return 0
+    # A mock of another version refuses parameters that payment sends.
+    [ "$(stripe-mock -version 2>/dev/null)" != "stripe-mock ${STRIPE_MOCK##*@v}" ] || return 0
     check_go stripe-mock
     say "building ${STRIPE_MOCK##*/}"
     module=$(go mod download -json "$STRIPE_MOCK" | jq --raw-output .Dir)
+    rm -rf "$sources"
     mkdir -p "$sources"
     cp -r --no-preserve=mode "$module/." "$sources"
     # Debian 12's Go compiles this code, but cannot read the version in its go.mod. An older mock has other responses.
     sed -i "s/^go .*/go 1.$GO_NEEDED/" "$sources/go.mod"
-    (cd "$sources" && CGO_ENABLED=0 go build -mod=mod -buildvcs=false -o ../bin/stripe-mock .)
+    (cd "$sources" && CGO_ENABLED=0 go build -mod=mod -buildvcs=false -ldflags "-X main.version=${STRIPE_MOCK##*@v}" -o ../bin/stripe-mock .)
 }
 
 # buf lints and compares the protos, and runs the generators for the TypeScript example. Go 1.21 downloads the newer Go

@@ -9,7 +9,7 @@ use super::{
 };
 
 /// The version of Stripe's API that defines these objects.
-pub const API_VERSION: &str = "2026-08-26.dahlia";
+pub const API_VERSION: &str = "2026-12-16.endive";
 
 impl Payment {
     /// The PaymentIntent. With `expand` it contains its charge, otherwise the charge's id.

@@ -280,11 +280,14 @@ impl TryFrom<Dispute> for DisputeOf {
         let details = body.evidence_details.as_ref();
         let due_by = details
             .and_then(|details| details.due_by)
-            .filter(|_| body.status == "needs_response");
+            .filter(|_| matches!(&*body.status, "needs_response" | "appeal_needs_response"));
         let status = match body.status.as_str() {
             "won" => DisputeStatus::Won,
             "lost" => DisputeStatus::Lost,
-            "needs_response" | "under_review" => DisputeStatus::Open,
+            // During an appeal the bank has the money, and its decision is not final.
+            "needs_response" | "under_review" | "appeal_needs_response" | "appeal_under_review" => {
+                DisputeStatus::Open
+            }
             // Stripe's rules can accept a dispute before it is raised. It is `prevented` then, and
             // its money can be taken all the same.
             status if status.starts_with("warning_") || status == "prevented" => {
@@ -555,6 +558,9 @@ mod tests {
         assert_eq!(read("prevented", &[-500]), DisputeStatus::Lost);
         assert_eq!(read("prevented", &[-500, 500]), DisputeStatus::Inquiry);
         assert_eq!(read("warning_needs_response", &[]), DisputeStatus::Inquiry);
+        for appeal in ["appeal_needs_response", "appeal_under_review"] {
+            assert_eq!(read(appeal, &[-500]), DisputeStatus::Open);
+        }
     }
 
     #[test]

@@ -22,6 +22,8 @@ use hexcab_types::{Currency, Money, Timestamp};
 use uuid::Uuid;
 
 const KEY: &str = "sk_test_123";
+/// The version that `stripe-mock` describes. The later ones of its release only add to it.
+const API_VERSION: &str = "2026-09-30.endive";
 /// `./dev test` installs the program here.
 const BUILT: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
@@ -91,6 +93,7 @@ fn processor(url: &str) -> HttpProcessor {
     let config = ProcessorConfig {
         url: url.to_owned(),
         api_key: Secret::new(KEY),
+        api_version: API_VERSION.to_owned(),
         payment_method: "pm_123".into(),
         customer: "cus_123".into(),
         ..ProcessorConfig::default()
