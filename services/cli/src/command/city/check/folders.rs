@@ -92,6 +92,7 @@ mod tests {
             all_files: true,
             language: Some(String::new()),
             named_by_id: true,
+            real: false,
         };
         (cities, arguments)
     }
