@@ -157,7 +157,11 @@ async fn the_first_comparison_reaches_back_to_the_backup_whatever_the_window() {
         .await
         .unwrap();
     let first = rig.reconcile().await;
-    assert_eq!((first.tally.payments, first.open), (1, 1));
+    assert_eq!(
+        (first.tally.payments, first.open),
+        (2, 2),
+        "the hold and the remainder"
+    );
     let second = rig.reconcile().await;
-    assert_eq!((second.tally.payments, second.open), (0, 1));
+    assert_eq!((second.tally.payments, second.open), (0, 2));
 }
