@@ -174,8 +174,8 @@ async fn the_bank_account_of_an_erased_driver_stays_until_the_open_payout_is_mad
         name: batch.id.name(),
         format: 0,
     };
-    let file = payments.get_payout_file(Request::new(request)).await;
-    let file = file.unwrap().into_inner();
+    let response = payments.get_payout_file(Request::new(request)).await;
+    let file = response.unwrap().into_inner();
     let before = batch.file().unwrap();
     let masked = before.replace(
         &format!("{},DE,,DE89370400440532013000", account.holder),
