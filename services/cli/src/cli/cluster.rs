@@ -44,9 +44,9 @@ pub enum ClusterCommand {
         /// Kafka brokers, as HOST:PORT[,HOST:PORT…]
         #[arg(long, value_name = "ADDRESSES")]
         brokers: String,
-        /// Number of replicas of each partition
-        #[arg(long, value_name = "N", default_value_t = 1)]
-        replicas: i32,
+        /// Number of replicas of each partition. By default one on each broker, up to three
+        #[arg(long, value_name = "N")]
+        replicas: Option<i32>,
         /// Number of partitions of a new topic for trips. A city is in one partition, so this
         /// limits how many replicas of dispatch, payment and notification share the work
         #[arg(long, value_name = "N", default_value_t = 12, value_parser = value_parser!(i32).range(1..))]

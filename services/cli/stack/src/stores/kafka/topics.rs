@@ -20,6 +20,8 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long Kafka may have fewer brokers than replicas. The brokers of a cluster that is starting
 /// register one after the other.
 const BROKERS_TIMEOUT: Duration = Duration::from_secs(10);
+/// With this many replicas, two store each event, and writes go on without one broker.
+const REPLICAS_ENOUGH: i32 = 3;
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 /// How long a topic keeps its events, milliseconds. Kafka's default of a week is too short for dead
 /// letters.
@@ -66,15 +68,15 @@ pub fn all() -> Vec<(String, i32)> {
 /// How topics are created. Existing topics keep their partitions and replicas.
 #[derive(Debug, Clone, Copy)]
 pub struct NewTopics {
-    /// Copies of each partition.
-    pub replicas: i32,
+    /// Copies of each partition. `None` means one on each broker, up to [`REPLICAS_ENOUGH`].
+    pub replicas: Option<i32>,
     pub trip_partitions: i32,
 }
 
 impl NewTopics {
     /// For the single broker of `hexcab up`.
     pub const LOCAL: Self = Self {
-        replicas: 1,
+        replicas: Some(1),
         trip_partitions: TOPICS[0].1,
     };
 
@@ -137,7 +139,13 @@ async fn create_once(
     prefix: &Prefix,
     new: NewTopics,
 ) -> anyhow::Result<()> {
-    let replicas = new.replicas;
+    let replicas = match new.replicas {
+        Some(replicas) => replicas,
+        None => {
+            let cluster = admin.inner().fetch_metadata(None, REQUEST_TIMEOUT)?;
+            i32::try_from(cluster.brokers().len())?.min(REPLICAS_ENOUGH)
+        }
+    };
     let all = new.in_cell(prefix);
     let wanted: Vec<NewTopic<'_>> = all
         .iter()
@@ -207,7 +215,7 @@ fn topic_of(name: &str, partitions: i32, replicas: i32) -> NewTopic<'_> {
     let kept = retention_ms(name);
     let topic =
         NewTopic::new(name, partitions, TopicReplication::Fixed(replicas)).set(RETENTION, kept);
-    if replicas >= 3 {
+    if replicas >= REPLICAS_ENOUGH {
         topic.set("min.insync.replicas", "2")
     } else {
         topic
@@ -289,7 +297,7 @@ mod tests {
     #[test]
     fn a_cell_has_its_own_topics_and_the_one_of_identity() {
         let new = NewTopics {
-            replicas: 3,
+            replicas: Some(3),
             trip_partitions: 12,
         };
         let mut topics = new.in_cell(&"north".parse().unwrap());
@@ -404,7 +412,11 @@ mod tests {
             prefix: "north".parse().unwrap(),
             ..config
         };
-        create_missing(&north, NewTopics::LOCAL).await.unwrap();
+        let as_many_as_brokers = NewTopics {
+            replicas: None,
+            ..NewTopics::LOCAL
+        };
+        create_missing(&north, as_many_as_brokers).await.unwrap();
         let options = AdminOptions::new();
         let again = [one("north.hexcab.identity.v1.dlq")];
         let created = admin.create_topics(&again, &options).await.unwrap();
