@@ -35,7 +35,7 @@ pub struct Confirmed {
     /// Whether a tax of 0 is right. The import writes `false`. Without this key, it is right unless
     /// the fare equals the example.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub tax: Option<bool>,
+    pub no_tax: Option<bool>,
 }
 
 impl Confirmed {
@@ -59,7 +59,7 @@ pub enum MissingSetup {
     Fare(ProductId),
     #[error(
         "the fare of {0} has no tax: enter the rate in the console under Tariffs, or, if none is \
-         due, set tax = true under [confirmed] in city.toml"
+         due, set no_tax = true under [confirmed] in city.toml"
     )]
     Tax(ProductId),
 }
@@ -95,7 +95,7 @@ impl City {
                 missing.push(MissingSetup::Fare(product.id.clone()));
             }
             let has_tax = fare.tax.0 > 0 || !fare.tax_rates.is_empty();
-            if !has_tax && !self.confirmed.tax.unwrap_or(!is_example) {
+            if !has_tax && !self.confirmed.no_tax.unwrap_or(!is_example) {
                 missing.push(MissingSetup::Tax(product.id.clone()));
             }
         }
@@ -161,9 +161,9 @@ mod tests {
         for (base_minor, tax, tables, expected) in [
             (220, 0, "", &["FARES", "TAX"][..]),
             (220, 0, "[confirmed]\nfares = true", &["TAX"]),
-            (220, 0, "[confirmed]\nfares = true\ntax = true", &[]),
-            (300, 0, "[confirmed]\ntax = false", &["TAX"]),
-            (300, 700, "[confirmed]\ntax = false", &[]),
+            (220, 0, "[confirmed]\nfares = true\nno_tax = true", &[]),
+            (300, 0, "[confirmed]\nno_tax = false", &["TAX"]),
+            (300, 700, "[confirmed]\nno_tax = false", &[]),
             (300, 0, "", &[]),
             (220, 700, &change("2027-06-01"), &[]),
             (220, 700, &change("2027-06-02"), &["FARES"]),

@@ -125,7 +125,7 @@ east = {east:?}
 # A real installation takes no orders at the example fare below, or without tax, unless you confirm that they are right.
 [confirmed]
 fares = false
-tax = false
+no_tax = false
 
 [[products]]
 id = "standard"

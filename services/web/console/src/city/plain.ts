@@ -104,7 +104,7 @@ const RULES: Record<string, Plain> = {
   'trip.schedule_lead_s': rule(t('Dispatch lead time for pre-bookings', 'Vorlaufzeit für Vorbestellungen'), t('before the pickup', 'vor der Abholung')),
   'trip.stall_min_s': rule(t('Reassign if the driver has not arrived after', 'Ein Fahrer, der nicht ankommt, verliert die Fahrt nach'), t('or after three times the expected drive, if that is longer', 'oder nach dem Dreifachen der erwarteten Anfahrt, wenn das länger ist')),
   'confirmed.fares': rule(t('The example fares are yours', 'Die Beispielpreise gelten')),
-  'confirmed.tax': rule(t('No tax is due', 'Es fällt keine Steuer an')),
+  'confirmed.no_tax': rule(t('No tax is due', 'Es fällt keine Steuer an')),
   'safety.stop_s': rule(t('Stationary with a passenger for', 'Ein besetzter Wagen steht seit'), t('while nearby cars are moving', 'während andere um es herum fahren'), { 0: t('never reported', 'nie gemeldet') }),
   'safety.detour': rule(t('Ride exceeds its quoted length by', 'Eine Fahrt wird länger als angeboten'), undefined, { 10000: t('never reported', 'nie gemeldet') }),
   'safety.detour_min_m': rule(t('… and by at least', '… und um mindestens')),

@@ -53,7 +53,7 @@ const STEPS: readonly (Task & { id: string })[] = [
 /** Values that look as if nobody had entered them, and can be right. */
 const CONFIRMATIONS = [
   { id: 'FARES', key: 'confirmed.fares', title: t('Keep the example fares', 'Beispielpreise übernehmen') },
-  { id: 'TAX', key: 'confirmed.tax', title: t('No tax is due', 'Es fällt keine Steuer an') },
+  { id: 'TAX', key: 'confirmed.no_tax', title: t('No tax is due', 'Es fällt keine Steuer an') },
 ] as const;
 
 export function FirstSteps({ city: { city } }: { city: LiveCity }): JSX.Element | null {
