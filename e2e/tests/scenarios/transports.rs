@@ -89,8 +89,6 @@ const INTENDED: &[&str] = &[
     // Only the trip service sets these. Apps read `reached_stops`.
     "gRPC: Stop.arrive_time",
     "gRPC: Stop.leave_time",
-    // HTTP/2 has its own pings.
-    "REST: heartbeat",
 ];
 
 pub async fn have_the_same_fields_and_errors(city: Arc<City>) {

@@ -71,8 +71,9 @@ fn no_service_depends_on_a_service() {
     let mut violations = Vec::new();
     for (path, text) in files(&["services", "libs", "e2e"], "toml") {
         let name = name(&path);
-        // The command line can run every service, each as a process of its own.
-        if name == "services/cli/Cargo.toml" {
+        // The command line can run every service, each as a process of its own. `./dev api` reads
+        // the gateway's routes.
+        if ["services/cli/Cargo.toml", "e2e/api/Cargo.toml"].contains(&name.as_str()) {
             continue;
         }
         for service in SERVICES.into_iter().chain(["cli"]) {

@@ -1,6 +1,6 @@
 //! Encodes the events of topic `hexcab.trip.v1`, and consumes the events of payment and identity. A
 //! declined hold usually cancels its trip, an erased account removes personal data from its trips
-//! ([`erasure`]), drivers move between fleets, and a suspended driver loses their bookings.
+//! ([`erasure`]), drivers move between fleets, and a suspended driver loses their offer and bookings.
 //!
 //! An event and its effect are one transaction, so a repeated event has no effect. An event that
 //! cannot be decoded goes to the dead letters. An event that fails because Postgres is not
@@ -97,7 +97,10 @@ async fn suspend_driver(trips: &TripStore, event: &Incoming) -> Result<(), Failu
     };
     let driver =
         name(&identity.account, "account").map_err(|error| Failure::Poison(error.to_string()))?;
-    trips.end_promises(event, driver).await.map_err(to_failure)
+    trips
+        .suspend_driver(event, driver)
+        .await
+        .map_err(to_failure)
 }
 
 /// The command that follows from an event of payment, if any.

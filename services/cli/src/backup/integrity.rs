@@ -148,8 +148,10 @@ mod tests {
         let count = |depth| find_damaged(folder.path(), depth).len();
         let set_age = |file: &Path, age| {
             let file = fs::File::open(file).unwrap();
-            file.set_modified(std::time::SystemTime::now() - age)
-                .unwrap();
+            file.set_modified(
+                std::time::SystemTime::from(hexcab_chassis::Clock::system().now()) - age,
+            )
+            .unwrap();
         };
         assert_eq!(count(Depth::Due), 0);
 

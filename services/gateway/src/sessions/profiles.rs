@@ -118,6 +118,14 @@ impl Profile {
         }
     }
 
+    /// Like [`Self::check_approved`], but an expired document passes, because it ends no shift.
+    pub(crate) fn check_may_get_offer(&self) -> Result<(), Problem> {
+        if self.expired_at.is_some() {
+            return Ok(());
+        }
+        self.check_approved()
+    }
+
     /// What riders see of the driver; none without an account.
     pub fn seen_by_riders(&self) -> Option<&DriverProfileView> {
         self.seen_by_riders.as_ref()
@@ -404,12 +412,7 @@ impl Profiles {
     /// # Errors
     /// 403 MAY_NOT_DRIVE.
     pub fn check_may_accept(&self, driver: DriverId) -> Result<(), Problem> {
-        let profile = self.answers.last(driver);
-        // An expired document does not end a shift.
-        if profile.expired_at.is_some() {
-            return Ok(());
-        }
-        profile.check_approved()
+        self.answers.last(driver).check_may_get_offer()
     }
 
     /// Checks a position of a driver, and counts it for their shift. Returns what the driver

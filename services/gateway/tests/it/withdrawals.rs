@@ -22,7 +22,7 @@ use uuid::Uuid;
 
 use crate::{
     drivers::{ana, suspended},
-    harness::{Harness, User, Ws, driver, id, now_s, read, rider},
+    harness::{Harness, User, Ws, driver, id, now_s, offered, read, rider},
     operator_accounts::KEY,
     peers::{self, FakeServer, GrpcResult, Peers, SESSION, refuse},
     traccar::position_key,
@@ -34,8 +34,9 @@ impl AccessService for FakeServer {
         &self,
         _: Request<WatchAccessRequest>,
     ) -> GrpcResult<BoxStream<'static, Result<WatchAccessResponse, Status>>> {
-        let changes = self.0.access_changes.lock().take();
-        let changes = changes.ok_or_else(|| Status::unavailable("the test reports no changes"))?;
+        let Some(changes) = self.0.access_changes.lock().take() else {
+            return Err(Status::unavailable("the test reports no changes"));
+        };
         Ok(Response::new(changes.map(Ok).boxed()))
     }
 }
@@ -201,6 +202,21 @@ async fn a_suspension_overrules_the_token_and_the_last_answer() {
     app.post(&path, json!({"epoch": 1}))
         .await
         .refused(403, "MAY_NOT_DRIVE");
+}
+
+#[tokio::test]
+async fn an_operator_cannot_give_a_trip_to_a_driver_without_an_approval() {
+    let (harness, _identity) = start().await;
+    let name = driver();
+    harness.put_driver(suspended(&name));
+    let trip = offered(&driver(), 1);
+    harness.peers.put(&trip);
+    let operator = harness.user(&format!("operators/{}", Uuid::new_v4()));
+    let path = format!("/v1/operator/trips/{}/assign", id(&trip.name));
+    let body = json!({"driver": id(&name), "note": "is near"});
+    let assigned = operator.post(&path, body).await;
+    assigned.refused(403, "MAY_NOT_DRIVE");
+    assert!(harness.peers.calls("assign_trip").is_empty());
 }
 
 #[tokio::test]

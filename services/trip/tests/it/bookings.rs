@@ -171,6 +171,18 @@ async fn two_promises_at_the_same_moment_do_not_overlap() {
 }
 
 #[tokio::test]
+async fn a_suspended_driver_loses_their_offer() {
+    let store = Store::new().await;
+    let trip = store.offered(1).await;
+    let suspended = identity_event::Event::DriverSuspended(DriverSuspended::default());
+    let event = of_account(driver(1).name(), "DriverSuspended", suspended);
+    let handler = PaymentEvents::new(store.trips.0.clone());
+    handler.handle(&event).await.unwrap();
+    let after = store.trips.get(trip.id).await.unwrap();
+    assert_eq!(after.state, State::Requested);
+}
+
+#[tokio::test]
 async fn a_suspended_driver_loses_their_bookings() {
     let store = Store::new().await;
     let mut trips = Vec::new();

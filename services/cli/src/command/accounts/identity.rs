@@ -18,7 +18,7 @@ pub(super) fn connect(address: &str, service_token_file: &Path) -> anyhow::Resul
         timeout_ms: CALL_TIMEOUT_MS,
         service_token: Some(Secret::new(token.trim_end())),
     };
-    Ok(channel(address, &config)?)
+    channel(address, &config)
 }
 
 pub(super) fn connect_to_city(city: &CityFile) -> anyhow::Result<Channel> {

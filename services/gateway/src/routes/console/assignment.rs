@@ -59,7 +59,7 @@ pub fn routes() -> Vec<Route> {
                  This is possible until the ride starts. If the driver does not accept, the search continues.",
             )
             .calls(&["TripService/GetTrip", "TripService/AssignTrip"])
-            .fails(&[(StatusCode::NOT_FOUND, "DRIVER_NOT_FOUND")]),
+            .fails(&[(StatusCode::NOT_FOUND, "DRIVER_NOT_FOUND"), (StatusCode::FORBIDDEN, "MAY_NOT_DRIVE")]),
     ]
 }
 
@@ -272,6 +272,8 @@ pub async fn assign(
         return Err(fleet_access::not_found("DRIVER_NOT_FOUND"));
     }
     let drive = way_of(&gateway, id, body.driver).await?;
+    let profile = gateway.profiles.get(body.driver).await;
+    profile.check_may_get_offer()?;
     let request = AssignTripRequest {
         name: id.name(),
         request_id: key.or_generate().to_string(),

@@ -84,7 +84,8 @@ impl OperatorStore {
                 let assumed: Vec<OperatorId> = administrators
                     .into_iter()
                     .skip(1)
-                    .filter_map(|(id, is_assumed)| is_assumed.then(|| id.into()))
+                    .filter(|(_, is_assumed)| *is_assumed)
+                    .map(|(id, _)| id.into())
                     .collect();
                 for operator in &assumed {
                     set_role(&mut tx, *operator, role, now).await?;
