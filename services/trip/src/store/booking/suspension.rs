@@ -20,7 +20,6 @@ impl TripStore {
         event: &Incoming,
         driver: DriverId,
     ) -> Result<(), ExecuteError> {
-        let by = PromiseEnd::Withdrawn;
         let ended = self
             .pg
             .idempotent("trip.suspend_driver", |mut tx| async move {
@@ -30,6 +29,7 @@ impl TripStore {
                 }
                 for trip in rides_of(&mut tx, driver).await? {
                     let command = if booking::promised_driver(&trip) == Some(driver) {
+                        let by = PromiseEnd::Withdrawn;
                         Command::EndPromise { driver, by }
                     } else if let Ok(decline) = street::leave(&trip) {
                         decline
