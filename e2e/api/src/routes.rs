@@ -15,7 +15,7 @@ pub(crate) fn breaks(released: &Fields, present: &Fields, notes: &str) -> Vec<St
             None if has_parent(present, path) => vec!["was removed".to_owned()],
             None => continue,
         };
-        for change in changes {
+        for change in changes.iter().filter(|change| !is_announced(change, notes)) {
             breaks.push(format!("{} {change}; restore it", path.join(" > ")));
         }
     }
@@ -37,6 +37,13 @@ fn is_named(path: &[String], notes: &str) -> bool {
     notes
         .lines()
         .any(|line| names.iter().flatten().all(|name| line.contains(name)) && path.len() > 1)
+}
+
+/// Whether the notes say that a lost value is gone.
+fn is_announced(change: &str, notes: &str) -> bool {
+    change
+        .strip_prefix("has lost the value ")
+        .is_some_and(|value| notes.contains(&format!("`{}` is gone", value.trim_matches('"'))))
 }
 
 fn has_parent(fields: &Fields, path: &[String]) -> bool {
@@ -188,6 +195,9 @@ mod tests {
         assert_eq!(breaks_after("['pay']", "['pay', 'key']", notes), [""; 0]);
         assert_eq!(breaks_after("['pay']", "['pay', 'note']", notes).len(), 1);
         assert_eq!(breaks_after("'post'", "'put'", notes).len(), 1);
+        let notes = "The reason `QUOTE_USED` is gone.";
+        assert_eq!(breaks_after("QUOTE_USED", "USED", notes), [""; 0]);
+        assert_eq!(breaks_after("ENDED", "DONE", notes).len(), 1);
     }
 
     #[test]
