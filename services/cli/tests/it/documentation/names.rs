@@ -15,12 +15,13 @@ use super::assert_none;
 
 /// Folders with files that are not ours, or that are built.
 const LEFT_OUT: [&str; 4] = ["node_modules", "target", "dist", ".git"];
-/// Names that no source contains: other systems define them, the reader chooses them, or they are
-/// derived.
+/// Names that no source contains: other systems define them, the reader chooses them, they are
+/// derived, or the release notes retire them.
 const NOT_IN_A_SOURCE: &[&str] = &[
     "AUTH_TOKEN",
     "COMPOSE_FILE",
     "COMPOSE_PROFILES",
+    "FILE_ERASED",
     "KIND_expires",
     "KIND_number",
     "LOCATION_GRPC",
@@ -30,6 +31,7 @@ const NOT_IN_A_SOURCE: &[&str] = &[
     "compose.override.yaml",
     "entries_2027_03",
     "features.sh",
+    "hexcab_archive",
     "hexcab_kafka",
     "hexcab_location_NAME",
     "hexcab_scylla",
@@ -41,6 +43,7 @@ const NOT_IN_A_SOURCE: &[&str] = &[
     "otel.sdk.log.created",
     "payment.hold",
     "payment_declined",
+    "pg_drop_replication_slot",
     "pg_monitor",
     "pg_wal",
     "planned.csv",
