@@ -41,6 +41,17 @@ BEGIN
     RETURN NEW;
 END $$;
 
+CREATE FUNCTION public.record_access_change() RETURNS trigger
+    LANGUAGE plpgsql
+    AS $$
+DECLARE
+    changed uuid := coalesce(to_jsonb(NEW), to_jsonb(OLD)) ->> TG_ARGV[1];
+BEGIN
+    INSERT INTO access_changes (kind, id) VALUES (TG_ARGV[0], changed);
+    PERFORM pg_notify('access_changes', TG_ARGV[0] || ' ' || changed);
+    RETURN NULL;
+END $$;
+
 CREATE FUNCTION public.refuse_change() RETURNS trigger
     LANGUAGE plpgsql
     AS $$
@@ -80,6 +91,12 @@ CREATE TABLE public._hexcab_bus_migrations (
     success boolean NOT NULL,
     checksum bytea NOT NULL,
     execution_time bigint NOT NULL
+);
+
+CREATE TABLE public.access_changes (
+    kind text NOT NULL,
+    id uuid NOT NULL,
+    change_time timestamp with time zone DEFAULT now() NOT NULL
 );
 
 CREATE TABLE public.accounts (
@@ -126,7 +143,8 @@ CREATE TABLE public.api_keys (
     create_time timestamp with time zone NOT NULL,
     last_use_time timestamp with time zone,
     end_time timestamp with time zone,
-    fleet text
+    fleet text,
+    customers uuid[] DEFAULT '{}'::uuid[] NOT NULL
 );
 
 CREATE TABLE public.code_counts (
@@ -281,6 +299,7 @@ CREATE TABLE public.operator_links (
     session_id uuid,
     fleet text,
     operator_role text,
+    invited_by uuid,
     CONSTRAINT operator_links_operator_role_known CHECK ((operator_role = ANY (ARRAY['ACCOUNTANT'::text, 'DISPATCHER'::text, 'VIEWER'::text]))),
     CONSTRAINT operator_links_used_by_a_request CHECK (((set_up_id IS NULL) = (session_id IS NULL)))
 );
@@ -310,7 +329,8 @@ CREATE TABLE public.operators (
     totp_step bigint NOT NULL,
     sign_in_id uuid NOT NULL,
     session_id uuid NOT NULL,
-    create_time timestamp with time zone NOT NULL
+    create_time timestamp with time zone NOT NULL,
+    role_assumed boolean DEFAULT false NOT NULL
 );
 
 CREATE TABLE public.passkey_challenges (
@@ -333,6 +353,10 @@ CREATE TABLE public.passkeys (
     state bytea NOT NULL,
     create_time timestamp with time zone NOT NULL,
     last_use_time timestamp with time zone
+);
+
+CREATE TABLE public.paused_access (
+    id uuid NOT NULL
 );
 
 CREATE TABLE public.photo_images (
@@ -382,6 +406,14 @@ CREATE TABLE public.requests (
     request_id uuid NOT NULL,
     body_hash bytea NOT NULL,
     asked_at timestamp with time zone NOT NULL
+);
+
+CREATE TABLE public.restored_withdrawals (
+    account_id uuid NOT NULL,
+    kind text NOT NULL,
+    role text NOT NULL,
+    detail text NOT NULL,
+    operator_id uuid
 );
 
 CREATE TABLE public.rider_id_times (
@@ -561,6 +593,9 @@ ALTER TABLE ONLY public.passkeys
 ALTER TABLE ONLY public.passkeys
     ADD CONSTRAINT passkeys_request_once UNIQUE (request_id);
 
+ALTER TABLE ONLY public.paused_access
+    ADD CONSTRAINT paused_access_pkey PRIMARY KEY (id);
+
 ALTER TABLE ONLY public.photo_images
     ADD CONSTRAINT photo_images_pkey PRIMARY KEY (photo_id);
 
@@ -581,6 +616,9 @@ ALTER TABLE ONLY public.recovery_codes
 
 ALTER TABLE ONLY public.requests
     ADD CONSTRAINT requests_pkey PRIMARY KEY (request_id);
+
+ALTER TABLE ONLY public.restored_withdrawals
+    ADD CONSTRAINT restored_withdrawals_pkey PRIMARY KEY (account_id, kind);
 
 ALTER TABLE ONLY public.sessions
     ADD CONSTRAINT sessions_pkey PRIMARY KEY (session_id);
@@ -708,11 +746,17 @@ CREATE INDEX vouchers_by_customer ON public.vouchers USING btree (customer_id, c
 
 CREATE UNIQUE INDEX vouchers_code_once ON public.vouchers USING btree (code) WHERE (end_time IS NULL);
 
+CREATE TRIGGER accounts_fleet_is_recorded AFTER UPDATE OF fleet ON public.accounts FOR EACH ROW WHEN (((new.role = 'DRIVER'::text) AND (new.fleet IS DISTINCT FROM old.fleet))) EXECUTE FUNCTION public.record_access_change('DRIVER_CHANGED', 'account_id');
+
+CREATE TRIGGER accounts_role_is_recorded AFTER UPDATE OF operator_role ON public.accounts FOR EACH ROW WHEN ((new.operator_role IS DISTINCT FROM old.operator_role)) EXECUTE FUNCTION public.record_access_change('ROLE_CHANGED', 'account_id');
+
 CREATE TRIGGER actions_are_final BEFORE UPDATE ON public.actions FOR EACH ROW WHEN (((old.http_status IS NOT NULL) OR ((((new.action_id IS DISTINCT FROM old.action_id) OR (new.actor IS DISTINCT FROM old.actor)) OR (new.method IS DISTINCT FROM old.method)) OR (new.create_time IS DISTINCT FROM old.create_time)))) EXECUTE FUNCTION public.refuse_change();
 
 CREATE TRIGGER actions_are_kept BEFORE DELETE ON public.actions FOR EACH ROW EXECUTE FUNCTION public.refuse_change();
 
 CREATE TRIGGER api_keys_end_for_ever BEFORE UPDATE ON public.api_keys FOR EACH ROW WHEN ((old.end_time IS NOT NULL)) EXECUTE FUNCTION public.refuse_change();
+
+CREATE TRIGGER api_keys_end_is_recorded AFTER UPDATE OF end_time ON public.api_keys FOR EACH ROW WHEN ((new.end_time IS NOT NULL)) EXECUTE FUNCTION public.record_access_change('API_KEY_REVOKED', 'key_id');
 
 CREATE TRIGGER api_keys_keep_their_fleet BEFORE UPDATE ON public.api_keys FOR EACH ROW WHEN ((new.fleet IS DISTINCT FROM old.fleet)) EXECUTE FUNCTION public.refuse_change();
 
@@ -726,17 +770,23 @@ CREATE TRIGGER codes_used_once BEFORE UPDATE ON public.codes FOR EACH ROW WHEN (
 
 CREATE TRIGGER customers_keep_number_and_city BEFORE UPDATE ON public.customers FOR EACH ROW WHEN (((new.number <> old.number) OR (new.city <> old.city))) EXECUTE FUNCTION public.refuse_change();
 
+CREATE TRIGGER drivers_change_is_recorded AFTER INSERT OR DELETE OR UPDATE ON public.drivers FOR EACH ROW EXECUTE FUNCTION public.record_access_change('DRIVER_CHANGED', 'account_id');
+
 CREATE TRIGGER drivers_version_steps_by_one BEFORE UPDATE ON public.drivers FOR EACH ROW WHEN ((new.version <> (old.version + 1))) EXECUTE FUNCTION public.refuse_change();
 
 CREATE TRIGGER operator_links_used_once BEFORE UPDATE ON public.operator_links FOR EACH ROW WHEN ((old.session_id IS NOT NULL)) EXECUTE FUNCTION public.refuse_change();
 
-CREATE TRIGGER operators_code_used_once BEFORE UPDATE ON public.operators FOR EACH ROW WHEN (((new.link_id = old.link_id) AND (new.totp_step <= old.totp_step))) EXECUTE FUNCTION public.refuse_change();
+CREATE TRIGGER operators_code_used_once BEFORE UPDATE OF password_hash, link_id, totp_step, sign_in_id, session_id ON public.operators FOR EACH ROW WHEN (((new.link_id = old.link_id) AND (new.totp_step <= old.totp_step))) EXECUTE FUNCTION public.refuse_change();
 
 CREATE TRIGGER passkey_challenges_used_once BEFORE UPDATE ON public.passkey_challenges FOR EACH ROW WHEN ((old.request_id IS NOT NULL)) EXECUTE FUNCTION public.refuse_change();
 
 CREATE TRIGGER position_keys_end_for_ever BEFORE UPDATE ON public.position_keys FOR EACH ROW WHEN ((old.end_time IS NOT NULL)) EXECUTE FUNCTION public.refuse_change();
 
+CREATE TRIGGER position_keys_end_is_recorded AFTER DELETE OR UPDATE OF end_time ON public.position_keys FOR EACH ROW WHEN ((old.end_time IS NULL)) EXECUTE FUNCTION public.record_access_change('POSITION_KEY_REVOKED', 'key_id');
+
 CREATE TRIGGER recovery_codes_used_once BEFORE UPDATE ON public.recovery_codes FOR EACH ROW WHEN ((old.session_id IS NOT NULL)) EXECUTE FUNCTION public.refuse_change();
+
+CREATE TRIGGER sessions_end_is_recorded AFTER DELETE ON public.sessions FOR EACH ROW WHEN ((old.expire_time > now())) EXECUTE FUNCTION public.record_access_change('SESSION_ENDED', 'session_id');
 
 CREATE TRIGGER sessions_generation_grows BEFORE UPDATE ON public.sessions FOR EACH ROW WHEN ((new.generation <= old.generation)) EXECUTE FUNCTION public.refuse_change();
 

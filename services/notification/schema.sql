@@ -533,6 +533,10 @@ CREATE TABLE public.operator_messages (
     write_time timestamp with time zone NOT NULL
 );
 
+CREATE TABLE public.paused_access (
+    id uuid NOT NULL
+);
+
 CREATE TABLE public.preferences (
     user_name text NOT NULL,
     language text NOT NULL,
@@ -690,6 +694,9 @@ ALTER TABLE ONLY public.notices
 
 ALTER TABLE ONLY public.operator_messages
     ADD CONSTRAINT operator_messages_pkey PRIMARY KEY (request_id);
+
+ALTER TABLE ONLY public.paused_access
+    ADD CONSTRAINT paused_access_pkey PRIMARY KEY (id);
 
 ALTER TABLE ONLY public.preferences
     ADD CONSTRAINT preferences_pkey PRIMARY KEY (user_name);

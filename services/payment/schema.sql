@@ -1681,7 +1681,8 @@ CREATE TABLE public.adopted_payments (
 
 CREATE TABLE public.backups (
     backup_time timestamp with time zone NOT NULL,
-    size_bytes bigint NOT NULL
+    size_bytes bigint NOT NULL,
+    damaged_backups integer
 );
 
 CREATE TABLE public.balance_reading (
@@ -2064,6 +2065,7 @@ CREATE TABLE public.invoice_payments (
     paid_on date NOT NULL,
     created_at timestamp with time zone NOT NULL,
     is_moved boolean DEFAULT false NOT NULL,
+    dispute text,
     CONSTRAINT invoice_payment_has_an_amount CHECK ((amount_minor <> 0)),
     CONSTRAINT invoice_payment_method_known CHECK ((method = ANY (ARRAY['bank'::text, 'card'::text])))
 );
@@ -2109,6 +2111,10 @@ CREATE TABLE public.month_partitions (
 CREATE TABLE public.month_tables (
     parent regclass NOT NULL,
     key name NOT NULL
+);
+
+CREATE TABLE public.paused_access (
+    id uuid NOT NULL
 );
 
 CREATE TABLE public.payout_accounts (
@@ -2487,6 +2493,9 @@ ALTER TABLE ONLY public.work
 ALTER TABLE public.invoices
     ADD CONSTRAINT only_invoices_replace CHECK (((replaces IS NULL) OR (corrects IS NULL))) NOT VALID;
 
+ALTER TABLE ONLY public.paused_access
+    ADD CONSTRAINT paused_access_pkey PRIMARY KEY (id);
+
 ALTER TABLE ONLY public.payout_accounts
     ADD CONSTRAINT payout_account_with_driver UNIQUE (id, driver);
 
@@ -2654,6 +2663,8 @@ CREATE INDEX open_invoices ON public.invoice_balances USING btree (remind_at) WH
 CREATE INDEX open_sessions_of_rider ON public.checkout_sessions USING btree (rider, created_at) WHERE (ended_at IS NULL);
 
 CREATE INDEX payments_of_bank_entry ON public.invoice_payments USING btree (bank_entry) WHERE (bank_entry IS NOT NULL);
+
+CREATE INDEX payments_of_dispute ON public.invoice_payments USING btree (dispute) WHERE (dispute IS NOT NULL);
 
 CREATE INDEX payments_of_invoice ON public.invoice_payments USING btree (invoice);
 
