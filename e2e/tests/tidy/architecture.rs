@@ -130,7 +130,7 @@ fn crates_have_no_dependency_that_their_invariant_forbids() {
             "has no database",
         ),
         (
-            "services/simulator",
+            "libs/tools/simulator",
             &["hexcab-bus", "hexcab-pg"],
             "uses the public API only",
         ),
@@ -154,7 +154,7 @@ fn simulated_people_call_only_the_gateway() {
         .map(|service| format!("{service}_service_client"));
     let mut clients = lines_with(
         &["_service_client"],
-        &["services/simulator/src", "services/cli/src/story"],
+        &["libs/tools/simulator/src", "services/cli/src/story"],
     );
     clients.retain(|line| !public.iter().any(|client| line.contains(client)));
     assert_no_violations(clients);

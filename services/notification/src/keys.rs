@@ -9,7 +9,7 @@ use aws_lc_rs::{
 };
 use hexcab_sender::signature::WebhookSecret;
 use hexcab_types::id::WebhookId;
-use jsonwebtoken_11::EncodingKey;
+use jsonwebtoken::EncodingKey;
 use uuid::Uuid;
 
 /// Minimum length of the secret in characters.

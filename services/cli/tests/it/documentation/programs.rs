@@ -43,8 +43,8 @@ pub const NOT_CHECKED: &[(&str, &str)] = &[
 const CONTAINERS_OF_HEXCAB: [&str; 3] = ["hexcab", "topics", "sign-in"];
 /// The servers of a city on one machine that are not the gateway.
 const TEST_SERVERS: [&str; 3] = [
-    "services/cli/stack/src/endpoints/code_inbox.rs",
-    "services/cli/stack/src/endpoints/text_inbox.rs",
+    "libs/tools/stack/src/endpoints/code_inbox.rs",
+    "libs/tools/stack/src/endpoints/text_inbox.rs",
     "services/payment/sandbox/src/api/control.rs",
 ];
 

@@ -8,7 +8,7 @@ use anyhow::{Context as _, ensure};
 use hexcab_chassis::Clock;
 use hexcab_sender::client::{client_builder, describe, retry_after};
 use hexcab_types::Timestamp;
-use jsonwebtoken_11::{Algorithm, EncodingKey, Header};
+use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use parking_lot::Mutex;
 use reqwest::{Client, StatusCode};
 use serde_json::{Value, json};
@@ -100,7 +100,7 @@ impl Apns {
         }
     }
 
-    fn token(&self, now: Timestamp) -> Result<String, jsonwebtoken_11::errors::Error> {
+    fn token(&self, now: Timestamp) -> Result<String, jsonwebtoken::errors::Error> {
         let mut known = self.token.lock();
         if let Some((token, until)) = &*known
             && now < *until
@@ -112,7 +112,7 @@ impl Apns {
             ..Header::new(Algorithm::ES256)
         };
         let claims = json!({"iss": self.config.team_id, "iat": now.timestamp()});
-        let token = jsonwebtoken_11::encode(&header, &claims, &self.key)?;
+        let token = jsonwebtoken::encode(&header, &claims, &self.key)?;
         *known = Some((token.clone(), now + TOKEN_USED));
         Ok(token)
     }

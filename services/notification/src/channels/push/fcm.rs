@@ -8,7 +8,7 @@ use anyhow::Context as _;
 use hexcab_chassis::Clock;
 use hexcab_sender::client::{client_builder, describe, retry_after};
 use hexcab_types::Timestamp;
-use jsonwebtoken_11::{Algorithm, EncodingKey, Header};
+use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use reqwest::{Client, StatusCode};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -135,7 +135,7 @@ impl Fcm {
             "iat": now.timestamp(),
             "exp": (now + REQUEST_VALID).timestamp(),
         });
-        let assertion = jsonwebtoken_11::encode(&Header::new(Algorithm::RS256), &claims, &self.key)
+        let assertion = jsonwebtoken::encode(&Header::new(Algorithm::RS256), &claims, &self.key)
             .map_err(|error| error.to_string())?;
         let form = [
             ("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer"),

@@ -7,7 +7,7 @@ use anyhow::ensure;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hexcab_chassis::Clock;
 use hexcab_sender::client::retry_after;
-use jsonwebtoken_11::{Algorithm, Header};
+use jsonwebtoken::{Algorithm, Header};
 use reqwest::{
     StatusCode, Url,
     header::{AUTHORIZATION, CONTENT_ENCODING, HeaderMap, HeaderName, HeaderValue},
@@ -128,7 +128,7 @@ impl WebPush {
             sub: self.contact.as_deref(),
         };
         let header = Header::new(Algorithm::ES256);
-        let token = jsonwebtoken_11::encode(&header, &claims, &self.key.private).ok()?;
+        let token = jsonwebtoken::encode(&header, &claims, &self.key.private).ok()?;
         Some(format!("vapid t={token}, k={}", self.public_key()))
     }
 }

@@ -1,6 +1,6 @@
 //! The rules are those of notification, and the newest difference between two lists is found.
 
-#[path = "../../../../notification/src/events/tests/samples.rs"]
+#[path = "../../../../../services/notification/src/events/tests/samples.rs"]
 mod samples;
 
 use super::*;

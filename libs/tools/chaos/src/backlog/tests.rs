@@ -9,9 +9,9 @@ use sqlx::migrate::Migrator;
 
 use super::*;
 
-static TRIP: Migrator = sqlx::migrate!("../../trip/migrations");
-static PAYMENT: Migrator = sqlx::migrate!("../../payment/migrations");
-static PRICING: Migrator = sqlx::migrate!("../../pricing/migrations");
+static TRIP: Migrator = sqlx::migrate!("../../../services/trip/migrations");
+static PAYMENT: Migrator = sqlx::migrate!("../../../services/payment/migrations");
+static PRICING: Migrator = sqlx::migrate!("../../../services/pricing/migrations");
 
 async fn migrated(name: &str, migrator: &Migrator) -> (TestDb, Pg) {
     let db = TestDb::create(name).await;
@@ -19,7 +19,7 @@ async fn migrated(name: &str, migrator: &Migrator) -> (TestDb, Pg) {
     hexcab_bus::migrate(&pg).await.unwrap();
     // Only payment uses the ledger. In the other databases its tables are empty.
     hexcab_pg::months::migrate(&pg).await.unwrap();
-    let mut ledger = sqlx::migrate!("../../payment/ledger/migrations");
+    let mut ledger = sqlx::migrate!("../../../services/payment/ledger/migrations");
     ledger.dangerous_set_table_name("_hexcab_ledger_migrations");
     pg.migrate(&ledger).await.unwrap();
     pg.migrate(migrator).await.unwrap();

@@ -1,6 +1,7 @@
 //! Prints the results of the checks, and summarises them for reports.
 
 use comfy_table::{ContentArrangement, Table, presets::UTF8_FULL_CONDENSED};
+use terminal_size::{Width, terminal_size_of};
 use serde::{Deserialize, Serialize};
 
 use crate::{CheckResult, MAX_FINDINGS, violations};
@@ -54,8 +55,9 @@ pub fn print_violations(results: &[CheckResult]) {
 
 fn table(results: &[CheckResult]) -> Table {
     let mut table = Table::new();
-    // The table is wrapped to the width of the terminal. Without a terminal the lines are not
-    // wrapped.
+    if let Some((Width(columns), _)) = terminal_size_of(std::io::stdout()) {
+        table.set_width(columns);
+    }
     table
         .load_style(UTF8_FULL_CONDENSED)
         .set_content_arrangement(ContentArrangement::Dynamic)

@@ -9,11 +9,11 @@ use sqlx::migrate::Migrator;
 
 use super::*;
 
-static TRIP: Migrator = sqlx::migrate!("../../trip/migrations");
-static PAYMENT: Migrator = sqlx::migrate!("../../payment/migrations");
-static PRICING: Migrator = sqlx::migrate!("../../pricing/migrations");
-static SANDBOX: Migrator = sqlx::migrate!("../../payment/sandbox/migrations");
-static NOTIFICATION: Migrator = sqlx::migrate!("../../notification/migrations");
+static TRIP: Migrator = sqlx::migrate!("../../../services/trip/migrations");
+static PAYMENT: Migrator = sqlx::migrate!("../../../services/payment/migrations");
+static PRICING: Migrator = sqlx::migrate!("../../../services/pricing/migrations");
+static SANDBOX: Migrator = sqlx::migrate!("../../../services/payment/sandbox/migrations");
+static NOTIFICATION: Migrator = sqlx::migrate!("../../../services/notification/migrations");
 
 const T: &str = "00000000-0000-0000-0000-000000000001";
 const RIDER: &str = "00000000-0000-0000-0000-00000000000a";
@@ -348,7 +348,7 @@ async fn the_known_transitions_are_those_of_the_trip_service() {
     .unwrap();
     assert!(
         differences.is_empty(),
-        "change services/cli/verify/src/transitions.sql: {differences:#?}"
+        "change libs/tools/verify/src/transitions.sql: {differences:#?}"
     );
 }
 

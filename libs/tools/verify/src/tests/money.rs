@@ -16,7 +16,7 @@ const TABLES: &str = "'public.intents', 'public.extras', 'public.refunds', 'publ
 pub async fn database(bus: &[&str]) -> (TestDb, PgConnection) {
     let db = TestDb::copy_of("vpayment", async |pg| {
         hexcab_pg::months::migrate(&pg).await.unwrap();
-        let mut ledger = sqlx::migrate!("../../payment/ledger/migrations");
+        let mut ledger = sqlx::migrate!("../../../services/payment/ledger/migrations");
         ledger.dangerous_set_table_name("_hexcab_ledger_migrations");
         pg.migrate(&ledger).await.unwrap();
         pg.migrate(&PAYMENT).await.unwrap();
