@@ -60,6 +60,9 @@ keysSecret: ""
 # policies of your own do that.
 networkPolicy: true
 
+# Whether services and cells call each other with TLS (docs/operate/trust.md). Turn it off only if a service mesh verifies these calls.
+serviceTls: true
+
 # Sign-in of riders and drivers by phone. Without a sender the service identity does not run, and apps get their tokens elsewhere.
 signIn:
   sender: "" # http, smtp, webhook, or log, which sends nothing: `hexcab codes` shows the codes
@@ -233,10 +236,10 @@ services:
       HEXCAB_WEBHOOK__LISTEN: 0.0.0.0:7001
       # For receipts and invoices.
       HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
-      HEXCAB_PEERS__TRIP: 'http://{{ include "hexcab.name" . }}-trip:7000'
-      HEXCAB_PEERS__PRICING: 'http://{{ include "hexcab.name" . }}-pricing:7000'
-      HEXCAB_PEERS__LOCATION: 'http://{{ include "hexcab.name" . }}-location:7000'
-      HEXCAB_PEERS__IDENTITY: '{{ if .Values.signIn.sender }}http://{{ include "hexcab.release" . }}-identity:7000{{ end }}'
+      HEXCAB_PEERS__TRIP: '{{ include "hexcab.scheme" . }}://{{ include "hexcab.name" . }}-trip:7000'
+      HEXCAB_PEERS__PRICING: '{{ include "hexcab.scheme" . }}://{{ include "hexcab.name" . }}-pricing:7000'
+      HEXCAB_PEERS__LOCATION: '{{ include "hexcab.scheme" . }}://{{ include "hexcab.name" . }}-location:7000'
+      HEXCAB_PEERS__IDENTITY: '{{ if .Values.signIn.sender }}{{ include "hexcab.scheme" . }}://{{ include "hexcab.release" . }}-identity:7000{{ end }}'
       HEXCAB_PEERS_TOKEN_FILE: /credentials/credential
       HEXCAB_PAYOUTS__DEBTOR_NAME: '{{ .Values.payouts.debtorName }}'
       HEXCAB_PAYOUTS__DEBTOR_IBAN: '{{ .Values.payouts.debtorIban }}'
@@ -256,9 +259,9 @@ services:
     headless: true # the Service's name resolves to the addresses of all replicas
     env:
       HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
-      HEXCAB_PEERS__TRIP: 'http://{{ include "hexcab.name" . }}-trip:7000'
-      HEXCAB_PEERS__LOCATION: 'http://{{ include "hexcab.name" . }}-location:7000'
-      HEXCAB_PEERS__DISPATCH: 'http://{{ include "hexcab.name" . }}-dispatch:7000'
+      HEXCAB_PEERS__TRIP: '{{ include "hexcab.scheme" . }}://{{ include "hexcab.name" . }}-trip:7000'
+      HEXCAB_PEERS__LOCATION: '{{ include "hexcab.scheme" . }}://{{ include "hexcab.name" . }}-location:7000'
+      HEXCAB_PEERS__DISPATCH: '{{ include "hexcab.scheme" . }}://{{ include "hexcab.name" . }}-dispatch:7000'
       HEXCAB_PEERS_TOKEN_FILE: /credentials/credential
   identity:
     runs: "{{ not (empty .Values.signIn.sender) }}"
@@ -314,10 +317,10 @@ services:
       HEXCAB_CITIES: '["{{ include "hexcab.city" . }}"]'
       HEXCAB_LANGUAGE: "{{ .Values.notification.language }}"
       HEXCAB_PUBLIC_URL: '{{ with .Values.notification.publicUrl }}{{ if $.Cell.name }}{{ trimSuffix "/" . }}/cells/{{ $.Cell.name }}{{ else }}{{ . }}{{ end }}{{ end }}'
-      HEXCAB_PEERS__IDENTITY: '{{ if .Values.signIn.sender }}http://{{ include "hexcab.release" . }}-identity:7000{{ end }}'
-      HEXCAB_PEERS__PAYMENT: 'http://{{ include "hexcab.name" . }}-payment:7000'
-      HEXCAB_PEERS__TRIP: 'http://{{ include "hexcab.name" . }}-trip:7000'
-      HEXCAB_PEERS__LOCATION: 'http://{{ include "hexcab.name" . }}-location:7000'
+      HEXCAB_PEERS__IDENTITY: '{{ if .Values.signIn.sender }}{{ include "hexcab.scheme" . }}://{{ include "hexcab.release" . }}-identity:7000{{ end }}'
+      HEXCAB_PEERS__PAYMENT: '{{ include "hexcab.scheme" . }}://{{ include "hexcab.name" . }}-payment:7000'
+      HEXCAB_PEERS__TRIP: '{{ include "hexcab.scheme" . }}://{{ include "hexcab.name" . }}-trip:7000'
+      HEXCAB_PEERS__LOCATION: '{{ include "hexcab.scheme" . }}://{{ include "hexcab.name" . }}-location:7000'
       HEXCAB_PEERS_TOKEN_FILE: /credentials/credential
       HEXCAB_SMS__KIND: "{{ .Values.notification.sms.sender }}"
       HEXCAB_SMS__URL: "{{ .Values.notification.sms.url }}"
@@ -371,11 +374,11 @@ services:
       # For this time after SIGTERM each answer closes its connection, so that clients reconnect to other replicas.
       HEXCAB_HTTP__LEAVE_MS: "5000"
       HEXCAB_AUTH__PUBLIC_KEY_FILE: /keys/user-public.pem
-      HEXCAB_PEERS__TRIP: 'http://{{ include "hexcab.name" . }}-trip:7000'
-      HEXCAB_PEERS__PRICING: 'http://{{ include "hexcab.name" . }}-pricing:7000'
-      HEXCAB_PEERS__LOCATION: 'http://{{ include "hexcab.name" . }}-location:7000'
-      HEXCAB_PEERS__DISPATCH: 'http://{{ include "hexcab.name" . }}-dispatch:7000'
-      HEXCAB_PEERS__PAYMENT: 'http://{{ include "hexcab.name" . }}-payment:7000'
-      HEXCAB_PEERS__IDENTITY: '{{ if .Values.signIn.sender }}http://{{ include "hexcab.release" . }}-identity:7000{{ end }}'
-      HEXCAB_PEERS__NOTIFICATION: '{{ if eq (include "hexcab.notification" .) "true" }}http://{{ include "hexcab.name" . }}-notification:7000{{ end }}'
+      HEXCAB_PEERS__TRIP: '{{ include "hexcab.scheme" . }}://{{ include "hexcab.name" . }}-trip:7000'
+      HEXCAB_PEERS__PRICING: '{{ include "hexcab.scheme" . }}://{{ include "hexcab.name" . }}-pricing:7000'
+      HEXCAB_PEERS__LOCATION: '{{ include "hexcab.scheme" . }}://{{ include "hexcab.name" . }}-location:7000'
+      HEXCAB_PEERS__DISPATCH: '{{ include "hexcab.scheme" . }}://{{ include "hexcab.name" . }}-dispatch:7000'
+      HEXCAB_PEERS__PAYMENT: '{{ include "hexcab.scheme" . }}://{{ include "hexcab.name" . }}-payment:7000'
+      HEXCAB_PEERS__IDENTITY: '{{ if .Values.signIn.sender }}{{ include "hexcab.scheme" . }}://{{ include "hexcab.release" . }}-identity:7000{{ end }}'
+      HEXCAB_PEERS__NOTIFICATION: '{{ if eq (include "hexcab.notification" .) "true" }}{{ include "hexcab.scheme" . }}://{{ include "hexcab.name" . }}-notification:7000{{ end }}'
       HEXCAB_PEERS_TOKEN_FILE: /credentials/credential

@@ -10,7 +10,7 @@
 {{- include "hexcab.citiesByCell" (dict "root" $root "into" $cities) }}
 {{- $overrides := default dict $root.Values.cells }}
 {{- range $name, $own := $overrides }}
-{{- range $common, $_ := pick (default dict $own) "kafka" "keysSecret" "trial" "signIn" "city" "cells" }}
+{{- range $common, $_ := pick (default dict $own) "kafka" "keysSecret" "serviceTls" "trial" "signIn" "city" "cells" }}
 {{- fail (printf "cells.%s.%s: all cells share this value; set %s outside of `cells`" $name $common $common) }}
 {{- end }}
 {{- if not (hasKey $cities $name) }}

@@ -25,6 +25,11 @@ release whose first installation failed has no gateway, and counts as new. */}}
 {{- end }}
 {{- end }}
 
+{{/* Of the addresses at which services call each other. */}}
+{{- define "hexcab.scheme" -}}
+{{ ternary "http" "https" (eq (toString .Values.serviceTls) "false") }}
+{{- end }}
+
 {{- define "hexcab.image" -}}
 {{ .root.Values.image.registry }}/{{ .image }}:{{ .root.Values.image.tag | default .root.Chart.AppVersion }}
 {{- end }}

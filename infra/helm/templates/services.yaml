@@ -137,6 +137,9 @@ spec:
             - { name: HEXCAB_KAFKA__FETCH_WAIT_MS, value: "500" }
             {{- include "hexcab.kafka" (dict "root" $root) | nindent 12 }}
             - { name: HEXCAB_SERVER__MAX_CONNECTION_AGE_S, value: {{ $it.maxConnectionAgeSeconds | quote }} }
+            {{- if eq (include "hexcab.scheme" $root) "https" }}
+            {{- include "hexcab.tls" (dict "env" $it.env) | trim | nindent 12 }}
+            {{- end }}
             {{- if not $it.open }}
             - { name: HEXCAB_SERVER__CALLER_HASHES_FILE, value: /credentials/caller-hashes }
             {{- end }}

@@ -10,6 +10,7 @@ mod tls;
 
 pub use acceptor::accept;
 pub(crate) use middleware::code_name;
+pub use tls::{MaybeTls, Tls};
 
 use std::{
     collections::BTreeMap,
@@ -36,7 +37,7 @@ use tonic_health::ServingStatus;
 use tonic_reflection::pb::{v1, v1alpha};
 use tower::Service;
 
-use self::{connection::ConnectionLimits, lazy::LazyService, tls::Tls};
+use self::{connection::ConnectionLimits, lazy::LazyService};
 use crate::{
     DEPENDENCIES_HEALTH, Readiness, Secret,
     credentials::{self, KnownCallers},
@@ -89,6 +90,9 @@ pub struct ServerConfig {
     pub tls_key: Option<Secret>,
     /// A file with that key instead.
     pub tls_key_file: Option<PathBuf>,
+    /// Whether a server with a certificate also answers calls in clear text, such as those through
+    /// `kubectl port-forward`, or of callers that a rollout has not switched yet.
+    pub accepts_clear_text: bool,
     /// Whether other processes of the same user may listen on the same port. During an upgrade the
     /// new process does so before the old one stops. The kernel distributes new connections between
     /// them.
@@ -111,6 +115,7 @@ impl Default for ServerConfig {
             tls_certificate_file: None,
             tls_key: None,
             tls_key_file: None,
+            accepts_clear_text: false,
             share_port: false,
             ready_file: None,
         }

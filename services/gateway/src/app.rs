@@ -12,7 +12,7 @@ use std::{ffi::OsString, net::SocketAddr, sync::Arc, time::Duration};
 use anyhow::Context as _;
 use hexcab_bus::{Consumer, topic};
 use hexcab_chassis::{
-    App, Clock, GrpcServer, Readiness, Schedule, Service, Tasks, load::LoadLimit,
+    App, Clock, GrpcServer, Readiness, Schedule, Service, Tasks, Tls, load::LoadLimit,
     token::keys::PublicKey,
 };
 use hexcab_cities::RULES_HEALTH;
@@ -361,7 +361,8 @@ async fn serve_http(
     let config = &gateway.config.http;
     let open = gateway.readiness.component("http");
     let drain = async { tokio::time::sleep(Duration::from_millis(config.leave_ms)).await };
-    server::graceful_shutdown::serve(listener, router, config, open, drain, shutdown).await
+    let tls = Tls::open(&gateway.config.server).await?;
+    server::graceful_shutdown::serve(listener, tls, router, config, open, drain, shutdown).await
 }
 
 fn count_sessions(gateway: &Gateway) {

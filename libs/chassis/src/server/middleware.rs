@@ -76,7 +76,7 @@ impl MiddlewareLayer {
                 config.caller_hashes.as_deref(),
                 config.service_token.as_ref(),
             )?,
-            requires_tls: config.has_tls(),
+            requires_tls: config.has_tls() && !config.accepts_clear_text,
             load: LoadLimit::new(
                 "grpc",
                 config.max_concurrent_calls,

@@ -1,5 +1,5 @@
 //! Serves TLS and clear text on one port, because the gRPC probes of Kubernetes cannot use TLS. The
-//! middleware refuses all other calls in clear text.
+//! middleware refuses all other calls in clear text, unless `server.accepts_clear_text` is set.
 //!
 //! tonic keeps a certificate for the life of its server, so the handshake is done here.
 
@@ -17,6 +17,7 @@ use tokio::{
     time::{Instant, timeout},
 };
 use tokio_rustls::{TlsAcceptor, server::TlsStream};
+use tokio_util::either::Either;
 
 use super::ServerConfig;
 use crate::Secret;
@@ -29,7 +30,10 @@ const RELOAD_AFTER: Duration = Duration::from_secs(10);
 
 pub(super) type Connections<S> = BoxStream<'static, io::Result<S>>;
 
-pub(super) struct Tls {
+/// A connection in clear text, or with TLS.
+pub type MaybeTls = Either<TcpStream, TlsStream<TcpStream>>;
+
+pub struct Tls {
     config: ServerConfig,
     /// With the time at which the files were last read.
     acceptor: Mutex<(Instant, TlsAcceptor)>,
@@ -37,7 +41,10 @@ pub(super) struct Tls {
 
 impl Tls {
     /// `None` if the settings have no certificate.
-    pub(super) async fn open(config: &ServerConfig) -> anyhow::Result<Option<Self>> {
+    ///
+    /// # Errors
+    /// If the certificate or its key is missing or invalid.
+    pub async fn open(config: &ServerConfig) -> anyhow::Result<Option<Self>> {
         match (
             config.has_tls(),
             config.tls_key.is_some() || config.tls_key_file.is_some(),
@@ -69,23 +76,30 @@ impl Tls {
             let tls = self.clone();
             async move {
                 let Ok(connection) = connection else { return };
-                let mut first = [0];
-                let peeked = timeout(HANDSHAKE_TIMEOUT, connection.peek(&mut first)).await;
-                if !matches!(peeked, Ok(Ok(1))) {
-                    return;
-                }
                 // Sending fails only if the server has ended.
-                if first != [HANDSHAKE_RECORD] {
-                    let _ = to_clear.send(Ok(connection)).await;
-                    return;
-                }
-                let handshake = tls.acceptor().await.accept(connection);
-                if let Ok(Ok(connection)) = timeout(HANDSHAKE_TIMEOUT, handshake).await {
-                    let _ = to_encrypted.send(Ok(connection)).await;
-                }
+                let _ = match tls.accept(connection).await {
+                    Ok(Either::Left(clear)) => to_clear.send(Ok(clear)).await,
+                    Ok(Either::Right(encrypted)) => to_encrypted.send(Ok(encrypted)).await,
+                    Err(_) => return,
+                };
             }
         });
         (sorting, clear.boxed(), encrypted.boxed())
+    }
+
+    /// Completes the handshake if the client begins one. A silent client counts as one in clear
+    /// text, whose server has its own time limit.
+    ///
+    /// # Errors
+    /// If the handshake fails or takes too long.
+    pub async fn accept(&self, connection: TcpStream) -> io::Result<MaybeTls> {
+        let mut first = [0];
+        let peeked = timeout(HANDSHAKE_TIMEOUT, connection.peek(&mut first)).await;
+        if !matches!(peeked, Ok(Ok(1))) || first != [HANDSHAKE_RECORD] {
+            return Ok(Either::Left(connection));
+        }
+        let handshake = self.acceptor().await.accept(connection);
+        Ok(Either::Right(timeout(HANDSHAKE_TIMEOUT, handshake).await??))
     }
 
     /// A renewal writes two files, which do not match in between.
@@ -136,7 +150,7 @@ fn acceptor(chain: &[u8], key: &[u8]) -> anyhow::Result<TlsAcceptor> {
             .with_safe_default_protocol_versions()?
             .with_no_client_auth()
             .with_single_cert(chain, PrivateKeyDer::from_pem_slice(key)?)?;
-    config.alpn_protocols = vec![b"h2".to_vec()];
+    config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
     Ok(Arc::new(config).into())
 }
 

@@ -35,6 +35,9 @@ pub enum ClusterCommand {
         /// Directory that the service reads
         #[arg(long, value_name = "DIR")]
         to: PathBuf,
+        /// Also write a TLS certificate for this name, and the authority of all pods
+        #[arg(long, value_name = "NAME")]
+        host: Option<String>,
         /// Wait while this service has replicas of a release that may refuse the credential
         #[arg(long, value_name = "URL")]
         server: Vec<String>,

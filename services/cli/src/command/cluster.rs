@@ -1,6 +1,7 @@
 //! `hexcab cluster`: creates what a cluster needs before its services start. Every subcommand can
 //! be repeated safely.
 
+mod certificate;
 mod pod;
 
 use std::{net::SocketAddr, path::Path, process::ExitCode, time::Duration};
@@ -56,9 +57,10 @@ pub async fn run(command: ClusterCommand, stop: Stop) -> anyhow::Result<ExitCode
             service,
             dir,
             to,
+            host,
             server,
         } => {
-            pod::write_credentials(&service, &dir, &to)?;
+            pod::write_credentials(&service, host.as_deref(), &dir, &to)?;
             let upgraded = pod::wait_for_servers(&server);
             stop.or("the other services were upgraded", upgraded)
                 .await?;

@@ -45,14 +45,17 @@ impl TryFrom<String> for CellName {
     }
 }
 
-/// The host and port of a server in the installation's own network.
+/// A server in the installation's own network.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
-pub struct Address(pub Authority);
+pub struct Address {
+    pub scheme: Scheme,
+    pub authority: Authority,
+}
 
 impl Address {
     pub fn url(&self) -> String {
-        format!("http://{}", self.0)
+        format!("{}://{}", self.scheme, self.authority)
     }
 }
 
@@ -60,11 +63,17 @@ impl TryFrom<String> for Address {
     type Error = anyhow::Error;
 
     fn try_from(text: String) -> anyhow::Result<Self> {
-        let uri = text.parse::<Uri>().ok();
-        uri.filter(|uri| uri.scheme() == Some(&Scheme::HTTP) && uri.path() == "/")
-            .and_then(|uri| uri.authority().cloned())
-            .map(Self)
-            .with_context(|| format!("{text:?} is no address; write it as http://host:port"))
+        let read = || {
+            let uri = text.parse::<Uri>().ok().filter(|uri| uri.path() == "/")?;
+            let mut known = [Scheme::HTTPS, Scheme::HTTP].into_iter();
+            Some(Self {
+                scheme: known.find(|scheme| uri.scheme() == Some(scheme))?,
+                authority: uri.authority()?.clone(),
+            })
+        };
+        read().with_context(|| {
+            format!("{text:?} is no address; write it as https://host:port or http://host:port")
+        })
     }
 }
 
@@ -127,14 +136,17 @@ mod tests {
 
     #[test]
     fn an_invalid_directory_is_refused_with_its_path_and_the_cause() {
-        let west = || entry("west", "http://west:8080");
-        assert_eq!(read(&[west()]).unwrap()[0].gateway.0, "west:8080");
+        let west = || entry("west", "https://west:8080");
+        assert_eq!(
+            read(&[west()]).unwrap()[0].gateway.url(),
+            "https://west:8080"
+        );
         for (cells, cause) in [
             (vec![west(), west()], "listed twice"),
             (vec![entry("West", "http://west")], "no name of a cell"),
             (vec![entry("", "http://west")], "no name of a cell"),
             (vec![entry("west", "west:8080")], "http://host:port"),
-            (vec![entry("west", "https://west")], "http://host:port"),
+            (vec![entry("west", "ftp://west")], "http://host:port"),
             (vec![entry("west", "http://west/v1")], "http://host:port"),
             (vec![json!({"name": "west"})], "missing field `gateway`"),
         ] {

@@ -15,12 +15,14 @@ use axum::{
     extract::Request,
     response::Response,
 };
-use http::{HeaderValue, StatusCode, Uri, Version, uri::Scheme};
+use http::{HeaderValue, StatusCode, Uri, Version};
+use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::{
     client::legacy::{Client, connect::HttpConnector},
     rt::{TokioExecutor, TokioTimer},
 };
 use parking_lot::Mutex;
+use rustls::{ClientConfig, RootCertStore};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::sync::{Semaphore, SemaphorePermit};
@@ -64,7 +66,7 @@ pub struct OtherCell {
     pub name: String,
     entry: Entry,
     key: HeaderValue,
-    client: Client<HttpConnector, Body>,
+    client: GatewayClient,
     requests: RequestLimit,
     /// Long polls and uploads.
     waiting_requests: RequestLimit,
@@ -93,23 +95,39 @@ pub struct RequestPermits<'a> {
     _of_address: Permit<IpAddr>,
 }
 
+type GatewayClient = Client<HttpsConnector<HttpConnector>, Body>;
+
+fn client(config: &Config, trusted: RootCertStore) -> GatewayClient {
+    let mut tcp = HttpConnector::new();
+    tcp.enforce_http(false);
+    tcp.set_nodelay(true);
+    tcp.set_connect_timeout(Some(Duration::from_millis(config.peers_timeout_ms)));
+    // This ends a download from a machine that has disappeared.
+    tcp.set_keepalive(Some(IDLE));
+    let tls = ClientConfig::builder()
+        .with_root_certificates(trusted)
+        .with_no_client_auth();
+    let connector = HttpsConnectorBuilder::new()
+        .with_tls_config(tls)
+        .https_or_http()
+        .enable_http1()
+        .wrap_connector(tcp);
+    Client::builder(TokioExecutor::new())
+        .pool_timer(TokioTimer::new())
+        .pool_idle_timeout(IDLE)
+        .build(connector)
+}
+
 impl OtherCell {
     pub fn new(entry: Entry, key: HeaderValue, config: &Config) -> Self {
-        let mut connector = HttpConnector::new();
-        connector.set_nodelay(true);
-        connector.set_connect_timeout(Some(Duration::from_millis(config.peers_timeout_ms)));
-        // This ends a download from a machine that has disappeared.
-        connector.set_keepalive(Some(IDLE));
-        let client = Client::builder(TokioExecutor::new())
-            .pool_timer(TokioTimer::new())
-            .pool_idle_timeout(IDLE)
-            .build(connector);
+        let mut trusted = RootCertStore::empty();
+        trusted.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
         let max = config.http.max_concurrent;
         Self {
             name: entry.name.as_str().to_owned(),
             entry,
             key,
-            client,
+            client: client(config, trusted),
             requests: RequestLimit::new(max),
             waiting_requests: RequestLimit::new(max.saturating_mul(WAITING_FACTOR)),
             cities: Mutex::default(),
@@ -196,8 +214,8 @@ impl OtherCell {
     /// Fails when the connection fails.
     pub async fn send(&self, mut request: Request) -> anyhow::Result<Response> {
         let mut uri = request.uri().clone().into_parts();
-        uri.scheme = Some(Scheme::HTTP);
-        uri.authority = Some(self.entry.gateway.0.clone());
+        uri.scheme = Some(self.entry.gateway.scheme.clone());
+        uri.authority = Some(self.entry.gateway.authority.clone());
         *request.uri_mut() = Uri::from_parts(uri)?;
         *request.version_mut() = Version::HTTP_11;
         request.headers_mut().insert(KEY_HEADER, self.key.clone());
@@ -234,5 +252,55 @@ impl OtherCell {
         );
         let body = to_bytes(response.into_body(), CITIES_MAX_BYTES).await?;
         Ok(serde_json::from_slice(&body)?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{future::ready, net::Ipv4Addr};
+
+    use axum::{Router, routing::get};
+    use hexcab_chassis::{Readiness, Secret, ServerConfig, Tasks, Tls};
+    use rustls::pki_types::{CertificateDer, pem::PemObject as _};
+
+    use super::*;
+    use crate::{config::HttpConfig, server::graceful_shutdown::serve};
+
+    const AUTHORITY: &[u8] =
+        include_bytes!("../../../../libs/testkit/src/smtp_server/authority.pem");
+    const CERTIFICATE: &str = include_str!("../../../../libs/testkit/src/smtp_server/server.pem");
+    const KEY: &str = include_str!("../../../../libs/testkit/src/smtp_server/server.key");
+
+    #[tokio::test]
+    async fn one_port_serves_clear_text_and_https_whose_certificate_is_verified() {
+        let server = ServerConfig {
+            tls_certificate: Some(CERTIFICATE.to_owned()),
+            tls_key: Some(Secret::new(KEY)),
+            ..ServerConfig::default()
+        };
+        let tls = Tls::open(&server).await.unwrap();
+        let listener = hexcab_chassis::listen((Ipv4Addr::LOCALHOST, 0).into(), false).unwrap();
+        let address = listener.local_addr().unwrap();
+        let tasks = Tasks::new();
+        let shutdown = tasks.shutdown();
+        tasks.spawn("http", async move {
+            let router = Router::new().route("/", get(async || "here"));
+            let open = Readiness::new().component("open");
+            let config = HttpConfig::default();
+            serve(listener, tls, router, &config, open, ready(()), shutdown).await
+        });
+
+        let authority = CertificateDer::from_pem_slice(AUTHORITY).unwrap();
+        for (scheme, authority, is_answered) in [
+            ("https", Some(authority), true),
+            ("https", None, false),
+            ("http", None, true),
+        ] {
+            let mut trusted = RootCertStore::empty();
+            trusted.add_parsable_certificates(authority);
+            let url = format!("{scheme}://{address}/").parse().unwrap();
+            let response = client(&Config::default(), trusted).get(url).await;
+            assert_eq!(response.is_ok(), is_answered, "{scheme}: {response:?}");
+        }
     }
 }

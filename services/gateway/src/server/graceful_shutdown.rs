@@ -31,9 +31,12 @@ use axum::{
     response::Response,
     serve::{IncomingStream, Listener},
 };
-use hexcab_chassis::Component;
+use hexcab_chassis::{Component, MaybeTls, Tls};
 use http::{HeaderValue, StatusCode, header::CONNECTION};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::{
+    net::{TcpListener, TcpStream},
+    task::JoinSet,
+};
 use tokio_util::sync::CancellationToken;
 
 use super::connection::{Connection, RequestCounter, Timeouts};
@@ -49,12 +52,14 @@ const TOO_MANY_CONNECTIONS: &[u8] = b"HTTP/1.1 429 Too Many Requests\r\n\
     \"detail\":\"too many connections from this address\",\"reason\":\"RATE_LIMITED\"}";
 
 /// Serves requests until `shutdown` is cancelled, then drains for as long as the future `drain`
-/// takes. `open` is this server's part of the readiness check.
+/// takes. `open` is this server's part of the readiness check. With `tls`, the port serves both
+/// HTTPS and clear text.
 ///
 /// # Errors
 /// Fails when the server fails.
 pub async fn serve(
     listener: TcpListener,
+    tls: Option<Tls>,
     router: Router,
     config: &HttpConfig,
     open: Component,
@@ -65,6 +70,8 @@ pub async fn serve(
     let closed = CancellationToken::new();
     let acceptor = Acceptor {
         listener,
+        tls: tls.map(Arc::new),
+        handshakes: JoinSet::new(),
         timeouts: Timeouts {
             head: Duration::from_millis(config.head_ms),
             idle: Duration::from_millis(config.idle_ms),
@@ -139,11 +146,15 @@ async fn close_while_draining(
     response
 }
 
+type Accepted = (Connection<MaybeTls>, SocketAddr);
+
 /// Accepts connections until the server is closing and the kernel has no more, and then cancels
 /// `closed`.
-#[derive(Debug)]
 struct Acceptor {
     listener: TcpListener,
+    tls: Option<Arc<Tls>>,
+    /// They run beside the listener, so that a slow client delays no other.
+    handshakes: JoinSet<io::Result<Accepted>>,
     timeouts: Timeouts,
     connections: Arc<ConcurrencyLimit<IpAddr>>,
     closing: CancellationToken,
@@ -151,34 +162,51 @@ struct Acceptor {
 }
 
 impl Acceptor {
-    /// The next connection, or `None` when the server is closing and the kernel has no more.
-    async fn next(&self) -> Option<(TcpStream, SocketAddr)> {
-        tokio::select! {
-            // Connections that the kernel has accepted come first. Closing the listener would reset
-            // them.
-            biased;
-            accepted = hexcab_chassis::accept(&self.listener) => Some(accepted),
-            () = self.closing.cancelled() => None,
+    /// Applies the limit of the address. Returns the connection if it needs no handshake.
+    fn admit(&mut self, stream: TcpStream, from: SocketAddr) -> Option<Accepted> {
+        if let Err(error) = stream.set_nodelay(true) {
+            tracing::debug!(%error, "cannot set TCP_NODELAY");
         }
-    }
-}
-
-impl Listener for Acceptor {
-    type Io = Connection<TcpStream>;
-    type Addr = SocketAddr;
-
-    async fn accept(&mut self) -> (Self::Io, SocketAddr) {
-        while let Some((stream, from)) = self.next().await {
-            if let Err(error) = stream.set_nodelay(true) {
-                tracing::debug!(%error, "cannot set TCP_NODELAY");
-            }
-            if let Some(permit) = self.connections.acquire(network(from.ip())) {
-                return (Connection::new(stream, self.timeouts, Some(permit)), from);
-            }
+        let Some(permit) = self.connections.acquire(network(from.ip())) else {
             // This write does not wait. If the socket is not writable, the client gets no response.
             let _ = stream
                 .into_std()
                 .and_then(|mut stream| stream.write(TOO_MANY_CONNECTIONS));
+            return None;
+        };
+        let timeouts = self.timeouts;
+        let open = move |stream| (Connection::new(stream, timeouts, Some(permit)), from);
+        let Some(tls) = self.tls.clone() else {
+            return Some(open(MaybeTls::Left(stream)));
+        };
+        self.handshakes
+            .spawn(async move { tls.accept(stream).await.map(open) });
+        None
+    }
+}
+
+impl Listener for Acceptor {
+    type Io = Connection<MaybeTls>;
+    type Addr = SocketAddr;
+
+    async fn accept(&mut self) -> Accepted {
+        loop {
+            let accepted = tokio::select! {
+                // Connections that the kernel has accepted come first. Closing the listener would
+                // reset them.
+                biased;
+                Some(handshake) = self.handshakes.join_next() => handshake.ok().and_then(Result::ok),
+                (stream, from) = hexcab_chassis::accept(&self.listener) => self.admit(stream, from),
+                () = self.closing.cancelled() => break,
+            };
+            if let Some(accepted) = accepted {
+                return accepted;
+            }
+        }
+        while let Some(handshake) = self.handshakes.join_next().await {
+            if let Ok(Ok(accepted)) = handshake {
+                return accepted;
+            }
         }
         self.closed.cancel();
         // axum's `accept` cannot say that there are no more connections. `closed` ends the server
@@ -224,7 +252,7 @@ mod tests {
         let drain = left.clone().cancelled_owned();
         let shutdown = tasks.shutdown();
         tasks.spawn("http", async move {
-            serve(listener, router, &config, open, drain, shutdown).await
+            serve(listener, None, router, &config, open, drain, shutdown).await
         });
         Served {
             addr,

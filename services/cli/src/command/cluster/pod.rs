@@ -14,14 +14,22 @@ use hexcab_stack::{private_file, terminal};
 use tonic::Code;
 use tonic_health::pb::{HealthCheckRequest, health_client::HealthClient};
 
+use super::certificate;
+
 /// A Service chooses a replica for each connection. This many miss one of six replicas in 0.3 % of
 /// all checks.
 const CONNECTIONS: usize = 32;
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Writes `caller-hashes`, and for a service that calls others `credential`. The gateway also gets
-/// `cell-key`. A credential that `keys` lacks is derived, so all pods agree on it.
-pub(super) fn write_credentials(service: &str, keys: &Path, to: &Path) -> anyhow::Result<()> {
+/// `cell-key`. A credential that `keys` lacks is derived, so all pods agree on it. With a `host`,
+/// the pod also gets a certificate.
+pub(super) fn write_credentials(
+    service: &str,
+    host: Option<&str>,
+    keys: &Path,
+    to: &Path,
+) -> anyhow::Result<()> {
     let token = read_secret(&keys.join("service-token"))?.with_context(|| {
         format!(
             "{} has no service-token; create the keys with `hexcab cluster keys`",
@@ -40,6 +48,9 @@ pub(super) fn write_credentials(service: &str, keys: &Path, to: &Path) -> anyhow
     }
     if service == "gateway" {
         private_file::write(&to.join("cell-key"), credentials::cell_key(&token).expose())?;
+    }
+    if let Some(host) = host {
+        certificate::write(host, &token, to)?;
     }
     let hashes = credentials::list_hashes(&all, &token);
     private_file::write(&to.join("caller-hashes"), &hashes)
@@ -91,7 +102,7 @@ mod tests {
 
     fn file_of(service: &str, keys: &Path, name: &str) -> Option<String> {
         let pod = tempfile::tempdir().unwrap();
-        write_credentials(service, keys, pod.path()).unwrap();
+        write_credentials(service, None, keys, pod.path()).unwrap();
         fs::read_to_string(pod.path().join(name)).ok()
     }
 
