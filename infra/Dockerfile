@@ -8,7 +8,7 @@ ARG BASE_IMAGE=gcr.io/distroless/cc-debian13:nonroot
 ARG NODE_IMAGE=node:26-trixie-slim
 
 FROM --platform=$BUILDPLATFORM ${RUST_IMAGE} AS mdbook
-RUN CARGO_PROFILE_DEV_DEBUG=false cargo install --locked --debug --no-default-features --features search --root /out mdbook --version 0.5.2
+RUN CARGO_PROFILE_DEV_DEBUG=false cargo install --locked --debug --no-default-features --features search --root /out mdbook --version 0.5.4
 
 # Picks the pages and pictures of the manual. This stage runs after any change, but later ones only if its result differs.
 FROM --platform=$BUILDPLATFORM ${NODE_IMAGE} AS pages

@@ -3,15 +3,15 @@
 
 # Tools that check the Helm chart. PyPI has the JSON schemas of Kubernetes, in a package for validation. Their
 # references are absolute paths, which are made relative here.
-HELM_VERSION=3.19.0
-KUBERNETES_VERSION=1.34.0
+HELM_VERSION=4.3.3
+KUBERNETES_VERSION=1.37.0
 KUBERNETES_SCHEMAS="kubernetes-validate==1.37.0 --hash=sha256:85136d018a27b50ec7fc049d902bfa5193f5976807e6c0f408e3ab6fe078cad9"
 setup_helm() {
     local folder=$cache/kubernetes-$KUBERNETES_VERSION fresh
     [ "$(go_minor)" -ge "$COMPOSE_GO_NEEDED" ] || die "Go 1.$COMPOSE_GO_NEEDED or newer is needed for helm and kubeconform"
     try_download helm kubernetes-helm "$HELM_VERSION"
-    setup_go_tool helm helm.sh/helm/v3/cmd/helm "v$HELM_VERSION" "v$HELM_VERSION"
-    setup_go_tool kubeconform github.com/yannh/kubeconform/cmd/kubeconform v0.7.0 v0.7.0
+    setup_go_tool helm helm.sh/helm/v4/cmd/helm "v$HELM_VERSION" "v$HELM_VERSION"
+    setup_go_tool kubeconform github.com/yannh/kubeconform/cmd/kubeconform v0.8.0 v0.8.0
     go -C "$root/infra/helm/check" build -o "$root/target/tools/bin/helm-check" .
     export SCHEMAS=$folder VERSION=$KUBERNETES_VERSION
     [ ! -d "$folder" ] || return 0
@@ -33,7 +33,7 @@ setup_helm() {
 
 # Prepares `compose-test`: Docker, Compose, and tools that build replacements for images. If docker does not include Compose,
 # it comes from conda-forge, or else is built from its Go module.
-COMPOSE_VERSION=v2.40.3
+COMPOSE_VERSION=v5.8.1
 COMPOSE_GO_NEEDED=27
 setup_engine() {
     local packages=""
@@ -57,8 +57,8 @@ setup_compose() {
     mkdir -p "$cache/offline"
     [ ! -x "$HEXCAB_COMPOSE" ] || return 0
     say "building docker compose $COMPOSE_VERSION"
-    module=$(go mod download -json "github.com/docker/compose/v2@$COMPOSE_VERSION" | sed -n 's/^\t"Dir": "\(.*\)",/\1/p')
-    CGO_ENABLED=0 go -C "$module" build -trimpath -ldflags "-s -w -X github.com/docker/compose/v2/internal.Version=$COMPOSE_VERSION" \
+    module=$(go mod download -json "github.com/docker/compose/v5@$COMPOSE_VERSION" | sed -n 's/^\t"Dir": "\(.*\)",/\1/p')
+    CGO_ENABLED=0 go -C "$module" build -trimpath -ldflags "-s -w -X github.com/docker/compose/v5/internal.Version=$COMPOSE_VERSION" \
         -o "$HEXCAB_COMPOSE" ./cmd
 }
 

@@ -89,7 +89,7 @@ EXAMPLE_JAVA_NEEDED=25
 clients_test() {
     setup_example python
     setup_example go
-    have mvn || install_packages maven
+    setup_maven
     [[ $(mvn --version) =~ Java\ version:\ ([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge "$EXAMPLE_JAVA_NEEDED" ] ||
         die "the Java example needs JDK $EXAMPLE_JAVA_NEEDED or newer: install one, and set JAVA_HOME"
     mvn --quiet --batch-mode --file docs/examples/java package

@@ -2,7 +2,7 @@
 # Installs Java, Kafka and Cassandra.
 
 # The stores of the local stack run on Java, from jars in the cache. infra/local/*/jars.sha256 lists the jars; its first
-# line names their folder: "# kafka-4.3.2".
+# line names their folder: "# kafka-4.4.0".
 cache=${HEXCAB_CACHE:-${HOME:-/root}/.cache/hexcab}
 
 # The versions on which Cassandra runs (libs/jars/src/cassandra.rs).
@@ -41,8 +41,36 @@ refuse_other_jars() {
     [ -z "$other" ] || die "$folder/$other does not match its SHA-256 in $list: remove it and run ./dev setup local"
 }
 
-fetch_jars() {
+MAVEN_VERSION=3.10.3
+MAVEN_SUM="b1700e1b386c37af31b844749c33b478b7074646af6bd7f399eede47538176a1  apache-maven-$MAVEN_VERSION-bin.tar.gz"
+
+has_maven() {
+    [[ $(mvn --version 2>/dev/null) =~ Apache\ Maven\ ([0-9.]+) ]] &&
+        printf '%s\n' "${MAVEN_VERSION%.*}" "${BASH_REMATCH[1]}" | sort --check=quiet --version-sort
+}
+
+# Debian's Maven is too old, so it only downloads a current one.
+fetch_maven() (
     have mvn || install_packages maven
+    say "downloading Maven $MAVEN_VERSION to target/tools"
+    rm -rf "$1"
+    mkdir -p "$1" && cd "$1" || exit
+    mvn --quiet --batch-mode dependency:copy -Dartifact="org.apache.maven:apache-maven:$MAVEN_VERSION:tar.gz:bin" -DoutputDirectory=. >&2 ||
+        die "cannot download Maven: install ${MAVEN_VERSION%.*} or newer yourself"
+    [ "$(sha256sum -- *.tar.gz)" = "$MAVEN_SUM" ] || die "the download of Maven does not match its SHA-256 in ./dev"
+    tar -xf ./*.tar.gz --strip-components=1
+    rm ./*.tar.gz
+)
+
+setup_maven() {
+    local home=$root/target/tools/maven
+    export PATH="$home/bin:$PATH"
+    has_maven || fetch_maven "$home"
+    hash -r
+}
+
+fetch_jars() {
+    setup_maven
     nice mvn --quiet --batch-mode --file "$1/pom.xml" dependency:copy-dependencies \
         -DincludeScope=runtime -DoutputDirectory="$2" >&2 || die "cannot download the jars of $1/pom.xml"
 }
@@ -83,7 +111,7 @@ pin_jars() {
         fresh=$(mktemp -d)
         fetch_jars "$(dirname "$pom")" "$fresh"
         name=$(basename "$(dirname "$pom")")
-        name=$name-$(cd "$fresh" && ls | sed -n "s/^${name}[_0-9.]*-\([0-9.]*\)\.jar$/\1/p" | head -n 1)
+        name=$name-$(cd "$fresh" && ls | sed -n "s/^${name}[-_.0-9a-z]*-\([0-9.]*\)\.jar$/\1/p" | head -n 1)
         { echo "# $name"; (cd "$fresh" && sha256sum -- *.jar); } >"$(dirname "$pom")/jars.sha256"
         rm -rf "$fresh"
         say "$name: checksums written; check them with git diff"

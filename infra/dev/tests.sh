@@ -9,7 +9,7 @@ CORE_TESTS=(services/location/src services/trip/tests libs/matching libs/market 
 
 run_tests() {
     local selected="" scenario=^e2e/tests/scenarios/ stores
-    stores="$scenario|^services/(location/tests/it/store|cli/tests|cli/stack/src/stores/kafka)"
+    stores="$scenario|^services/(location/tests/it/store|cli/tests)"
     [ "${1:-}" != --core ] || set -- "${CORE_TESTS[@]}" "${@:2}"
     setup
     [ $# -eq 0 ] || selected=$(cargo xtask test-files "$@")
@@ -59,7 +59,7 @@ bench() {
     setup
     case ${1:-} in
         location) setup_redis ;;
-        gateway)  setup test; setup_go_tool ghz github.com/bojand/ghz/cmd/ghz v0.121.0 v0.121.0; setup_go_tool hey github.com/rakyll/hey v0.1.4 v0.1.4 ;;
+        gateway)  setup test; setup_go_tool ghz github.com/bojand/ghz/cmd/ghz v0.121.0 v0.121.0; setup_go_tool hey github.com/rakyll/hey v0.1.5 v0.1.5 ;;
         market | positions | rows) setup test ;;
         failover) setup test; setup_local; have python3 || install_packages python3 ;;
         metropolis) setup_local; ulimit -n "$(ulimit -Hn)" ;;

@@ -24,17 +24,18 @@ setup_go_tool() {
 }
 
 # Downloads a tool whose build would take minutes, if micromamba is installed. Arguments: name, package and version.
+# conda-forge can lag behind a release, and then its newest build is taken.
 try_download() {
     local name=$1 package=$2 version=$3
     ! has_tool "$name" && have micromamba || return 0
     say "installing $name $version from conda-forge to target/tools"
     mkdir -p "$root/target/tools/bin"
-    micromamba create --quiet --yes --prefix "$root/target/tools/$name" --channel conda-forge "$package=$version" >&2 || return 0
+    micromamba create --quiet --yes --prefix "$root/target/tools/$name" --channel conda-forge "$package<=$version" >&2 || return 0
     ln -sf "../$name/bin/$name" "$root/target/tools/bin/$name"
 }
 
 # An end-to-end test calls every service with grpcurl.
-GRPCURL_VERSION=1.9.3
+GRPCURL_VERSION=1.9.4
 setup_grpcurl() {
     try_download grpcurl grpcurl "$GRPCURL_VERSION"
     setup_go_tool grpcurl github.com/fullstorydev/grpcurl/cmd/grpcurl "v$GRPCURL_VERSION" v1.8.9
@@ -112,7 +113,7 @@ setup_proxies() {
 # Debian has no package of the version in .python-version, so the pinned packages also run on Debian 12's Python 3.11.
 setup_python3() { python3 -c 'import ensurepip' 2>/dev/null || install_packages "python3 python3-venv"; }
 
-# The peer of `bench matching`.
+# The peer of `bench matching`. Its last stable release has no build for Python 3.15.
 setup_or_tools() {
     local venv=$root/target/tools/or-tools
     export PATH="$venv/bin:$PATH"
@@ -120,7 +121,7 @@ setup_or_tools() {
     setup_python3
     say "installing OR-tools to target/tools"
     python3 -m venv "$venv"
-    "$venv/bin/pip" install --quiet --disable-pip-version-check ortools==9.15.6755
+    "$venv/bin/pip" install --quiet --disable-pip-version-check ortools==10.0.0rc1
 }
 
 # Installs the Python packages of the folder $1, whose versions are in its requirements.txt, in the virtual environment $2.
@@ -142,15 +143,17 @@ setup_pain001() { setup_venv services/payment/tests/pain001 "$root/target/tools/
 # A property-based client and a validator of OpenAPI, for the gateway's tests.
 setup_openapi() { setup_venv services/gateway/tests/openapi "$root/target/tools/openapi"; }
 
-# Installs a Rust tool from conda-forge, or else compiles it without optimisation. Arguments: name, version, and options of
-# `cargo install`.
+# Installs a Rust tool from conda-forge, as try_download does, or else compiles it without optimisation. Arguments: name, version,
+# and options of `cargo install`.
 setup_rust_tool() {
     local name=$1 version=$2 home=$root/target/tools/$1
     shift 2
     export PATH="$home/bin:$PATH"
-    [[ $("$name" --version 2>/dev/null) != *"$version" ]] || return 0
+    [[ $("$name" --version 2>/dev/null) != *"$version" ]] && ! is_made "$home" "$version" || return 0
     say "installing $name $version to target/tools"
-    have micromamba && micromamba create --quiet --yes --prefix "$home" --channel conda-forge "$name=$version" >&2 ||
+    rm -rf "$home"
+    have micromamba && micromamba create --quiet --yes --prefix "$home" --channel conda-forge "$name<=$version" >&2 ||
         CARGO_PROFILE_DEV_DEBUG=false cargo install --locked --quiet --debug --root "$home" "$name" --version "$version" "$@"
+    echo "$version" >"$home/made-of"
     hash -r
 }

@@ -69,7 +69,7 @@ build_web() {
     echo "$sum" >"$made/made-of"
 }
 
-MDBOOK_VERSION=0.5.2
+MDBOOK_VERSION=0.5.4
 setup_mdbook() { setup_rust_tool mdbook "$MDBOOK_VERSION" --no-default-features --features search; }
 
 # Builds the manual if its pages have changed. It is part of the gateway, which is then compiled again.

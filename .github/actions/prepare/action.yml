@@ -9,10 +9,10 @@ runs:
       shell: bash
     - run: rustup toolchain install --no-self-update
       shell: bash
-    - uses: actions/setup-go@v6
+    - uses: actions/setup-go@v7
       with:
         go-version-file: infra/helm/check/go.mod
         cache: false
-    - uses: actions/setup-python@v6
+    - uses: actions/setup-python@v7
       with:
         python-version-file: .python-version
