@@ -209,7 +209,6 @@ fn every_mutation_has_a_request_id() {
         "RateTrip",
         "SaveQueues",
         "SaveFairShares",
-        "SaveTracks",
         "EraseTracks",
         "RecordWork",
         "RefreshOnlineDrivers",
@@ -463,11 +462,10 @@ fn cluster_images_are_pinned_in_infra_env() {
     }
 }
 
-/// The rows of the tables in docs/concepts/guarantees.md, without headers, each with the scenarios it names.
+/// The rows of the table of outages in e2e/README.md, each with the scenarios it names.
 fn degraded_rows() -> Vec<(String, Vec<String>)> {
-    let page = std::fs::read_to_string(root().join("docs/concepts/guarantees.md")).unwrap();
-    let (outages, _) = page.split_once("\n## Overload").unwrap();
-    let (_, outages) = outages.split_once("\n## During an outage").unwrap();
+    let page = std::fs::read_to_string(root().join("e2e/README.md")).unwrap();
+    let (_, outages) = page.split_once("\n## Outages").unwrap();
     let rows = outages.lines().filter(|line| {
         line.starts_with("| ") && !line.starts_with("| down |") && !line.starts_with("|---")
     });
@@ -480,7 +478,7 @@ fn degraded_rows() -> Vec<(String, Vec<String>)> {
 }
 
 #[test]
-fn every_row_of_degraded_md_names_an_existing_scenario() {
+fn every_listed_outage_names_an_existing_scenario() {
     let main = std::fs::read_to_string(root().join("e2e/tests/scenarios/main.rs")).unwrap();
     let is_run = |name: &str| {
         main.lines()
@@ -498,7 +496,7 @@ fn every_row_of_degraded_md_names_an_existing_scenario() {
 }
 
 #[test]
-fn every_degraded_scenario_is_in_degraded_md() {
+fn every_degraded_scenario_is_a_listed_outage() {
     let main = std::fs::read_to_string(root().join("e2e/tests/scenarios/main.rs")).unwrap();
     let named: Vec<String> = degraded_rows()
         .into_iter()

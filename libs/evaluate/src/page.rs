@@ -106,12 +106,12 @@ pub fn summary(report: &Report) -> String {
     let days: Vec<String> = report.days.iter().map(ToString::to_string).collect();
     let mut text = format!("Days {}, demand × {}", days.join(", "), report.demand);
     if report.lines.iter().any(|line| line.fleet < 1.0) {
-        let _ = write!(text, ", {} draws of the cabs", report.seeds);
+        let _ = write!(text, ", random samples of the cabs: {}", report.seeds);
     }
     if let Some((first, last, count)) = report.forecast_from {
         let _ = write!(
             text,
-            "; forecasts from days before each day judged (for the last one {count} days, {first} to {last})"
+            "; each day's forecast uses only earlier days (for the last day, the {count} from {first} to {last})"
         );
     }
     if report.refusals > 0.0 {

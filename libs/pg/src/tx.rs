@@ -27,6 +27,9 @@ use crate::{
 type TxSlot = Arc<Mutex<Option<Transaction<'static, Postgres>>>>;
 
 /// An open transaction. The body gets it by value, and it ends when the body returns.
+///
+/// An async closure that borrows the connection would be simpler, but rustc cannot prove that the
+/// future of a generic `AsyncFnMut` is `Send`, so no gRPC handler could await it.
 pub struct Tx {
     inner: Option<Transaction<'static, Postgres>>,
     slot: TxSlot,

@@ -2,13 +2,19 @@
 //!
 //! A query is not parsed in advance, because `Krems`, `3500` and `St` can each be several things.
 //! Instead, every place that may be meant gets its own reading of the words, and the reading that
-//! explains most of them wins (ADR 29):
+//! explains most of them wins:
 //!
 //! 1. [`terms`] finds the terms of the index that each word can stand for.
 //! 2. [`candidates`] selects some hundred names with such terms.
 //! 3. [`alignment`] pairs the words of the query with those of one name.
 //! 4. [`reading`] explains the other words as a house number, a second street or a town, and gives
 //!    points.
+//!
+//! Nominatim scores readings in the same way. A parser such as libpostal needs a model of some
+//! gigabytes, and Photon a search server, which a fleet's small machine does not have. `tantivy`
+//! does not say which word matched where, and `fst` counts two transposed letters as two typos.
+//! The index has names and no houses, so it grows only with the streets. Towns and postcodes are
+//! points, because extracts cut borders and often lack them.
 
 mod alignment;
 mod candidates;

@@ -5,6 +5,12 @@
 //! 3. [`Metric`] gives the shortcuts their costs. New times and closures need only this stage.
 //!
 //! [`Search`] answers queries. Any order gives right answers; a poor one only costs time and memory.
+//!
+//! Driving times change every night and whenever a street closes. With 241,000 junctions, a classic
+//! contraction hierarchy takes over 20 s for each set of times, and hub labels more than a
+//! gigabyte; stage 3 takes half a second. The established library, RoutingKit, would add C++.
+//! Simulations need a thousand times as many queries, so they use hub labels from the same order.
+//! Those ignore penalties, so simulated cabs can drive through restricted streets.
 
 mod cut;
 mod metric;

@@ -1,6 +1,11 @@
 //! The public gRPC services. Each RPC names a REST route in its proto, passes that route's
 //! admission, and calls that route's handler. This module only converts messages.
 //!
+//! So a rule of a route holds for both transports. REST cannot be generated from the protos,
+//! because its JSON differs from protobuf's mapping, and transcoding would add two conversions to
+//! each RPC. A new field needs a line in the proto and one here; the scenario `transports` checks
+//! that.
+//!
 //! - `call`: the way of an RPC through the admission; begin here
 //! - `sign_in`, `city`, `rider`, `driver`, `caller`: the services
 //! - `requests`, `responses`: conversions between protobuf and the types of the handlers

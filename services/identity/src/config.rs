@@ -62,8 +62,8 @@ pub struct Config {
 #[serde(default, deny_unknown_fields)]
 pub struct RidersConfig {
     /// After this many days without use, a sign-in on an unknown device begins an empty account,
-    /// because the phone number may belong to somebody else. 0 always opens the old account. Keep
-    /// it above the number of days for which rides are booked ahead.
+    /// because the phone number may belong to somebody else. 0 always opens the old account. An
+    /// open pre-booking does not count as use: it is still driven, but stays with the old account.
     pub unused_number_days: u32,
 }
 

@@ -6,6 +6,12 @@
 //! service that looks healthy and does nothing. The process goes on, because the cause can be one
 //! that all replicas share, such as a database that hangs. An unavailable broker and a handler that
 //! reports that it is waiting do not count as a stall.
+//!
+//! One known cause is that librdkafka 2.12 never starts a partition whose committed offset it has
+//! failed to read, as after a pause of the broker. A broker that hangs keeps its connections open,
+//! so only its response to a request shows that it is available. A needless new client does no
+//! harm, because the inbox ignores handled events. A handler is cancelled with its client, so it
+//! must end within `kafka.stands_still_ms`.
 
 use std::{sync::Arc, time::Duration};
 

@@ -15,6 +15,11 @@
 //!
 //! The guarantees are those of [`reposition`](super). In addition, no driver moves for a gain below
 //! `least_gain`. The accuracy of the forecast is not taken into account.
+//!
+//! The defaults were chosen on San Francisco's days from 20 to 24 May 2008, and do not adapt to the
+//! day. A shorter `horizon_s` saves driving, but lengthens the waits when the forecast is too low.
+//! Without `around_weight`, riders at the edges are lost although cabs are free. With a lower
+//! `value_s` or `reach_s`, scarce cabs wait for hours where nobody requests a ride.
 
 mod demand;
 mod poisson_tail;

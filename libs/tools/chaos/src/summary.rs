@@ -1,4 +1,4 @@
-//! Summarises several runs as Markdown, and inserts their totals into docs/internals/chaos.md.
+//! Summarises several runs as Markdown, and inserts their totals into the README of this crate.
 //!
 //! Invariant: only the text between the page's markers is replaced. No run is omitted.
 
@@ -207,17 +207,14 @@ fn replace_between(page: &str, marker: &str, text: &str) -> Option<String> {
 mod tests {
     use super::*;
 
-    const PAGE: &str = include_str!(concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/../../../docs/internals/chaos.md"
-    ));
+    const PAGE: &str = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/README.md"));
 
     #[test]
     fn the_page_contains_the_current_table_of_crash_points() {
         let made = replace_between(PAGE, POINTS, &points()).unwrap();
         assert_eq!(
             made, PAGE,
-            "update the page with: hexcab chaos summary REPORT… --into docs/internals/chaos.md"
+            "update the page with: hexcab chaos summary REPORT… --into libs/tools/chaos/README.md"
         );
     }
 

@@ -93,7 +93,7 @@ impl Sessions {
             .session(token.session, now)
             .await?
             .ok_or(Failure::SessionEnded)?;
-        // The answer to the first refresh may have been lost (ADR 24).
+        // The answer to the first refresh may have been lost.
         if session.repeats_successor_of(token.generation, now) {
             return self.tokens(&session, token.generation + 1).await;
         }

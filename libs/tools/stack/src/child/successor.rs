@@ -4,6 +4,11 @@
 //!
 //! Invariant: the old process is not stopped before the new one is ready. The processes share their
 //! ports with `SO_REUSEPORT`, see `hexcab_chassis::listen`.
+//!
+//! A single machine has no load balancer, and a closed port refuses calls. Passing the socket on,
+//! as systemd does, needs unsafe code, and calls to a dead service would wait instead of failing.
+//! The price is a gap of some microseconds before the old port closes. A client that was silent for
+//! longer than `http.leave_ms` can also lose a request as its connection closes, and must retry it.
 
 use std::{path::Path, time::Duration};
 

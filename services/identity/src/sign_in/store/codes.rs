@@ -2,7 +2,11 @@
 //! limits.
 //!
 //! An attempt locks the codes of its phone, so attempts for one phone run one after another, and
-//! those for different phones do not wait for each other (ADR 28).
+//! those for different phones do not wait for each other. It is READ COMMITTED, because the ids of
+//! new accounts and sessions share index pages, on which SERIALIZABLE transactions would conflict.
+//! What it reads without a lock is not protected, so a new rule needs a lock and a test in
+//! `tests/it/replicas.rs`. A sign-in writes its account's row although no value changes, so that a
+//! concurrent change of the number or an erasure is retried, and sees the new session.
 
 use std::time::Duration;
 
