@@ -8,20 +8,25 @@ mod words;
 use std::{sync::Arc, time::Duration};
 
 use hexcab_chassis::Clock;
-use hexcab_pg::leased::{LeasedWork, Round, Runner};
+use hexcab_pg::{
+    PgError,
+    leased::{LeasedWork, Round, Runner},
+};
 use hexcab_proto::payment::v1::{GetInvoiceFileRequest, GetInvoiceRequest, Invoice, InvoiceFormat};
 use hexcab_sender::{
     SendError,
     mail::{Mail, MailFile, Mailer},
 };
 use hexcab_telemetry::metrics::{Counter, KeyValue};
-use hexcab_types::Timestamp;
+use hexcab_types::{Timestamp, id::InvoiceId};
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 use tonic::{Code, Status};
 
 use super::retries::message_delay;
 use crate::{
+    alerts::Alerts,
+    domain::alert::{AlertKind, NewAlert},
     peers::Invoices,
     store::{Store, invoice_mails::InvoiceMail},
     texts::Texts,
@@ -44,6 +49,9 @@ pub struct InvoiceSender {
     pub store: Store,
     /// The machine's time.
     pub clock: Clock,
+    /// The city's time.
+    pub city: Clock,
+    pub alerts: Alerts,
     pub mailer: Arc<Mailer>,
     pub invoices: Invoices,
     pub texts: Arc<Texts>,
@@ -111,7 +119,7 @@ impl InvoiceSender {
             text: content.text,
             html: Some(content.html),
         };
-        self.mailer.send_with_files(message, &files).await?;
+        self.mailer.send(message, &files).await?;
         Ok(Delivered::Sent)
     }
 
@@ -141,6 +149,18 @@ impl InvoiceSender {
             media_type: file.content_type,
             content: file.content,
         })
+    }
+
+    /// Tells the office, and deletes the e-mail. The alert has the id of the e-mail, so it is raised
+    /// once even if the e-mail is attempted again after a crash.
+    async fn give_up(&self, mail: &InvoiceMail, invoice: &Invoice) -> Result<(), PgError> {
+        let kind = AlertKind::InvoiceNotSent;
+        let alert = NewAlert {
+            invoice: InvoiceId::from_name(&invoice.name).ok(),
+            ..NewAlert::new(mail.id.into(), kind, invoice.city.clone(), self.city.now())
+        };
+        self.alerts.raise(&alert).await?;
+        self.store.delete_invoice_mail(mail.id).await
     }
 
     /// When the next attempt begins, or none if there is none.
@@ -190,25 +210,21 @@ impl LeasedWork for InvoiceSender {
     async fn handle(&self, mail: InvoiceMail) {
         let invoice = mail.request.invoice.clone().unwrap_or_default();
         let number = invoice.number.as_str();
-        let (result, retry_at) = match self.deliver(&mail, &invoice).await {
-            Ok(Delivered::Sent) => ("sent", None),
-            Ok(Delivered::Paid) => ("paid", None),
+        let (result, recorded) = match self.deliver(&mail, &invoice).await {
+            Ok(Delivered::Sent) => ("sent", self.store.delete_invoice_mail(mail.id).await),
+            Ok(Delivered::Paid) => ("paid", self.store.delete_invoice_mail(mail.id).await),
             Err(error) => match self.retry_at(&mail, &error) {
                 Some(at) => {
                     tracing::info!(invoice.number = number, %error, "an invoice was not sent; retrying");
-                    ("retried", Some(at))
+                    ("retried", self.store.retry_invoice_mail(mail.id, at).await)
                 }
                 None => {
                     tracing::error!(invoice.number = number, %error, "an invoice or reminder cannot be sent; check the customer's address and the settings in mail, and send it again");
-                    ("failed", None)
+                    ("failed", self.give_up(&mail, &invoice).await)
                 }
             },
         };
         MAILS.add(1, &[KeyValue::new("hexcab.notice.result", result)]);
-        let recorded = match retry_at {
-            Some(at) => self.store.retry_invoice_mail(mail.id, at).await,
-            None => self.store.delete_invoice_mail(mail.id).await,
-        };
         if let Err(error) = recorded {
             // The lease ends, and the e-mail is sent again with the same id.
             tracing::warn!(%error, invoice.number = number, "cannot record the result of an e-mail with an invoice");

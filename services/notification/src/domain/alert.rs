@@ -1,7 +1,9 @@
 //! Alerts for operators about the safety of riders and drivers.
 
 use hexcab_types::{
-    DriverId, OperatorId, Point, RiderId, Timestamp, TripId, id::AlertId, text_enum,
+    DriverId, OperatorId, Point, RiderId, Timestamp, TripId,
+    id::{AlertId, InvoiceId},
+    text_enum,
 };
 use serde_json::{Value, json};
 
@@ -41,6 +43,8 @@ text_enum! {
         FareImplausible = "FARE_IMPLAUSIBLE",
         /// The trip was open in a restored backup, and may have been driven since.
         TripInDoubt = "TRIP_IN_DOUBT",
+        /// The e-mail with an invoice, credit note or reminder was refused, or has failed for a week.
+        InvoiceNotSent = "INVOICE_NOT_SENT",
     }
 }
 
@@ -65,6 +69,7 @@ impl AlertKind {
             Self::FareUnpaid => "alert.fare_unpaid",
             Self::FareImplausible => "alert.fare_implausible",
             Self::TripInDoubt => "alert.trip_in_doubt",
+            Self::InvoiceNotSent => "alert.invoice_not_sent",
         }
     }
 }
@@ -95,6 +100,7 @@ pub struct NewAlert {
     pub user: Option<User>,
     pub driver: Option<DriverId>,
     pub rider: Option<RiderId>,
+    pub invoice: Option<InvoiceId>,
     pub position: Option<Point>,
     /// Its accuracy in metres; 0 if unknown.
     pub accuracy_m: i32,
@@ -105,6 +111,24 @@ pub struct NewAlert {
 }
 
 impl NewAlert {
+    /// An alert that names no trip, person or place yet.
+    pub fn new(id: AlertId, kind: AlertKind, city: String, at: Timestamp) -> Self {
+        Self {
+            id,
+            kind,
+            city,
+            trip: None,
+            user: None,
+            driver: None,
+            rider: None,
+            invoice: None,
+            position: None,
+            accuracy_m: 0,
+            measured: Measured::default(),
+            at,
+        }
+    }
+
     pub fn body(&self) -> Value {
         let position = self
             .position
@@ -119,6 +143,7 @@ impl NewAlert {
                 "user": self.user.map(|user| user.to_string()),
                 "driver": self.driver.map(|id| id.to_string()),
                 "rider": self.rider.map(|id| id.to_string()),
+                "invoice": self.invoice.map(|id| id.to_string()),
                 "position": position,
             },
         })

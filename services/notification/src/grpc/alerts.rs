@@ -15,7 +15,7 @@ use uuid::Uuid;
 use crate::{
     alerts::Alerts,
     domain::{
-        alert::{Alert, AlertKind, Measured, NewAlert},
+        alert::{Alert, AlertKind, NewAlert},
         operator_text::operator_text,
         user::User,
     },
@@ -168,48 +168,29 @@ impl AlertApi {
         let at = self.city.now();
         let day = u128::from(at.timestamp().unsigned_abs() / 86_400);
         let bits = (driver.uuid().as_u128() ^ day).to_be_bytes();
+        let id = uuid::Builder::from_custom_bytes(bits).into_uuid().into();
         Ok(NewAlert {
-            id: uuid::Builder::from_custom_bytes(bits).into_uuid().into(),
-            kind: AlertKind::FakedPosition,
-            city: request.city,
-            trip: None,
-            user: None,
             driver: Some(driver),
-            rider: None,
             position: Some(point(request.position, "position")?),
-            accuracy_m: 0,
-            measured: Measured::default(),
-            at,
+            ..NewAlert::new(id, AlertKind::FakedPosition, request.city, at)
         })
     }
 
     fn review(&self, request: pb::RequestReviewRequest) -> Result<NewAlert, FieldError> {
+        let id = parsed::<Uuid>(&request.request_id, "request_id")?.into();
+        let reviews = [
+            AlertKind::StepConflict,
+            AlertKind::DistanceEstimated,
+            AlertKind::FareImplausible,
+        ];
+        let Some(kind) = kind(request.kind)?.filter(|kind| reviews.contains(kind)) else {
+            let problem = "must be STEP_CONFLICT, DISTANCE_ESTIMATED or FARE_IMPLAUSIBLE";
+            return Err(FieldError::new("kind", problem));
+        };
         Ok(NewAlert {
-            id: parsed::<Uuid>(&request.request_id, "request_id")?.into(),
-            kind: kind(request.kind)?
-                .filter(|kind| {
-                    [
-                        AlertKind::StepConflict,
-                        AlertKind::DistanceEstimated,
-                        AlertKind::FareImplausible,
-                    ]
-                    .contains(kind)
-                })
-                .ok_or_else(|| {
-                    FieldError::new(
-                        "kind",
-                        "must be STEP_CONFLICT, DISTANCE_ESTIMATED or FARE_IMPLAUSIBLE",
-                    )
-                })?,
-            city: request.city,
             trip: Some(name(&request.trip, "trip")?),
-            user: None,
             driver: Some(name(&request.driver, "driver")?),
-            rider: None,
-            position: None,
-            accuracy_m: 0,
-            measured: Measured::default(),
-            at: self.city.now(),
+            ..NewAlert::new(id, kind, request.city, self.city.now())
         })
     }
 
@@ -222,20 +203,17 @@ impl AlertApi {
             User::Driver(id) => driver = Some(id),
         }
         let position = request.position.map(|at| point(Some(at), "position"));
+        // A repeated request has the same id, so it finds the alert of the first one, even after an
+        // operator has closed it.
+        let id = parsed(&request.request_id, "request_id")?;
         Ok(NewAlert {
-            // A repeated request has the same id, so it finds the alert of the first one, even
-            // after an operator has closed it.
-            id: parsed(&request.request_id, "request_id")?,
-            kind: AlertKind::Sos,
-            city: request.city,
             trip: optional_name(&request.trip, "trip")?,
             user: Some(user),
             driver,
             rider,
             position: position.transpose()?,
             accuracy_m: i32::try_from(request.accuracy_m).unwrap_or(i32::MAX),
-            measured: Measured::default(),
-            at: self.city.now(),
+            ..NewAlert::new(id, AlertKind::Sos, request.city, self.city.now())
         })
     }
 }
@@ -275,6 +253,7 @@ impl From<Alert> for pb::Alert {
             closed_by: operator(alert.closed),
             close_time: alert.closed.map(|(_, at)| to_timestamp(at)),
             note: alert.note,
+            invoice: raised.invoice.map(|id| id.name()).unwrap_or_default(),
         }
     }
 }

@@ -20,7 +20,7 @@ const SAME_SOS_WITHIN: TimeDelta = TimeDelta::hours(1);
 macro_rules! columns {
     () => {
         "alert_id, kind, city, trip_id, user_name, driver, rider, lat_e7, lon_e7, accuracy_m, stopped_s, driven_m, remaining_m, \
-         expected_m, create_time, update_time, taken_by, take_time, closed_by, close_time, note"
+         expected_m, create_time, update_time, taken_by, take_time, closed_by, close_time, note, invoice_id"
     };
 }
 
@@ -47,6 +47,7 @@ pub(super) struct AlertRow {
     closed_by: Option<Uuid>,
     close_time: Option<Timestamp>,
     note: String,
+    invoice_id: Option<Uuid>,
 }
 
 impl TryFrom<AlertRow> for Alert {
@@ -73,6 +74,7 @@ impl TryFrom<AlertRow> for Alert {
                 user,
                 driver: row.driver.map(Into::into),
                 rider: row.rider.map(Into::into),
+                invoice: row.invoice_id.map(Into::into),
                 position: position.transpose().map_err(invalid_row)?,
                 accuracy_m: row.accuracy_m,
                 measured: Measured {
@@ -308,9 +310,9 @@ async fn insert(tx: &mut Tx, new: &NewAlert) -> Result<Option<Alert>, PgError> {
         query_as,
         concat!(
         "INSERT INTO alerts (alert_id, kind, city, trip_id, user_name, driver, rider, lat_e7, lon_e7, accuracy_m, stopped_s, \
-         driven_m, remaining_m, expected_m, create_time, update_time) \
+         driven_m, remaining_m, expected_m, invoice_id, create_time, update_time) \
          VALUES ($id, $kind, $city, $trip, $user, $driver, $rider, $lat_e7, $lon_e7, $accuracy_m, $stopped_s, \
-         $driven_m, $remaining_m, $expected_m, $at, $at) ON CONFLICT DO NOTHING RETURNING ",
+         $driven_m, $remaining_m, $expected_m, $invoice, $at, $at) ON CONFLICT DO NOTHING RETURNING ",
         columns!()
     ),
         id = new.id.uuid(),
@@ -327,6 +329,7 @@ async fn insert(tx: &mut Tx, new: &NewAlert) -> Result<Option<Alert>, PgError> {
         driven_m = new.measured.driven_m,
         remaining_m = new.measured.remaining_m,
         expected_m = new.measured.expected_m,
+        invoice = new.invoice.map(|invoice| invoice.uuid()),
         at = new.at,
     )
     .fetch_optional(&mut **tx)

@@ -4,7 +4,10 @@ use std::{sync::Arc, time::Duration};
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use hexcab_chassis::Tasks;
-use hexcab_proto::payment::v1::{Invoice, InvoiceKind, InvoiceMailRequested, payment_event::Event};
+use hexcab_proto::{
+    notification::v1::AlertKind,
+    payment::v1::{Invoice, InvoiceKind, InvoiceMailRequested, payment_event::Event},
+};
 use hexcab_testkit::{SmtpAnswer, SmtpServer, eventually};
 use hexcab_types::EventId;
 use parking_lot::Mutex;
@@ -15,9 +18,11 @@ use crate::{
     test_service::{Ride, TestService, new_event_id},
 };
 
+const INVOICE: &str = "invoices/7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e6f";
+
 async fn request(service: &TestService, id: EventId, reminder: i32) {
     let invoice = Invoice {
-        name: "invoices/7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e6f".into(),
+        name: INVOICE.into(),
         kind: InvoiceKind::Invoice.into(),
         number: "SF-INV-2026-000007".into(),
         total: Some(usd(9_000)),
@@ -110,13 +115,18 @@ async fn an_invoice_is_sent_once_with_its_files_and_a_reminder_only_while_someth
     let reminder = server.received()[1].lines.join("\n").replace("=\n", "");
     assert!(reminder.contains("40.00 USD"), "{reminder}");
 
-    // No attempt follows a refusal of the address, or a week of failures.
+    // An alert instead of another attempt follows a refusal of the address, or a week of failures.
+    assert_eq!(service.open_alerts("").await, []);
     server.answer(SmtpAnswer::Refuse);
     request(&service, new_event_id(), 0).await;
     waiting(&service, 0).await;
     server.answer(SmtpAnswer::Busy);
     request(&service, new_event_id(), 0).await;
     waiting(&service, 1).await;
+    assert_eq!(service.open_alerts("").await.len(), 1);
     service.pass(7 * 24 * 3_600);
     waiting(&service, 0).await;
+    let alerts = service.open_alerts("").await;
+    let raised = Vec::from_iter(alerts.iter().map(|it| (it.kind(), it.invoice.as_str())));
+    assert_eq!(raised, [(AlertKind::InvoiceNotSent, INVOICE); 2]);
 }

@@ -120,6 +120,7 @@ pub struct AlertView {
     /// BOOKING_AT_RISK: a pre-booking has no driver after its departure time, or its car will be late.
     /// DRIVER_STANDING: the car stands on its way to the pickup, and keeps the trip.
     /// TRIP_IN_DOUBT: the trip was open in a restored backup, and may have been driven since.
+    /// INVOICE_NOT_SENT: the e-mail with `invoice` was refused, or has failed for seven days.
     /// FARE_UNPAID: the passenger has left without paying.
     /// FARE_IMPLAUSIBLE: a taximeter's amount is far from the estimate, and is not confirmed.
     /// PAYMENT_UNCONFIRMED: the rider of a booked ride has not confirmed its payment for their
@@ -144,6 +145,9 @@ pub struct AlertView {
     /// The driver of the trip.
     #[schemars(with = "Option<Uuid>")]
     driver: Option<String>,
+    /// INVOICE_NOT_SENT: the invoice or credit note.
+    #[schemars(with = "Option<Uuid>")]
+    invoice: Option<String>,
     /// The driver's first name and vehicle, if they are known.
     driver_profile: Option<DriverProfileView>,
     /// The last position of the person, or of the car.
@@ -203,6 +207,7 @@ async fn shown(gateway: &Gateway, open: &OpenAlert) -> AlertView {
         phone: open.phone.clone(),
         rider: optional_resource_id(&alert.rider),
         driver: optional_resource_id(&alert.driver),
+        invoice: optional_resource_id(&alert.invoice),
         driver_profile: profile,
         position: alert.position.map(Into::into),
         accuracy_m: Some(alert.accuracy_m).filter(|metres| *metres != 0),

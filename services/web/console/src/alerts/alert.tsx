@@ -80,6 +80,7 @@ export function AlertFacts({ alert, city, isShort = false }: Props) {
         )}
         {map && <a href={`/console/map?${map}`}>{t('Show on the map', 'Auf der Karte zeigen')}</a>}
         {trip && !isShort && <a href={`/console/trips/${trip}`}>{t('View trip', 'Fahrt öffnen')}</a>}
+        {alert.invoice && <a href={`/console/invoices?invoice=${alert.invoice}`}>{t('View invoice', 'Rechnung öffnen')}</a>}
         {!trip && alert.driver && <a href={`/console/drivers/${alert.driver}`}>{t('View driver', 'Fahrer öffnen')}</a>}
         {!trip && alert.rider && <a href={`/console/riders/${alert.rider}`}>{t('View rider', 'Fahrgast öffnen')}</a>}
       </p>
