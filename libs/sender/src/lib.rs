@@ -1,6 +1,6 @@
 //! Sends text messages and e-mails to people, through the provider that an operator has configured.
 //!
-//! - [`text`]: a text message, and the ways to send it: [`http`], [`webhook`] and [`smtp`]
+//! - [`text`]: a text message, and the ways to send it: `http`, `webhook` and `smtp`
 //! - [`mail`]: e-mail through an SMTP server
 //! - [`voice`]: calls between two people who do not see each other's number
 //! - [`config`]: the settings of text messages
@@ -13,15 +13,15 @@
 
 pub mod client;
 pub mod config;
-pub mod http;
+mod http;
 mod letters;
 pub mod mail;
 pub mod signature;
-pub mod smtp;
+mod smtp;
 pub mod template;
 pub mod text;
 pub mod voice;
-pub mod webhook;
+mod webhook;
 
 use std::time::Duration;
 

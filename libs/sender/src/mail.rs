@@ -154,23 +154,11 @@ impl Mailer {
         }))
     }
 
-    /// Sends a message.
+    /// Sends a message, with these files attached.
     ///
     /// # Errors
     /// If it was not sent, or if this is unknown.
-    pub async fn send(&self, mail: Mail<'_>) -> Result<(), SendError> {
-        self.send_with_files(mail, &[]).await
-    }
-
-    /// Sends a message with attached files.
-    ///
-    /// # Errors
-    /// If it was not sent, or if this is unknown.
-    pub async fn send_with_files(
-        &self,
-        mail: Mail<'_>,
-        files: &[MailFile],
-    ) -> Result<(), SendError> {
+    pub async fn send(&self, mail: Mail<'_>, files: &[MailFile]) -> Result<(), SendError> {
         let message = self.message(mail, files)?;
         let late = Instant::now() + self.timeout;
         let server = format!("{}:{}", self.host, self.port);

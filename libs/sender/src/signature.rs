@@ -9,7 +9,7 @@ use base64::{Engine as _, engine::general_purpose::STANDARD};
 /// The prefix of secrets. The key follows in base64.
 const PREFIX: &str = "whsec_";
 /// Minimum length of the key in bytes.
-pub const KEY_MIN: usize = 24;
+pub(crate) const KEY_MIN: usize = 24;
 
 /// The signing secret of a webhook. Its text is what the receiver needs.
 #[derive(Clone)]

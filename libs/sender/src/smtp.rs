@@ -64,7 +64,7 @@ impl TextSender for SmtpSender {
             text: message.text(&self.text, self.purpose, self.keep_letters),
             html: None,
         };
-        self.mailer.send(mail).await
+        self.mailer.send(mail, &[]).await
     }
 
     fn is_idempotent(&self) -> bool {

@@ -46,7 +46,7 @@ pub fn fill(text: &str, values: &Values<'_>) -> String {
 }
 
 /// Replaces the placeholders in all texts of a JSON value.
-pub fn fill_json(template: &Value, values: &Values<'_>) -> Value {
+pub(crate) fn fill_json(template: &Value, values: &Values<'_>) -> Value {
     match template {
         Value::String(text) => Value::String(fill(text, values)),
         Value::Array(items) => items.iter().map(|item| fill_json(item, values)).collect(),
@@ -58,7 +58,7 @@ pub fn fill_json(template: &Value, values: &Values<'_>) -> Value {
     }
 }
 
-pub fn texts(template: &Value) -> Vec<&str> {
+pub(crate) fn texts(template: &Value) -> Vec<&str> {
     match template {
         Value::String(text) => vec![text],
         Value::Array(items) => items.iter().flat_map(texts).collect(),

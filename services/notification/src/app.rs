@@ -24,7 +24,6 @@ use hexcab_proto::{
 use tokio::sync::Notify;
 
 use crate::{
-    Config,
     alerts::{Alerts, Reach, contacts::AlertSender, not_reached::NotReached, watcher::RideWatcher},
     app::city_adder::CityAdder,
     calls::Calls,
@@ -36,6 +35,7 @@ use crate::{
         webhooks::WebhookSender,
     },
     cleanup::Cleanup,
+    config::Config,
     consumer::{CONSUMER, EVENTS_TOGETHER, TripEvents},
     grpc::{
         alerts::AlertApi, conversations::ConversationApi, devices::DeviceApi, messages::MessageApi,
@@ -48,7 +48,7 @@ use crate::{
     wake_ups::WakeUps,
 };
 
-/// The process of this service: `hexcab service notification` or `hexcab-notification`.
+/// The process of this service: `hexcab service notification`.
 pub const SERVICE: Service<Config> = Service {
     name: "notification",
     about: "messages to riders and drivers, push notifications, webhooks",
@@ -118,7 +118,7 @@ async fn assemble(config: Config, city: Clock, clock: Clock) -> anyhow::Result<A
     pg.synchronize(&clock)
         .await
         .context("cannot read the clock of the database in postgres.url")?;
-    let store = Store::new(pg.clone()).with_channels(notices.channels());
+    let store = Store::new(pg.clone(), notices.channels());
     // A month whose first message is in the default partition cannot get its own.
     store.prepare_months(clock.now()).await;
 
@@ -336,6 +336,8 @@ impl Parts {
             let sender = InvoiceSender {
                 store: store.clone(),
                 clock: clock.clone(),
+                city: self.city.clone(),
+                alerts: self.alerts.clone(),
                 mailer,
                 invoices: peers::invoices(config)?,
                 texts: notices.texts.clone(),
@@ -411,7 +413,7 @@ fn spawn_alerts(
             city: city.clone(),
             peers,
         };
-        tasks.spawn("rides", watcher.watch(Some(messages), tasks.shutdown()));
+        tasks.spawn("rides", watcher.run(messages, tasks.shutdown()));
     }
     Ok(())
 }

@@ -11,7 +11,7 @@ use hexcab_types::{RequestId, Timestamp};
 use tonic::Code;
 
 use crate::{
-    Config,
+    config::Config,
     domain::{conversation::Conversation, user::User},
     peers::{self, IdentityPeers},
     status::Failure,

@@ -8,10 +8,10 @@
 //! - [`outgoing`]: requests to URLs that users and operators have entered; `retries`: when a failed
 //!   one is repeated
 
-pub mod invoices;
-pub mod notices;
-pub mod outgoing;
+pub(crate) mod invoices;
+pub(crate) mod notices;
+pub(crate) mod outgoing;
 pub mod owner;
-pub mod push;
+pub(crate) mod push;
 pub(crate) mod retries;
-pub mod webhooks;
+pub(crate) mod webhooks;

@@ -9,7 +9,6 @@ use hexcab_bus::{
 };
 use hexcab_chassis::{Clock, Periodic, Schedule, Tasks};
 use hexcab_pg::{Pg, PgError};
-use tokio_util::sync::CancellationToken;
 
 use crate::{config::KeepConfig, store::Store};
 
@@ -33,11 +32,6 @@ impl Cleanup {
     pub fn start(self, tasks: &Tasks) {
         let schedule = Schedule::every(INTERVAL).on(&self.clock);
         tasks.every("cleanup", schedule, self);
-    }
-
-    /// [`Self::start`] until `shutdown`.
-    pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        Tasks::run_until(shutdown, |tasks| self.start(tasks)).await
     }
 
     async fn clean(&self) -> Result<(), PgError> {

@@ -12,18 +12,18 @@
 //! - [`phone`]: which phone numbers are landlines
 //! - [`address`]: which addresses of the network are public; [`title`]: names for people
 
-pub mod address;
-pub mod alert;
+pub(crate) mod address;
+pub(crate) mod alert;
 pub mod channel;
-pub mod conversation;
-pub mod email;
+pub(crate) mod conversation;
+pub(crate) mod email;
 pub mod message;
-pub mod operator_text;
-pub mod phone;
-pub mod preferences;
+pub(crate) mod operator_text;
+pub(crate) mod phone;
+pub(crate) mod preferences;
 pub mod ride_watch;
 pub(crate) mod standstill;
-pub mod text;
-pub mod title;
+pub(crate) mod text;
+pub(crate) mod title;
 pub mod user;
 pub mod webhook_event;

@@ -6,7 +6,7 @@
 
 mod bookings;
 mod edits;
-pub mod payments;
+pub(crate) mod payments;
 
 use hexcab_proto::{
     common::v1 as common,

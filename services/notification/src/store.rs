@@ -17,25 +17,25 @@
 //! There is no trait in front of this store, because notification has no other implementation. Its
 //! tests use a real Postgres.
 
-pub mod alert_notices;
+pub(crate) mod alert_notices;
 pub mod alerts;
-pub mod calls;
+pub(crate) mod calls;
 pub mod deliveries;
 pub mod devices;
-pub mod early_events;
-pub mod invoice_mails;
-pub mod lines;
-pub mod messages;
-pub mod months;
-pub mod notices;
-pub mod operator_messages;
-pub mod preferences;
-pub mod pushes;
+pub(crate) mod early_events;
+pub(crate) mod invoice_mails;
+pub(crate) mod lines;
+pub(crate) mod messages;
+pub(crate) mod months;
+pub(crate) mod notices;
+pub(crate) mod operator_messages;
+pub(crate) mod preferences;
+pub(crate) mod pushes;
 pub mod record;
 pub mod schema;
-pub mod sent_texts;
-pub mod streams;
-pub mod webhooks;
+pub(crate) mod sent_texts;
+pub(crate) mod streams;
+pub(crate) mod webhooks;
 
 use std::time::Duration;
 
@@ -52,6 +52,35 @@ use crate::{
 /// Maximum number of rows that one statement deletes, so that it locks none of them for long.
 const DELETED_AT_ONCE: i64 = 5_000;
 
+/// A statement for [`Store::delete_in_batches`], and the age from which it deletes rows.
+struct Deletion {
+    name: &'static str,
+    sql: &'static str,
+    kept_for: Duration,
+}
+
+macro_rules! deletion {
+    ($table:literal, $key:literal, $time:literal, $kept_for:expr) => {
+        Deletion {
+            name: concat!("notification.delete_", $table),
+            sql: concat!(
+                "WITH deleted AS (DELETE FROM ",
+                $table,
+                " WHERE ",
+                $key,
+                " IN (SELECT ",
+                $key,
+                " FROM ",
+                $table,
+                " WHERE ",
+                $time,
+                " < $1 LIMIT $2) RETURNING 1) SELECT count(*) FROM deleted"
+            ),
+            kept_for: $kept_for,
+        }
+    };
+}
+
 #[derive(Debug, Clone)]
 pub struct Store {
     pub(crate) pg: Pg,
@@ -63,18 +92,12 @@ pub struct Store {
 
 impl Store {
     /// Creates the store of a database with the tables of [`schema`].
-    pub fn new(pg: Pg) -> Self {
+    pub fn new(pg: Pg, channels: Vec<Channel>) -> Self {
         Self {
             pg,
-            channels: Vec::new(),
+            channels,
             text_drivers: TextDrivers::default(),
         }
-    }
-
-    /// The store of a service that can send text messages or e-mails through these channels.
-    #[must_use]
-    pub fn with_channels(self, channels: Vec<Channel>) -> Self {
-        Self { channels, ..self }
     }
 
     /// The drivers who get offers as text messages. All clones share them.
@@ -85,72 +108,21 @@ impl Store {
     /// Deletes what has expired at this machine time, some rows at a time.
     pub async fn delete_expired(&self, now: Timestamp, keep: &KeepConfig) -> Result<(), PgError> {
         let hours = |hours: u32| Duration::from_secs(u64::from(hours) * 3_600);
-        for (name, sql, before) in [
-            (
-                "notification.delete_operator_messages",
-                "WITH deleted AS (DELETE FROM operator_messages WHERE request_id IN \
-                 (SELECT request_id FROM operator_messages WHERE write_time < $1 LIMIT $2) RETURNING seq) \
-                 SELECT count(*) FROM deleted",
-                now - hours(keep.messages_hours),
-            ),
-            (
-                "notification.delete_lines",
-                "WITH deleted AS (DELETE FROM lines WHERE request_id IN \
-                 (SELECT request_id FROM lines WHERE write_time < $1 LIMIT $2) RETURNING number) \
-                 SELECT count(*) FROM deleted",
-                now - hours(keep.messages_hours),
-            ),
-            (
-                "notification.delete_calls",
-                "WITH deleted AS (DELETE FROM calls WHERE request_id IN \
-                 (SELECT request_id FROM calls WHERE write_time < $1 LIMIT $2) RETURNING request_id) \
-                 SELECT count(*) FROM deleted",
-                now - calls::KEPT_FOR,
-            ),
-            (
-                "notification.delete_deliveries",
-                "WITH deleted AS (DELETE FROM deliveries WHERE delivery_id IN \
-                 (SELECT delivery_id FROM deliveries WHERE create_time < $1 LIMIT $2) RETURNING delivery_id) \
-                 SELECT count(*) FROM deleted",
-                now - hours(keep.deliveries_hours),
-            ),
-            (
-                "notification.delete_pushes",
-                "WITH deleted AS (DELETE FROM pushes WHERE push_id IN \
-                 (SELECT push_id FROM pushes WHERE expire_time < $1 LIMIT $2) RETURNING push_id) \
-                 SELECT count(*) FROM deleted",
-                now,
-            ),
-            (
-                "notification.delete_notices",
-                "WITH deleted AS (DELETE FROM notices WHERE notice_id IN \
-                 (SELECT notice_id FROM notices WHERE expire_time < $1 LIMIT $2) RETURNING notice_id) \
-                 SELECT count(*) FROM deleted",
-                now,
-            ),
-            (
-                "notification.delete_sent_texts",
-                "WITH deleted AS (DELETE FROM sent_texts WHERE text_id IN \
-                 (SELECT text_id FROM sent_texts WHERE send_time < $1 LIMIT $2) RETURNING text_id) \
-                 SELECT count(*) FROM deleted",
-                now - sent_texts::KEPT_FOR,
-            ),
-            (
-                "notification.delete_email_codes",
-                "WITH deleted AS (DELETE FROM email_codes WHERE code_id IN \
-                 (SELECT code_id FROM email_codes WHERE create_time < $1 LIMIT $2) RETURNING code_id) \
-                 SELECT count(*) FROM deleted",
-                now - CODES_WITHIN,
-            ),
-            (
-                "notification.delete_streams",
-                "WITH deleted AS (DELETE FROM streams WHERE stream_id IN \
-                 (SELECT stream_id FROM streams WHERE seen_time < $1 LIMIT $2) RETURNING stream_id) \
-                 SELECT count(*) FROM deleted",
-                now - streams::SEEN_WITHIN,
-            ),
+        let messages = hours(keep.messages_hours);
+        let deliveries = hours(keep.deliveries_hours);
+        for deletion in [
+            deletion!("operator_messages", "request_id", "write_time", messages),
+            deletion!("lines", "request_id", "write_time", messages),
+            deletion!("calls", "request_id", "write_time", calls::KEPT_FOR),
+            deletion!("deliveries", "delivery_id", "create_time", deliveries),
+            deletion!("pushes", "push_id", "expire_time", Duration::ZERO),
+            deletion!("notices", "notice_id", "expire_time", Duration::ZERO),
+            deletion!("sent_texts", "text_id", "send_time", sent_texts::KEPT_FOR),
+            deletion!("email_codes", "code_id", "create_time", CODES_WITHIN),
+            deletion!("streams", "stream_id", "seen_time", streams::SEEN_WITHIN),
         ] {
-            self.delete_in_batches(name, sql, before).await?;
+            self.delete_in_batches(deletion.name, deletion.sql, now - deletion.kept_for)
+                .await?;
         }
         self.delete_old_messages(now, keep.messages_hours).await
     }

@@ -7,7 +7,6 @@ use hexcab_chassis::{Schedule, Tasks};
 use hexcab_proto::trip::v1::ListTextOfferDriversRequest;
 use hexcab_types::DriverId;
 use parking_lot::RwLock;
-use tokio_util::sync::CancellationToken;
 
 use crate::{
     domain::{channel::Channel, message::Kind, user::User},
@@ -41,11 +40,6 @@ impl TextDrivers {
         tasks.every("text drivers", Schedule::every(ASK_EVERY), move || {
             self.clone().read(links.clone())
         });
-    }
-
-    /// [`Self::start`] until `shutdown`.
-    pub async fn follow(self, links: Links, shutdown: CancellationToken) -> anyhow::Result<()> {
-        Tasks::run_until(shutdown, |tasks| self.start(links, tasks)).await
     }
 
     async fn read(self, mut links: Links) {

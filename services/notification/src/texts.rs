@@ -8,9 +8,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{anyhow, ensure};
-use chrono_tz::Tz;
 use hexcab_cities::{
-    BUILT_IN, City, PerCity, TzExt as _,
+    BUILT_IN, City, PerCity, Tz,
     messages::{MessageFile, message_files},
 };
 use hexcab_sender::template::{check, placeholders};
@@ -129,12 +128,8 @@ impl Texts {
 
     /// A time by a city's clocks, in a form that every language reads alike.
     pub(crate) fn local_time(&self, city: &str, at: Timestamp) -> Option<String> {
-        let calendar = self.cities.get(city)?.time_zone?.calendar();
-        Some(
-            at.with_timezone(&calendar)
-                .format("%Y-%m-%d %H:%M")
-                .to_string(),
-        )
+        let zone = self.cities.get(city)?.time_zone?;
+        Some(at.with_timezone(&zone).format("%Y-%m-%d %H:%M").to_string())
     }
 
     /// The texts of a city in a language. A city without this language has them in the default one,

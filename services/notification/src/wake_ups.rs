@@ -10,7 +10,6 @@ use sqlx::{
     postgres::{PgListener, PgNotification},
 };
 use tokio::{sync::broadcast, time::timeout};
-use tokio_util::sync::CancellationToken;
 
 /// The channel in Postgres. Its notifications contain the name of a user.
 pub const CHANNEL: &str = "messages";
@@ -51,11 +50,6 @@ impl WakeUps {
         tasks.every("wake-ups", Schedule::every(RETRY_PAUSE), move || {
             self.clone().listen_until_failure(pg.clone())
         });
-    }
-
-    /// [`Self::start`] until `shutdown`.
-    pub async fn run(self, pg: Pg, shutdown: CancellationToken) -> anyhow::Result<()> {
-        Tasks::run_until(shutdown, |tasks| self.start(pg, tasks)).await
     }
 
     async fn listen_until_failure(self, pg: Pg) {

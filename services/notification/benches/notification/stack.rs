@@ -7,7 +7,11 @@ use hexcab_chassis::{
     Clock, Secret, Tasks,
     client::{Channel, ClientConfig, channel},
 };
-use hexcab_notification::{Config, app, config::RequestConfig, store::schema};
+use hexcab_notification::{
+    app,
+    config::{Config, RequestConfig},
+    store::schema,
+};
 use hexcab_pg::{Pg, PgConfig};
 use hexcab_proto::notification::v1::device_service_client::DeviceServiceClient;
 use hexcab_testkit::Broker;

@@ -18,7 +18,6 @@ use hexcab_sender::{
 use hexcab_types::Timestamp;
 use serde_json::json;
 use tokio::sync::Notify;
-use tokio_util::sync::CancellationToken;
 
 use crate::{
     channels::{notices::ride_text::car, retries::message_delay},
@@ -88,11 +87,6 @@ impl AlertSender {
         });
     }
 
-    /// [`Self::start`] until `shutdown`.
-    pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        Tasks::run_until(shutdown, |tasks| self.start(tasks)).await
-    }
-
     async fn delete_old(self: Arc<Self>) {
         let before = self.city.now() - TimeDelta::days(self.keep_days.into());
         if let Err(error) = self.store.delete_alerts(before).await {
@@ -153,7 +147,7 @@ impl AlertSender {
                     text,
                     html: None,
                 };
-                mailer.send(mail).await
+                mailer.send(mail, &[]).await
             }
         }
     }

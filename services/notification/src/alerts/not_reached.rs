@@ -5,7 +5,7 @@ use hexcab_pg::PgError;
 
 use super::Alerts;
 use crate::{
-    domain::alert::{AlertKind, Measured, NewAlert},
+    domain::alert::{AlertKind, NewAlert},
     store::sent_texts::RideText,
 };
 
@@ -19,19 +19,12 @@ pub struct NotReached {
 impl NotReached {
     /// Raises the alert, unless the trip has one of this kind.
     pub async fn raise(&self, text: RideText) -> Result<(), PgError> {
+        // Not the id of the message, because whoever knows that one can send reports.
+        let id = uuid::Uuid::now_v7().into();
         let alert = NewAlert {
-            // Not the id of the message, because whoever knows that one can send reports.
-            id: uuid::Uuid::now_v7().into(),
-            kind: AlertKind::NotReached,
-            city: text.city,
             trip: Some(text.trip),
-            user: None,
-            driver: None,
             rider: Some(text.rider),
-            position: None,
-            accuracy_m: 0,
-            measured: Measured::default(),
-            at: self.city.now(),
+            ..NewAlert::new(id, AlertKind::NotReached, text.city, self.city.now())
         };
         self.alerts.raise(&alert).await.map(drop)
     }

@@ -12,7 +12,7 @@ use uuid::Uuid;
 use super::watcher::RideWatcher;
 use crate::{
     domain::{
-        alert::{AlertKind, Measured, NewAlert},
+        alert::{AlertKind, NewAlert},
         message::NewMessage,
     },
     events::{TripNews, tells_passenger},
@@ -32,13 +32,13 @@ pub(super) fn announced(trip: &Trip) -> Option<AnnouncedPickup> {
     })
 }
 
-/// The nearest free cars that could get the trip; none while location is unavailable.
+/// The nearest free cars that could get the trip. `None` if the search fails.
 pub(crate) async fn free_cars(
     watcher: &RideWatcher,
     city: &City,
     trip: &Trip,
     radius_m: i32,
-) -> Vec<NearbyDriver> {
+) -> Option<Vec<NearbyDriver>> {
     let request = FindNearbyRequest {
         city: trip.city.clone(),
         point: trip.pickup,
@@ -58,7 +58,10 @@ pub(crate) async fn free_cars(
         ..FindNearbyRequest::default()
     };
     let found = watcher.peers.location.clone().find_nearby(request).await;
-    found.map_or_else(|_| Vec::new(), |found| found.into_inner().drivers)
+    found
+        .inspect_err(|error| tracing::warn!(trip.id = trip.name, %error, "cannot search for free cars; retrying"))
+        .ok()
+        .map(|found| found.into_inner().drivers)
 }
 
 /// An event id that all replicas derive alike, so that the inbox lets one message through.
@@ -96,16 +99,9 @@ pub(super) fn news<'a>(
 
 pub(super) fn pickup_alert(kind: AlertKind, trip: &Trip, now: Timestamp) -> NewAlert {
     NewAlert {
-        id: Uuid::now_v7().into(),
-        kind,
-        city: trip.city.clone(),
         trip: name(&trip.name, "").ok(),
-        user: None,
         driver: name(&trip.driver, "").ok(),
         rider: name(&trip.rider, "").ok(),
-        position: None,
-        accuracy_m: 0,
-        measured: Measured::default(),
-        at: now,
+        ..NewAlert::new(Uuid::now_v7().into(), kind, trip.city.clone(), now)
     }
 }

@@ -45,20 +45,15 @@ pub fn alert(event: &TripEvent) -> Option<NewAlert> {
         (Event::Completed(_), Some(evidence)) => ride_review(evidence, trip.trip_distance_m)?,
         _ => return None,
     };
+    let at = timestamp(event.occur_time, "occur_time").ok()?;
     Some(NewAlert {
-        id: Uuid::now_v7().into(),
-        kind,
-        city: trip.city.clone(),
         trip: Some(name(&trip.name, "name").ok()?),
-        user: None,
         driver: name(&trip.driver, "driver").ok(),
         rider: name(&trip.rider, "rider")
             .ok()
             .filter(|_| !trip.is_street_ride),
-        position: None,
-        accuracy_m: 0,
         measured,
-        at: timestamp(event.occur_time, "occur_time").ok()?,
+        ..NewAlert::new(Uuid::now_v7().into(), kind, trip.city.clone(), at)
     })
 }
 

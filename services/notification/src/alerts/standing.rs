@@ -199,7 +199,8 @@ impl Approach {
         let radius_m = sooner_within_m(distance_m, watcher.city.now() - stop.since)
             .min(city.dispatch.radius_m.into());
         let cars = free_cars(watcher, city, trip, radius_m as i32).await;
-        if cars.iter().all(|car| car.driver == trip.driver) {
+        // After a failed search the driver keeps the trip, and the office still gets its alert.
+        if cars.is_none_or(|cars| cars.iter().all(|car| car.driver == trip.driver)) {
             return Ok(false);
         }
         let driver: DriverId = name(&trip.driver, "driver")?;

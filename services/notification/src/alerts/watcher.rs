@@ -105,14 +105,10 @@ struct WatchedCity {
 }
 
 impl RideWatcher {
-    pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        self.watch(None, shutdown).await
-    }
-
-    /// Like [`Self::run`]. With `messages`, riders are also told about late cars.
-    pub(crate) async fn watch(
+    /// Watches until shutdown. `messages` tells riders about late cars.
+    pub async fn run(
         self,
-        messages: Option<TripEvents>,
+        messages: TripEvents,
         shutdown: CancellationToken,
     ) -> anyhow::Result<()> {
         let mut rides: HashMap<String, WatchedCity> = HashMap::new();
@@ -120,7 +116,7 @@ impl RideWatcher {
             for (city, rules) in self.alerts.rules.iter() {
                 let watched = rides.entry(city.to_owned()).or_default();
                 let rules = rules.get();
-                let look = self.look(&rules, watched, messages.as_ref());
+                let look = self.look(&rules, watched, &messages);
                 match shutdown.run_until_cancelled(look).await {
                     None => return Ok(()),
                     Some(Ok(())) => {}
@@ -141,7 +137,7 @@ impl RideWatcher {
         &self,
         city: &City,
         watched: &mut WatchedCity,
-        messages: Option<&TripEvents>,
+        messages: &TripEvents,
     ) -> Result<(), Status> {
         let id = city.id.as_str();
         let (pickups, rides): (Vec<Trip>, Vec<Trip>) = self
@@ -151,14 +147,12 @@ impl RideWatcher {
             .partition(|trip| trip.state() != State::InProgress);
         self.check_rides(id, &city.safety, rides, &mut watched.rides)
             .await;
-        if let Some(messages) = messages {
-            self.check_pickups(city, &pickups, &mut watched.told, messages)
-                .await;
-            watched
-                .approaches
-                .check(self, messages, city, &pickups)
-                .await;
-        }
+        self.check_pickups(city, &pickups, &mut watched.told, messages)
+            .await;
+        watched
+            .approaches
+            .check(self, messages, city, &pickups)
+            .await;
         watched.bookings.check(self, city, &pickups).await;
         watched.waiting.check(self, city, pickups).await;
         Ok(())
@@ -304,17 +298,17 @@ impl RideWatcher {
         position: Point,
     ) -> NewAlert {
         NewAlert {
-            id: Uuid::now_v7().into(),
-            kind,
-            city: city.to_owned(),
             trip: Some(trip),
-            user: None,
             driver: Some(watched.driver),
             rider: watched.rider,
             position: Some(position),
-            accuracy_m: 0,
             measured,
-            at: self.city.now(),
+            ..NewAlert::new(
+                Uuid::now_v7().into(),
+                kind,
+                city.to_owned(),
+                self.city.now(),
+            )
         }
     }
 

@@ -90,7 +90,7 @@ impl Owner {
                 text: text.to_owned(),
                 html: None,
             };
-            return mailer.send(mail).await;
+            return mailer.send(mail, &[]).await;
         }
         let Some((phone, sender)) = self.phone.as_ref().filter(|(number, _)| number == to) else {
             return Err(SendError::Refused(

@@ -1,8 +1,8 @@
 //! When a failed request is repeated.
 
-use std::time::Duration;
+use std::{ops::RangeInclusive, time::Duration};
 
-use hexcab_pg::leased::Backoff;
+use hexcab_pg::leased::retry_delay;
 
 const fn minutes(minutes: u64) -> Duration {
     Duration::from_secs(minutes * 60)
@@ -36,17 +36,13 @@ pub fn webhook_delay(failed: u32, random: f64, asked: Option<Duration>) -> Optio
 }
 
 /// The maximum is 17 minutes: longer than a push notification or text message is useful.
-const MESSAGE_BACKOFF: Backoff = Backoff {
-    first: Duration::from_secs(1),
-    max: Duration::from_secs(1_024),
-};
+const MESSAGE_BACKOFF: RangeInclusive<Duration> =
+    Duration::from_secs(1)..=Duration::from_secs(1_024);
 
 /// The delay after this attempt to send a push notification, text message or e-mail has failed. The
 /// provider can ask for a longer one.
 pub fn message_delay(attempt: i32, asked: Option<Duration>) -> Duration {
-    MESSAGE_BACKOFF
-        .delay(attempt)
-        .max(asked.unwrap_or_default())
+    retry_delay(&MESSAGE_BACKOFF, attempt).max(asked.unwrap_or_default())
 }
 
 #[cfg(test)]

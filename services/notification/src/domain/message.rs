@@ -72,7 +72,7 @@ text_enum! {
 }
 
 /// The reason of a message about an exchange of drivers.
-pub const EXCHANGED: &str = "EXCHANGED";
+pub(crate) const EXCHANGED: &str = "EXCHANGED";
 /// The reason of a message about an edit lists its parts with this separator.
 pub(crate) const PART_SEPARATOR: &str = ",";
 /// The last part of such a reason, if the passenger has another phone number.

@@ -1,8 +1,7 @@
 //! What a user has chosen: language, channels and quiet hours.
 
 use chrono::NaiveTime;
-use chrono_tz::Tz;
-use hexcab_cities::TzExt as _;
+use hexcab_cities::Tz;
 use hexcab_types::Timestamp;
 
 use super::message::Kind;
@@ -24,7 +23,7 @@ impl QuietHours {
     /// Whether it is quiet at this time. The clock on the wall counts, also on days on which it
     /// changes.
     pub fn contain(&self, at: Timestamp) -> bool {
-        let time = at.with_timezone(&self.time_zone.calendar()).time();
+        let time = at.with_timezone(&self.time_zone).time();
         if self.from <= self.to {
             (self.from..self.to).contains(&time)
         } else {

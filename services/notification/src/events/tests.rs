@@ -140,7 +140,7 @@ fn people_are_notified_about_what_others_did() {
     let mind = CancelReason::ChangedMind;
     let no_show = CancelReason::NoShow;
     let mut edited = cancelled(operator, CancelReason::Operator, Some(2));
-    edited.cancellation.as_mut().unwrap().note = hexcab_proto::replacement::note("trips/7");
+    edited.cancellation.as_mut().unwrap().note = "Replaced by trips/7".to_owned();
     for (event, after, expected) in [
         (Event::Requested(TripRequested {}), trip(None), &[][..]),
         (

@@ -117,7 +117,10 @@ impl NotificationService for MessageApi {
             trip: optional_name(&request.trip, "trip")?,
             at: self.city.now(),
         };
-        let sent = self.store.send(&new, self.clock.now()).await;
+        let sent = self
+            .store
+            .send(Kind::OperatorMessage, &new, self.clock.now())
+            .await;
         let message = message_to_proto(sent.map_err(Failure::from)?);
         self.pushes.notify_one();
         Ok(Response::new(pb::SendMessageResponse {
@@ -139,7 +142,7 @@ impl NotificationService for MessageApi {
             at: self.city.now(),
         };
         self.store
-            .send_as(Kind::DriverPaused, &new, self.clock.now())
+            .send(Kind::DriverPaused, &new, self.clock.now())
             .await
             .map_err(Failure::from)?;
         self.pushes.notify_one();

@@ -176,7 +176,7 @@ impl PreferenceApi {
             text: content.text,
             html: Some(content.html),
         };
-        match mailer.send(mail).await {
+        match mailer.send(mail, &[]).await {
             // Without an answer, the code may have arrived.
             Ok(()) | Err(SendError::Unanswered(_)) => {
                 Ok(self.store.email_code_was_sent(id).await?)

@@ -91,7 +91,9 @@ impl Wait {
             .is_ok_and(|end| end - now < LAST_PART)
         {
             self.checked_at = now;
-            let free = self.find_free_cars(watcher, city).await;
+            let Some(free) = self.find_free_cars(watcher, city).await else {
+                return;
+            };
             self.idle.extend(
                 free.iter()
                     .filter(|(car, _)| self.free.contains(car))
@@ -101,13 +103,17 @@ impl Wait {
         }
     }
 
-    async fn find_free_cars(&self, watcher: &RideWatcher, city: &City) -> Vec<(String, i32)> {
-        free_cars(watcher, city, &self.trip, RADIUS_M)
-            .await
+    async fn find_free_cars(
+        &self,
+        watcher: &RideWatcher,
+        city: &City,
+    ) -> Option<Vec<(String, i32)>> {
+        let cars = free_cars(watcher, city, &self.trip, RADIUS_M).await?;
+        let in_area = cars
             .into_iter()
             .filter(|car| point(car.position, "").is_ok_and(|at| city.area.contains(at)))
-            .map(|car| (car.driver, car.distance_m as i32))
-            .collect()
+            .map(|car| (car.driver, car.distance_m as i32));
+        Some(in_area.collect())
     }
 
     async fn check_expiry(self, watcher: &RideWatcher) -> Option<BrokenPromise> {

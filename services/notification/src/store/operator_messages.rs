@@ -51,11 +51,7 @@ SELECT last_seq, pg_notify($notify_channel, user_name) AS notified FROM log";
 
 impl Store {
     /// Writes a message and returns it with its number. `now` is the machine's time.
-    pub async fn send(&self, new: &OperatorMessage, now: Timestamp) -> Result<Message, PgError> {
-        self.send_as(Kind::OperatorMessage, new, now).await
-    }
-
-    pub(crate) async fn send_as(
+    pub async fn send(
         &self,
         kind: Kind,
         new: &OperatorMessage,

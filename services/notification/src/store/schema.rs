@@ -17,7 +17,7 @@ pub async fn migrate(pg: &Pg) -> Result<(), PgError> {
 
 /// Connects the service at its start. Depending on `migrate_at_start`, creates or updates the
 /// tables, or waits until another process has done so.
-pub async fn connect(config: &PgConfig) -> Result<Pg, PgError> {
+pub(crate) async fn connect(config: &PgConfig) -> Result<Pg, PgError> {
     let months = months::migrator();
     let bus = hexcab_bus::migrator();
     let pg = Pg::connect_service(config, SERVICE, &[&months, &bus, &MIGRATOR]).await?;
@@ -27,7 +27,7 @@ pub async fn connect(config: &PgConfig) -> Result<Pg, PgError> {
     Ok(pg)
 }
 
-/// Runs `hexcab-notification migrate`.
+/// Runs `hexcab service notification migrate`.
 pub async fn connect_and_migrate(config: &PgConfig) -> Result<(), PgError> {
     migrate(&Pg::connect_to_migrate(config, SERVICE).await?).await
 }

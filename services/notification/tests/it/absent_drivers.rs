@@ -109,6 +109,21 @@ async fn a_silent_driver_loses_the_trip_only_if_another_car_would_be_sooner() {
 }
 
 #[tokio::test]
+async fn a_failed_search_releases_nobody_and_the_office_still_gets_its_alert() {
+    let car = StandingCar::start(1).await;
+    car.known.lock().is_search_down = true;
+    car.stand(120).await;
+    car.stand(120).await;
+    assert!(!car.was_released());
+    let alerts = car.service.open_alerts(&car.ride.driver).await;
+    assert_eq!(alerts[0].kind(), AlertKind::DriverStanding);
+
+    car.known.lock().is_search_down = false;
+    car.stand(0).await;
+    assert!(car.was_released());
+}
+
+#[tokio::test]
 async fn a_driver_who_answers_keeps_the_trip() {
     let car = StandingCar::start(0).await;
     car.stand(120).await;

@@ -291,7 +291,7 @@ async fn an_alert_of_a_newer_version_hides_no_other() {
         page: Page::first(10),
         ..AlertFilter::default()
     };
-    let (alerts, _) = Store::new(pg).alerts(&filter).await.unwrap();
+    let (alerts, _) = Store::new(pg, Vec::new()).alerts(&filter).await.unwrap();
     let kinds: Vec<&str> = alerts
         .iter()
         .map(|alert| alert.raised.kind.as_str())

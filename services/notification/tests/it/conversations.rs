@@ -4,7 +4,11 @@
 use std::{sync::Arc, time::Duration};
 
 use hexcab_chassis::{Secret, Tasks};
-use hexcab_notification::{Config, config::KeepConfig, domain::user::User, store::Store};
+use hexcab_notification::{
+    config::{Config, KeepConfig},
+    domain::user::User,
+    store::Store,
+};
 use hexcab_proto::{
     convert::to_timestamp,
     notification::v1::{
@@ -233,7 +237,7 @@ async fn only_the_rider_and_the_present_driver_write_and_read_lines() {
 async fn lines_are_deleted_with_either_account_and_with_old_messages() {
     let scene = Scene::start(|_, _| {}).await;
     let Ride { rider, driver, .. } = &scene.ride;
-    let store = Store::new(scene.service.db.connect().await);
+    let store = Store::new(scene.service.db.connect().await, Vec::new());
     for (erased, other) in [(rider, driver), (driver, rider)] {
         scene.write(scene.line(erased, "a secret")).await.unwrap();
         store.erase(User::from_name(erased).unwrap()).await.unwrap();

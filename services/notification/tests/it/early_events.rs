@@ -52,7 +52,7 @@ async fn messages_about_a_payment_follow_the_end_of_the_ride_in_their_order() {
     service
         .publish_payment_after(after_end(), &ride, capture_failed())
         .await;
-    // An older version of payment does not name the event of the trip.
+    // This event does not name the event of the trip.
     service.publish_payment(&ride, receipt()).await;
     wait_for_early(&service, 2).await;
     // Other riders do not wait.

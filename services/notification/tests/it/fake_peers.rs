@@ -57,6 +57,8 @@ pub struct Known {
     pub nearby: Vec<NearbyDriver>,
     /// How often somebody has asked for them.
     pub nearby_asked: u32,
+    /// Whether a search for the cars that could get a trip fails.
+    pub is_search_down: bool,
     /// The drivers without the app.
     pub text_drivers: Vec<String>,
     pub offers_ended: bool,
@@ -139,10 +141,13 @@ impl LocationService for FakePeers {
 
     async fn find_nearby(
         &self,
-        _: Request<FindNearbyRequest>,
+        request: Request<FindNearbyRequest>,
     ) -> Result<Response<FindNearbyResponse>, Status> {
         let mut known = self.0.lock();
         known.nearby_asked += 1;
+        if known.is_search_down && request.get_ref().point == known.rides[0].pickup {
+            return Err(Status::unavailable("the search is down"));
+        }
         let drivers = known.nearby.clone();
         Ok(Response::new(FindNearbyResponse { drivers }))
     }

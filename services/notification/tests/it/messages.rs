@@ -170,7 +170,7 @@ async fn an_event_is_recorded_once_and_deleted_later() {
     let db = TestDb::create("notification").await;
     let pg = db.connect().await;
     schema::migrate(&pg).await.unwrap();
-    let store = Store::new(pg.clone());
+    let store = Store::new(pg.clone(), Vec::new());
     let (clock, _) = Clock::manual(Clock::system().now());
     let now = clock.now();
     let user = User::Rider(Uuid::now_v7().into());
@@ -208,7 +208,10 @@ async fn a_message_of_a_newer_version_stops_no_other() {
     .execute(pg.pool())
     .await
     .unwrap();
-    let read = Store::new(pg).messages(&[(user, 0)], 10).await.unwrap();
+    let read = Store::new(pg, Vec::new())
+        .messages(&[(user, 0)], 10)
+        .await
+        .unwrap();
     let messages: Vec<Message> = read
         .into_iter()
         .flat_map(|(_, messages)| messages)
@@ -227,7 +230,7 @@ async fn events_that_are_recorded_together_give_messages_in_their_order() {
     let db = TestDb::create("notification").await;
     let pg = db.connect().await;
     schema::migrate(&pg).await.unwrap();
-    let store = Store::new(pg.clone());
+    let store = Store::new(pg.clone(), Vec::new());
     let (clock, _) = Clock::manual(Clock::system().now());
     let now = clock.now();
     let users = [1, 2].map(|id| User::Driver(Uuid::from_u128(id).into()));

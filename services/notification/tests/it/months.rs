@@ -80,7 +80,7 @@ async fn messages_of_the_first_release_are_divided_while_the_service_writes_and_
     };
     let ((), last) = tokio::join!(migrate, keep_writing);
 
-    let store = Store::new(pg.clone());
+    let store = Store::new(pg.clone(), Vec::new());
     store.prepare_months(time("2200-01-01T00:00:00Z")).await;
     write(&pg, "2200-01-31T23:59:59Z").await;
     write(&pg, "2200-02-01T00:00:00Z").await;
@@ -120,7 +120,7 @@ async fn messages_of_different_users_do_not_conflict() {
     let pg = db.connect().await;
     schema::migrate(&pg).await.unwrap();
     let now = time("2030-02-15T00:00:00Z");
-    let store = Store::new(pg.clone());
+    let store = Store::new(pg.clone(), Vec::new());
     store.prepare_months(time("2030-01-15T00:00:00Z")).await;
     write(&pg, "2030-01-15T00:00:00Z").await;
     let mut open = Vec::new();

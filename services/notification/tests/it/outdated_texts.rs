@@ -37,7 +37,7 @@ fn news(ride: &Ride, event: Event) -> EventNews<'static> {
 async fn a_driver_without_the_app_learns_that_they_lost_the_trip_although_another_one_has_it() {
     let pg = TestDb::create("notification").await.connect().await;
     schema::migrate(&pg).await.unwrap();
-    let store = Store::new(pg.clone()).with_channels(vec![Channel::Sms]);
+    let store = Store::new(pg.clone(), vec![Channel::Sms]);
     let clock = Clock::system();
     for at_once in [false, true] {
         let ride = Ride::new();

@@ -16,7 +16,7 @@ use base64::{
 use hexcab_bus::topic;
 use hexcab_chassis::{Clock, Secret};
 use hexcab_notification::{
-    Config,
+    config::Config,
     domain::{message::Kind, user::User},
     store::{Store, devices::Provider, schema},
 };
@@ -178,7 +178,7 @@ async fn a_replica_leaves_what_only_a_newer_version_knows_to_it() {
             FROM device, unnest(ARRAY ['RIDE_BY_BOAT', 'OFFER_MADE']) AS kind WHERE provider = 'FCM'";
     let rows = sqlx::query(rows).bind(user.to_string());
     rows.execute(pg.pool()).await.unwrap();
-    let store = Store::new(pg);
+    let store = Store::new(pg, Vec::new());
     let devices = store.devices(user).await.unwrap();
     assert_eq!((devices.len(), devices[0].provider), (1, Provider::Fcm));
     let now = Clock::system().now();

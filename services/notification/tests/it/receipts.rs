@@ -1,7 +1,7 @@
 //! Receipts by e-mail, and messages about payments.
 
 use hexcab_chassis::{Clock, Tasks};
-use hexcab_notification::Config;
+use hexcab_notification::config::Config;
 use hexcab_proto::{
     convert::to_timestamp,
     notification::v1::{ConfirmEmailRequest, MessageKind, Preferences, UpdatePreferencesRequest},

@@ -11,7 +11,8 @@ use std::{
 
 use hexcab_cities::{City, Profile, SafetyRules, replay};
 use hexcab_notification::domain::ride_watch::{CarTrack, WatchedRide, is_jam};
-use hexcab_road::{RoadTimes as _, rows::Rows};
+use hexcab_road::RoadTimes as _;
+use hexcab_table::Rows;
 use hexcab_types::{Point, Timestamp};
 
 const PINGS: &str = "pings-2008-05-28.csv.gz";
@@ -58,7 +59,7 @@ fn few_recorded_rides_are_reported() {
     let mut alerts = Alerts::default();
     let rules = SafetyRules::default();
 
-    let mut rows = Rows::open(&data.join(PINGS)).unwrap();
+    let mut rows = Rows::open(&data.join(PINGS), &[]).unwrap();
     let [utc, driver, lat, lon] =
         ["utc", "driver", "lat", "lon"].map(|name| rows.column(name).unwrap());
     while let Some(row) = rows.next_row().unwrap() {

@@ -8,7 +8,11 @@ use hexcab_chassis::{
     Clock, ManualClock, Secret, ServerConfig, Tasks,
     client::{Channel, ClientConfig, channel},
 };
-use hexcab_notification::{Config, app, config::RequestConfig, store::schema};
+use hexcab_notification::{
+    app,
+    config::{Config, RequestConfig},
+    store::schema,
+};
 use hexcab_proto::{
     convert::to_timestamp,
     notification::v1::{

@@ -6,7 +6,7 @@ use std::time::Duration;
 use aws_lc_rs::agreement::{ECDH_P256, PrivateKey};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hexcab_chassis::{Secret, Tasks};
-use hexcab_notification::Config;
+use hexcab_notification::config::Config;
 use hexcab_proto::{
     notification::v1::{
         AcknowledgeMessagesRequest, AddDeviceRequest, AlertKind, ListAlertsRequest, Preferences,

@@ -240,7 +240,7 @@ async fn invalid_webhooks_are_refused_and_an_ended_one_gets_nothing() {
 async fn an_event_that_is_replayed_during_its_last_attempt_is_sent_again() {
     let pg = TestDb::create("notification").await.connect().await;
     schema::migrate(&pg).await.unwrap();
-    let store = Store::new(pg.clone());
+    let store = Store::new(pg.clone(), Vec::new());
     let now = Clock::system().now();
     let lease = Duration::from_secs(30);
     let rows = "\

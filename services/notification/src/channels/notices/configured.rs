@@ -18,8 +18,8 @@ use super::{
     sms::{PURPOSE, SmsTransport},
 };
 use crate::{
-    Config,
     alerts::{Alerts, not_reached::NotReached},
+    config::Config,
     domain::channel::Channel,
     peers,
     texts::Texts,

@@ -75,7 +75,7 @@ impl Transport for ReceiptTransport {
             text: message.content.text.clone(),
             html: Some(message.content.html.clone()),
         };
-        self.mailer.send(mail).await
+        self.mailer.send(mail, &[]).await
     }
 
     fn is_idempotent(&self) -> bool {

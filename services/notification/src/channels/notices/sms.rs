@@ -16,7 +16,6 @@ use hexcab_sender::{
 use hexcab_types::{DriverId, Timestamp};
 use serde_json::json;
 
-pub use super::ride_text::car;
 use super::{
     NotComposed, Transport,
     ride_text::{self, RideFacts},
@@ -273,7 +272,7 @@ impl Transport for SmsTransport {
 mod tests {
     use hexcab_proto::identity::v1::Vehicle;
 
-    use super::*;
+    use super::{ride_text::car, *};
 
     #[test]
     fn a_rider_learns_the_approved_vehicle_that_their_driver_uses() {
