@@ -26,7 +26,7 @@ use crate::{
     },
 };
 
-/// The process of this service: `hexcab service identity` or `hexcab-identity`.
+/// The process of this service: `hexcab service identity`.
 pub const SERVICE: Service<Config> = Service {
     name: "identity",
     about: "accounts of riders and drivers, sign-in by phone, sessions",

@@ -7,7 +7,6 @@ use std::time::Duration;
 use hexcab_chassis::{Clock, Periodic, Schedule, Tasks};
 use hexcab_pg::PgError;
 use hexcab_types::Timestamp;
-use tokio_util::sync::CancellationToken;
 
 use crate::{
     access,
@@ -45,16 +44,6 @@ pub fn start(store: Database, clock: Clock, rotation: Rotation, tasks: &Tasks) {
             rotation,
         },
     );
-}
-
-/// [`start`] until `shutdown`.
-pub async fn run(
-    store: Database,
-    clock: Clock,
-    rotation: Rotation,
-    shutdown: CancellationToken,
-) -> anyhow::Result<()> {
-    Tasks::run_until(shutdown, |tasks| start(store, clock, rotation, tasks)).await
 }
 
 struct Cleanup {

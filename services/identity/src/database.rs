@@ -4,7 +4,7 @@
 //! There is no trait in front of the stores, because identity has no other implementation. Their
 //! tests use a real Postgres.
 
-pub mod requests;
+pub(crate) mod requests;
 
 use std::{sync::Arc, time::Duration};
 
@@ -51,7 +51,7 @@ impl Database {
 ///
 /// A SERIALIZABLE transaction takes its snapshot before it waits for a lock, and fails if the
 /// holder has changed the row. Every request for a code changes the same count, so most would fail.
-pub async fn read_committed(tx: &mut Tx) -> Result<(), PgError> {
+pub(crate) async fn read_committed(tx: &mut Tx) -> Result<(), PgError> {
     sqlx::query("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
         .execute(&mut **tx)
         .await?;
@@ -60,4 +60,4 @@ pub async fn read_committed(tx: &mut Tx) -> Result<(), PgError> {
 
 /// How many requests of one replica have a connection: one holds the lock, and the next one waits
 /// for it. More would only take connections away from other calls.
-pub const OPEN_REQUESTS_MAX: usize = 2;
+pub(crate) const OPEN_REQUESTS_MAX: usize = 2;

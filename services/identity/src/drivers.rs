@@ -2,9 +2,9 @@
 
 pub(crate) mod config;
 pub mod domain;
-pub mod grpc;
-pub mod hooks;
-pub mod store;
+pub(crate) mod grpc;
+pub(crate) mod hooks;
+pub(crate) mod store;
 
 use chrono::TimeDelta;
 use hexcab_chassis::{Clock, GrpcServer, status::error};

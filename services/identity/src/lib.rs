@@ -7,32 +7,28 @@
 //!
 //! - [`app`]: starts everything; [`config`]: the settings
 //! - [`database`]: what all stores share; [`domain`]: the types that all rules share
-//! - [`events`]: what other services learn about accounts
-//! - [`cleanup`]: deletes old codes, sessions and photos
+//! - `events`: what other services learn about accounts
+//! - `cleanup`: deletes old codes, sessions and photos
 //! - `restores`: keeps a restore from bringing withdrawn access back
-//! - [`status`]: converts errors to gRPC statuses
+//! - `status`: converts errors to gRPC statuses
 //!
 //! The gateway verifies access tokens by itself, so this service is not needed for other requests.
 //! Codes, sessions and tokens follow the machine's time, not the city's clock.
 
 mod access;
 pub mod app;
-pub mod cleanup;
+mod cleanup;
 pub mod config;
 mod context;
 mod customers;
-mod database;
+pub mod database;
 mod directory;
 pub mod domain;
 pub mod drivers;
-pub mod events;
+mod events;
 mod fields;
 pub mod operators;
 pub mod privacy;
 mod restores;
 pub mod sign_in;
-pub mod status;
-
-// Released paths.
-mod released;
-pub use released::*;
+mod status;

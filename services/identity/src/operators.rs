@@ -6,16 +6,16 @@
 
 pub(crate) mod config;
 pub mod domain;
-pub mod grpc;
-pub mod hooks;
-pub mod invitation_mail;
+pub(crate) mod grpc;
+pub(crate) mod hooks;
+pub(crate) mod invitation_mail;
 pub mod openid;
-pub mod passkeys;
-pub mod passwords;
-pub mod recovery_codes;
-pub mod single_sign_on;
-pub mod store;
-pub mod webauthn;
+pub(crate) mod passkeys;
+pub(crate) mod passwords;
+pub(crate) mod recovery_codes;
+pub(crate) mod single_sign_on;
+pub(crate) mod store;
+pub(crate) mod webauthn;
 
 use std::{sync::Arc, time::Duration};
 
@@ -26,7 +26,7 @@ use hexcab_proto::identity::v1::{
     recovery_code_service_server::RecoveryCodeServiceServer,
     single_sign_on_service_server::SingleSignOnServiceServer,
 };
-use hexcab_types::{OperatorId, OperatorRole, RequestId, Timestamp, id::FleetId};
+use hexcab_types::{Email, OperatorId, OperatorRole, RequestId, Timestamp, id::FleetId};
 use uuid::Uuid;
 
 pub use self::config::OperatorsConfig;
@@ -46,10 +46,7 @@ use self::{
 use crate::{
     context::Context,
     database::Database,
-    domain::{
-        email::Email,
-        hash_key::{HashKey, Purpose},
-    },
+    domain::hash_key::{HashKey, Purpose},
     operators::{
         domain::{
             operator_link::{self, LINK_TTL, OperatorLink},

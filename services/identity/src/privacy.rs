@@ -1,7 +1,7 @@
 //! What identity has about a person: the export, and the erasure of an account.
 
-pub mod domain;
-pub mod grpc;
+pub(crate) mod domain;
+pub(crate) mod grpc;
 pub mod store;
 
 use hexcab_chassis::{Clock, GrpcServer};
@@ -118,11 +118,11 @@ impl Privacy {
     pub async fn erase_own(
         &self,
         request: RequestId,
-        account: impl Into<ErasedAccount>,
+        account: ErasedAccount,
         code: &Code,
     ) -> Result<Timestamp, Failure> {
         let by = ErasedBy::Owner(code, &self.hash_key);
-        self.erase(request, account.into(), by).await
+        self.erase(request, account, by).await
     }
 
     /// Erases an account for a person who has asked an operator. An account that does not exist is
@@ -133,10 +133,9 @@ impl Privacy {
     pub async fn erase_for(
         &self,
         request: RequestId,
-        account: impl Into<ErasedAccount>,
+        account: ErasedAccount,
         operator: OperatorId,
     ) -> Result<Timestamp, Failure> {
-        let account = account.into();
         if self.store().has_other_role(account.id).await? {
             return Err(Failure::OtherRole);
         }

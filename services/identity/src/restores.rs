@@ -14,7 +14,7 @@ use crate::{
     database::Database,
     domain::account::AccountId,
     drivers::Drivers,
-    privacy::store::{ErasedBy, PrivacyStore},
+    privacy::store::{ErasedAccount, ErasedBy, PrivacyStore},
     sign_in::hooks::{change_phone, stored_account},
 };
 
@@ -76,8 +76,12 @@ async fn repeat(drivers: &Drivers, withdrawal: &Withdrawal) -> anyhow::Result<()
     };
     match kind {
         WithdrawalKind::Erasure => {
+            let erased = ErasedAccount {
+                id: account,
+                confirmed_emails: Vec::new(),
+            };
             PrivacyStore::new(db.clone())
-                .erase(request.id, account, ErasedBy::Restore, now)
+                .erase(request.id, erased, ErasedBy::Restore, now)
                 .await?;
         }
         WithdrawalKind::Phone => remove_phone(db, account, now).await?,

@@ -5,9 +5,9 @@
 
 pub mod domain;
 pub mod grpc;
-pub mod hooks;
-pub mod phone_notice;
-pub mod phones;
+pub(crate) mod hooks;
+pub(crate) mod phone_notice;
+pub(crate) mod phones;
 pub mod sender;
 pub mod sessions;
 pub mod signing_keys;

@@ -1,8 +1,5 @@
 //! The errors of identity, and their gRPC statuses.
 
-// Released paths.
-pub use crate::customers::status::CustomerFailure;
-
 use std::time::Duration;
 
 use hexcab_chassis::{
@@ -12,10 +9,10 @@ use hexcab_chassis::{
 use hexcab_pg::PgError;
 use hexcab_phone::PhoneInvalid;
 use hexcab_proto::convert::FieldError;
+use hexcab_types::email::EmailInvalid;
 use tonic::{Code, Status};
 
 use crate::{
-    domain::email::EmailInvalid,
     drivers::domain::{fleet::FLEETS_MAX, position_key::KEYS_MAX},
     operators::{domain::password::PasswordInvalid, passwords::HashingFailed},
     sign_in::domain::limits::LimitReached,

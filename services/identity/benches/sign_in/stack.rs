@@ -16,13 +16,16 @@ use hexcab_chassis::{
     token::{Signer, generate_keys},
 };
 use hexcab_identity::{
-    domain::{hash_key::HashKey, limits::CodeLimits},
-    grpc::{IdentityApi, sessions::SessionApi},
-    sender::{CodeMessage, Sender},
-    sessions::Sessions,
-    sign_in::SignIn,
-    signing_keys::SigningKeys,
-    store::{DATABASE, Store},
+    database::{DATABASE, Database},
+    domain::hash_key::HashKey,
+    sign_in::{
+        SignIn,
+        domain::limits::CodeLimits,
+        grpc::{IdentityApi, sessions::SessionApi},
+        sender::{CodeMessage, Sender},
+        sessions::Sessions,
+        signing_keys::SigningKeys,
+    },
 };
 use hexcab_pg::PgConfig;
 use hexcab_proto::{
@@ -76,13 +79,13 @@ impl Phones {
 }
 
 /// Creates a database of identity with the accounts of all people. They live in 100 areas.
-async fn create_database(server: &Server, name: &str) -> anyhow::Result<Store> {
+async fn create_database(server: &Server, name: &str) -> anyhow::Result<Database> {
     server.postgres.create_database(name).await?;
     let config = PgConfig {
         url: Secret::new(server.url(name)),
         ..PgConfig::default()
     };
-    let store = Store::new(DATABASE.connect(&config).await?);
+    let store = Database::new(DATABASE.connect(&config).await?);
     let mut database = PgConnection::connect(&server.url(name)).await?;
     sqlx::query(
         "INSERT INTO accounts (account_id, role, phone, create_time) \

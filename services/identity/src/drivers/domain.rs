@@ -1,14 +1,14 @@
 //! The rules for drivers and fleets. They use no I/O, clock or randomness.
 
-pub mod document;
-pub mod driver;
-pub mod features;
-pub mod fleet;
+pub(crate) mod document;
+pub(crate) mod driver;
+pub(crate) mod features;
+pub(crate) mod fleet;
 pub mod image;
-pub mod online;
-pub mod photo;
+pub(crate) mod online;
+pub(crate) mod photo;
 mod photo_review;
-pub mod position_key;
-pub mod submitted;
-pub mod vehicle;
-pub mod vehicle_use;
+pub(crate) mod position_key;
+pub(crate) mod submitted;
+pub(crate) mod vehicle;
+pub(crate) mod vehicle_use;

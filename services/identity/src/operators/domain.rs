@@ -1,9 +1,9 @@
 //! The rules for operators, API keys and the audit log. They use no I/O, clock or randomness.
 
-pub mod api_key;
-pub mod id_token;
+pub(crate) mod api_key;
+pub(crate) mod id_token;
 pub mod operator_link;
-pub mod password;
-pub mod recovery_code;
+pub(crate) mod password;
+pub(crate) mod recovery_code;
 pub mod totp;
-pub mod tries;
+pub(crate) mod tries;

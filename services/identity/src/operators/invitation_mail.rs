@@ -4,10 +4,9 @@ use std::sync::Arc;
 
 use anyhow::ensure;
 use hexcab_sender::mail::{Mail, MailConfig, Mailer};
-use hexcab_types::RequestId;
+use hexcab_types::{Email, RequestId};
 
 use super::domain::operator_link::LINK_TTL;
-use crate::domain::email::Email;
 
 /// Sends links to operators, if the service can send e-mail.
 #[derive(Clone, Default)]
@@ -44,7 +43,7 @@ impl InvitationMail {
             text: text(&format!("{page}#{secret}")),
             html: None,
         };
-        let sent = mailer.send(mail).await;
+        let sent = mailer.send(mail, &[]).await;
         if let Err(error) = &sent {
             tracing::warn!(%error, "an operator did not get their link by e-mail");
         }

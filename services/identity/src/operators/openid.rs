@@ -11,7 +11,7 @@ use std::{num::NonZeroU32, sync::Arc, time::Duration};
 use anyhow::{Context as _, ensure};
 use form_urlencoded::byte_serialize;
 use hexcab_chassis::{Clock, Secret};
-use hexcab_types::{OperatorRole, Timestamp};
+use hexcab_types::{Email, OperatorRole, Timestamp};
 use jsonwebtoken::jwk::Jwk;
 use parking_lot::Mutex;
 use reqwest::{Client, RequestBuilder, Url, redirect};
@@ -23,7 +23,7 @@ use serde_json::Value;
 
 use self::signature::verify;
 use super::domain::id_token::{EmailClaims, Expected, IdToken};
-use crate::{domain::email::Email, sign_in::domain::session::session_max};
+use crate::sign_in::domain::session::session_max;
 
 /// Where the configuration of a provider is (OpenID Connect Discovery 1.0, section 4).
 const DISCOVERY: &str = "/.well-known/openid-configuration";

@@ -9,7 +9,7 @@ use std::{sync::Arc, time::Duration};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hexcab_chassis::{Clock, status::error};
 use hexcab_pg::PgError;
-use hexcab_types::{RequestId, Timestamp};
+use hexcab_types::{Email, RequestId, Timestamp};
 use sha2::{Digest as _, Sha256};
 use tonic::{Code, Status};
 use uuid::Uuid;
@@ -24,10 +24,7 @@ use super::{
 };
 use crate::{
     database::Database,
-    domain::{
-        email::Email,
-        hash_key::{HashKey, Purpose},
-    },
+    domain::hash_key::{HashKey, Purpose},
     sign_in::{domain::session::Session, hooks::find_session},
     status::{DOMAIN, Failure},
 };

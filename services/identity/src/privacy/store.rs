@@ -47,15 +47,6 @@ pub struct ErasedAccount {
     pub confirmed_emails: Vec<Email>,
 }
 
-impl From<AccountId> for ErasedAccount {
-    fn from(id: AccountId) -> Self {
-        Self {
-            id,
-            confirmed_emails: Vec::new(),
-        }
-    }
-}
-
 /// Who wants to erase an account.
 #[derive(Clone, Copy)]
 pub enum ErasedBy<'a> {
@@ -179,11 +170,10 @@ impl PrivacyStore {
     pub async fn erase(
         &self,
         request: RequestId,
-        account: impl Into<ErasedAccount>,
+        erased: ErasedAccount,
         by: ErasedBy<'_>,
         now: Timestamp,
     ) -> Result<Option<Timestamp>, PgError> {
-        let erased = account.into();
         let account = erased.id;
         let emails = erased.confirmed_emails.as_slice();
         let erase = |mut tx: Tx| async move {

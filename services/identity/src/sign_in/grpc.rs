@@ -1,9 +1,9 @@
 //! The gRPC API of identity. It converts requests and responses; [`SignIn`] and [`Sessions`] do the
 //! work.
 
-pub mod contacts;
+pub(crate) mod contacts;
 pub mod sessions;
-pub mod signing_keys;
+pub(crate) mod signing_keys;
 
 use hexcab_proto::{
     convert::{optional_name, parsed, required, to_timestamp},

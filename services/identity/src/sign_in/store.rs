@@ -9,15 +9,15 @@
 
 pub(crate) mod accounts;
 pub(crate) mod attempt;
-pub mod code_requests;
-pub mod codes;
+pub(crate) mod code_requests;
+pub(crate) mod codes;
 mod installations;
 pub(crate) mod phone_history;
-pub mod phones;
-pub mod sessions;
-pub mod signing_keys;
+pub(crate) mod phones;
+pub(crate) mod sessions;
+pub(crate) mod signing_keys;
 mod unused_numbers;
-pub mod valid_codes;
+pub(crate) mod valid_codes;
 
 use hexcab_pg::invalid_row;
 

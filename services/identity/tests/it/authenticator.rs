@@ -1,8 +1,13 @@
 //! A browser with a software authenticator: it creates a passkey, and signs challenges with it
 //! (WebAuthn, section 6).
 
+use std::sync::Arc;
+
+use aws_lc_rs::{
+    rand::SystemRandom,
+    signature::{ECDSA_P256_SHA256_ASN1_SIGNING, EcdsaKeyPair, KeyPair as _},
+};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use p256::ecdsa::{Signature, SigningKey, signature::Signer as _};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
@@ -14,7 +19,7 @@ const HAS_CREDENTIAL: u8 = 0x40;
 /// An authenticator with one passkey, and the browser in front of it.
 #[derive(Clone)]
 pub struct Authenticator {
-    pub key: SigningKey,
+    pub key: Arc<EcdsaKeyPair>,
     pub credential_id: [u8; 16],
     pub user_handle: String,
     /// The page on which the browser uses the passkey.
@@ -38,7 +43,7 @@ impl Authenticator {
             "authenticators may know none"
         );
         let this = Self {
-            key: SigningKey::from_slice(&rand::random::<[u8; 32]>()).unwrap(),
+            key: new_key(),
             credential_id: rand::random(),
             user_handle: text(&options["user"]["id"]),
             origin: "http://localhost:8080",
@@ -54,12 +59,13 @@ impl Authenticator {
         data.extend([0; 16]); // the kind of authenticator, which is not told
         data.extend(16_u16.to_be_bytes());
         data.extend(self.credential_id);
-        let point = self.key.verifying_key().to_sec1_point(false);
+        // An uncompressed point is the byte 4, x and y.
+        let point = self.key.public_key().as_ref();
         // COSE key in CBOR: {1: 2 (EC2), 3: -7 (ES256), -1: 1 (P-256), -2: x, -3: y}
         data.extend([0xA5, 0x01, 0x02, 0x03, 0x26, 0x20, 0x01, 0x21, 0x58, 0x20]);
-        data.extend(point.x().unwrap());
+        data.extend(&point[1..33]);
         data.extend([0x22, 0x58, 0x20]);
-        data.extend(point.y().unwrap());
+        data.extend(&point[33..]);
         // {"fmt": "none", "attStmt": {}, "authData": data}
         let mut object = b"\xA3\x63fmt\x64none\x67attStmt\xA0\x68authData\x58".to_vec();
         object.push(data.len().try_into().unwrap());
@@ -90,7 +96,7 @@ impl Authenticator {
         let data = self.data(&text(&options["rpId"]), 0);
         let client = self.client_data("webauthn.get", &options);
         let signed = [data.as_slice(), &Sha256::digest(&client)].concat();
-        let signature: Signature = self.key.sign(&signed);
+        let signature = self.key.sign(&SystemRandom::new(), &signed).unwrap();
         let id = URL_SAFE_NO_PAD.encode(self.credential_id);
         json!({
             "id": id,
@@ -100,7 +106,7 @@ impl Authenticator {
             "response": {
                 "clientDataJSON": URL_SAFE_NO_PAD.encode(&client),
                 "authenticatorData": URL_SAFE_NO_PAD.encode(&data),
-                "signature": URL_SAFE_NO_PAD.encode(signature.to_der()),
+                "signature": URL_SAFE_NO_PAD.encode(signature),
                 "userHandle": self.user_handle,
             },
         })
@@ -110,7 +116,7 @@ impl Authenticator {
     /// The same passkey with another key, as somebody would make it who knows only its id.
     pub fn forged(&self) -> Self {
         Self {
-            key: SigningKey::from_slice(&rand::random::<[u8; 32]>()).unwrap(),
+            key: new_key(),
             ..self.clone()
         }
     }
@@ -132,6 +138,10 @@ impl Authenticator {
         });
         data.to_string().into_bytes()
     }
+}
+
+fn new_key() -> Arc<EcdsaKeyPair> {
+    Arc::new(EcdsaKeyPair::generate(&ECDSA_P256_SHA256_ASN1_SIGNING).unwrap())
 }
 
 fn text(value: &Value) -> String {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hexcab_identity::store::Store;
+use hexcab_identity::database::Database;
 use hexcab_pg::Pg;
 use hexcab_testkit::eventually;
 
@@ -21,7 +21,7 @@ async fn codes_are_deleted_after_a_day_and_sessions_when_they_expire() {
     service.sign_in(PHONE).await;
     let pg = service.db.connect().await;
     let now = service.clock.now();
-    let store = Store::new(pg.clone());
+    let store = Database::new(pg.clone());
     let day = Duration::from_secs(24 * 3_600);
     for (age, left) in [
         (day, (1, 1)),

@@ -469,3 +469,19 @@ async fn a_second_import_adds_a_missing_vehicle_and_replaces_none() {
         assert_eq!(plates, Vec::from_iter(expected));
     }
 }
+
+#[tokio::test]
+async fn a_vehicle_stored_with_only_the_wheelchair_column_gets_the_feature() {
+    const MIGRATION: &str = include_str!("../../migrations/0440_wheelchair_feature.sql");
+    let mut fleet = Fleet::start().await;
+    let name = fleet.sign_in(PHONE).await;
+    fleet.submit(application(&name)).await.unwrap();
+    let pg = fleet.service.db.connect().await;
+    let stored = "UPDATE vehicles SET wheelchair_access = true, features = '{pets}'";
+    for sql in [stored, MIGRATION] {
+        sqlx::raw_sql(sql).execute(pg.pool()).await.unwrap();
+    }
+    let approved = fleet.approve(approval(&name)).await.unwrap();
+    assert_eq!(approved.features, ["pets", "wheelchair"]);
+    assert!(approved.vehicles[0].wheelchair_access);
+}

@@ -230,7 +230,7 @@ async fn the_name_of_an_operator_says_for_which_fleet_they_work() {
         .link_secret;
     let ana = office.set_up(office.enrolment(&link)).await.unwrap();
     let tokens = ana.tokens.clone().unwrap();
-    let user = format!("{ACME}/{}", ana.operator);
+    let user = format!("{ACME}/roles/administrator/{}", ana.operator);
     let claims = office.service.verifier.verify_user(&tokens.access_token);
     assert_eq!(claims.unwrap().sub, user);
 

@@ -4,7 +4,7 @@ mod drivers;
 mod operators;
 mod passkeys;
 
-use hexcab_identity::store::DATABASE;
+use hexcab_identity::database::DATABASE;
 use hexcab_pg::{Pg, PgError};
 use hexcab_phone::Phone;
 use hexcab_testkit::TestDb;

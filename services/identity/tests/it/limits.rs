@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hexcab_identity::domain::limits::CodeLimits;
+use hexcab_identity::sign_in::domain::limits::CodeLimits;
 use hexcab_proto::identity::v1::{SendCodeRequest, SignInRequest};
 use tonic::Code;
 

@@ -1,7 +1,6 @@
 //! Tests of the whole identity service: the real `App` and Postgres, a receiver for codes, and a
 //! clock that the test controls.
 
-#![allow(deprecated, reason = "the tests use the released `Store`")]
 #![expect(clippy::unwrap_used, reason = "all of this is a test")]
 
 mod access;

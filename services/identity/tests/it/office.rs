@@ -1,7 +1,10 @@
 //! Operators for a test, with their links, passwords and authenticator apps.
 
 use hexcab_chassis::client::Channel;
-use hexcab_identity::domain::{hash_key::HashKey, operator_link, totp::TotpKey};
+use hexcab_identity::{
+    domain::hash_key::HashKey,
+    operators::domain::{operator_link, totp::TotpKey},
+};
 use hexcab_proto::identity::v1::{
     GetOperatorLinkRequest, GetOperatorLinkResponse, InviteOperatorRequest, OperatorRole,
     SetUpOperatorRequest, SetUpOperatorResponse, SignInOperatorRequest, SignInOperatorResponse,

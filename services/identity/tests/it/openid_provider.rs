@@ -3,6 +3,7 @@
 
 use std::{collections::HashMap, sync::Arc};
 
+use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair};
 use axum::{
     Form, Json, Router,
     extract::{Query, State},
@@ -11,11 +12,10 @@ use axum::{
 };
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hexcab_chassis::{Clock, Secret, Tasks};
-use hexcab_identity::openid::SingleSignOnConfig;
+use hexcab_identity::operators::openid::SingleSignOnConfig;
 use hexcab_testkit::TEST_TIMEOUT;
 use http::{HeaderMap, StatusCode, header::AUTHORIZATION};
 use jsonwebtoken::{Algorithm, EncodingKey, Header, encode, jwk::Jwk};
-use p256::{SecretKey, pkcs8::EncodePrivateKey as _};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
@@ -121,10 +121,10 @@ impl OpenIdProvider {
 }
 
 fn new_key() -> (String, EncodingKey) {
-    let key = SecretKey::from_slice(&rand::random::<[u8; 32]>()).unwrap();
-    let der = key.to_pkcs8_der().unwrap();
+    let key = EcdsaKeyPair::generate(&ECDSA_P256_SHA256_FIXED_SIGNING).unwrap();
+    let der = key.to_pkcs8v1().unwrap();
     let id = Uuid::new_v4().to_string();
-    (id, EncodingKey::from_ec_der(der.as_bytes()))
+    (id, EncodingKey::from_ec_der(der.as_ref()))
 }
 
 async fn configuration(State(provider): State<Arc<Shared>>) -> Json<Value> {

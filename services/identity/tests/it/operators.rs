@@ -1,6 +1,6 @@
 //! Operators set up their account with a link, and sign in with a password and a code.
 
-use hexcab_identity::domain::operator_link::LINK_TTL;
+use hexcab_identity::operators::domain::operator_link::LINK_TTL;
 use hexcab_proto::identity::v1::{
     InviteOperatorRequest, ListOperatorsRequest, RemoveOperatorRequest, SetUpOperatorRequest,
     SignInOperatorRequest,
@@ -44,8 +44,7 @@ async fn the_first_operator_sets_up_an_account_and_signs_in() {
     let first = office.set_up(enrolment).await.unwrap();
     let access = first.tokens.unwrap().access_token;
     let claims = office.service.verifier.verify_user(&access).unwrap();
-    assert!(claims.sub.starts_with("operators/"));
-    assert_eq!(claims.sub, first.operator);
+    assert_eq!(claims.sub, format!("roles/administrator/{}", first.operator));
 
     assert_eq!(refusal(office.open(&link).await), link_invalid());
     let again = office.enrolment(&link);

@@ -134,7 +134,7 @@ async fn an_operator_adds_a_passkey_and_signs_in_with_it() {
     assert_eq!(first.operator, ana.operator);
     let access = first.tokens.clone().unwrap().access_token;
     let claims = ana.office.service.verifier.verify_user(&access).unwrap();
-    assert_eq!(claims.sub, ana.operator);
+    assert_eq!(claims.sub, format!("roles/administrator/{}", ana.operator));
     let repeated = ana.sign_in(login.clone()).await.unwrap();
     assert_eq!(repeated.session, first.session);
     let copied = SignInWithPasskeyRequest {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hexcab_chassis::client::Channel;
-use hexcab_identity::{domain::image::IMAGE_MAX_BYTES, store::Store};
+use hexcab_identity::{database::Database, drivers::domain::image::IMAGE_MAX_BYTES};
 use hexcab_pg::Pg;
 use hexcab_proto::identity::v1::{
     ApproveDriverRequest, DeletePhotoRequest, Driver, EraseAccountRequest, GetPhotoContentRequest,
@@ -92,7 +92,7 @@ impl Applicant {
     /// The number of images that are left after the cleanup of a later day.
     async fn images_after(&self, days: u32) -> i64 {
         let later = self.fleet.service.clock.now() + DAY * days;
-        let store = Store::new(self.pg.clone());
+        let store = Database::new(self.pg.clone());
         store.delete_expired(later).await.unwrap();
         self.images().await
     }

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use hexcab_chassis::client::Channel;
-use hexcab_identity::store::Store;
+use hexcab_identity::database::Database;
 use hexcab_proto::identity::v1::{
     CreatePositionKeyRequest, EndPositionKeyRequest, EraseAccountRequest, ExportAccountRequest,
     FindPositionKeyRequest, ListPositionKeysRequest, PositionKey, SetPositionKeysAvailableRequest,
@@ -109,7 +109,7 @@ async fn a_key_belongs_to_one_driver_until_it_is_ended() {
 
     let pg = fleet.service.db.connect().await;
     let now = fleet.service.clock.now();
-    let store = Store::new(pg.clone());
+    let store = Database::new(pg.clone());
     for (hours, left) in [(23, 1), (25, 0)] {
         let later = now + Duration::from_secs(hours * 3_600);
         store.delete_expired(later).await.unwrap();

@@ -1,7 +1,7 @@
 //! People and operators export and erase accounts, and other services get events about it.
 
 use hexcab_chassis::client::Channel;
-use hexcab_identity::store::Store;
+use hexcab_identity::{database::Database, privacy::store::PrivacyStore};
 use hexcab_proto::identity::v1::{
     EraseAccountRequest, EraseAccountResponse, ExportAccountRequest, ExportAccountResponse,
     FindAccountsRequest, ListMembersRequest, Member, Role, SaveMembersRequest,
@@ -143,7 +143,7 @@ async fn an_operator_erases_a_rider_and_the_event_is_repeated() {
 
     let pg = service.db.connect().await;
     let now = service.clock.now();
-    let store = Store::new(pg);
+    let store = PrivacyStore::new(Database::new(pg));
     for (hours, times) in [(0, 1), (1, 2), (2, 2), (25, 3), (800, 4), (9_000, 4)] {
         let later = now + chrono::TimeDelta::hours(hours);
         store.repeat_erasures(later).await.unwrap();

@@ -5,9 +5,12 @@ use std::{path::Path, sync::Arc};
 use axum::{Router, body::Bytes, extract::State};
 use hexcab_chassis::{Clock, Tasks, config};
 use hexcab_identity::{
-    Config,
-    domain::{account::Role, code::Code},
-    sender::{CodeMessage, CodeSender, Sender as _},
+    config::Config,
+    domain::account::Role,
+    sign_in::{
+        domain::code::Code,
+        sender::{CodeMessage, CodeSender, Sender as _},
+    },
 };
 use hexcab_sender::{
     SendError,

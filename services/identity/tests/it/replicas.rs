@@ -2,7 +2,7 @@
 
 use futures::future::join_all;
 use hexcab_chassis::status::reason;
-use hexcab_identity::domain::limits::CodeLimits;
+use hexcab_identity::sign_in::domain::limits::CodeLimits;
 use hexcab_proto::identity::v1::{
     ChangePhoneRequest, SendCodeRequest, SignInRequest,
     contact_service_client::ContactServiceClient,
@@ -180,30 +180,6 @@ async fn right_codes_of_one_phone_at_the_same_time_start_one_session() {
     for answer in refused {
         assert_eq!(refusal(answer), code_wrong());
     }
-}
-
-#[tokio::test]
-async fn a_limit_counts_the_code_that_a_replica_of_an_older_release_is_storing() {
-    let service = TestService::with_limits(CodeLimits {
-        per_day: 1,
-        ..NO_LIMITS
-    })
-    .await;
-    let older = begin(
-        &service,
-        "LOCK TABLE codes_lock IN EXCLUSIVE MODE;
-         INSERT INTO codes (code_id, request_id, role, phone, prefix, code_hash, create_time, expire_time)
-         VALUES (gen_random_uuid(), gen_random_uuid(), 'RIDER', '+442079460000', '+44', '', now(), now())",
-    )
-    .await;
-    let (answer, ()) = tokio::join!(
-        send_code(service.client.clone(), code_request(PHONE)),
-        async {
-            until_waiting_for_locks(&service, 1).await;
-            commit(older).await;
-        }
-    );
-    assert_eq!(refusal(answer).0, "CODES_LIMITED");
 }
 
 #[tokio::test]

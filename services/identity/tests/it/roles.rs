@@ -79,7 +79,8 @@ async fn the_token_of_an_operator_names_their_role() {
         claims.unwrap().sub
     };
     let token = ana.tokens.unwrap();
-    assert_eq!(verify(&office, &token.access_token), ana.operator);
+    let name = format!("roles/administrator/{}", ana.operator);
+    assert_eq!(verify(&office, &token.access_token), name);
 
     let request = InviteOperatorRequest {
         role: OperatorRole::Dispatcher.into(),

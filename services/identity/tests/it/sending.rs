@@ -3,8 +3,11 @@
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use hexcab_chassis::{Clock, Secret, Tasks};
 use hexcab_identity::{
-    domain::{account::Role, code, limits::CodeLimits},
-    sender::{CodeMessage, CodeSender, Sender as _},
+    domain::account::Role,
+    sign_in::{
+        domain::{code, limits::CodeLimits},
+        sender::{CodeMessage, CodeSender, Sender as _},
+    },
 };
 use hexcab_proto::identity::v1::ListCodesRequest;
 use hexcab_sender::config::{SenderConfig, SenderKind};

@@ -1,8 +1,9 @@
 //! Sessions survive lost answers and crashes, and end when a copy of an old refresh token is used.
 
 use hexcab_identity::{
-    domain::{hash_key::HashKey, session::RefreshToken},
-    store::Store,
+    database::Database,
+    domain::hash_key::HashKey,
+    sign_in::{domain::session::RefreshToken, store::SignInStore},
 };
 use hexcab_proto::identity::v1::SignInResponse;
 
@@ -94,7 +95,7 @@ async fn a_process_that_dies_between_commit_and_answer_costs_no_session() {
     let token = RefreshToken::decode(&first, &key).unwrap();
     // What the process had committed when it died.
     let pg = service.db.connect().await;
-    let store = Store::new(pg);
+    let store = SignInStore::new(Database::new(pg));
     let committed = store.replace_newest(token, service.clock.now()).await;
     assert_eq!(committed.unwrap().unwrap().generation, token.generation + 1);
     service.restart().await;

@@ -1,7 +1,7 @@
 //! Operators sign in at an OpenID provider.
 
 use hexcab_chassis::{Tasks, client::Channel};
-use hexcab_identity::openid::SingleSignOnConfig;
+use hexcab_identity::operators::openid::SingleSignOnConfig;
 use hexcab_proto::identity::v1::{
     FinishSingleSignOnRequest, FinishSingleSignOnResponse, Fleet, GetSingleSignOnRequest,
     InviteOperatorRequest, RemoveOperatorRequest, SaveFleetRequest, StartSingleSignOnRequest,
@@ -111,7 +111,8 @@ async fn an_invited_operator_signs_in_at_the_provider() {
     let first = company.finish(request.clone()).await.unwrap();
     let access = first.tokens.clone().unwrap().access_token;
     let verifier = &company.office.service.verifier;
-    assert_eq!(verifier.verify_user(&access).unwrap().sub, first.operator);
+    let user = format!("roles/administrator/{}", first.operator);
+    assert_eq!(verifier.verify_user(&access).unwrap().sub, user);
     let sessions = company.office.service.sessions(&first.operator).await;
     assert_eq!(sessions[0].device, "Firefox");
 
@@ -170,7 +171,7 @@ async fn an_operator_who_was_invited_to_a_fleet_works_only_for_it() {
     let signed_in = company.sign_in(ana()).await.unwrap();
     let access = signed_in.tokens.unwrap().access_token;
     let claims = company.office.service.verifier.verify_user(&access);
-    let user = format!("{fleet}/{}", signed_in.operator);
+    let user = format!("{fleet}/roles/administrator/{}", signed_in.operator);
     assert_eq!(claims.unwrap().sub, user);
 }
 

@@ -9,7 +9,9 @@ use hexcab_chassis::{
     client::{Channel, ClientConfig, channel},
     token::{Verifier, generate_keys},
 };
-use hexcab_identity::{Config, app, domain::limits::CodeLimits, store::DATABASE};
+use hexcab_identity::{
+    app, config::Config, database::DATABASE, sign_in::domain::limits::CodeLimits,
+};
 use hexcab_proto::identity::v1::{
     EndSessionsRequest, ListSessionsRequest, RefreshSessionRequest, Role, SendCodeRequest,
     SendCodeResponse, Session, SignInRequest, SignInResponse, Tokens,

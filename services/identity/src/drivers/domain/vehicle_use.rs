@@ -13,8 +13,6 @@ pub const OFFLINE_AFTER: TimeDelta = TimeDelta::minutes(10);
 /// A trip counts this long after its last report. An app that is closed at the end of the last trip
 /// never reports that end, and the next driver waits.
 const TRIP_COUNTS_FOR: TimeDelta = TimeDelta::minutes(2);
-/// The age up to which a stored use covers a report.
-const STORED_EVERY: TimeDelta = TimeDelta::seconds(30);
 
 /// A driver who is online with a vehicle.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,14 +35,6 @@ pub struct Holder {
 }
 
 impl VehicleUse {
-    /// Whether this stored use says the same as a report, and is recent enough to stay.
-    #[deprecated = "every report is stored"]
-    pub fn covers(&self, report: &Self) -> bool {
-        self.plate == report.plate
-            && self.on_trip == report.on_trip
-            && report.reported_at - self.reported_at < STORED_EVERY
-    }
-
     fn has_trip(&self, now: Timestamp) -> bool {
         self.on_trip && now - self.reported_at < TRIP_COUNTS_FOR
     }

@@ -403,7 +403,7 @@ fn vehicles(all: Vec<pb::Vehicle>) -> Result<Vec<Vehicle>, FieldError> {
     .collect()
 }
 
-/// The features of a vehicle. Older clients send wheelchair access separately.
+/// The features of a vehicle. The API has a field of its own for wheelchair access.
 fn features(
     mut names: Vec<String>,
     wheelchair_access: bool,

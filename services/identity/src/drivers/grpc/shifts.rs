@@ -98,7 +98,7 @@ impl ShiftApi {
                 online_at: now,
                 reported_at: now,
             };
-            if self.store().record_sole_use(&report).await? {
+            if self.store().record_vehicle_use(&report).await? {
                 return Ok(pb::ReportVehicleUseResponse {
                     holder: driver.name(),
                     holder_on_trip: report.on_trip,

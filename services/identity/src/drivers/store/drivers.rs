@@ -5,7 +5,7 @@ use chrono::NaiveDate;
 use hexcab_bus::outbox;
 use hexcab_pg::{PgError, invalid_row, named, push_page, requests};
 use hexcab_types::{
-    DriverId, Feature, FeatureSet, OperatorId, Page, PageToken, RequestId, RequestKey, Timestamp,
+    DriverId, FeatureSet, OperatorId, Page, PageToken, RequestId, RequestKey, Timestamp,
     id::FleetId, text_enum,
 };
 use serde::{Deserialize, Serialize};
@@ -29,7 +29,6 @@ use crate::{
         domain::{
             document::Document,
             driver::{Application, Driver, Name, Refusal, State},
-            features::WHEELCHAIR,
             submitted::Submitted,
             vehicle::Vehicle,
         },
@@ -102,8 +101,6 @@ struct VehicleRow {
     colour: String,
     seats: i32,
     products: Vec<String>,
-    /// For replicas of the previous version, which do not know `features`.
-    wheelchair_access: bool,
     features: Vec<String>,
 }
 
@@ -170,10 +167,6 @@ fn name(first: Option<String>, last: Option<String>) -> Result<Option<Name>, PgE
     }))
 }
 
-fn wheelchair() -> Feature {
-    Feature::new(WHEELCHAIR).expect("the name is valid")
-}
-
 impl VehicleRow {
     fn new(driver: DriverId, vehicle: &Submitted<Vehicle>) -> Self {
         let Submitted { item, approved } = vehicle;
@@ -186,18 +179,13 @@ impl VehicleRow {
             colour: item.colour.to_string(),
             seats: item.seats,
             products: item.products.iter().map(ToString::to_string).collect(),
-            wheelchair_access: item.features.contains(&wheelchair()),
             features: item.features.names(),
         }
     }
 
     fn vehicle(self) -> Result<Submitted<Vehicle>, PgError> {
         let products = self.products.iter().map(|product| stored(product));
-        let mut features = FeatureSet::parse(self.features).map_err(invalid_row)?;
-        // A replica of the previous version writes only this column.
-        if self.wheelchair_access {
-            features.insert(wheelchair());
-        }
+        let features = FeatureSet::parse(self.features).map_err(invalid_row)?;
         Ok(Submitted {
             item: Vehicle {
                 plate: stored(&self.plate)?,
@@ -495,8 +483,8 @@ pub(super) async fn save(
             .await?;
     }
     sqlx::query(
-        "INSERT INTO vehicles (account_id, plate, approved, make, model, colour, seats, products, wheelchair_access, features) \
-         SELECT account_id, plate, approved, make, model, colour, seats, products, wheelchair_access, features \
+        "INSERT INTO vehicles (account_id, plate, approved, make, model, colour, seats, products, features) \
+         SELECT account_id, plate, approved, make, model, colour, seats, products, features \
          FROM jsonb_populate_recordset(NULL::vehicles, $1)",
     )
     .bind(Json(vehicles))

@@ -115,15 +115,6 @@ impl DriverStore {
         rows.into_iter().map(FleetRow::fleet).collect()
     }
 
-    pub async fn fleet_title(&self, fleet: &FleetId) -> Result<Option<String>, PgError> {
-        Ok(
-            sqlx::query_scalar("SELECT title FROM fleets WHERE fleet = $1")
-                .bind(fleet.as_str())
-                .fetch_optional(self.db.pg.pool())
-                .await?,
-        )
-    }
-
     /// Moves a driver to a fleet, or to the house. Returns whether there is such a driver.
     ///
     /// # Errors

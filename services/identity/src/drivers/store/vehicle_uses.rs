@@ -18,14 +18,9 @@ type Row = (Uuid, String, bool, Timestamp, Timestamp);
 
 impl DriverStore {
     /// Stores a report. A driver who is still online with the same vehicle keeps the time at which
-    /// they went online.
-    pub async fn record_vehicle_use(&self, report: &VehicleUse) -> Result<(), PgError> {
-        self.record_sole_use(report).await.map(drop)
-    }
-
-    /// Like [`Self::record_vehicle_use`]. Returns whether nobody else uses or has chosen the
-    /// vehicle, so that the driver has it.
-    pub(crate) async fn record_sole_use(&self, report: &VehicleUse) -> Result<bool, PgError> {
+    /// they went online. Returns whether nobody else uses or has chosen the vehicle, so that the
+    /// driver has it.
+    pub async fn record_vehicle_use(&self, report: &VehicleUse) -> Result<bool, PgError> {
         let row = self.db.pg
             .single_statement("identity.record_vehicle_use", || {
                 sqlx::query(

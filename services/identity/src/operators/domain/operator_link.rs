@@ -5,14 +5,11 @@
 
 use std::time::Duration;
 
-use hexcab_types::{OperatorRole, RequestId, Timestamp, id::FleetId};
+use hexcab_types::{Email, OperatorRole, RequestId, Timestamp, id::FleetId};
 use uuid::Uuid;
 
 use crate::{
-    domain::{
-        email::Email,
-        hash_key::{HashKey, Purpose},
-    },
+    domain::hash_key::{HashKey, Purpose},
     sign_in::domain::code::{CodeCheck, UsedBy},
 };
 
@@ -43,7 +40,7 @@ impl OperatorLink {
 }
 
 /// The secret of the link with this id. It is always the same.
-pub fn encode(id: Uuid, key: &HashKey) -> String {
+pub(crate) fn encode(id: Uuid, key: &HashKey) -> String {
     key.secret_of(Purpose::OperatorLink, id)
 }
 

@@ -3,21 +3,15 @@
 //!
 //! The key of the app is a hash with the service's secret, so the database stores no key.
 
-use data_encoding::BASE32_NOPAD;
-use hexcab_types::{RequestId, SessionId, Timestamp};
-use hmac::{Hmac, KeyInit as _, Mac as _};
-use sha1::Sha1;
+use hexcab_types::{Email, RequestId, SessionId, Timestamp};
+use totp_rs::{Builder, Secret, Totp};
 use uuid::Uuid;
 
 use crate::{
-    domain::{
-        email::Email,
-        hash_key::{HashKey, Purpose},
-    },
-    sign_in::domain::code::{CODES, Code, CodeCheck, UsedBy},
+    domain::hash_key::{HashKey, Purpose},
+    sign_in::domain::code::{Code, CodeCheck, UsedBy},
 };
 
-const STEP_S: i64 = 30;
 /// The length of a key: that of a SHA-1 hash, as RFC 4226 recommends.
 const KEY_BYTES: usize = 20;
 /// The name that the app shows for the account.
@@ -39,58 +33,40 @@ impl TotpKey {
 
     /// The key as people type it into their app.
     pub fn text(&self) -> String {
-        BASE32_NOPAD.encode(&self.0)
+        Secret::new_stack(self.0).to_base32()
     }
 
-    /// The key as an app reads it from a QR code. `@` is allowed in the path of a URI, and other
-    /// special characters of an address are encoded.
+    /// The key as an app reads it from a QR code.
     pub fn uri(&self, email: Option<&Email>) -> String {
-        let account = email.map_or("operator", Email::as_str);
-        let key = self.text();
-        format!(
-            "otpauth://totp/{ISSUER}:{}?secret={key}&issuer={ISSUER}",
-            path_segment(account)
-        )
-    }
-
-    /// The code of a time step (RFC 4226, section 5.3).
-    fn code(&self, step: i64) -> Code {
-        let mut hmac =
-            Hmac::<Sha1>::new_from_slice(&self.0).expect("HMAC takes a key of any length");
-        hmac.update(&step.to_be_bytes());
-        let hash = hmac.finalize().into_bytes();
-        let offset = usize::from(hash[KEY_BYTES - 1] & 0xf);
-        let four = [
-            hash[offset] & 0x7f,
-            hash[offset + 1],
-            hash[offset + 2],
-            hash[offset + 3],
-        ];
-        Code::new(u32::from_be_bytes(four) % CODES)
+        // In the label that the app shows, a colon ends the issuer.
+        let account = email.map_or("operator", Email::as_str).replace(':', "_");
+        self.totp(&account)
+            .to_url()
+            .expect("the account has a name without a colon")
     }
 
     /// The code that the app shows at this time.
     pub fn code_at(&self, now: Timestamp) -> Code {
-        self.code(now.timestamp().div_euclid(STEP_S))
+        let token = self.totp(ISSUER).generate(now.timestamp().unsigned_abs());
+        token.to_string().parse().expect("a token has six digits")
     }
 
     /// The time step of a code that is valid now. The steps before and after are also accepted,
     /// because clocks differ and typing takes time.
     pub fn step_of(&self, code: &Code, now: Timestamp) -> Option<i64> {
-        let current = now.timestamp().div_euclid(STEP_S);
-        (current - 1..=current + 1).find(|step| self.code(*step) == *code)
+        let second = now.timestamp().unsigned_abs();
+        let step = self.totp(ISSUER).check(code.as_str(), second)?;
+        step.try_into().ok()
     }
-}
 
-/// Percent-encodes everything but the characters that have no meaning in a path.
-fn path_segment(text: &str) -> String {
-    let encoded = text.bytes().map(|byte| match byte {
-        b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'.' | b'_' | b'~' | b'@' => {
-            char::from(byte).to_string()
-        }
-        _ => format!("%{byte:02X}"),
-    });
-    encoded.collect()
+    fn totp(&self, account: &str) -> Totp {
+        Builder::new()
+            .with_secret(Secret::new_stack(self.0))
+            .with_issuer(Some(ISSUER))
+            .with_account_name(account)
+            .build()
+            .expect("the key has 160 bits, and no name has a colon")
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -102,7 +78,7 @@ pub struct LastCode {
 
 /// Checks the time step of a code that was entered. Each code works once, and so do the codes
 /// before it.
-pub fn check(step: Option<i64>, last: LastCode, request: RequestId) -> CodeCheck {
+pub(crate) fn check(step: Option<i64>, last: LastCode, request: RequestId) -> CodeCheck {
     match step {
         Some(step) if step > last.step => CodeCheck::Right,
         Some(step) if step == last.step && last.used_by.request == request => {
@@ -113,7 +89,7 @@ pub fn check(step: Option<i64>, last: LastCode, request: RequestId) -> CodeCheck
 }
 
 /// The last code of an operator: the one that was just used.
-pub fn used(step: i64, request: RequestId, session: SessionId) -> LastCode {
+pub(crate) fn used(step: i64, request: RequestId, session: SessionId) -> LastCode {
     LastCode {
         step,
         used_by: UsedBy { request, session },
@@ -143,10 +119,10 @@ mod tests {
             assert!(key.code_at(at(second)) == Code::new(code), "{second}");
         }
         assert_eq!(key.text(), "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ");
-        let email = "ana+ops@example.com".parse().unwrap();
+        let email = "ana+ops:1@example.com".parse().unwrap();
         assert_eq!(
             key.uri(Some(&email)),
-            "otpauth://totp/hexcab:ana%2Bops@example.com?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ&issuer=hexcab"
+            "otpauth://totp/hexcab:ana%2Bops_1%40example.com?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ&issuer=hexcab"
         );
     }
 

@@ -5,11 +5,10 @@ use hexcab_proto::{
     convert::{FieldError, enum_text, name, optional_name, page, parsed, to_timestamp},
     identity::v1::{self as pb, operator_service_server::OperatorService},
 };
-use hexcab_types::{OperatorRole, RequestId, id::FleetId};
+use hexcab_types::{Email, OperatorRole, RequestId, id::FleetId};
 use tonic::{Request, Response, Status};
 
 use crate::{
-    domain::email::Email,
     fields::device,
     operators::{
         Enrolment, Invitation, Login, Operators,

@@ -1,7 +1,7 @@
 //! One-time links of operators, and the account that an operator sets up with one.
 
 use hexcab_pg::{PgError, invalid_row};
-use hexcab_types::{OperatorId, OperatorRole, RequestId, SessionId, Timestamp, id::FleetId};
+use hexcab_types::{Email, OperatorId, OperatorRole, RequestId, SessionId, Timestamp, id::FleetId};
 use sqlx::{PgConnection, PgExecutor};
 use uuid::Uuid;
 
@@ -11,7 +11,6 @@ use super::{
     roles::{stored_or_administrator, stored_role},
 };
 use crate::{
-    domain::email::Email,
     drivers::hooks::stored_or_house,
     operators::domain::operator_link::OperatorLink,
     sign_in::{

@@ -2,7 +2,7 @@
 
 use hexcab_pg::{PgError, push_page};
 use hexcab_types::{
-    OperatorId, OperatorRole, Page, PageToken, RequestId, SessionId, Timestamp, id::FleetId,
+    Email, OperatorId, OperatorRole, Page, PageToken, RequestId, SessionId, Timestamp, id::FleetId,
 };
 use sqlx::{PgConnection, PgExecutor, Postgres, QueryBuilder};
 use uuid::Uuid;
@@ -13,7 +13,6 @@ use super::{
     tries,
 };
 use crate::{
-    domain::email::Email,
     drivers::hooks::stored_or_house,
     operators::domain::totp::{self, LastCode},
     sign_in::{

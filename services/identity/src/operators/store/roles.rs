@@ -9,7 +9,6 @@ use super::OperatorStore;
 
 /// The role as a column has it: none for an administrator.
 pub fn stored_role(role: OperatorRole) -> Option<&'static str> {
-    // The operators that an earlier release has stored have no role, and keep all rights.
     (role != OperatorRole::Administrator).then(|| role.as_str())
 }
 

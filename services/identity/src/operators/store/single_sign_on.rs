@@ -1,7 +1,7 @@
 //! Operators who sign in at a provider.
 
 use hexcab_pg::PgError;
-use hexcab_types::{OperatorId, OperatorRole, RequestId, SessionId, Timestamp};
+use hexcab_types::{Email, OperatorId, OperatorRole, RequestId, SessionId, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
@@ -11,7 +11,6 @@ use super::{
     tries,
 };
 use crate::{
-    domain::email::Email,
     drivers::hooks::stored_or_house,
     sign_in::{
         domain::{code::UsedBy, session::Session},

@@ -13,10 +13,10 @@ use uuid::Uuid;
 use crate::domain::hash_key::{HashKey, Purpose};
 
 /// How long a code is valid.
-pub const CODE_TTL: Duration = Duration::from_secs(5 * 60);
+pub(crate) const CODE_TTL: Duration = Duration::from_secs(5 * 60);
 /// Number of wrong entries after which a code is invalid.
-pub const TRIES_MAX: i32 = 5;
-pub const CODES: u32 = 1_000_000;
+pub(crate) const TRIES_MAX: i32 = 5;
+pub(crate) const CODES: u32 = 1_000_000;
 const DIGITS: usize = 6;
 
 /// A sign-in code. It has no `Debug`, so that it gets into no log by mistake.
@@ -92,7 +92,12 @@ pub enum CodeCheck {
 }
 
 /// Checks a code that a user has entered against the codes that were sent to their phone.
-pub fn check(sent: &[SentCode], entered: &Code, request: RequestId, key: &HashKey) -> CodeCheck {
+pub(crate) fn check(
+    sent: &[SentCode],
+    entered: &Code,
+    request: RequestId,
+    key: &HashKey,
+) -> CodeCheck {
     let mut matching = sent
         .iter()
         .filter(|sent| key.is_hash(&sent.hash, Purpose::Code, sent.id, entered.0.as_bytes()));

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 const HOUR: Duration = Duration::from_secs(3_600);
 const DAY: Duration = Duration::from_secs(24 * 3_600);
 /// The longest window of a limit. Codes are kept this long.
-pub const WINDOW_MAX: Duration = DAY;
+pub(crate) const WINDOW_MAX: Duration = DAY;
 
 /// How many codes are sent.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -101,7 +101,7 @@ impl Interval {
 
 /// The interval of the `nth` newest code, and how many newer ones this interval has. The newest
 /// interval is the first one. `nth` is at least 1.
-pub fn nth_newest(intervals: &[Interval], nth: u32) -> Option<(Interval, u32)> {
+pub(crate) fn nth_newest(intervals: &[Interval], nth: u32) -> Option<(Interval, u32)> {
     let mut before = nth.checked_sub(1)?;
     for interval in intervals {
         if before < interval.codes {

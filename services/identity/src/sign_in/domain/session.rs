@@ -3,6 +3,10 @@
 //! Each refresh replaces the refresh token by its successor, the next generation. Phones lose
 //! answers, so a token that was replaced gives the same successor again, until that one is used and
 //! for a minute after. A token that comes back later is a copy: its session ends.
+//!
+//! A token is the session's id, its generation, and a hash of both with the service's secret, so no
+//! successor is stored. A theft is noticed later than with the strict rotation of RFC 9700
+//! (4.14.2): only once the owner or the thief is two generations behind the other.
 
 use std::{num::NonZeroU32, time::Duration};
 
@@ -16,17 +20,17 @@ use crate::domain::{
 };
 
 /// A session ends when it was not refreshed for this time.
-pub const SESSION_TTL: Duration = Duration::from_secs(60 * 24 * 3_600);
+pub(crate) const SESSION_TTL: Duration = Duration::from_secs(60 * 24 * 3_600);
 /// The longest time that a session of an operator can last, as a setting says it.
-pub fn session_max(hours: NonZeroU32) -> Duration {
+pub(crate) fn session_max(hours: NonZeroU32) -> Duration {
     Duration::from_secs(u64::from(hours.get()) * 3_600)
 }
 
 /// How long an access token is valid.
-pub const ACCESS_TTL: Duration = Duration::from_secs(10 * 60);
+pub(crate) const ACCESS_TTL: Duration = Duration::from_secs(10 * 60);
 /// How long a token still gives its successor after that was used.
-pub const REPEAT_WINDOW: Duration = Duration::from_secs(60);
-pub const FIRST_GENERATION: i32 = 1;
+pub(crate) const REPEAT_WINDOW: Duration = Duration::from_secs(60);
+pub(crate) const FIRST_GENERATION: i32 = 1;
 
 /// A device on which a user has signed in.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -51,21 +55,17 @@ pub struct Session {
 
 impl Session {
     /// The name of the user for the gateway, in tokens and for browsers. That of an operator begins
-    /// with their fleet and their role, if they are not an administrator of the house:
-    /// `fleets/acme/roles/dispatcher/operators/{uuid}`. So a gateway that does not know fleets or
-    /// roles refuses them instead of allowing them everything.
+    /// with their fleet, unless it is the host fleet, and their role:
+    /// `fleets/acme/roles/dispatcher/operators/{uuid}`.
     pub fn user(&self) -> String {
         let AccountId::Operator(operator) = self.account else {
             return self.account.name();
         };
-        let mut name = String::new();
-        if let Some(fleet) = &self.fleet {
-            name += &format!("{}/", fleet.name());
+        let subject = self.operator_role.subject(operator);
+        match &self.fleet {
+            Some(fleet) => format!("{}/{subject}", fleet.name()),
+            None => subject,
         }
-        if self.operator_role != OperatorRole::Administrator {
-            name += &format!("roles/{}/", self.operator_role.as_str().to_lowercase());
-        }
-        name + &operator.name()
     }
 
     /// Whether a refresh token that was replaced still gives its successor.

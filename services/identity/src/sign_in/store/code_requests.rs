@@ -4,7 +4,10 @@
 //! keeps their number for each interval of five minutes (`code_counts`). Only a limit that is
 //! almost reached needs to read codes, and then only those of one interval.
 //!
-//! One limit counts all codes, so requests check the limits one after another (ADR 28).
+//! One limit counts all codes, so requests check the limits one after another. They take
+//! an advisory lock under READ COMMITTED, because SERIALIZABLE transactions would all conflict on
+//! the same row of `code_counts`. So more replicas do not send more codes per second. A request
+//! waits for the disk only after it has released the lock, and before its SMS is sent.
 
 use hexcab_pg::{PgError, Tx, named};
 use hexcab_types::{RequestId, Timestamp};
@@ -139,9 +142,6 @@ async fn lock_limits(tx: &mut Tx) -> Result<(), PgError> {
         // Postgres keeps locks while a commit waits for the disk. With 4 ms for that, only 250
         // codes could be sent per second.
         "SET LOCAL synchronous_commit = off;",
-        // During an upgrade, replicas of older releases lock this table exclusively and do not take
-        // the advisory lock. ROW SHARE conflicts with their lock, and not with itself.
-        "LOCK TABLE codes_lock IN ROW SHARE MODE;",
         // A lock on a row of `code_counts` is not enough: two requests can be in different
         // intervals.
         "SELECT pg_advisory_xact_lock(hashtext('code limits'))",

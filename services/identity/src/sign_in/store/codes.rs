@@ -15,10 +15,11 @@ use hexcab_types::{RequestId, SessionId, Timestamp};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-pub use super::accounts::PhoneOwner;
-pub use super::attempt::Attempt;
 use super::{
-    SignInStore, accounts, installations,
+    SignInStore,
+    accounts::{self, PhoneOwner},
+    attempt::{Attempt, NewSignIn},
+    installations,
     sessions::{self, NewSession},
     unused_numbers,
 };
@@ -31,8 +32,6 @@ use crate::{
         session::Session,
     },
 };
-
-pub use super::attempt::NewSignIn;
 
 impl SignInStore {
     /// Starts a session for the right code, and creates the account if there is none. A wrong code

@@ -11,15 +11,13 @@ use super::{
     accounts::stored_account,
     attempt::Attempt,
     codes,
-    phone_history::{change, forget, held, is_taken},
+    phone_history::{PhoneChange, change, forget, held, is_taken},
 };
 use crate::{
     database::requests::check_repeated,
     domain::{account::AccountId, hash_key::HashKey},
     sign_in::domain::code::CodeCheck,
 };
-
-pub use super::phone_history::PhoneChange;
 
 /// Maximum number of accounts that are found by a number that they had before.
 const EARLIER_MAX: i64 = 10;
