@@ -204,7 +204,7 @@ async fn connect_as_owner(config: &Config, clock: Clock, tasks: &Tasks) -> anyho
 /// Starts the consumer, which wakes the workers, and the relay.
 fn exchange_events(context: &Context, owner: Pg, wake: Arc<Notify>, readiness: &Readiness) {
     let Context { config, tasks, .. } = context;
-    let listener = TripListener::new(context.db.clone(), wake).with_cities(context.cities.clone());
+    let listener = TripListener::new(context.db.clone(), wake, context.cities.clone());
     let consumer = Consumer::new(
         &config.kafka,
         CONSUMER,

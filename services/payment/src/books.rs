@@ -1,6 +1,6 @@
 //! Reports and files for the bookkeeper, and the trial balance.
 
-pub mod domain;
+pub(crate) mod domain;
 mod earlier_sales;
 pub mod grpc;
 pub mod store;
@@ -11,7 +11,7 @@ use hexcab_proto::payment::v1::books_service_server::BooksServiceServer;
 use self::grpc::Books;
 use crate::context::Context;
 
-pub fn start(context: &Context, server: GrpcServer) -> anyhow::Result<GrpcServer> {
+pub(crate) fn start(context: &Context, server: GrpcServer) -> anyhow::Result<GrpcServer> {
     let Context {
         config, db, cities, ..
     } = context;

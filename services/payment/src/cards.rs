@@ -3,9 +3,9 @@
 
 pub mod checkout;
 pub mod domain;
-pub mod grpc;
-pub mod hooks;
-pub mod journal;
+pub(crate) mod grpc;
+pub(crate) mod hooks;
+pub(crate) mod journal;
 pub mod store;
 
 use hexcab_chassis::GrpcServer;
@@ -17,7 +17,7 @@ use hexcab_proto::payment::v1::{
 use self::{checkout::Checkout, grpc::RiderPayments};
 use crate::context::Context;
 
-pub fn start(context: &Context, server: GrpcServer, checkout: &Checkout) -> GrpcServer {
+pub(crate) fn start(context: &Context, server: GrpcServer, checkout: &Checkout) -> GrpcServer {
     let tasks = &context.tasks;
     let refunds = checkout.clone().refund_debt_payments(tasks.shutdown());
     tasks.spawn("debt refunds", refunds);

@@ -1,9 +1,9 @@
 //! What fleets owe each other for trips that they hand over.
 
-pub mod domain;
-pub mod grpc;
-pub mod hooks;
-pub mod journal;
+pub(crate) mod domain;
+pub(crate) mod grpc;
+pub(crate) mod hooks;
+pub(crate) mod journal;
 pub mod store;
 
 use hexcab_chassis::GrpcServer;
@@ -12,7 +12,7 @@ use hexcab_proto::payment::v1::commission_service_server::CommissionServiceServe
 use self::grpc::Commissions;
 use crate::context::Context;
 
-pub fn start(context: &Context, server: GrpcServer) -> GrpcServer {
+pub(crate) fn start(context: &Context, server: GrpcServer) -> GrpcServer {
     let service = Commissions::new(context.db.clone());
     server.add(CommissionServiceServer::new(service))
 }

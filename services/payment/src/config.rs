@@ -391,3 +391,18 @@ impl Default for ReconcilerConfig {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+
+    /// The loader refuses a key that the serialized defaults do not have.
+    #[test]
+    fn a_file_may_name_the_setting_without_effect() {
+        let known = json!(Config::default());
+        assert!(known["invoices"]["require_company"].is_boolean());
+        from_value::<InvoicesConfig>(json!({"require_company": true})).unwrap();
+    }
+}

@@ -2,10 +2,10 @@
 //! change is one SERIALIZABLE transaction, which is repeated as a whole after a serialization
 //! failure. The store of a capability has its statements.
 
-pub mod backups;
+pub(crate) mod backups;
 pub(crate) mod errors;
-pub mod months;
-pub mod numbers;
+pub(crate) mod months;
+pub(crate) mod numbers;
 pub(crate) mod requests;
 
 use std::{sync::Arc, time::Duration};

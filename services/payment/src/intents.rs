@@ -4,12 +4,12 @@
 //! the processor outside of any transaction (phase B), and records the result (phase C). [`domain`]
 //! has the rules, [`journal`] the ledger transfers, and [`store`] the transactions.
 
-pub mod crash;
+pub(crate) mod crash;
 pub mod domain;
-pub mod events;
-pub mod grpc;
-pub mod hooks;
-pub mod journal;
+pub(crate) mod events;
+pub(crate) mod grpc;
+pub(crate) mod hooks;
+pub(crate) mod journal;
 pub mod store;
 pub mod worker;
 
@@ -21,7 +21,7 @@ use self::worker::Worker;
 use crate::context::Context;
 
 /// Starts the workers. Returns what wakes them when a step is due.
-pub fn start(context: &Context) -> Arc<Notify> {
+pub(crate) fn start(context: &Context) -> Arc<Notify> {
     let Context { config, tasks, .. } = context;
     let wake = Arc::new(Notify::new());
     let worker = Worker::new(context.db.clone(), context.processor.clone(), wake.clone());

@@ -26,10 +26,10 @@ use crate::{
 
 pub mod directory;
 pub mod domain;
-pub mod events;
+pub(crate) mod events;
 pub mod grpc;
-pub mod hooks;
-pub mod journal;
+pub(crate) mod hooks;
+pub(crate) mod journal;
 pub mod store;
 
 /// How often the database is asked for due invoices and reminders.

@@ -9,27 +9,23 @@
 //!   capabilities
 //! - [`config`]: the settings, and the cities' rules and companies
 //! - [`database`]: what all stores share; [`processor`]: the interface to the payment processor
-//! - [`refusal`]: the reason codes of the service; [`wire`]: the fields and errors of its RPCs
+//! - [`refusal`]: the reason codes of the service; `wire`: the fields and errors of its RPCs
 
 pub mod app;
-mod books;
-mod cards;
-mod commissions;
+pub mod books;
+pub mod cards;
+pub mod commissions;
 pub mod config;
 mod context;
-mod database;
-mod intents;
+pub mod database;
+pub mod intents;
 pub mod invoices;
-mod on_account;
-mod payouts;
+pub mod on_account;
+pub mod payouts;
 pub mod processor;
 pub mod processor_balance;
 pub mod receipts;
 pub mod reconciler;
 pub mod refusal;
 pub mod webhook;
-
-// Released paths.
-mod released;
 mod wire;
-pub use released::*;

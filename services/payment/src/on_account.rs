@@ -1,10 +1,10 @@
 //! Rides that a customer pays by invoice, until they are invoiced: whether they fit the limits of
 //! the customer and the voucher, and what their lines say.
 
-pub mod domain;
+pub(crate) mod domain;
 mod events;
 pub mod grpc;
-pub mod hooks;
+pub(crate) mod hooks;
 pub mod plates;
 pub mod reservations;
 pub mod rider_names;
@@ -20,7 +20,7 @@ use self::{grpc::Credit, plates::PlateReader, rider_names::RiderNameReader};
 use crate::{context::Context, receipts::rides::RideServices};
 
 /// `owner` has the right to delete reservations.
-pub fn start(
+pub(crate) fn start(
     context: &Context,
     server: GrpcServer,
     owner: Pg,

@@ -2,10 +2,10 @@
 //! compensations.
 
 pub mod domain;
-pub mod events;
+pub(crate) mod events;
 pub mod grpc;
-pub mod hooks;
-pub mod journal;
+pub(crate) mod hooks;
+pub(crate) mod journal;
 pub mod store;
 
 use hexcab_chassis::GrpcServer;
@@ -14,7 +14,7 @@ use hexcab_proto::payment::v1::compensation_service_server::CompensationServiceS
 use self::grpc::compensations::Compensations;
 use crate::context::Context;
 
-pub fn start(context: &Context, server: GrpcServer) -> GrpcServer {
+pub(crate) fn start(context: &Context, server: GrpcServer) -> GrpcServer {
     let service = Compensations::new(context.db.clone(), context.config.compensation_max_minor);
     server.add(CompensationServiceServer::new(service))
 }

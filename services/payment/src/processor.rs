@@ -29,7 +29,7 @@ use crate::{
     intents::domain::{ProcessorId, Purpose},
 };
 
-pub mod balance_change;
+pub(crate) mod balance_change;
 pub mod checkout;
 pub mod http;
 pub mod lists;

@@ -4,7 +4,7 @@
 //! Invariant: each change is posted once, because the ids of its transfers follow from its id. So
 //! readings may overlap, and one that is interrupted begins again.
 
-pub mod journal;
+pub(crate) mod journal;
 pub(crate) mod store;
 
 use std::{sync::Arc, time::Duration};

@@ -12,13 +12,13 @@
 //! Invariant: no other service is called while a number is given, so a slow service delays receipts
 //! but never a payment.
 
-use std::{slice, sync::Arc, time::Duration};
+use std::{ops::RangeInclusive, slice, sync::Arc, time::Duration};
 
 use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, stream};
 use hexcab_chassis::{Clock, GrpcServer};
 use hexcab_cities::{City, CurrentRules, city::MissingSetup};
-use hexcab_pg::leased::{Backoff, LeasedWork, Round, Runner};
+use hexcab_pg::leased::{LeasedWork, Round, Runner, retry_delay};
 use hexcab_proto::payment::v1::receipt_service_server::ReceiptServiceServer;
 use hexcab_types::{BasisPoints, CityId, Money, Timestamp};
 use tokio_util::sync::CancellationToken;
@@ -40,10 +40,10 @@ use crate::{
 };
 
 pub mod domain;
-pub mod events;
+pub(crate) mod events;
 pub mod grpc;
 pub mod rides;
-pub(crate) mod store;
+pub mod store;
 
 /// How many receipts get their numbers in one transaction.
 const BATCH: i64 = 20;
@@ -53,10 +53,7 @@ const RIDES_AT_ONCE: usize = 4;
 const POLL: Duration = Duration::from_secs(1);
 /// If a process has not issued a receipt after this time, another one tries it.
 const LEASE: Duration = Duration::from_secs(15);
-const BACKOFF: Backoff = Backoff {
-    first: Duration::from_secs(2),
-    max: Duration::from_secs(60),
-};
+const BACKOFF: RangeInclusive<Duration> = Duration::from_secs(2)..=Duration::from_secs(60);
 
 pub(crate) fn start(
     context: &Context,
@@ -66,8 +63,8 @@ pub(crate) fn start(
     let Context { db, tasks, .. } = context;
     match rides {
         Some(rides) => {
-            let issuer = ReceiptIssuer::new(db.clone(), rides, context.cities.clone())
-                .requiring_company(!context.config.trial);
+            let mut issuer = ReceiptIssuer::new(db.clone(), rides, context.cities.clone());
+            issuer.requires_company = !context.config.trial;
             tasks.spawn("receipts", issuer.run(tasks.shutdown()));
         }
         None => tracing::warn!("no receipts are issued, because peers.trip is not set"),
@@ -81,7 +78,8 @@ pub struct ReceiptIssuer {
     store: ReceiptStore,
     rides: Arc<dyn Rides>,
     cities: Cities,
-    requires_company: bool,
+    /// Whether receipts wait while their city has no company, because a receipt never changes.
+    pub requires_company: bool,
 }
 
 impl ReceiptIssuer {
@@ -91,15 +89,6 @@ impl ReceiptIssuer {
             rides,
             cities,
             requires_company: false,
-        }
-    }
-
-    /// Lets receipts wait while their city has no company, because a receipt never changes.
-    #[must_use]
-    pub fn requiring_company(self, requires_company: bool) -> Self {
-        Self {
-            requires_company,
-            ..self
         }
     }
 
@@ -147,7 +136,7 @@ impl ReceiptIssuer {
                 Err(error) => {
                     let why = format!("{error:#}");
                     tracing::warn!(trip.id = %due.intent.trip, error = why, attempt = due.attempt, "a receipt cannot be issued yet; retrying");
-                    let delay = BACKOFF.delay(due.attempt);
+                    let delay = retry_delay(&BACKOFF, due.attempt);
                     self.store.postpone_receipt(due.id, &why, delay).await?;
                 }
             }
@@ -169,7 +158,7 @@ impl ReceiptIssuer {
                 let why = format!("{:#}", anyhow::Error::from(error));
                 tracing::error!(receipt.id = %receipt.id, error = why, "a receipt cannot be stored; retrying");
                 self.store
-                    .postpone_receipt(receipt.id, &why, BACKOFF.max)
+                    .postpone_receipt(receipt.id, &why, *BACKOFF.end())
                     .await?;
             }
         }

@@ -41,18 +41,18 @@ pub use mismatches::{Mismatch, Mismatches};
 pub use runs::{Run, RunCounts, RunStart, Runs};
 
 pub mod adopt;
-pub mod compare;
+pub(crate) mod compare;
 mod debt_payments;
 pub mod finding;
 mod full_comparison;
-pub mod grpc;
-pub mod job;
+pub(crate) mod grpc;
+pub(crate) mod job;
 mod listed;
 pub mod mismatches;
 pub mod our_records;
 mod recheck;
-pub mod runs;
-pub mod unlisted;
+pub(crate) mod runs;
+pub(crate) mod unlisted;
 
 static OPEN: Gauge = Gauge::new(
     "hexcab.reconciler.mismatches",

@@ -13,11 +13,11 @@
 //!   counts. Repeated, reordered and lost events therefore cause delays but no errors, and the
 //!   reconciler finds changes without an event.
 
-pub mod event;
+pub(crate) mod event;
 pub mod inbox;
-pub mod server;
-pub mod signature;
-pub mod worker;
+pub(crate) mod server;
+pub(crate) mod signature;
+pub(crate) mod worker;
 
 pub use inbox::WebhookInbox;
 pub use server::WebhookServer;

@@ -142,7 +142,7 @@ fn read_statement(
     others: &mut OtherRows,
 ) -> Result<Vec<Booking>, ReadError> {
     if file.len() > FILE_BYTES_MAX || is_camt(file) {
-        return Ok(camt::bookings(file, &mut others.skipped)?);
+        return Ok(camt::read(file, &mut others.skipped)?);
     }
     match other_format(file) {
         Some(format) => Err(ReadError::OtherFormat(format)),

@@ -21,10 +21,10 @@ use crate::bank;
 
 mod tree;
 
-pub const FILE_BYTES_MAX: usize = 3_000_000;
+pub(crate) const FILE_BYTES_MAX: usize = 3_000_000;
 
 /// Longer texts of an [`Entry`] are cut.
-pub const TEXT_CHARS_MAX: usize = 1000;
+pub(crate) const TEXT_CHARS_MAX: usize = 1000;
 
 /// The kinds of messages, and where each has its entries.
 const MESSAGES: [(&str, &str); 4] = [
@@ -132,22 +132,12 @@ fn letters_and_digits(text: &str) -> Vec<(usize, char)> {
         .collect()
 }
 
-/// The booked entries of a file, in its order. A batch gives one entry for each of its
+/// The booked entries of a file, in its order. A batch has one payment for each of its
 /// transactions, if their amounts add up to it.
 ///
 /// # Errors
 /// If the file is too large or of another format, or a booked entry cannot be read.
-pub fn read(file: &[u8]) -> Result<Vec<Entry>, ReadError> {
-    let bookings = bookings(file, &mut Vec::new())?;
-    Ok(bookings
-        .iter()
-        .flat_map(bank::Booking::payments)
-        .cloned()
-        .collect())
-}
-
-/// Like [`read`], but the transactions of a batch stay together.
-pub(crate) fn bookings(
+pub(crate) fn read(
     file: &[u8],
     skipped: &mut Vec<String>,
 ) -> Result<Vec<bank::Booking>, ReadError> {
@@ -224,7 +214,7 @@ pub const WITH_PAYER_IDS: &str = " with end-to-end ids";
 fn decoded(file: &[u8]) -> Cow<'_, str> {
     match str::from_utf8(file) {
         Ok(text) => Cow::Borrowed(text),
-        Err(_) => file.iter().copied().map(char::from).collect(),
+        Err(_) => encoding_rs::mem::decode_latin1(file),
     }
 }
 
@@ -255,7 +245,7 @@ struct Booking<'a> {
     is_reversal: bool,
     reference: Option<&'a str>,
     /// Whether only end-to-end ids tell its payments from others that look the same. An entry
-    /// without a date does not use them: only the key from its texts finds a row of 0.1.4.
+    /// without a date does not use them: stored entries without a date have the key from their texts.
     has_only_payer_ids: bool,
 }
 

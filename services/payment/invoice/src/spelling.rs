@@ -1,8 +1,6 @@
 //! Spells the letters that a format lacks with Latin ones.
 
-/// The characters of the bytes 0x80 to 0x9f in Windows-1252, with a space where it has none. The
-/// other bytes are the same as in Unicode.
-const WINDOWS_1252: &str = "€ ‚ƒ„…†‡ˆ‰Š‹Œ Ž  ‘’“”•–—˜™š›œ žŸ";
+use encoding_rs::WINDOWS_1252;
 
 /// The text with Latin letters for each character that the format does not have.
 pub fn spelled(text: &str, has: impl Fn(char) -> bool) -> String {
@@ -32,14 +30,9 @@ pub fn in_windows_1252(text: &str) -> String {
 }
 
 pub fn windows_1252_byte(character: char) -> Option<u8> {
-    match u8::try_from(character) {
-        Ok(0x80..=0x9f) => None,
-        Ok(byte) => Some(byte),
-        Err(_) => WINDOWS_1252
-            .chars()
-            .zip(0x80..)
-            .find_map(|(own, byte)| (own == character).then_some(byte)),
-    }
+    let mut utf8 = [0; 4];
+    let (bytes, _, is_missing) = WINDOWS_1252.encode(character.encode_utf8(&mut utf8));
+    (!is_missing).then(|| bytes[0])
 }
 
 #[cfg(test)]

@@ -3,13 +3,13 @@
 //! can simulate faults. It runs as the process `hexcab-payment-sandbox` with its own database.
 //!
 //! - [`config`]: the settings; [`app`]: creates and connects the components
-//! - [`api`]: the HTTP API: Stripe's endpoints under `/v1`, faults and simulated events under
+//! - `api`: the HTTP API: Stripe's endpoints under `/v1`, faults and simulated events under
 //!   `/sandbox`, and `/healthz`
-//! - [`operation`]: parses requests; [`response`]: responses and errors; [`json`]: Stripe's JSON
-//!   objects; [`amount`]: checks amounts; [`test_card`]: Stripe's test cards
-//! - [`pages`]: the pages on which customers enter a card, pay, or confirm a payment
-//! - [`store`]: payments, customers, refunds, disputes, events and idempotency keys
-//! - [`webhooks`]: sends the events; [`faults`]: the configured faults
+//! - `operation`: parses requests; `response`: responses and errors; `json`: Stripe's JSON
+//!   objects; `amount`: checks amounts; `test_card`: Stripe's test cards
+//! - `pages`: the pages on which customers enter a card, pay, or confirm a payment
+//! - `store`: payments, customers, refunds, disputes, events and idempotency keys
+//! - `webhooks`: sends the events; `faults`: the configured faults
 //!
 //! Invariants:
 //! - A payment is captured or canceled at most once, and no more is refunded than was captured.
@@ -19,18 +19,18 @@
 //!
 //! The payment service uses the sandbox only over HTTP. Both follow the rules of `hexcab-stripe`.
 
-pub mod amount;
-pub mod api;
+mod amount;
+mod api;
 pub mod app;
 pub mod config;
-pub mod faults;
-pub mod json;
-pub mod operation;
-pub mod pages;
-pub mod response;
-pub mod store;
-pub mod test_card;
-pub mod webhooks;
+mod faults;
+mod json;
+mod operation;
+mod pages;
+mod response;
+mod store;
+mod test_card;
+mod webhooks;
 
 pub use app::{build, migrate, migrate_database};
 pub use config::Config;

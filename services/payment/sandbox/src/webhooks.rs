@@ -7,13 +7,13 @@
 //!
 //! Redirects are not followed.
 
-use std::{sync::Arc, time::Duration};
+use std::{ops::RangeInclusive, sync::Arc, time::Duration};
 
 use anyhow::Context as _;
 use hexcab_chassis::{Clock, Secret};
 use hexcab_pg::{
     PgError,
-    leased::{Backoff, LeasedWork, Round, Runner},
+    leased::{LeasedWork, Round, Runner, retry_delay},
 };
 use hexcab_stripe::webhook::signature_header;
 use hexcab_types::Timestamp;
@@ -49,7 +49,7 @@ pub struct Sender {
     url: String,
     secret: Secret,
     timeout: Duration,
-    backoff: Backoff,
+    backoff: RangeInclusive<Duration>,
     runner: Runner,
 }
 
@@ -87,10 +87,7 @@ impl Sender {
             url,
             secret: config.secret.clone(),
             timeout,
-            backoff: Backoff {
-                first: RETRY_DELAY_MIN,
-                max: Duration::from_millis(config.pause_max_ms),
-            },
+            backoff: RETRY_DELAY_MIN..=Duration::from_millis(config.pause_max_ms),
             runner: Runner {
                 at_once: config.senders,
                 pause_min: POLL_INTERVAL_MIN,
@@ -157,7 +154,7 @@ impl Sender {
                     why,
                     "the receiver did not accept a webhook; retrying later"
                 );
-                let pause = self.backoff.delay(delivery.attempt);
+                let pause = retry_delay(&self.backoff, delivery.attempt);
                 self.store.again(delivery, &why, pause).await
             }
         }

@@ -27,19 +27,14 @@ pub struct TripListener {
 
 impl TripListener {
     /// Creates a handler that stores work in `store` and notifies the workers through `wake`.
-    pub fn new(store: Database, wake: Arc<Notify>) -> Self {
+    /// `cities` decide about the tax in fees, if a trip does not say whether they include tax. In
+    /// other cities such fees include none.
+    pub fn new(store: Database, wake: Arc<Notify>, cities: Cities) -> Self {
         Self {
             store,
             wake,
-            cities: Cities::default(),
+            cities,
         }
-    }
-
-    /// Uses the rules of these cities for the tax in fees, if a trip does not say whether they
-    /// include tax. In other cities such fees include none.
-    #[must_use]
-    pub fn with_cities(self, cities: Cities) -> Self {
-        Self { cities, ..self }
     }
 
     fn has_taxed_fees(&self, city: &str) -> bool {

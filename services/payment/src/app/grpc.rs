@@ -1,13 +1,6 @@
 //! The gRPC service `hexcab.payment.v1.PaymentService`. Its RPCs belong to three capabilities, to
 //! which it passes them.
 
-// Released paths.
-pub use crate::{
-    books::grpc as books, cards::grpc as checkout, commissions::grpc as commissions,
-    invoices::grpc as invoices, on_account::grpc as credit, payouts::grpc::compensations,
-    receipts::grpc as receipts,
-};
-
 use crate::intents::grpc::corrections::correct_trip;
 use hexcab_proto::payment::v1::{
     self as proto, ConfirmPayoutBatchRequest, ConfirmPayoutBatchResponse, CreatePayoutBatchRequest,

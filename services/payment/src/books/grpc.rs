@@ -2,7 +2,7 @@
 
 mod files;
 pub(crate) mod manual_transfer;
-pub mod trial_balance;
+pub(crate) mod trial_balance;
 
 use std::{
     collections::{BTreeSet, HashMap},

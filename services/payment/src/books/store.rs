@@ -4,8 +4,7 @@ mod document_cursor;
 mod manual_transfer;
 
 use chrono::NaiveDate;
-use chrono_tz::Tz;
-use hexcab_cities::City;
+use hexcab_cities::{City, Tz};
 use hexcab_ledger::Balance;
 use hexcab_types::{BasisPoints, DriverId, Timestamp};
 use sqlx::{FromRow, Postgres, Transaction, postgres::PgRow};

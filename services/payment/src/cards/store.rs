@@ -2,8 +2,8 @@
 
 use crate::database::Database;
 
-pub mod cards;
-pub(crate) mod checkout;
+pub(crate) mod cards;
+pub mod checkout;
 pub(crate) mod debt_payments;
 mod debts;
 mod erasure;

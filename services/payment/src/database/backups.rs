@@ -6,7 +6,6 @@ use std::time::Duration;
 use hexcab_chassis::{Schedule, Tasks};
 use hexcab_pg::Pg;
 use hexcab_telemetry::metrics::Gauge;
-use tokio_util::sync::CancellationToken;
 
 static AGE: Gauge = Gauge::new(
     "hexcab.backup.age",
@@ -37,11 +36,6 @@ pub fn start(pg: Pg, tasks: &Tasks) {
     tasks.every("backups", Schedule::every(INTERVAL), move || {
         report(pg.clone())
     });
-}
-
-/// [`start`] until `shutdown`.
-pub async fn report_age(pg: Pg, shutdown: CancellationToken) -> anyhow::Result<()> {
-    Tasks::run_until(shutdown, |tasks| start(pg, tasks)).await
 }
 
 async fn report(pg: Pg) {

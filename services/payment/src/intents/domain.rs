@@ -43,19 +43,19 @@ use std::fmt;
 
 use hexcab_types::{ChargeId, DriverId, EventId, IntentId, Money, RiderId, Timestamp, TripId};
 
-pub mod answer;
+pub(crate) mod answer;
 pub(crate) mod correction;
 pub mod decide;
 pub mod dispute;
-pub mod plan;
-pub mod purpose;
+pub(crate) mod plan;
+pub(crate) mod purpose;
 pub mod refund;
 pub(crate) mod replay;
-pub mod reported;
+pub(crate) mod reported;
 #[cfg(test)]
 pub(crate) mod samples;
-pub mod settlement;
-pub mod step;
+pub(crate) mod settlement;
+pub(crate) mod step;
 pub mod tip;
 mod transition_error;
 

@@ -24,7 +24,7 @@ pub async fn get_intent(
     let name = request.into_inner().trip;
     let trip = convert::name(&name, "trip")?;
     let (IntentWithDetails { intent, details }, corrections) = store
-        .intent_with_corrections(trip)
+        .intent_with_details(trip)
         .await?
         .ok_or_else(|| status::intent_not_found(&name))?;
     // A ride goes back to cash if the card that an edit has chosen is declined.

@@ -14,10 +14,10 @@
 mod lost_period;
 mod recorder;
 
-use std::{sync::Arc, time::Duration};
+use std::{ops::RangeInclusive, sync::Arc, time::Duration};
 
 use hexcab_chassis::Clock;
-use hexcab_pg::leased::{Backoff, LeasedWork, Round, Runner};
+use hexcab_pg::leased::{LeasedWork, Round, Runner, retry_delay};
 use hexcab_stripe::card;
 use hexcab_types::Timestamp;
 use tokio::sync::{Notify, OnceCell, Semaphore};
@@ -39,10 +39,7 @@ use crate::{
     processor::{PaymentRequest, Processor, RefundRequest},
 };
 
-const BACKOFF: Backoff = Backoff {
-    first: Duration::from_millis(100),
-    max: Duration::from_secs(30),
-};
+const BACKOFF: RangeInclusive<Duration> = Duration::from_millis(100)..=Duration::from_secs(30);
 /// The delay before the next check when the processor reports that the operation is still pending,
 /// which can take days.
 const PENDING_CHECK_DELAY: Duration = Duration::from_secs(300);
@@ -170,7 +167,7 @@ impl Worker {
                     "no clear response from the processor; its state will be queried"
                 );
                 self.store
-                    .record_unknown(claim, &why, BACKOFF.delay(claim.attempt))
+                    .record_unknown(claim, &why, retry_delay(&BACKOFF, claim.attempt))
                     .await
             }
             ProcessorResult::Unconfirmed { payment, url } => {
@@ -201,7 +198,7 @@ impl Worker {
             ProcessorResult::Rejected(why) => {
                 self.report(claim, &why);
                 self.store
-                    .reject(claim, &why, BACKOFF.delay(claim.attempt))
+                    .reject(claim, &why, retry_delay(&BACKOFF, claim.attempt))
                     .await
             }
             ProcessorResult::Wrong(why) => self.retry_after_error(claim, &why).await,
@@ -240,7 +237,7 @@ impl Worker {
         }
         let why = format!("the unconfirmed payment could not be cancelled: {result:?}");
         self.store
-            .record_unknown(claim, &why, BACKOFF.delay(claim.attempt))
+            .record_unknown(claim, &why, retry_delay(&BACKOFF, claim.attempt))
             .await
     }
 
@@ -330,7 +327,7 @@ impl Worker {
     async fn retry_after_error(&self, claim: &Claim, why: &str) -> Result<(), StoreError> {
         self.report(claim, why);
         self.store
-            .postpone(claim, why, BACKOFF.delay(claim.attempt))
+            .postpone(claim, why, retry_delay(&BACKOFF, claim.attempt))
             .await
     }
 
@@ -348,7 +345,7 @@ impl Worker {
         tracing::error!(intent.id = %claim.intent.id, error, "the result of a payment step could not be recorded; retrying");
         if let Err(error) = self
             .store
-            .postpone(claim, &error, BACKOFF.delay(claim.attempt))
+            .postpone(claim, &error, retry_delay(&BACKOFF, claim.attempt))
             .await
         {
             tracing::warn!(error = %error, "the retry could not be scheduled; it starts when the lease expires");

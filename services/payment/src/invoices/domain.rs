@@ -8,17 +8,16 @@
 //! - [`reminder`]: when a customer is reminded
 
 use chrono::NaiveDate;
-use chrono_tz::Tz;
-use hexcab_cities::TzExt as _;
+use hexcab_cities::Tz;
 use hexcab_types::{
     Money, Timestamp,
     id::{CustomerId, InvoiceId},
 };
 
-pub mod correction;
+pub(crate) mod correction;
 pub mod credit;
 pub mod draft;
-pub mod movement;
+pub(crate) mod movement;
 pub mod payment;
 pub mod period;
 pub mod reminder;
@@ -26,7 +25,7 @@ pub mod reminder;
 mod samples;
 
 /// The most rides on one invoice. Its XML file then has some megabytes, and is sent by e-mail.
-pub const RIDES_MAX: usize = 2_000;
+pub(crate) const RIDES_MAX: usize = 2_000;
 
 /// An invoice or a credit note without its lines, and what is open of it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -78,8 +77,8 @@ impl IssuedInvoice {
     }
 }
 
-pub fn local_date(at: Timestamp, time_zone: Tz) -> NaiveDate {
-    at.with_timezone(&time_zone.calendar()).date_naive()
+pub(crate) fn local_date(at: Timestamp, time_zone: Tz) -> NaiveDate {
+    at.with_timezone(&time_zone).date_naive()
 }
 
 hexcab_types::text_enum! {

@@ -27,7 +27,7 @@ pub async fn delete_expired(owner: &Pg) -> sqlx::Result<u64> {
 }
 
 /// Calls [`delete_expired`] after each pause.
-pub fn start_cleanup(owner: Pg, tasks: &Tasks) {
+pub(crate) fn start_cleanup(owner: Pg, tasks: &Tasks) {
     let schedule = Schedule::every(INTERVAL).delayed();
     tasks.every("credit reservations", schedule, move || {
         clean_up(owner.clone())

@@ -43,7 +43,7 @@ impl Riders for RiderServiceClient<Channel> {
 ///
 /// # Errors
 /// If its endpoint is not a valid URL.
-pub fn connect(config: &Config) -> anyhow::Result<Option<Arc<dyn Riders>>> {
+pub(crate) fn connect(config: &Config) -> anyhow::Result<Option<Arc<dyn Riders>>> {
     if config.peers.identity.is_empty() {
         return Ok(None);
     }

@@ -33,7 +33,7 @@ pub mod compensations;
 mod parse;
 pub(crate) mod view;
 
-pub async fn get_payout_preview(
+pub(crate) async fn get_payout_preview(
     store: &PayoutStore,
     debtor: Option<&Debtor>,
     request: Request<proto::GetPayoutPreviewRequest>,
@@ -46,7 +46,7 @@ pub async fn get_payout_preview(
     Ok(Response::new(view::payout_preview(&draft)?))
 }
 
-pub async fn create_payout_batch(
+pub(crate) async fn create_payout_batch(
     store: &PayoutStore,
     debtor: Option<&Debtor>,
     request: Request<CreatePayoutBatchRequest>,
@@ -62,7 +62,7 @@ pub async fn create_payout_batch(
     }))
 }
 
-pub async fn confirm_payout_batch(
+pub(crate) async fn confirm_payout_batch(
     store: &PayoutStore,
     request: Request<ConfirmPayoutBatchRequest>,
 ) -> Result<Response<ConfirmPayoutBatchResponse>, Status> {
@@ -76,7 +76,7 @@ pub async fn confirm_payout_batch(
     }))
 }
 
-pub async fn get_payout_batch(
+pub(crate) async fn get_payout_batch(
     store: &PayoutStore,
     request: Request<GetPayoutBatchRequest>,
 ) -> Result<Response<GetPayoutBatchResponse>, Status> {
@@ -86,7 +86,7 @@ pub async fn get_payout_batch(
     }))
 }
 
-pub async fn list_payout_batches(
+pub(crate) async fn list_payout_batches(
     store: &PayoutStore,
     request: Request<ListPayoutBatchesRequest>,
 ) -> Result<Response<ListPayoutBatchesResponse>, Status> {
@@ -99,7 +99,7 @@ pub async fn list_payout_batches(
     }))
 }
 
-pub async fn get_payout_file(
+pub(crate) async fn get_payout_file(
     store: &PayoutStore,
     debtor: Option<&Debtor>,
     request: Request<GetPayoutFileRequest>,
@@ -123,7 +123,7 @@ pub async fn get_payout_file(
     Ok(Response::new(file))
 }
 
-pub async fn get_payout_account(
+pub(crate) async fn get_payout_account(
     store: &PayoutStore,
     request: Request<GetPayoutAccountRequest>,
 ) -> Result<Response<GetPayoutAccountResponse>, Status> {
@@ -138,7 +138,7 @@ pub async fn get_payout_account(
     }))
 }
 
-pub async fn set_payout_account(
+pub(crate) async fn set_payout_account(
     store: &PayoutStore,
     request: Request<SetPayoutAccountRequest>,
 ) -> Result<Response<SetPayoutAccountResponse>, Status> {
@@ -149,7 +149,7 @@ pub async fn set_payout_account(
     }))
 }
 
-pub async fn record_driver_payment(
+pub(crate) async fn record_driver_payment(
     store: &PayoutStore,
     request: Request<RecordDriverPaymentRequest>,
 ) -> Result<Response<RecordDriverPaymentResponse>, Status> {
@@ -160,7 +160,7 @@ pub async fn record_driver_payment(
     }))
 }
 
-pub async fn get_driver_statement(
+pub(crate) async fn get_driver_statement(
     store: &PayoutStore,
     request: Request<GetDriverStatementRequest>,
 ) -> Result<Response<GetDriverStatementResponse>, Status> {

@@ -5,9 +5,9 @@ use hexcab_types::Timestamp;
 use crate::database::{Database, StoreError};
 
 mod compensations;
-pub(crate) mod driver_payments;
+pub mod driver_payments;
 mod payout_accounts;
-pub(crate) mod payouts;
+pub mod payouts;
 pub mod statements;
 
 /// The payouts in the database.

@@ -15,11 +15,11 @@
 //!   these attempts and their waits, so that they end within the lease of a worker.
 //! - The secret key is sent only in the `Authorization` header, and a live key only over TLS.
 
-use std::time::Duration;
+use std::{ops::RangeInclusive, time::Duration};
 
 use anyhow::{Context as _, bail};
 use hexcab_chassis::Secret;
-use hexcab_pg::leased::Backoff;
+use hexcab_pg::leased::retry_delay;
 use hexcab_telemetry::metrics::{Counter, KeyValue};
 use hexcab_types::Currency;
 use reqwest::{Client, Method, Response, StatusCode, Url, redirect};
@@ -41,10 +41,8 @@ use version::ApiVersion;
 /// As many as there are workers by default. Each new connection needs a TLS handshake.
 const IDLE_CONNECTIONS: usize = 128;
 /// The pauses before a request that got status 429 is sent again.
-const RATE_LIMITED_BACKOFF: Backoff = Backoff {
-    first: Duration::from_millis(200),
-    max: Duration::from_secs(2),
-};
+const RATE_LIMITED_BACKOFF: RangeInclusive<Duration> =
+    Duration::from_millis(200)..=Duration::from_secs(2);
 /// The prefixes of Stripe's secret keys that move real money.
 const LIVE_KEYS: [&str; 2] = ["sk_live_", "rk_live_"];
 /// The response header that marks a repeated response to an earlier request.
@@ -223,7 +221,7 @@ impl HttpProcessor {
             }
             // The connection can be used again only after the body was read.
             let _reason = response.bytes().await;
-            tokio::time::sleep(RATE_LIMITED_BACKOFF.delay(attempt)).await;
+            tokio::time::sleep(retry_delay(&RATE_LIMITED_BACKOFF, attempt)).await;
             attempt += 1;
         }
     }

@@ -7,7 +7,7 @@
 //!
 //! Prices are not calculated here: the lines of a fare come from the quote.
 
-use chrono_tz::Tz;
+use hexcab_cities::Tz;
 use hexcab_types::{BasisPoints, CityId, Money, MoneyError, Timestamp, id::ReceiptId};
 use serde::{Deserialize, Serialize};
 
@@ -185,7 +185,7 @@ pub struct Document {
 ///
 /// # Errors
 /// If the amounts have different currencies or do not fit into 64 bits.
-pub fn charge_lines(
+pub(crate) fn charge_lines(
     ending: &Ending,
     waiting_fee: Money,
     quoted: Option<&QuotedFare>,
@@ -306,7 +306,7 @@ impl Document {
 }
 
 /// The number of a receipt, such as `SF-2026-000042`.
-pub fn number(prefix: &str, year: i32, number: i64) -> String {
+pub(crate) fn number(prefix: &str, year: i32, number: i64) -> String {
     format!("{prefix}-{year}-{number:06}")
 }
 

@@ -23,9 +23,8 @@ use hexcab_proto::{
     },
     pricing::v1::{GetQuoteRequest, Quote, pricing_service_client::PricingServiceClient},
     trip::v1::{
-        Extra, GetCarrierRequest, GetSavedTrackRequest, GetTripRequest, Meter, TrackFinding, Trip,
-        handover_service_client::HandoverServiceClient, track_service_client::TrackServiceClient,
-        trip_service_client::TripServiceClient,
+        Extra, GetCarrierRequest, GetTripRequest, Meter, TrackFinding, Trip,
+        handover_service_client::HandoverServiceClient, trip_service_client::TripServiceClient,
     },
 };
 use hexcab_types::{BasisPoints, CityId, DriverId, Money, ProductId, Timestamp, TripId};
@@ -77,7 +76,6 @@ pub trait Rides: Send + Sync {
 pub struct RideServices {
     trip: TripServiceClient<Channel>,
     handovers: HandoverServiceClient<Channel>,
-    tracks: TrackServiceClient<Channel>,
     fleets: Option<FleetServiceClient<Channel>>,
     drivers: Option<DriverServiceClient<Channel>>,
     pricing: Option<PricingServiceClient<Channel>>,
@@ -106,7 +104,6 @@ impl RideServices {
         let identity = configured(&peers.identity)?;
         Ok(Some(Self {
             handovers: HandoverServiceClient::new(trip.clone()),
-            tracks: TrackServiceClient::new(trip.clone()),
             trip: TripServiceClient::new(trip),
             fleets: identity.clone().map(FleetServiceClient::new),
             drivers: identity.map(DriverServiceClient::new),
@@ -203,8 +200,7 @@ impl RideServices {
     /// The track by which a ride was priced, even if its driver has begun the next one.
     async fn metered_track(&self, trip: &Trip) -> Option<TrackLeg> {
         trip.meter.as_ref().filter(|meter| meter.is_by_way)?;
-        let (listed, saved) = tokio::join!(self.listed_positions(trip), self.saved_positions(trip));
-        let mut positions: Vec<TrackPosition> = listed.into_iter().chain(saved).flatten().collect();
+        let mut positions = self.listed_positions(trip).await?;
         let end_ms = timestamp(trip.end_time, "end_time")
             .ok()?
             .timestamp_millis();
@@ -221,15 +217,6 @@ impl RideServices {
         };
         let listed = self.location.clone()?.list_track_positions(request).await;
         Some(listed.ok()?.into_inner().positions)
-    }
-
-    /// What gateways of 0.1.5 have saved of a ride that began before the upgrade.
-    async fn saved_positions(&self, trip: &Trip) -> Option<Vec<TrackPosition>> {
-        let request = GetSavedTrackRequest {
-            trip: trip.name.clone(),
-        };
-        let saved = self.tracks.clone().get_saved_track(request).await;
-        Some(saved.ok()?.into_inner().positions)
     }
 }
 

@@ -6,21 +6,18 @@ use std::time::Duration;
 
 use chrono::Datelike as _;
 use hexcab_bus::outbox;
-use hexcab_cities::TzExt as _;
 use hexcab_pg::leased::millis;
 use hexcab_types::{Currency, IntentId, Money, Timestamp, id::ReceiptId};
 use sqlx::{PgConnection, types::Json};
 use uuid::Uuid;
 
-use super::domain::{self as receipt, Document};
+use super::domain::{self as receipt, Document, NewReceipt};
 use crate::{
     database::{Database, StoreError, numbers::next_number},
     intents::{domain::Intent, hooks::fetch_intent},
     receipts::events::of_receipt,
 };
 pub use reads::{CreditNote, IssuedReceipt, ReceiptKey, ReceiptKind};
-
-pub use super::domain::NewReceipt;
 
 pub(crate) mod reads;
 
@@ -229,7 +226,7 @@ async fn issue(
     };
     let payer = fetch_intent(conn, IntentId::from(intent)).await?;
     // A series of numbers follows the calendar year of the city, not that of UTC.
-    let year = now.with_timezone(&new.time_zone.calendar()).year();
+    let year = now.with_timezone(&new.time_zone).year();
     let (prefix, number, issued_at): (String, i64, Timestamp) = sqlx::query_as(NEXT_NUMBER)
         .bind(&new.prefix)
         .bind(year)

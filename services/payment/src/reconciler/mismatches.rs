@@ -236,7 +236,7 @@ impl Mismatches {
     }
 }
 
-pub fn name(id: Uuid) -> String {
+pub(crate) fn name(id: Uuid) -> String {
     format!("mismatches/{id}")
 }
 

@@ -6,12 +6,12 @@
 //!
 //! The result of a payment is recorded by its outstanding step, not here.
 
-use std::{sync::Arc, time::Duration};
+use std::{ops::RangeInclusive, sync::Arc, time::Duration};
 
 use hexcab_chassis::{Clock, crash};
 use hexcab_pg::{
     PgError,
-    leased::{Backoff, LeasedWork, Round, Runner},
+    leased::{LeasedWork, Round, Runner, retry_delay},
 };
 use hexcab_types::Timestamp;
 use tokio::sync::Notify;
@@ -35,10 +35,7 @@ use crate::{
 
 /// How long a worker may take for an event before another worker takes it over.
 const LEASE: Duration = Duration::from_secs(60);
-const BACKOFF: Backoff = Backoff {
-    first: Duration::from_millis(500),
-    max: Duration::from_secs(60),
-};
+const BACKOFF: RangeInclusive<Duration> = Duration::from_millis(500)..=Duration::from_secs(60);
 /// The shortest and the longest interval between two checks of the database for retries and expired
 /// leases.
 const POLL_INTERVAL_MIN: Duration = Duration::from_secs(1);
@@ -133,7 +130,7 @@ impl WebhookWorker {
                     "a webhook event could not be processed; retrying later"
                 );
                 self.inbox
-                    .postpone(&claim, &why, BACKOFF.delay(claim.attempt))
+                    .postpone(&claim, &why, retry_delay(&BACKOFF, claim.attempt))
                     .await?;
             }
         }

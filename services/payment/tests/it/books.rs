@@ -2,25 +2,26 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use chrono_tz::America::Los_Angeles;
 use futures::TryStreamExt as _;
 use hexcab_bus::{Incoming, Prefix};
 use hexcab_chassis::{Clock, status};
+use hexcab_cities::Tz;
 use hexcab_invoice::Party;
 use hexcab_payment::{
-    cities,
-    config::Config,
-    domain::invoice::{
-        credit::CreditScope,
-        draft::{BilledCustomer, Issuer, Parties},
-        payment::{InvoicePayment, InvoicePaymentMethod},
-        period::InvoicePeriod,
-        reminder::ReminderSteps,
+    books::grpc::Books,
+    config::{Config, cities},
+    invoices::{
+        domain::{
+            credit::CreditScope,
+            draft::{BilledCustomer, Issuer, Parties},
+            payment::{InvoicePayment, InvoicePaymentMethod},
+            period::InvoicePeriod,
+            reminder::ReminderSteps,
+        },
+        store::NewCreditNote,
     },
-    grpc::{books::Books, credit::Credit},
-    plates::PlateReader,
+    on_account::{grpc::Credit, plates::PlateReader},
     receipts::ReceiptIssuer,
-    store::invoices::NewCreditNote,
 };
 use hexcab_proto::{
     convert::to_timestamp,
@@ -46,10 +47,10 @@ const JUNE: [&str; 2] = ["2026-06-01", "2026-06-30"];
 
 async fn deliver_now(rig: &Rig, event: &Incoming) {
     let mut body = TripEvent::decode(event.payload.clone()).unwrap();
-    body.occur_time = Some(to_timestamp(rig.store.now()));
+    body.occur_time = Some(to_timestamp(rig.db.now()));
     let dated = Incoming {
         payload: body.encode_to_vec().into(),
-        time: rig.store.now(),
+        time: rig.db.now(),
         ..event.clone()
     };
     rig.deliver(&dated).await;
@@ -82,10 +83,13 @@ async fn two_months() -> (Rig, DriverId) {
     }
     let tip = Money::new(300, Currency::Usd);
     let key = request_key();
-    let tipped = rig.store.tip(&key, by_card.trip, by_card.rider, tip);
+    let tipped = rig.intents.tip(&key, by_card.trip, by_card.rider, tip);
     tipped.await.unwrap();
     let half = refund_terms(Some(1_000), false);
-    let refunded = rig.store.refund(&request_key(), by_card.trip, &half).await;
+    let refunded = rig
+        .intents
+        .refund(&request_key(), by_card.trip, &half)
+        .await;
     refunded.unwrap();
     hand.advance(Duration::from_hours(6));
     deliver_now(&rig, &account.event(&missed.no_show(500, 350))).await;
@@ -93,10 +97,10 @@ async fn two_months() -> (Rig, DriverId) {
 
     let rides = Arc::new(KnownRides::with_driver(&by_card));
     let served = cities::load(&["sf".to_owned()], &Prefix::default()).unwrap();
-    let receipts = ReceiptIssuer::new(rig.store.clone(), rides.clone(), served);
+    let receipts = ReceiptIssuer::new(rig.db.clone(), rides.clone(), served);
     while receipts.issue_due().await.unwrap() > 0 {}
     let plates = PlateReader {
-        store: rig.store.clone(),
+        store: rig.db.clone(),
         rides,
     };
     plates.read_missing().await.unwrap();
@@ -113,7 +117,7 @@ fn parties(customer: CustomerId) -> Parties {
             seller: Party::default(),
             bank_account: None,
             prefix: "SF-INV".to_owned(),
-            time_zone: Los_Angeles,
+            time_zone: Tz::named("America/Los_Angeles"),
             language: "en",
         },
         customer: BilledCustomer {
@@ -140,7 +144,7 @@ async fn invoice_and_settle_a_part(
     credited: TripId,
     let_time_pass: impl FnOnce(),
 ) {
-    let store = &rig.store;
+    let store = &rig.invoices;
     let parties = parties(customer);
     let operator = Uuid::now_v7().into();
     let reminders = ReminderSteps::new(Vec::new()).unwrap();
@@ -169,7 +173,7 @@ async fn invoice_and_settle_a_part(
         note: String::new(),
         operator: Some(operator),
         paid_on: "2026-06-03".parse().unwrap(),
-        created_at: store.now(),
+        created_at: rig.db.now(),
     };
     let recorded = store.record_invoice_payment(&request_key(), &payment).await;
     recorded.unwrap();
@@ -205,7 +209,7 @@ fn books(rig: &Rig) -> Books {
     let mut config = Config::default();
     config.peers.identity.clear();
     let served = cities::load(&["sf".to_owned()], &Prefix::default()).unwrap();
-    Books::new(rig.store.clone(), served, Clock::system(), &config).unwrap()
+    Books::new(rig.db.clone(), served, Clock::system(), &config).unwrap()
 }
 
 fn file_request(city: &str, file: BooksFile, days: [&str; 2]) -> Request<StreamBooksRequest> {
@@ -382,7 +386,7 @@ async fn the_daily_sales_equal_the_receipts_during_an_upgrade_and_after_an_erasu
     }
     assert_eq!(sums_and_receipts(&rig).await, [sums, receipts]);
 
-    rig.store.erase_driver(driver).await.unwrap();
+    rig.payouts.erase_driver(driver).await.unwrap();
     let [sums, receipts] = sums_and_receipts(&rig).await;
     assert_eq!(sums, receipts);
     assert!(!sums.concat().contains("7ABC123"), "{sums:?}");
@@ -448,7 +452,7 @@ async fn a_cash_ride_that_is_moved_to_an_account_is_sold_once_and_owed_by_the_cu
                 .map(|trip| hexcab_proto::trip::v1::Trip { tax_bp: 0, ..trip }),
             operator: format!("operators/{}", Uuid::now_v7()),
         };
-        let moved = Credit::new(rig.store.clone())
+        let moved = Credit::new(rig.db.clone())
             .move_ride_to_account(Request::new(request))
             .await;
         moved.err().and_then(|refusal| status::reason(&refusal))
@@ -498,7 +502,7 @@ async fn the_no_show_of_a_cash_order_is_neither_cash_nor_a_ride() {
     rig.finish_all_steps().await;
     let rides = Arc::new(KnownRides::with_driver(&missed));
     let served = cities::load(&["sf".to_owned()], &Prefix::default()).unwrap();
-    let receipts = ReceiptIssuer::new(rig.store.clone(), rides, served);
+    let receipts = ReceiptIssuer::new(rig.db.clone(), rides, served);
     while receipts.issue_due().await.unwrap() > 0 {}
 
     let sales = lines(&rig, "sf", BooksFile::Sales, MAY).await.unwrap();

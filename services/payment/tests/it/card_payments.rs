@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use hexcab_payment::domain::{
+use hexcab_payment::intents::domain::{
     HoldStep, ProcessorId, State, Step, decide::Command, refund::RefundTerms,
 };
 use hexcab_proto::payment::v1::payment_event::Event;
@@ -204,14 +204,19 @@ async fn only_the_worker_with_the_lease_can_post_a_debt() {
     rig.deliver(&ride.requested()).await;
     rig.run_due_steps().await;
     rig.deliver(&ride.completed(2_000)).await;
-    let late = rig.store.claim().await.unwrap().expect("the charge is due");
+    let late = rig
+        .intents
+        .claim()
+        .await
+        .unwrap()
+        .expect("the charge is due");
     rig.expire_leases().await;
     rig.run_due_steps().await;
     assert_eq!(late.step, Step::Hold(HoldStep::Capture));
-    let result = rig.store.record(&late, &Command::Owe).await;
+    let result = rig.intents.record(&late, &Command::Owe).await;
     assert!(matches!(
         result,
-        Err(hexcab_payment::store::StoreError::LeaseLost)
+        Err(hexcab_payment::database::StoreError::LeaseLost)
     ));
     assert_eq!(rig.balances(&ride).await["rider"], (-2_000, 0));
 }
@@ -287,21 +292,21 @@ async fn a_settlement_waits_until_the_hold_is_answered() {
     let ride = Ride::new();
     rig.deliver(&ride.requested()).await;
     rig.deliver(&ride.cancelled(0)).await;
-    let hold = rig.store.claim().await.unwrap().expect("the hold is due");
+    let hold = rig.intents.claim().await.unwrap().expect("the hold is due");
     assert_eq!(hold.step, Step::Hold(HoldStep::Place));
     assert_eq!(
-        rig.store.claim().await.unwrap(),
+        rig.intents.claim().await.unwrap(),
         None,
         "the void is not due while the hold is in progress"
     );
-    assert_eq!(rig.store.claim().await.unwrap(), None);
+    assert_eq!(rig.intents.claim().await.unwrap(), None);
 
     let placed = Command::PlaceHold {
         processor_id: ProcessorId("pi_x".into()),
     };
-    rig.store.record(&hold, &placed).await.unwrap();
+    rig.intents.record(&hold, &placed).await.unwrap();
     assert_eq!(
-        rig.store
+        rig.intents
             .claim()
             .await
             .unwrap()
@@ -340,7 +345,7 @@ async fn the_steps_of_a_trip_belong_to_its_trace() {
     let rig = Rig::start().await;
     let ride = Ride::new();
     rig.deliver(&ride.requested()).await;
-    let claim = rig.store.claim().await.unwrap().expect("the hold is due");
+    let claim = rig.intents.claim().await.unwrap().expect("the hold is due");
     assert_eq!(claim.traceparent.as_deref(), Some(TRACEPARENT));
 }
 
@@ -364,7 +369,7 @@ async fn every_currency_uses_its_own_minor_units() {
             amount: Some(Money::new(refund, currency)),
             ..refund_terms(None, true)
         };
-        rig.store
+        rig.intents
             .refund(&request_key(), ride.trip, &part)
             .await
             .unwrap();
@@ -378,7 +383,7 @@ async fn every_currency_uses_its_own_minor_units() {
                 ("processor", (refund - 2_000, 0)),
             ])
         );
-        let accounts = rig.store.trial_balance().await.unwrap();
+        let accounts = rig.books.trial_balance().await.unwrap();
         let foreign = |balance: &hexcab_ledger::Balance| balance.net().currency != currency;
         assert!(!accounts.iter().any(foreign), "{accounts:?}");
         rig.assert_settled().await;

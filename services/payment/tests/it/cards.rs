@@ -7,8 +7,8 @@ use std::{
 
 use hexcab_bus::Incoming;
 use hexcab_payment::{
-    checkout::CheckoutError, config::ProcessorConfig, domain::State,
-    processor::http::HttpProcessor, store::RequestError,
+    cards::checkout::CheckoutError, config::ProcessorConfig, database::RequestError,
+    intents::domain::State, processor::http::HttpProcessor,
 };
 use hexcab_proto::trip::v1::TripEvent;
 use hexcab_testkit::eventually;
@@ -84,36 +84,36 @@ async fn a_rider_chooses_and_removes_only_own_cards() {
     assert!(!second.is_default, "the first card stays the default");
     let key = request_key();
     for _ in 0..2 {
-        let chosen = rig.store.set_default_card(&key, rider, second.id).await;
+        let chosen = rig.cards.set_default_card(&key, rider, second.id).await;
         assert!(chosen.unwrap().is_default);
     }
     let stranger = new_rider();
     rig.add_card(stranger, VISA).await;
     for of in [new_rider(), stranger] {
         let chosen = rig
-            .store
+            .cards
             .set_default_card(&request_key(), of, first.id)
             .await;
         assert!(matches!(chosen, Err(RequestError::NoCard)));
-        let removed = rig.store.remove_card(&request_key(), of, first.id).await;
+        let removed = rig.cards.remove_card(&request_key(), of, first.id).await;
         assert!(matches!(removed, Err(RequestError::NoCard)));
     }
     for key in [request_key(), request_key()] {
-        rig.store.remove_card(&key, rider, second.id).await.unwrap();
+        rig.cards.remove_card(&key, rider, second.id).await.unwrap();
     }
-    let left = rig.store.cards(rider).await.unwrap();
+    let left = rig.cards.cards(rider).await.unwrap();
     let others = std::slice::from_ref(&first);
     assert_eq!(left, others, "the other card is the default again");
     let chosen = rig
-        .store
+        .cards
         .set_default_card(&request_key(), rider, second.id)
         .await;
     assert!(matches!(chosen, Err(RequestError::NoCard)));
-    rig.store
+    rig.cards
         .remove_card(&request_key(), rider, first.id)
         .await
         .unwrap();
-    assert_eq!(rig.store.cards(rider).await.unwrap(), []);
+    assert_eq!(rig.cards.cards(rider).await.unwrap(), []);
 }
 
 #[tokio::test]
@@ -179,7 +179,7 @@ async fn a_removed_card_still_pays_for_its_trip_and_is_detached_afterwards() {
     rig.deliver(&ride.requested()).await;
     rig.run_due_steps().await;
     rig.add_card(ride.rider, MASTERCARD).await;
-    rig.store
+    rig.cards
         .remove_card(&request_key(), ride.rider, first.id)
         .await
         .unwrap();
@@ -197,7 +197,7 @@ async fn a_removed_card_still_pays_for_its_trip_and_is_detached_afterwards() {
 
     let tip = Money::new(200, Currency::Usd);
     let tip = rig
-        .store
+        .intents
         .tip(&request_key(), ride.trip, ride.rider, tip)
         .await;
     tip.unwrap();
@@ -291,7 +291,7 @@ async fn a_trip_is_paid_with_the_card_that_the_rider_chose_for_it() {
     assert_eq!(ride(chosen.id).await, ["pm_card_mastercard"]);
     assert_eq!(ride(stranger.id).await, ["pm_card_visa"], "not their card");
     let removed = rig
-        .store
+        .cards
         .remove_card(&request_key(), rider, chosen.id)
         .await;
     removed.unwrap();
@@ -324,7 +324,7 @@ async fn a_card_is_checked_before_a_trip() {
     // The processor knows a later expiry date, because the bank has replaced the card.
     expire(&rig.pg, "UPDATE cards SET expiry_year = 2020").await;
     checkout.check_card(rider, card).await.unwrap();
-    assert!(rig.store.cards(rider).await.unwrap()[0].expiry_year > 2020);
+    assert!(rig.cards.cards(rider).await.unwrap()[0].expiry_year > 2020);
     expire(&rig.pg, "UPDATE cards SET expiry_year = 2020").await;
     expire(
         &rig.sandbox.pg,
@@ -333,7 +333,7 @@ async fn a_card_is_checked_before_a_trip() {
     .await;
     let expired = checkout.check_card(rider, card).await;
     assert!(matches!(expired, Err(CheckoutError::CardExpired)));
-    rig.store
+    rig.cards
         .remove_card(&request_key(), rider, card)
         .await
         .unwrap();

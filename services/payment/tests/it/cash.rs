@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use hexcab_payment::domain::{Method, State};
+use hexcab_payment::intents::domain::{Method, State};
 
 use crate::rig::{Ride, Rig};
 

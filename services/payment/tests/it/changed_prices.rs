@@ -42,7 +42,7 @@ async fn the_fare_of_the_last_destination_is_collected() {
         let paid = rig.sandbox.payments(ride).await;
         let amounts: Vec<i64> = paid.into_iter().map(|(_, minor)| minor).collect();
         assert_eq!(amounts, payments, "{fares:?}");
-        assert_eq!(rig.store.debts(ride.rider).await.unwrap(), []);
+        assert_eq!(rig.cards.debts(ride.rider).await.unwrap(), []);
     }
     rig.assert_settled().await;
 }

@@ -4,8 +4,8 @@
 use hexcab_bus::Incoming;
 use hexcab_ledger::Period;
 use hexcab_payment::{
-    grpc::compensations::Compensations,
-    store::commissions::{PostedCommission, StatementOf},
+    commissions::store::{PostedCommission, StatementOf},
+    payouts::grpc::compensations::Compensations,
 };
 use hexcab_proto::{
     payment::v1::{CompensateDriverRequest, compensation_service_server::CompensationService as _},
@@ -43,9 +43,14 @@ fn handed_over(completed: trip::Trip) -> Incoming {
 async fn statement(rig: &Rig, of: StatementOf) -> Vec<(String, String, i64)> {
     let period = Period {
         from: Timestamp::UNIX_EPOCH,
-        to: rig.store.now() + chrono::TimeDelta::days(1),
+        to: rig.db.now() + chrono::TimeDelta::days(1),
     };
-    let posted = rig.store.commissions(&of, period).await.unwrap().unwrap();
+    let posted = rig
+        .commissions
+        .commissions(&of, period)
+        .await
+        .unwrap()
+        .unwrap();
     let shown = |one: PostedCommission| {
         assert_eq!(one.charge.minor, 2_000);
         let debtor = one.debtor.to_string();
@@ -94,7 +99,7 @@ async fn fleets_owe_the_commission_when_a_trip_ends_with_a_charge() {
 async fn an_operator_cannot_give_a_driver_more_than_the_limit() {
     let rig = Rig::start().await;
     let ride = Ride::new();
-    let compensations = Compensations::new(rig.store.clone(), 50_000);
+    let compensations = Compensations::new(rig.db.clone(), 50_000);
     for (minor, is_accepted) in [(0, false), (50_001, false), (50_000, true)] {
         let request = CompensateDriverRequest {
             request_id: Uuid::new_v4().to_string(),

@@ -1,7 +1,7 @@
 //! Holds that the rider has to confirm for their bank (3-D Secure).
 
 use hexcab_bus::Incoming;
-use hexcab_payment::{
+use hexcab_payment::intents::{
     domain::{State, StepKind},
     store::Confirmation,
 };
@@ -158,7 +158,7 @@ async fn rides_that_were_booked_ahead_or_by_an_operator_are_held_without_the_rid
     let phoned = new_ride().await;
     rig.deliver(&now.requested()).await;
     let activated = with_trip(&ahead.activated(), |trip| {
-        trip.activate_time = Some(hexcab_proto::convert::to_timestamp(rig.store.now()));
+        trip.activate_time = Some(hexcab_proto::convert::to_timestamp(rig.db.now()));
     });
     rig.deliver(&activated).await;
     let booked = with_trip(&phoned.requested(), |trip| {

@@ -1,6 +1,6 @@
 //! A trip's way to pay changes in place, and the office corrects a trip that has ended.
 
-use hexcab_payment::{domain::pain001::Debtor, grpc::Payments};
+use hexcab_payment::{app::grpc::Payments, payouts::domain::pain001::Debtor};
 use hexcab_proto::{
     payment::v1::{CorrectTripRequest, payment_service_server::PaymentService as _},
     trip::v1::{self as trip, PaymentMethod},
@@ -27,7 +27,7 @@ fn correction(ride: &Ride, method: PaymentMethod) -> CorrectTripRequest {
 /// Sends the request twice.
 async fn correct(rig: &Rig, request: CorrectTripRequest) -> Result<(), Status> {
     let payments = Payments::new(
-        rig.store.clone(),
+        rig.db.clone(),
         Debtor::new("Fleet", "FR14 2004 1010 0505 0001 3M02 606", "").unwrap(),
     );
     let first = payments.correct_trip(Request::new(request.clone())).await?;

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use hexcab_payment::{
-    domain::{ProcessorId, State, StepKind, decide::Command},
+    database::StoreError,
+    intents::domain::{ProcessorId, State, StepKind, decide::Command},
     processor::http::HttpProcessor,
-    store::StoreError,
 };
 use hexcab_testkit::ReservedPort;
 use hexcab_types::{Currency, Money};
@@ -93,13 +93,13 @@ async fn ride_before(rig: &Rig, step: StepKind) -> Ride {
             rig.run_due_steps().await;
             if step == StepKind::Refund {
                 let terms = refund_terms(Some(700), true);
-                rig.store
+                rig.intents
                     .refund(&request_key(), ride.trip, &terms)
                     .await
                     .unwrap();
             } else {
                 let tip = Money::new(200, Currency::Usd);
-                rig.store
+                rig.intents
                     .tip(&request_key(), ride.trip, ride.rider, tip)
                     .await
                     .unwrap();
@@ -130,7 +130,7 @@ async fn a_worker_can_be_killed_at_any_step_without_a_second_payment() {
             let before = rig.published_kinds(&ride).await.len();
             match killed {
                 KillTime::Claimed => {
-                    let claim = rig.store.claim().await.unwrap().expect("the step is due");
+                    let claim = rig.intents.claim().await.unwrap().expect("the step is due");
                     assert_eq!(claim.step.kind(), step, "{context}");
                 }
                 KillTime::Answered => kill_before_storing_the_answer(&rig).await,
@@ -159,10 +159,10 @@ async fn a_worker_with_an_expired_lease_stores_nothing() {
     let rig = Rig::start().await;
     let ride = Ride::new();
     rig.deliver(&ride.requested()).await;
-    let slow = rig.store.claim().await.unwrap().expect("the hold is due");
+    let slow = rig.intents.claim().await.unwrap().expect("the hold is due");
     rig.expire_leases().await;
     let quick = rig
-        .store
+        .intents
         .claim()
         .await
         .unwrap()
@@ -173,26 +173,26 @@ async fn a_worker_with_an_expired_lease_stores_nothing() {
         processor_id: ProcessorId("pi_1".into()),
     };
     assert!(matches!(
-        rig.store.record(&slow, &placed).await,
+        rig.intents.record(&slow, &placed).await,
         Err(StoreError::LeaseLost)
     ));
     let pause = std::time::Duration::ZERO;
     assert!(matches!(
-        rig.store.record_unknown(&slow, "late", pause).await,
+        rig.intents.record_unknown(&slow, "late", pause).await,
         Err(StoreError::LeaseLost)
     ));
     assert!(matches!(
-        rig.store.postpone(&slow, "late", pause).await,
+        rig.intents.postpone(&slow, "late", pause).await,
         Err(StoreError::LeaseLost)
     ));
     assert!(matches!(
-        rig.store.close(&slow).await,
+        rig.intents.close(&slow).await,
         Err(StoreError::LeaseLost)
     ));
-    rig.store.record(&quick, &placed).await.unwrap();
+    rig.intents.record(&quick, &placed).await.unwrap();
     assert!(
         matches!(
-            rig.store.record(&quick, &placed).await,
+            rig.intents.record(&quick, &placed).await,
             Err(StoreError::LeaseLost)
         ),
         "an answer can be stored only once"

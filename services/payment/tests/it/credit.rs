@@ -2,7 +2,11 @@
 
 use futures::future::join_all;
 use hexcab_chassis::{Clock, status};
-use hexcab_payment::{config::Config, grpc::credit::Credit, reservations, store::Store};
+use hexcab_payment::{
+    config::Config,
+    database::Database,
+    on_account::{grpc::Credit, reservations},
+};
 use hexcab_proto::payment::v1::{
     GetCustomerBalanceRequest, GetVoucherUseRequest, QuotedRide, ReleaseCreditRequest,
     ReserveCreditRequest, credit_service_server::CreditService as _,
@@ -37,7 +41,7 @@ fn order(account: OnAccount, ride: &Ride) -> ReserveCreditRequest {
 }
 
 /// Returns the reason of a refusal, or `OK`.
-async fn reserve(store: &Store, request: &ReserveCreditRequest) -> String {
+async fn reserve(store: &Database, request: &ReserveCreditRequest) -> String {
     let credit = Credit::new(store.clone());
     match credit.reserve_credit(Request::new(request.clone())).await {
         Ok(_) => "OK".to_owned(),
@@ -50,7 +54,7 @@ async fn release(rig: &Rig, order: &ReserveCreditRequest) {
         request_id: order.request_id.clone(),
         quotes: order.rides.iter().map(|ride| ride.quote.clone()).collect(),
     };
-    let credit = Credit::new(rig.store.clone());
+    let credit = Credit::new(rig.db.clone());
     credit.release_credit(Request::new(request)).await.unwrap();
 }
 
@@ -60,7 +64,7 @@ pub async fn balance(rig: &Rig, account: OnAccount) -> [i64; 4] {
         customer: account.customer.name(),
         currency_code: "USD".to_owned(),
     };
-    let credit = Credit::new(rig.store.clone());
+    let credit = Credit::new(rig.db.clone());
     let answer = credit.get_customer_balance(Request::new(request)).await;
     let balance = answer.unwrap().into_inner();
     [
@@ -85,7 +89,7 @@ async fn an_order_counts_once_as_reservation_then_as_trip_and_then_with_its_char
         (&third, "CREDIT_LIMIT_REACHED"),
         (&order(OnAccount::new(), &Ride::new()), "OK"),
     ] {
-        assert_eq!(reserve(&rig.store, request).await, expected);
+        assert_eq!(reserve(&rig.db, request).await, expected);
     }
     assert_eq!(balance(&rig, account).await, [0, 0, 4_000, 4_000]);
 
@@ -97,7 +101,7 @@ async fn an_order_counts_once_as_reservation_then_as_trip_and_then_with_its_char
     // The ride gets more expensive than the limit allows, and its order can still be repeated.
     rig.deliver(&account.event(&rides[1].completed(2_600)))
         .await;
-    assert_eq!(reserve(&rig.store, &second).await, "OK");
+    assert_eq!(reserve(&rig.db, &second).await, "OK");
     assert_eq!(balance(&rig, account).await, [0, 2_600, 2_000, 4_600]);
 
     rig.deliver(&account.event(&rides[0].cancelled(0))).await;
@@ -105,7 +109,7 @@ async fn an_order_counts_once_as_reservation_then_as_trip_and_then_with_its_char
         rides: vec![quoted(&rides[2], 1_900)],
         ..third
     };
-    assert_eq!(reserve(&rig.store, &cheaper).await, "OK");
+    assert_eq!(reserve(&rig.db, &cheaper).await, "OK");
 }
 
 #[tokio::test]
@@ -142,7 +146,7 @@ async fn a_series_is_reserved_and_released_whole_and_its_counted_rides_need_no_m
         (first(900), "OK", 4_500),
     ] {
         let count = request.rides.len();
-        assert_eq!(reserve(&rig.store, &request).await, expected, "{count}");
+        assert_eq!(reserve(&rig.db, &request).await, expected, "{count}");
         assert_eq!(balance(&rig, account).await[2], ordered, "{count}");
     }
     release(&rig, &first(899)).await;
@@ -155,13 +159,13 @@ async fn a_reservation_without_a_trip_ends_when_its_only_request_releases_it_or_
     let account = OnAccount::new();
     let ride = Ride::new();
     let first = order(account, &ride);
-    reserve(&rig.store, &first).await;
+    reserve(&rig.db, &first).await;
     release(&rig, &first).await;
     assert_eq!(balance(&rig, account).await, [0; 4]);
 
     let second = order(account, &ride);
     for request in [&first, &second] {
-        assert_eq!(reserve(&rig.store, request).await, "OK");
+        assert_eq!(reserve(&rig.db, request).await, "OK");
     }
     for request in [&first, &second] {
         release(&rig, request).await;
@@ -209,13 +213,13 @@ async fn a_voucher_is_used_by_rides_and_fees_but_not_by_free_cancellations() {
         (limited(&next, 0, 6_499), "VOUCHER_BUDGET_EXCEEDED"),
         (in_euros, "FIELD_INVALID"),
     ] {
-        assert_eq!(reserve(&rig.store, &request).await, expected, "{request:?}");
+        assert_eq!(reserve(&rig.db, &request).await, expected, "{request:?}");
     }
     let request = GetVoucherUseRequest {
         vouchers: vec![VoucherId::from(Uuid::now_v7()).name(), voucher.name()],
         currency_code: "USD".to_owned(),
     };
-    let credit = Credit::new(rig.store.clone());
+    let credit = Credit::new(rig.db.clone());
     let answer = credit.get_voucher_use(Request::new(request)).await;
     let uses = answer.unwrap().into_inner().uses.into_iter();
     let uses: Vec<_> = uses.map(|used| (used.ride_count, used.amount)).collect();
@@ -252,7 +256,7 @@ async fn a_dearer_change_needs_credit_for_its_increase_and_is_no_use_of_the_vouc
         (change(&changed, 500), "OK", 2_500),
         (second_use, "OK", 4_500),
     ] {
-        assert_eq!(reserve(&rig.store, &request).await, expected, "{request:?}");
+        assert_eq!(reserve(&rig.db, &request).await, expected, "{request:?}");
         assert_eq!(balance(&rig, account).await[3], total, "{request:?}");
     }
 }
@@ -271,14 +275,14 @@ async fn an_expired_reservation_is_deleted_and_that_of_a_trip_keeps_the_limit_of
         order(account, &refused),
         after_lowering,
     ] {
-        assert_eq!(reserve(&rig.store, &request).await, "OK");
+        assert_eq!(reserve(&rig.db, &request).await, "OK");
     }
     rig.deliver(&account.event(&booked_ahead(&booked))).await;
     sqlx::query("UPDATE credit_reservations SET expires_at = now() - interval '61 minutes'")
         .execute(rig.pg.pool())
         .await
         .unwrap();
-    assert_eq!(reserve(&rig.store, &order(account, &pending)).await, "OK");
+    assert_eq!(reserve(&rig.db, &order(account, &pending)).await, "OK");
 
     assert_eq!(reservations::delete_expired(&rig.pg).await.unwrap(), 1);
     assert_eq!(balance(&rig, account).await[3], 4_000);
@@ -296,7 +300,7 @@ async fn orders_at_several_replicas_do_not_exceed_the_limit_together() {
     let rig = Rig::start().await;
     let account = OnAccount::new();
     let at_replica = async |request: ReserveCreditRequest| {
-        let store = Store::new(
+        let store = Database::new(
             rig.service.clone(),
             Clock::system(),
             Config::default().rules(),

@@ -1,14 +1,15 @@
 //! Refunds and chargebacks of the payments with which riders paid debts.
 
 use hexcab_payment::{
-    domain::{
-        AnswerState, FinalAnswer, Purpose, RequestRefusal,
-        debt_payment::DebtPayment,
+    cards::domain::debt_payment::DebtPayment,
+    database::RequestError,
+    intents::domain::{
+        AnswerState, FinalAnswer, Purpose,
         dispute::DisputeState,
         refund::{RefundRefusal, RefundTerms},
     },
     processor::{Processor as _, RefundRequest},
-    store::RequestError,
+    refusal::RequestRefusal,
 };
 use hexcab_types::{Currency, Money, Page, RequestKey, RiderId};
 use serde_json::json;
@@ -30,7 +31,7 @@ pub async fn paid_debt(rig: &Rig) -> DebtPayment {
 }
 
 async fn payment_of(rig: &Rig, rider: RiderId) -> DebtPayment {
-    let listed = rig.store.debt_payments(rider, Page::first(10)).await;
+    let listed = rig.cards.debt_payments(rider, Page::first(10)).await;
     let (mut payments, next) = listed.unwrap();
     assert_eq!((payments.len(), next), (1, None));
     payments.remove(0)
@@ -42,7 +43,7 @@ async fn refund(
     key: &RequestKey,
     terms: &RefundTerms,
 ) -> Result<AnswerState, RequestError> {
-    let refund = rig.store.refund_debt_payment(key, payment.id, terms).await;
+    let refund = rig.cards.refund_debt_payment(key, payment.id, terms).await;
     refund.map(|refund| refund.answer)
 }
 
@@ -123,7 +124,7 @@ async fn a_refund_of_a_debt_is_made_once_and_one_that_we_do_not_know_is_a_mismat
     let payment = paid_debt(&rig).await;
     let terms = refund_terms(Some(200), false);
     let started = rig
-        .store
+        .cards
         .refund_debt_payment(&request_key(), payment.id, &terms)
         .await
         .unwrap();
@@ -146,7 +147,7 @@ async fn a_refund_of_a_debt_is_made_once_and_one_that_we_do_not_know_is_a_mismat
     assert_eq!(rig.open_mismatches().await[0].0, "MISSING_HERE");
     let unknown = Uuid::now_v7().into();
     let missing = rig
-        .store
+        .cards
         .refund_debt_payment(&request_key(), unknown, &terms)
         .await;
     assert!(matches!(missing, Err(RequestError::NoDebtPayment)));

@@ -2,10 +2,10 @@
 //! processor.
 
 use hexcab_payment::{
-    checkout::CheckoutError,
-    domain::{State, StepKind},
+    cards::{checkout::CheckoutError, store::checkout::StartedSession},
+    database::{RequestError, StoreError},
+    intents::domain::{State, StepKind},
     processor::Failure,
-    store::{RequestError, StartedSession, StoreError},
 };
 use hexcab_pg::PgError;
 use hexcab_proto::payment::v1::{RestDeclined, payment_event::Event};

@@ -2,10 +2,11 @@
 //! once.
 
 use hexcab_payment::{
-    domain::{RequestRefusal, refund::RefundRefusal},
+    database::{RequestError, StoreError},
+    intents::{domain::refund::RefundRefusal, store::DisputeEffect},
     processor::{Dispute, DisputeStatus, Processor as _},
     reconciler::finding::Kind,
-    store::{DisputeEffect, RequestError, StoreError},
+    refusal::RequestRefusal,
 };
 use serde_json::json;
 
@@ -45,13 +46,13 @@ async fn the_platform_bears_the_loss_of_a_lost_dispute() {
     let ride = rig.completed_ride(2_000).await;
     let dispute = disputed(&rig, &ride).await;
     assert_eq!(
-        rig.store.dispute(&dispute).await.unwrap(),
+        rig.reports.dispute(&dispute).await.unwrap(),
         DisputeEffect::Changed
     );
     assert_eq!(dispute_balances(&rig).await, (0, -2_000, 0));
     let lost = with_status(&dispute, DisputeStatus::Lost);
     assert_eq!(
-        rig.store.dispute(&lost).await.unwrap(),
+        rig.reports.dispute(&lost).await.unwrap(),
         DisputeEffect::Changed
     );
     assert_eq!(dispute_balances(&rig).await, (0, 0, -2_000));
@@ -77,8 +78,8 @@ async fn a_won_dispute_returns_the_money() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
     let dispute = disputed(&rig, &ride).await;
-    rig.store.dispute(&dispute).await.unwrap();
-    rig.store
+    rig.reports.dispute(&dispute).await.unwrap();
+    rig.reports
         .dispute(&with_status(&dispute, DisputeStatus::Won))
         .await
         .unwrap();
@@ -100,7 +101,7 @@ async fn repeated_and_reordered_updates_of_a_dispute_are_posted_once() {
         let ride = rig.completed_ride(2_000).await;
         let dispute = disputed(&rig, &ride).await;
         for status in &updates {
-            rig.store
+            rig.reports
                 .dispute(&with_status(&dispute, *status))
                 .await
                 .unwrap();
@@ -119,7 +120,7 @@ async fn concurrent_updates_of_a_dispute_are_posted_once() {
     let dispute = disputed(&rig, &ride).await;
     let updates = (0..8).map(|_| async {
         loop {
-            match rig.store.dispute(&dispute).await {
+            match rig.reports.dispute(&dispute).await {
                 Err(StoreError::Pg(_) | StoreError::LeaseLost) => {}
                 answer => break answer.unwrap(),
             }
@@ -148,7 +149,7 @@ async fn the_money_follows_each_changed_decision_of_the_bank() {
         (Won, (-2_000, 0, 0)),
     ] {
         let reported = with_status(&dispute, status);
-        rig.store.dispute(&reported).await.unwrap();
+        rig.reports.dispute(&reported).await.unwrap();
         assert_eq!(dispute_balances(&rig).await, expected, "{status:?}");
     }
     let known = rig.intent_with_details(&ride).await.details.disputes;
@@ -179,7 +180,7 @@ async fn operators_know_until_when_they_can_answer_a_dispute() {
         respond_by: None,
         ..dispute
     };
-    rig.store.dispute(&answered).await.unwrap();
+    rig.reports.dispute(&answered).await.unwrap();
     assert_eq!(known().await, None);
     assert_eq!(
         rig.reconciler()
@@ -199,11 +200,13 @@ async fn a_dispute_about_an_unknown_payment_is_ignored() {
     let ride = rig.completed_ride(2_000).await;
     let dispute = disputed(&rig, &ride).await;
     let other = Dispute {
-        payment: Some(hexcab_payment::domain::ProcessorId("pi_other".into())),
+        payment: Some(hexcab_payment::intents::domain::ProcessorId(
+            "pi_other".into(),
+        )),
         ..dispute.clone()
     };
     assert_eq!(
-        rig.store.dispute(&other).await.unwrap(),
+        rig.reports.dispute(&other).await.unwrap(),
         DisputeEffect::NotOurs
     );
     let none = Dispute {
@@ -211,7 +214,7 @@ async fn a_dispute_about_an_unknown_payment_is_ignored() {
         ..dispute
     };
     assert_eq!(
-        rig.store.dispute(&none).await.unwrap(),
+        rig.reports.dispute(&none).await.unwrap(),
         DisputeEffect::NotOurs
     );
     assert_eq!(dispute_balances(&rig).await, (-2_000, 0, 0));
@@ -222,9 +225,9 @@ async fn a_disputed_payment_cannot_be_refunded() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
     let dispute = disputed(&rig, &ride).await;
-    rig.store.dispute(&dispute).await.unwrap();
+    rig.reports.dispute(&dispute).await.unwrap();
     let refund = async || match rig
-        .store
+        .intents
         .refund(&request_key(), ride.trip, &refund_terms(None, false))
         .await
     {
@@ -232,7 +235,7 @@ async fn a_disputed_payment_cannot_be_refunded() {
         other => panic!("{other:?}"),
     };
     assert_eq!(refund().await, RefundRefusal::Disputed);
-    rig.store
+    rig.reports
         .dispute(&with_status(&dispute, DisputeStatus::Lost))
         .await
         .unwrap();

@@ -2,11 +2,12 @@
 
 use hexcab_ledger::TransferPurpose;
 use hexcab_payment::{
-    domain::{
-        RequestRefusal,
-        driver_payment::{DriverPayment, MoreThanOwed},
+    database::RequestError,
+    payouts::{
+        domain::driver_payment::{DriverPayment, MoreThanOwed},
+        store::driver_payments::NewDriverPayment,
     },
-    store::{NewDriverPayment, RequestError},
+    refusal::RequestRefusal,
 };
 use hexcab_types::{Currency, Money, Timestamp};
 use uuid::Uuid;
@@ -43,7 +44,7 @@ async fn a_driver_pays_a_debt_once_and_not_more_than_it() {
     let ride = indebted(&rig).await;
     let key = request_key();
     let pay = |key, minor| {
-        let store = rig.store.clone();
+        let store = rig.payouts.clone();
         let payment = payment(&ride, minor);
         async move { store.record_driver_payment(&key, payment).await }
     };
@@ -57,7 +58,7 @@ async fn a_driver_pays_a_debt_once_and_not_more_than_it() {
 
     let epoch = Timestamp::UNIX_EPOCH;
     let statements = rig
-        .store
+        .payouts
         .statements(ride.driver, epoch, None)
         .await
         .unwrap();
@@ -79,7 +80,7 @@ async fn concurrent_payments_do_not_exceed_the_debt() {
         let key = request_key();
         loop {
             let payment = payment(&ride, 400);
-            match rig.store.record_driver_payment(&key, payment).await {
+            match rig.payouts.record_driver_payment(&key, payment).await {
                 Err(RequestError::Store(_)) => {}
                 answer => break answer,
             }

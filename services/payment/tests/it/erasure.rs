@@ -2,12 +2,15 @@
 
 use hexcab_bus::{Incoming, topic};
 use hexcab_payment::{
-    domain::{
-        payout::AccountRule,
-        payout_account::{AccountInput, Editor, PayoutAccount},
+    app::grpc::Payments,
+    payouts::{
+        domain::{
+            payout::AccountRule,
+            payout_account::{AccountInput, Editor, PayoutAccount},
+        },
+        store::payouts::PayoutRequest,
     },
-    grpc::Payments,
-    store::{IssuedReceipt, PayoutRequest, ReceiptKey},
+    receipts::store::{IssuedReceipt, ReceiptKey},
 };
 use hexcab_proto::{
     identity::v1::{AccountErased, IdentityEvent, identity_event},
@@ -52,8 +55,8 @@ async fn the_cards_of_an_erased_rider_are_removed_and_detached() {
     rig.add_card(ride.rider, VISA).await;
     rig.deliver(&ride.requested()).await;
     rig.deliver(&erased(ride.rider.name())).await;
-    assert_eq!(rig.store.cards(ride.rider).await.unwrap(), []);
-    assert_eq!(rig.store.cards(other.rider).await.unwrap(), others);
+    assert_eq!(rig.cards.cards(ride.rider).await.unwrap(), []);
+    assert_eq!(rig.cards.cards(other.rider).await.unwrap(), others);
 
     // A trip that was open is still paid with the card.
     rig.deliver(&ride.completed(2_000)).await;
@@ -103,7 +106,7 @@ async fn the_customer_of_an_erased_rider_is_deleted_after_the_last_card() {
         .await
         .unwrap();
     assert_eq!(left, 1);
-    let known = rig.store.customer(erased_rider).await.unwrap();
+    let known = rig.cards.customer(erased_rider).await.unwrap();
     assert_eq!(known.as_deref(), Some(""), "nothing leads to the customer");
 }
 
@@ -115,7 +118,7 @@ async fn the_receipts_of_an_erased_rider_lose_their_route_and_nothing_else() {
     issue_all(&rig).await;
     let receipt = async |ride: &Ride| {
         let key = ReceiptKey::Trip(ride.trip);
-        rig.store.receipt(&key).await.unwrap().unwrap()
+        rig.receipts.receipt(&key).await.unwrap().unwrap()
     };
     let before = receipt(&ride).await;
     let of_other = receipt(&other).await;
@@ -141,7 +144,7 @@ async fn the_bank_account_of_an_erased_driver_stays_until_the_open_payout_is_mad
     let account = PayoutAccount::new(input).unwrap();
     let by = Editor::Driver(driver);
     let stored = rig
-        .store
+        .payouts
         .set_payout_account(&request_key(), driver, &account, by)
         .await
         .unwrap();
@@ -151,15 +154,15 @@ async fn the_bank_account_of_an_erased_driver_stays_until_the_open_payout_is_mad
         minimum: None,
         accounts: Some(AccountRule::Any),
     };
-    let batch = rig.store.pay_out(&request_key(), request).await.unwrap();
+    let batch = rig.payouts.pay_out(&request_key(), request).await.unwrap();
     rig.deliver(&erased(driver.name())).await;
-    let kept = rig.store.payout_account(driver).await.unwrap();
+    let kept = rig.payouts.payout_account(driver).await.unwrap();
     assert_eq!(kept, Some(stored));
 
-    let paid = rig.store.confirm(&request_key(), batch.id, &[]).await;
+    let paid = rig.payouts.confirm(&request_key(), batch.id, &[]).await;
     paid.unwrap();
     rig.deliver(&erased(driver.name())).await;
-    assert_eq!(rig.store.payout_account(driver).await.unwrap(), None);
+    assert_eq!(rig.payouts.payout_account(driver).await.unwrap(), None);
     let left: Vec<String> = sqlx::query_scalar("SELECT payout_accounts::text FROM payout_accounts")
         .fetch_all(rig.pg.pool())
         .await
@@ -169,7 +172,7 @@ async fn the_bank_account_of_an_erased_driver_stays_until_the_open_payout_is_mad
     for personal in ["Ann", "DE8937"] {
         assert!(!text.contains(personal), "{text}");
     }
-    let payments = Payments::new(rig.store.clone(), None);
+    let payments = Payments::new(rig.db.clone(), None);
     let request = GetPayoutFileRequest {
         name: batch.id.name(),
         format: 0,
@@ -194,12 +197,12 @@ async fn the_payments_of_a_rider_are_listed_with_their_tips() {
     rig.completed_ride(1_000).await;
     let tip = Money::new(200, Currency::Usd);
     let tip = rig
-        .store
+        .intents
         .tip(&request_key(), ride.trip, ride.rider, tip)
         .await;
     tip.unwrap();
     rig.run_due_steps().await;
-    let payments = Payments::new(rig.store.clone(), None);
+    let payments = Payments::new(rig.db.clone(), None);
     let request = ListIntentsRequest {
         rider: ride.rider.name(),
         ..ListIntentsRequest::default()

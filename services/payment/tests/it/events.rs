@@ -1,7 +1,7 @@
 //! Trip events that are delivered twice, late, out of order, or with invalid content.
 
 use hexcab_bus::{Failure, Incoming};
-use hexcab_payment::domain::State;
+use hexcab_payment::intents::domain::State;
 use hexcab_proto::trip::v1 as trip;
 use uuid::Uuid;
 
@@ -104,7 +104,7 @@ async fn an_invalid_event_prevents_all_that_are_handled_together_with_it() {
     let events = [ride.requested(), Ride::new().completed(-5)];
     let refused = rig.deliver_together(&events).await;
     assert!(matches!(refused, Err(Failure::Poison(_))), "{refused:?}");
-    let stored = rig.store.intent_with_details(ride.trip).await.unwrap();
+    let stored = rig.intents.intent_with_details(ride.trip).await.unwrap();
     assert_eq!(stored, None);
     // The consumer then passes them one by one.
     rig.deliver(&events[0]).await;
@@ -167,7 +167,7 @@ async fn events_without_a_payment_change_nothing() {
     ))
     .await;
     assert_eq!(
-        rig.store.intent_with_details(ride.trip).await.unwrap(),
+        rig.intents.intent_with_details(ride.trip).await.unwrap(),
         None
     );
 }
@@ -204,7 +204,7 @@ async fn invalid_events_are_poison_messages() {
         ));
     }
     assert_eq!(
-        rig.store.intent_with_details(ride.trip).await.unwrap(),
+        rig.intents.intent_with_details(ride.trip).await.unwrap(),
         None,
         "an invalid event changes nothing"
     );

@@ -2,7 +2,7 @@
 
 use hexcab_bus::{Failure, Incoming};
 use hexcab_ledger::{Account, TransferPurpose};
-use hexcab_payment::domain::compensation::GrantedCompensation;
+use hexcab_payment::payouts::domain::compensation::GrantedCompensation;
 use hexcab_proto::trip::v1 as trip;
 use hexcab_types::{Currency, DriverId, EventId, Money, RequestId};
 use uuid::Uuid;
@@ -80,7 +80,7 @@ async fn a_compensation_that_an_operator_grants_is_paid_once() {
         amount: Money::new(400, Currency::Usd),
     };
     for _ in 0..2 {
-        rig.store.grant_compensation(granted).await.unwrap();
+        rig.payouts.grant_compensation(granted).await.unwrap();
     }
     assert_eq!(transfers(&rig, &ride).await, [400]);
     rig.run_due_steps().await;

@@ -1,7 +1,7 @@
 //! Failed captures: the platform still pays the driver, and the rider has a debt. Also fees for
 //! no-shows and prices below the driver's pay.
 
-use hexcab_payment::domain::State;
+use hexcab_payment::intents::domain::State;
 use hexcab_proto::payment::v1::payment_event::Event;
 use serde_json::json;
 

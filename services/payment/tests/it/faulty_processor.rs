@@ -5,7 +5,8 @@ use std::{future::Future, sync::Arc};
 
 use async_trait::async_trait;
 use hexcab_payment::{
-    domain::{ProcessorId, StepKind, card::ChargedCard},
+    cards::domain::card::ChargedCard,
+    intents::domain::{ProcessorId, StepKind},
     processor::{
         Dispute, Failure, Page, Payment, PaymentRequest, Processor, Refund, RefundRequest,
         TimeRange, http::HttpProcessor,

@@ -1,7 +1,7 @@
 //! Results of the processor that arrive while another one is recorded.
 
 use futures::future::join_all;
-use hexcab_payment::domain::State;
+use hexcab_payment::intents::domain::State;
 use hexcab_testkit::eventually;
 
 use crate::rig::{Ride, Rig};

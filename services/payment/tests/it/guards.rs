@@ -22,7 +22,7 @@ mod receipts;
 mod requests;
 mod webhooks;
 
-use hexcab_payment::domain::State;
+use hexcab_payment::intents::domain::State;
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use uuid::Uuid;
 

@@ -4,14 +4,16 @@ use std::collections::BTreeMap;
 
 use hexcab_invoice::Party;
 use hexcab_payment::{
-    checkout::CheckoutError,
-    domain::invoice::{
-        draft::{BilledCustomer, Issuer, Parties},
-        payment::{InvoicePayment, InvoicePaymentMethod},
-        period::{InvoicePeriod, RideSelection},
-        reminder::ReminderSteps,
+    cards::{checkout::CheckoutError, store::checkout::StartedSession},
+    invoices::{
+        domain::{
+            draft::{BilledCustomer, Issuer, Parties},
+            payment::{InvoicePayment, InvoicePaymentMethod},
+            period::{InvoicePeriod, RideSelection},
+            reminder::ReminderSteps,
+        },
+        store::InvoiceKey,
     },
-    store::{StartedSession, invoices::InvoiceKey},
 };
 use hexcab_types::{Currency, Money, OperatorId, id::InvoiceId};
 use serde_json::json;
@@ -31,7 +33,7 @@ pub async fn issue(rig: &Rig, account: OnAccount) -> InvoiceId {
             seller: Party::default(),
             bank_account: None,
             prefix: "SF-INV".to_owned(),
-            time_zone: chrono_tz::UTC,
+            time_zone: hexcab_cities::Tz::UTC,
             language: "en",
         },
         customer: BilledCustomer {
@@ -49,7 +51,7 @@ pub async fn issue(rig: &Rig, account: OnAccount) -> InvoiceId {
     };
     let reminders = ReminderSteps::new(Vec::new()).unwrap();
     let issued = rig
-        .store
+        .invoices
         .issue_due_invoice(&parties, RideSelection::ALL, &reminders);
     issued.await.unwrap().unwrap()
 }
@@ -71,11 +73,11 @@ async fn pay_by_bank(rig: &Rig, invoice: InvoiceId, amount_minor: i64) {
         dispute: None,
         note: String::new(),
         operator: Some(OperatorId::from(Uuid::now_v7())),
-        paid_on: rig.store.now().date_naive(),
-        created_at: rig.store.now(),
+        paid_on: rig.db.now().date_naive(),
+        created_at: rig.db.now(),
     };
     let key = request_key();
-    let recorded = rig.store.record_invoice_payment(&key, &payment);
+    let recorded = rig.invoices.record_invoice_payment(&key, &payment);
     recorded.await.unwrap();
 }
 

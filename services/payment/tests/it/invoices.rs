@@ -12,14 +12,13 @@ use async_trait::async_trait;
 use hexcab_bus::Incoming;
 use hexcab_chassis::{Clock, ManualClock, status};
 use hexcab_payment::{
-    cities,
-    config::Config,
-    grpc::invoices::Invoices,
+    config::{Config, cities},
+    database::Database,
     invoices::{
         InvoiceWorker,
         directory::{Customers, Directory},
+        grpc::Invoices,
     },
-    store::Store,
 };
 use hexcab_pg::PgConfig;
 use hexcab_proto::{
@@ -99,7 +98,7 @@ impl InvoiceRig {
             cities::load(&config.cities, &config.kafka.prefix).unwrap(),
         );
         let reminders = config.invoices.reminder_steps().unwrap();
-        let store = rig.store.clone();
+        let store = rig.db.clone();
         Self {
             api: Invoices::new(store, directory.clone(), reminders, rig.checkout()),
             rig,
@@ -161,7 +160,7 @@ impl InvoiceRig {
     /// The worker of a process that has just started.
     fn worker(&self) -> InvoiceWorker {
         let config = Config::default();
-        let store = Store::new(self.rig.service.clone(), self.clock.clone(), config.rules());
+        let store = Database::new(self.rig.service.clone(), self.clock.clone(), config.rules());
         let reminders = config.invoices.reminder_steps().unwrap();
         InvoiceWorker::new(store, self.directory.clone(), reminders)
     }

@@ -3,7 +3,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use hexcab_payment::domain::{State, StepKind, Unanswered};
+use hexcab_payment::intents::domain::{State, StepKind, Unanswered};
 use hexcab_testkit::eventually;
 use serde_json::json;
 use tokio_util::sync::CancellationToken;

@@ -32,7 +32,7 @@ async fn drive(rig: &Rig, ride: &Ride, charge: i64) {
 }
 
 async fn refund(rig: &Rig, ride: &Ride, minor: i64) {
-    rig.store
+    rig.intents
         .refund(&request_key(), ride.trip, &refund_terms(Some(minor), false))
         .await
         .unwrap();
@@ -41,7 +41,7 @@ async fn refund(rig: &Rig, ride: &Ride, minor: i64) {
 
 async fn tip(rig: &Rig, ride: &Ride, minor: i64) {
     let amount = Money::new(minor, Currency::Usd);
-    rig.store
+    rig.intents
         .tip(&request_key(), ride.trip, ride.rider, amount)
         .await
         .unwrap();

@@ -1,6 +1,5 @@
 //! Tests of the payment service with Postgres, the sandbox processor over HTTP, and a Kafka broker.
 
-#![allow(deprecated, reason = "the tests use the released `Store`")]
 #![allow(clippy::unwrap_used, reason = "this is a test, its helpers included")]
 
 mod app;

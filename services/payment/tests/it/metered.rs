@@ -2,7 +2,7 @@
 //! entered.
 
 use hexcab_bus::Incoming;
-use hexcab_payment::domain::State;
+use hexcab_payment::intents::domain::State;
 use hexcab_proto::trip::v1 as trip;
 use prost::Message as _;
 

@@ -6,10 +6,13 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use hexcab_bus::Incoming;
 use hexcab_payment::{
-    domain::{RequestRefusal, State, refund::RefundRefusal},
-    plates::PlateReader,
-    rider_names::{RiderNameReader, Riders},
-    store::RequestError,
+    database::RequestError,
+    intents::domain::{State, refund::RefundRefusal},
+    on_account::{
+        plates::PlateReader,
+        rider_names::{RiderNameReader, Riders},
+    },
+    refusal::RequestRefusal,
 };
 use hexcab_proto::{
     common::v1::{Billing, BillingField, LatLng},
@@ -173,13 +176,19 @@ async fn the_customer_owes_fares_and_fees_and_the_driver_is_paid_as_for_a_card()
     rig.assert_settled().await;
 
     let terms = refund_terms(None, false);
-    let refund = rig.store.refund(&request_key(), driven.trip, &terms).await;
+    let refund = rig
+        .intents
+        .refund(&request_key(), driven.trip, &terms)
+        .await;
     let on_account = RequestRefusal::Refund(RefundRefusal::OnAccount);
     assert!(matches!(refund, Err(RequestError::Refused(refusal)) if refusal == on_account));
     rig.add_card(driven.rider, crate::cards::VISA).await;
     let key = request_key();
     let amount = Money::new(300, Currency::Usd);
-    let tip = rig.store.tip(&key, driven.trip, driven.rider, amount).await;
+    let tip = rig
+        .intents
+        .tip(&key, driven.trip, driven.rider, amount)
+        .await;
     tip.unwrap();
     rig.run_due_steps().await;
     assert_eq!(rig.balances(&driven).await["driver"], (2_575, 0));
@@ -197,7 +206,7 @@ async fn a_row_keeps_personal_data_only_while_an_invoice_needs_it() {
     let other = account.completed_ride(&rig).await;
     let free = Ride::new();
     rig.deliver(&account.event(&free.cancelled(0))).await;
-    rig.store.erase_rider(erased.rider).await.unwrap();
+    rig.cards.erase_rider(erased.rider).await.unwrap();
     let whole = json!(["Ada Berger", "Clinic", "37.7800, -122.4100", "A", fields]);
     assert_eq!(row(&rig, &other, columns).await, whole);
     assert_eq!(
@@ -222,7 +231,7 @@ async fn a_ride_has_the_plate_of_its_car_until_the_driver_is_erased() {
     let ride = OnAccount::new().completed_ride(&rig).await;
     let rides = Arc::new(KnownRides::with_driver(&ride));
     let reader = PlateReader {
-        store: rig.store.clone(),
+        store: rig.db.clone(),
         rides: rides.clone(),
     };
     rides.unknown.lock().insert(ride.trip);
@@ -230,10 +239,13 @@ async fn a_ride_has_the_plate_of_its_car_until_the_driver_is_erased() {
     rides.unknown.lock().clear();
     reader.read_missing().await.unwrap();
     assert_eq!(row(&rig, &ride, "plate").await, json!(["7ABC123"]));
-    assert_eq!(rig.store.rides_without_plate(1).await.unwrap(), []);
+    assert_eq!(rig.on_account.rides_without_plate(1).await.unwrap(), []);
 
-    rig.store.erase_driver(ride.driver).await.unwrap();
-    rig.store.save_plate(ride.trip, "7ABC123").await.unwrap();
+    rig.payouts.erase_driver(ride.driver).await.unwrap();
+    rig.on_account
+        .save_plate(ride.trip, "7ABC123")
+        .await
+        .unwrap();
     assert_eq!(row(&rig, &ride, "plate").await, json!([""]));
 }
 
@@ -264,15 +276,15 @@ async fn an_invoice_names_the_rider_if_the_order_names_no_passenger() {
         rig.deliver(&event).await;
     }
     let reader = RiderNameReader {
-        store: rig.store.clone(),
+        store: rig.db.clone(),
         riders: Arc::new(KnownRider(known.rider)),
     };
     reader.read_missing().await.unwrap();
-    assert_eq!(rig.store.riders_without_name(1).await.unwrap(), []);
+    assert_eq!(rig.on_account.riders_without_name(1).await.unwrap(), []);
     assert_eq!(row(&rig, &unknown, "rider_name").await, json!([""]));
 
     let invoice = crate::invoice_cards::issue(&rig, account).await;
-    let document = json!(rig.store.invoice_document(invoice).await.unwrap()).to_string();
+    let document = json!(rig.invoices.invoice_document(invoice).await.unwrap()).to_string();
     assert_eq!(document.matches("Ana Silva").count(), 1, "{document}");
     assert_eq!(row(&rig, &known, "rider_name").await, json!([""]));
 }

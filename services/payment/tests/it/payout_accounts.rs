@@ -7,7 +7,7 @@ use std::{
 };
 
 use hexcab_chassis::status;
-use hexcab_payment::{domain::pain001::Debtor, grpc::Payments};
+use hexcab_payment::{app::grpc::Payments, payouts::domain::pain001::Debtor};
 use hexcab_proto::payment::v1::{
     ConfirmPayoutBatchRequest, CreatePayoutBatchRequest, FailedPayout, GetPayoutAccountRequest,
     GetPayoutBatchRequest, GetPayoutFileRequest, GetPayoutFileResponse, LeftOutReason,
@@ -27,7 +27,7 @@ const FRENCH: &str = "FR14 2004 1010 0505 0001 3M02 606";
 /// The payment service of a fleet that pays its drivers by SEPA.
 fn payments(rig: &Rig) -> Payments {
     let debtor = Debtor::new("Fleet", FRENCH, "").unwrap();
-    Payments::new(rig.store.clone(), debtor)
+    Payments::new(rig.db.clone(), debtor)
 }
 
 /// Completes a ride in euros, and returns its driver, who is owed 14.00.
@@ -338,7 +338,7 @@ async fn a_batch_without_accounts_pays_every_driver_and_names_no_account() {
 #[tokio::test]
 async fn sepa_payouts_need_a_debtor_and_euros() {
     let rig = Rig::start().await;
-    let without_debtor = Payments::new(rig.store.clone(), None);
+    let without_debtor = Payments::new(rig.db.clone(), None);
     let refused = create(&without_debtor, batch_for(PayoutAccounts::Sepa)).await;
     let refused = refusal(&refused.unwrap_err());
     assert_eq!(

@@ -4,11 +4,12 @@
 use std::collections::BTreeMap;
 
 use hexcab_payment::{
-    domain::{
-        RequestRefusal,
-        payout::{Batch, LineState, PayoutRefusal},
+    database::RequestError,
+    payouts::{
+        domain::payout::{Batch, LineState, PayoutRefusal},
+        store::payouts::PayoutRequest,
     },
-    store::{PayoutRequest, RequestError},
+    refusal::RequestRefusal,
 };
 use hexcab_proto::payment::v1::{PaymentEvent, payment_event::Event};
 use hexcab_types::{Currency, DriverId, Money, PayoutId, Timestamp};
@@ -57,13 +58,13 @@ async fn a_preview_has_the_lines_of_the_next_batch_and_reserves_nothing() {
         minimum: Some(Money::new(1_000, Currency::Usd)),
         ..ALL_DRIVERS
     };
-    let preview = rig.store.preview_payout(request).await.unwrap();
+    let preview = rig.payouts.preview_payout(request).await.unwrap();
     assert_eq!(amounts(&preview), BTreeMap::from([(paid.driver, 1_400)]));
     assert_eq!(rig.balances(&paid).await["driver"], (1_400, 0));
 
-    let batch = rig.store.pay_out(&request_key(), request).await.unwrap();
+    let batch = rig.payouts.pay_out(&request_key(), request).await.unwrap();
     assert_eq!(batch.lines, preview.lines);
-    let afterwards = rig.store.preview_payout(request).await.unwrap();
+    let afterwards = rig.payouts.preview_payout(request).await.unwrap();
     assert_eq!(afterwards.summary().unwrap().total.minor, 0);
 }
 
@@ -84,7 +85,7 @@ async fn every_driver_who_is_owed_money_is_paid_once() {
         }
     }
     let batch = rig
-        .store
+        .payouts
         .pay_out(&request_key(), ALL_DRIVERS)
         .await
         .unwrap();
@@ -96,14 +97,14 @@ async fn every_driver_who_is_owed_money_is_paid_once() {
         "the amount is reserved"
     );
     assert_eq!(
-        refused(rig.store.pay_out(&request_key(), ALL_DRIVERS).await),
+        refused(rig.payouts.pay_out(&request_key(), ALL_DRIVERS).await),
         PayoutRefusal::NothingToPayOut,
         "a driver is in at most one open batch"
     );
 
     let failed = [(two.driver, "no such account".to_owned())];
     let confirmed = rig
-        .store
+        .payouts
         .confirm(&request_key(), batch.id, &failed)
         .await
         .unwrap();
@@ -129,7 +130,7 @@ async fn every_driver_who_is_owed_money_is_paid_once() {
     rig.assert_settled().await;
 
     let next = rig
-        .store
+        .payouts
         .pay_out(&request_key(), ALL_DRIVERS)
         .await
         .unwrap();
@@ -142,25 +143,28 @@ async fn repeating_a_request_returns_the_same_batch() {
     let ride = ride_with_pay(&rig, 1_400).await;
     let make = request_key();
     let confirm = request_key();
-    let batch = rig.store.pay_out(&make, ALL_DRIVERS).await.unwrap();
-    assert_eq!(rig.store.pay_out(&make, ALL_DRIVERS).await.unwrap(), batch);
-    let confirmed = rig.store.confirm(&confirm, batch.id, &[]).await.unwrap();
+    let batch = rig.payouts.pay_out(&make, ALL_DRIVERS).await.unwrap();
     assert_eq!(
-        rig.store.confirm(&confirm, batch.id, &[]).await.unwrap(),
+        rig.payouts.pay_out(&make, ALL_DRIVERS).await.unwrap(),
+        batch
+    );
+    let confirmed = rig.payouts.confirm(&confirm, batch.id, &[]).await.unwrap();
+    assert_eq!(
+        rig.payouts.confirm(&confirm, batch.id, &[]).await.unwrap(),
         confirmed
     );
     assert_eq!(
-        rig.store.pay_out(&make, ALL_DRIVERS).await.unwrap(),
+        rig.payouts.pay_out(&make, ALL_DRIVERS).await.unwrap(),
         batch,
         "the first request still gets its first answer"
     );
     assert_eq!(
-        refused(rig.store.confirm(&request_key(), batch.id, &[]).await),
+        refused(rig.payouts.confirm(&request_key(), batch.id, &[]).await),
         PayoutRefusal::Closed
     );
     assert!(!rig.balances(&ride).await.contains_key("driver"));
     let none = rig
-        .store
+        .payouts
         .confirm(&request_key(), PayoutId::from(Uuid::now_v7()), &[])
         .await;
     assert!(matches!(none, Err(RequestError::NoPayout)));
@@ -177,7 +181,7 @@ async fn concurrent_payout_requests_pay_each_driver_once() {
     let requests = (0..6).map(|_| async {
         let key = request_key();
         loop {
-            match rig.store.pay_out(&key, ALL_DRIVERS).await {
+            match rig.payouts.pay_out(&key, ALL_DRIVERS).await {
                 Err(RequestError::Store(_)) => {}
                 answer => break answer,
             }
@@ -210,14 +214,14 @@ async fn earnings_after_the_cutoff_are_paid_in_the_next_batch() {
         ..ALL_DRIVERS
     };
     let batch = rig
-        .store
+        .payouts
         .pay_out(&request_key(), as_of(then))
         .await
         .unwrap();
     assert_eq!(amounts(&batch), BTreeMap::from([(ride.driver, 1_400)]));
     let ahead = then + std::time::Duration::from_secs(3_600);
     assert_eq!(
-        refused(rig.store.pay_out(&request_key(), as_of(ahead)).await),
+        refused(rig.payouts.pay_out(&request_key(), as_of(ahead)).await),
         PayoutRefusal::AsOfInFuture
     );
 }
@@ -227,7 +231,7 @@ async fn a_refund_after_the_cutoff_reduces_the_payout() {
     let rig = Rig::start().await;
     let ride = ride_with_pay(&rig, 1_400).await;
     let then = hexcab_chassis::Clock::system().now();
-    rig.store
+    rig.intents
         .refund(&request_key(), ride.trip, &refund_terms(Some(1_000), true))
         .await
         .unwrap();
@@ -236,7 +240,7 @@ async fn a_refund_after_the_cutoff_reduces_the_payout() {
         as_of: Some(then),
         ..ALL_DRIVERS
     };
-    let batch = rig.store.pay_out(&request_key(), request).await.unwrap();
+    let batch = rig.payouts.pay_out(&request_key(), request).await.unwrap();
     assert_eq!(
         amounts(&batch),
         BTreeMap::from([(ride.driver, 700)]),
@@ -255,10 +259,10 @@ async fn drivers_below_the_minimum_are_not_paid_yet() {
         ..ALL_DRIVERS
     };
     let request = minimum(901, Currency::Usd);
-    let batch = rig.store.pay_out(&request_key(), request).await.unwrap();
+    let batch = rig.payouts.pay_out(&request_key(), request).await.unwrap();
     assert_eq!(amounts(&batch), BTreeMap::from([(rich.driver, 1_400)]));
     let euro = rig
-        .store
+        .payouts
         .pay_out(&request_key(), minimum(1, Currency::Eur))
         .await;
     assert_eq!(refused(euro), PayoutRefusal::Minimum);
@@ -267,7 +271,7 @@ async fn drivers_below_the_minimum_are_not_paid_yet() {
         ..ALL_DRIVERS
     };
     assert_eq!(
-        refused(rig.store.pay_out(&request_key(), none).await),
+        refused(rig.payouts.pay_out(&request_key(), none).await),
         PayoutRefusal::NothingToPayOut
     );
 }
@@ -277,7 +281,7 @@ async fn unknown_or_repeated_drivers_are_refused_in_a_confirmation() {
     let rig = Rig::start().await;
     let ride = ride_with_pay(&rig, 1_400).await;
     let batch = rig
-        .store
+        .payouts
         .pay_out(&request_key(), ALL_DRIVERS)
         .await
         .unwrap();
@@ -286,7 +290,7 @@ async fn unknown_or_repeated_drivers_are_refused_in_a_confirmation() {
         vec![failed(Ride::new().driver)],
         vec![failed(ride.driver), failed(ride.driver)],
     ] {
-        let answer = rig.store.confirm(&request_key(), batch.id, &lines).await;
+        let answer = rig.payouts.confirm(&request_key(), batch.id, &lines).await;
         assert_eq!(refused(answer), PayoutRefusal::NoSuchLine);
     }
     assert_eq!(rig.balances(&ride).await["driver"], (1_400, -1_400));
@@ -300,7 +304,7 @@ async fn the_payout_file_never_changes() {
         ride_with_pay(&rig, 900).await,
     ];
     let batch = rig
-        .store
+        .payouts
         .pay_out(&request_key(), ALL_DRIVERS)
         .await
         .unwrap();
@@ -308,11 +312,11 @@ async fn the_payout_file_never_changes() {
     let hash: [u8; 32] = Sha256::digest(file.as_bytes()).into();
     assert_eq!(hash, batch.sha256);
     let failed = [(rides[1].driver, "x".to_owned())];
-    rig.store
+    rig.payouts
         .confirm(&request_key(), batch.id, &failed)
         .await
         .unwrap();
-    let read = rig.store.payout(batch.id).await.unwrap().unwrap();
+    let read = rig.payouts.payout(batch.id).await.unwrap().unwrap();
     assert_eq!(read.file().unwrap(), file);
     assert_eq!(file.lines().count(), 4, "header, two lines, totals");
     let totals: Vec<&str> = file.lines().last().unwrap().split(',').collect();
@@ -324,12 +328,12 @@ async fn events_are_published_when_a_batch_is_created_and_confirmed() {
     let rig = Rig::start().await;
     let ride = ride_with_pay(&rig, 1_400).await;
     let batch = rig
-        .store
+        .payouts
         .pay_out(&request_key(), ALL_DRIVERS)
         .await
         .unwrap();
     let failed = [(ride.driver, "x".to_owned())];
-    rig.store
+    rig.payouts
         .confirm(&request_key(), batch.id, &failed)
         .await
         .unwrap();
@@ -375,12 +379,12 @@ async fn a_batch_can_have_more_drivers_than_a_transfer_group() {
     .await
     .unwrap();
     let batch = rig
-        .store
+        .payouts
         .pay_out(&request_key(), ALL_DRIVERS)
         .await
         .unwrap();
     assert_eq!(batch.lines.len(), 150);
-    rig.store
+    rig.payouts
         .confirm(&request_key(), batch.id, &[])
         .await
         .unwrap();

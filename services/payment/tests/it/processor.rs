@@ -7,7 +7,7 @@ use axum::{Router, body::Bytes, http::HeaderMap, response::IntoResponse as _};
 use hexcab_chassis::{Clock, Secret, Tasks};
 use hexcab_payment::{
     config::{Config, ProcessorConfig},
-    domain::{ProcessorId, Purpose},
+    intents::domain::{ProcessorId, Purpose},
     processor::{
         DisputeStatus, Failure, Payment, PaymentRequest, PaymentStatus, Processor, RefundRequest,
         RefundStatus, TimeRange, http::HttpProcessor, lists,

@@ -9,7 +9,7 @@ use crate::rig::Rig;
 
 fn reader(rig: &Rig, interval: Duration) -> BalanceReader {
     BalanceReader {
-        store: rig.store.clone(),
+        store: rig.db.clone(),
         processor: rig.sandbox.processor(),
         interval,
     }

@@ -33,7 +33,7 @@ async fn a_pruned_payment_can_be_refunded_and_is_never_captured_again() {
         Some("settled_hold_gets_no_step")
     );
 
-    rig.store
+    rig.intents
         .refund(&request_key(), paid.trip, &refund_terms(None, false))
         .await
         .unwrap();

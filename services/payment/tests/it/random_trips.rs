@@ -4,8 +4,7 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use hexcab_payment::{
-    domain::StepKind,
-    store::{PayoutRequest, RequestError},
+    database::RequestError, intents::domain::StepKind, payouts::store::payouts::PayoutRequest,
 };
 use hexcab_testkit::ChaCha8Rng;
 use hexcab_types::{Currency, Money};
@@ -65,13 +64,13 @@ async fn request_refund_or_tip(rig: &Rig, rng: &mut ChaCha8Rng, ride: &Ride) {
     let refused = if rng.random_bool(0.5) {
         let amount = rng.random_bool(0.7).then(|| rng.random_range(1..1_500));
         let request_refund_or_tip = refund_terms(amount, rng.random_bool(0.5));
-        rig.store
+        rig.intents
             .refund(&request_key(), ride.trip, &request_refund_or_tip)
             .await
             .err()
     } else {
         let tip = Money::new(rng.random_range(1..500), Currency::Usd);
-        rig.store
+        rig.intents
             .tip(&request_key(), ride.trip, ride.rider, tip)
             .await
             .err()
@@ -153,11 +152,11 @@ async fn random_trips_leave_correct_balances() {
         accounts: None,
     };
     let batch = rig
-        .store
+        .payouts
         .pay_out(&request_key(), all_drivers)
         .await
         .unwrap();
-    rig.store
+    rig.payouts
         .confirm(&request_key(), batch.id, &[])
         .await
         .unwrap();

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::{Json, Router, extract::RawQuery, http::StatusCode, routing::get};
 use hexcab_payment::{
     config::ProcessorConfig,
-    domain::{State, StepKind},
+    intents::domain::{State, StepKind},
     processor::{Failure, Processor as _, http::HttpProcessor},
 };
 use hexcab_proto::trip::v1 as trip;
@@ -91,7 +91,7 @@ async fn the_hold_of_a_trip_with_a_driver_overtakes_those_that_wait() {
         .unwrap();
     for expected in [assigned.trip, waiting.trip] {
         assert_eq!(
-            rig.store.claim().await.unwrap().unwrap().intent.trip,
+            rig.intents.claim().await.unwrap().unwrap().intent.trip,
             expected
         );
     }
@@ -117,7 +117,7 @@ async fn a_hold_comes_before_older_steps_unless_they_have_waited_for_minutes() {
         (new.trip, StepKind::Hold),
         (recent.trip, StepKind::Capture),
     ] {
-        let claim = rig.store.claim().await.unwrap().unwrap();
+        let claim = rig.intents.claim().await.unwrap().unwrap();
         assert_eq!((claim.intent.trip, claim.step.kind()), expected);
     }
 }

@@ -4,19 +4,19 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use anyhow::bail;
 use async_trait::async_trait;
-use chrono_tz::America::Los_Angeles;
 use futures::future::join_all;
 use hexcab_bus::Prefix;
 use hexcab_chassis::{Clock, status};
+use hexcab_cities::Tz;
 use hexcab_payment::{
-    cities,
-    domain::receipt::{Company, Line, Place, PricedBy, QuotedFare, RideDriver, Route},
-    grpc::receipts::Receipts,
+    config::cities,
     receipts::{
         ReceiptIssuer,
+        domain::{Company, Line, NewReceipt, Place, PricedBy, QuotedFare, RideDriver, Route},
+        grpc::Receipts,
         rides::{Ride as RideFacts, Rides},
+        store::{DueReceipt, ReceiptKey},
     },
-    store::{DueReceipt, NewReceipt, ReceiptKey},
 };
 use hexcab_proto::payment::v1::{
     self as proto, GetReceiptRequest, ListReceiptsRequest, payment_event,
@@ -106,7 +106,7 @@ impl Rides for KnownRides {
 
 fn issuer(rig: &Rig, rides: Arc<KnownRides>) -> ReceiptIssuer {
     let cities = cities::load(&["sf".to_owned()], &Prefix::default()).unwrap();
-    ReceiptIssuer::new(rig.store.clone(), rides, cities)
+    ReceiptIssuer::new(rig.db.clone(), rides, cities)
 }
 
 pub async fn issue_all(rig: &Rig) {
@@ -127,7 +127,7 @@ async fn receipt_of(rig: &Rig, ride: &Ride) -> Option<proto::Receipt> {
         trip: ride.trip.name(),
         ..GetReceiptRequest::default()
     };
-    match Receipts::new(rig.store.clone())
+    match Receipts::new(rig.db.clone())
         .get_receipt(Request::new(request))
         .await
     {
@@ -190,7 +190,7 @@ async fn a_receipt_has_extras_outside_its_tax_and_names_the_passenger_until_the_
     let pickup = receipt.route.unwrap().pickup_place.unwrap();
     assert_eq!(pickup.name, "Hotel Post");
 
-    rig.store.erase_rider(ride.rider).await.unwrap();
+    rig.cards.erase_rider(ride.rider).await.unwrap();
     let erased = receipt_of(&rig, &ride).await.unwrap();
     assert_eq!(lines(&erased), expected);
     let stored: String = sqlx::query_scalar("SELECT to_jsonb(r)::text FROM receipts r")
@@ -209,12 +209,12 @@ async fn a_receipt_names_the_driver_and_the_plate_until_the_driver_is_erased() {
     let ride = cash_ride(&rig).await;
     let rides = KnownRides::with_driver(&ride);
     issuer(&rig, Arc::new(rides)).issue_due().await.unwrap();
-    rig.store.erase_driver(Ride::new().driver).await.unwrap();
+    rig.payouts.erase_driver(Ride::new().driver).await.unwrap();
     let route = receipt_of(&rig, &ride).await.unwrap().route.unwrap();
     assert_eq!(route.driver_first_name, "Tom");
     assert_eq!(route.plate, "7ABC123");
 
-    rig.store.erase_driver(ride.driver).await.unwrap();
+    rig.payouts.erase_driver(ride.driver).await.unwrap();
     let expected = proto::ReceiptRoute {
         driver_first_name: String::new(),
         plate: String::new(),
@@ -241,10 +241,10 @@ async fn a_receipt_is_followed_by_credit_notes_and_a_tip() {
     assert_eq!(receipt.route.as_ref().unwrap().line.len(), 2);
 
     let terms = refund_terms(Some(1_000), false);
-    let refunded = rig.store.refund(&request_key(), ride.trip, &terms).await;
+    let refunded = rig.intents.refund(&request_key(), ride.trip, &terms).await;
     refunded.unwrap();
     let key = request_key();
-    let tip = rig.store.tip(&key, ride.trip, ride.rider, money(300));
+    let tip = rig.intents.tip(&key, ride.trip, ride.rider, money(300));
     tip.await.unwrap();
     rig.run_due_steps().await;
     manual.advance(Duration::from_secs(60));
@@ -265,7 +265,7 @@ async fn a_receipt_is_followed_by_credit_notes_and_a_tip() {
     };
     assert_eq!(unchanged, receipt, "the document itself never changes");
 
-    let service = Receipts::new(rig.store.clone());
+    let service = Receipts::new(rig.db.clone());
     let page_key = note.page_path.strip_prefix("/receipts/").unwrap();
     let request = GetReceiptRequest {
         page_key: page_key.to_owned(),
@@ -442,7 +442,8 @@ async fn a_receipt_waits_for_the_other_services_and_does_not_hold_up_others() {
 async fn a_receipt_of_a_real_installation_waits_for_the_company() {
     let rig = Rig::start().await;
     let ride = cash_ride(&rig).await;
-    let issuer = issuer(&rig, Arc::default()).requiring_company(true);
+    let mut issuer = issuer(&rig, Arc::default());
+    issuer.requires_company = true;
     assert_eq!(issuer.issue_due().await.unwrap(), 1);
     assert_eq!(receipt_of(&rig, &ride).await, None);
 
@@ -451,8 +452,8 @@ async fn a_receipt_of_a_real_installation_waits_for_the_company() {
     let rules = format!("{sf}\n[company]\nname = 'Cabs'\naddress = ['1 Road, Town']");
     std::fs::write(folder.path().join("city.toml"), rules).unwrap();
     let cities = cities::load(&[folder.path().display().to_string()], &Prefix::default()).unwrap();
-    let issuer = ReceiptIssuer::new(rig.store.clone(), Arc::new(KnownRides::default()), cities)
-        .requiring_company(true);
+    let mut issuer = ReceiptIssuer::new(rig.db.clone(), Arc::new(KnownRides::default()), cities);
+    issuer.requires_company = true;
     make_due(&rig).await;
     issuer.issue_due().await.unwrap();
     assert_eq!(numbers(&rig).await, [1]);
@@ -465,7 +466,7 @@ async fn a_receipt_that_cannot_be_read_does_not_stop_others() {
     issue_all(&rig).await;
     let terms = refund_terms(Some(1_000), false);
     let refund = rig
-        .store
+        .intents
         .refund(&request_key(), refunded.trip, &terms)
         .await;
     refund.unwrap();
@@ -495,7 +496,7 @@ async fn numbers_have_no_gaps_whatever_is_rolled_back() {
     let first = cash_ride(&rig).await;
     issue_all(&rig).await;
     let first = rig
-        .store
+        .receipts
         .receipt(&ReceiptKey::Trip(first.trip))
         .await
         .unwrap()
@@ -506,14 +507,14 @@ async fn numbers_have_no_gaps_whatever_is_rolled_back() {
     let new = |due: &DueReceipt| NewReceipt {
         id: due.id,
         prefix: "SF".to_owned(),
-        time_zone: Los_Angeles,
+        time_zone: Tz::named("America/Los_Angeles"),
         document: first.document.clone(),
         route: None,
         page_key: due.id.to_string(),
     };
     let process = async |batch_size: i64| loop {
         let lease = Duration::from_secs(3_600);
-        let due = rig.store.due_receipts(batch_size, lease).await.unwrap();
+        let due = rig.receipts.due_receipts(batch_size, lease).await.unwrap();
         let Some(last) = due.last() else { break };
         let batch: Vec<NewReceipt> = due.iter().map(new).collect();
         let mut failing = batch.clone();
@@ -522,9 +523,9 @@ async fn numbers_have_no_gaps_whatever_is_rolled_back() {
             page_key: first.page_key.clone(),
             ..new(last)
         });
-        let refused = rig.store.issue_receipts(&failing).await;
+        let refused = rig.receipts.issue_receipts(&failing).await;
         assert!(refused.is_err(), "two receipts cannot have the same page");
-        eventually(|| async { rig.store.issue_receipts(&batch).await.ok() }).await;
+        eventually(|| async { rig.receipts.issue_receipts(&batch).await.ok() }).await;
     };
     join_all([1, 2, 3, 5].map(process)).await;
     let expected: Vec<i64> = (1..=RIDES as i64 + 1).collect();

@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use hexcab_payment::{
     config::ReconcilerConfig,
-    domain::{ProcessorId, Purpose, State, StepKind},
+    intents::domain::{ProcessorId, Purpose, State, StepKind},
     processor::{PaymentRequest, Processor as _},
     reconciler::Run,
 };
@@ -65,14 +65,14 @@ impl Rig {
     }
 
     pub async fn refund(&self, ride: &Ride, minor: i64) {
-        let terms = hexcab_payment::domain::refund::RefundTerms {
+        let terms = hexcab_payment::intents::domain::refund::RefundTerms {
             amount: Some(usd(minor)),
             clawback: false,
             earlier: Default::default(),
             reason: "late".into(),
             operator: Uuid::now_v7().into(),
         };
-        self.store
+        self.intents
             .refund(&request(), ride.trip, &terms)
             .await
             .unwrap();
@@ -80,7 +80,7 @@ impl Rig {
 
     pub async fn tip(&self, ride: &Ride, minor: i64) {
         let key = request();
-        self.store
+        self.intents
             .tip(&key, ride.trip, ride.rider, usd(minor))
             .await
             .unwrap();
@@ -397,7 +397,7 @@ async fn an_unknown_payment_is_a_mismatch_after_the_grace_period() {
         .unwrap();
     let with_long_timeouts = hexcab_payment::reconciler::Reconciler::new(
         rig.service.clone(),
-        rig.store.clone(),
+        rig.db.clone(),
         rig.sandbox.processor(),
         &ReconcilerConfig {
             interval_s: 0,

@@ -2,8 +2,9 @@
 //! captured.
 
 use hexcab_payment::{
-    domain::{AnswerState, FinalAnswer, RequestRefusal, State, StepKind, refund::RefundRefusal},
-    store::{RequestError, StoreError},
+    database::{RequestError, StoreError},
+    intents::domain::{AnswerState, FinalAnswer, State, StepKind, refund::RefundRefusal},
+    refusal::RequestRefusal,
 };
 use hexcab_pg::PgError;
 use serde_json::json;
@@ -31,7 +32,7 @@ async fn without_clawback_the_platform_pays_the_refund() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
     let refunds = rig
-        .store
+        .intents
         .refund(&request_key(), ride.trip, &refund_terms(None, false))
         .await
         .unwrap();
@@ -67,7 +68,7 @@ async fn partial_refunds_with_clawback_leave_all_balances_at_zero() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
     for minor in [1, 333, 666, 999, 1] {
-        rig.store
+        rig.intents
             .refund(&request_key(), ride.trip, &refund_terms(Some(minor), true))
             .await
             .unwrap();
@@ -82,7 +83,7 @@ async fn partial_refunds_with_clawback_leave_all_balances_at_zero() {
         [1, 333, 666, 999, 1]
     );
     let again = rig
-        .store
+        .intents
         .refund(&request_key(), ride.trip, &refund_terms(None, true))
         .await;
     assert!(refused(RefundRefusal::NothingTaken)(&again.unwrap_err()));
@@ -95,10 +96,10 @@ async fn repeating_a_refund_request_refunds_once() {
     let ride = rig.completed_ride(2_000).await;
     let key = request_key();
     let terms = refund_terms(Some(500), false);
-    let first = rig.store.refund(&key, ride.trip, &terms).await.unwrap();
+    let first = rig.intents.refund(&key, ride.trip, &terms).await.unwrap();
     rig.run_due_steps().await;
     assert_eq!(
-        rig.store.refund(&key, ride.trip, &terms).await.unwrap(),
+        rig.intents.refund(&key, ride.trip, &terms).await.unwrap(),
         first
     );
     rig.run_due_steps().await;
@@ -108,7 +109,7 @@ async fn repeating_a_refund_request_refunds_once() {
         ..key
     };
     assert!(matches!(
-        rig.store.refund(&other, ride.trip, &terms).await,
+        rig.intents.refund(&other, ride.trip, &terms).await,
         Err(RequestError::Store(StoreError::Pg(
             PgError::RequestIdReused
         )))
@@ -123,11 +124,11 @@ async fn a_refund_before_the_capture_can_be_retried_with_the_same_key() {
     let terms = refund_terms(None, false);
     for event in [ride.requested(), ride.completed(2_000)] {
         rig.deliver(&event).await;
-        let early = rig.store.refund(&key, ride.trip, &terms).await;
+        let early = rig.intents.refund(&key, ride.trip, &terms).await;
         assert!(refused(RefundRefusal::Unsettled)(&early.unwrap_err()));
         rig.run_due_steps().await;
     }
-    let refunds = rig.store.refund(&key, ride.trip, &terms).await.unwrap();
+    let refunds = rig.intents.refund(&key, ride.trip, &terms).await.unwrap();
     assert_eq!(refunds[0].amount.minor, 2_000);
 }
 
@@ -137,14 +138,14 @@ async fn repeating_a_refused_request_is_refused_again() {
     let ride = rig.completed_ride(2_000).await;
     let key = request_key();
     let too_much = refund_terms(Some(2_001), false);
-    let first = rig.store.refund(&key, ride.trip, &too_much).await;
+    let first = rig.intents.refund(&key, ride.trip, &too_much).await;
     assert!(refused(RefundRefusal::MoreThanTaken)(&first.unwrap_err()));
     let all = refund_terms(None, false);
-    rig.store
+    rig.intents
         .refund(&request_key(), ride.trip, &all)
         .await
         .unwrap();
-    let again = rig.store.refund(&key, ride.trip, &too_much).await;
+    let again = rig.intents.refund(&key, ride.trip, &too_much).await;
     assert!(
         refused(RefundRefusal::MoreThanTaken)(&again.unwrap_err()),
         "the first answer is repeated, although nothing is left by then"
@@ -159,7 +160,7 @@ async fn concurrent_refunds_cannot_exceed_the_captured_amount() {
         let key = request_key();
         let terms = refund_terms(Some(1_200), false);
         loop {
-            match rig.store.refund(&key, ride.trip, &terms).await {
+            match rig.intents.refund(&key, ride.trip, &terms).await {
                 Err(RequestError::Store(_)) => {}
                 answer => break answer,
             }
@@ -188,7 +189,7 @@ async fn a_refund_above_the_hold_includes_the_remainder() {
     rig.deliver(&ride.completed_with(2_500, 1_900)).await;
     rig.run_due_steps().await;
     let refunds = rig
-        .store
+        .intents
         .refund(&request_key(), ride.trip, &refund_terms(Some(2_300), false))
         .await
         .unwrap();
@@ -213,7 +214,7 @@ async fn a_refund_declined_by_the_processor_changes_no_balance() {
             json!({"kind": "decline", "on": "refund", "count": 1, "code": "lost_or_stolen_card"}),
         )
         .await;
-    rig.store
+    rig.intents
         .refund(&request_key(), ride.trip, &refund_terms(None, false))
         .await
         .unwrap();
@@ -231,7 +232,7 @@ async fn a_refund_declined_by_the_processor_changes_no_balance() {
         rig.published_kinds(&ride).await,
         ["HoldPlaced", "Captured", "RefundFailed"]
     );
-    rig.store
+    rig.intents
         .refund(&request_key(), ride.trip, &refund_terms(None, false))
         .await
         .unwrap();
@@ -249,7 +250,7 @@ async fn a_refund_with_a_lost_answer_is_made_once() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
     rig.lose_answer(StepKind::Refund);
-    rig.store
+    rig.intents
         .refund(&request_key(), ride.trip, &refund_terms(Some(700), true))
         .await
         .unwrap();
@@ -283,12 +284,12 @@ async fn cash_rides_and_unknown_trips_cannot_be_refunded() {
         rig.deliver(&Ride::in_cash(&event)).await;
     }
     let refusal = rig
-        .store
+        .intents
         .refund(&request_key(), cash.trip, &refund_terms(None, false))
         .await;
     assert!(refused(RefundRefusal::NothingTaken)(&refusal.unwrap_err()));
     assert!(matches!(
-        rig.store
+        rig.intents
             .refund(&request_key(), unknown.trip, &refund_terms(None, false))
             .await,
         Err(RequestError::NoIntent)

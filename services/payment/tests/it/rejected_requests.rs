@@ -1,7 +1,7 @@
 //! Requests that the processor rejects as invalid, or because of the secret key. It can repeat this
 //! answer for the same idempotency key for a day, so the next attempt uses a new one.
 
-use hexcab_payment::domain::{State, StepKind};
+use hexcab_payment::intents::domain::{State, StepKind};
 use serde_json::json;
 
 use crate::{
@@ -87,7 +87,7 @@ async fn nothing_is_refused_because_of_the_secret_key_or_an_outage_outside_of_st
             .await;
         let key = request_key();
         let terms = refund_terms(None, false);
-        rig.store.refund(&key, ride.trip, &terms).await.unwrap();
+        rig.intents.refund(&key, ride.trip, &terms).await.unwrap();
         let is_refunded = |state: &State| {
             let taken = state.taken();
             taken.is_some_and(|taken| taken.refunded.minor == 2_300)
@@ -105,7 +105,7 @@ async fn a_removed_card_counts_as_detached_only_when_the_processor_has_detached_
     let ride = Ride::new();
     let card = rig.add_card(ride.rider, VISA).await.remove(0);
     let key = request_key();
-    rig.store
+    rig.cards
         .remove_card(&key, ride.rider, card.id)
         .await
         .unwrap();

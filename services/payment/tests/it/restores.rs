@@ -6,12 +6,11 @@ use std::sync::Arc;
 use hexcab_bus::Handler as _;
 use hexcab_chassis::Clock;
 use hexcab_payment::{
-    app,
-    config::{Config, ReconcilerConfig},
-    consumer::TripListener,
-    domain::State,
-    store::{Store, invoices::InvoiceKey},
-    worker::Worker,
+    app::{self, consumer::TripListener},
+    config::{Config, ReconcilerConfig, cities::Cities},
+    database::Database,
+    intents::{domain::State, worker::Worker},
+    invoices::store::InvoiceKey,
 };
 use hexcab_pg::Pg;
 use hexcab_testkit::TestDb;
@@ -25,8 +24,8 @@ use crate::{
 /// What the backup has: the fares of these rides are on hold.
 async fn back_up(pg: Pg, sandbox: &Sandbox, rides: &[Ride]) {
     app::migrate(&pg).await.unwrap();
-    let store = Store::new(pg, Clock::system(), Config::default().rules());
-    let listener = TripListener::new(store.clone(), Arc::default());
+    let store = Database::new(pg, Clock::system(), Config::default().rules());
+    let listener = TripListener::new(store.clone(), Arc::default(), Cities::default());
     for ride in rides {
         listener.handle(&ride.requested()).await.unwrap();
     }
@@ -110,7 +109,7 @@ async fn numbers_of_lost_invoices_are_not_used_again() {
     let next_number = async || {
         account.completed_ride(&rig).await;
         let key = InvoiceKey::Id(issue(&rig, account).await);
-        rig.store.invoice(&key).await.unwrap().unwrap().number
+        rig.invoices.invoice(&key).await.unwrap().unwrap().number
     };
     assert_eq!(next_number().await, "SF-INV-2026-000001");
     sqlx::query("INSERT INTO restores VALUES ('2026-12-22T04:15Z', '2026-12-22T03:15Z')")

@@ -1,8 +1,8 @@
 //! Refunds that succeed, and that the rider's bank returns days later.
 
 use hexcab_payment::{
-    domain::{AnswerState, FinalAnswer, Purpose, refund::EarlierRefunds},
-    grpc::receipts::Receipts,
+    intents::domain::{AnswerState, FinalAnswer, Purpose, refund::EarlierRefunds},
+    receipts::grpc::Receipts,
 };
 use hexcab_proto::payment::v1::{
     GetReceiptRequest, Receipt, ReceiptKind, receipt_service_server::ReceiptService as _,
@@ -30,7 +30,7 @@ async fn return_newest_refund(rig: &Rig) {
 
 async fn refund(rig: &Rig, ride: &Ride) {
     let terms = refund_terms(Some(500), true);
-    let refunded = rig.store.refund(&request_key(), ride.trip, &terms).await;
+    let refunded = rig.intents.refund(&request_key(), ride.trip, &terms).await;
     refunded.unwrap();
     rig.run_due_steps().await;
 }
@@ -38,7 +38,7 @@ async fn refund(rig: &Rig, ride: &Ride) {
 /// Returns the receipt of a ride, followed by its credit and debit notes.
 async fn documents(rig: &Rig, ride: &Ride) -> Vec<Receipt> {
     issue_all(rig).await;
-    let service = Receipts::new(rig.store.clone());
+    let service = Receipts::new(rig.db.clone());
     let get = |name: &str, trip: &str| {
         let request = GetReceiptRequest {
             name: name.to_owned(),
@@ -127,7 +127,7 @@ async fn a_returned_refund_of_a_debt_is_reversed() {
     let before = rig.all_balances().await;
     let terms = refund_terms(Some(200), false);
     let started = rig
-        .store
+        .cards
         .refund_debt_payment(&request_key(), payment.id, &terms)
         .await;
     started.unwrap();
@@ -140,7 +140,7 @@ async fn a_returned_refund_of_a_debt_is_reversed() {
     let open = rig.open_mismatches().await;
     assert_eq!(open, [("REFUND_RETURNED".to_owned(), subject, 1)]);
     let listed = rig
-        .store
+        .cards
         .debt_payments(payment.payer.rider().unwrap(), Page::first(10))
         .await;
     let payment = listed.unwrap().0.remove(0);

@@ -3,8 +3,10 @@
 use hexcab_chassis::{Clock, Tasks};
 use hexcab_payment::{
     config::{Config, PeersConfig},
-    domain::receipt::Company,
-    receipts::rides::{RideServices, Rides as _},
+    receipts::{
+        domain::Company,
+        rides::{RideServices, Rides as _},
+    },
 };
 use hexcab_proto::{
     common::v1::LatLng,

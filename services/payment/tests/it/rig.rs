@@ -6,15 +6,23 @@ use std::{collections::BTreeMap, ops::Deref, sync::Arc, time::Duration};
 use hexcab_bus::{Failure, Handler as _, Incoming, topic};
 use hexcab_chassis::Clock;
 use hexcab_payment::{
-    app,
-    checkout::Checkout,
-    config::{Config, ProcessorConfig, ReconcilerConfig},
-    consumer::TripListener,
-    domain::{Intent, State, StepKind, card::Card, refund::RefundTerms},
+    app::{self, consumer::TripListener},
+    books::store::BookStore,
+    cards::{checkout::Checkout, domain::card::Card, store::CardStore},
+    commissions::store::CommissionStore,
+    config::{Config, ProcessorConfig, ReconcilerConfig, cities::Cities},
+    database::{Database, Rules},
+    intents::{
+        domain::{Intent, State, StepKind, refund::RefundTerms},
+        store::{IntentStore, IntentWithDetails, ProcessorReports},
+        worker::Worker,
+    },
+    invoices::store::InvoiceStore,
+    on_account::store::OnAccountStore,
+    payouts::store::PayoutStore,
     processor::{Processor, http::HttpProcessor},
+    receipts::store::ReceiptStore,
     reconciler::Reconciler,
-    store::{IntentWithDetails, Rules, Store},
-    worker::Worker,
 };
 use hexcab_pg::Pg;
 use hexcab_proto::{common::v1::Money, convert, payment::v1::PaymentEvent, trip::v1 as trip};
@@ -318,12 +326,21 @@ pub struct Rig {
     /// A connection as the owner of the tables.
     pub pg: Pg,
     pub service: Pg,
-    pub store: Store,
+    pub db: Database,
+    pub books: BookStore,
+    pub cards: CardStore,
+    pub commissions: CommissionStore,
+    pub intents: IntentStore,
+    pub invoices: InvoiceStore,
+    pub on_account: OnAccountStore,
+    pub payouts: PayoutStore,
+    pub receipts: ReceiptStore,
+    pub reports: ProcessorReports,
     pub sandbox: Sandbox,
     /// Requests and answers that are lost between the workers and the sandbox.
     pub losses: Arc<LostMessages>,
     listener: TripListener,
-    _db: TestDb,
+    _test_db: TestDb,
 }
 
 impl Rig {
@@ -340,33 +357,48 @@ impl Rig {
         Self::with_database(migrated_database().await, sandbox, clock).await
     }
 
-    pub async fn with_database(db: TestDb, sandbox: Sandbox, clock: Clock) -> Self {
+    pub async fn with_database(test_db: TestDb, sandbox: Sandbox, clock: Clock) -> Self {
         let rules = Rules {
             lease: LEASE,
             incremental_authorization: true,
             ..Config::default().rules()
         };
-        let pg = Pg::connect(&with_long_timeouts(&db), "test").await.unwrap();
-        let service = Pg::connect_as(&with_long_timeouts(&db), "payment", hexcab_ledger::ROLE)
+        let pg = Pg::connect(&with_long_timeouts(&test_db), "test")
             .await
             .unwrap();
-        let store = Store::new(service.clone(), clock, rules);
-        let listener = TripListener::new(store.clone(), Arc::default());
+        let service = Pg::connect_as(
+            &with_long_timeouts(&test_db),
+            "payment",
+            hexcab_ledger::ROLE,
+        )
+        .await
+        .unwrap();
+        let db = Database::new(service.clone(), clock, rules);
+        let listener = TripListener::new(db.clone(), Arc::default(), Cities::default());
         Self {
             pg,
             service,
-            store,
+            books: BookStore::new(db.clone()),
+            cards: CardStore::new(db.clone()),
+            commissions: CommissionStore::new(db.clone()),
+            intents: IntentStore::new(db.clone()),
+            invoices: InvoiceStore::new(db.clone()),
+            on_account: OnAccountStore::new(db.clone()),
+            payouts: PayoutStore::new(db.clone()),
+            receipts: ReceiptStore::new(db.clone()),
+            reports: ProcessorReports::new(db.clone()),
+            db,
             sandbox,
             losses: Arc::default(),
             listener,
-            _db: db,
+            _test_db: test_db,
         }
     }
 
     /// Handles the next events with other settings.
     pub fn use_config(&mut self, config: &Config) {
-        let store = Store::new(self.service.clone(), Clock::system(), config.rules());
-        self.listener = TripListener::new(store, Arc::default());
+        let store = Database::new(self.service.clone(), Clock::system(), config.rules());
+        self.listener = TripListener::new(store, Arc::default(), Cities::default());
     }
 
     pub fn worker(&self) -> Worker {
@@ -383,7 +415,7 @@ impl Rig {
 
     pub fn worker_with(&self, processor: Arc<dyn Processor>) -> Worker {
         let wake = Arc::new(Notify::new());
-        Worker::new(self.store.clone(), processor, wake)
+        Worker::new(self.db.clone(), processor, wake)
     }
 
     /// Creates a reconciler that runs only when a test calls it, and reports differences
@@ -403,7 +435,7 @@ impl Rig {
             ..config
         };
         let pg = self.service.clone();
-        let store = self.store.clone();
+        let store = self.db.clone();
         Reconciler::new(pg, store, processor, &config, Clock::system())
     }
 
@@ -507,7 +539,7 @@ impl Rig {
 
     /// Returns (posted, pending) for each account.
     pub async fn all_balances(&self) -> BTreeMap<String, (i64, i64)> {
-        let balances = self.store.trial_balance().await.unwrap();
+        let balances = self.books.trial_balance().await.unwrap();
         let entry = |balance: &hexcab_ledger::Balance| {
             let pending = balance.totals.credits_pending - balance.totals.debits_pending;
             (balance.account.to_string(), (balance.net().minor, pending))
@@ -599,7 +631,7 @@ pub fn refund_terms(amount: Option<i64>, clawback: bool) -> RefundTerms {
 impl Rig {
     /// Cards and debts of riders.
     pub fn checkout(&self) -> Checkout {
-        Checkout::new(self.store.clone(), self.sandbox.processor())
+        Checkout::new(self.db.clone(), self.sandbox.processor())
     }
 
     /// The rider enters a card on the processor's page. Returns their cards.
@@ -612,7 +644,7 @@ impl Rig {
         // `Checkout::cards` reads the page, too, but gives up after 3 s of real time.
         let (_, session) = page.rsplit_once('/').unwrap();
         checkout.refresh(session).await.unwrap();
-        self.store.cards(rider).await.unwrap()
+        self.cards.cards(rider).await.unwrap()
     }
 
     /// Completes a ride at this price. It is paid by card and captured.
@@ -626,11 +658,12 @@ impl Rig {
 
     /// Returns the payment intent of a trip with its charges, refunds and disputes.
     pub async fn intent_with_details(&self, ride: &Ride) -> IntentWithDetails {
-        self.store
+        self.intents
             .intent_with_details(ride.trip)
             .await
             .unwrap()
             .unwrap()
+            .0
     }
 
     /// Checks that no step is left, that the ledger violates no rule, and that all balances add up

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use hexcab_payment::domain::State;
+use hexcab_payment::intents::domain::State;
 use hexcab_types::{Currency, Money};
 
 use crate::rig::{Ride, Rig, request_key};
@@ -65,7 +65,7 @@ async fn a_tip_below_the_minimum_is_refused() {
     let ride = rig.completed_ride(2_000).await;
     let tip = async |minor| {
         let amount = Money::new(minor, Currency::Usd);
-        rig.store
+        rig.intents
             .tip(&request_key(), ride.trip, ride.rider, amount)
             .await
     };

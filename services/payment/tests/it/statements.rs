@@ -1,7 +1,7 @@
 //! Driver statements.
 
 use hexcab_ledger::TransferPurpose;
-use hexcab_payment::store::{PayoutRequest, StatementSubject};
+use hexcab_payment::payouts::store::{payouts::PayoutRequest, statements::StatementSubject};
 use hexcab_types::{Currency, Money, Timestamp};
 
 use crate::rig::{Ride, Rig, refund_terms, request_key};
@@ -11,11 +11,11 @@ async fn a_statement_lists_every_transfer_with_its_balance_and_subject() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
     let tip = Money::new(200, Currency::Usd);
-    rig.store
+    rig.intents
         .tip(&request_key(), ride.trip, ride.rider, tip)
         .await
         .unwrap();
-    rig.store
+    rig.intents
         .refund(&request_key(), ride.trip, &refund_terms(Some(1_000), true))
         .await
         .unwrap();
@@ -33,14 +33,14 @@ async fn a_statement_lists_every_transfer_with_its_balance_and_subject() {
         minimum: None,
         accounts: None,
     };
-    let batch = rig.store.pay_out(&request_key(), request).await.unwrap();
-    rig.store
+    let batch = rig.payouts.pay_out(&request_key(), request).await.unwrap();
+    rig.payouts
         .confirm(&request_key(), batch.id, &[])
         .await
         .unwrap();
 
     let all = rig
-        .store
+        .payouts
         .statements(ride.driver, Timestamp::UNIX_EPOCH, None)
         .await
         .unwrap();
@@ -78,7 +78,7 @@ async fn a_statement_lists_every_transfer_with_its_balance_and_subject() {
     let middle = lines[2].at;
     let end = lines[4].at;
     let part = rig
-        .store
+        .payouts
         .statements(ride.driver, middle, Some(end))
         .await
         .unwrap();
@@ -96,7 +96,7 @@ async fn a_driver_without_rides_has_no_statement() {
     let rig = Rig::start().await;
     let unknown = Ride::new().driver;
     let none = rig
-        .store
+        .payouts
         .statements(unknown, Timestamp::UNIX_EPOCH, None)
         .await
         .unwrap();
@@ -121,7 +121,7 @@ async fn a_long_statement_is_complete_up_to_the_limit() {
     };
     let read = async || {
         let mut all = rig
-            .store
+            .payouts
             .statements(ride.driver, Timestamp::UNIX_EPOCH, None)
             .await
             .unwrap();

@@ -11,8 +11,9 @@ use std::{
 
 use hexcab_chassis::{Clock, Secret};
 use hexcab_payment::{
+    cards::domain::card::ChargedCard,
     config::ProcessorConfig,
-    domain::{ProcessorId, Purpose, card::ChargedCard},
+    intents::domain::{ProcessorId, Purpose},
     processor::{
         Failure, PaymentRequest, Processor as _, RefundRequest, TimeRange,
         checkout::SessionRequest, http::HttpProcessor,

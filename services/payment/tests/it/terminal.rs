@@ -1,7 +1,7 @@
 //! Rides that are paid by card in the car: the provider of the terminal owes the money to the
 //! house, and the house owes the driver their share.
 
-use hexcab_payment::domain::{Method, State};
+use hexcab_payment::intents::domain::{Method, State};
 use hexcab_proto::trip::v1::PaymentMethod::{Cash, Terminal};
 use hexcab_types::{Currency, Money};
 
@@ -66,16 +66,19 @@ async fn fees_tips_and_refunds_of_a_ride_at_the_terminal_are_as_with_cash() {
     }
     assert_eq!(rig.intent(&free).await.state, State::Voided { hold: None });
     let usd = |minor| Money::new(minor, Currency::Usd);
-    assert_eq!(rig.store.debts(missed.rider).await.unwrap(), [usd(500)]);
+    assert_eq!(rig.cards.debts(missed.rider).await.unwrap(), [usd(500)]);
 
     let terms = refund_terms(Some(500), false);
-    let refund = rig.store.refund(&request_key(), driven.trip, &terms).await;
+    let refund = rig
+        .intents
+        .refund(&request_key(), driven.trip, &terms)
+        .await;
     let refusal = format!("{:?}", refund.unwrap_err());
     assert!(refusal.contains("NothingTaken"), "{refusal}");
 
     rig.add_card(driven.rider, crate::cards::VISA).await;
     let key = request_key();
-    let tip = rig.store.tip(&key, driven.trip, driven.rider, usd(300));
+    let tip = rig.intents.tip(&key, driven.trip, driven.rider, usd(300));
     tip.await.unwrap();
     rig.run_due_steps().await;
     let balances = rig.balances(&driven).await;

@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use hexcab_chassis::status;
 use hexcab_payment::{
-    domain::{AnswerState, FinalAnswer, RequestRefusal, State, StepKind, tip::TipRefusal},
-    store::RequestError,
+    database::RequestError,
+    intents::domain::{AnswerState, FinalAnswer, State, StepKind, tip::TipRefusal},
+    refusal::RequestRefusal,
 };
 use hexcab_types::{Currency, Money};
 use serde_json::json;
@@ -19,7 +20,9 @@ use crate::{
 
 const TIP: Money = Money::new(200, Currency::Usd);
 
-fn refused(answer: Result<hexcab_payment::domain::AdditionalCharge, RequestError>) -> TipRefusal {
+fn refused(
+    answer: Result<hexcab_payment::intents::domain::AdditionalCharge, RequestError>,
+) -> TipRefusal {
     match answer {
         Err(RequestError::Refused(RequestRefusal::Tip(refusal))) => refusal,
         other => panic!("{other:?}"),
@@ -31,7 +34,7 @@ async fn a_tip_is_a_separate_charge_for_the_driver() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
     let tip = rig
-        .store
+        .intents
         .tip(&request_key(), ride.trip, ride.rider, TIP)
         .await
         .unwrap();
@@ -73,11 +76,11 @@ async fn a_cash_ride_can_be_tipped_only_with_a_card() {
         rig.deliver(&Ride::in_cash(&event)).await;
     }
     let key = request_key();
-    let without_card = rig.store.tip(&key, ride.trip, ride.rider, TIP).await;
+    let without_card = rig.intents.tip(&key, ride.trip, ride.rider, TIP).await;
     assert_eq!(refused(without_card), TipRefusal::NoCard);
     assert_eq!(rig.balances(&ride).await["driver"], (-600, 0));
     rig.add_card(ride.rider, VISA).await;
-    rig.store
+    rig.intents
         .tip(&key, ride.trip, ride.rider, TIP)
         .await
         .unwrap();
@@ -95,12 +98,12 @@ async fn a_rider_who_has_removed_their_only_card_cannot_tip() {
     rig.deliver(&ride.requested()).await;
     rig.deliver(&ride.completed(2_000)).await;
     rig.run_due_steps().await;
-    rig.store
+    rig.cards
         .remove_card(&request_key(), ride.rider, card.id)
         .await
         .unwrap();
     let tip = rig
-        .store
+        .intents
         .tip(&request_key(), ride.trip, ride.rider, TIP)
         .await;
     assert_eq!(refused(tip), TipRefusal::NoCard);
@@ -111,7 +114,7 @@ async fn an_early_tip_can_be_retried_with_the_same_key() {
     let rig = Rig::start().await;
     let ride = Ride::new();
     let key = request_key();
-    let tip = async || rig.store.tip(&key, ride.trip, ride.rider, TIP).await;
+    let tip = async || rig.intents.tip(&key, ride.trip, ride.rider, TIP).await;
     let assert_retryable = async |code: Code, reason: &str| {
         let error = Status::from(tip().await.unwrap_err());
         assert_eq!(error.code(), code);
@@ -135,13 +138,13 @@ async fn repeated_and_concurrent_requests_charge_one_tip() {
     let ride = rig.completed_ride(2_000).await;
     let key = request_key();
     let first = rig
-        .store
+        .intents
         .tip(&key, ride.trip, ride.rider, TIP)
         .await
         .unwrap();
     rig.run_due_steps().await;
     let again = rig
-        .store
+        .intents
         .tip(&key, ride.trip, ride.rider, TIP)
         .await
         .unwrap();
@@ -151,7 +154,7 @@ async fn repeated_and_concurrent_requests_charge_one_tip() {
     let requests = (0..8).map(|_| async {
         let key = crate::rig::request_key();
         loop {
-            match rig.store.tip(&key, other.trip, other.rider, TIP).await {
+            match rig.intents.tip(&key, other.trip, other.rider, TIP).await {
                 Err(RequestError::Store(_)) => {}
                 answer => break answer,
             }
@@ -178,14 +181,14 @@ async fn a_declined_tip_causes_no_debt_and_can_be_repeated() {
         .await;
     let refused_key = request_key();
     let refused_tip = rig
-        .store
+        .intents
         .tip(&refused_key, ride.trip, ride.rider, TIP)
         .await
         .unwrap();
     rig.run_due_steps().await;
     assert_eq!(rig.balances(&ride).await, before);
     let again = rig
-        .store
+        .intents
         .tip(&refused_key, ride.trip, ride.rider, TIP)
         .await
         .unwrap();
@@ -195,7 +198,7 @@ async fn a_declined_tip_causes_no_debt_and_can_be_repeated() {
     );
     rig.run_due_steps().await;
     assert_eq!(rig.balances(&ride).await, before);
-    rig.store
+    rig.intents
         .tip(&request_key(), ride.trip, ride.rider, TIP)
         .await
         .unwrap();
@@ -213,7 +216,7 @@ async fn a_tip_with_a_lost_answer_is_charged_once() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
     rig.lose_answer(StepKind::Charge);
-    rig.store
+    rig.intents
         .tip(&request_key(), ride.trip, ride.rider, TIP)
         .await
         .unwrap();
@@ -247,7 +250,7 @@ async fn invalid_tips_are_refused() {
     let tip = async |ride: &Ride, rider, minor| {
         let amount = Money::new(minor, Currency::Usd);
         refused(
-            rig.store
+            rig.intents
                 .tip(&request_key(), ride.trip, rider, amount)
                 .await,
         )
@@ -269,7 +272,7 @@ async fn invalid_tips_are_refused() {
     .await
     .unwrap();
     let too_late = rig
-        .store
+        .intents
         .tip(&crate::rig::request_key(), ride.trip, ride.rider, TIP)
         .await;
     assert_eq!(refused(too_late), TipRefusal::TooLate);
@@ -283,7 +286,7 @@ async fn unconfirmed(rig: &Rig) -> (Ride, String) {
         rig.deliver(&Ride::in_cash(&event)).await;
     }
     let key = request_key();
-    let tip = rig.store.tip(&key, ride.trip, ride.rider, TIP).await;
+    let tip = rig.intents.tip(&key, ride.trip, ride.rider, TIP).await;
     tip.unwrap();
     rig.run_due_steps().await;
     let details = rig.intent_with_details(&ride).await.details;
@@ -321,6 +324,6 @@ async fn a_tip_that_is_not_confirmed_in_time_is_refused_and_can_be_repeated() {
     assert_eq!(details.additional_charges[0].answer, refused);
     assert_eq!(submit(&page, &[("answer", "yes")]).await.status, 410);
     let key = request_key();
-    let again = rig.store.tip(&key, ride.trip, ride.rider, TIP).await;
+    let again = rig.intents.tip(&key, ride.trip, ride.rider, TIP).await;
     again.unwrap();
 }

@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use hexcab_chassis::Clock;
 use hexcab_payment::{
     config::{Config, ProcessorConfig},
-    domain::{Method, State, StepKind, Unanswered},
+    intents::domain::{Method, State, StepKind, Unanswered},
     processor::http::HttpProcessor,
 };
 use hexcab_proto::payment::v1::payment_event::Event;

@@ -6,7 +6,7 @@ use std::{net::SocketAddr, sync::Arc, time::Duration};
 use hexcab_chassis::{Clock, Secret, Tasks};
 use hexcab_payment::{
     config::WebhookConfig,
-    domain::{State, StepKind},
+    intents::domain::{State, StepKind},
     webhook::{WebhookInbox, WebhookServer, WebhookWorker},
 };
 use hexcab_stripe::webhook::signature_header;
@@ -47,7 +47,7 @@ impl WebhookFixture {
         let work = Arc::new(Notify::new());
         let worker = WebhookWorker::new(
             inbox,
-            rig.store.clone(),
+            rig.db.clone(),
             processor,
             rig.reconciler(),
             rig.checkout(),
@@ -280,12 +280,12 @@ async fn repeated_and_late_webhooks_about_a_page_add_one_card() {
     // This one comes too early: the rider has not entered a card yet.
     assert_eq!(webhooks.signed(completed("evt_1")).await, StatusCode::OK);
     webhooks.process_all().await;
-    assert_eq!(rig.store.cards(rider).await.unwrap(), []);
+    assert_eq!(rig.cards.cards(rider).await.unwrap(), []);
     submit(&page, &[("card", VISA)]).await;
     for number in ["evt_2", "evt_3"] {
         assert_eq!(webhooks.signed(completed(number)).await, StatusCode::OK);
         webhooks.process_all().await;
-        assert_eq!(rig.store.cards(rider).await.unwrap().len(), 1);
+        assert_eq!(rig.cards.cards(rider).await.unwrap().len(), 1);
     }
     let outcomes: Vec<_> = stored_webhooks(&rig)
         .await
@@ -381,7 +381,7 @@ async fn a_replaced_card_shows_its_new_number_and_expiry_date() {
         assert_eq!(fixture.signed(replaced).await, StatusCode::OK);
     }
     fixture.process_all().await;
-    let known = rig.store.cards(ride.rider).await.unwrap().remove(0);
+    let known = rig.cards.cards(ride.rider).await.unwrap().remove(0);
     assert_eq!((&*known.last4, known.expiry_year), ("4444", 2099));
     let outcomes = stored_webhooks(&rig).await;
     let outcomes: Vec<_> = outcomes

@@ -4,6 +4,15 @@ use super::*;
 
 const IBAN: &str = "DE02120300000000202051";
 
+fn read_payments(file: &[u8]) -> Result<Vec<Entry>, ReadError> {
+    let bookings = read(file, &mut Vec::new())?;
+    Ok(bookings
+        .iter()
+        .flat_map(bank::Booking::payments)
+        .cloned()
+        .collect())
+}
+
 fn statement(entries: &str) -> String {
     format!(
         "<?xml version=\"1.0\"?><Document xmlns=\"urn:iso:std:iso:20022:tech:xsd:camt.053.001.08\">\
@@ -28,7 +37,7 @@ fn transaction(amount: &str, text: &str) -> String {
 }
 
 fn entries(entries: &str) -> Vec<Entry> {
-    read(statement(entries).as_bytes()).unwrap()
+    read_payments(statement(entries).as_bytes()).unwrap()
 }
 
 fn keys(content: &str) -> Vec<String> {
@@ -51,7 +60,7 @@ fn a_transfer_is_read_with_its_payer_and_text() {
     let latin_1: Vec<u8> = file.chars().map(|c| u8::try_from(c).unwrap()).collect();
     let with_mark = format!("\u{feff}{file}").into_bytes();
     for bytes in [file.into_bytes(), latin_1, with_mark] {
-        assert_eq!(read(&bytes), Ok(vec![expected.clone()]));
+        assert_eq!(read_payments(&bytes), Ok(vec![expected.clone()]));
     }
 }
 
@@ -63,7 +72,7 @@ fn an_account_report_has_the_booked_entries_and_the_keys_of_a_statement() {
              <GrpHdr><CreDtTm>2027-04-13T09:00:00+02:00</CreDtTm></GrpHdr>\
              <Rpt><Acct><Id><IBAN>{IBAN}</IBAN></Id></Acct>{entries}</Rpt></BkToCstmrAcctRpt></Document>"
         );
-        read(file.as_bytes()).unwrap()
+        read_payments(file.as_bytes()).unwrap()
     };
     let booked = credit("5.00", &transaction("5.00", "EX-1"));
     let pending = credit("7.00", "").replace("BOOK", "PDNG");
@@ -82,7 +91,7 @@ fn a_notification_of_version_2_has_the_key_of_the_same_payment_in_a_statement() 
          </c:Dbtr></c:RltdPties><c:RmtInf><c:Strd><c:CdtrRefInf><c:Ref>EX-1</c:Ref></c:CdtrRefInf></c:Strd></c:RmtInf>\
          </c:TxDtls></c:NtryDtls></c:Ntry></c:Ntfctn></c:BkToCstmrDbtCdtNtfctn></c:Document>"
     );
-    let entry = read(notification.as_bytes()).unwrap().remove(0);
+    let entry = read_payments(notification.as_bytes()).unwrap().remove(0);
     assert_eq!(entry.counterparty, "Hotel");
     assert_eq!(entry.remittance, "EX-1");
     assert_eq!(
@@ -109,7 +118,7 @@ fn an_entry_without_a_date_has_that_of_its_file_and_one_key_in_every_download() 
         let file = statement(&credit("5", ""))
             .replace("<BookgDt><Dt>2027-04-12</Dt></BookgDt>", "")
             .replace("<Stmt>", &header);
-        read(file.as_bytes()).unwrap().remove(0)
+        read_payments(file.as_bytes()).unwrap().remove(0)
     });
     assert_eq!(first.booked_on.to_string(), "2027-04-13");
     assert_eq!(first.key, second.key);
@@ -161,7 +170,7 @@ fn an_amount_is_read_exactly_or_the_file_is_refused() {
             number: 2,
             element: "Amt",
         };
-        assert_eq!(read(file.as_bytes()), Err(error), "{text}");
+        assert_eq!(read_payments(file.as_bytes()), Err(error), "{text}");
     }
 }
 
@@ -180,7 +189,7 @@ fn other_files_are_refused_with_their_cause() {
         (whole.replace("2027-04-12", "12.04.2027"), "<BookgDt>"),
         (whole.replace("CRDT", "C"), "<CdtDbtInd>"),
     ] {
-        let error = read(file.as_bytes()).unwrap_err().to_string();
+        let error = read_payments(file.as_bytes()).unwrap_err().to_string();
         assert!(error.contains(cause), "{error}");
     }
 }

@@ -1,8 +1,7 @@
 //! The rows of the reports, and their columns in a spreadsheet.
 
-use chrono::{DateTime, NaiveDate, NaiveDateTime};
-use chrono_tz::Tz;
-use hexcab_cities::TzExt as _;
+use chrono::{DateTime, NaiveDate};
+use hexcab_cities::Tz;
 use hexcab_invoice::Language;
 use hexcab_types::{BasisPoints, DriverId};
 
@@ -31,10 +30,6 @@ const fn method(method: Method) -> Words {
         Method::Card => ["Card in the app", "Karte in der App"],
         Method::Account => ["On account", "Auf Rechnung"],
     }
-}
-
-fn local_time(at: DateTime<Tz>) -> NaiveDateTime {
-    at.with_timezone(&at.timezone().calendar()).naive_local()
 }
 
 /// An amount with one VAT rate. It is negative for a credit note.
@@ -149,8 +144,8 @@ impl Row for Takings {
             Cell::Text(self.driver_name.clone()),
             Cell::Text(self.driver.to_string()),
             Cell::Text(self.plate.clone()),
-            Cell::Time(local_time(self.first_at)),
-            Cell::Time(local_time(self.last_at)),
+            Cell::Time(self.first_at.naive_local()),
+            Cell::Time(self.last_at.naive_local()),
             Cell::Count(self.rides),
             Cell::Amount(self.cash_minor),
             Cell::Amount(self.terminal_minor),

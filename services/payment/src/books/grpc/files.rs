@@ -132,7 +132,7 @@ impl Books {
                 quickbooks::file(&books.journal().await?, &city.books, currency)
             }
             BooksFile::Datev => {
-                let now = self.clock.now().with_timezone(&city.calendar());
+                let now = self.clock.now().with_timezone(&city.time_zone);
                 let batch = Batch {
                     rules: &city.books,
                     period,

@@ -23,7 +23,7 @@ pub(crate) struct Settled {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Correction {
+pub struct Correction {
     pub(crate) id: Uuid,
     pub(crate) former: Settled,
     /// Before the correction's refund, which lowers the charge and the tax like any other.

@@ -71,7 +71,7 @@ impl Dispute {
 }
 
 /// Returns the transitions from the `known` state to the state that the processor reports.
-pub fn steps(known: Option<DisputeState>, reported: DisputeState) -> Vec<DisputeStep> {
+pub(crate) fn steps(known: Option<DisputeState>, reported: DisputeState) -> Vec<DisputeStep> {
     use DisputeState as S;
     match (known, reported) {
         (None, S::Open) => vec![DisputeStep::Open],

@@ -155,7 +155,7 @@ pub struct RefundPart {
 ///
 /// # Errors
 /// Returns why the refund is not possible.
-pub fn parts(
+pub(crate) fn parts(
     intent: &Intent,
     history: PaymentHistory<'_>,
     terms: &RefundTerms,
@@ -219,7 +219,7 @@ pub fn parts(
 ///
 /// # Errors
 /// Returns why our records do not allow this refund. Tips are not refunded.
-pub fn adopted_part(
+pub(crate) fn adopted_part(
     intent: &Intent,
     history: PaymentHistory<'_>,
     payment: &ProcessorId,

@@ -48,7 +48,7 @@ pub(crate) async fn correct_trip(
 /// A clawback debits the driver of the intent, who has no share once another one is entered.
 pub(super) async fn ensure_same_driver(store: &IntentStore, trip: TripId) -> Result<(), Status> {
     let corrections = store
-        .intent_with_corrections(trip)
+        .intent_with_details(trip)
         .await?
         .map(|(_, all)| all)
         .unwrap_or_default();

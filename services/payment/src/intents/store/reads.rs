@@ -23,18 +23,8 @@ pub struct IntentWithDetails {
 const SNAPSHOT: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY";
 
 impl IntentStore {
-    /// Returns the intent of a trip with its charges, refunds and disputes.
+    /// Returns the intent of a trip with its charges, refunds and disputes, and its corrections.
     pub async fn intent_with_details(
-        &self,
-        trip: TripId,
-    ) -> Result<Option<IntentWithDetails>, StoreError> {
-        Ok(self
-            .intent_with_corrections(trip)
-            .await?
-            .map(|(intent, _)| intent))
-    }
-
-    pub(crate) async fn intent_with_corrections(
         &self,
         trip: TripId,
     ) -> Result<Option<(IntentWithDetails, Vec<Correction>)>, StoreError> {

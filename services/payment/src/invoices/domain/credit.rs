@@ -25,7 +25,7 @@ pub enum CreditScope {
 }
 
 /// What each ride costs on a document, with its extras.
-pub fn ride_amounts(document: &Document) -> RideAmounts {
+pub(crate) fn ride_amounts(document: &Document) -> RideAmounts {
     let mut amounts = RideAmounts::new();
     for line in &document.lines {
         *amounts.entry(line.item.ride.trip).or_default() += line.item.gross_minor;
@@ -113,7 +113,11 @@ fn spread(
 
 /// The items for amounts that [`decide`] has returned. The fare of a ride is credited before its
 /// extras.
-pub fn items(invoice: &Document, credited: &RideAmounts, amounts: &RideAmounts) -> Vec<Item> {
+pub(crate) fn items(
+    invoice: &Document,
+    credited: &RideAmounts,
+    amounts: &RideAmounts,
+) -> Vec<Item> {
     let mut to_skip = credited.clone();
     let mut to_credit = amounts.clone();
     let item = |item: &Item| {
@@ -141,7 +145,7 @@ fn take(amounts: &mut RideAmounts, trip: TripId, most: i64) -> i64 {
 ///
 /// # Errors
 /// If there is no item.
-pub fn document(
+pub(crate) fn document(
     invoice: &Header,
     items: Vec<Item>,
     reason: &str,

@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use chrono::{Days, NaiveDate};
-use chrono_tz::Tz;
-use hexcab_cities::TzExt as _;
+use hexcab_cities::Tz;
 use hexcab_invoice::{
     BankAccount, CostCentre, Document, DocumentError, Field, Header, Item, ItemKind, Kind,
     Language, Party, Period, Ride,
@@ -140,10 +139,7 @@ impl Parties {
             kind: billed.kind,
             ride: Ride {
                 trip: billed.trip,
-                local_time: billed
-                    .pickup_at
-                    .with_timezone(&time_zone.calendar())
-                    .naive_local(),
+                local_time: billed.pickup_at.with_timezone(&time_zone).naive_local(),
                 pickup: billed.pickup.clone(),
                 stops: billed.stops.clone(),
                 destination: billed.dropoff.clone(),

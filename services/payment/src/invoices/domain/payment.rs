@@ -64,7 +64,7 @@ pub struct InvalidPayDate {
 ///
 /// # Errors
 /// If it is in the future, or long before the invoice.
-pub fn check_date(
+pub(crate) fn check_date(
     day: NaiveDate,
     invoice: &IssuedInvoice,
     now: Timestamp,
@@ -80,7 +80,7 @@ pub fn check_date(
 
 /// The day of a payment for which nobody has entered one: that of its transfer, or today. A bank
 /// can book a transfer of the weekend on the next working day, which has not come yet.
-pub fn default_date(
+pub(crate) fn default_date(
     booked_on: Option<NaiveDate>,
     invoice: &IssuedInvoice,
     now: Timestamp,
@@ -93,7 +93,7 @@ pub fn default_date(
 ///
 /// # Errors
 /// If it pays more than is open or than the transfer has left, or takes back more than was paid.
-pub fn check(
+pub(crate) fn check(
     amount: Money,
     entry: Option<&BankEntry>,
     invoice: &IssuedInvoice,
@@ -128,7 +128,7 @@ pub fn check(
 
 /// The invoices that a transfer pays, of those whose numbers it names. It must have exactly their
 /// open amount: with any other, the number may be mistyped, and an operator decides.
-pub fn paid_by_transfer(amount: Money, named: &[IssuedInvoice]) -> Vec<&IssuedInvoice> {
+pub(crate) fn paid_by_transfer(amount: Money, named: &[IssuedInvoice]) -> Vec<&IssuedInvoice> {
     let open: Vec<&IssuedInvoice> = named
         .iter()
         .filter(|invoice| invoice.open.minor > 0 && invoice.open.currency == amount.currency)

@@ -2,8 +2,7 @@
 //! ended, in the city's time zone.
 
 use chrono::{Datelike as _, Days, Months, NaiveDate, NaiveTime, TimeDelta};
-use chrono_tz::Tz;
-use hexcab_cities::TzExt as _;
+use hexcab_cities::Tz;
 use hexcab_types::Timestamp;
 
 use super::{RIDES_MAX, local_date};
@@ -59,17 +58,17 @@ impl InvoicePeriod {
 }
 
 /// The first moment of a day. Where clocks are set forward at midnight, that is a later hour.
-pub fn start_of(day: NaiveDate, time_zone: Tz) -> Timestamp {
+pub(crate) fn start_of(day: NaiveDate, time_zone: Tz) -> Timestamp {
     let midnight = day.and_time(NaiveTime::MIN);
     (0..=24)
         .map(|hour| midnight + TimeDelta::hours(hour))
-        .find_map(|local| local.and_local_timezone(time_zone.calendar()).earliest())
+        .find_map(|local| local.and_local_timezone(time_zone).earliest())
         .map_or(midnight.and_utc(), |start| start.to_utc())
 }
 
 #[cfg(test)]
 mod tests {
-    use chrono_tz::{America::Santiago, Europe::Berlin};
+    use hexcab_cities::Tz;
 
     use super::{
         super::samples::{date, time},
@@ -88,7 +87,7 @@ mod tests {
             (Weekly, "2026-05-24T21:59:59Z", "2026-05-24T22:00:00Z"),
             (Weekly, "2026-05-24T22:00:00Z", "2026-05-31T22:00:00Z"),
         ] {
-            let due = |now| period.due(time(oldest), now, Berlin);
+            let due = |now| period.due(time(oldest), now, Tz::named("Europe/Berlin"));
             let end = time(end);
             assert_eq!(due(end + GRACE - TimeDelta::seconds(1)), None, "{oldest}");
             for now in [end + GRACE, end + TimeDelta::days(100)] {
@@ -100,13 +99,13 @@ mod tests {
     #[test]
     fn by_ride_each_ride_is_invoiced_at_once() {
         let now = time("2026-05-20T12:00:00Z");
-        let due = ByRide.due(now, now, Berlin).unwrap();
+        let due = ByRide.due(now, now, Tz::named("Europe/Berlin")).unwrap();
         assert_eq!((due.most, due.ended_before), (1, None));
     }
 
     #[test]
     fn a_day_without_midnight_begins_at_its_first_hour() {
-        let start = start_of(date("2024-09-08"), Santiago);
+        let start = start_of(date("2024-09-08"), Tz::named("America/Santiago"));
         assert_eq!(start, time("2024-09-08T04:00:00Z"));
     }
 }

@@ -1,7 +1,7 @@
 //! Decides when a customer is reminded of an open invoice.
 
 use chrono::{Days, NaiveDate, TimeDelta};
-use chrono_tz::Tz;
+use hexcab_cities::Tz;
 use hexcab_types::Timestamp;
 
 use super::period::start_of;
@@ -38,13 +38,13 @@ impl ReminderSteps {
 }
 
 /// When the reminders of this day are sent.
-pub fn time_on(day: NaiveDate, time_zone: Tz) -> Timestamp {
+pub(crate) fn time_on(day: NaiveDate, time_zone: Tz) -> Timestamp {
     start_of(day, time_zone) + SENT_AFTER_MIDNIGHT
 }
 
 #[cfg(test)]
 mod tests {
-    use chrono_tz::Europe::Berlin;
+    use hexcab_cities::Tz;
 
     use super::{
         super::samples::{date, time},
@@ -61,7 +61,10 @@ mod tests {
             (2, "2026-07-06", None),
             (3, "2026-07-06", None),
         ] {
-            assert_eq!(steps.next(sent, date(since), Berlin), expected.map(time));
+            assert_eq!(
+                steps.next(sent, date(since), Tz::named("Europe/Berlin")),
+                expected.map(time)
+            );
         }
     }
 
@@ -71,6 +74,9 @@ mod tests {
             assert_eq!(ReminderSteps::new(days), Err(InvalidSteps));
         }
         let none = ReminderSteps::new(Vec::new()).unwrap();
-        assert_eq!(none.next(0, date("2026-06-15"), Berlin), None);
+        assert_eq!(
+            none.next(0, date("2026-06-15"), Tz::named("Europe/Berlin")),
+            None
+        );
     }
 }

@@ -1,7 +1,7 @@
 //! A customer in Berlin and their rides, for the tests of the rules.
 
 use chrono::NaiveDate;
-use chrono_tz::Europe::Berlin;
+use hexcab_cities::Tz;
 use hexcab_invoice::{Field, ItemKind, Party};
 use hexcab_types::{BasisPoints, Currency, Money, Timestamp};
 use uuid::Uuid;
@@ -30,7 +30,7 @@ pub fn parties() -> Parties {
             seller: Party::default(),
             bank_account: None,
             prefix: "B-INV".to_owned(),
-            time_zone: Berlin,
+            time_zone: Tz::named("Europe/Berlin"),
             language: "de",
         },
         customer: BilledCustomer {
@@ -81,7 +81,7 @@ pub fn issued(open_minor: i64) -> IssuedInvoice {
         customer: Uuid::from_u128(1).into(),
         customer_name: String::new(),
         city: "berlin".to_owned(),
-        time_zone: Berlin,
+        time_zone: Tz::named("Europe/Berlin"),
         issued_at: time("2026-06-01T00:00:00Z"),
         total: euros(1_000),
         tax: euros(65),

@@ -1,7 +1,6 @@
 //! Converts invoices and bank transfers to the messages of the API.
 
-use chrono_tz::Tz;
-use hexcab_cities::TzExt as _;
+use hexcab_cities::Tz;
 use hexcab_invoice::{Document, Kind, Party};
 use hexcab_proto::{convert::to_timestamp, payment::v1 as proto};
 use hexcab_types::{Money, OperatorId, Timestamp, id::BankEntryId};
@@ -73,7 +72,7 @@ fn rides(document: &Document, time_zone: Tz, credited: &RideAmounts) -> Vec<prot
     items
         .into_iter()
         .map(|(ride, cost_centre)| {
-            let time = ride.local_time.and_local_timezone(time_zone.calendar());
+            let time = ride.local_time.and_local_timezone(time_zone);
             proto::InvoicedRide {
                 trip: ride.trip.name(),
                 time: time.earliest().map(|time| to_timestamp(time.to_utc())),

@@ -126,7 +126,7 @@ pub(super) async fn add(
     conn: &mut PgConnection,
     payment: &InvoicePayment,
 ) -> Result<(), StoreError> {
-    // Earlier versions cannot read the method of a moved payment, so a flag marks it.
+    // A moved payment is stored as a bank payment with a flag.
     let is_moved = payment.method == InvoicePaymentMethod::Moved;
     let method = if is_moved {
         InvoicePaymentMethod::Bank

@@ -29,7 +29,7 @@ pub struct MoreThanOwed;
 ///
 /// # Errors
 /// Fails if the payment exceeds the debt.
-pub const fn check(amount: Money, balance: i64) -> Result<(), MoreThanOwed> {
+pub(crate) const fn check(amount: Money, balance: i64) -> Result<(), MoreThanOwed> {
     if balance.saturating_add(amount.minor) > 0 {
         return Err(MoreThanOwed);
     }

@@ -5,8 +5,7 @@
 //! the requested execution date depends on the day of the download, because some banks refuse dates
 //! in the past.
 
-use chrono_tz::Europe::Brussels;
-use hexcab_cities::TzExt as _;
+use hexcab_cities::Tz;
 use hexcab_types::{Currency, Timestamp};
 use sepa::{
     Bic, CreditTransferEntry, CreditTransferGroup, Iban, IsoDate, IsoDateTime, Pain001Builder,
@@ -130,7 +129,7 @@ impl Debtor {
     }
 }
 
-pub fn filename(batch: &Batch) -> String {
+pub(crate) fn filename(batch: &Batch) -> String {
     format!("hexcab-payout-{}.xml", batch.id)
 }
 
@@ -138,13 +137,13 @@ pub fn filename(batch: &Batch) -> String {
 ///
 /// # Errors
 /// Fails if the batch also pays to other accounts.
-pub fn file(batch: &Batch, debtor: &Debtor, now: Timestamp) -> Result<String, Pain001Error> {
+pub(crate) fn file(batch: &Batch, debtor: &Debtor, now: Timestamp) -> Result<String, Pain001Error> {
     if batch.accounts != Some(AccountRule::Sepa) || batch.currency != Currency::Eur {
         return Err(Pain001Error::NotSepa);
     }
     // Payments in euros follow Central European Time.
     let today = now
-        .with_timezone(&Brussels.calendar())
+        .with_timezone(&Tz::named("Europe/Brussels"))
         .format("%Y-%m-%d")
         .to_string();
     let today = IsoDate::parse(&today).map_err(unwritable)?;

@@ -164,7 +164,7 @@ pub struct PayableRules {
 ///
 /// # Errors
 /// Returns why the batch leaves the driver out.
-pub fn payable(
+pub(crate) fn payable(
     rules: PayableRules,
     account: Option<SavedAccount>,
 ) -> Result<SavedAccount, LeftOutReason> {
@@ -185,7 +185,7 @@ pub fn payable(
 }
 
 /// Creates a line for every driver who is owed at least `minimum`.
-pub fn lines(owed: impl IntoIterator<Item = (DriverId, Money)>, minimum: i64) -> Vec<Line> {
+pub(crate) fn lines(owed: impl IntoIterator<Item = (DriverId, Money)>, minimum: i64) -> Vec<Line> {
     let mut owed: Vec<(DriverId, Money)> = owed
         .into_iter()
         .filter(|(_, amount)| amount.minor > 0 && amount.minor >= minimum)
@@ -207,7 +207,7 @@ pub fn lines(owed: impl IntoIterator<Item = (DriverId, Money)>, minimum: i64) ->
 ///
 /// # Errors
 /// Fails if the sum exceeds the range of 64-bit integers.
-pub fn total(currency: Currency, lines: &[Line]) -> Result<Money, MoneyError> {
+pub(crate) fn total(currency: Currency, lines: &[Line]) -> Result<Money, MoneyError> {
     lines
         .iter()
         .try_fold(Money::zero(currency), |sum, line| sum.plus(line.amount))

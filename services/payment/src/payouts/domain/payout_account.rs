@@ -20,7 +20,7 @@ const NUMBER_MAX: usize = 34;
 /// How much of an account number is shown to people, in characters.
 const SHOWN_MAX: usize = 4;
 /// The holder of an account whose driver was erased. No real name begins with a bracket.
-pub const ERASED_HOLDER: &str = "(erased)";
+pub(crate) const ERASED_HOLDER: &str = "(erased)";
 /// The countries where ä is written ae when a system has no umlauts.
 pub(super) const GERMAN_SPELLING: [&str; 4] = ["AT", "CH", "DE", "LI"];
 

@@ -176,7 +176,7 @@ async fn a_tip_is_confirmed_at_most_once() {
     let amount = Money::new(200, Currency::Usd);
     let key = request_key();
     let tip = rig
-        .store
+        .intents
         .tip(&key, ride.trip, ride.rider, amount)
         .await
         .unwrap()

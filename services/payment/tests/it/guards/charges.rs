@@ -12,11 +12,11 @@ pub async fn with_tip_and_refund() -> (Rig, Ride, Uuid) {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
     let tip = Money::new(200, Currency::Usd);
-    rig.store
+    rig.intents
         .tip(&request_key(), ride.trip, ride.rider, tip)
         .await
         .unwrap();
-    rig.store
+    rig.intents
         .refund(&request_key(), ride.trip, &refund_terms(Some(1_000), true))
         .await
         .unwrap();
@@ -73,7 +73,7 @@ async fn a_trip_has_at_most_one_remainder_and_one_tip() {
     rig.deliver(&ride.completed_with(2_500, 1_900)).await;
     rig.run_due_steps().await;
     let tip = Money::new(200, Currency::Usd);
-    rig.store
+    rig.intents
         .tip(&request_key(), ride.trip, ride.rider, tip)
         .await
         .unwrap();
@@ -221,7 +221,7 @@ async fn with_rest() -> (Rig, Uuid) {
     rig.run_due_steps().await;
     let tip = Money::new(200, Currency::Usd);
     let key = request_key();
-    rig.store
+    rig.intents
         .tip(&key, ride.trip, ride.rider, tip)
         .await
         .unwrap();
@@ -260,7 +260,7 @@ async fn additional_charges_and_refunds_have_known_kinds_and_one_payment_each() 
     .await;
     let (rig, ride, _) = with_tip_and_refund().await;
     rig.run_due_steps().await;
-    rig.store
+    rig.intents
         .refund(&request_key(), ride.trip, &refund_terms(Some(1), false))
         .await
         .unwrap();
@@ -293,7 +293,7 @@ async fn a_closed_dispute_is_never_open_again() {
         .dispute(opened["id"].as_str().unwrap())
         .await
         .unwrap();
-    rig.store.dispute(&dispute).await.unwrap();
+    rig.reports.dispute(&dispute).await.unwrap();
     check(
         &rig,
         &[
@@ -333,7 +333,7 @@ async fn a_closed_dispute_is_never_open_again() {
         status: DisputeStatus::Lost,
         ..dispute
     };
-    rig.store.dispute(&lost).await.unwrap();
+    rig.reports.dispute(&lost).await.unwrap();
     let reopen = "UPDATE disputes SET state = 'OPEN', closed_at = NULL".to_owned();
     assert_eq!(refused_by(&rig, &[reopen]).await, "dispute_closed_once");
 }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use hexcab_payment::domain::{
+use hexcab_payment::intents::domain::{
     AdditionalCharge, AdditionalChargeKind, AnswerState, FinalAnswer, Hold, HoldStep, Intent,
     ProcessorId, State, TakenAmounts, Unanswered,
     decide::{Command, decide},
@@ -340,9 +340,9 @@ fn commands() -> Vec<Command> {
         answer: AnswerState::Awaited,
         created_at: Timestamp::UNIX_EPOCH,
     };
-    let refund = |minor| hexcab_payment::domain::Refund {
+    let refund = |minor| hexcab_payment::intents::domain::Refund {
         id: Uuid::from_u128(1).into(),
-        source: hexcab_payment::domain::refund::RefundSource::Capture,
+        source: hexcab_payment::intents::domain::refund::RefundSource::Capture,
         amount: usd(minor),
         driver_part: usd(0),
         tax_part: usd(0),
@@ -356,7 +356,7 @@ fn commands() -> Vec<Command> {
         driver: Uuid::from_u128(9).into(),
     };
     let returned = |minor| Command::ReturnRefund {
-        refund: hexcab_payment::domain::Refund {
+        refund: hexcab_payment::intents::domain::Refund {
             answer: AnswerState::Final(done()),
             ..refund(minor)
         },

@@ -11,7 +11,7 @@ async fn a_paid_debt_agrees_with_the_ledger_and_is_refunded_within_its_amount() 
     let rig = Rig::start().await;
     let payment = paid_debt(&rig).await;
     let id = payment.id;
-    rig.store
+    rig.cards
         .refund_debt_payment(&request_key(), id, &refund_terms(Some(200), false))
         .await
         .unwrap();

@@ -1,11 +1,11 @@
 //! Constraints for payout accounts and the payments of drivers.
 
-use hexcab_payment::{
+use hexcab_payment::payouts::{
     domain::{
         payout::AccountRule,
         payout_account::{AccountInput, Editor, PayoutAccount},
     },
-    store::{NewDriverPayment, PayoutRequest},
+    store::{driver_payments::NewDriverPayment, payouts::PayoutRequest},
 };
 use hexcab_types::{Currency, DriverId, Money};
 use uuid::Uuid;
@@ -21,7 +21,7 @@ async fn store_account(rig: &Rig, driver: DriverId) -> Uuid {
     };
     let account = PayoutAccount::new(input).unwrap();
     let by = Editor::Driver(driver);
-    rig.store
+    rig.payouts
         .set_payout_account(&request_key(), driver, &account, by)
         .await
         .unwrap()
@@ -40,7 +40,7 @@ async fn a_payout_account_belongs_to_one_driver_and_cannot_change() {
         minimum: None,
         accounts: Some(AccountRule::Any),
     };
-    rig.store.pay_out(&request_key(), request).await.unwrap();
+    rig.payouts.pay_out(&request_key(), request).await.unwrap();
     let set = |what: &str| format!("UPDATE payout_accounts SET {what} WHERE id = '{account}'");
     let columns =
         "id, driver, holder, iban, bic, country, bank_code, account_number, changed_by, created_at";
@@ -127,7 +127,7 @@ async fn a_driver_payment_is_in_the_ledger_and_cannot_change() {
         note: "x".into(),
         operator: Uuid::from_u128(7).into(),
     };
-    rig.store
+    rig.payouts
         .record_driver_payment(&request_key(), payment)
         .await
         .unwrap();

@@ -11,7 +11,7 @@ async fn the_numbers_of_receipts_are_counted_without_gaps_and_never_change() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
     let terms = refund_terms(Some(1_000), false);
-    let refunded = rig.store.refund(&request_key(), ride.trip, &terms).await;
+    let refunded = rig.intents.refund(&request_key(), ride.trip, &terms).await;
     refunded.unwrap();
     rig.run_due_steps().await;
     issue_all(&rig).await;

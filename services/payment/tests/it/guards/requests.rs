@@ -1,6 +1,6 @@
 //! Constraints for steps, requests and payouts.
 
-use hexcab_payment::{domain::State, store::PayoutRequest};
+use hexcab_payment::{intents::domain::State, payouts::store::payouts::PayoutRequest};
 use hexcab_types::Currency;
 use uuid::Uuid;
 
@@ -95,7 +95,7 @@ async fn a_payout_cannot_exceed_what_is_owed_or_change() {
         accounts: None,
     };
     let batch = rig
-        .store
+        .payouts
         .pay_out(&request_key(), request)
         .await
         .unwrap()
@@ -230,7 +230,7 @@ async fn a_payout_cannot_exceed_what_is_owed_or_change() {
     )
     .await;
     // The ledger has a pending transfer for another driver, but it is 1 cent more than we owe them.
-    rig.store
+    rig.payouts
         .confirm(
             &request_key(),
             batch.into(),

@@ -221,7 +221,7 @@ async fn a_correction_changes_neither_sales_nor_the_month_of_their_vat() {
 
     let last_ride = hexcab_proto::convert::timestamp(wrong.rides[0].time, "time").unwrap();
     let service_day = last_ride
-        .with_timezone(&chrono_tz::America::Los_Angeles)
+        .with_timezone(&hexcab_cities::Tz::named("America/Los_Angeles"))
         .format("%d%m%Y")
         .to_string();
     let datev = books::export(&rig.rig, "sf", BooksFile::Datev, JUNE)

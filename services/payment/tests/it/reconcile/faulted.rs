@@ -133,18 +133,18 @@ async fn end_ride(rig: &Rig, ride: &Ride, rng: &mut ChaCha8Rng) {
 /// Requests a refund or a tip. Some requests are refused, because nothing was captured.
 async fn request_refund_or_tip(rig: &Rig, ride: &Ride, rng: &mut ChaCha8Rng) {
     if rng.random_bool(0.5) {
-        let terms = hexcab_payment::domain::refund::RefundTerms {
+        let terms = hexcab_payment::intents::domain::refund::RefundTerms {
             amount: rng.random_bool(0.5).then(|| usd(700)),
             clawback: rng.random_bool(0.5),
             earlier: Default::default(),
             reason: "late".into(),
             operator: uuid::Uuid::now_v7().into(),
         };
-        let _ = rig.store.refund(&request(), ride.trip, &terms).await;
+        let _ = rig.intents.refund(&request(), ride.trip, &terms).await;
     }
     if rng.random_bool(0.4) {
         let key = request();
-        let _ = rig.store.tip(&key, ride.trip, ride.rider, usd(300)).await;
+        let _ = rig.intents.tip(&key, ride.trip, ride.rider, usd(300)).await;
     }
 }
 

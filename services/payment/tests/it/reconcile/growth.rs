@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use hexcab_chassis::Clock;
 use hexcab_payment::{
-    domain::{Purpose, StepKind},
+    intents::domain::{Purpose, StepKind},
     reconciler::our_records::Books,
 };
 use hexcab_pg::{Pg, PgConfig};

@@ -2,7 +2,7 @@
 //! changes.
 
 use hexcab_payment::{
-    domain::ProcessorId,
+    intents::domain::ProcessorId,
     reconciler::{
         Mismatch,
         adopt::AdoptError,

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hexcab_payment::{
-    domain::State,
+    intents::domain::State,
     reconciler::{RunCounts, RunStart},
 };
 use hexcab_telemetry::metrics::{self, KeyValue};
