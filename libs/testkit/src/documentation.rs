@@ -86,6 +86,7 @@ pub fn pages() -> Vec<Page> {
         "docs",
         "infra",
         "libs/README.md",
+        "libs/tools",
         "e2e/README.md",
     ]
     .map(|name| root.join(name))
